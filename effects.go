@@ -23,9 +23,30 @@ type EffectOptions struct {
 	At map[string]string
 	// FittedGroups keeps each row's group-level effects. By default they are 0, as with re_formula = NA in brms.
 	FittedGroups bool
+	// MarginalMeans gives estimated marginal means, as in emmeans, instead of averages over the rows: the levels of the
+	// other factors have equal weights, and numeric columns are at their means.
+	MarginalMeans bool
+	// Scale is that of the expected response; "" means ResponseScale.
+	Scale Scale
 	// Prob is the probability of the credible intervals; 0 means 0.9.
 	Prob float64
 }
+
+func (o EffectOptions) of(column string, prob float64) effects.Options {
+	return effects.Options{
+		Of: column, Values: o.Values, By: o.By, At: o.At, Prob: prob, Curve: true,
+		Method: effects.Method{FittedGroups: o.FittedGroups, MarginalMeans: o.MarginalMeans, Scale: string(o.Scale)},
+	}
+}
+
+// Scale is the scale of an expected response.
+type Scale string
+
+// The scales.
+const (
+	ResponseScale Scale = effects.ResponseScale // the units of the data; for binomial counts, the share of the trials
+	LinkScale     Scale = effects.LinkScale     // the linear predictor
+)
 
 // Effects are the average marginal effects of one column. They print as the tables of drey effects.
 type Effects struct {
@@ -38,7 +59,7 @@ type Effects struct {
 
 // ExpectedValue is the expected response, averaged over the rows, if all of them had one value in the column.
 type ExpectedValue struct {
-	Outcome  string // orders, log(sales), or P(taste = good)
+	Outcome  string // orders, share(cured), or P(taste = good)
 	By       string // value of EffectOptions.By, if there is one
 	Value    string
 	Expected Estimate
@@ -64,9 +85,7 @@ func (p *Posterior) Effects(ctx context.Context, column string, o EffectOptions)
 		if err != nil {
 			return err
 		}
-		out.result, err = effects.Compute(ctx, run, effects.Options{
-			Of: column, Values: o.Values, By: o.By, At: o.At, FittedGroups: o.FittedGroups, Prob: prob, Curve: true,
-		})
+		out.result, err = effects.Compute(ctx, run, o.of(column, prob))
 		return err
 	})
 	if err != nil {

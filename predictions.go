@@ -4,10 +4,12 @@ package drey
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/effects"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/forecast"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
@@ -63,18 +65,83 @@ func (p *Posterior) PredictionTable(ctx context.Context) (*PredictionTable, erro
 		}
 		predictions, err := predict.Existing(run, nil)
 		if err == nil {
-			out.table, err = predictions.Table(ctx)
+			out.table, err = predictions.Table(ctx, defaultProb)
 		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	out.Rows = out.table.Rows
-	for _, c := range out.table.Columns {
-		out.Columns = append(out.Columns, PredictionColumn{c.Name, c.Values, c.Text})
+	return out.filled(), nil
+}
+
+// PredictionOptions are the options of Posterior.PredictWith and Posterior.PredictionTableWith. Expected, Scale and
+// Population need a Formula.
+type PredictionOptions struct {
+	// Data are the rows to predict; nil means the fitted rows. A formula skips rows with a missing predictor: a table
+	// has NaN for them, and then no columns of the data.
+	Data Data
+	// NewGroups draws the effects of groups that were not fitted from the model.
+	NewGroups bool
+	// Expected predicts the expected response instead of a new observation, like posterior_epred of brms.
+	Expected bool
+	// Scale is that of the expected response. LinkScale implies Expected.
+	Scale Scale
+	// Population sets the group-level effects to 0, as with re_formula = NA in brms.
+	Population bool
+	// Prob is the probability of a table's intervals; 0 means 0.9.
+	Prob float64
+}
+
+func (o PredictionOptions) draw(ctx context.Context, run *fitted.Run) (*predict.Predictions, error) {
+	rows := predict.Options{NewGroups: o.NewGroups, InMemory: true}
+	if o.Data != nil {
+		rows.Data = &predict.NewData{Name: "data", Data: o.Data}
 	}
-	return out, nil
+	return effects.Predict(ctx, run, rows, effects.Prediction{Expected: o.Expected, Scale: string(o.Scale), Population: o.Population})
+}
+
+// PredictWith returns the draws of any kind of prediction, as drey predict does. The expected value of a response y is
+// the site y_expected: y_share for binomial counts, and y_link on the LinkScale.
+func (p *Posterior) PredictWith(ctx context.Context, o PredictionOptions) (out *Posterior, err error) {
+	err = p.analyse(func(run *fitted.Run) error {
+		made, err := o.draw(ctx, run)
+		if err == nil {
+			out = p.derive(made.Draws, made.Predicted, made.Role)
+		}
+		return err
+	})
+	return out, err
+}
+
+// PredictionTableWith predicts rows from a posterior sample and summarises each, as drey predict --to does.
+func (p *Posterior) PredictionTableWith(ctx context.Context, o PredictionOptions) (*PredictionTable, error) {
+	out := new(PredictionTable)
+	err := p.analyse(func(run *fitted.Run) error {
+		prob, err := probOrDefault(o.Prob)
+		if err != nil {
+			return err
+		}
+		made, err := o.draw(ctx, run)
+		if err != nil {
+			return err
+		}
+		out.table, err = made.Table(ctx, prob)
+		return errors.Join(err, made.Draws.Close())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out.filled(), nil
+}
+
+// filled sets the exported fields, and returns t.
+func (t *PredictionTable) filled() *PredictionTable {
+	t.Rows = t.table.Rows
+	for _, c := range t.table.Columns {
+		t.Columns = append(t.Columns, PredictionColumn{c.Name, c.Values, c.Text})
+	}
+	return t
 }
 
 // Column returns the column of that name, or nil.

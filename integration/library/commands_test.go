@@ -71,7 +71,10 @@ func TestSameAsCommands(t *testing.T) {
 	for _, step := range []struct {
 		name    string
 		compare func(*testing.T, []*drey.Posterior)
-	}{{"effects", compareEffects}, {"predictions", comparePredictions}, {"export", compareExports}, {"report", compareReports}} {
+	}{
+		{"effects", compareEffects}, {"estimates", compareEstimates},
+		{"predictions", comparePredictions}, {"export", compareExports}, {"report", compareReports},
+	} {
 		t.Run(step.name, func(t *testing.T) { step.compare(t, posteriors) })
 	}
 }
@@ -90,6 +93,26 @@ func compareEffects(t *testing.T, posteriors []*drey.Posterior) {
 			t.Errorf("the command does not have %s", want)
 		}
 	}
+}
+
+func compareEstimates(t *testing.T, posteriors []*drey.Posterior) {
+	ctx, p := t.Context(), posteriors[1]
+	ratios := drey.ContrastOptions{EffectOptions: drey.EffectOptions{MarginalMeans: true}, Measure: drey.Ratio}
+	for line, q := range map[string]*drey.Quantities{
+		"hypothesis run r_shop[c]>r_shop[a] exp(date) --prob 0.8": must(p.Hypothesis(ctx, 0.8, "r_shop[c]>r_shop[a]", "exp(date)")),
+		"r2 run": must(p.R2(ctx, 0)),
+		"effects run --of shop --marginal-means --measure ratio": must(p.Contrasts(ctx, "shop", ratios)),
+		"effects run --of date --slope":                          must(p.Slopes(ctx, "date", drey.ContrastOptions{})),
+	} {
+		same(t, line, string(must(json.Marshal(q)))+"\n", command(t, line+" --json --to q.svg"))
+		same(t, line, q.String(), command(t, line+" --to q.csv"))
+		same(t, line, written(q.WriteCSV), read("q.csv"))
+		same(t, line, written(q.Plot().WriteSVG), read("q.svg"))
+	}
+	command(t, "predict run --expected --population --out expected --to expected.csv")
+	o := drey.PredictionOptions{Expected: true, Population: true}
+	same(t, "table", written(must(p.PredictionTableWith(ctx, o)).WriteCSV), read("expected.csv"))
+	same(t, "draws", written(must(must(p.PredictWith(ctx, o)).PredictionTable(ctx)).WriteCSV), read("expected.csv"))
 }
 
 func comparePredictions(t *testing.T, posteriors []*drey.Posterior) {

@@ -16,7 +16,7 @@ var (
 	command = regexp.MustCompile(`(?m)^  ([a-z][a-z0-9]*) +[A-Z]`)
 	option  = regexp.MustCompile(`--([a-z][a-z-]*)`)
 	span    = regexp.MustCompile("`([^`\n]+)`")
-	use     = regexp.MustCompile(`(?:^|&& |\| )drey ([a-z]+)((?: [^#|;&]*)?)`)
+	use     = regexp.MustCompile(`(?:^|&& |\| )drey ([a-z][a-z0-9]*)((?: [^#|;&]*)?)`)
 )
 
 // helps asks each command for its help. Flags of xla install, say, are among those of xla.

@@ -140,7 +140,7 @@ type figures struct {
 	Chains, Draws     int
 	Divergences       int64
 	Leapfrogs         int64
-	Parameters        map[string]map[string]*float64
+	Parameters        map[string]map[string]any
 	WarmupLeapfrogs   int64 `json:"warmup_leapfrogs"`
 	WarmupTransitions int   `json:"warmup_transitions"`
 	Seed              uint64
@@ -155,8 +155,9 @@ func compare(t *testing.T, text, before string) {
 	}
 	for name, p := range want.Parameters {
 		for _, key := range []string{"mean", "sd", "median", "q5", "q95"} {
-			a, b := got.Parameters[name][key], p[key]
-			if (a == nil) != (b == nil) || a != nil && math.Abs(*a-*b) > 1e-12*math.Abs(*b) {
+			a, has := got.Parameters[name][key].(float64)
+			b, had := p[key].(float64)
+			if has != had || math.Abs(a-b) > 1e-12*math.Abs(b) {
 				t.Errorf("%s: the %s is another", name, key)
 			}
 		}

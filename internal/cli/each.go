@@ -97,7 +97,7 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 	all := summary.Each{Model: m.Name, Seed: *cfg.Seed, Place: to, Vocabulary: c.vocabulary()}
 	sets := refit.DataSets{Names: files, Bind: bind, Done: c.fileCounter(flags.output, len(files))}
 	err = c.withFitter(ctx, cluster, cfg, len(files), func(f refit.Fitter) (err error) {
-		all.Fits, err = refit.Each(ctx, f, sets, defaultProb)
+		all.Fits, err = refit.Each(ctx, f, sets, flags.output.intervals)
 		return err
 	})
 	if err != nil {

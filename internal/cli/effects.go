@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/analysis/effects"
+	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/view/runplot"
@@ -17,21 +18,26 @@ import (
 // effectFlags are the flags of drey effects.
 type effectFlags struct {
 	effects.Options
-	at   []string
-	json bool
-	file plotFile
+	at      []string
+	compare effects.Comparison
+	estimateFlags
 }
 
 func (c *command) effects() *cobra.Command {
-	f, cluster := effectFlags{Options: effects.Options{Prob: defaultProb}}, c.cluster()
+	f, cluster := effectFlags{}, c.cluster()
 	cmd := &cobra.Command{
-		Use: "effects [DIR] --of COLUMN [flags]", Short: "Compute the marginal effect of a formula's predictor", Args: optional("DIR"),
+		Use: "effects [DIR] --of COLUMN [flags]", Short: "Compute marginal effects, means and contrasts of a formula", Args: optional("DIR"),
 		Long: "Compute the average marginal effect of a formula's predictor: the expected response, averaged over the run's rows, " +
 			"with that column set to the same value in all of them.\n" +
 			"In a multilevel model this is the population-level effect: group-level effects are set to 0, as with re_formula = NA in brms.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := errors.Join(probability(f.Prob), runplot.CheckPath(f.file.to), f.parseAt()); err != nil {
+			if err := errors.Join(f.check(), f.parseAt()); err != nil {
 				return err
+			}
+			if f.Prob = f.prob; f.compare != (effects.Comparison{}) {
+				return c.estimates(cmd, cluster, args, f.estimateFlags, func(run *fitted.Run) (*estimate.Table, error) {
+					return effects.Compare(cmd.Context(), run, f.Options, f.compare)
+				})
 			}
 			toCSV := strings.EqualFold(filepath.Ext(f.file.to), ".csv")
 			f.Curve = !toCSV && (f.file.to != "" || !f.json && lineLength(c.Out) > 0)
@@ -57,10 +63,12 @@ func (c *command) effects() *cobra.Command {
 	flags.StringVar(&f.By, "by", "", "a `column` to condition on: each of its levels, or its quartiles")
 	flags.StringArrayVar(&f.at, "at", nil, "hold another column at one value, as in '`week=3`'; repeatable")
 	flags.BoolVar(&f.FittedGroups, "fitted-groups", false, "condition on the fitted groups: each row keeps its group-level effects")
-	flags.Float64Var(&f.Prob, "prob", f.Prob, "probability of the credible intervals")
-	flags.BoolVar(&f.json, "json", false, "print one JSON object")
-	f.file.add(flags)
-	flags.Lookup("to").Usage = "`file` for the plot (.svg or .png) or the table (.csv)"
+	flags.BoolVar(&f.MarginalMeans, "marginal-means", false, "as in emmeans: weight the levels of other factors equally, with covariates at their means")
+	flags.Var(&choiceFlag{&f.compare.Contrast, effects.ContrastKinds()}, "contrast", "compare the values; interaction gives differences of differences")
+	flags.Var(&choiceFlag{&f.compare.Measure, effects.Measures()}, "measure", "how a contrast compares two values (default: difference)")
+	flags.BoolVar(&f.compare.Slope, "slope", false, "the derivative with respect to the column; --contrast compares it between the values of --by")
+	addScale(flags, &f.Scale)
+	f.estimateFlags.add(flags)
 	cluster.add(flags)
 	return cmd
 }

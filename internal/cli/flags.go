@@ -123,11 +123,13 @@ type outputFlags struct {
 	latest      bool   // not a flag: the run becomes the default of drey summary
 
 	requireConvergence bool
+	intervals          float64 // the probability of the summary's intervals
 }
 
 func (o *outputFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&o.json, "json", false, "print the summary as JSON")
 	f.BoolVar(&o.quiet, "quiet", false, "do not show progress")
+	addProb(f, &o.intervals)
 	o.progress = progressFormats[0]
 	f.Var(&choiceFlag{&o.progress, progressFormats}, "progress", "progress format; json prints one object per line")
 }
@@ -387,6 +389,9 @@ func (r *runFlags) ranges() error {
 		if !f.ok {
 			problems = append(problems, usage("%s: --%s %v: want %w", r.command, f.name, f.value, message.New(f.want)))
 		}
+	}
+	if r.flags.Changed("prob") {
+		problems = append(problems, probability(r.output.intervals))
 	}
 	return errors.Join(append(problems, maxTimeRange(r.command, r.flags, c.MaxTime), gpuMemoryRange(r.flags, c.GPUMemory))...)
 }

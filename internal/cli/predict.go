@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/effects"
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/forecast"
@@ -27,6 +28,8 @@ import (
 // predictFlags are the flags of drey predict.
 type predictFlags struct {
 	predict.Options
+	kind  effects.Prediction
+	prob  float64
 	data  dataFile // of new rows; none for the run's own
 	ahead int
 	to    string
@@ -88,6 +91,10 @@ func (f *predictFlags) add(flags *pflag.FlagSet, draws int) {
 	f.data.add(flags, "`file` of new rows to predict")
 	flags.IntVar(&f.ahead, "ahead", 0, "forecast this many time `steps` after the run's last rows: days, for daily data")
 	flags.BoolVar(&f.NewGroups, "new-groups", false, "allow unseen groups, and draw their effects from the model")
+	flags.BoolVar(&f.kind.Expected, "expected", false, "predict a formula's expected response instead of a new observation")
+	addScale(flags, &f.kind.Scale)
+	flags.BoolVar(&f.kind.Population, "population", false, "set a formula's group-level effects to 0, as with re_formula = NA in brms")
+	addProb(flags, &f.prob)
 	flags.StringVar(&f.to, "to", "", "CSV `file` for the rows of the data with their predictions")
 	flags.StringVar(&f.Dir, "out", "", "`directory` for the draws (default: one inside the run's, or in runs/)")
 	flags.BoolVar(&f.Prior, "prior", false, "draw all sites from the prior instead; takes a run or a model")
@@ -99,8 +106,8 @@ func (f *predictFlags) add(flags *pflag.FlagSet, draws int) {
 // check rejects flags that do not go together. ofModel says that the prior of a model is wanted, without a run.
 func (f *predictFlags) check(c *command, ofModel bool) error {
 	switch {
-	case ofModel && (f.NewGroups || f.MostLikely):
-		return usage("--new-groups and --most-likely are for predictions from a run")
+	case ofModel && (f.NewGroups || f.MostLikely || f.kind != effects.Prediction{Scale: effects.ResponseScale}):
+		return usage("--expected, --scale, --population, --new-groups and --most-likely are for predictions from a run")
 	case !ofModel && (f.flags.Changed("seed") || f.flags.Changed("draws")):
 		return usage("--seed and --draws are for the prior of a model: predictions from a run use its seed and number of draws")
 	case ofModel && f.draws < 1:
@@ -116,7 +123,7 @@ func (f *predictFlags) check(c *command, ofModel bool) error {
 	case f.to != "" && !strings.EqualFold(filepath.Ext(f.to), ".csv"):
 		return usage("--to %s: the name must end in .csv (%s export writes other formats)", f.to, c.call())
 	}
-	return c.free(f.Dir)
+	return cmp.Or(probability(f.prob), c.free(f.Dir))
 }
 
 // free fails if the directory for derived draws already holds a run.
@@ -155,19 +162,21 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 	if f.Data = f.newData(); f.ahead > 0 {
 		f.Data = forecast.Future(run.Inputs, f.ahead)
 	}
-	p, err := predict.Draw(ctx, run, f.Options)
+	p, err := effects.Predict(ctx, run, f.Options, f.kind)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, p.Draws.Close()) }()
 	if f.to != "" {
-		if err := c.writePredictions(ctx, p, run.Name, f.to); err != nil {
+		if err := c.writePredictions(ctx, p, run.Name, f); err != nil {
 			return err
 		}
 	}
-	kind, where := "posterior", "summarised in "+f.to
+	kind, where := "posterior predictive draw", "summarised in "+f.to
 	if f.Prior {
-		kind = "prior"
+		kind = "prior predictive draw"
+	} else if f.kind.Expected || f.kind.Scale == effects.LinkScale {
+		kind = "posterior draw"
 	}
 	if !temporary {
 		place, err := c.saveRun(ctx, cmp.Or(f.Dir, run.Dir+"/"+p.Role), outputFlags{})
@@ -178,19 +187,19 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 	}
 	s := &p.Draws.Run().Settings
 	return say(c.Out, fmt.Sprintf("%s × %s of %s, %s\n",
-		summary.Count(s.Chains, "chain"), summary.Count(s.Draws, kind+" predictive draw"), phrase.List(p.Sites()), where))
+		summary.Count(s.Chains, "chain"), summary.Count(s.Draws, kind), phrase.List(p.Sites()), where))
 }
 
 // writePredictions writes the table of predictions from the named run.
-func (c *command) writePredictions(ctx context.Context, p *predict.Predictions, run, to string) error {
+func (c *command) writePredictions(ctx context.Context, p *predict.Predictions, run string, f predictFlags) error {
 	defer c.busy(outputFlags{}, "summarising predictions")()
-	table, err := p.Table(ctx)
+	table, err := p.Table(ctx, f.prob)
 	if errors.Is(err, predict.ErrNoRowSites) {
 		return usage("--to: %w: %s export %s writes the draws", err, c.call(), run)
 	} else if err != nil {
 		return fmt.Errorf("--to: %w", err)
 	}
-	return export.WriteFile(to, table.WriteCSV)
+	return export.WriteFile(f.to, table.WriteCSV)
 }
 
 // predictPrior draws from the prior of a model, which needs no run, and prints the summary.
@@ -229,13 +238,13 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 	if f.to != "" {
 		p, err := predict.Existing(c.host("predict").Wrap(draws, bound), f.newData())
 		if err == nil {
-			err = c.writePredictions(ctx, p, dir, f.to)
+			err = c.writePredictions(ctx, p, dir, f)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if err := c.report(draws, dir, summaryOptions{prob: defaultProb, more: 2}); err != nil {
+	if err := c.report(draws, dir, summaryOptions{prob: f.prob, more: 2}); err != nil {
 		return err
 	}
 	return say(c.Out, fmt.Sprintf("%s plot %s plots them; %[1]s summary and %[1]s export take that directory too\n", c.call(), dir))

@@ -81,6 +81,9 @@ func (c *command) noteResumed(err error, run transport.RunID, o outputFlags) err
 
 // continueRun opens a run's model, continues the run and prints its summary.
 func (c *command) continueRun(ctx context.Context, name, verb string, o outputFlags, more local.ContinueOptions) (err error) {
+	if err := probability(o.intervals); err != nil {
+		return err
+	}
 	dir, err := c.fetchRun(ctx, c.archived.Edit, name, o)
 	if err != nil {
 		return err

@@ -189,7 +189,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 		if err := cluster.pull(ctx, conn, id, at); err != nil {
 			return err
 		}
-		how, place := summaryOptions{prob: defaultProb, outputFlags: o.outputFlags}, at
+		how, place := summaryOptions{prob: o.intervals, outputFlags: o.outputFlags}, at
 		if at != cfg.Dir {
 			how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
 			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
@@ -312,5 +312,5 @@ func (c *command) finish(ctx context.Context, r *local.Result, cause error, dir 
 		return fmt.Errorf("the run was stopped after %s without draws%s; to continue: %s resume %s",
 			run.StoppedAfter, chainsWithoutDraws(r.Draws), c.call(), dir)
 	}
-	return c.report(r.Draws, dir, summaryOptions{prob: defaultProb, outputFlags: o})
+	return c.report(r.Draws, dir, summaryOptions{prob: o.intervals, outputFlags: o})
 }

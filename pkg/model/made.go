@@ -38,6 +38,8 @@ type Bound struct {
 
 	Dropped    *DroppedRows // for Model.Dropped
 	EmptyCells []string     // for Model.EmptyCells
+
+	Responses map[string]Response // for Model.Responses
 }
 
 // DroppedRows says how many rows of the data were left out because they have missing values.
@@ -74,7 +76,7 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.complete, m.likelihood = b.Complete, b.Likelihood
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
 	m.Events, m.References = b.Events, b.References
-	m.Dropped, m.EmptyCells = b.Dropped, b.EmptyCells
+	m.Dropped, m.EmptyCells, m.Responses = b.Dropped, b.EmptyCells, b.Responses
 	m.Language, m.NonCentred = b.Language, b.NonCentred
 	if m.Unnormalised = b.Unnormalised; b.Normalised != nil {
 		m.normalised = FunctionOn(b.Fields, b.Normalised).bound(name, float, &m.data).program

@@ -30,6 +30,8 @@ type Model struct {
 	Dropped *DroppedRows
 	// EmptyCells has a note for each term with a factor level, or a combination of levels, that no row has.
 	EmptyCells []string
+	// Responses describes the observed sites of such a model, by name.
+	Responses map[string]Response
 	// Unnormalised names priors that the model's text shows not to integrate to 1.
 	Unnormalised UnnormalisedPriors
 

@@ -27,7 +27,10 @@ type Change struct {
 type Outcome struct {
 	Column   string
 	Category int           // -1: it has none
+	Label    string        // orders, share(cured), P(taste = good)
 	Draws    [][][]float64 // changes × chains × draws
+
+	probability bool // it is between 0 and 1
 }
 
 // Averages are the outcomes after each of several changes, and how they were computed.
@@ -40,6 +43,17 @@ type Averages struct {
 	Fitted    []string // those whose effects are included: of the row's own group, or of the one that a change names
 	Nested    []string // columns that are constant within a named group, and took that group's value
 	Mediators []string // outcomes that were simulated, since other outcomes depend on them
+
+	Grid  *ReferenceGrid // nil for an average over the rows
+	links []string       // on whose scales the grid was averaged
+}
+
+// Method says how expected outcomes are averaged. The zero value averages them over the rows, on the response scale,
+// with the group-level effects at 0 (re_formula = NA in brms) except for the groups that a change names.
+type Method struct {
+	FittedGroups  bool   // each row keeps the effects of its own groups
+	MarginalMeans bool   // average over a reference grid instead of the rows
+	Scale         string // one of Scales; "" for the response scale
 }
 
 const (
@@ -53,32 +67,112 @@ const (
 	mediatorDraws = 20
 )
 
-// Average returns the expected outcomes of a formula's run after each change, averaged over all rows. Group-level effects
-// are set to 0 (re_formula = NA in brms), except those of groups that the changes name; with fittedGroups each row keeps
-// those of its own group. The result for one change does not depend on the values of the others.
-func Average(ctx context.Context, d results.Draws, m plan.Model, changes []Change, fittedGroups bool) (*Averages, error) {
+// Average returns the expected outcomes of a formula's run after each change. The result for one change does not
+// depend on the values of the others.
+func Average(ctx context.Context, d results.Draws, m plan.Model, changes []Change, how Method) (*Averages, error) {
 	p, err := predict.Bind(d, m)
 	if err != nil {
 		return nil, err
 	}
-	in, err := newIntervention(m.Model, p.Bundle, changes, fittedGroups)
+	in, err := newIntervention(m.Model, p.Bundle, changes, how.FittedGroups)
 	if err != nil {
 		return nil, err
 	}
-	a := averager{p: p, in: in, changes: len(changes), repeats: 1}
-	if a.program, err = in.program(); err != nil {
+	var grid *ReferenceGrid
+	if how.MarginalMeans {
+		if grid, err = in.balance(); err != nil {
+			return nil, changeError{err}
+		}
+	}
+	targets, err := in.targets(how)
+	if err != nil {
+		return nil, err
+	}
+	a := averager{p: p, in: in, changes: len(changes), encoded: in.encode(), repeats: 1}
+	if a.program, err = in.program(targets); err != nil {
 		return nil, err
 	}
 	if len(in.mediators) > 0 {
 		a.repeats = mediatorDraws
 	}
-	out := in.describe()
-	chains, wanted := p.Chains, max(minDraws, maxTerms/(out.Rows*a.repeats))
+	out, err := a.run(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out.Grid = grid
+	for i := range out.Outcomes {
+		out.finish(&out.Outcomes[i], targets, how.Scale)
+	}
+	return out, nil
+}
+
+// target is an outcome whose expected value is averaged.
+type target struct {
+	outcome
+	response
+	value  rowValues // nil for the mean
+	trials rowValues // nil unless the value is a share, which counts once for each trial
+	link   string    // of the value, if it has to be inverted after averaging
+}
+
+// targets returns the outcomes that the changes don't set.
+func (in *intervention) targets(how Method) (all []target, err error) {
+	for _, o := range in.outcomes {
+		if in.isSet(o.column) {
+			continue
+		}
+		t := target{outcome: o, response: responseOf(in.m, o.site)}
+		of, err := t.on(how.Scale)
+		if in.cells > 1 && how.Scale != LinkScale && inverseLinks[t.meanLink()] != nil {
+			of, t.link = t.linked, t.meanLink()
+		}
+		if of != nil {
+			t.value, err = in.traceQuantity(o, of, in.zeroed())
+		}
+		if err == nil && t.hasTrials() {
+			t.trials, err = in.traceQuantity(o, trials, in.zeroed())
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, t)
+	}
+	return all, nil
+}
+
+// finish labels an outcome, and returns it to the response scale if it was averaged on that of a link.
+func (a *Averages) finish(o *Outcome, targets []target, scale string) {
+	t := targets[slices.IndexFunc(targets, func(t target) bool { return t.Column == o.Column })]
+	if o.Label, o.probability = t.label(scale, o.Category), t.isProbability(); t.link == "" {
+		return
+	}
+	if !slices.Contains(a.links, t.link) {
+		a.links = append(a.links, t.link)
+	}
+	for _, draws := range slices.Concat(o.Draws...) {
+		for i, x := range draws {
+			draws[i] = inverseLinks[t.link](x)
+		}
+	}
+}
+
+// thinning returns a note if not all draws were used, and otherwise "".
+func (a *Averages) thinning() string {
+	if a.Draws == a.AllDraws {
+		return ""
+	}
+	return fmt.Sprintf("The draws are thinned to %d of %d, to save time.", a.Draws, a.AllDraws)
+}
+
+// run returns the results of the program for each change and draw, as outcomes.
+func (a *averager) run(ctx context.Context) (*Averages, error) {
+	out, p := a.in.describe(), a.p
+	chains, wanted := p.Chains, max(minDraws, maxTerms/(out.Rows*a.repeats*a.in.cells))
 	a.draws = min(p.Draws, (wanted+chains-1)/chains)
 	out.Draws, out.AllDraws = chains*a.draws, chains*p.Draws
 	for _, result := range a.program.Out {
 		for k := range tensor.NumElements(result.Shape) {
-			o := Outcome{Column: result.Name, Category: k, Draws: make([][][]float64, len(changes))}
+			o := Outcome{Column: result.Name, Category: k, Draws: make([][][]float64, a.changes)}
 			if len(result.Shape) == 0 {
 				o.Category = -1
 			}
@@ -98,7 +192,8 @@ type averager struct {
 	p                       *predict.Bound
 	in                      *intervention
 	program                 *tensor.Func
-	changes, draws, repeats int // draws of each chain
+	encoded                 [][]byte // each change for each cell; nil if the program takes none
+	changes, draws, repeats int      // draws of each chain
 }
 
 // Parameters of the program: those of model.Expectations, then the change.
@@ -124,17 +219,21 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 	for t := 0; t < a.draws && err == nil; t++ {
 		draw := t * a.p.Draws / a.draws
 		err = a.putLatent(e, c, draw)
-		for i := 0; i < a.changes*a.repeats && err == nil; i++ {
+		each := a.in.cells * a.repeats
+		for i := 0; i < a.changes*each && err == nil; i++ {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 			// All changes get the same random numbers, so that their differences have less noise.
-			change, key := i/a.repeats, draw*a.repeats+i%a.repeats
-			err = errors.Join(e.Put(drawParam, word(key)), e.Put(len(a.program.In)-1, a.in.encoded[change]), e.Run())
+			change, key := i/each, draw*a.repeats+i%a.repeats
+			if a.encoded != nil {
+				err = e.Put(len(a.program.In)-1, a.encoded[i/a.repeats])
+			}
+			err = errors.Join(err, e.Put(drawParam, word(key)), e.Run())
 			rest := outcomes
 			for k := range a.program.Out {
 				for raw := e.Raw(k); len(raw) > 0; raw, rest = raw[8:], rest[1:] {
-					rest[0].Draws[change][c][t] += tensor.F64.Float(raw) / float64(a.repeats)
+					rest[0].Draws[change][c][t] += tensor.F64.Float(raw) / float64(each)
 				}
 			}
 		}
@@ -178,7 +277,7 @@ func encode(dtype tensor.DType, values []float64) []byte {
 
 // program traces the averages after a change. Its last parameter has two numbers for each changed column: the value that
 // it is set to, and what is added to it where that is NaN.
-func (in *intervention) program() (*tensor.Func, error) {
+func (in *intervention) program(targets []target) (*tensor.Func, error) {
 	changed := in.changed()
 	params := append(slices.Clone(in.f.In), tensor.Param{Name: "change", DType: tensor.F64, Shape: []int{2 * len(changed)}})
 	var names []string
@@ -205,12 +304,15 @@ func (in *intervention) program() (*tensor.Func, error) {
 			}
 		}
 		all := in.f.ApplyWith(nil, args...)
-		for _, o := range in.outcomes {
-			if in.set[o.column] == nil {
-				weights := observed[o.first+weightResult].Convert(tensor.F64)
-				out = append(out, all[o.first+meanResult].Convert(tensor.F64).Mul(weights).Sum(-1).Div(weights.Sum()))
-				names = append(names, in.m.Columns[o.column].Name)
+		for _, t := range targets {
+			x, weights := all[t.first+meanResult].Convert(tensor.F64), observed[t.first+weightResult].Convert(tensor.F64)
+			if t.value != nil {
+				x = t.value(args)
 			}
+			if t.trials != nil {
+				weights = weights.Mul(t.trials(args))
+			}
+			out, names = append(out, weightedMean(x, weights)), append(names, t.Column)
 		}
 		if len(out) == 0 {
 			tensor.Fail("", "the formula has no outcome besides the columns that are changed")

@@ -100,7 +100,7 @@ type values = map[string]float64
 
 func (f fit) effects(fitted bool, changes ...effects.Change) *effects.Averages {
 	f.Helper()
-	e, err := effects.Average(context.Background(), f.draws, f.m, changes, fitted)
+	e, err := effects.Average(context.Background(), f.draws, f.m, changes, effects.Method{FittedGroups: fitted})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -127,7 +127,7 @@ func (f fit) equal(what string, got []float64, want func(draw int) float64) {
 
 func (f fit) refuses(set values, want string) {
 	f.Helper()
-	_, err := effects.Average(context.Background(), f.draws, f.m, []effects.Change{{Set: set}}, false)
+	_, err := effects.Average(context.Background(), f.draws, f.m, []effects.Change{{Set: set}}, effects.Method{})
 	if !errors.Is(err, effects.ErrChange) || !strings.Contains(fmt.Sprint(err), want) {
 		f.Errorf("%v: got %v, want %q", set, err, want)
 	}

@@ -1,6 +1,7 @@
-// Package effects computes the average marginal effects of a formula's predictors.
+// Package effects computes what follows from the expected responses of a formula: marginal effects and means, their
+// contrasts, R², and predictions of expected values.
 //
-// The method is g-computation (Robins 1986), as in avg_predictions and avg_comparisons of R's marginaleffects. One
+// Marginal effects use g-computation (Robins 1986), as in avg_predictions and avg_comparisons of R's marginaleffects. One
 // column is set to the same value in every row, the other columns stay as observed, and the expected response is
 // averaged over the rows. Doing so for each posterior draw gives the posterior of the average, and differences between
 // values give that of the effect. For a numeric column there is also a slope: the finite difference for one step up
@@ -11,6 +12,7 @@
 package effects
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,20 +20,20 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Options select the effect. Values are written as in the data: a number, a factor level or a date.
 type Options struct {
-	Of           string            // the column that is varied
-	Values       []string          // its values; nil for all levels, or round numbers over its range
-	By           string            // a column to condition on: each of its levels, or its quartiles
-	At           map[string]string // other columns, held at one value in all rows
-	FittedGroups bool              // keep each row's group-level effects
-	Prob         float64           // of the central credible intervals
-	Curve        bool              // also evaluate a fine grid, which only a plot needs
+	Of     string            // the column that is varied
+	Values []string          // its values; nil for all levels, or round numbers over its range
+	By     string            // a column to condition on: each of its levels, or its quartiles
+	At     map[string]string // other columns, held at one value in all rows
+	Method
+	Prob  float64 // of the central credible intervals
+	Curve bool    // also evaluate a fine grid, which only a plot needs
 }
 
 // Result has the expected responses on a grid of values.
@@ -40,35 +42,54 @@ type Result struct {
 	Prob float64
 
 	grid
-	columns []model.Column
+	scale      string
+	emptyCells []string
 }
 
 // Compute returns the marginal effect of a column of a run that was fitted from a formula.
 func Compute(ctx context.Context, run *fitted.Run, o Options) (*Result, error) {
+	return compute(ctx, run, o, func(*grid) error { return nil })
+}
+
+// formulaOf returns the model of a posterior sample, which must be a formula. command and remedy are for the error.
+func formulaOf(run *fitted.Run, command, remedy string) (plan.Model, error) {
 	if err := run.RequirePosterior(); err != nil {
-		return nil, err
+		return plan.Model{}, err
 	}
 	if !run.IsFormula() {
-		return nil, fitted.Invalidf("effects: %s was not fitted from a formula: "+
-			"make predictions for the rows that you want to compare instead", run.Name)
+		return plan.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
 	}
-	m, err := run.Model()
+	return run.Model()
+}
+
+// compute is Compute on a grid that adjust has changed.
+func compute(ctx context.Context, run *fitted.Run, o Options, adjust func(*grid) error) (*Result, error) {
+	if err := checkScale(o.Scale); err != nil {
+		return nil, err
+	}
+	if o.MarginalMeans && o.FittedGroups {
+		return nil, fitted.Invalidf("effects: marginal means are at the population level: leave out --fitted-groups, or name a group with --by or --at")
+	}
+	m, err := formulaOf(run, "effects", "make predictions for the rows that you want to compare instead")
 	if err != nil {
 		return nil, err
 	}
 	g, err := newGrid(m, o)
+	if err == nil {
+		err = adjust(&g)
+	}
 	if err != nil {
 		return nil, err
 	}
 	ctx, end := run.Busy(ctx, "computing effects")
 	defer end()
-	averages, err := Average(ctx, run.Draws, m, g.changes(), o.FittedGroups)
+	averages, err := Average(ctx, run.Draws, m, g.changes(), o.Method)
 	if errors.Is(err, ErrChange) {
 		return nil, fitted.Invalidf("effects: %w", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("effects: %w", err)
 	}
-	return &Result{Averages: averages, Prob: o.Prob, grid: g, columns: m.Columns}, nil
+	return &Result{Averages: averages, Prob: o.Prob, grid: g, scale: cmp.Or(o.Scale, ResponseScale), emptyCells: m.EmptyCells}, nil
 }
 
 // Of returns the name of the varied column.
@@ -105,7 +126,7 @@ func (r *Result) Estimates() (values, slopes []Estimate) {
 
 func (r *Result) estimates(o Outcome) (values, slopes []Estimate) {
 	for k, by := range r.by.values {
-		draws, base := r.block(o, k), Estimate{Outcome: r.name(o)}
+		draws, base := r.block(o, k), Estimate{Outcome: o.Label}
 		if r.by.Name != "" {
 			base.By = r.by.label(by)
 		}
@@ -122,23 +143,6 @@ func (r *Result) estimates(o Outcome) (values, slopes []Estimate) {
 		}
 	}
 	return values, slopes
-}
-
-// name returns an outcome's label: orders, log(sales), P(taste = good).
-func (r *Result) name(o Outcome) string {
-	i := slices.IndexFunc(r.columns, func(c model.Column) bool { return c.Name == o.Column })
-	if i < 0 {
-		return o.Column
-	}
-	switch c := r.columns[i]; {
-	case c.Groups != nil && o.Category < 0:
-		return fmt.Sprintf("P(%s = %s)", o.Column, c.Groups[1])
-	case c.Groups != nil:
-		return fmt.Sprintf("P(%s = %s)", o.Column, c.Groups[o.Category])
-	case c.Transform != nil && c.Transform.Log:
-		return "log(" + o.Column + ")"
-	}
-	return o.Column
 }
 
 // block returns an outcome's draws for the k-th value of By, in the order of grid.changes.
@@ -193,7 +197,7 @@ func (r *Result) Curves() Curves {
 	for _, o := range r.Outcomes {
 		responses = append(responses, o.Column)
 		for k, by := range r.by.values {
-			c := Curve{Name: r.name(o)}
+			c := Curve{Name: o.Label}
 			if r.by.Name != "" && len(r.Outcomes) == 1 {
 				c.Name = r.by.Name + " " + r.by.label(by)
 			} else if r.by.Name != "" {
@@ -206,11 +210,14 @@ func (r *Result) Curves() Curves {
 		}
 	}
 	if len(r.Outcomes) == 1 {
-		responses[0] = r.name(r.Outcomes[0])
+		responses[0] = r.Outcomes[0].Label
 	}
 	level := map[string]string{
 		noGroups: "on average", populationLevel: "population level", fittedGroups: "fitted groups", namedGroups: "named groups",
 	}[r.level()]
+	if r.Grid != nil {
+		level = "marginal means"
+	}
 	out.Title = fmt.Sprintf("%s, %s, with %.4g %% intervals", strings.Join(slices.Compact(responses), ", "), level, 100*r.Prob)
 	return out
 }

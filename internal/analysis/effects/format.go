@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -37,15 +37,28 @@ func (r *Result) level() string {
 }
 
 // Notes returns sentences that say which effect was computed.
-func (r *Result) Notes() (notes []string) {
+func (r *Result) Notes() []string {
+	return r.notes(" Changes are relative to the first value of " + r.of.Name + ".")
+}
+
+// notes is Notes with another end of the first line.
+func (r *Result) notes(end string) (notes []string) {
 	add := func(format string, args ...any) {
 		notes = append(notes, screen.Printable(fmt.Sprintf(format, args...)))
 	}
-	add("Averages over all %d rows. Changes are relative to the first value of %s.", r.Rows, r.of.Name)
+	keep := ""
+	if r.Grid != nil {
+		add("%s%s", r.Grid.describe(r.links), end)
+	} else {
+		add("Averages over all %d rows.%s", r.Rows, end)
+		keep = " --fitted-groups keeps them."
+	}
+	if r.Grid != nil && len(r.emptyCells) > 0 {
+		add("Some combinations of levels have no rows, so a mean that includes one depends on the prior.")
+	}
 	switch r.level() {
 	case populationLevel:
-		add("Population level: the group-level effects of %s are set to 0 (a typical group). --fitted-groups keeps them.",
-			phrase.List(r.Zeroed))
+		add("Population level: the group-level effects of %s are set to 0 (a typical group).%s", phrase.List(r.Zeroed), keep)
 	case fittedGroups:
 		add("Conditional on the fitted groups of %s: the intervals are for these groups, not for new ones.",
 			phrase.List(r.Fitted))
@@ -60,8 +73,8 @@ func (r *Result) Notes() (notes []string) {
 		add("Total effect: it includes the path through %s, simulated from the model. --at holds a mediator fixed.",
 			phrase.List(r.Mediators))
 	}
-	if r.Draws < r.AllDraws {
-		add("The draws are thinned to %d of %d, to save time.", r.Draws, r.AllDraws)
+	if note := r.thinning(); note != "" {
+		add("%s", note)
 	}
 	return notes
 }
@@ -83,11 +96,7 @@ func (r *Result) unaffected(response string) bool {
 
 // rounded formats an interval to about a hundredth of its width.
 func rounded(i *Interval) []string {
-	decimals := 3
-	if width := float64(i.High - i.Low); width > 0 && !math.IsInf(width, 0) {
-		decimals = min(max(0, 1-int(math.Floor(math.Log10(width/3)))), 12)
-	}
-	return i.format('f', decimals)
+	return i.format('f', estimate.Decimals(float64(i.High-i.Low)))
 }
 
 func exact(i *Interval) []string { return i.format('g', -1) }
@@ -152,7 +161,7 @@ func (r *Result) writeOutcome(b *strings.Builder, o Outcome) {
 			c.Cells = append(c.Cells, screen.Printable(row[k]))
 		}
 	}
-	b.WriteString(screen.Printable(r.name(o)) + "\n" + screen.Table(columns))
+	b.WriteString(screen.Printable(o.Label) + "\n" + screen.Table(columns))
 	for _, s := range slopes {
 		step, where, x := fmt.Sprintf("Increasing %s by %g", r.of.Name, s.Step), "", rounded(s.Change)
 		if r.of.isDate() {
@@ -161,7 +170,7 @@ func (r *Result) writeOutcome(b *strings.Builder, o Outcome) {
 		if r.by.Name != "" {
 			where = fmt.Sprintf(" where %s is %s", r.by.Name, s.By)
 		}
-		line := fmt.Sprintf("%s changes %s by %s (%s to %s)%s.", step, r.name(o), x[0], x[1], x[2], where)
+		line := fmt.Sprintf("%s changes %s by %s (%s to %s)%s.", step, o.Label, x[0], x[1], x[2], where)
 		b.WriteString(screen.Printable(line) + "\n")
 	}
 	b.WriteString("\n")
@@ -195,17 +204,19 @@ func (r *Result) WriteCSV(w io.Writer) error {
 func (r *Result) MarshalJSON() ([]byte, error) {
 	values, slopes := r.Estimates()
 	return json.Marshal(struct {
-		Of        string     `json:"of"`
-		By        string     `json:"by,omitempty"`
-		Prob      float64    `json:"prob"`
-		Rows      int        `json:"rows"`
-		Draws     int        `json:"draws"`
-		Groups    string     `json:"groups"`
-		Zeroed    []string   `json:"zeroed_groups,omitempty"`
-		Fitted    []string   `json:"fitted_groups,omitempty"`
-		Nested    []string   `json:"group_level_columns,omitempty"`
-		Mediators []string   `json:"mediators,omitempty"`
-		Values    []Estimate `json:"values"`
-		Slopes    []Estimate `json:"slopes,omitempty"`
-	}{r.of.Name, r.by.Name, r.Prob, r.Rows, r.Draws, r.level(), r.Zeroed, r.Fitted, r.Nested, r.Mediators, values, slopes})
+		Of        string         `json:"of"`
+		By        string         `json:"by,omitempty"`
+		Prob      float64        `json:"prob"`
+		Scale     string         `json:"scale"`
+		Grid      *ReferenceGrid `json:"reference_grid,omitempty"`
+		Rows      int            `json:"rows"`
+		Draws     int            `json:"draws"`
+		Groups    string         `json:"groups"`
+		Zeroed    []string       `json:"zeroed_groups,omitempty"`
+		Fitted    []string       `json:"fitted_groups,omitempty"`
+		Nested    []string       `json:"group_level_columns,omitempty"`
+		Mediators []string       `json:"mediators,omitempty"`
+		Values    []Estimate     `json:"values"`
+		Slopes    []Estimate     `json:"slopes,omitempty"`
+	}{r.of.Name, r.by.Name, r.Prob, r.scale, r.Grid, r.Rows, r.Draws, r.level(), r.Zeroed, r.Fitted, r.Nested, r.Mediators, values, slopes})
 }

@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // The grid of values at which the expected response is evaluated.
@@ -158,6 +160,22 @@ func (g *grid) chooseValues(requested []string) error {
 			g.curve = append(g.curve, low+(high-low)*float64(k)/curveSteps)
 		}
 	}
+	return nil
+}
+
+// differentiate leaves only a slope, with a step so small that it gives the derivative.
+func (g *grid) differentiate() error {
+	if g.of.Groups != nil {
+		return fitted.Invalidf("--slope: %s is a factor: compare its levels with --contrast", g.of.Name)
+	}
+	// A forward difference, which stays within the domain of log(x) and sqrt(x). The step is a power of 2 near the square
+	// root of the rounding error, which balances that against the error from curvature.
+	x, rounding := g.of.sorted(), 0x1p-52
+	if g.of.DType == tensor.F32 {
+		rounding = 0x1p-23
+	}
+	spread, size := x[len(x)-1]-x[0], max(-x[0], x[len(x)-1])
+	g.of.values, g.step = nil, math.Exp2(math.Ceil(math.Log2(math.Sqrt(rounding*size*cmp.Or(spread, size)))))
 	return nil
 }
 

@@ -20,14 +20,15 @@ import (
 // feed:tank), a row whose feed is changed stays in its tank.
 type intervention struct {
 	m         *model.Model
+	bundle    *model.Bundle
 	changes   int
+	cells     int               // of the reference grid, 1 without one; each change is repeated for all of them
 	set, add  map[int][]float64 // by column, a number for each change in the model's units; set is NaN where a change adds
 	nested    []int             // columns that took the value of a named group
 	groupings []grouping
 	f         *tensor.Func // model.Expectations, without the effects of the groupings that are zeroed
 	outcomes  []outcome
 	mediators []outcome // in causal order
-	encoded   [][]byte  // each change, as the program takes it
 	numbers   map[int][]float64
 }
 
@@ -41,11 +42,12 @@ type grouping struct {
 
 func newIntervention(m *model.Model, b *model.Bundle, changes []Change, fittedGroups bool) (*intervention, error) {
 	in := &intervention{
-		m: m, changes: len(changes), set: map[int][]float64{}, add: map[int][]float64{}, numbers: map[int][]float64{},
+		m: m, bundle: b, changes: len(changes), cells: 1,
+		set: map[int][]float64{}, add: map[int][]float64{}, numbers: map[int][]float64{},
 		groupings: groupingsOf(m, &b.Manifest),
 	}
 	in.record(changes)
-	if err := in.trace(b); err != nil { // at the population level, to see which columns count there
+	if err := in.trace(); err != nil { // at the population level, to see which columns count there
 		return nil, err
 	}
 	if err := in.resolveGroups(); err != nil {
@@ -55,10 +57,18 @@ func newIntervention(m *model.Model, b *model.Bundle, changes []Change, fittedGr
 		g := &in.groupings[i]
 		g.zeroed = !fittedGroups && !slices.ContainsFunc(g.columns, in.isSet)
 	}
-	if err := in.trace(b); err != nil {
+	if err := in.trace(); err != nil {
 		return nil, err
 	}
-	for i := range changes {
+	if err := in.findMediators(); err != nil {
+		return nil, changeError{err}
+	}
+	return in, nil
+}
+
+// encode returns each change as the program takes it.
+func (in *intervention) encode() (out [][]byte) {
+	for i := range in.changes * in.cells {
 		var values []float64
 		for _, column := range in.changed() {
 			step := 0.0
@@ -67,12 +77,9 @@ func newIntervention(m *model.Model, b *model.Bundle, changes []Change, fittedGr
 			}
 			values = append(values, in.set[column][i], step)
 		}
-		in.encoded = append(in.encoded, encode(tensor.F64, values))
+		out = append(out, encode(tensor.F64, values))
 	}
-	if err := in.findMediators(); err != nil {
-		return nil, changeError{err}
-	}
-	return in, nil
+	return out
 }
 
 // ErrChange matches the errors of changes that make no sense for the model.

@@ -23,6 +23,7 @@ const (
 
 // outcome is an observed site.
 type outcome struct {
+	site   string
 	first  int   // of its results
 	column int   // that it observes
 	logOf  int   // the column that it is the logarithm of, if other outcomes depend on that; else -1
@@ -40,15 +41,21 @@ func (z zeroing) Postprocess(s *model.Site) {
 	}
 }
 
-// trace traces the expectations without the effects of the groupings that are zeroed, and finds the outcomes' inputs.
-func (in *intervention) trace(b *model.Bundle) (err error) {
-	var sites zeroing
-	for _, g := range in.groupings {
-		if g.zeroed {
-			sites = append(sites, g.sites...)
-		}
+// zeroed returns the sites of the groupings whose effects are set to 0.
+func (in *intervention) zeroed() zeroing {
+	return sitesOf(slices.DeleteFunc(slices.Clone(in.groupings), func(g grouping) bool { return !g.zeroed }))
+}
+
+func sitesOf(groupings []grouping) (sites []string) {
+	for _, g := range groupings {
+		sites = append(sites, g.sites...)
 	}
-	if in.f, err = in.m.With(model.HandlerOf(sites)).Expectations(b); err != nil {
+	return sites
+}
+
+// trace traces the expectations without the effects of the groupings that are zeroed, and finds the outcomes' inputs.
+func (in *intervention) trace() (err error) {
+	if in.f, err = in.m.With(model.HandlerOf(in.zeroed())).Expectations(in.bundle); err != nil {
 		return err
 	}
 	in.outcomes = nil
@@ -56,7 +63,7 @@ func (in *intervention) trace(b *model.Bundle) (err error) {
 		all, columns := in.f.ApplyWith(nil, args...), args[firstColumn:]
 		for first := 0; first < len(all); first += resultsOfSite {
 			in.outcomes = append(in.outcomes, outcome{
-				first: first, column: inputsOf(columns, all[first+valueResult])[0], logOf: -1,
+				site: in.f.Out[first].Name, first: first, column: inputsOf(columns, all[first+valueResult])[0], logOf: -1,
 				inputs: inputsOf(columns, all[first+meanResult], all[first+drawResult]),
 			})
 		}

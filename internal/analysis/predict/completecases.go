@@ -31,12 +31,12 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 	var keep []bool
 	data := maps.Clone(table.Plain())
 	for _, name := range slices.Sorted(maps.Keys(data)) {
-		gaps := new(dataset.MissingError)
-		if err, _ := data[name].(error); !errors.As(err, &gaps) || len(gaps.Known.Shape) != 1 {
+		a, ok := withGaps(data[name])
+		if !ok || len(a.Shape) != 1 {
 			continue
 		}
 		i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return normalisedName(c.Name) == normalisedName(name) })
-		switch a := gaps.Known; {
+		switch {
 		case i < 0 || slices.ContainsFunc(fitted.Values(m.Columns[i]), math.IsNaN): // the model imputes it
 		case !slices.Contains(m.Terms, m.Columns[i].Name):
 			delete(data, name)
@@ -72,6 +72,16 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 		}
 	}
 	return data, c, nil
+}
+
+// withGaps returns a column if it has missing values: empty cells of a file, or NaN in an array.
+func withGaps(column any) (dataset.Array, bool) {
+	gaps := new(dataset.MissingError)
+	if err, _ := column.(error); errors.As(err, &gaps) {
+		return gaps.Known, true
+	}
+	a, _ := column.(dataset.Array)
+	return a, slices.ContainsFunc(a.F64, math.IsNaN)
 }
 
 // dropMissing clears the rows in which a column has no value, and reports whether there are any. A code for missing
@@ -129,8 +139,10 @@ func (c Complete) label(sites []store.Site) {
 		labels[i] = strconv.Itoa(row)
 	}
 	for i, s := range sites {
-		if c.Rows != nil && s.Kind == store.Predictive && len(s.Dims) == 1 && s.Shape[0] == len(labels) {
-			sites[i].Coords = map[string][]string{s.Dims[0]: labels}
+		if c.Rows != nil && s.Kind == store.Predictive && len(s.Dims) > 0 && s.Shape[0] == len(labels) {
+			sites[i].Coords = map[string][]string{}
+			maps.Copy(sites[i].Coords, s.Coords)
+			sites[i].Coords[s.Dims[0]] = labels
 		}
 	}
 }

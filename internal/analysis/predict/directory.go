@@ -51,6 +51,8 @@ type NewRows struct {
 	plan.Model
 	Draw     bool     // draw the latent values of unseen rows and groups from the model
 	Complete Complete // which rows of the user's table these are
+
+	variant *Variant
 }
 
 func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRows, from source) (results.Draws, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -21,12 +22,14 @@ type Options struct {
 	NewGroups  bool     // Data may have groups that the run did not see
 	Dir        string   // where to store the draws; "" for a subdirectory of the run
 	InMemory   bool     // do not store them; not with Prior or MostLikely
+	Variant    *Variant // nil for observations of the model as it is
 }
 
 // NewData is a table of rows to predict.
 type NewData struct {
 	Name string // of its file
 	Read func() (datafile.Columns, error)
+	Data model.Data // the rows, if Read is nil
 }
 
 // Predictions are predictive draws with the rows that they are for. The caller closes Draws.
@@ -66,6 +69,10 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 			return nil, err
 		}
 	}
+	if o.Variant != nil {
+		rows, p.Role = cmp.Or(rows, &NewRows{Model: m}), store.Predictions
+		rows.Model.Model, rows.variant = rows.With(o.Variant.Handlers...), o.Variant
+	}
 	switch {
 	case o.InMemory:
 		p.Draws, err = Posterior(ctx, run.Draws, m, rows)
@@ -84,14 +91,11 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 
 // bind reads the new data and gives them to the model.
 func (p *Predictions) bind(run *fitted.Run, o Options) (*NewRows, error) {
-	columns, err := o.Data.Read()
+	data, columns, err := o.Data.read()
 	if err != nil {
 		return nil, err
 	}
-	data, err := fitted.DataOf(o.Data.Name, columns)
-	if err != nil {
-		return nil, fitted.Invalidf("--data: %w", err)
-	}
+	data, o.NewGroups = o.Variant.fill(data), o.NewGroups || o.Variant != nil && o.Variant.AnyGroups
 	m := p.Fitted
 	if m.Terms != nil { // a formula
 		if data, p.complete, err = CompleteCases(m.Model, data); err != nil {
@@ -102,6 +106,9 @@ func (p *Predictions) bind(run *fitted.Run, o Options) (*NewRows, error) {
 	p.Predicted = plan.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
 	if p.Predicted.Model, err = m.WithRows(data, o.NewGroups); err != nil {
 		return nil, fitted.Invalid(err)
+	}
+	if columns == nil {
+		columns = p.Predicted.AllColumns()
 	}
 	if c := p.complete; c.Rows != nil {
 		run.Notef("No prediction for %d of %d rows, which have no value in %s.",

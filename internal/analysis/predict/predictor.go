@@ -130,6 +130,7 @@ func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*p
 	if err := p.describeSites(); err != nil || rows == nil {
 		return p, err
 	}
+	rows.variant.mark(p.sites)
 	rows.Complete.label(p.sites)
 	return p, nil
 }

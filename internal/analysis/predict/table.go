@@ -55,20 +55,17 @@ func (t *Table) WriteCSV(w io.Writer) error {
 	return err
 }
 
-// tableProb is the probability of the predictive intervals, which the column names q5 and q95 state.
-const tableProb = 0.9
-
 // ErrNoRowSites is the error of Table for a model whose sites do not follow the rows of its data.
 var ErrNoRowSites = errors.New("no site has a prediction for each row")
 
-// Table returns the data with the predictions for each row. A numeric site gets its mean, standard deviation and 90 %
-// interval in the units of the data, and a categorical site the probability of each category.
-func (p *Predictions) Table(ctx context.Context) (*Table, error) {
+// Table returns the data with the predictions for each row. A numeric site gets its mean, standard deviation and central
+// interval of probability prob in the units of the data, and a categorical site the probability of each category.
+func (p *Predictions) Table(ctx context.Context, prob float64) (*Table, error) {
 	data, err := p.columns()
 	if err != nil {
 		return nil, fmt.Errorf("reading the predicted rows: %w", err)
 	}
-	rows, sites := RowSites(p.Draws.Run(), p.Fitted.RowSites())
+	rows, sites := RowSites(p.Draws.Run(), p.rowSites())
 	if rows == 0 {
 		return nil, ErrNoRowSites
 	}
@@ -76,7 +73,7 @@ func (p *Predictions) Table(ctx context.Context) (*Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := results.Summarise(InDataUnits(p.Draws, transforms), tableProb)
+	s, err := results.Summarise(InDataUnits(p.Draws, transforms), prob)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +175,8 @@ func DataColumns(data datafile.Columns, rows int) (out []Column) {
 
 // moments returns the mean, standard deviation and interval of each element of a site.
 func moments(s *results.Summary, site string) []Column {
-	out := []Column{{Name: site + "_mean"}, {Name: site + "_sd"}, {Name: site + "_q5"}, {Name: site + "_q95"}}
+	low, high := results.QuantileNames(s.Prob)
+	out := []Column{{Name: site + "_mean"}, {Name: site + "_sd"}, {Name: site + "_" + low}, {Name: site + "_" + high}}
 	for i := range s.Parameters {
 		if p := &s.Parameters[i]; p.Site == site {
 			for k, x := range []float64{p.Mean, p.SD, p.QLow, p.QHigh} {

@@ -90,6 +90,14 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		}
 		b.Write(append(name, ':'))
 		b.Write(p.appendJSON(b.AvailableBuffer(), low, high, s.HPDI))
+		if p.Label != p.Name {
+			label, err := json.Marshal(p.Label)
+			if err != nil {
+				return nil, err
+			}
+			b.Truncate(b.Len() - 1) // reopens the object
+			fmt.Fprintf(&b, `,"label":%s}`, label)
+		}
 	}
 	b.WriteByte('}')
 	if labels := s.labels(); len(labels) > 0 {

@@ -34,6 +34,8 @@ type builder struct {
 
 	events, references map[string]string // for the fields of model.Model
 	emptyCells         []string          // a note for each term that has any
+
+	observed map[string]model.Response // for Model.Responses
 }
 
 // New returns the model of the formula for the given data.
@@ -185,7 +187,7 @@ func (b *builder) bound() *model.Bound {
 		out.Dropped = b.dropped
 	}
 	out.Notes, out.EmptyCells = append(out.Notes, b.emptyCells...), b.emptyCells
-	out.Notes = append(out.Notes, b.notes...)
+	out.Notes, out.Responses = append(out.Notes, b.notes...), b.observed
 	return out
 }
 

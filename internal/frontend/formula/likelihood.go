@@ -193,6 +193,7 @@ func (b *builder) observe(o *response, distribution expr, keep bool) expr {
 	if o.column.partial() {
 		verb = "Impute"
 	}
+	b.describeResponse(name, o)
 	site := method(context, verb, name, distribution, o.column.expr())
 	if keep {
 		return b.define(name, site)
@@ -223,6 +224,7 @@ func (b *builder) multivariateNormal(all []*response) {
 			mu = method(mu, "Add", loading(i).then("Mul", r))
 		}
 		mean, sd := b.define(names[j]+" mean", mu), b.define(names[j]+" sd", loading(j))
+		o.correlated = true
 		if y := b.observe(o, call("dist.Normal", mean, sd), j < len(all)-1); y != nil {
 			residuals = append(residuals, b.define(names[j]+" error", method(y, "Sub", mean).then("Div", sd)))
 		}

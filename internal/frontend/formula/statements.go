@@ -18,6 +18,7 @@ type response struct {
 	distParams      map[string]*linearPredictor // distributional parameters that have a formula
 	multivariate    bool                        // it is part of an mvbind()
 	survival        bool                        // it is the time of a Surv()
+	correlated      bool                        // its residuals are correlated with those of other responses
 	statement       *node                       // the whole left side
 	prefix          string                      // of its parameters' names, if there are several responses
 	familySpec      *node                       // the family as the user wrote it; nil for the default

@@ -2,6 +2,7 @@ package summary
 
 import (
 	"fmt"
+	"math"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -41,13 +42,11 @@ func weaklyIdentified(s *results.Summary, site *store.Site) bool {
 // heavyTailRemedy suggests a lighter-tailed prior for a latent parameter whose standard deviation is far larger than
 // its quantiles imply, or returns "".
 func heavyTailRemedy(s *results.Summary) string {
-	const (
-		normal = 3.29 // standard deviations between the 5 % and the 95 % quantile
-		times  = 2.5
-	)
-	if s.Prob != 0.9 {
+	const times = 2.5
+	if s.Prob < 0.9 { // a narrower interval says little about the tails
 		return ""
 	}
+	normal := 2 * math.Sqrt2 * math.Erfinv(s.Prob) // the width of a normal distribution's interval, in standard deviations
 	var worst *results.Parameter
 	for i := range s.Parameters {
 		p := &s.Parameters[i]
@@ -58,8 +57,8 @@ func heavyTailRemedy(s *results.Summary) string {
 	if worst == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s has heavy tails (sd %.3g, and 90 %% of its draws from %.3g to %.3g): use a lighter-tailed prior, such as %s",
-		worst.Label, worst.SD, worst.QLow, worst.QHigh, priorOf(s, worst.Site, "StudentT", lightTails))
+	return fmt.Sprintf("%s has heavy tails (sd %.3g, and %.4g %% of its draws from %.3g to %.3g): use a lighter-tailed prior, such as %s",
+		worst.Label, worst.SD, 100*s.Prob, worst.QLow, worst.QHigh, priorOf(s, worst.Site, "StudentT", lightTails))
 }
 
 // symptoms attributes the failed diagnostics to the cause that was just stated.

@@ -1,0 +1,225 @@
+package effects
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// The scales of an expected response. Effects average these quantities over rows, and predictions list them by row.
+
+// The scales, as options name them.
+const (
+	ResponseScale = "response" // the units of the data; for binomial counts, the share of the trials
+	LinkScale     = "link"     // the linear predictor
+)
+
+// Scales lists the scales, the default first.
+func Scales() []string { return []string{ResponseScale, LinkScale} }
+
+func checkScale(scale string) error {
+	if scale != "" && !slices.Contains(Scales(), scale) {
+		return fitted.Invalidf("--scale %s: want %s", scale, strings.Join(Scales(), " or "))
+	}
+	return nil
+}
+
+// response is an observed site of a formula.
+type response struct {
+	model.Response
+	column model.Column
+}
+
+func responseOf(m *model.Model, site string) response {
+	r := response{Response: m.Responses[site]}
+	if i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return c.Name == r.Column }); i >= 0 {
+		r.column = m.Columns[i]
+	}
+	return r
+}
+
+func (r response) is(families string) bool {
+	return slices.Contains(strings.Fields(families), r.Family)
+}
+
+func (r response) categorical() bool {
+	return r.is("cumulative hurdle_cumulative sratio cratio acat categorical")
+}
+
+func (r response) hasTrials() bool {
+	return r.is("binomial beta_binomial zero_inflated_binomial zero_inflated_beta_binomial")
+}
+
+// isProbability reports whether the expected response is between 0 and 1.
+func (r response) isProbability() bool {
+	return r.categorical() || r.hasTrials() || r.is("bernoulli beta zero_inflated_beta zero_one_inflated_beta xbeta dirichlet")
+}
+
+// logged reports whether the formula has log(y) on its left.
+func (r response) logged() bool { return r.column.Transform != nil && r.column.Transform.Log }
+
+// exponentiated reports whether y has a lognormal distribution in log(y) ~ …, so that its mean is known. With other
+// families that mean has no closed form or is infinite, and the response scale stays that of log(y).
+func (r response) exponentiated() bool {
+	return r.logged() && r.is("gaussian") && r.Link == "identity" && !r.Truncated && !r.Joint
+}
+
+// meanLink returns the link that makes the expected response linear in the predictors; "" if none does.
+func (r response) meanLink() string {
+	switch {
+	case r.Truncated:
+	case r.exponentiated() || r.is("lognormal") && r.Link == "identity":
+		return "log"
+	case r.is("gaussian student skew_normal laplace exgaussian frechet gamma exponential weibull inverse.gaussian beta " +
+		"bernoulli binomial beta_binomial poisson negbinomial geometric"):
+		return r.Link
+	}
+	return ""
+}
+
+// label names the expected response on a scale: orders, share(cured), P(taste = good), logit(P(bought = yes)).
+// category is negative for a response that has none.
+func (r response) label(scale string, category int) string {
+	name := r.Column
+	switch c := r.column; {
+	case c.Groups != nil && category < 0:
+		name = "P(" + name + " = " + c.Groups[1] + ")"
+	case c.Groups != nil:
+		name = "P(" + name + " = " + c.Groups[category] + ")"
+	case r.hasTrials():
+		name = "share(" + name + ")"
+	case r.logged() && !r.exponentiated():
+		name = "log(" + name + ")"
+	}
+	if link := r.meanLink(); scale == LinkScale && link != "identity" {
+		return link + "(" + name + ")"
+	}
+	return name
+}
+
+// quantity is a function of a site's distribution, with a value for each row.
+type quantity func(dist.Distribution) tensor.Value
+
+// on returns the expected response on a scale; nil if that is what model.Expectations calls the mean.
+func (r response) on(scale string) (quantity, error) {
+	switch link := r.meanLink(); {
+	case scale != LinkScale && (r.exponentiated() || r.hasTrials()):
+		return r.expected, nil
+	case scale != LinkScale || link == "identity" || r.exponentiated():
+		return nil, nil
+	case link == "":
+		return nil, fitted.Invalidf("--scale link: the mean of %s (%s) is not a function of one linear predictor: use the response scale",
+			r.Column, r.describe())
+	case r.is("lognormal"):
+		return func(d dist.Distribution) tensor.Value { // log(mean) − σ²/2
+			return r.linked(d).Sub(dist.Variance(d).Div(dist.Mean(d).Square()).Log1p().Div(2))
+		}, nil
+	}
+	return r.linked, nil
+}
+
+func (r response) describe() string {
+	if r.Truncated {
+		return "family " + r.Family + ", truncated"
+	}
+	return "family " + r.Family
+}
+
+func (r response) expected(d dist.Distribution) tensor.Value {
+	switch mean := dist.Mean(d); {
+	case r.exponentiated():
+		return mean.Add(dist.Variance(d).Div(2)).Exp()
+	case r.hasTrials():
+		return mean.Div(trials(d))
+	default:
+		return mean
+	}
+}
+
+// linked returns the meanLink of the expected response.
+func (r response) linked(d dist.Distribution) tensor.Value {
+	if b, ok := d.(dist.BernoulliDist); ok && r.Link == "logit" { // exact where the probability rounds to 1
+		return b.Logits()
+	}
+	return formula.Link(r.meanLink(), r.expected(d))
+}
+
+// trials returns the number of trials of a binomial family.
+func trials(d dist.Distribution) tensor.Value {
+	switch d := d.(type) {
+	case dist.BinomialDist:
+		return d.TotalCount
+	case dist.BetaBinomialDist:
+		return d.TotalCount
+	case dist.ZeroInflatedDist:
+		return trials(d.Base)
+	case dist.TruncatedDist:
+		return trials(d.Base)
+	}
+	tensor.Fail("", "the distribution %T has no number of trials", d)
+	return tensor.Value{}
+}
+
+// inverseLinks are the inverses of the links on whose scale marginal means are averaged.
+var inverseLinks = map[string]func(float64) float64{
+	"log":     math.Exp,
+	"logit":   func(x float64) float64 { return 1 / (1 + math.Exp(-x)) },
+	"probit":  func(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 },
+	"cloglog": func(x float64) float64 { return -math.Expm1(-math.Exp(x)) },
+	"cauchit": func(x float64) float64 { return 0.5 + math.Atan(x)/math.Pi },
+	"inverse": func(x float64) float64 { return 1 / x },
+	"sqrt":    func(x float64) float64 { return x * x },
+}
+
+// uncensored returns the distribution of the true value of a site that may be censored.
+func uncensored(d dist.Distribution) dist.Distribution {
+	if m, ok := d.(dist.MarkedDist); ok {
+		return m.Base
+	}
+	return d
+}
+
+// reporting makes a quantity the mean of an observed site, so that model.Expectations returns it. Sites that are
+// declared given this one become meaningless.
+type reporting struct {
+	site string
+	of   quantity
+}
+
+func (h reporting) Process(s *model.Site) {
+	if s.Kind == model.Observed && s.Name == h.site {
+		s.Dist = dist.Normal(h.of(uncensored(s.Dist)), 1.0)
+	}
+}
+
+func (reporting) Postprocess(*model.Site) {}
+
+// rowValues computes a value for each row from the parameters of model.Expectations.
+type rowValues func(args []tensor.Value) tensor.Value
+
+// traceQuantity traces a quantity of the outcome o of a model; a nil one is the mean. Under the handlers, the model has
+// the same observed sites.
+func (in *intervention) traceQuantity(o outcome, of quantity, handlers ...model.Messenger) (rowValues, error) {
+	m := in.m
+	if of != nil {
+		handlers = append(handlers, reporting{o.site, of})
+	}
+	for _, h := range handlers {
+		m = m.With(model.HandlerOf(h))
+	}
+	f, err := m.Expectations(in.bundle)
+	return func(args []tensor.Value) tensor.Value {
+		return f.ApplyWith(nil, args...)[o.first+meanResult].Convert(tensor.F64)
+	}, err
+}
+
+// weightedMean averages over the last axis. A row of weight 0 may have any value, such as a share of no trials.
+func weightedMean(x, weights tensor.Value) tensor.Value {
+	return tensor.Select(weights.Gt(0), x.Mul(weights), 0.0).Sum(-1).Div(weights.Sum())
+}
