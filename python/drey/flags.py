@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from drey import files, process
 from drey.errors import OptionError
 
-_OWN = {"out": "dir=", "json": "", "quiet": "progress=False"}
+_OWN = {"out": "dir=", "json": "", "quiet": "progress=False", "prob": "summary(prob=) of the result"}
 """Flags that this package sets itself, and what to write in their place."""
 
 _HERE = frozenset({"dir", "progress"})

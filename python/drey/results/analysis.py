@@ -6,7 +6,7 @@ import json
 import os
 import shutil
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
@@ -23,6 +23,9 @@ if TYPE_CHECKING:
 
 PlotKind = Literal["interval", "trace", "rank", "pair", "energy", "density", "forecast", "check", "loss"]
 Look = Literal["light", "dark"]
+Scale = Literal["response", "link"]
+Contrast = Literal["pairwise", "first", "consecutive", "interaction"]
+Measure = Literal["difference", "ratio", "odds-ratio"]
 
 
 class _Analyses:
@@ -45,6 +48,8 @@ class _Analyses:
         by: str | None = None,
         at: Mapping[str, Any] | None = None,
         fitted_groups: bool = False,
+        marginal_means: bool = False,
+        scale: Scale = "response",
         slopes: bool = False,
         prob: float = 0.9,
     ) -> DataFrame:
@@ -60,6 +65,10 @@ class _Analyses:
             at: Values at which other columns are held, such as `{"week": 3}`.
             fitted_groups: Keep each row's group-level effects. By default they are 0, as with `re_formula = NA` in
                 brms.
+            marginal_means: Return estimated marginal means, as emmeans does, instead of averages over the rows. The
+                levels of the other factors then have equal weights, and numeric columns are at their means.
+            scale: `"response"` is in the units of the data, and a share for binomial counts. `"link"` is the linear
+                predictor.
             slopes: Return the average change in the outcome for one `step` of a numeric predictor instead.
             prob: The probability of the credible intervals.
 
@@ -69,7 +78,7 @@ class _Analyses:
             other keys of `drey effects --json`, such as `mediators`.
         """
         frames.pandas()
-        options = _effect_options(of, values, by, at, fitted_groups, prob)
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
         return frames.effects(json.loads(self._call("computing effects", "effects", json=True, **options)), slopes)
 
     @briefly
@@ -81,45 +90,165 @@ class _Analyses:
         by: str | None = None,
         at: Mapping[str, Any] | None = None,
         fitted_groups: bool = False,
+        marginal_means: bool = False,
+        scale: Scale = "response",
         prob: float = 0.9,
         look: Look = "light",
     ) -> Plot:
         """Plots marginal effects, like `conditional_effects` of brms. See `effects` and `plot` for the arguments."""
-        options = _effect_options(of, values, by, at, fitted_groups, prob)
-
-        def render(path: str) -> None:
-            self._call("computing effects", "effects", to=path, look=look, **options)
-
-        return Plot(_rendered(render, "plot.svg"), render)
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        return self._effects_plot(look=look, **options)
 
     @briefly
-    def prediction_table(self, data: Any = None, *, new_groups: bool = False) -> DataFrame:
+    def contrasts(
+        self,
+        of: str,
+        *,
+        contrast: Contrast = "pairwise",
+        measure: Measure = "difference",
+        values: Iterable[Any] | None = None,
+        by: str | None = None,
+        at: Mapping[str, Any] | None = None,
+        fitted_groups: bool = False,
+        marginal_means: bool = False,
+        scale: Scale = "response",
+        prob: float = 0.9,
+    ) -> DataFrame:
+        """Compares the expected outcomes that `effects` returns, like `contrast` of emmeans.
+
+        See `effects` for the other arguments.
+
+        Args:
+            of: The column whose values are compared.
+            contrast: `"pairwise"` compares all pairs, `"first"` each value with the first, and `"consecutive"` each
+                with the one before. `"interaction"` gives differences of differences: it compares the pairwise
+                contrasts between the values of `by`.
+            measure: How two values are compared. An odds ratio needs an outcome that is a probability or a share.
+
+        Returns:
+            A row for each outcome, value of `by` and `contrast`, with the statistics of `hypothesis`. `probability`
+            is that of a difference above 0, or of a ratio above 1.
+        """
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        return self._estimates("effects", contrast=contrast, measure=measure, **options)
+
+    @briefly
+    def plot_contrasts(
+        self,
+        of: str,
+        *,
+        contrast: Contrast = "pairwise",
+        measure: Measure = "difference",
+        values: Iterable[Any] | None = None,
+        by: str | None = None,
+        at: Mapping[str, Any] | None = None,
+        fitted_groups: bool = False,
+        marginal_means: bool = False,
+        scale: Scale = "response",
+        prob: float = 0.9,
+        look: Look = "light",
+    ) -> Plot:
+        """Returns a forest plot of contrasts. See `contrasts` and `plot` for the arguments."""
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        return self._effects_plot(contrast=contrast, measure=measure, look=look, **options)
+
+    @briefly
+    def slopes(
+        self,
+        of: str,
+        *,
+        by: str | None = None,
+        contrast: Literal["pairwise", "first", "consecutive"] | None = None,
+        at: Mapping[str, Any] | None = None,
+        fitted_groups: bool = False,
+        marginal_means: bool = False,
+        scale: Scale = "response",
+        prob: float = 0.9,
+    ) -> DataFrame:
+        """Returns the derivative of the expected outcome with respect to a numeric column, like `emtrends` of emmeans.
+
+        See `effects` for the other arguments, and `contrasts` for the result.
+
+        Args:
+            of: The numeric column.
+            contrast: Compare the slopes between the values of `by` instead.
+        """
+        options = _effect_options(of, None, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        return self._estimates("effects", slope=True, contrast=contrast, **options)
+
+    @briefly
+    def hypothesis(self, *expressions: str | Iterable[str], prob: float = 0.9) -> DataFrame:
+        """Evaluates expressions of parameters for each draw, like `hypothesis` of brms. It takes any kind of model.
+
+        Args:
+            expressions: Quantities or comparisons, such as `"exp(a) / exp(b) > 1.1"`, or lists of them. Parameters
+                are named as in the summary.
+            prob: The probability of the credible intervals.
+
+        Returns:
+            A row for each `hypothesis`, with `mean`, `sd`, `median`, `q5`, `q95`, `probability`, `mcse_mean`,
+            `ess_bulk` and `r_hat`. The estimate of a comparison is that of its left side minus its right side, and
+            `probability` is the posterior probability that it holds. `attrs["notes"]` has the command's notes.
+        """
+        return self._estimates("hypothesis", [text for some in expressions for text in _names(some) or ()], prob=prob)
+
+    @briefly
+    def r2(self, *, prob: float = 0.9) -> DataFrame:
+        """Returns the Bayesian R² of a run of `drey.formula`, like `bayes_R2` of brms.
+
+        Args:
+            prob: The probability of the credible intervals.
+
+        Returns:
+            A row for each `outcome` and `statistic`, with the columns of `hypothesis`. A multilevel model has a
+            conditional and a marginal R², and the intraclass correlation (ICC) of each grouping factor.
+        """
+        return self._estimates("r2", prob=prob).drop(columns="probability")
+
+    @briefly
+    def prediction_table(
+        self,
+        data: Any = None,
+        *,
+        new_groups: bool = False,
+        expected: bool = False,
+        scale: Scale = "response",
+        population: bool = False,
+        prob: float = 0.9,
+    ) -> DataFrame:
         """Returns rows of data with a summary of the posterior predictive distribution of each.
 
         Args:
             data: The rows to predict: a data frame, a dict of arrays or the path of a file. By default the fitted
                 rows. A NumPyro, PyMC or Bambi model predicts other rows with `predict` only.
             new_groups: Draw the effects of groups that were not fitted from the model.
+            expected: Predict a formula's expected outcome instead of a new observation, like `posterior_epred` of
+                brms. The columns then begin with `y_expected`, or with `y_share` for binomial counts.
+            scale: `"link"` predicts a formula's linear predictor, `y_link`, like `posterior_linpred` of brms.
+            population: Set a formula's group-level effects to 0, as with `re_formula = NA` in brms.
+            prob: The probability of the intervals.
 
         Returns:
             The columns of the data, followed for an outcome `y` by `y_mean`, `y_sd`, `y_q5` and `y_q95` in the units
             of the data. A categorical outcome has the probability of each category instead, as `y=yes`.
         """
-        return self._prediction_table(data=data, new_groups=new_groups or None)
+        kind = prediction_kind(expected, scale, population)
+        return self._prediction_table(data=data, new_groups=new_groups or None, prob=prob, **kind)
 
     @briefly
-    def forecast(self, ahead: int) -> DataFrame:
+    def forecast(self, ahead: int, *, prob: float = 0.9) -> DataFrame:
         """Predicts the time steps that follow the fitted rows, for each series in the data.
 
         If the model needs future values of other predictors, pass those rows to `prediction_table` instead.
 
         Args:
             ahead: The number of steps: days, if the data have a row for each day.
+            prob: The probability of the intervals.
 
         Returns:
             A row for each series and step, with the columns of `prediction_table`.
         """
-        return self._prediction_table(ahead=ahead)
+        return self._prediction_table(ahead=ahead, prob=prob)
 
     @briefly
     def plot(
@@ -224,6 +353,19 @@ class _Analyses:
         with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
             return commands.run(task, command, *flags.arguments(options, scratch, command), scratch=scratch)
 
+    def _estimates(self, command: str, operands: Sequence[str] = (), /, **options: Any) -> DataFrame:
+        frames.pandas()
+        commands = Commands(self._run_directory(), self.told)
+        arguments = flags.arguments({"json": True, **options}, "", command)  # none of them is a file
+        result = json.loads(commands.run("computing estimates", command, *arguments, operands=operands))
+        return frames.estimates(result, {"by": options.get("by") or "by"})
+
+    def _effects_plot(self, **options: Any) -> Plot:
+        def render(path: str) -> None:
+            self._call("computing effects", "effects", to=path, **options)
+
+        return Plot(_rendered(render, "plot.svg"), render)
+
     def _prediction_table(self, **rows: Any) -> DataFrame:
         frames.pandas()
         with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
@@ -247,13 +389,20 @@ def _names(names: str | Iterable[str] | None) -> list[str] | None:
 
 
 def _effect_options(
-    of: str, values: Iterable[Any] | None, by: str | None, at: Mapping[str, Any] | None, fitted: bool, prob: float
+    of: str, values: Iterable[Any] | None, by: str | None, at: Mapping[str, Any] | None, prob: float
 ) -> dict[str, Any]:
-    if isinstance(values, str):
-        values = [values]
-    texts = None if values is None else [str(value) for value in values]
     held = [f"{name}={value}" for name, value in (at or {}).items()]
-    return {"of": of, "values": texts, "by": by, "at": held, "fitted_groups": fitted, "prob": prob}
+    return {"of": of, "values": _names(values), "by": by, "at": held, "prob": prob}
+
+
+def _averaging(fitted_groups: bool, marginal_means: bool, scale: Scale) -> dict[str, Any]:
+    return {"fitted_groups": fitted_groups, "marginal_means": marginal_means, "scale": scale}
+
+
+def prediction_kind(expected: bool, scale: Scale, population: bool) -> dict[str, Any]:
+    """Returns the options of `drey predict` for anything but a new observation in the row's own groups."""
+    options = {"expected": expected, "scale": scale != "response" and scale, "population": population}
+    return {name: value for name, value in options.items() if value}
 
 
 def _rendered(render: Render, name: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import threading
+from collections.abc import Sequence
 
 from drey import messages, process
 from drey import progress as displays
@@ -14,13 +15,13 @@ class Commands:
     def __init__(self, directory: str, told: set[str]) -> None:
         self._directory, self._told = directory, told
 
-    def run(self, what: str, *arguments: str, scratch: str | None = None) -> str:
+    def run(self, what: str, *arguments: str, scratch: str | None = None, operands: Sequence[str] = ()) -> str:
         """Is call for a command that may take more than a moment: what says what is being done."""
         display = displays.display(True)
         late = threading.Timer(1, display.show, (what, 0))
         late.start()
         try:
-            outcome = process.run([*arguments, "--", self._directory])
+            outcome = process.run([*arguments, "--", self._directory, *operands])
         finally:
             late.cancel()
             late.join()

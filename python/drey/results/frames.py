@@ -68,6 +68,22 @@ def effects(result: Mapping[str, Any], slopes: bool) -> DataFrame:
     return table
 
 
+def estimates(result: Mapping[str, Any], names: Mapping[str, str] | None = None) -> DataFrame:
+    """Returns the JSON of hypotheses, contrasts, slopes or R² as a table. `names` renames columns of labels."""
+    pd = pandas()
+    columns = []
+    for key, first in result["rows"][0].items():
+        values = [row[key] for row in result["rows"]]
+        name = (names or {}).get(key, key)
+        if not isinstance(first, str):
+            columns.append(pd.Series(values, name=name, dtype=float))
+        else:
+            columns.append(_labels(values, name) if key == "by" else pd.Series(values, name=name))
+    table = pd.concat(columns, axis=1)
+    table.attrs.update(prob=result["prob"], notes=result["notes"])
+    return table
+
+
 def _labels(texts: list[str], name: str) -> Any:
     """Returns values of a column as numbers or dates if they all are. A category such as 007 stays text."""
     pd = pandas()

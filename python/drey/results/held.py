@@ -11,7 +11,7 @@ import drey
 from drey.errors import InputError
 from drey.results.groups import DRAWN, Group, Groups, columns
 from drey.results.posterior import Posterior
-from drey.results.summary import COLUMNS, Summary
+from drey.results.summary import Summary, quantile_names, statistics
 
 if TYPE_CHECKING:
     from drey.origins import Origin
@@ -26,24 +26,26 @@ class Held(Posterior):
         """run is what run.json has of a run: the model, the seed, the settings. of is that run, whose directory goes with it."""
         vars(self).update(directory=of.directory if of else "memory", told=set(), run=run, _of=of, _program={}, _drawn=_InMemory(groups))
 
-    def predict(self, data: Any = None, new_groups: bool = False) -> Posterior:
+    def predict(self, data: Any = None, new_groups: bool = False, **kind: Any) -> Posterior:
         """Refuses: only the draws of a run predict."""
         raise InputError("these draws were made from a model or a run: predict from the run itself")
 
     def _run_directory(self) -> str:
         raise InputError("these draws were made in Python and are not stored: call this method of the run itself, or use ArviZ")
 
-    def summary(self) -> Summary:
+    def summary(self, prob: float = 0.9) -> Summary:
         """Returns a table of the draws: means, standard deviations and quantiles."""
         import numpy as np
 
-        parameters = {}
+        if not 0 < prob < 1:
+            raise InputError(f"prob={prob}: want more than 0 and less than 1")
+        parameters, (lower, upper) = {}, quantile_names(prob)
         for name, x in columns(self._drawn.drawn()).items():
             if name not in DRAWN:
-                low, median, high = np.quantile(x, (0.05, 0.5, 0.95))
-                known = {"mean": x.mean(), "sd": x.std(ddof=1), "median": median, "q5": low, "q95": high}
-                parameters[name] = dict.fromkeys(COLUMNS) | {k: float(v) for k, v in known.items()}
-        return Summary({"parameters": parameters})
+                low, median, high = np.quantile(x, ((1 - prob) / 2, 0.5, (1 + prob) / 2))
+                known = {"mean": x.mean(), "sd": x.std(ddof=1), "median": median, lower: low, upper: high}
+                parameters[name] = dict.fromkeys(statistics(prob)) | {k: float(v) for k, v in known.items()}
+        return Summary({"parameters": parameters}, prob)
 
 
 def from_prior(origin: Origin, model: str) -> Held:

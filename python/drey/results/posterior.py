@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from drey import flags, process
 from drey.errors import InputError, briefly
 from drey.results import labelled
-from drey.results.analysis import _Analyses
+from drey.results.analysis import Scale, _Analyses, prediction_kind
 from drey.results.archived import local_directory
 from drey.results.commands import Commands
 from drey.results.groups import Groups, columns, joined
@@ -53,26 +53,31 @@ class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
             return dict(json.load(file))
 
     @briefly
-    def summary(self) -> Summary:
-        """Returns a table of the parameters: means, quantiles, effective sample sizes, R-hat."""
-        return Summary(json.loads(process.call("summary", "--json", "--", self.directory)))
+    def summary(self, prob: float = 0.9) -> Summary:
+        """Returns a table of the parameters: means, credible intervals of probability prob, effective sample sizes, R-hat."""
+        return Summary(json.loads(process.call("summary", "--json", f"--prob={prob}", "--", self.directory)), prob)
 
     @briefly
-    def predict(self, data: Any = None, new_groups: bool = False) -> Posterior:
+    def predict(
+        self, data: Any = None, new_groups: bool = False, *, expected: bool = False, scale: Scale = "response", population: bool = False
+    ) -> Posterior:
         """Returns observations that the model predicts, one for each draw: its own again, or those of other rows of data.
 
         data are a dict of arrays, a table or a file; for a model in Python, a dict or a table of its arguments or of PyMC's data, and it
         predicts with the functions that NumPyro or PyMC have for that. What a group that the run hadn't has for itself is drawn from the
-        model with new_groups.
+        model with new_groups. For a formula, expected, scale and population are as in prediction_table.
         """
+        kind = prediction_kind(expected, scale, population)
+        if kind and self._origin is not None:
+            raise InputError("expected=, scale= and population= need a run of drey.formula: declare a deterministic site instead")
         if self._origin is not None and (data is not None or self._drawn.drawn_in_python("predictive")):
             return self._predicted_in_python(data, new_groups)
         if data is not None and self._program:
             raise InputError(_ELSEWHERE)
         place = tempfile.mkdtemp(prefix="drey-")
-        path = os.path.join(place, "posterior_predictive" if data is None else "predictions")
+        path = os.path.join(place, "posterior_predictive" if data is None and not kind else "predictions")
         try:
-            options = {"data": data, "new_groups": new_groups or None, "out": path}
+            options = {"data": data, "new_groups": new_groups or None, "out": path, **kind}
             self._commands.run("drawing predictions", "predict", *flags.arguments(options, place), scratch=place)
             out = Posterior(path)
             out._program = self._program  # predictions keep none

@@ -10,16 +10,28 @@ from typing import Any
 _SHOWN = 60
 """How many parameters are shown at most."""
 
-COLUMNS = ("mean", "sd", "median", "q5", "q95", "ess_bulk", "ess_tail", "r_hat", "mcse_mean")
+
+def quantile_names(prob: float) -> tuple[str, str]:
+    """Returns the program's names for the ends of a central interval: q5 and q95 for 0.9."""
+    percent = round((1 - prob) / 2 * 1e8) / 1e6
+    return f"q{percent}".removesuffix(".0"), f"q{100 - percent}".removesuffix(".0")
+
+
+def statistics(prob: float) -> tuple[str, ...]:
+    """Returns the columns of the table."""
+    return ("mean", "sd", "median", *quantile_names(prob), "ess_bulk", "ess_tail", "r_hat", "mcse_mean")
 
 
 class Summary(Mapping[str, Mapping[str, float]]):
     """What is known of each parameter, by its name: summary["mu"]["mean"], summary["a[Linz]"]["sd"]. As text, and in a notebook, it is a table."""
 
-    def __init__(self, told: Mapping[str, Any]) -> None:
+    def __init__(self, told: Mapping[str, Any], prob: float = 0.9) -> None:
         self.run = {k: v for k, v in told.items() if k != "parameters"}
         """What `drey summary --json` says of the run as a whole."""
-        self._parameters = {name: {k: float("nan") if x is None else x for k, x in p.items()} for name, p in told["parameters"].items()}
+        self._parameters = {
+            name: {k: float("nan") if x is None else x for k, x in p.items() if k != "label"} for name, p in told["parameters"].items()
+        }
+        self._columns = statistics(prob)
         self._labels: Mapping[str, str] = told.get("labels", {})
         self._names = {label: name for name, label in self._labels.items()}
 
@@ -33,7 +45,7 @@ class Summary(Mapping[str, Mapping[str, float]]):
         return len(self._parameters)
 
     def _rows(self) -> Iterator[list[str]]:
-        columns = [column for column in COLUMNS if any(p[column] == p[column] for p in self._parameters.values())] or COLUMNS
+        columns = [column for column in self._columns if any(p[column] == p[column] for p in self._parameters.values())] or self._columns
         yield ["", *columns]  # without those that say nothing of draws that no chain made
         for name, p in itertools.islice(self._parameters.items(), _SHOWN):
             yield [self._labels.get(name, name), *(_number(column, p[column]) for column in columns)]

@@ -48,6 +48,43 @@ def test_effects(post, data):
         post.effects("prize")
 
 
+def test_contrasts_and_slopes(post, data):
+    draws = post.to_pandas()
+    table = post.contrasts("shop", prob=0.95)
+    assert list(table.contrast) == ["Linz - Enns, Nord"] and table.probability[0] == 1
+    assert table["q2.5"][0] == pytest.approx(draws["shop[Linz]"].quantile(0.025))
+    low = draws.Intercept + draws.price + draws["shop[Linz]"] / 2
+    ratios = post.contrasts("price", values=[1, 2], measure="ratio", marginal_means=True)
+    assert ratios["mean"][0] == pytest.approx((1 + draws.price / low).mean())
+    assert post.effects("price", values=[1], marginal_means=True)["mean"][0] == pytest.approx(low.mean())
+    slopes = post.slopes("price", by="shop")
+    assert list(slopes.shop) == ["Enns, Nord", "Linz"] and slopes["mean"][1] == pytest.approx(draws.price.mean())
+    assert "Linz - Enns, Nord" in texts(post.plot_contrasts("shop"))
+    with pytest.raises(drey.InputError, match="no odds ratio"):
+        post.contrasts("shop", measure="odds-ratio")
+
+
+def test_hypothesis_and_r2(post, data):
+    draws = post.to_pandas()
+    table = post.hypothesis("-price > 0.5", ["shop[Linz] / sigma"], prob=0.8)
+    assert table.probability[0] == pytest.approx((draws.price < -0.5).mean()) and np.isnan(table.probability[1])
+    assert table.q90[1] == pytest.approx((draws["shop[Linz]"] / draws.sigma).quantile(0.9))
+    with pytest.raises(drey.InputError, match="prize"):
+        post.hypothesis("prize > 0")
+    fit = post.predict(expected=True)["y_expected"].reshape(-1, DAYS)
+    r2 = fit.var(1) / (fit.var(1) + (data.y.to_numpy() - fit).var(1))
+    assert post.r2().set_index("statistic")["mean"]["R2"] == pytest.approx(r2.mean())
+
+
+def test_intervals_of_any_probability(post):
+    draws, summary = post.to_pandas(), post.summary(0.95)
+    assert summary["shop[Linz]"]["q97.5"] == pytest.approx(draws["shop[Linz]"].quantile(0.975))
+    assert "q2.5" in repr(summary) and "label" not in summary["shop[Linz]"]
+    table = post.prediction_table(pd.DataFrame({"price": [None, 2.0], "shop": "Enns, Nord"}), expected=True, prob=0.5)
+    assert np.isnan(table.y_expected_mean[0])
+    assert table.y_expected_q75[1] == pytest.approx((draws.Intercept + 2 * draws.price).quantile(0.75), rel=1e-5)
+
+
 def test_prediction_table(post, data):
     rows = pd.DataFrame({"price": [1.0, 9.0], "shop": "Linz"}, index=["cheap", "dear"])
     table = post.prediction_table(rows)

@@ -205,7 +205,7 @@ def test_why_arviz_is_not_imported(directory, monkeypatch):
 
 
 def test_tables_escape_names():
-    columns = dict.fromkeys(drey.results.summary.COLUMNS, 1.0)
+    columns = dict.fromkeys(drey.results.summary.statistics(0.9), 1.0)
     text = drey.results.Summary({"parameters": {"a[<b>&]": columns}, "labels": {"a[<b>&]": "<script>"}})._repr_html_()
     assert "&lt;script&gt;" in text and "<script>" not in text
 
