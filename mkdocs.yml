@@ -67,6 +67,8 @@ nav:
       - workflow/diagnostics.md
       - workflow/predictions.md
       - workflow/marginal-effects.md
+      - workflow/contrasts.md
+      - workflow/hypotheses.md
       - workflow/cross-validation.md
       - workflow/prior-sensitivity.md
       - workflow/reports.md
