@@ -27,6 +27,7 @@ type Task struct {
 	Statics  map[string]int      `json:"statics,omitempty"`
 	Groups   map[string][]string `json:"groups,omitempty"`   // factor levels, by column name and by shared name
 	Replaced map[string]bool     `json:"replaced,omitempty"` // set by WithRows
+	Variant  *Variant            `json:"variant,omitempty"`  // set by Model.Variant
 
 	Before *Task              `json:"before,omitempty"` // set by WithRows: the training columns, statics and groups
 	Order  dataset.Succession `json:"order"`            // set by WithRows
@@ -109,6 +110,9 @@ func (f Function) outlined(t Task) (*Model, error) {
 	}
 	m := f.bound(t.Name, tensor.ParseDType(t.Float), b)
 	m.mixed, m.replaced, m.order = t.Mixed, t.Replaced, t.Order
+	if t.Variant != nil {
+		return m.Variant(*t.Variant)
+	}
 	if t.Before == nil {
 		return m, nil
 	}
@@ -126,6 +130,7 @@ func (m *Model) traced(t Task) (*Traced, error) { return m.tracer.Trace(m.task(t
 func (m *Model) task(t Task) Task {
 	t.Name, t.Float, t.Mixed, t.Order, t.Replaced = m.Name, m.Float.String(), m.mixed, m.order, m.replaced
 	t.describe(m)
+	t.Variant = m.variant
 	if m.before != nil {
 		t.Before = &Task{}
 		t.Before.describe(m.before)
@@ -135,8 +140,9 @@ func (m *Model) task(t Task) Task {
 
 // Signature returns a string that is equal for models of one Function that compile to the same programs. It encodes
 // everything about the data except the elements of the columns. ok is false if the programs may depend on those too.
+// For a variant, it identifies the results of WithValues.
 func (m *Model) Signature() (text string, ok bool) {
-	if m.ofData || m.outline == nil {
+	if m.variant == nil && (m.ofData || m.outline == nil) {
 		return "", false
 	}
 	b, err := json.Marshal(m.task(Task{}))

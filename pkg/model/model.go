@@ -55,6 +55,7 @@ type Model struct {
 	drawn    map[string]bool // discrete sites to sample instead of marginalising
 	points   bool            // see withPoints
 	part     bool            // set by Over
+	variant  *Variant        // set by Variant
 
 	complete   func(other Data) (Data, error) // see Bound
 	likelihood string                         // see Bound

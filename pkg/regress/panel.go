@@ -43,14 +43,16 @@ func (d panel) scan(kept, x tensor.Value, next func(found, x tensor.Value) tenso
 
 func pushInput(_, x tensor.Value) tensor.Value { return x }
 
-// LogProb scans the indices of the residuals instead of their values. That depends only on the data, so it runs once.
-func (d panel) LogProb(x tensor.Value) tensor.Value {
+func (d panel) LogProb(x tensor.Value) tensor.Value { return d.StepLogProb(x).Sum() }
+
+// StepLogProb scans the indices of the residuals instead of their values. That depends only on the data, so it runs once.
+func (d panel) StepLogProb(x tensor.Value) tensor.Value {
 	rows, n := d.by.Dim(0), d.initial.Size()
 	places := tensor.In(x, tensor.Iota(tensor.I32, 0, rows+n))
 	_, before, _ := d.scan(places.Slice(0, rows, rows+n).Reshape(d.initial.Shape()...), places.Slice(0, 0, rows), pushInput)
 	errors := x.Sub(d.mean)
 	expected := tensor.Concat(0, errors, d.initial.Reshape(n)).At(before).Dot(d.coefficients)
-	return dist.Normal(expected, d.sd).LogProb(errors).Sum()
+	return dist.Normal(expected, d.sd).LogProb(errors)
 }
 
 func (d panel) Sample(k rng.Key, sample ...int) tensor.Value {
