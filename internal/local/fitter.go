@@ -83,13 +83,15 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	if own {
 		defer func(first *chain.Program) { err = errors.Join(err, first.Close()) }(program)
 	}
-	program = program.WithData(p.Run.Bundle, p.Run.Columns)
+	program = program.WithDataAndSeed(p.Run.Bundle, p.Run.Columns, p.Chain.Seed)
 	defer func() { err = errors.Join(err, program.Close()) }()
 	d, err := sample(ctx, p, program, s.starts)
 	if err != nil {
 		return nil, err
 	}
-	d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
+	if !p.Config.SkipPriorCheck {
+		d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
+	}
 	return d, nil
 }
 

@@ -103,7 +103,9 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (resu
 	if err != nil {
 		return nil, err
 	}
-	d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
+	if !p.Config.SkipPriorCheck {
+		d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
+	}
 	return temporaryDraws{d, dir}, nil
 }
 

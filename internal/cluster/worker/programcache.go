@@ -47,6 +47,7 @@ func cacheKey(r *run, told string) (string, bool) {
 		return "", false
 	}
 	m.Columns, m.About, m.Files = nil, []byte(told), nil // the program's digest already covers the columns' shapes
+	m.Seed = 0                                           // an input of the program
 	code := r.job.Bundle.Code(r.job.Inits()...)
 	if code != "" {
 		m.Program = transport.Object{}

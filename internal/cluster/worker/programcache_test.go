@@ -27,11 +27,13 @@ func TestAlike(t *testing.T) {
 	j.Describe(manifest)
 	var a programCache
 	var failure error
+	var seed uint64
 	// borrow acquires the program for a kind of run. Each program fills a third of the cache.
-	borrow := func(seed uint64, compiles bool) *cachedProgram {
+	borrow := func(kind uint64, compiles bool) *cachedProgram {
 		t.Helper()
 		own, compiled := *manifest, false
-		own.Seed, own.Program = seed, transport.Object{Size: maxIdleText / 3}
+		seed++ // runs with different seeds share a program
+		own.Seed, own.Draws, own.Program = seed, kind, transport.Object{Size: maxIdleText / 3}
 		k := a.acquire(&run{manifest: &own, job: j}, "", func() (*chain.Program, error) {
 			if compiled = true; failure != nil {
 				return nil, failure
@@ -39,13 +41,13 @@ func TestAlike(t *testing.T) {
 			return chain.Compile(reference.Engine{}, j.Bundle, j.Columns, j.Config, j.Starts)
 		})
 		if _, err := k.program(); err != failure || compiled != compiles {
-			t.Fatalf("kind %d: compiled: %t, %v", seed, compiled, err)
+			t.Fatalf("kind %d: compiled: %t, %v", kind, compiled, err)
 		}
 		return k
 	}
-	use := func(seed uint64, compiles bool) {
+	use := func(kind uint64, compiles bool) {
 		t.Helper()
-		if err := a.release(borrow(seed, compiles)); err != nil {
+		if err := a.release(borrow(kind, compiles)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -53,8 +55,8 @@ func TestAlike(t *testing.T) {
 	use(0, true)
 	failure = nil
 	held := borrow(0, true)
-	for seed := range uint64(4) {
-		use(1+seed, true)
+	for kind := range uint64(4) {
+		use(1+kind, true)
 	}
 	use(0, false)
 	use(2, false)

@@ -162,7 +162,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	r.releaseProgram = func() error { return w.programs.release(k) }
 	p, err := k.program()
 	if err == nil {
-		r.program, r.job.Starts, r.watchdog = p.WithData(r.job.Bundle, r.job.Columns), k.starts, k.watchdog
+		r.program, r.job.Starts, r.watchdog = p.WithDataAndSeed(r.job.Bundle, r.job.Columns, cfg.Seed), k.starts, k.watchdog
 	}
 	return err
 }

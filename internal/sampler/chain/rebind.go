@@ -18,6 +18,13 @@ func (p *Program) WithData(b *bundle.Bundle, columns []dataset.Column) *Program 
 	return q
 }
 
+// WithDataAndSeed is like WithData, and also changes the seed.
+func (p *Program) WithDataAndSeed(b *bundle.Bundle, columns []dataset.Column, seed uint64) *Program {
+	q := p.WithData(b, columns)
+	q.cfg.Seed = seed
+	return q
+}
+
 // WithSeed is like WithData, but changes only the seed.
 func (p *Program) WithSeed(seed uint64) *Program {
 	q := p.with(p.columns)

@@ -25,6 +25,7 @@ type Model struct {
 	Replaced   bool          // its data differ from those in a Whole File
 	Rows       *Rows         // all rows, if the model holds only the first ones; otherwise nil
 	Debugger   Debugger      // nil unless the model's language has one
+	Seed       *uint64       // in a Series, the seed for these data; nil for that of the Series
 	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
 	// and unavailable predictive draws.
 	Notice func(line string)

@@ -68,6 +68,9 @@ func (s *Series) Plan(m Model) (Member, error) {
 	if out.Plan = &p; p.Model.Model != m.Model {
 		p.Model, p.Run = m, m.Whole(p.Run.Bundle)
 	}
+	if m.Seed != nil {
+		p.Config.Seed, p.Chain.Seed, out.Outlined.Seed = m.Seed, *m.Seed, *m.Seed
+	}
 	if t.general == nil {
 		return out, nil
 	}
