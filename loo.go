@@ -31,12 +31,16 @@ func (p *Posterior) LogLikelihood(ctx context.Context) (*Posterior, error) {
 
 // LOO estimates a model's out-of-sample predictive accuracy by Pareto-smoothed importance sampling leave-one-out
 // cross-validation (PSIS-LOO; Vehtari, Gelman and Gabry 2017), as ArviZ does. It prints as the table of drey loo.
+// [Posterior.KFold] returns one too, without Pareto k values.
 type LOO struct {
 	ELPD                float64 // expected log predictive density of all observations: larger is better
 	SE                  float64 // its standard error
 	EffectiveParameters float64
 	GoodK               float64 // the largest reliable ParetoK
 	Observations        []Observation
+	Refits              int // the number of refits behind the estimate
+	UnconvergedRefits   int // those with an R-hat above 1.05
+	DivergentRefits     int // those with divergences
 
 	estimate *loo.Estimate
 }
@@ -45,7 +49,7 @@ type LOO struct {
 type Observation struct {
 	Name    string  // flat: obs[3]
 	ELPD    float64 // log predictive density
-	ParetoK float64 // ELPD is unreliable if this is above LOO.GoodK, or NaN
+	ParetoK float64 // ELPD is unreliable if this is above LOO.GoodK, or NaN, unless it comes from a refit
 }
 
 // LOO cross-validates the observations of a site; "" means the only observed site.
@@ -61,11 +65,22 @@ func (p *Posterior) LOO(ctx context.Context, site string) (*LOO, error) {
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
+	return newLOO(e), nil
+}
+
+func newLOO(e *loo.Estimate) *LOO {
 	out := &LOO{ELPD: e.LOO.ELPD, SE: e.LOO.SE, EffectiveParameters: e.LOO.EffectiveParameters, GoodK: e.LOO.GoodK, estimate: e}
 	for i, name := range e.Names() {
-		out.Observations = append(out.Observations, Observation{name, e.LOO.Pointwise[i], e.LOO.ParetoK[i]})
+		o := Observation{Name: name, ELPD: e.LOO.Pointwise[i]}
+		if e.Method() == loo.LeaveOneOut {
+			o.ParetoK = e.LOO.ParetoK[i]
+		}
+		out.Observations = append(out.Observations, o)
 	}
-	return out, nil
+	if r := e.Refits; r != nil {
+		out.Refits, out.UnconvergedRefits, out.DivergentRefits = r.Count, r.Unconverged, r.Divergent
+	}
+	return out
 }
 
 // String returns the table.
@@ -75,7 +90,7 @@ func (l *LOO) String() string {
 	return b.String()
 }
 
-// Comparison ranks models of the same data by PSIS-LOO, the best first. It prints as the table of drey compare.
+// Comparison ranks models of the same data by cross-validation, the best first. It prints as the table of drey compare.
 type Comparison struct {
 	Models []Compared
 

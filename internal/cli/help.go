@@ -20,7 +20,7 @@ const (
 )
 
 var groups = []struct{ id, title string }{
-	{modelGroup, "Fitting a model"}, {checkGroup, "Checking and comparing"}, {clusterGroup, "Clusters"}, {"", "Other"},
+	{modelGroup, "Fitting a model"}, {checkGroup, "Checking"}, {clusterGroup, "Clusters"}, {"", "Other"},
 }
 
 // grouped assigns commands to a help group, and wraps their long descriptions to the width of a terminal.

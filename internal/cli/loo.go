@@ -10,25 +10,54 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-func (c *command) loo() *cobra.Command {
-	site, asJSON, keep, out, cluster := "", false, false, "", c.cluster()
+func addFolds(f *pflag.FlagSet, v *refit.Validation) {
+	f.IntVar(&v.Folds, "folds", 0, "number of folds for K-fold cross-validation (default: 10, or one per group or time point)")
+	f.StringVar(&v.By, "by", "", "hold out whole groups of this `column`")
+	f.StringVar(&v.Time, "time", "", "leave-future-out: predict each time in this `column` from the earlier ones; row means the row order")
+	f.IntVar(&v.Initial, "initial", 0, "number of time points before the first prediction (default: half)")
+	f.Uint64Var(&v.Seed, "seed", 0, "random seed of the folds")
+	f.StringVar(&v.File, "data", "", "data `file` with the column for --by or --time, if the model does not read it")
+}
+
+// pool returns the fitters of the cluster that --cluster names, or else of this machine.
+func (c *command) pool(cluster *clusterFlags) refit.Pool {
+	return func(ctx context.Context, cfg plan.Config, fits int, use func(refit.Fitter) error) error {
+		return c.withFitter(ctx, cluster, cfg, fits, use)
+	}
+}
+
+// locating returns the flags that find a run. A local run is used even with --cluster, which then only does the refits.
+func (c *clusterFlags) locating(args []string) *clusterFlags {
+	out := *c
+	if len(args) > 0 && takesRun(nil, args[0]) {
+		out.url = ""
+	}
+	return &out
+}
+
+// validate returns the command loo, or kfold if folds is set.
+func (c *command) validate(folds bool) *cobra.Command {
+	v, site, asJSON, keep, out, cluster := &refit.Validation{}, "", false, false, "", c.cluster()
 	cmd := &cobra.Command{
 		Use: "loo [DIR] [flags]", Short: "Estimate predictive accuracy by cross-validation: PSIS-LOO, WAIC", Args: optional("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return cluster.withOpenRun(cmd, args, func(r *fitted.Run) error {
+			return cluster.locating(args).withOpenRun(cmd, args, func(r *fitted.Run) error {
 				if keep || out != "" {
 					return c.saveLikelihood(cmd.Context(), r, out)
 				}
-				e, err := r.LOO(cmd.Context(), site)
+				e, err := v.Run(cmd.Context(), r, site, c.pool(cluster))
 				if err != nil {
 					return suggestSite(err)
 				}
@@ -42,15 +71,21 @@ func (c *command) loo() *cobra.Command {
 	cmd.Flags().SortFlags = false
 	cmd.Flags().StringVar(&site, "site", "", "observed `site` to predict (default: the only one)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	cmd.Flags().BoolVar(&keep, "keep", false, "instead save the pointwise log likelihood in DIR/"+store.LogLikelihood+", for export")
-	cmd.Flags().StringVar(&out, "out", "", "save the pointwise log likelihood in this `directory`")
+	if v.KFold = folds; folds {
+		cmd.Use, cmd.Short = "kfold [DIR] [flags]", "Cross-validate by refitting: K-fold, by group, leave-future-out"
+		addFolds(cmd.Flags(), v)
+	} else {
+		cmd.Flags().BoolVar(&v.Refit, "refit", false, "refit without each observation whose Pareto k is too high")
+		cmd.Flags().BoolVar(&keep, "keep", false, "instead save the pointwise log likelihood in DIR/"+store.LogLikelihood+", for export")
+		cmd.Flags().StringVar(&out, "out", "", "save the pointwise log likelihood in this `directory`")
+	}
 	cluster.add(cmd.Flags())
 	return cmd
 }
 
 func (c *command) compare() *cobra.Command {
 	var sites []string
-	asJSON, cluster := false, c.cluster()
+	v, asJSON, cluster := &refit.Validation{}, false, c.cluster()
 	cmd := &cobra.Command{
 		Use: "compare DIR DIR... [flags]", Short: "Compare models of the same data by cross-validation", Args: compareArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -64,9 +99,9 @@ func (c *command) compare() *cobra.Command {
 					site = sites[min(i, len(sites)-1)]
 				}
 				others := strings.Join(slices.Delete(slices.Clone(args), i, i+1), " ")
-				err := cluster.withDirectory(cmd.Context(), args[i:i+1], func(at runLocation) error {
+				err := cluster.locating(args[i:]).withDirectory(cmd.Context(), args[i:i+1], func(at runLocation) error {
 					return c.withRun("compare "+others, at, func(r *fitted.Run) error {
-						e, err := r.LOO(cmd.Context(), site)
+						e, err := v.Run(cmd.Context(), r, site, c.pool(cluster))
 						if err != nil {
 							return suggestSite(err)
 						}
@@ -92,6 +127,8 @@ func (c *command) compare() *cobra.Command {
 	cmd.Flags().SortFlags = false
 	cmd.Flags().StringSliceVar(&sites, "site", nil, "observed `sites` to predict: one for all runs, or one per run (default: the only one)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
+	cmd.Flags().BoolVar(&v.Refit, "refit", false, "compute elpd_loo by refits where Pareto k is too high")
+	addFolds(cmd.Flags(), v)
 	cluster.add(cmd.Flags())
 	return cmd
 }

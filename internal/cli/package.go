@@ -45,7 +45,7 @@ func (c *command) withPackages(ctx context.Context, args []string) error {
 }
 
 // modelCommands take a model as their argument, which may be a Go package.
-var modelCommands = []string{"run", fitCommand, "check", submitCommand, "predict", "graph"}
+var modelCommands = []string{"run", fitCommand, "check", submitCommand, "predict", "graph", "calibrate"}
 
 // packageOf returns the Go package that a command line names as its model.
 func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, ok bool, err error) {
@@ -57,7 +57,7 @@ func (c *command) packageOf(root *cobra.Command, args []string) (p userPackage, 
 	if i < 0 || c.isText(rest[i]) || slices.ContainsFunc(c.Models, func(m Model) bool { return m.Name == rest[i] }) {
 		return p, false, nil
 	}
-	if cmd.Name() == "predict" && takesRun(rest, rest[i]) {
+	if cmd.Name() == "predict" && takesRun(rest, rest[i]) || cmd.Name() == "calibrate" && takesRun(nil, rest[i]) {
 		return p, false, nil
 	}
 	p.word, p.args = rest[i], slices.Concat(strings.Fields(cmd.CommandPath())[1:], rest[:i], rest[i+1:])

@@ -56,7 +56,7 @@ func (c *command) root() *cobra.Command {
 	root.Example = examples(p)
 	root.AddGroup(&cobra.Group{ID: modelGroup}, &cobra.Group{ID: checkGroup}, &cobra.Group{ID: clusterGroup})
 	root.AddCommand(grouped(modelGroup, c.run(), c.fit(), c.check(), c.summary(), c.plot(), c.predict(), c.export(), c.resume(), c.extend())...)
-	root.AddCommand(grouped(checkGroup, c.document(), c.model(), c.loo(), c.compare(), c.sensitivity(), c.hypothesis())...)
+	root.AddCommand(grouped(checkGroup, c.document(), c.model(), c.validate(false), c.validate(true), c.compare(), c.calibrate(), c.sensitivity(), c.hypothesis())...)
 	root.AddCommand(grouped(clusterGroup, c.submit(), c.ls(), c.watch(), c.logs(), c.stop(), c.pull(), c.rm())...)
 	if p.builtInCommands != nil {
 		cluster, others := p.builtInCommands(c)

@@ -3,12 +3,13 @@ package loo
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Compare compares models by their PSIS-LOO estimates for the same observations, in the order of estimates. names
+// Compare compares models by their cross-validation estimates for the same observations, in the order of estimates. names
 // identify the runs in errors.
 func Compare(names []string, estimates []*Estimate) ([]diag.Comparison, error) {
 	models := make([]diag.Predictive, len(estimates))
@@ -29,6 +30,12 @@ func (e *Estimate) mismatch(other *Estimate) string {
 			why = "; gp.Marginal and MultivariateNormal count a whole vector as one observation"
 		}
 		return fmt.Sprintf("the numbers of observations differ: %d (%s) and %d (%s)%s", n, e.Site.Name, m, other.Site.Name, why)
+	}
+	if e.Method() != other.Method() {
+		return fmt.Sprintf("the first has an elpd_%s, and the second an elpd_%s", e.Method(), other.Method())
+	}
+	if e.Method() != LeaveOneOut && !slices.Equal(e.Refits.Fold, other.Refits.Fold) {
+		return "their folds differ: give both the same options and seed"
 	}
 	if len(e.Observed)/e.Site.Size() != len(other.Observed)/other.Site.Size() {
 		return fmt.Sprintf("an observation has %d elements in the first (%s) and %d in the second (%s)",

@@ -39,6 +39,7 @@ type Estimate struct {
 	Weighted    bool   // the log likelihood of each observation is multiplied by a weight
 	// Failed lists the convergence diagnostics that the run fails. Callers set it for comparisons; "" if there are none.
 	Failed string
+	Refits *Refits // nil if the model was not refitted
 }
 
 // Estimate computes PSIS-LOO and WAIC for an observed site; "" means the only one.
@@ -52,20 +53,27 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 		return nil, err
 	}
 	defer e.close()
-	out := &Estimate{Site: s.describe(at), Draws: e.chains * e.draws}
-	if s := d.Run().Settings; settings.TraitsOf(s.Kernel).Variational {
-		out.Guide = s.Guide
-	}
-	if info := s.manifest.Site(out.Site.Name); info != nil {
-		out.Weighted = info.Weighted
-	}
-	if out.Elements, out.Observed, err = e.observed(at); err != nil {
+	out, err := e.describe(d, at)
+	if err != nil {
 		return nil, err
 	}
 	if out.RelativeESS, err = relativeESS(ctx, d); err != nil {
 		return nil, err
 	}
 	out.LOO, out.WAIC, err = e.estimate(ctx, out.Elements, out.RelativeESS, max(1, max(maxHeld, int(freemem.Bytes()/4/8))/out.Draws))
+	return out, err
+}
+
+// describe returns an Estimate with the observations of the site at an index.
+func (e *evaluation) describe(d results.Draws, at int) (out *Estimate, err error) {
+	out = &Estimate{Site: e.source.describe(at), Draws: e.chains * e.draws}
+	if s := d.Run().Settings; settings.TraitsOf(s.Kernel).Variational {
+		out.Guide = s.Guide
+	}
+	if info := e.source.manifest.Site(out.Site.Name); info != nil {
+		out.Weighted = info.Weighted
+	}
+	out.Elements, out.Observed, err = e.observed(at)
 	return out, err
 }
 
@@ -175,7 +183,7 @@ func (e *Estimate) HighParetoK() []int {
 	k := e.LOO.ParetoK
 	var out []int
 	for i := range k {
-		if !(k[i] <= e.LOO.GoodK) {
+		if !(k[i] <= e.LOO.GoodK) && !e.Refitted(i) {
 			out = append(out, i)
 		}
 	}

@@ -18,6 +18,7 @@ type summary struct {
 	GoodK        store.Float `json:"good_k"`
 	Warning      bool        `json:"warning"`
 	Weighted     bool        `json:"weighted,omitempty"`
+	refitCounts
 }
 
 func (e *Estimate) summary() summary {
@@ -25,18 +26,22 @@ func (e *Estimate) summary() summary {
 	return summary{
 		Site: e.Site.Name, Observations: len(e.Elements), Draws: e.Draws,
 		ELPD: store.Float(l.ELPD), SE: store.Float(l.SE), P: store.Float(l.EffectiveParameters), GoodK: store.Float(l.GoodK), Warning: l.Unreliable,
-		Weighted: e.Weighted,
+		Weighted: e.Weighted, refitCounts: e.refitCounts(),
 	}
 }
 
 // MarshalJSON returns an object with the totals and, in rows, the pointwise estimates.
 func (e *Estimate) MarshalJSON() ([]byte, error) {
+	if e.Method() != LeaveOneOut {
+		return e.foldJSON()
+	}
 	type row struct {
 		Name    string      `json:"name"`
 		Label   string      `json:"label,omitempty"` // if it differs from Name
 		ELPD    store.Float `json:"elpd_loo"`
 		ParetoK store.Float `json:"pareto_k"`
 		WAIC    store.Float `json:"elpd_waic"`
+		Refit   bool        `json:"refit,omitempty"`
 	}
 	rows := make([]row, len(e.Elements))
 	labels := e.Labels()
@@ -44,7 +49,7 @@ func (e *Estimate) MarshalJSON() ([]byte, error) {
 		if labels[i] == name {
 			labels[i] = ""
 		}
-		rows[i] = row{name, labels[i], store.Float(e.LOO.Pointwise[i]), store.Float(e.LOO.ParetoK[i]), store.Float(e.WAIC.Pointwise[i])}
+		rows[i] = row{name, labels[i], store.Float(e.LOO.Pointwise[i]), store.Float(e.LOO.ParetoK[i]), store.Float(e.WAIC.Pointwise[i]), e.Refitted(i)}
 	}
 	return json.Marshal(struct {
 		summary
@@ -56,22 +61,33 @@ func (e *Estimate) MarshalJSON() ([]byte, error) {
 	}{e.summary(), store.Float(e.WAIC.ELPD), store.Float(e.WAIC.SE), store.Float(e.WAIC.EffectiveParameters), e.WAIC.Unreliable, rows})
 }
 
+// difference holds what a comparison adds to a model's totals.
+type difference struct {
+	Diff      store.Float `json:"elpd_diff"`
+	DSE       store.Float `json:"dse"`
+	Weight    store.Float `json:"weight"`
+	PseudoBMA store.Float `json:"pseudo_bma"`
+	Failed    string      `json:"failed_diagnostics,omitempty"`
+}
+
+func (e *Estimate) difference(c diag.Comparison) difference {
+	return difference{store.Float(c.ELPDDiff), store.Float(c.SEDiff), store.Float(c.Weight), store.Float(c.PseudoBMA), e.Failed}
+}
+
 // Table returns a comparison in the form for JSON, the best model first.
 func Table(names []string, estimates []*Estimate, compared []diag.Comparison) any {
+	if len(estimates) > 0 && estimates[0].Method() != LeaveOneOut {
+		return foldTable(names, estimates, compared)
+	}
 	type line struct {
 		Run  string `json:"run"`
 		Rank int    `json:"rank"`
 		summary
-		Diff      store.Float `json:"elpd_diff"`
-		DSE       store.Float `json:"dse"`
-		Weight    store.Float `json:"weight"`
-		PseudoBMA store.Float `json:"pseudo_bma"`
-		Failed    string      `json:"failed_diagnostics,omitempty"`
+		difference
 	}
 	out := make([]line, len(names))
 	for i, c := range compared {
-		out[c.Rank] = line{names[i], c.Rank, estimates[i].summary(), store.Float(c.ELPDDiff), store.Float(c.SEDiff), store.Float(c.Weight), store.Float(c.PseudoBMA),
-			estimates[i].Failed}
+		out[c.Rank] = line{names[i], c.Rank, estimates[i].summary(), estimates[i].difference(c)}
 	}
 	return map[string]any{"models": out}
 }

@@ -1,4 +1,5 @@
-// Package refit fits one model repeatedly: to each of many data sets, or warm-started from an earlier run.
+// Package refit fits one model repeatedly: to each of many data sets, without held-out observations for
+// cross-validation, or warm-started from an earlier run.
 package refit
 
 import (
@@ -20,6 +21,10 @@ type Fitter interface {
 	Concurrency() int
 }
 
+// A fit leaves megabytes of garbage and keeps almost nothing, so the collector would run for each one. A ballast of this
+// many bytes raises its threshold, and takes no memory because it is never written.
+const ballast = 64 << 20
+
 // DataSets are the data sets to fit.
 type DataSets struct {
 	Names []string
@@ -38,9 +43,7 @@ type Result struct {
 // Each fits the model to each data set, and returns the results in the order of the names. It keeps summaries, with
 // credible intervals of probability prob, and frees the draws. A data set that fails does not affect the others.
 func Each(ctx context.Context, f Fitter, sets DataSets, prob float64) ([]Result, error) {
-	// A fit leaves megabytes of garbage and keeps almost nothing, so the collector would run for each one. The ballast
-	// raises its threshold, and takes no memory because it is never written.
-	defer runtime.KeepAlive(make([]byte, 64<<20))
+	defer runtime.KeepAlive(make([]byte, ballast))
 	out := make([]Result, len(sets.Names))
 	return out, chain.ParallelOn(f.Concurrency(), len(out), func(_, i int) error {
 		name := sets.Names[i]

@@ -34,13 +34,16 @@ const weightsNote = "Note: the observations have weights, and each row is left o
 	"frequency weights, that leaves out all observations of the row at once: elpd_loo is too low, and its se and " +
 	"pareto_k too high. To leave out one at a time, repeat the rows instead of weighting them."
 
-// Estimate writes a PSIS-LOO estimate, and the observations with the highest Pareto k. place is the run's directory, if
-// it has one.
+// Estimate writes a cross-validation estimate, and the observations with the highest Pareto k. place is the run's
+// directory, if it has one.
 func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	var b strings.Builder
 	about := fmt.Sprintf("%s of %s, %s", Count(len(e.Elements), "observation"), e.Site.Name, Count(e.Draws, "draw"))
 	if place != "" {
 		about += ", in " + screen.Printable(place)
+	}
+	if e.Method() != loo.LeaveOneOut {
+		return foldEstimate(w, e, about)
 	}
 	wrap(&b, about)
 	b.WriteByte('\n')
@@ -54,11 +57,20 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 		wrap(&b, weightsNote)
 		b.WriteByte('\n')
 	}
-	if hopeless := unreliableLOO(e); hopeless != "" {
+	switch hopeless := unreliableLOO(e); {
+	case hopeless != "":
 		wrapWarning(&b, hopeless)
-		_, err := io.WriteString(w, b.String())
-		return err
+	case e.Refits != nil:
+		wrap(&b, strings.TrimSpace(refitNote(e)+" "+refitProblems(e.Refits)))
+	default:
+		writeParetoK(&b, e)
 	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// writeParetoK lists the observations with the highest Pareto k, or says that none is too high.
+func writeParetoK(b *strings.Builder, e *loo.Estimate) {
 	bad, names, k := e.HighParetoK(), screen.Names(e.Labels(), observationRoom), e.LOO.ParetoK
 	if len(bad) == 0 {
 		largest := 0
@@ -67,9 +79,8 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 				largest = i
 			}
 		}
-		wrap(&b, fmt.Sprintf("Every pareto_k is below %.2g (%s has the largest, %s): elpd_loo is reliable.", e.LOO.GoodK, names[largest], twoDecimals(k[largest])))
-		_, err := io.WriteString(w, b.String())
-		return err
+		wrap(b, fmt.Sprintf("Every pareto_k is below %.2g (%s has the largest, %s): elpd_loo is reliable.", e.LOO.GoodK, names[largest], twoDecimals(k[largest])))
+		return
 	}
 	rows := [][]string{{"", "pareto_k", "elpd_loo"}}
 	scalar := len(e.Observed) == e.Site.Size() && !math.IsNaN(e.Observed[e.Elements[bad[0]]])
@@ -83,14 +94,12 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 		}
 		rows = append(rows, row)
 	}
-	align(&b, rows)
+	align(b, rows)
 	if more := len(bad) - maxListed; more > 0 {
-		fmt.Fprintf(&b, "… and %d more, listed by --json\n", more)
+		fmt.Fprintf(b, "… and %d more, listed by --json\n", more)
 	}
 	b.WriteByte('\n')
-	wrapWarning(&b, highParetoKWarning(e, len(bad)))
-	_, err := io.WriteString(w, b.String())
-	return err
+	wrapWarning(b, highParetoKWarning(e, len(bad)))
 }
 
 // unreliableLOO says why an estimate is unreliable regardless of its Pareto k values, or returns "".
@@ -114,7 +123,7 @@ func highParetoKWarning(e *loo.Estimate, bad int) string {
 		have, them, right = "has", "it", "Is the value"
 	}
 	out := fmt.Sprintf("%d of %s %s a pareto_k above %.2g: elpd_loo is unreliable there, because removing %s would change the posterior too much. "+
-		"%s correct? If so, try a likelihood with heavier tails (StudentT, NegativeBinomial2), or fewer parameters per observation.",
+		"drey loo --refit computes it exactly. %s correct? If so, try a likelihood with heavier tails (StudentT, NegativeBinomial2), or fewer parameters per observation.",
 		bad, Count(len(e.Elements), "observation"), have, e.LOO.GoodK, them, right)
 	if e.LOO.GoodK < fullGoodK {
 		out += fmt.Sprintf(" With %d draws the threshold would be %.1f.", enoughDraws, fullGoodK)
@@ -129,7 +138,8 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 		order[c.Rank] = i
 	}
 	short := screen.Names(trimCommonDir(names), nameRoom)
-	rows, unsure := [][]string{{"", "elpd_loo", "p_loo", "elpd_diff", "dse", "weight", "se", "bad_k"}}, 0
+	method := estimates[0].Method()
+	rows, unsure := [][]string{{"", "elpd_" + string(method), "p_" + string(method), "elpd_diff", "dse", "weight", "se", "bad_k"}}, 0
 	for _, i := range order {
 		e, c, bad := estimates[i], compared[i], len(estimates[i].HighParetoK())
 		unsure += bad
@@ -138,12 +148,18 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 		})
 	}
 	var b strings.Builder
+	for i := 0; method != loo.LeaveOneOut && i < len(rows); i++ {
+		rows[i] = rows[i][:len(rows[i])-1] // there is no Pareto k
+	}
 	align(&b, rows)
 	b.WriteByte('\n')
+	if method != loo.LeaveOneOut {
+		wrap(&b, describeFolds(estimates[0].Refits))
+	}
 	if len(order) > 1 {
 		wrap(&b, comparisonVerdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]]))
 	}
-	if slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
+	if method == loo.LeaveOneOut && slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
 		wrap(&b, weightsNote)
 	}
 	for _, i := range order {
@@ -151,9 +167,12 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 			wrap(&b, fmt.Sprintf("%s may not have converged, so this comparison is unreliable: %s. Its summary says what to do.",
 				screen.Printable(names[i]), failed))
 		}
+		if problem := refitProblems(estimates[i].Refits); problem != "" {
+			wrap(&b, screen.Printable(names[i])+": "+problem)
+		}
 	}
 	if unsure > 0 {
-		wrapWarning(&b, "bad_k counts the observations with a high pareto_k, for which elpd_loo is unreliable: drey loo DIR lists them.")
+		wrapWarning(&b, "bad_k counts the observations with a high pareto_k, for which elpd_loo is unreliable: drey loo DIR lists them, and --refit computes it exactly.")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -1,0 +1,228 @@
+package refit
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/text/spelling"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+const (
+	defaultFolds = 10    // as in brms and loo
+	rowOrder     = "row" // the Time of rows that are in time order, unless a column has that name
+)
+
+// column holds the values that assign rows to folds. They are numbers or labels.
+type column struct {
+	numbers []float64
+	labels  []string
+}
+
+func (c *column) len() int { return len(c.numbers) + len(c.labels) }
+
+// findColumn returns the column By or Time from Data or File, or else from the model's data. It is remembered, so
+// that in a comparison only the first model has to read it.
+func (v *Validation) findColumn(m plan.Model, rows int) (*column, error) {
+	name := cmp.Or(v.By, v.Time)
+	if v.column != nil {
+		return v.column, nil
+	}
+	if v.File != "" {
+		var err error
+		if v.Data, err = datafile.Read(v.File); err != nil {
+			return nil, fitted.Invalidf("--data: %w", err)
+		}
+	}
+	var names []string
+	for i := range v.Data {
+		c := &v.Data[i]
+		if names = append(names, c.Name); c.Name != name {
+			continue
+		}
+		if c.Err != nil {
+			return nil, fitted.Invalid(c.Err)
+		}
+		if v.column = (&column{labels: c.Strings}); c.Strings == nil {
+			var err error
+			v.column.numbers, err = c.Float64s()
+			return v.column, fitted.Invalid(err)
+		}
+		return v.column, nil
+	}
+	for _, c := range m.Columns {
+		if names = append(names, c.Name); c.Name == name {
+			v.column = columnOf(c)
+			return v.column, nil
+		}
+	}
+	if v.Time == rowOrder {
+		c := &column{numbers: make([]float64, rows)}
+		for i := range c.numbers {
+			c.numbers[i] = float64(i)
+		}
+		return c, nil
+	}
+	if v.Data != nil {
+		return nil, fitted.Invalidf("--data has no column %q%s", name, spelling.DidYouMean(name, names))
+	}
+	return nil, fitted.Invalidf("the run has no column %q%s: it keeps only those that its model reads; pass the data file with --data FILE",
+		name, spelling.DidYouMean(name, names))
+}
+
+func columnOf(c model.Column) *column {
+	values := fitted.Values(c)
+	if c.Groups == nil {
+		return &column{numbers: values}
+	}
+	return &column{labels: fitted.Texts(len(values), func(i int) string { return c.Groups[int(values[i])] })}
+}
+
+// groups returns a number for each row that is equal within groups.
+func (c *column) groups() []float64 {
+	if c.labels == nil {
+		return c.numbers
+	}
+	out, codes := make([]float64, len(c.labels)), map[string]int{}
+	for i, label := range c.labels {
+		if _, ok := codes[label]; !ok {
+			codes[label] = len(codes)
+		}
+		out[i] = float64(codes[label])
+	}
+	return out
+}
+
+// times returns the time of each row. Labels must be numbers or dates.
+func (c *column) times(name string) ([]float64, error) {
+	if c.labels == nil {
+		return c.numbers, nil
+	}
+	out, order := make([]float64, len(c.labels)), dates.InferOrder(c.labels)
+	for i, label := range c.labels {
+		var err error
+		if out[i], err = strconv.ParseFloat(label, 64); err != nil {
+			out[i], err = dates.Days(label, order)
+		}
+		if err != nil {
+			return nil, fitted.Invalidf("--time %s: %q is neither a number nor a date; for rows in time order, use --time row", name, label)
+		}
+	}
+	return out, nil
+}
+
+// keys returns the group or the time of each observation. A row may have several observations.
+func (v *Validation) keys(m plan.Model, e *loo.Estimate) ([]float64, error) {
+	name, size, rows := cmp.Or(v.By, v.Time), e.Site.Size(), 1
+	if len(e.Site.Shape) > 0 {
+		rows = e.Site.Shape[0]
+	}
+	c, err := v.findColumn(m, rows)
+	if err != nil {
+		return nil, err
+	}
+	if n := c.len(); n != rows && n != size {
+		if m.Dropped != nil {
+			return nil, fitted.Invalidf("%s has %d values, and the model has %d rows, because it %s: remove those from the file", name, n, rows, m.Dropped.Note())
+		}
+		return nil, fitted.Invalidf("%s has %d values, and %s has %d rows: want one for each", name, n, e.Site.Name, rows)
+	}
+	values := c.groups()
+	if v.Time != "" {
+		if values, err = c.times(name); err != nil {
+			return nil, err
+		}
+	}
+	out := make([]float64, len(e.Elements))
+	for k, at := range e.Elements {
+		if out[k] = values[at/(size/len(values))]; math.IsNaN(out[k]) {
+			return nil, fitted.Invalidf("%s is missing for %s: every observation needs a value", name, e.Labels()[k])
+		}
+	}
+	return out, nil
+}
+
+// assign returns the fold of each observation, and the number of folds.
+func (v *Validation) assign(m plan.Model, e *loo.Estimate) (fold []int, folds int, err error) {
+	n := len(e.Elements)
+	if v.By == "" && v.Time == "" {
+		if folds = cmp.Or(v.Folds, min(defaultFolds, n)); folds > n {
+			return nil, 0, fitted.Invalidf("--folds %d: there are only %d observations", folds, n)
+		}
+		return deal(n, folds, v.Seed), folds, nil
+	}
+	keys, err := v.keys(m, e)
+	if err != nil {
+		return nil, 0, err
+	}
+	if v.Time != "" {
+		return v.timeFolds(keys)
+	}
+	return v.groupFolds(keys)
+}
+
+// deal shuffles n items into folds whose sizes differ by at most 1.
+func deal(n, folds int, seed uint64) []int {
+	order, out := make([]int, n), make([]int, n)
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(Hash(seed, a), Hash(seed, b)) })
+	for place, i := range order {
+		out[i] = place % folds
+	}
+	return out
+}
+
+// groupFolds puts each group into one fold. Groups are numbered by their first rows, so the folds do not depend on how
+// a model codes them.
+func (v *Validation) groupFolds(keys []float64) (fold []int, folds int, _ error) {
+	groups := map[float64]int{}
+	for _, key := range keys {
+		if _, ok := groups[key]; !ok {
+			groups[key] = len(groups)
+		}
+		fold = append(fold, groups[key])
+	}
+	switch folds = cmp.Or(v.Folds, len(groups)); {
+	case len(groups) < 2:
+		return nil, 0, fitted.Invalidf("--by %s: there is only one group, and no other to predict it from", v.By)
+	case folds > len(groups):
+		return nil, 0, fitted.Invalidf("--folds %d: %s has only %d groups", folds, v.By, len(groups))
+	case folds < len(groups):
+		ofGroup := deal(len(groups), folds, v.Seed)
+		for k := range fold {
+			fold[k] = ofGroup[fold[k]]
+		}
+	}
+	return fold, folds, nil
+}
+
+// timeFolds divides the time points after the initial ones into consecutive folds. The initial ones get -1.
+func (v *Validation) timeFolds(keys []float64) (fold []int, folds int, _ error) {
+	times := slices.Compact(slices.Sorted(slices.Values(keys)))
+	initial := cmp.Or(v.Initial, max(1, len(times)/2))
+	later := len(times) - initial
+	switch folds = cmp.Or(v.Folds, later); {
+	case len(times) < 2:
+		return nil, 0, fitted.Invalidf("--time %s: there is only one time point, and no later one to predict", v.Time)
+	case later < 1:
+		return nil, 0, fitted.Invalidf("--initial %d: %s has only %d time points, so none is left to predict", initial, v.Time, len(times))
+	case folds > later:
+		return nil, 0, fitted.Invalidf("--folds %d: only %d time points follow the initial %d", folds, later, initial)
+	}
+	fold = slices.Repeat([]int{-1}, len(keys))
+	for k, key := range keys {
+		if at, _ := slices.BinarySearch(times, key); at >= initial {
+			fold[k] = (at - initial) * folds / later
+		}
+	}
+	return fold, folds, nil
+}
