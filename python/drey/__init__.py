@@ -18,6 +18,7 @@ from drey.errors import Error, InputError, ModelError, OptionError, briefly
 from drey.flags import describe as options
 from drey.formulas import formula
 from drey.models import LogDensity
+from drey.results.refits import compare
 from drey.sampling import fit, prior, sample
 
 if TYPE_CHECKING:
@@ -25,7 +26,7 @@ if TYPE_CHECKING:
 
 __version__ = "0.1.0"
 
-__all__ = ["Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "fit", "formula", "open", "options", "prior", "sample", "sample_each", "submit"]
+__all__ = ["Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "compare", "fit", "formula", "open", "options", "prior", "sample", "sample_each", "submit"]
 
 
 @briefly

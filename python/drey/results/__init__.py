@@ -6,9 +6,10 @@ import os
 
 from drey.results.figures import Plot, Report
 from drey.results.posterior import Posterior
+from drey.results.refits import Calibration, CrossValidation
 from drey.results.summary import Summary
 
-__all__ = ["Plot", "Posterior", "Report", "Summary", "open"]
+__all__ = ["Calibration", "CrossValidation", "Plot", "Posterior", "Report", "Summary", "open"]
 
 
 def open(directory: str | os.PathLike[str]) -> Posterior:

@@ -21,6 +21,7 @@ from drey.results.archived import local_directory
 from drey.results.commands import Commands
 from drey.results.groups import Groups, columns, joined
 from drey.results.program import manifest
+from drey.results.refits import _Refits
 from drey.results.summary import Summary
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ if TYPE_CHECKING:
     from drey.origins import Origin
 
 
-class Posterior(_Analyses, Mapping[str, "npt.NDArray[Any]"]):
+class Posterior(_Analyses, _Refits, Mapping[str, "npt.NDArray[Any]"]):
     """The draws of a run: a mapping from the names of sites to arrays of the shape chains × draws × that of the site.
 
     It is what ArviZ expects, too: an arviz.InferenceData, or from ArviZ 1 on an xarray.DataTree. isinstance says so once these are

@@ -1,0 +1,87 @@
+"""Cross-validation by refits agrees with the closed form, and calibration tells a right model from a wrong one."""
+
+import numpy as np
+import pytest
+
+import drey
+
+pd = pytest.importorskip("pandas", reason="skipped: no pandas")
+
+Y = np.array([1.2, -0.3, 2.1, 0.8, 1.9, 2.6])
+GROUPS = np.array(list("ccabab"))
+QUICK = {"chains": 1, "draws": 2000, "seed": 1, "progress": False}
+TOLERANCE = 0.15  # 4 Monte Carlo errors of the least certain row, at an ESS of 700
+
+
+def exact(kept):
+    """The log density of each row given those that kept(row) selects, for y ~ normal(mu, 1) and mu ~ normal(0, 2)."""
+    precision = np.array([0.25 + kept(i).sum() for i in range(len(Y))])
+    mean, variance = np.array([Y[kept(i)].sum() for i in range(len(Y))]) / precision, 1 + 1 / precision
+    return -((Y - mean) ** 2) / (2 * variance) - np.log(2 * np.pi * variance) / 2
+
+
+def stan(mean):
+    text = f"data {{ vector[6] y; }} parameters {{ real mu; }} model {{ mu ~ normal(0, 2); y ~ normal({mean}, 1); }}"
+    return drey.sample(text, data={"y": Y}, **QUICK)
+
+
+@pytest.fixture(scope="module")
+def right():
+    return stan("mu")
+
+
+@pytest.fixture(scope="module")
+def wrong():
+    return stan("mu - 20")
+
+
+def test_kfold(right):
+    result = right.kfold(by="g", data=pd.DataFrame({"g": GROUPS, "other": [object()] * 6}))
+    assert (result.method, result.refits, list(result.pointwise.fold)) == ("kfold", 3, [0, 0, 1, 2, 1, 2])
+    assert list(result.pointwise.elpd) == pytest.approx(exact(lambda i: GROUPS != GROUPS[i]), abs=TOLERANCE)
+    assert result.elpd == pytest.approx(result.pointwise.elpd.sum()) and "elpd_kfold" in repr(result)
+    future = right.kfold(time="row", initial=4)
+    assert list(future.pointwise.elpd) == pytest.approx(exact(lambda i: np.arange(6) < i)[4:], abs=TOLERANCE)
+    with pytest.raises(drey.InputError, match="only 6 observations"):
+        right.kfold(7)
+
+
+def test_loo_refit():
+    post = drey.formula("y ~ x", {"y": [*Y, 9.0], "x": [0.0] * 6 + [1.0]}, **QUICK)
+    psis, refitted = post.loo(), post.loo(refit=True)
+    assert "refit=True" in psis.warnings[0] and not psis.pointwise.refit.any()
+    assert refitted.pointwise.refit.iloc[6] and refitted.refits == refitted.pointwise.refit.sum()
+    assert not any("Pareto" in warning for warning in refitted.warnings)
+
+
+def test_compare(right, wrong):
+    table = drey.compare({"wrong": wrong, "right": right}, folds=3)
+    assert list(table.index) == ["right", "wrong"] and table.elpd["right"] == right.kfold(3).elpd
+    assert drey.compare({"wrong": wrong, "right": right}).elpd["right"] == right.loo().elpd
+    with pytest.raises(drey.InputError, match="want a posterior"):
+        drey.compare({"right": right, "text": "runs/a"})
+
+
+def test_calibrate(right, wrong, tmp_path):
+    result = right.calibrate(30)
+    assert result.passed and list(result.table.index) == ["mu", "log likelihood"] and result.verdict in repr(result)
+    result.plot.save(tmp_path / "ranks.png")
+    assert (tmp_path / "ranks.png").read_bytes().startswith(b"\x89PNG") and "mu: rank ECDF" in result.plot.svg
+    flagged = wrong.calibrate(30, generator=right)
+    assert not flagged.passed and flagged.table.problem["mu"] == "too high"
+
+
+def test_numpyro():
+    """The programs of an exported model are rewritten, where those of other models are traced again."""
+    numpyro = pytest.importorskip("numpyro", reason="skipped: no NumPyro")
+    from numpyro.distributions import Normal
+
+    def model(y):
+        mu = numpyro.sample("mu", Normal(0, 2))
+        with numpyro.plate("row", 6):
+            numpyro.sample("y", Normal(mu, 1), obs=y)
+
+    post = drey.sample(model, y=Y, **QUICK)
+    assert list(post.kfold().pointwise.elpd) == pytest.approx(exact(lambda i: np.arange(6) != i), abs=TOLERANCE)
+    result = post.calibrate(50)
+    assert result.passed and result.table.contraction["mu"] > 0.9
