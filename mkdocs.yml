@@ -70,6 +70,7 @@ nav:
       - workflow/contrasts.md
       - workflow/hypotheses.md
       - workflow/cross-validation.md
+      - workflow/calibration.md
       - workflow/prior-sensitivity.md
       - workflow/reports.md
       - workflow/exports.md
