@@ -107,7 +107,7 @@ func (k *importer) observedColumn(site string) (int, error) {
 	})
 	if at < 0 {
 		return 0, k.problem("the observations of %q are not an input of its programs, so simulated ones can't replace them: "+
-			"observe an array argument (NumPyro) or a pm.Data (PyMC) without transforming it", site)
+			"in NumPyro, observe an array argument without transforming it; PyMC models are not supported", site)
 	}
 	if prior := k.from.Prior; prior != nil {
 		first := len(prior.In) - len(k.source.Columns)
