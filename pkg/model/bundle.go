@@ -87,9 +87,6 @@ func Compile(m *Model, opts Options) (_ *Bundle, err error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
 	}
-	if opts.Guide && m.imported != nil {
-		return nil, ErrNoGuide
-	}
 	if m.imported != nil {
 		return m.imported.compile(opts)
 	}

@@ -32,6 +32,10 @@ type Imported struct {
 	// Start takes the parameters of Predictive, with the attempt number as the draw number, and returns the position
 	// with initial values for the Drawn sites. If it is nil, they start at their Lowest.
 	Start *tensor.Func
+	// Guide has the programs Start, Draw and Gradient of a custom guide, or none. They take the seed as u32[2].
+	Guide bundle.Guide
+	// BlackBox is the result of Model.BlackBox.
+	BlackBox *tensor.Func
 }
 
 // Import returns a model from programs that are already traced. Compile adds the remaining standard programs; handlers
@@ -53,7 +57,7 @@ func Import(p Imported) (*Model, error) {
 	if err := errors.Join(k.named(&k.from.LogDensity, "log_density", k.position(), k.densityResults()),
 		k.named(&k.from.Constrain, "constrain", k.position(), k.keptResults()),
 		k.named(&k.from.Unconstrain, "unconstrain", k.latentValues(), k.position()), k.siteDensities(), k.draws(), k.dataCheck(),
-		k.seeded(&k.from.Start, "start", k.position(), k.position())); err != nil {
+		k.seeded(&k.from.Start, "start", k.position(), k.position()), k.guide(), k.blackBox()); err != nil {
 		return nil, err
 	}
 	m.imported = k

@@ -23,6 +23,12 @@ func (k *importer) compile(opts Options) (*Bundle, error) {
 		SiteLogDensity: k.from.SiteLogDensity, Predictive: k.from.Predictive, Prior: k.from.Prior, DataCheck: k.from.DataCheck,
 		Digest: k.from.LogDensity.Digest(), Notes: slices.Clone(k.from.Notes),
 	}
+	if opts.Guide {
+		if err := k.checkGuide(opts); err != nil {
+			return nil, err
+		}
+		b.Guide = k.from.Guide
+	}
 	var err error
 	if opts.NoJacobians {
 		if b.LogDensity, err = k.withoutJacobians(); err != nil {
@@ -116,17 +122,23 @@ func (k *importer) seeded(program **tensor.Func, name string, lead, results []te
 	if err := k.named(program, name, append(slices.Clone(lead), words...), results); err != nil {
 		return err
 	}
-	inner, at := *program, len(lead)
-	g, err := tensor.Trace(name, k.m.Float, slices.Concat(lead, keyParams(), k.m.dataParams()), func(args []tensor.Value) []tensor.Value {
+	return k.wideSeed(program, slices.Concat(lead, keyParams()), len(lead))
+}
+
+// wideSeed gives a named program the parameters lead before the data. That at index at is a u64 seed, which the program
+// takes as two words.
+func (k *importer) wideSeed(program **tensor.Func, lead []tensor.Param, at int) error {
+	inner := *program
+	g, err := tensor.Trace(inner.Name, k.m.Float, slices.Concat(lead, k.m.dataParams()), func(args []tensor.Value) []tensor.Value {
 		args = slices.Clone(args)
 		args[at] = seedWords(args[at])
 		return inner.Apply(anys(args)...)
 	})
 	if err != nil {
-		return k.problem("program %s: %v", name, err)
+		return k.problem("program %s: %v", inner.Name, err)
 	}
 	for i := range g.Out {
-		g.Out[i].Name = results[i].Name
+		g.Out[i].Name = inner.Out[i].Name
 	}
 	*program = g
 	return nil

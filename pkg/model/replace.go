@@ -46,7 +46,7 @@ func (m *Model) Replaceable() []string {
 
 // indexes reports whether any program computes indices from column i by integer operations.
 func (k *importer) indexes(i int) bool {
-	for _, f := range []*tensor.Func{k.from.LogDensity, k.from.Constrain, k.from.Unconstrain, k.from.SiteLogDensity, k.from.Predictive, k.from.Prior, k.from.Start} {
+	for _, f := range []*tensor.Func{k.from.LogDensity, k.from.Constrain, k.from.Unconstrain, k.from.SiteLogDensity, k.from.Predictive, k.from.Prior, k.from.Start, k.from.Guide.Draw} {
 		if f != nil && (&indexFinder{column: bundle.DataPrefix + k.source.Columns[i].Name}).find(f) {
 			return true
 		}

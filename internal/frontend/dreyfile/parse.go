@@ -52,6 +52,9 @@ func Parse(content []byte) (*model.Model, error) {
 	if err := a.programs(m, &p); err != nil {
 		return nil, err
 	}
+	if err := dropEmpty(&p); err != nil {
+		return nil, err
+	}
 	return model.Import(p)
 }
 
@@ -177,7 +180,8 @@ func (a archive) programs(m *manifest, p *model.Imported) error {
 		{"log_density", &p.LogDensity, false}, {"constrain", &p.Constrain, false},
 		{"unconstrain", &p.Unconstrain, true}, {"site_log_density", &p.SiteLogDensity, true},
 		{"predictive", &p.Predictive, true}, {"prior", &p.Prior, true}, {"data_check", &p.DataCheck, true},
-		{"start", &p.Start, true},
+		{"start", &p.Start, true}, {"black_box", &p.BlackBox, true},
+		{"guide_start", &p.Guide.Start, true}, {"guide_draw", &p.Guide.Draw, true}, {"guide_gradient", &p.Guide.Gradient, true},
 	} {
 		known[f.name] = true
 		from, ok := m.Programs[f.name]

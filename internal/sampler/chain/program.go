@@ -55,7 +55,13 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	for _, c := range columns {
 		p.columns = append(p.columns, c.Bytes)
 	}
-	if p.pass = cfg.Pass; b.Surrogate != nil && p.pass == nil {
+	if p.pass = cfg.Pass; b.HasBlackBox() && p.pass == nil {
+		var err error
+		if p.pass, err = mapreduce.DialBlackBox(); err != nil {
+			return nil, err
+		}
+	}
+	if b.Surrogate != nil && p.pass == nil {
 		own, err := NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
 		if err != nil {
 			return nil, err

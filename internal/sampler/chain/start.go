@@ -211,6 +211,10 @@ func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 	if attempts < maxStarts {
 		tried = "its starting point:"
 	}
+	if p.bundle.HasBlackBox() {
+		return message.Errorf("chain %d: the black-box function is not finite at %s position %s: declare the bounds of its parameters, or give initial values with --init",
+			c.index, tried, p.describePosition(position))
+	}
 	why, err := SolverFailure(p.engine, p.bundle.SiteLogDensity, append([][]byte{position}, p.columns...))
 	if err != nil {
 		return err

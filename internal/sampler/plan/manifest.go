@@ -111,7 +111,7 @@ func (p *Plan) gradientSeconds() float64 {
 	if !ok {
 		return unknownTime
 	}
-	if s := p.Run.Surrogate; s != nil && s.Whole != nil {
+	if s := p.Run.Surrogate; s != nil && s.Whole != nil && s.Sum != nil {
 		height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
 		if rows, ok := workOf(s.Sum.Body); ok {
 			w.all += 2 * rows.all * float64(s.Rows) / float64(height) / float64(p.Config.Threads())

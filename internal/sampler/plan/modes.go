@@ -81,6 +81,8 @@ func (p *Plan) search(d *Density) []bundle.Mode {
 // can.
 func (p *Plan) densityUnavailable() error {
 	switch {
+	case p.Model.BlackBox() != nil:
+		return errors.New("the density is a black-box function")
 	case p.Model.Rows != nil:
 		return errors.New("the data do not fit in memory")
 	case slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == "in [-π, π]" }):

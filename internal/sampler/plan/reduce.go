@@ -20,6 +20,9 @@ func helpsSharded(s reduce.Sum) bool { return !s.Left || s.Kinds <= chain.ShardR
 
 // chooseLikelihood sets Run: the model's bundle, or a form that reads fewer rows.
 func (p *Plan) chooseLikelihood() (err error) {
+	if p.Model.BlackBox() != nil {
+		return p.useBlackBox()
+	}
 	b, err := p.targetBundle()
 	if err != nil {
 		return err

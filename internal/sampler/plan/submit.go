@@ -60,6 +60,9 @@ func Manifest(cfg Config, m Model, opts ClusterOptions) (*job.Job, *transport.Ma
 
 // ForCluster is Manifest for the plan of cfg.OnCluster(opts).
 func (p *Plan) ForCluster(cfg Config, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+	if p.Run.HasBlackBox() {
+		return nil, nil, &InputError{errBlackBoxHere}
+	}
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err

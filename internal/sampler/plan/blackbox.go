@@ -1,0 +1,41 @@
+package plan
+
+// This file plans runs of a model whose log density has a term that another process evaluates.
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
+)
+
+// errBlackBoxHere refuses to send a black box to a cluster.
+var errBlackBoxHere = errors.New("a black-box function runs only in the Python process that has it, not on a cluster: sample it on this machine")
+
+// takesBlackBox reports whether a kernel needs no gradient and can wait for the host's answer, as those can that share
+// rows.
+func takesBlackBox(k traits) bool { return k.GradientFree && slices.Contains(k.Settings, "share-rows") }
+
+// useBlackBox sets Run for such a model.
+func (p *Plan) useBlackBox() error {
+	c := &p.Config
+	switch {
+	case c.IsVariational():
+		return &InputError{errors.New("a fit needs gradients, which a black-box function lacks: sample it, or write it in JAX as a drey.LogDensity")}
+	case !mapreduce.OffersBlackBox():
+		return &InputError{mapreduce.ErrNoBlackBox}
+	case !takesBlackBox(c.Traits()):
+		return &InputError{message.Errorf("--kernel %s cannot sample a black-box function: use %s", c.Kernel, strings.Join(settings.KernelsWhere(takesBlackBox), " or "))}
+	case p.usesGibbs() || len(c.Transport.Text) > 0:
+		return &InputError{message.New("a black-box function cannot be combined with --gibbs or --transport")}
+	}
+	b, err := p.Bundle.WithBlackBox(p.Model.BlackBox())
+	if err != nil {
+		return err
+	}
+	p.Run, c.ShareRows = p.Model.Whole(b), No
+	return nil
+}
