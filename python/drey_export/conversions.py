@@ -22,7 +22,7 @@ def in_use(inputs: Sequence[Any], outputs: Sequence[Any]) -> Iterator[None]:
     conversions: dict[Any, Any] = {_PolyaGammaLogDistFunc: _polya_gamma}
     found = [v for v in ancestors(outputs) if v.owner and type(_core_op(v)).__name__ == "Eigh"]
     sampled = [v for v in found if not set(inputs).isdisjoint(ancestors([v]))]  # PyTensor computes the others
-    # A model's own eigh stays refused, because its density could depend on LAPACK's choice of eigenvectors.
+    # Unlike JAX's derivative, jacobi's is finite for the repeated eigenvalues that Kronecker factors often have.
     if sampled and all(map(_is_of_kronecker_normal, sampled)):
         conversions[type(_core_op(sampled[0]))] = _eigh
     before = {op: jax_funcify.dispatch(op) for op in conversions}

@@ -52,6 +52,20 @@ def log_density(
     file.write(path, manifest, programs.lower()[0], programs.data, programs.given)
 
 
+def black_box(layout, path, *, name, dims=None, coords=None):
+    """Writes the program file of a log density that the caller evaluates; returns the shapes of its parameters.
+
+    The file's own log density has only the Jacobians of the constraints.
+    """
+    export = _Density(lambda values: 0.0, layout, None, None, file.check_precision("f64"))
+    programs, outputs = export.trace_programs(False)
+    programs.add("black_box", lambda position, _: {"values": export.flat_values(position)}, [export.layout.spec()])
+    sites = export.sites(outputs)
+    manifest = {"model": name, "float": "f64", "dimension": export.layout.dimension, **_layout.apply_dims(sites, dims, coords), "sites": sites}
+    file.write(path, manifest, programs.lower()[0], programs.data, programs.given)
+    return export.shapes
+
+
 class _Density:
     """A log density on its way into a file."""
 
@@ -84,6 +98,10 @@ class _Density:
 
     def _values(self, position):
         return {k: self.bijectors[k](u) for k, u in self.layout.split(position).items()}
+
+    def flat_values(self, position):
+        """The constrained values of all parameters as one vector."""
+        return jnp.concatenate([x.ravel() for x in self._values(position).values()])
 
     def _log_density(self, position, data):
         values = self._values(position)

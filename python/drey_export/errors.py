@@ -11,6 +11,7 @@ import jax
 import numpyro
 
 import drey
+from drey_export import betaln, sylvester
 
 
 class ExportError(ValueError):
@@ -57,7 +58,8 @@ def _cell(file):
 def tracing():
     """Turns errors of the user's functions, while JAX traces them, into ones that say where they are and what to do."""
     try:
-        yield
+        with sylvester.in_real_numbers(), betaln.compact():
+            yield
     except ExportError:
         raise
     except (jax.errors.JAXTypeError, jax.errors.JAXIndexError) as e:

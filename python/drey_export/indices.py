@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import os
 import re
+import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -220,7 +221,7 @@ def checked_axes(eqn: Any) -> list[tuple[int, int]]:
     Longer windows are documented to shift into the array, and mode="clip" or "fill" is the model's own choice.
     """
     name = eqn.primitive.name
-    if name not in _INDEXING:
+    if name not in _INDEXING or _is_of_solver(eqn):
         return []
     shape, called = eqn.invars[0].aval.shape, api_function(eqn)
     single = [axis for axis, n in enumerate(eqn.params.get("slice_sizes", ())) if n == 1]
@@ -234,6 +235,14 @@ def checked_axes(eqn: Any) -> list[tuple[int, int]]:
     else:
         return []
     return [(i, shape[axis]) for i, axis in enumerate(axes) if axis in single]
+
+
+def _is_of_solver(eqn: Any) -> bool:
+    """Reports whether Diffrax or Equinox made an equation. Their loops index past their buffers and mask the result."""
+    files = (frame.file_name for frame in getattr(eqn.source_info.traceback, "frames", []))
+    caller = next((file for file in files if not file.startswith(_JAX)), "")
+    roots = (getattr(sys.modules.get(name), "__path__", ()) for name in ("diffrax", "equinox"))
+    return any(caller.startswith(root + os.sep) for paths in roots for root in paths)
 
 
 def api_function(eqn: Any) -> str:

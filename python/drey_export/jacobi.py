@@ -1,4 +1,4 @@
-"""The eigendecomposition of a symmetric matrix by Jacobi rotations, for PyMC's KroneckerNormal.
+"""The eigendecomposition of a symmetric matrix by Jacobi rotations.
 
 StableHLO has no operation for it. The rotations of a round are disjoint and applied together: Golub & Van Loan,
 Matrix Computations, section 8.5. The eigenvectors' signs, and their basis where eigenvalues repeat, are not LAPACK's.
@@ -6,7 +6,7 @@ Matrix Computations, section 8.5. The eigenvectors' signs, and their basis where
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import jax
@@ -14,7 +14,7 @@ import jax.numpy as jnp
 import numpy as np
 
 # Convergence is quadratic, and takes about 10 sweeps.
-_MAX_SWEEPS = 60
+MAX_SWEEPS = 60
 
 # Eigenvalues count as repeated if they differ by less than eps to this power times the largest: 2e-12 in 64 bits.
 _REPEATED = 0.75
@@ -32,7 +32,7 @@ def eigh(a: Any) -> tuple[Any, Any]:
         return jnp.max(jnp.abs(a * (1 - eye))) <= tolerance
 
     def unfinished(state: tuple[Any, Any, Any]) -> Any:
-        return (state[0] < _MAX_SWEEPS) & ~converged(state[1]) & jnp.isfinite(tolerance)
+        return (state[0] < MAX_SWEEPS) & ~converged(state[1]) & jnp.isfinite(tolerance)
 
     def sweep(state: tuple[Any, Any, Any]) -> tuple[Any, Any, Any]:
         rotated, rows = jax.lax.fori_loop(0, len(a) - 1, lambda _, pair: _round(*pair), state[1:])
@@ -64,6 +64,14 @@ def _round(a: Any, rows: Any) -> tuple[Any, Any]:
     half = len(a) // 2
     eye = np.eye(half, dtype=a.dtype)
     top, bottom, off = ((block * eye).sum(0) for block in (a[:half, :half], a[half:, half:], a[:half, half:]))
+    rotated = rotation(top, bottom, off)
+    a = rotated(rotated(a).T) * (1 - np.block([[0 * eye, eye], [eye, 0 * eye]]))
+    return advanced(advanced(a).T), advanced(rotated(rows))
+
+
+def rotation(top: Any, bottom: Any, off: Any) -> Callable[[Any], Any]:
+    """Returns the rotations of rows i and i + half that diagonalise each matrix [[top, off], [off, bottom]]."""
+    half = len(top)
     tau = (bottom - top) / jnp.where(off == 0, 1, 2 * off)
     tangent = jnp.where(off == 0, 0, jnp.where(tau < 0, -1, 1) / (jnp.abs(tau) + jnp.sqrt(1 + tau**2)))[:, None]
     cosine = 1 / jnp.sqrt(1 + tangent**2)
@@ -71,10 +79,12 @@ def _round(a: Any, rows: Any) -> tuple[Any, Any]:
     def rotated(x: Any) -> Any:
         return jnp.concatenate([cosine * (x[:half] - tangent * x[half:]), cosine * (tangent * x[:half] + x[half:])])
 
-    def moved(x: Any) -> Any:
-        if half == 1:
-            return x
-        return jnp.concatenate([x[:1], x[half : half + 1], x[1 : half - 1], x[half + 1 :], x[half - 1 : half]])
+    return rotated
 
-    a = rotated(rotated(a).T) * (1 - np.block([[0 * eye, eye], [eye, 0 * eye]]))
-    return moved(moved(a).T), moved(rotated(rows))
+
+def advanced(x: Any) -> Any:
+    """Returns the rows in their order for the next round. After len(x) - 1 rounds they are back in place."""
+    half = len(x) // 2
+    if half == 1:
+        return x
+    return jnp.concatenate([x[:1], x[half : half + 1], x[1 : half - 1], x[half + 1 :], x[half - 1 : half]])

@@ -1,6 +1,5 @@
 """From functions of JAX arrays to StableHLO text whose parameters are what the file stores as data."""
 
-import inspect
 import itertools
 import re
 
@@ -8,11 +7,12 @@ import jax
 import jax.extend
 import jax.numpy as jnp
 import numpy as np
-from jax.extend.mlir.dialects import chlo
-from jax.interpreters import mlir, partial_eval
+from jax.interpreters import partial_eval
 
+from drey_export import rules, signs
 from drey_export.errors import ExportError, located
 from drey_export.operations import OPERATIONS, TYPES
+from drey_export.rules import within
 
 # For a platform that it does not know, JAX writes everything as operations of StableHLO; for those that it knows it writes calls
 # of libraries too, LAPACK's for example, which only its own runtimes have.
@@ -22,12 +22,18 @@ PLATFORM = "drey"
 # a compiler can fold.
 HOISTED_ELEMENTS = 17
 
-# What to do about what StableHLO has and drey lacks, by how a program's text names it.
+_IN_PYTHON = "write the function in JAX, or sample the whole log density without gradients as a drey.BlackBox"
+
+# What to do about what drey lacks, by how a program's text or JAX names it.
 _ADVICE = {
     "complex": "write complex numbers as pairs of real ones, and an FFT as a product with matrices of cosines and sines",
     "f16": "compute in 32 or 64 bits",
     "bf16": "compute in 32 or 64 bits",
     "stablehlo.rng_bit_generator": "leave JAX's default random numbers (threefry) on",
+    "eig": "use eigh if the matrix is symmetric; to keep a matrix stable, build it from parameters that make it so",
+    "schur": "use eigh if the matrix is symmetric, and call a Sylvester solver by its full name, jax.scipy.linalg.solve_sylvester",
+    "pure_callback": _IN_PYTHON,
+    "io_callback": _IN_PYTHON,
 }
 
 DTYPES = {"bool": "bool", "int32": "i32", "int64": "i64", "uint32": "u32", "uint64": "u64", "float32": "f32", "float64": "f64"}
@@ -151,14 +157,17 @@ class Programs:
         columns = [spec(x.shape, x.dtype) for x in self.data.values()]
         traced = jax.jit(program, keep_unused=True).trace(*arguments, *columns)
         try:
-            text = traced.lower(lowering_platforms=(PLATFORM,), **_special_functions(traced)).as_text()
+            text = rules.lower(traced, PLATFORM, rules.of(closed.jaxpr)).as_text()
         except (NotImplementedError, ValueError) as e:  # how JAX says that a platform lacks an operation
             missing = re.findall(r"primitive '(\w+)'", str(e))
+            missing = missing or [eqn.primitive.name for eqn in rules.equations(closed.jaxpr) if eqn.primitive.name == "io_callback"][:1]
             raise _foreign(name, missing or [str(e)]) from e
         foreign = sorted(set(re.findall(r"custom_call @([\w.]+)", text)) - {"Sharding"})
         if foreign:
             raise _foreign(name, foreign)
         _check(name, text)
+        if name == "log_density":
+            _check_signs(closed.jaxpr, lambda *args: program(*args)[0], arguments[0], list(self.data.values()))
         return text
 
     def scored_with(self, names):
@@ -167,16 +176,17 @@ class Programs:
         return [site for i, site in enumerate(sites) if line(needed_by(closed.jaxpr, i)[0], names) is not None]
 
 
-def _special_functions(traced):
-    """Keywords of traced.lower that keep special functions single operations, which drey has; JAX 0.12 expands each into hundreds.
-
-    The keyword is private: a JAX without it writes a slower program with the same values.
-    """
-    if "_private_parameters" not in inspect.signature(traced.lower).parameters:
-        return {}
-    names = ("lgamma", "digamma", "erfc", "erf_inv")
-    rules = tuple((getattr(jax.lax, f"{name}_p"), lambda ctx, x, op=getattr(chlo, name), **_: [op(x)]) for name in names)
-    return {"_private_parameters": mlir.LoweringParameters(override_lowering_rules=rules)}
+def _check_signs(jaxpr, density, position, columns):
+    """Refuses a log density that depends on the signs of eigenvectors or singular vectors."""
+    if not signs.decompositions(jaxpr):
+        return
+    found = signs.decompositions(needed_by(jaxpr, 0)[0])
+    if found and signs.matter(density, position, columns):
+        where = line(jaxpr, [eqn.primitive.name for eqn in found])
+        raise ExportError(
+            f"the log density depends on the signs of the vectors of {found[0].primitive.name}{f' ({where})' if where else ''}, which are "
+            "arbitrary and differ from LAPACK's: fix them, as in v * jnp.sign(v[0]), use a Cholesky factor, or decompose data in NumPy"
+        )
 
 
 class _Lacking(Exception):
@@ -192,24 +202,23 @@ def _check(name, text):
     used = set(re.findall(r"(?<![#\w])(?:stablehlo|chlo)\.\w+", text)) - OPERATIONS
     used |= set(re.findall(r"tensor<(?:\d+x)*([a-z]\w*)", text)) - TYPES
     if used:
-        advice = dict.fromkeys(_ADVICE[x] for x in sorted(used) if x in _ADVICE)
-        todo = "; ".join(advice) or "write the model without it"
+        todo = _remedy(used)
         raise _Lacking(used, lambda where: f"the program {name} has {', '.join(sorted(used))}{where}, which drey lacks: {todo}")
 
 
 def _foreign(name, operations):
     return _Lacking(
         operations,
-        lambda where: f"the program {name} calls {', '.join(operations)}{where}, which StableHLO has no operation for: write the model "
-        "without it (a determinant or an inverse from a Cholesky factor, for example)",
+        lambda where: f"the program {name} calls {', '.join(operations)}{where}, which StableHLO has no operation for: {_remedy(operations)}",
     )
+
+
+def _remedy(names):
+    return "; ".join(dict.fromkeys(_ADVICE[x] for x in sorted(names) if x in _ADVICE)) or "write the model without it"
 
 
 # How StableHLO names the types of elements that drey does not read.
 _SHORT = {"complex64": "complex", "complex128": "complex", "float16": "f16", "bfloat16": "bf16"}
-
-# What JAX makes of an operation that it then misses another for.
-_NAMES = {"svd": "eigh"}
 
 
 def line(jaxpr, names):
@@ -221,7 +230,7 @@ def line(jaxpr, names):
     for eqn in jaxpr.eqns:
         types = {_SHORT.get(str(getattr(v.aval, "dtype", ""))) for v in eqn.outvars}
         inside = [found for inner in within(eqn) if (found := line(inner, names)) is not None]
-        if inside or _NAMES.get(eqn.primitive.name, eqn.primitive.name) in names or types & names:
+        if inside or eqn.primitive.name in names and not rules.is_check(eqn.params.get("callback")) or types & names:
             return inside and inside[0] or user_line(eqn)
     return None
 
@@ -236,12 +245,6 @@ def user_line(eqn):
 def _outside(frame):
     """Whether a frame is no model's: further out is who exports it, or a program that PyTensor has written."""
     return frame.file_name == __file__ or frame.function_name == "jax_funcified_fgraph"
-
-
-def within(eqn):
-    """The programs that an operation calls."""
-    values = jax.tree.leaves(list(eqn.params.values()), is_leaf=lambda x: hasattr(x, "eqns"))
-    return [getattr(x, "jaxpr", x) for x in values if hasattr(x, "eqns")]
 
 
 def _used(closed):

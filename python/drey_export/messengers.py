@@ -13,7 +13,7 @@ from numpyro.primitives import Messenger
 
 from drey_export.errors import ExportError, located
 
-# Supports whose membership takes eigenvalues, which a program has no operation for.
+# Supports whose membership takes eigenvalues, which are too slow to compute for a check.
 _SPECTRAL = tuple(
     type(getattr(constraints, name))
     for name in ("corr_matrix", "positive_definite", "positive_semidefinite", "positive_definite_circulant_vector")

@@ -14,6 +14,7 @@ from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy
 from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, place, tracing, words_of
+from drey_export.guide import Guide
 from drey_export.lowering import Programs, needed_by, spec
 from drey_export.messengers import Comparable, DefaultKey, Places, SteadyCarry, Unvalidated, distribution, is_factor
 from drey_export.outline import outline
@@ -34,6 +35,7 @@ def numpyro_model(
     forward_mode_differentiation=False,
     drawn=(),
     fit_params=False,
+    guide=None,
 ):
     """Writes model(*args, **kwargs) as the program file `path`.
 
@@ -47,7 +49,7 @@ def numpyro_model(
     precision is 'f64', which needs jax_enable_x64, or 'f32'. forward_mode_differentiation is as in numpyro.infer.NUTS: for
     models with loops of unknown length; None finds out. Raises ExportError for what can't be exported. Returns the values that sites of
     numpyro.param have, which are no part of what is sampled. With fit_params the file is for `drey fit`, which then finds the values of
-    those that are arrays.
+    those that are arrays. guide is a NumPyro guide for `drey fit --guide own`; with fit_params a fit stores its parameters too.
     """
     kwargs = dict(kwargs or {})
     name = name or _name(model)
@@ -62,7 +64,9 @@ def numpyro_model(
             _check(site, message)
     arguments = Arguments(model, args, kwargs)
     fixed = {k: s["value"] for k, s in trace.items() if s["type"] in ("param", "mutable")}
-    points = Points(handlers.substitute(model, data=fixed), trace if fit_params else {})
+    guide = None if guide is None else Guide(guide, args, kwargs)
+    params = {**trace, **{k: s for k, s in guide.stored.items() if k in fixed or k not in trace}} if guide else trace
+    points = Points(handlers.substitute(model, data=fixed), params if fit_params else {})
     for site, origin in points.origins.items():
         if not np.isfinite(origin).all():
             with places.about(site):
@@ -72,7 +76,7 @@ def numpyro_model(
         trace = outline(places, args, kwargs) or _trace(places, args, kwargs)
     with tracing(), betainc.differentiable(), circulant.in_real_numbers():
         export, notes = _divided(partial(_Model, points, trace, arguments, float_dtype), trace, places, drawn)
-        programs, outputs = export.trace_programs(forward_mode_differentiation)
+        programs, outputs = export.trace_programs(forward_mode_differentiation, guide)
         sites = export.sites(outputs, programs.given_data())
     notes += indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
     index_guards.install(programs)
@@ -243,7 +247,7 @@ class _Model:
         columns = self.arguments.columns
         return columns, {k: x for k, x in columns.items() if x.dtype.kind == "f"}, {}
 
-    def trace_programs(self, forward_mode):
+    def trace_programs(self, forward_mode, guide=None):
         """The programs, with as many arguments as data as the model lets be unknown while it is traced.
 
         A model may compute with its arguments in NumPy, most often with indices: those arguments are then known, and what
@@ -252,7 +256,7 @@ class _Model:
         first = None
         for given in self._unknown():
             try:
-                written = self._programs(given, forward_mode)
+                written = self._programs(given, forward_mode, guide)
             except (jax.errors.JAXTypeError, jax.errors.JAXIndexError):
                 if not given and first is None:
                     raise
@@ -263,7 +267,7 @@ class _Model:
         programs, outputs, self.unavailable = first
         return programs, outputs
 
-    def _programs(self, given, forward_mode):
+    def _programs(self, given, forward_mode, guide):
         programs = Programs(given)
         self.unavailable, self.untraced = {}, False
         for name, x in self.arguments.columns.items():
@@ -281,6 +285,8 @@ class _Model:
                 programs.add("start", partial(self._start, True), [position, *WHICH])
             except Exception:  # whatever a sampler raises
                 programs.add("start", partial(self._start, False), [position, *WHICH])
+        if guide:
+            guide.add_to(programs, self)
         self._draws(programs, outputs)
         programs.drop_unused()
         return programs, outputs

@@ -40,6 +40,10 @@ class Points(Messenger):
         given = handlers.substitute(self.fn, data=values)
         return handlers.block(given, hide_fn=lambda site: site["type"] == "param" and site["name"] in values)(*args, **kwargs)
 
+    def value(self, name, unconstrained):
+        """The value of a point."""
+        return biject_to(self._params[name][0])(unconstrained)
+
     def log_jacobian(self, unconstrained):
         """What NumPyro's potential energy has for the maps to their supports: a point has no such term."""
         total = 0.0

@@ -69,6 +69,6 @@ class Draws:
         out = []
         for i, name in enumerate(names):
             needed, used = needed_by(jaxpr, i)
-            if not used[0] and "eigh" not in str(needed):  # eigenvalues have no place in a program
+            if not used[0] and "eigh" not in str(needed):  # eigenvalues are too slow for a check
                 out.append(name)
         return out

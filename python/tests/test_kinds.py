@@ -117,9 +117,9 @@ def circulant():
     numpyro.sample("y", dist.Normal(z[:4], 1), obs=np.ones(4))
 
 
-def singular():
+def unsymmetric():
     x = numpyro.sample("x", dist.Normal(0, 1).expand([3, 3]).to_event(2))
-    numpyro.sample("y", dist.Normal(jnp.linalg.svd(x, compute_uv=False), 1), obs=np.ones(3))
+    numpyro.sample("y", dist.Normal(jnp.linalg.eigvals(x).real, 1), obs=np.ones(3))
 
 
 def without_value():
@@ -135,7 +135,7 @@ def multinomial():
     [
         (halves, 2, r"f16 \({}\), which drey lacks: compute in 32"),
         (circulant, 1, r"fft.*\(the density of 'z', {}\).*a product with matrices"),
-        (singular, 2, r"calls eigh \({}\)"),
+        (unsymmetric, 2, r"calls eig \({}\).*use eigh if the matrix is symmetric"),
         (without_value, 1, r"^{}: numpyro.param\('slope'\) has no value"),
         (multinomial, 1, r"^{}: the latent site 'k' is discrete.*sum it out"),
     ],

@@ -139,7 +139,7 @@ def subsampled():
 
 def eigenvalues():
     x = numpyro.sample("x", dist.Normal(0, 1).expand([2]).to_event(1))
-    numpyro.factor("f", jnp.linalg.eigvalsh(jnp.outer(x, x) + jnp.eye(2)).sum())
+    numpyro.factor("f", jnp.linalg.eigvals(jnp.outer(x, x) + jnp.eye(2)).real.sum())
 
 
 def outside():
@@ -185,7 +185,7 @@ GAPS = np.array([1.0, np.nan])
         (discrete, {}, "'k' is discrete.*sum it out"),
         (discrete, {"drawn": ["y"]}, r"'y', which is no discrete latent site \(discrete: k\)"),
         (subsampled, {}, "'rows' uses 5 of its 10 elements.*without subsample_size"),
-        (eigenvalues, {}, "calls eigh"),
+        (eigenvalues, {}, "calls eig "),
         (outside, {}, "data of 'y' are outside the support"),
         (lambda: numpyro.sample("x", dist.Normal(0, 1)), {}, "give one with name="),
         (lambda: None, {"name": "empty"}, "no latent sites"),

@@ -141,7 +141,7 @@ def blackbox():
 
 def eigenvalues():
     x = pm.Normal("x", shape=(2, 2))
-    pm.Potential("p", pt.linalg.eigh(x + x.T)[0].sum())
+    pm.Potential("p", (pt.linalg.eigh(x + x.T)[1] * x).sum())
 
 
 def minibatch():
@@ -159,7 +159,7 @@ def simulator():
     [
         (discrete, 1, r"^k \({}\): the elements of a Multinomial can't be drawn one at a time"),
         (blackbox, 3, r"can't write the model in JAX \({}\).*Square. Write it with PyTensor"),
-        (eigenvalues, 2, r"calls eigh \({}\)"),
+        (eigenvalues, 2, r"signs of the vectors of eigh \({}\)"),
         (minibatch, 2, r"draws random numbers \({}\), as with a Minibatch"),
         (simulator, 2, r"^y \({}\): a Simulator has no density"),
     ],

@@ -1,0 +1,104 @@
+"""QR, singular value and symmetric eigenvalue decompositions in StableHLO's operations, where JAX would call LAPACK.
+
+They replace JAX's primitives when a program is lowered, so the derivatives remain JAX's own. Sections refer to
+Golub & Van Loan, Matrix Computations, 4th edition.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import jax
+import jax.numpy as jnp
+
+from drey_export import jacobi
+
+
+def qr(a: Any, *, full_matrices: bool, pivoting: bool = False, **_: Any) -> tuple[Any, ...]:
+    """Implements the primitive qr, with LAPACK's signs and choice of pivots."""
+    return _batched(lambda x: _householder(x, full_matrices, pivoting), a)
+
+
+def eigh(a: Any, *, lower: bool, subset_by_index: tuple[int, int] | None = None, **_: Any) -> tuple[Any, Any]:
+    """Implements the primitive eigh, which returns the eigenvectors first."""
+    triangle = jnp.tril(a if lower else a.mT)  # LAPACK reads only one
+    values, vectors = _batched(jacobi.eigh, triangle + jnp.tril(triangle, -1).mT)
+    chosen = slice(*(subset_by_index or (None,)))
+    return vectors[..., chosen], values[..., chosen]
+
+
+def svd(a: Any, *, full_matrices: bool, compute_uv: bool, **_: Any) -> tuple[Any, ...]:
+    """Implements the primitive svd, which returns the singular values first."""
+    wide = a.shape[-2] < a.shape[-1]
+    values, u, v = _batched(lambda x: _one_sided_jacobi(x, full_matrices), a.mT if wide else a)
+    if not compute_uv:
+        return (values,)
+    return (values, v, u.mT) if wide else (values, u, v.mT)
+
+
+def _batched(f: Callable[[Any], tuple[Any, ...]], a: Any) -> tuple[Any, ...]:
+    """Applies a function of one matrix to the last two axes."""
+    for _ in range(a.ndim - 2):
+        f = jax.vmap(f)
+    return f(a)
+
+
+def _householder(a: Any, full: bool, pivoting: bool = False) -> tuple[Any, ...]:
+    """Returns Q, R and, with pivoting, the order of the columns. Sections 5.2.2 and 5.4.2; LAPACK's dlarfg."""
+    m, n = a.shape
+    k, rows, columns = min(m, n), jnp.arange(m), jnp.arange(n, dtype=jnp.int32)
+
+    def reflect(j: Any, state: tuple[Any, Any, Any]) -> tuple[Any, Any, Any]:
+        r, reflectors, order = state
+        if pivoting:
+            norms = jnp.where(columns >= j, jnp.sum(jnp.where(rows[:, None] >= j, r, 0) ** 2, 0), -1)
+            best = jnp.argmax(norms)
+            swap = jnp.where(columns == j, best, jnp.where(columns == best, j, columns))
+            r, order = jnp.take(r, swap, 1, mode="clip"), jnp.take(order, swap, mode="clip")
+        column = jax.lax.dynamic_index_in_dim(r, j, 1, keepdims=False)
+        head, tail = jnp.where(rows == j, column, 0).sum(), jnp.where(rows > j, column, 0)
+        below = tail @ tail
+        head += jnp.where(head < 0, -1, 1) * jnp.sqrt(head**2 + below)
+        # With a squared norm of 2, the reflection is I - v vᵀ.
+        v = jnp.where(below == 0, 0, jnp.where(rows == j, head, tail) * jnp.sqrt(2 / (head**2 + below)))
+        return r - jnp.outer(v, v @ r), jax.lax.dynamic_update_index_in_dim(reflectors, v, j, 0), order
+
+    r, reflectors, order = jax.lax.fori_loop(0, k, reflect, (a, jnp.zeros((k, m), a.dtype), columns))
+    width = m if full else k
+    start = jnp.eye(m, width, dtype=a.dtype)
+    q, _ = jax.lax.scan(lambda q, v: (q - jnp.outer(v, v @ q), None), start, reflectors, reverse=True)
+    return (q, jnp.triu(r[:width]), order)[: 3 if pivoting else 2]
+
+
+def _one_sided_jacobi(a: Any, full: bool) -> tuple[Any, Any, Any]:
+    """Returns the descending singular values, U and V of a matrix with no more columns than rows, or NaN.
+
+    Rotations make the columns of R orthogonal (section 8.6.3), which keeps small singular values accurate, unlike
+    the eigenvalues of AᵀA. A QR decomposition of A V then gives an orthonormal U, whatever the rank.
+    """
+    n = a.shape[1]
+    size, eps = n + n % 2, jnp.finfo(a.dtype).eps
+    half = size // 2
+    columns = jnp.pad(_householder(a, False)[1].T, ((0, n % 2), (0, 0)))  # as rows; the extra one is never rotated
+    negligible = eps**2 * jnp.sum(a**2)
+
+    def rotate(_: Any, state: tuple[Any, Any]) -> tuple[Any, Any]:
+        both, changed = state
+        first, second = both[:half, :n], both[half:, :n]
+        top, bottom, off = (jnp.sum(x * y, 1) for x, y in ((first, first), (second, second), (first, second)))
+        skew = (jnp.abs(off) > n * eps * jnp.sqrt(top * bottom)) & (jnp.minimum(top, bottom) > negligible)
+        return jacobi.advanced(jacobi.rotation(top, bottom, jnp.where(skew, off, 0))(both)), changed | skew.any()
+
+    def sweep(state: tuple[Any, Any, Any]) -> tuple[Any, Any, Any]:
+        both, changed = jax.lax.fori_loop(0, size - 1, rotate, (state[1], jnp.array(False)))
+        return state[0] + 1, both, changed
+
+    start = 0, jnp.concatenate([columns, jnp.eye(size, n, dtype=a.dtype)], 1), jnp.array(True)
+    _, both, unfinished = jax.lax.while_loop(lambda state: state[2] & (state[0] < jacobi.MAX_SWEEPS), sweep, start)
+    values = jnp.where(unfinished, jnp.nan, jnp.sqrt(jnp.sum(both[:n, :n] ** 2, 1)))
+    order = jnp.argsort(-values)
+    v = jnp.take(both[:n, n:], order, axis=0, mode="clip").T
+    u, r = _householder(a @ v, full)
+    signs = jnp.pad(jnp.where(jnp.diagonal(r) < 0, -1, 1), (0, u.shape[1] - n), constant_values=1)
+    return jnp.take(values, order, mode="clip"), u * signs.astype(a.dtype), v

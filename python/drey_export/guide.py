@@ -1,0 +1,143 @@
+"""A NumPyro guide (variational approximation) as the programs that `drey fit --guide own` optimises."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import jax
+import jax.numpy as jnp
+import numpy as np
+from jax.flatten_util import ravel_pytree
+from numpyro import handlers
+from numpyro.distributions import biject_to, constraints
+from numpyro.infer.autoguide import AutoGuide
+from numpyro.infer.util import log_density
+
+from drey_export import constraint
+from drey_export.errors import ExportError, place, words_of
+from drey_export.lowering import spec
+from drey_export.messengers import Places, distribution, is_factor
+
+MAX_STORED = 1000
+"""A guide's parameters are stored with every draw, unless they have more elements than this in all."""
+
+_SEED = spec((2,), "uint32")
+
+
+class Guide:
+    """A guide that has run once with the model's arguments.
+
+    stored has the sites of the parameters that become point estimates in the position, so that a run records them.
+    """
+
+    def __init__(self, fn: Any, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
+        self._fn = copy.deepcopy(fn) if isinstance(fn, AutoGuide) else fn  # its first call changes it
+        self._places = Places(self._fn)
+        try:
+            self._trace = handlers.trace(handlers.seed(self._places, rng_seed=0)).get_trace(*args, **kwargs)
+        except Exception as e:  # whatever a guide raises
+            raise ExportError(f"the guide does not run with the model's arguments{place(e)}: {words_of(e)}") from e
+        self._places.check_params()
+        self._params = {name: site for name, site in self._trace.items() if site["type"] == "param"}
+        if not self._params:
+            raise ExportError("the guide has no parameters to fit: declare one with numpyro.param")
+        size = sum(np.size(x) for site in self._params.values() for x in jax.tree.leaves(site["value"]))
+        self.stored = self._params if size <= MAX_STORED else {}
+
+    def add_to(self, programs: Any, model: Any) -> None:
+        """Adds the guide's programs to those of a model that is being exported, a drey_export.model._Model."""
+        self._check(model)
+        dtype, points = model.layout.float, model.points.origins
+        first = {name: np.zeros_like(origin) for name, origin in points.items()}  # these count from their origins
+        for name, site in self._params.items():
+            if name not in points:
+                first[name] = _bijector(site).inv(site["value"])
+        with jax.ensure_compile_time_eval():
+            start, unravel = ravel_pytree(jax.tree.map(lambda x: jnp.asarray(x, dtype), first))
+        if not np.isfinite(start).all():
+            raise ExportError("the first value of a numpyro.param of the guide is not within its constraint")
+
+        def draw(params: Any, seed: Any, data: Any) -> dict[str, Any]:
+            position, density = self._draw(model, unravel(params), seed, data)
+            return {"position": position, "log_density": density.astype(dtype)}
+
+        def gradient(params: Any, seed: Any, pull: Any, data: Any) -> dict[str, Any]:
+            def objective(params: Any) -> Any:
+                position, density = draw(params, seed, data).values()
+                return position @ pull - density
+
+            return {"gradient": jax.grad(objective)(params)}
+
+        params = spec(start.shape, dtype)
+        programs.add("guide_start", lambda seed, data: {"params": start}, [_SEED])
+        programs.add("guide_draw", draw, [params, _SEED])
+        programs.add("guide_gradient", gradient, [params, _SEED, model.layout.spec()])
+
+    def _draw(self, model: Any, free: Mapping[str, Any], seed: Any, data: Any) -> tuple[Any, Any]:
+        """Returns a draw's position, and the guide's log density there on unconstrained space."""
+        args, kwargs = model.arguments.call(data)
+        origins = model.points.origins
+        points = {name: model.points.value(name, free[name] + origin) for name, origin in origins.items()}
+        params = {name: _bijector(site)(free[name]) for name, site in self._params.items() if name not in points}
+        seeded = handlers.seed(self._fn, rng_seed=jax.random.wrap_key_data(seed, impl="threefry2x32"))
+        density, drawn = log_density(seeded, args, kwargs, params | points)
+        values = {name: drawn[name]["value"] for name in model.latent if name not in points}
+        given = handlers.substitute(model.model, data=model.discrete | values | points)
+        sites = handlers.trace(given).get_trace(*args, **kwargs)
+        parts = {name: free[name] for name in points}
+        for name, value in values.items():
+            bijector = biject_to(sites[name]["fn"].support)
+            parts[name] = bijector.inv(value)
+            density += jnp.sum(bijector.log_abs_det_jacobian(parts[name], value))
+        return model.layout.join(parts), jnp.asarray(density)
+
+    def _check(self, model: Any) -> None:
+        """Refuses a guide whose ELBO would be undefined, or its gradient biased."""
+        for name, site in self._trace.items():
+            with self._places.about(name):
+                _check_site(name, site, model)
+        sampled = {name for name, site in self._trace.items() if site["type"] == "sample"}
+        for name in model.latent:
+            if name in model.whole:
+                raise ExportError(f"the discrete site {name!r} can't be marginalised, as a guide needs: sample instead")
+            if name not in sampled and name not in model.points.origins:
+                raise ExportError(f"the latent site {name!r} is not in the guide: sample it there too")
+
+
+def _bijector(param: Mapping[str, Any]) -> Any:
+    return biject_to(param["kwargs"].get("constraint", constraints.real))
+
+
+def _check_site(name: str, site: Mapping[str, Any], model: Any) -> None:
+    if site["type"] == "plate" and site["args"][1] not in (None, site["args"][0]):
+        raise ExportError(f"the guide's plate {name!r} is subsampled: remove its subsample_size")
+    if site["type"] == "mutable":
+        raise ExportError(f"the guide has the mutable state {name!r}, which a fit can't update: remove it")
+    if site["type"] != "sample" or is_factor(site["fn"]):
+        return
+    fn, kind = site["fn"], distribution(site["fn"])
+    if site["is_observed"]:
+        raise ExportError(f"the guide observes {name!r}: observations belong in the model")
+    if fn.support.is_discrete:
+        raise ExportError(f"the guide samples the discrete site {name!r}: leave it out, and it is marginalised")
+    if not fn.has_rsample:
+        raise ExportError(f"the guide's draws of {name!r} from {kind} are not differentiable: use another distribution")
+    if site["infer"].get("is_auxiliary"):
+        return
+    if name not in model.latent or name in model.points.origins:
+        raise ExportError(f"the guide samples {name!r}, which is no latent site of the model: check its name")
+    target = model.trace[name]
+    if jnp.shape(site["value"]) != jnp.shape(target["value"]):
+        shapes = f"{jnp.shape(target['value'])} in the model and {jnp.shape(site['value'])} in the guide"
+        raise ExportError(f"{name!r} has the shape {shapes}: use the same plates in both")
+    if kind != "Delta" and _unbounded(fn.support) and not _unbounded(target["fn"].support):
+        support = constraint.words(target["fn"].support)
+        raise ExportError(f"the guide's {kind} leaves the support of {name!r} ({support}): use a distribution on that")
+
+
+def _unbounded(support: Any) -> bool:
+    while isinstance(support, constraints.independent):
+        support = support.base_constraint
+    return isinstance(support, type(constraints.real))

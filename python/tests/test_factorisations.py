@@ -1,0 +1,72 @@
+"""The decompositions that replace LAPACK's, against NumPy and SciPy."""
+
+import jax
+import jax.numpy as jnp
+import numpy as np
+import pytest
+import scipy.linalg
+
+from drey_export import ExportError, factorisations, log_density, sylvester
+from drey_export.lowering import spec
+
+QUICK = {"xla_backend_optimization_level": 0}  # these tests spend their time compiling
+
+
+def matrices(m, n):
+    """A random matrix, one of rank 1, zeros, and one whose singular values span ten orders of magnitude."""
+    rng = np.random.default_rng(m * n)
+    a = rng.normal(size=(m, n))
+    u, s, vt = np.linalg.svd(a, full_matrices=False)
+    return np.stack([a, np.outer(a[:, 0], a[0]), 0 * a, u * np.logspace(0, -10, len(s)) @ vt])
+
+
+@pytest.mark.parametrize("m, n, full", [(1, 1, False), (2, 5, True), (7, 4, False)])
+def test_qr_and_svd(m, n, full):
+    a, k = matrices(m, n), min(m, n)
+
+    def both(a):
+        pivoted = factorisations.qr(a, full_matrices=full, pivoting=True)
+        return factorisations.qr(a, full_matrices=full), pivoted, factorisations.svd(a, full_matrices=full, compute_uv=True)
+
+    (q, r), pivoted, (s, u, vt) = jax.device_get(jax.jit(both, compiler_options=QUICK)(a))
+    mode = "full" if full else "economic"
+    for got, want in zip((q, r, *pivoted), (*scipy.linalg.qr(a[0], mode=mode), *scipy.linalg.qr(a[0], mode=mode, pivoting=True)), strict=True):
+        assert got[0].shape == want.shape and np.allclose(got[0], want, atol=1e-13)  # with LAPACK's signs
+    assert np.allclose(q @ r, a, atol=1e-13)
+    assert np.allclose(s, np.linalg.svd(a, compute_uv=False), rtol=0, atol=1e-14)
+    assert np.allclose(u[..., :k] * s[:, None] @ vt[:, :k], a, rtol=0, atol=1e-13)
+    for x in (q, u, vt.swapaxes(1, 2)):
+        assert np.allclose(x.swapaxes(1, 2) @ x, np.eye(x.shape[-1]), atol=1e-13)
+
+
+@pytest.mark.parametrize("m, n", [(1, 2), (9, 6)])
+def test_sylvester(m, n):
+    """Stable, antistable and mixed spectra; the last is beyond the sign iteration."""
+    rng = np.random.default_rng(m)
+    a, b, c, weights, change = (rng.normal(size=shape) for shape in [(m, m), (n, n), (m, n), (m, n), (m, m)])
+    found = jax.jit(jax.value_and_grad(lambda a, b: jnp.sum(weights * sylvester.solve(a, b, c))), compiler_options=QUICK)
+    for shift in (-6, 6, 0):
+        x, y = a + shift * np.eye(m), b + shift * np.eye(n)
+        value, gradient = found(x, y)
+        solution = scipy.linalg.solve_sylvester(x, y, c)
+        assert np.isclose(value, np.sum(weights * solution), rtol=1e-10)
+        slope = np.sum(weights * scipy.linalg.solve_sylvester(x, y, -change @ solution))
+        assert np.isclose(np.sum(gradient * change), slope, rtol=1e-9)
+
+
+def test_signs_of_eigenvectors(tmp_path):
+    def density(p):
+        return -jnp.sum((jnp.linalg.eigh(jnp.diag(p["x"]) + 1)[1] @ p["x"] - 1) ** 2)
+
+    line = f"test_factorisations.py:{density.__code__.co_firstlineno + 1}"
+    with pytest.raises(ExportError, match=rf"signs of the vectors of eigh \({line}\)"):
+        log_density(density, {"x": 2}, path=tmp_path / "m.drey")
+
+
+def test_callback_is_refused(tmp_path):
+    def density(p):
+        return p["x"] * jax.pure_callback(np.sin, spec((), "float64"), jax.lax.stop_gradient(p["x"]))
+
+    line = f"test_factorisations.py:{density.__code__.co_firstlineno + 1}"
+    with pytest.raises(ExportError, match=rf"pure_callback \({line}\).*drey.BlackBox"):
+        log_density(density, {"x": ()}, path=tmp_path / "m.drey")
