@@ -54,6 +54,8 @@ nav:
       - models/stan.md
       - models/python.md
       - models/python-libraries.md
+      - models/numpyro.md
+      - models/black-box.md
       - models/numpyro-export.md
       - models/data-files.md
       - models/missing-data.md

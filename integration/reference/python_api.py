@@ -17,7 +17,7 @@ INTRODUCTION = """# Python API reference
 Package `drey` samples models and reads runs. Package `drey_export` writes a model to a program file.
 [Models in Python](../models/python.md) and [Exporting NumPyro models](../models/numpyro-export.md) are the guides."""
 
-MODULES = ("drey", "drey.pymc", "drey.meridian", "drey.results", "drey_export")
+MODULES = ("drey", "drey.pymc", "drey.numpyro", "drey.meridian", "drey.results", "drey_export")
 WIDTH = 88  # a longer signature gets a line for each parameter
 
 Definition = ast.FunctionDef | ast.ClassDef

@@ -7,11 +7,13 @@ The manual is docs/models/python.md of drey's sources.
 
 from __future__ import annotations
 
+import importlib
 import os
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from drey import meridian as meridian
 from drey import pymc as pymc
+from drey.blackbox import BlackBox
 from drey.cluster import Run, submit
 from drey.each import sample_each
 from drey.errors import Error, InputError, ModelError, OptionError, briefly
@@ -26,7 +28,7 @@ if TYPE_CHECKING:
 
 __version__ = "0.1.0"
 
-__all__ = ["Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "compare", "fit", "formula", "open", "options", "prior", "sample", "sample_each", "submit"]
+__all__ = ["BlackBox", "Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "compare", "fit", "formula", "open", "options", "prior", "sample", "sample_each", "submit"]
 
 
 @briefly
@@ -38,3 +40,10 @@ def open(directory: str | os.PathLike[str]) -> Posterior:
     from drey import results
 
     return results.open(directory)
+
+
+def __getattr__(name: str) -> Any:
+    """Imports drey.numpyro on first use, since that imports JAX."""
+    if name == "numpyro":
+        return importlib.import_module("drey.numpyro")
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

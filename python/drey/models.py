@@ -11,13 +11,17 @@ from contextlib import contextmanager
 from decimal import Decimal
 from typing import Any
 
+from drey.blackbox import BlackBox, Evaluator
 from drey.errors import InputError, ModelError, OptionError
 from drey.files import number
 from drey.flags import FILE_OPTIONS, Options
 from drey.origins import Origin
 
 
-_KINDS = "want the name of one of drey's own, the path of a .drey file, a model of NumPyro, PyMC or bambi, or a drey.LogDensity"
+_KINDS = "want the name of one of drey's own, the path of a .drey file, a model of NumPyro, PyMC or bambi, a drey.LogDensity or a drey.BlackBox"
+
+
+NO_GUIDE = 'a guide of NumPyro needs a model of NumPyro: for others, give an autoguide\'s class or a word such as "normal"'
 
 
 class LogDensity:
@@ -64,16 +68,18 @@ def program(
 ) -> tuple[str, Origin]:
     """Writes a Python model with its arguments as a program file in the directory; returns its path, and what predicts with the model.
 
-    labels are the dims and coords of a NumPyro model's sites. sites are drawn and fit_params of drey_export.numpyro_model.
+    labels are the dims and coords of a NumPyro model's sites. sites are drawn, fit_params and guide of drey_export.numpyro_model.
     """
     pymc = _is_of(model, "pymc") or _is_of(model, "bambi")
     if not (callable(model) or pymc or isinstance(model, LogDensity)):
         raise InputError(f"{type(model).__name__} is no kind of model: {_KINDS}")
     if args and (pymc or isinstance(model, LogDensity)):
         raise InputError("the model has its data already" if pymc else "give the data of a log density by their names: y=y")
+    if sites.get("guide") is not None and (pymc or isinstance(model, LogDensity)):
+        raise InputError(NO_GUIDE)
     if labels and pymc:
         raise InputError(f"the model has its {' and '.join(labels)} already: pymc.Model(coords=…), pymc.Normal(…, dims=…)")
-    _require("jax", "numpyro")
+    require("jax", "numpyro")
     import drey_export
     import jax
 
@@ -93,7 +99,21 @@ def program(
             raise ModelError(f"{e}{_OF_TABLES if table else ''}") from None
 
 
-def _require(*modules: str) -> None:
+def black_box(model: BlackBox, args: Sequence[Any], kwargs: Mapping[str, Any], directory: str) -> tuple[str, Evaluator]:
+    """Writes the program file of a black box in the directory; returns its path, and what answers the program while it samples."""
+    require("jax", "numpyro")
+    from drey_export import ExportError, density
+
+    path = os.path.join(directory, "model.drey")
+    with tracing():
+        try:
+            shapes = density.black_box(model.parameters, path, name=_name(model), **model.labels)
+        except ExportError as e:
+            raise ModelError(str(e)) from None
+    return path, Evaluator(model, args, kwargs, shapes)
+
+
+def require(*modules: str) -> None:
     """Imports what a model in Python needs, or says what to install, or why it can't be imported."""
     for module in modules:
         try:

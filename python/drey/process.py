@@ -7,7 +7,7 @@ import os
 import signal
 import subprocess
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from types import FrameType
 from typing import IO, Any, Literal
@@ -82,13 +82,16 @@ def _event(line: str) -> Event | None:
 
 
 def run(
-    arguments: Sequence[str], told: Callable[[Event], None] = lambda event: None, events: Literal["stdout", "stderr"] = "stderr"
+    arguments: Sequence[str],
+    told: Callable[[Event], None] = lambda event: None,
+    events: Literal["stdout", "stderr"] = "stderr",
+    environment: Mapping[str, str] | None = None,
 ) -> Outcome:
     """Runs the program until it ends. told gets the JSON objects that it writes as lines to the given stream.
 
     The first Ctrl-C ends the program in good order, the second one at once; only that raises KeyboardInterrupt.
     """
-    child = _start(arguments)
+    child = _start(arguments, environment or {})
     assert child.stdin and child.stdout and child.stderr
     live, other = (child.stdout, child.stderr) if events == "stdout" else (child.stderr, child.stdout)
     rest: list[bytes] = []
@@ -128,7 +131,7 @@ def run(
     return outcome
 
 
-def _start(arguments: Sequence[str]) -> subprocess.Popen[bytes]:
+def _start(arguments: Sequence[str], environment: Mapping[str, str]) -> subprocess.Popen[bytes]:
     try:
         return subprocess.Popen(
             [binary.path(), *arguments],
@@ -136,7 +139,7 @@ def _start(arguments: Sequence[str]) -> subprocess.Popen[bytes]:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env={**os.environ, **_ENVIRONMENT},
+            env={**os.environ, **_ENVIRONMENT, **environment},
         )
     except OSError as e:
         raise Error(f"drey's program does not start: {e}") from None

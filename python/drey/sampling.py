@@ -6,6 +6,7 @@ import json
 import os
 import tempfile
 from collections.abc import Mapping, Sequence
+from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any
 
 from drey import messages, process, task
@@ -54,7 +55,7 @@ def fit(
     model: Any = None,
     /,
     *args: Any,
-    guide: str | None = None,
+    guide: Any = None,
     steps: int | None = None,
     draws: int | None = None,
     seed: int | None = None,
@@ -65,7 +66,8 @@ def fit(
     """Fits a guide to the posterior of a model, and returns draws of the guide: variational inference, a mode, or Pathfinder.
 
     The model, its arguments and keywords are as for sample; options are the flags of `drey fit` (print(drey.options("fit")) lists them).
-    guide is "normal" (the default), "multivariate", "iaf", "laplace", "pathfinder" or another word of drey fit --guide. Without steps the fit
+    guide is "normal" (the default), "multivariate", "iaf", "laplace", "pathfinder" or another word of drey fit --guide; the class of one
+    of NumPyro's autoguides; or, for a NumPyro model, a guide function or an instance of an autoguide. Without steps the fit
     ends when the loss has settled. A sentence says whether the draws can be trusted.
     """
     named = {"guide": guide, "steps": steps, "draws": draws, "seed": seed, "dir": dir, "progress": progress}
@@ -101,11 +103,12 @@ def prior(model: Any = None, /, *args: Any, progress: bool = True, **data: Any) 
 def _sample_here(todo: task.Task) -> Posterior:
     with task.place(todo.directory) as path:
         arguments = todo.arguments("--json", "--progress=json", f"--out={path}")
-        outcome = process.run(arguments, lambda event: _tell(todo.display, event))
+        with todo.evaluator.serving(todo.display.note) if todo.evaluator else nullcontext({}) as environment:
+            outcome = process.run(arguments, lambda event: _tell(todo.display, event), environment=environment)
         todo.display.close()
         if outcome.status == process.INTERRUPTED:
             summary = _kept(path)
-            to_go_on = f"; to go on: drey resume {path}" if todo.directory else ""
+            to_go_on = f"; to go on: drey resume {path}" if todo.directory and not todo.evaluator else ""
             todo.display.note(f"interrupted: the result has {summary['draws']} draws of each chain{to_go_on}")
         elif outcome.status != 0:
             raise todo.error(outcome)

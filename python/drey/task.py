@@ -11,12 +11,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import flags, messages, models, process, stan
+from drey import blackbox, flags, guides, messages, models, process, stan
 from drey import progress as displays
-from drey.errors import OptionError
+from drey.errors import InputError, OptionError
+from drey.origins import Origin
 
 if TYPE_CHECKING:
-    from drey.origins import Origin
     from drey.results import Posterior
 
 
@@ -28,6 +28,7 @@ class Task:
         self.options = {k: v for k, v in given.items() if k not in ("dir", "progress")}
         self.directory: str | None = os.fspath(given["dir"]) if given.get("dir") is not None else None
         self.origin: Origin | None = None  # of a model in Python
+        self.evaluator: blackbox.Evaluator | None = None  # of a black box
         self.display = display or displays.display(given.get("progress", True))
 
     def arguments(self, *more: str) -> list[str]:
@@ -47,8 +48,16 @@ class Task:
 def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str, Any], inputs: str) -> Task:
     """Returns what is to be run, with files for it in the directory inputs."""
     model = models.current() if model is None else model
+    guide = None
+    if command.endswith("fit") and "guide" in keywords:
+        word, guide = guides.resolve(keywords["guide"])
+        keywords = {**keywords, "guide": word}
+    if isinstance(model, blackbox.BlackBox):
+        return _black_box(command, model, args, keywords, inputs)
     if models.named(model):
         path = stan.as_file(model, inputs)
+        if guide is not None:
+            raise InputError(models.NO_GUIDE)
         if args:
             raise OptionError(f"{path.removeprefix(inputs + os.sep)} takes no arguments: data=FILE gives it other data")
         return Task(command, path, keywords, inputs)
@@ -56,9 +65,20 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
     labels = {name: rest.pop(name) for name in models.LABELS if name in rest}
     fit_params = command.endswith("fit") and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
-        path, origin = models.program(model, args, data, labels, inputs, drawn=models.drawn(rest), fit_params=fit_params)
+        path, origin = models.program(model, args, data, labels, inputs, drawn=models.drawn(rest), fit_params=fit_params, guide=guide)
     todo = Task(command, path, rest, inputs, display)
     todo.origin = origin
+    return todo
+
+
+def _black_box(command: str, model: blackbox.BlackBox, args: Sequence[Any], keywords: Mapping[str, Any], inputs: str) -> Task:
+    data, rest = models.divide(model, [None, *args], keywords, flags.known(command))  # its first argument is the point
+    if labels := [name for name in models.LABELS if name in rest]:
+        raise OptionError(f"give {labels[0]} to drey.BlackBox")
+    options = blackbox.defaults(command, rest)
+    path, evaluator = models.black_box(model, args, data, inputs)
+    todo = Task(command, path, options, inputs)
+    todo.origin, todo.evaluator = Origin(), evaluator
     return todo
 
 

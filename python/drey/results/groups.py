@@ -139,7 +139,18 @@ class Groups:
             layout = arrays.read(commands, place, *names)
         if "observed_data" in names:
             self._unknown = layout.get("note", "the model has no observed sites")
-        return {name: self._group(layout["groups"][name]) if name in layout["groups"] else NONE for name in names}
+        return {name: self._with_empty(name, self._group(layout["groups"][name])) if name in layout["groups"] else NONE for name in names}
+
+    def _with_empty(self, name: str, group: Group) -> Group:
+        """Returns draws with the sites of a Python model that have no elements, which a run does not store."""
+        import numpy as np
+
+        if name not in ("posterior", "warmup_posterior", "prior") or not group.arrays:
+            return group
+        empty = [site for site in self._program.get("sites", ()) if 0 in site["shape"] and site["kind"] != "observed"]
+        lead = next(iter(group.arrays.values())).shape[:2]
+        values = {site["name"]: np.empty((*lead, *site["shape"])) for site in empty}
+        return joined(group, Group(values, {site["name"]: [*DRAWN, *site["dims"]] for site in empty}, {}, {}))
 
     def _group(self, layout: Mapping[str, Any]) -> Group:
         variables, coords = layout["variables"], layout.get("coords", {})
@@ -178,7 +189,7 @@ def columns(group: Group, numbered: bool = False) -> dict[str, npt.NDArray[Any]]
         out.update(chain=np.repeat(np.arange(chains), draws), draw=np.tile(np.arange(draws), chains))
         labels = [range(n) if numbered else group.coords.get(dim, range(n)) for dim, n in zip(group.dims[name][2:], shape, strict=True)]
         unlike = _RENAMED + name if name in DRAWN else name
-        for element, column in zip(itertools.product(*labels), x.reshape(chains * draws, -1).T, strict=True):
+        for element, column in zip(itertools.product(*labels), x.reshape(chains * draws, math.prod(shape)).T, strict=True):
             out[f"{unlike}[{','.join(map(str, element))}]" if element else unlike] = column
     return out
 

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 SNAPSHOT = Path(__file__).with_name("api.txt")
-MODULES = ["drey", "drey.meridian", "drey.pymc", "drey.results", "drey_export"]
+MODULES = ["drey", "drey.meridian", "drey.numpyro", "drey.pymc", "drey.results", "drey_export"]
 PROTOCOLS = {"__init__", "__call__", "__getitem__", "__iter__", "__len__", "__contains__", "__enter__", "__exit__"}
 
 
@@ -68,8 +68,8 @@ def broken(recorded, current):
 
 @pytest.mark.parametrize("name", MODULES)
 def test_snapshot(name):
-    if name == "drey_export" and importlib.util.find_spec("numpyro") is None:
-        pytest.skip("skipped: drey_export needs JAX and NumPyro")
+    if name in ("drey.numpyro", "drey_export") and importlib.util.find_spec("numpyro") is None:
+        pytest.skip(f"skipped: {name} needs JAX and NumPyro")
 
     def module_of(feature):
         return max((m for m in MODULES if feature.startswith(m + ".")), key=len)

@@ -1,0 +1,86 @@
+"""The options of drey that correspond to a NumPyro kernel. NumPyro keeps a kernel's settings in private attributes."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import numpy as np
+
+from drey.errors import InputError
+
+# For NUTS, drey chooses, and may fit a transport map first.
+_KERNELS = {"NUTS": None, "HMC": "hmc", "BarkerMH": "barker", "SA": "sa", "AIES": "aies", "ESS": "ess"}
+
+_WRAPPERS = ("DiscreteHMCGibbs", "MixedHMC")
+
+# A kernel with NumPyro's default gets drey's, which depends on the mass matrix and rises after divergences.
+_DEFAULT_TARGET = {"NUTS": 0.8, "HMC": 0.8, "BarkerMH": 0.4}
+
+_DEFAULT_DEPTH = 10
+
+
+def _kind(kernel: Any) -> str:
+    """Returns the name of a kernel's class, or refuses it. A subclass may sample anything, so it is refused too."""
+    kind = type(kernel).__name__
+    if type(kernel).__module__.startswith("numpyro.") and kind in (*_KERNELS, *_WRAPPERS):
+        return kind
+    if kind == "HMCECS":
+        raise InputError("drey can't subsample a NumPyro model: use NUTS, and remove the plate's subsample_size")
+    raise InputError(f"drey has no equivalent of the kernel {kind}: use one of {', '.join((*_KERNELS, *_WRAPPERS))}")
+
+
+def continuous(kernel: Any) -> Any:
+    """Returns the kernel that updates the continuous sites."""
+    return continuous(kernel.inner_kernel) if _kind(kernel) in _WRAPPERS else kernel
+
+
+def samples_discrete(kernel: Any) -> bool:
+    """Reports whether a kernel samples discrete sites instead of marginalising them."""
+    return _kind(kernel) in _WRAPPERS
+
+
+def options(kernel: Any) -> dict[str, Any]:
+    """Returns the options for a kernel, apart from its initial values and mass matrix."""
+    inner = continuous(kernel)
+    kind = _kind(inner)
+    out: dict[str, Any] = {"kernel": "mixedhmc" if _kind(kernel) == "MixedHMC" else _KERNELS[kind]}
+    if kind not in _DEFAULT_TARGET:
+        return out
+    if inner._target_accept_prob != _DEFAULT_TARGET[kind]:
+        out["target_accept"] = float(inner._target_accept_prob)
+    if not inner._adapt_step_size:
+        out["step_size"] = float(inner._step_size)
+    if not inner._adapt_mass_matrix:
+        out["metric"] = "unit"
+    elif inner._dense_mass is True:
+        out["metric"] = "dense-grad" if out["kernel"] in (None, "barker") else "dense"
+    if kind == "NUTS" and (depth := int(np.ravel(inner._max_tree_depth)[-1])) != _DEFAULT_DEPTH:
+        out["max_tree_depth"] = depth  # of a pair, the one after warmup
+    if kind == "HMC" and inner._trajectory_length is not None:
+        out["trajectory_length"] = float(inner._trajectory_length)
+    elif kind == "HMC":
+        out["trajectory_length"] = float(inner._num_steps * inner._step_size)
+    return out
+
+
+def inverse_mass_matrix(kernel: Any, sizes: Mapping[str, int]) -> dict[str, Any] | None:
+    """Returns the option of that name. sizes has the continuous latent sites' numbers of unconstrained elements."""
+    given = getattr(continuous(kernel), "_inverse_mass_matrix", None)
+    if given is None:
+        return None
+    blocks = given if isinstance(given, Mapping) else {tuple(sorted(sizes)): given}
+    matrices = [np.asarray(block, float) for block in blocks.values()]
+    for names, matrix in zip(blocks, matrices, strict=True):
+        size = sum(sizes.get(name, 0) for name in names)
+        if not set(names) <= set(sizes) or matrix.shape not in ((size,), (size, size)):
+            raise InputError(f"inverse_mass_matrix: the shape {matrix.shape} does not fit the sites {names}")
+    sites = [name for names in blocks for name in names]
+    if all(matrix.ndim == 1 for matrix in matrices):
+        parts = np.split(np.concatenate(matrices), np.cumsum([sizes[name] for name in sites])[:-1])
+        return {name: part for name, part in zip(sites, parts, strict=True) if part.size}
+    dense, at = np.zeros((sum(map(len, matrices)),) * 2), 0
+    for matrix in matrices:
+        dense[at : at + len(matrix), at : at + len(matrix)] = matrix if matrix.ndim == 2 else np.diag(matrix)
+        at += len(matrix)
+    return {"sites": [name for name in sites if sizes[name]], "dense": (dense + dense.T) / 2}
