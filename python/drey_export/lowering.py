@@ -182,10 +182,11 @@ def _check_signs(jaxpr, density, position, columns):
         return
     found = signs.decompositions(needed_by(jaxpr, 0)[0])
     if found and signs.matter(density, position, columns):
-        where = line(jaxpr, [eqn.primitive.name for eqn in found])
-        raise ExportError(
-            f"the log density depends on the signs of the vectors of {found[0].primitive.name}{f' ({where})' if where else ''}, which are "
-            "arbitrary and differ from LAPACK's: fix them, as in v * jnp.sign(v[0]), use a Cholesky factor, or decompose data in NumPy"
+        name = found[0].primitive.name
+        raise _Lacking(
+            [name],
+            lambda where: f"the log density depends on the signs of the vectors of {name}{where}, which are arbitrary and differ from "
+            "LAPACK's: fix them, as in v * jnp.sign(v[0]), use a Cholesky factor, or decompose data in NumPy",
         )
 
 

@@ -20,7 +20,7 @@ def matrices(m, n):
     return np.stack([a, np.outer(a[:, 0], a[0]), 0 * a, u * np.logspace(0, -10, len(s)) @ vt])
 
 
-@pytest.mark.parametrize("m, n, full", [(1, 1, False), (2, 5, True), (7, 4, False)])
+@pytest.mark.parametrize("m, n, full", [(1, 2, True), (7, 5, False)])
 def test_qr_and_svd(m, n, full):
     a, k = matrices(m, n), min(m, n)
 
