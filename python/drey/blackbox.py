@@ -165,7 +165,7 @@ class Evaluator:
             if out.dtype.kind in "iuf" and out.size == len(points):
                 return out.ravel()
         if self._box._vectorize:
-            raise ModelError(f"the function must return one number for each of {len(points)} points, not {results!r:.80}")
+            raise ModelError(f"the function must return one number per point ({len(points)}), not {results!r:.80}")
         raise ModelError(f"the function must return one number, the log density, without blobs, not {results[0]!r:.80}")
 
     def _values(self, points: Any) -> Any:
@@ -191,6 +191,8 @@ def defaults(command: str, options: Mapping[str, Any]) -> dict[str, Any]:
             "a BlackBox has no gradient and runs only in this process: use drey.sample without cluster=, or write it "
             "in JAX as a drey.LogDensity"
         )
+    if options.get("kernel", "slice") != "slice":
+        raise InputError(f"kernel={options['kernel']!r} can't sample a BlackBox: use slice, which is the default")
     return {
         "kernel": "slice",
         "metric": "dense",  # nearly invariant under affine maps, as emcee's moves are

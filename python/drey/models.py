@@ -79,7 +79,7 @@ def program(
         raise InputError(NO_GUIDE)
     if labels and pymc:
         raise InputError(f"the model has its {' and '.join(labels)} already: pymc.Model(coords=…), pymc.Normal(…, dims=…)")
-    require("jax", "numpyro")
+    _require("jax", "numpyro")
     import drey_export
     import jax
 
@@ -101,7 +101,7 @@ def program(
 
 def black_box(model: BlackBox, args: Sequence[Any], kwargs: Mapping[str, Any], directory: str) -> tuple[str, Evaluator]:
     """Writes the program file of a black box in the directory; returns its path, and what answers the program while it samples."""
-    require("jax", "numpyro")
+    _require("jax", "numpyro")
     from drey_export import ExportError, density
 
     path = os.path.join(directory, "model.drey")
@@ -113,7 +113,7 @@ def black_box(model: BlackBox, args: Sequence[Any], kwargs: Mapping[str, Any], d
     return path, Evaluator(model, args, kwargs, shapes)
 
 
-def require(*modules: str) -> None:
+def _require(*modules: str) -> None:
     """Imports what a model in Python needs, or says what to install, or why it can't be imported."""
     for module in modules:
         try:

@@ -6,7 +6,7 @@ import json
 import os
 import tempfile
 from collections.abc import Mapping, Sequence
-from contextlib import nullcontext
+from contextlib import ExitStack
 from typing import TYPE_CHECKING, Any
 
 from drey import messages, process, task
@@ -103,7 +103,8 @@ def prior(model: Any = None, /, *args: Any, progress: bool = True, **data: Any) 
 def _sample_here(todo: task.Task) -> Posterior:
     with task.place(todo.directory) as path:
         arguments = todo.arguments("--json", "--progress=json", f"--out={path}")
-        with todo.evaluator.serving(todo.display.note) if todo.evaluator else nullcontext({}) as environment:
+        with ExitStack() as stack:
+            environment = stack.enter_context(todo.evaluator.serving(todo.display.note)) if todo.evaluator else None
             outcome = process.run(arguments, lambda event: _tell(todo.display, event), environment=environment)
         todo.display.close()
         if outcome.status == process.INTERRUPTED:

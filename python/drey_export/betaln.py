@@ -34,7 +34,7 @@ def compact() -> Iterator[None]:
 
 @jax.jit
 def betaln(a: Any, b: Any) -> Any:
-    """Returns log |B(a, b)|. For a large argument, log Γ(q) - log Γ(p + q) would cancel, so it uses Stirling's series."""
+    """Returns log |B(a, b)|. For large q, log Γ(q) - log Γ(p + q) would cancel, so it uses Stirling's series."""
     p, q = jnp.where(a <= b, a, b), jnp.where(a <= b, b, a)
     large = (q >= _LARGE) & (p > 0)
     x, y = jnp.where(large, p, 1), jnp.where(large, q, _LARGE)  # so that the unused branch has a finite gradient

@@ -26,11 +26,13 @@ def test_qr_and_svd(m, n, full):
 
     def both(a):
         pivoted = factorisations.qr(a, full_matrices=full, pivoting=True)
-        return factorisations.qr(a, full_matrices=full), pivoted, factorisations.svd(a, full_matrices=full, compute_uv=True)
+        singular = factorisations.svd(a, full_matrices=full, compute_uv=True)
+        return factorisations.qr(a, full_matrices=full), pivoted, singular
 
     (q, r), pivoted, (s, u, vt) = jax.device_get(jax.jit(both, compiler_options=QUICK)(a))
     mode = "full" if full else "economic"
-    for got, want in zip((q, r, *pivoted), (*scipy.linalg.qr(a[0], mode=mode), *scipy.linalg.qr(a[0], mode=mode, pivoting=True)), strict=True):
+    expected = (*scipy.linalg.qr(a[0], mode=mode), *scipy.linalg.qr(a[0], mode=mode, pivoting=True))
+    for got, want in zip((q, r, *pivoted), expected, strict=True):
         assert got[0].shape == want.shape and np.allclose(got[0], want, atol=1e-13)  # with LAPACK's signs
     assert np.allclose(q @ r, a, atol=1e-13)
     assert np.allclose(s, np.linalg.svd(a, compute_uv=False), rtol=0, atol=1e-14)
@@ -44,7 +46,8 @@ def test_sylvester(m, n):
     """Stable, antistable and mixed spectra; the last is beyond the sign iteration."""
     rng = np.random.default_rng(m)
     a, b, c, weights, change = (rng.normal(size=shape) for shape in [(m, m), (n, n), (m, n), (m, n), (m, m)])
-    found = jax.jit(jax.value_and_grad(lambda a, b: jnp.sum(weights * sylvester.solve(a, b, c))), compiler_options=QUICK)
+    both = jax.value_and_grad(lambda a, b: jnp.sum(weights * sylvester.solve(a, b, c)))
+    found = jax.jit(both, compiler_options=QUICK)
     for shift in (-6, 6, 0):
         x, y = a + shift * np.eye(m), b + shift * np.eye(n)
         value, gradient = found(x, y)

@@ -2,6 +2,7 @@ package loo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -37,6 +38,9 @@ func (s Sensitivity) Diagnosis() string {
 
 // Sensitivities returns those of all parameters of a run, which m made. priors are the sites whose priors are scaled; none: all latent ones.
 func Sensitivities(ctx context.Context, m plan.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
+	if m.Model.BlackBox() != nil {
+		return nil, errors.New("a black-box function does not separate the prior from the likelihood: sample it again with another prior")
+	}
 	b, err := model.Compile(m.Model, plan.OptionsOf(d.Run()))
 	if err != nil {
 		return nil, err

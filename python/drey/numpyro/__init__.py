@@ -9,7 +9,7 @@ from typing import Any
 
 from drey import models
 
-models.require("jax", "numpyro")
+models._require("jax", "numpyro")
 
 from drey.numpyro.mcmc import MCMC  # noqa: E402
 

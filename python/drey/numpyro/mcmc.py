@@ -210,7 +210,9 @@ def _array(x: Any) -> Any:
     return jax.device_put(np.array(x, jax.dtypes.canonicalize_dtype(x.dtype)))
 
 
-def _state(target: targets.Model | targets.Potential, last: Mapping[str, Any], ends: Mapping[str, Any], seed: int) -> Any:
+def _state(
+    target: targets.Model | targets.Potential, last: Mapping[str, Any], ends: Mapping[str, Any], seed: int
+) -> Any:
     """Returns the state with the given values of sites and fields, without the leading axis for a single chain."""
     chains, z = len(ends["i"]), target.unconstrained(last)
     known = jax.tree.map(_array, {**ends, "z": z, "z_grad": target.gradient(z)})

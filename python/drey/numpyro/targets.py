@@ -48,7 +48,8 @@ class Model:
         with models.tracing():
             trace = self._trace(jax.random.key(0), infer.init_to_uniform)
         hidden = {name: site for name, site in trace.items() if site["type"] == "sample" and not site["is_observed"]}
-        return [k for k, s in hidden.items() if s["fn"].support.is_discrete and s["infer"].get("enumerate") != "parallel"]
+        discrete = {name: site for name, site in hidden.items() if site["fn"].support.is_discrete}
+        return [name for name, site in discrete.items() if site["infer"].get("enumerate") != "parallel"]
 
     def _trace(self, key: Any, strategy: Any) -> Any:
         started = handlers.substitute(handlers.seed(self._model, key), substitute_fn=strategy)

@@ -49,6 +49,8 @@ def test_constraints_and_pool():
     post = drey.sample(drey.BlackBox(density, parameters), draws=100, **options)
     assert_moments(post.summary()["rate"], 3 / 4, 3**0.5 / 4)
     assert_moments(post.summary()["shares[2]"], 1 / 2, (1 / 4 / 7) ** 0.5)
+    with pytest.raises(drey.Error, match="does not separate the prior"):
+        post.sensitivity()
     with ThreadPool(2) as pool:
         pooled = drey.sample(drey.BlackBox(density, parameters, pool=pool), draws=5, **options)
     assert np.array_equal(pooled["rate"], post["rate"][:, :5])

@@ -35,7 +35,8 @@ def test_mcmc(capsys):
     assert mcmc.posterior.run["seed"] == 7 and mcmc.posterior.run["settings"]["target_accept"] == 0.95
     assert_mean(mcmc.posterior, "p", 8 / 12)
     samples = mcmc.get_samples()
-    assert {k: x.shape for k, x in samples.items()} == {"p": (1000,), "odds": (1000,), "one": (1000, 1), "none": (1000, 2, 0)}
+    shapes = {k: x.shape for k, x in samples.items()}
+    assert shapes == {"p": (1000,), "odds": (1000,), "one": (1000, 1), "none": (1000, 2, 0)}
     p = np.asarray(samples["p"])
     energy = -(8 * np.log(p) + 4 * np.log1p(-p) + np.log(6))
     assert np.allclose(mcmc.get_extra_fields()["potential_energy"], energy)
