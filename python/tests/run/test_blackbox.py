@@ -1,5 +1,6 @@
 """Log densities that only Python evaluates, against exact posteriors."""
 
+from importlib.util import find_spec
 from multiprocessing.pool import ThreadPool
 
 import numpy as np
@@ -49,8 +50,9 @@ def test_constraints_and_pool():
     post = drey.sample(drey.BlackBox(density, parameters), draws=100, **options)
     assert_moments(post.summary()["rate"], 3 / 4, 3**0.5 / 4)
     assert_moments(post.summary()["shares[2]"], 1 / 2, (1 / 4 / 7) ** 0.5)
-    with pytest.raises(drey.Error, match="does not separate the prior"):
-        post.sensitivity()
+    if find_spec("pandas"):  # sensitivity needs it
+        with pytest.raises(drey.Error, match="does not separate the prior"):
+            post.sensitivity()
     with ThreadPool(2) as pool:
         pooled = drey.sample(drey.BlackBox(density, parameters, pool=pool), draws=5, **options)
     assert np.array_equal(pooled["rate"], post["rate"][:, :5])
