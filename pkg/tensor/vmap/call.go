@@ -9,14 +9,14 @@ import (
 // call batches a call and its custom derivatives. The body cannot capture Values, so if a loop inside it needs the
 // active lanes, their mask is passed as an extra last argument.
 func (b *batcher) call(n *tensor.Node) []lanes {
-	c := &called{n, b.width, b.large, b.differAll(n.In), b.differ.any(n.In), b.active != nil && hasLoop(n)}
+	c := &called{n, b.width, b.form, b.differAll(n.In), b.differ.any(n.In), b.active != nil && hasLoop(n)}
 	args := b.settle(b.all(n.In), n.Regions[0].Params)
 	if c.masked {
 		args = append(args, b.active.v)
 	}
 	results := n.Results()
 	out := tensor.CallN(n.Attr.Name, c.custom(), args, func(p []tensor.Value) []tensor.Value {
-		inner := &batcher{width: b.width, large: b.large, differ: b.differ, anchor: p[0], env: map[tensor.Value]lanes{}, scope: newScope(nil), masks: newMasks()}
+		inner := &batcher{width: b.width, form: b.form, differ: b.differ, anchor: p[0], env: map[tensor.Value]lanes{}, scope: newScope(nil), masks: newMasks()}
 		if c.masked {
 			k := len(p) - 1
 			inner.active, p = &mask{v: p[k]}, p[:k:k]
@@ -54,7 +54,7 @@ func hasLoop(n *tensor.Node) bool {
 type called struct {
 	*tensor.Node
 	width   int
-	large   int    // see ByLane
+	form    form
 	batched []bool // arguments
 	results bool   // whether the results are batched
 	masked  bool
@@ -104,7 +104,7 @@ func (c *called) derivative(f *tensor.Func, given, wanted func(i int) bool) *ten
 		params = append(params, laneParam(p, c.width, batched[i]))
 	}
 	g, err := tensor.Trace(f.Name, f.Float, params, func(p []tensor.Value) []tensor.Value {
-		b := newBatcher(f, c.width, c.large, batched, p[0])
+		b := newBatcher(f, c.width, c.form, batched, p[0])
 		if c.masked {
 			b.active = &mask{v: p[args]}
 			p = slices.Delete(slices.Clone(p), args, args+1)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 func (b *batcher) control(n *tensor.Node) []lanes {
@@ -52,6 +53,25 @@ func (b *batcher) settled(in, vs []tensor.Value) []lanes {
 // reduction over the lanes.
 const leastGated = 3
 
+func isLong(r *tensor.Region) bool { return work(r) >= leastGated }
+
+// leastExpensive is the number of operations per lane from which skipping a branch pays on an accelerator. For a
+// thousand lanes they take as long as a few kernel launches.
+const leastExpensive = 1 << 17
+
+// isExpensive reports whether a branch has a loop or many operations. Branches within it are judged separately.
+func isExpensive(r *tensor.Region) bool {
+	sum := 0.0
+	for _, n := range r.Nodes {
+		switch n.Op {
+		case tensor.OpWhile, tensor.OpScan, tensor.OpCall, tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve:
+			return true
+		}
+		sum += cost.Of(n)
+	}
+	return sum >= leastExpensive
+}
+
 // branches computes both branches of a Cond for all lanes, each under its own mask. The shorter runs first. The longer
 // builds on its updates and, if long enough, runs only when some lane takes it.
 func (b *batcher) branches(n *tensor.Node, p tensor.Value) []lanes {
@@ -62,7 +82,7 @@ func (b *batcher) branches(n *tensor.Node, p tensor.Value) []lanes {
 	var out, y []lanes
 	b.under(ofShort, func() { y = b.apply(short, nil) })
 	b.continuing(y, ofShort, func() {
-		if work(long) >= leastGated {
+		if b.gates(long) {
 			for i, v := range short.Results {
 				if v != long.Results[i] { // the result is batched from here on
 					y[i] = lanes{b.as(y[i], common(y[i:i+1])), common(y[i : i+1])}

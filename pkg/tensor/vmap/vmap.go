@@ -13,17 +13,29 @@ import (
 // a result can be passed back as a batched parameter. Lane b of the results is bit-identical to f applied to lane b of
 // the batched parameters and to the unbatched ones.
 func Of(f *tensor.Func, width int, batched []bool) (*tensor.Func, error) {
-	return of(f, width, batched, math.MaxInt)
+	return of(f, width, batched, form{math.MaxInt, isLong})
+}
+
+// Predicated is like Of, for devices on which a branch costs more than a few selects. A branch that no lane takes is
+// skipped only if it has a loop or is expensive.
+func Predicated(f *tensor.Func, width int, batched []bool) (*tensor.Func, error) {
+	return of(f, width, batched, form{math.MaxInt, isExpensive})
+}
+
+// form holds the choices in which the variants of Of differ.
+type form struct {
+	large int                       // see ByLane
+	gates func(*tensor.Region) bool // whether a branch is skipped when no lane takes it
 }
 
 // ByLane is like Of, for engines that stream arrays row by row. Instructions that use large shared arrays, such as
 // data, and those that follow from them, are emitted unbatched, once per lane; everything else is vectorised. An engine
 // can then read each row once for all lanes. An array is large if it has at least large elements.
 func ByLane(f *tensor.Func, width int, batched []bool, large int) (*tensor.Func, error) {
-	return of(f, width, batched, large)
+	return of(f, width, batched, form{large, isLong})
 }
 
-func of(f *tensor.Func, width int, batched []bool, large int) (*tensor.Func, error) {
+func of(f *tensor.Func, width int, batched []bool, how form) (*tensor.Func, error) {
 	switch {
 	case width < 1:
 		return nil, fmt.Errorf("vmap: %s over %d lanes, want at least 1", f.Name, width)
@@ -37,7 +49,7 @@ func of(f *tensor.Func, width int, batched []bool, large int) (*tensor.Func, err
 		params[i] = laneParam(p, width, batched[i])
 	}
 	g, err := tensor.Trace(f.Name+".vmap", f.Float, params, func(args []tensor.Value) []tensor.Value {
-		b := newBatcher(f, width, large, batched, args[0])
+		b := newBatcher(f, width, how, batched, args[0])
 		out := b.apply(f.Body, lanesOf(args, batched))
 		results := make([]tensor.Value, len(out))
 		for i, l := range out {
@@ -76,8 +88,8 @@ func lanesOf(args []tensor.Value, batched []bool) []lanes {
 
 // batcher is one pass over a program.
 type batcher struct {
-	width  int
-	large  int // see ByLane
+	width int
+	form
 	differ dependence
 	anchor tensor.Value // any Value of the trace, for instructions without operands
 	env    map[tensor.Value]lanes
@@ -85,7 +97,7 @@ type batcher struct {
 	masks
 }
 
-func newBatcher(f *tensor.Func, width, large int, batched []bool, anchor tensor.Value) *batcher {
+func newBatcher(f *tensor.Func, width int, how form, batched []bool, anchor tensor.Value) *batcher {
 	d := dependence{on: map[tensor.Value]bool{}, read: map[tensor.Value]bool{}}
 	reads(f.Body, d.read)
 	for i, p := range f.Body.Params {
@@ -94,7 +106,7 @@ func newBatcher(f *tensor.Func, width, large int, batched []bool, anchor tensor.
 		}
 	}
 	d.region(f.Body)
-	return &batcher{width: width, large: large, differ: d, anchor: anchor, env: map[tensor.Value]lanes{}, scope: newScope(nil), masks: newMasks()}
+	return &batcher{width: width, form: how, differ: d, anchor: anchor, env: map[tensor.Value]lanes{}, scope: newScope(nil), masks: newMasks()}
 }
 
 // apply batches r, inlining it into the current region.
