@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -65,7 +66,7 @@ func neededToRerun(d *settings.Definition, s *settings.Settings, differs bool) b
 	case "engine", "batch", "share-rows", "shorten-steps", "whole-warmup", "transitions":
 		return false // they follow from the others, or do not affect the draws
 	case "precision":
-		return s.Precision != "f64"
+		return s.Precision != "f64" || engines.EmulatesF64(s.Engine)
 	case warmupFlag:
 		return differs || s.WholeWarmup
 	case "block-sums":

@@ -29,6 +29,8 @@ type Env struct {
 	Warming tensor.Value
 	// Early, bool[], is true while the chain is still converging to the posterior; absent if unknown.
 	Early tensor.Value
+	// Accelerator is true if the program is for a GPU or TPU, where extra arithmetic costs less than a loop.
+	Accelerator bool
 
 	// Held, f[D], holds the elements of the position that other kernels update, and Holds, bool[D], marks them.
 	// Target.At treats the corresponding elements of its argument as standard normal dummies. Both are absent if one

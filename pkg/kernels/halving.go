@@ -169,7 +169,7 @@ func (h Halving) grow(k rng.Key, e bundle.Env, s HalvingState, next trialOutcome
 		Done        tensor.Value
 	}
 	n := h.NUTS
-	n.early = e.Early
+	n.early, n.accelerator = e.Early, e.Accelerator
 	g := tensor.Cond(next.Grows,
 		func() grown {
 			halved := next.Trial.Halvings.Ne(0).Or(next.Trial.Back)

@@ -29,7 +29,9 @@ type NUTS struct {
 	// large array to merge.
 	Abreast bool
 
-	early tensor.Value // Env.Early, set by Halving
+	early       tensor.Value // Env.Early, set by Halving
+	accelerator bool         // Env.Accelerator
+	turns       tensor.Value // turningAtOnce, set by grow on an accelerator
 }
 
 // Default limits: Stan's and NumPyro's.
@@ -126,6 +128,7 @@ func (n NUTS) Begin(k rng.Key, t Target, e bundle.Env, p Params, s NUTSState) NU
 // Tick makes one leapfrog step and adds the new leaf to the tree.
 func (n NUTS) Tick(k rng.Key, t Target, e bundle.Env, p Params, s NUTSState) (NUTSState, tensor.Value) {
 	moving, leaf := leapfrog(t, e, p.Metric, s.Step, s.Moving)
+	n.accelerator = e.Accelerator
 	return n.grow(k, s, moving, leaf)
 }
 
@@ -135,8 +138,11 @@ func (n NUTS) grow(k rng.Key, s NUTSState, moving Phase, leaf Point) (NUTSState,
 	words := k.With(rng.PurposeTrajectory).At(s.Steps).Block(tensor.In(s.Steps, 0))
 	before := s.Moving.Momentum
 	s.Moving, s.Sum, s.Steps = moving, s.Sum.Add(moving.Momentum), s.Steps.Add(1)
+	if n.accelerator && n.Abreast {
+		n.turns = n.turningAtOnce(s, before)
+	}
 	s, turning := n.checkUTurn(s, before)
-	s = s.addLeaf(leaf, uniform(leaf.Energy, words[0], words[1]))
+	s = s.addLeaf(leaf, uniform(leaf.Energy, words[0], words[1]), n.maxEnergyDrop(leaf.Energy.DType()))
 	s, done := n.advanceSubtree(s, turning, words)
 	if n.Abreast {
 		s.Checkpoints.Last = s.lastOfTree(done)

@@ -3,9 +3,10 @@ package kernels
 import "github.com/drey-sampler/drey/pkg/tensor"
 
 // maxEnergyDrop returns how far the energy may fall below the reference before the weights are rescaled. It keeps a sum
-// of 2^20 weights far from overflow, which exp reaches at 709 in f64 and at 88 in f32.
-func maxEnergyDrop(d tensor.DType) float64 {
-	if d == tensor.F32 {
+// of 2^20 weights far from overflow, which exp reaches at 709 in f64 and at 88 in f32. A TPU's f64 has the range of
+// f32.
+func (n NUTS) maxEnergyDrop(d tensor.DType) float64 {
+	if d == tensor.F32 || n.accelerator {
 		return 30
 	}
 	return 300
@@ -14,10 +15,10 @@ func maxEnergyDrop(d tensor.DType) float64 {
 // addLeaf updates the acceptance statistic, the divergence flag and the weights for a new leaf. It samples the
 // subtree's proposal progressively, each leaf with probability proportional to its weight. Weights are linear, not
 // logarithmic, and relative to the reference energy.
-func (s NUTSState) addLeaf(leaf Point, u tensor.Value) NUTSState {
+func (s NUTSState) addLeaf(leaf Point, u tensor.Value, maxDrop float64) NUTSState {
 	energyError := leaf.Energy.Sub(s.StartEnergy)
 	s.Diverging = energyError.Le(MaxEnergyError).Not()
-	s = s.rescale(leaf.Energy)
+	s = s.rescale(leaf.Energy, maxDrop)
 	weight := s.Reference.Sub(leaf.Energy).Exp()
 	accept := tensor.Cond(s.Reference.Lt(s.StartEnergy),
 		func() tensor.Value { return energyError.Neg().Min(0.0).Exp() },
@@ -36,9 +37,9 @@ type weights struct{ Reference, Tree, Subtree tensor.Value }
 
 // rescale makes the leaf's energy the reference if its weight could otherwise overflow, which happens when a chain
 // starts far in the tail. Weights that then underflow to zero are less than 10^-130 (f32: 10^-13) of the leaf's.
-func (s NUTSState) rescale(energy tensor.Value) NUTSState {
+func (s NUTSState) rescale(energy tensor.Value, maxDrop float64) NUTSState {
 	fall := s.Reference.Sub(energy)
-	w := tensor.Cond(fall.Gt(maxEnergyDrop(fall.DType())),
+	w := tensor.Cond(fall.Gt(maxDrop),
 		func() weights {
 			f := fall.Neg().Exp()
 			return weights{energy, s.TreeWeight.Mul(f), s.SubtreeWeight.Mul(f)}

@@ -115,6 +115,10 @@ func (n NUTS) turningFrom(s NUTSState, row tensor.Value) tensor.Value {
 // same row. The leaf in row high immediately precedes the newest.
 func (n NUTS) turningBatched(s NUTSState, before, low, high tensor.Value) tensor.Value {
 	end := s.Moving.Momentum
+	if n.turns.IsValid() {
+		row := tensor.In(low, tensor.Iota(tensor.I32, 0, n.MaxTreeDepth)).Sub(1)
+		return noUTurn(before.Add(end), before, end).Not().Or(n.turns.And(row.Ge(low)).And(row.Lt(high)).Any())
+	}
 	found := tensor.While(rowScan{tensor.In(low, 0), noUTurn(before.Add(end), before, end).Not()},
 		func(q rowScan) tensor.Value { return q.Row.Lt(high).And(q.Turning.Not()) },
 		func(q rowScan) rowScan {
@@ -123,9 +127,27 @@ func (n NUTS) turningBatched(s NUTSState, before, low, high tensor.Value) tensor
 	return found.Turning
 }
 
+// turningAtOnce makes every U-turn check that the newest leaf may need, without a loop, before the checkpoints are
+// updated. Of the result, bool[max tree depth], element 0 is turningTree and element r + 1 is turningFrom row r.
+func (n NUTS) turningAtOnce(s NUTSState, before tensor.Value) tensor.Value {
+	c, end := s.Checkpoints, s.Moving.Momentum
+	shifted := func(top, rows tensor.Value) tensor.Value {
+		return tensor.Concat(0, top.ExpandDims(0), rows).Slice(0, 0, n.MaxTreeDepth)
+	}
+	first := s.Steps.Eq(1) // the only leaf that completes a subtree and also writes row 0
+	return n.turning(mergedSpan{
+		first: shifted(s.Other.Momentum, c.Momentum), middle: tensor.Select(first, end, c.Momentum),
+		beforeMiddle: tensor.Select(first, before, c.Last), end: end,
+		upTo: s.Sum, before: shifted(tensor.ZerosLike(end), c.Sum.Sub(c.Momentum)), upToMiddle: tensor.Select(first, s.Sum, c.Sum),
+	})
+}
+
 // turningTree checks the tree merged with the completed subtree. The tree's half runs from the opposite end to the leaf
 // that precedes the subtree's row 0.
 func (n NUTS) turningTree(s NUTSState) tensor.Value {
+	if n.turns.IsValid() {
+		return n.turns.Slice(0, 0, 1).Squeeze(0)
+	}
 	c := s.Checkpoints
 	return n.turning(mergedSpan{
 		first: s.Other.Momentum, middle: c.Momentum.Row(0), beforeMiddle: c.Last.Row(0), end: s.Moving.Momentum,
@@ -135,7 +157,8 @@ func (n NUTS) turningTree(s NUTSState) tensor.Value {
 
 // mergedSpan is a trajectory made of two halves. first, middle, beforeMiddle and end are the momenta f[D] of its first
 // leaf, the first leaf of its second half, the leaf before that, and its last leaf. upTo, before and upToMiddle are
-// running sums f[D] of momenta: through the last leaf, before the first, and through middle.
+// running sums f[D] of momenta: through the last leaf, before the first, and through middle. With a leading
+// axis they describe several trajectories.
 type mergedSpan struct {
 	first, middle, beforeMiddle, end tensor.Value
 	upTo, before, upToMiddle         tensor.Value
@@ -148,7 +171,7 @@ func (n NUTS) turning(j mergedSpan) tensor.Value {
 		rule := n
 		rule.early = tensor.Value{}
 		return tensor.Cond(n.early,
-			func() tensor.Value { return j.first.Mul(j.end).Sum().Gt(0.0).Not() },
+			func() tensor.Value { return j.first.Mul(j.end).Sum(-1).Gt(0.0).Not() },
 			func() tensor.Value { return rule.turning(j) })
 	}
 	all := j.upTo.Sub(j.before)
@@ -165,5 +188,5 @@ func (n NUTS) turning(j mergedSpan) tensor.Value {
 // noUTurn reports whether a trajectory with end momenta u and v and momentum sum rho passes the U-turn check. It uses
 // Mul and Sum instead of Dot, because they fuse into the loop that computes rho.
 func noUTurn(rho, u, v tensor.Value) tensor.Value {
-	return rho.Mul(u).Sum().Min(rho.Mul(v).Sum()).Gt(0.0)
+	return rho.Mul(u).Sum(-1).Min(rho.Mul(v).Sum(-1)).Gt(0.0)
 }

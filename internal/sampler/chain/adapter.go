@@ -14,7 +14,7 @@ import (
 func stepAndMetric() warmupOf[adapt.State] {
 	w := warmup{pools: true, check: func(c Config) error { return c.adaptation().Validate() }}
 	return warmupOf[adapt.State]{w, func(t *tracer, target bundle.Target) (*tracedWarmup[adapt.State], error) {
-		a := adapter{t.cfg.adaptation(), t.cfg, target}
+		a := adapter{t.cfg.adaptation(), t.cfg, target, t.accelerator}
 		first, err := a.initialValues()
 		s := &tracedWarmup[adapt.State]{
 			Adapter: a, first: first, windows: a.Windows(t.cfg.Warmup), hostView: func(s adapt.State) adapt.State { return s }, early: a.early,
@@ -32,6 +32,8 @@ type adapter struct {
 	adapt.Adaptation
 	cfg    Config
 	target bundle.Target
+
+	accelerator bool // see bundle.Env
 }
 
 // Inputs describes the initial step size and inverse mass matrix.
@@ -61,7 +63,11 @@ func (a adapter) Init(at kernels.Point, in []tensor.Value) adapt.State {
 }
 
 func (a adapter) Params(s adapt.State) kernels.Params {
-	return kernels.Params{StepSize: s.StepSize, Metric: kernels.Metric{Factor: s.Factor, Form: s.Form()}}
+	form := s.Form()
+	if a.accelerator {
+		form = s.MatrixForm()
+	}
+	return kernels.Params{StepSize: s.StepSize, Metric: kernels.Metric{Factor: s.Factor, Form: form}}
 }
 
 func (a adapter) Update(s adapt.State, phase tensor.Value, t kernels.Transition) adapt.State {

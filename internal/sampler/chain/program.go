@@ -88,6 +88,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	if err != nil {
 		return nil, err
 	}
+	t.accelerator = isAccelerator(eng)
 	if p.replicas = cfg.ReplicaMap; cfg.ConcurrentReplicas(b.Manifest.Dimension) > 0 && p.replicas == nil {
 		if p.runner, err = NewReplicaRunner(eng, b, columns, 0); err != nil {
 			return nil, err

@@ -37,6 +37,8 @@ type tracer struct {
 	capacity int
 	columns  []tensor.Param
 	rolled   bool // see kernels.Spec
+
+	accelerator bool // see bundle.Env
 }
 
 func newTracer(b *bundle.Bundle, cfg Config, columns, capacity int, rolled bool) (*tracer, error) {
@@ -99,11 +101,11 @@ func (t *tracer) sums() []tensor.Param {
 
 // env builds the environment from the trailing inputs of a program.
 func (t *tracer) env(v []tensor.Value) bundle.Env {
-	if !t.externalRows() {
-		return t.bundle.Manifest.DataEnv(v)
+	e := t.bundle.Manifest.DataEnv(v[len(t.sums()):])
+	if t.externalRows() {
+		e.Sum = bundle.Sum{Value: v[0], Gradient: v[1]}
 	}
-	e := t.bundle.Manifest.DataEnv(v[2:])
-	e.Sum = bundle.Sum{Value: v[0], Gradient: v[1]}
+	e.Accelerator = t.accelerator
 	return e
 }
 

@@ -42,18 +42,26 @@ func BatchWidth(columns []dataset.Column, chains int) int {
 // forDevice rewrites f for the engine's device. On a GPU or TPU, the forward algorithm of a hidden Markov model becomes
 // a parallel (associative) scan.
 func forDevice(eng engine.Engine, f *tensor.Func) (*tensor.Func, error) {
-	if name := eng.Name(); !strings.HasPrefix(name, "xla:") || name == "xla:cpu" {
+	if !isAccelerator(eng) {
 		return f, nil
 	}
 	return markov.Abreast(f)
 }
 
+// isAccelerator reports whether an engine runs on a GPU or TPU.
+func isAccelerator(eng engine.Engine) bool {
+	return strings.HasPrefix(eng.Name(), "xla:") && eng.Name() != "xla:cpu"
+}
+
 // vectorize maps f over lanes in the form that suits the engine. Each lane gets the same bits as a single chain.
 func vectorize(eng engine.Engine, f *tensor.Func, width int, batched []bool) (*tensor.Func, error) {
 	var err error
-	if strings.HasPrefix(eng.Name(), "xla") {
+	switch {
+	case isAccelerator(eng):
+		f, err = vmap.Predicated(f, width, batched)
+	case strings.HasPrefix(eng.Name(), "xla"):
 		f, err = vmap.Of(f, width, batched)
-	} else {
+	default:
 		f, err = vmap.ByLane(f, width, batched, largeArray)
 	}
 	if err != nil {

@@ -4,6 +4,7 @@ package engines
 
 import (
 	"fmt"
+	"os"
 	"runtime"
 	"slices"
 	"strings"
@@ -39,6 +40,15 @@ func XLAPlatform(engine string) (platform string, ok bool) {
 		return "", true
 	}
 	return strings.CutPrefix(engine, xla.Prefix)
+}
+
+// EmulatesF64 reports whether an engine runs on a TPU, which has no f64 arithmetic of its own.
+func EmulatesF64(engine string) bool {
+	platform, _ := XLAPlatform(engine)
+	if engine == XLA && os.Getenv(plugin.Variable) == "" {
+		platform, _, _ = plugin.Best() // Open reports its error
+	}
+	return platform == "tpu"
 }
 
 // Open returns the engine with one of Names. gpuMemory is the fraction of GPU memory that XLA may use; 0 means

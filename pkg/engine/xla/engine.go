@@ -20,7 +20,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
 	"github.com/drey-sampler/drey/pkg/tensor/lower"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Built returns nil: this build has XLA.
@@ -41,6 +40,7 @@ type connection struct {
 	info     Info
 	kind     string // of the device
 	flags    string // of XLA's compiler
+	graphs   graphProbe
 }
 
 var (
@@ -104,18 +104,24 @@ func connect(platform string, cfg Config) (*connection, error) {
 // logVariable is how XLA's C++ code is told which of its log lines to print: 2 and up are errors.
 const logVariable = "TF_CPP_MIN_LOG_LEVEL"
 
-// dial loads a plugin, which is expected to be for a platform, "" where that is not known.
-func dial(path, platform string, gpuMemory float64) (*connection, error) {
+// load loads a plugin with the compiler flags for a platform, and returns those flags.
+func load(path, platform string) (p pjrt.Plugin, flags string, err error) {
 	if os.Getenv(logVariable) == "" {
 		if err := os.Setenv(logVariable, "2"); err != nil {
-			return nil, err
+			return p, "", err
 		}
 	}
-	flags := compilerFlags(platform, userFlags())
+	flags = compilerFlags(platform, userFlags())
 	if err := os.Setenv(flagsVariable, flags); err != nil {
-		return nil, err
+		return p, "", err
 	}
-	p, err := pjrt.Load(path)
+	p, err = pjrt.Load(path)
+	return p, flags, err
+}
+
+// dial loads a plugin, which is expected to be for a platform, "" where that is not known.
+func dial(path, platform string, gpuMemory float64) (*connection, error) {
+	p, flags, err := load(path, platform)
 	if err != nil {
 		return nil, err
 	}
@@ -184,14 +190,18 @@ func compilerOptions(platform, path string) []pjrt.Option {
 		}
 	case "cuda":
 		out := []pjrt.Option{{Name: "xla_gpu_deterministic_ops", Value: true}, {Name: "xla_allow_excess_precision", Value: false}}
-		// Beside the plugin, where NVIDIA's wheels put ptxas and libdevice.
-		toolkit := filepath.Join(filepath.Dir(path), "..", "..", "nvidia", "cu13")
-		if _, err := os.Stat(toolkit); err == nil {
-			out = append(out, pjrt.Option{Name: "xla_gpu_cuda_data_dir", Value: toolkit})
-		}
-		return out
+		return append(out, toolkitOptions(path)...)
 	}
 	return nil
+}
+
+// toolkitOptions name the directory beside the CUDA plugin where NVIDIA's wheels put ptxas and libdevice, if it exists.
+func toolkitOptions(path string) []pjrt.Option {
+	toolkit := filepath.Join(filepath.Dir(path), "..", "..", "nvidia", "cu13")
+	if _, err := os.Stat(toolkit); err != nil {
+		return nil
+	}
+	return []pjrt.Option{{Name: "xla_gpu_cuda_data_dir", Value: toolkit}}
 }
 
 // analysed makes XLA look at what each turn of a loop reads and writes before it copies what the loop carries: one chain of eight schools
@@ -226,12 +236,9 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	if err := engine.CheckOptions(f, opt); err != nil {
 		return nil, err
 	}
-	lowered, changed, err := lower.For(e.platform, f)
+	lowered, err := Lower(e.platform, f)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
-	}
-	if changed {
-		lowered = simplify.Exact(lowered)
 	}
 	var special []pjrt.Option
 	whole := false
@@ -247,13 +254,13 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 			special = append(special, unoptimised)
 		}
 	}
-	options := pjrt.CompileOptions(append(compilerOptions(e.platform, e.info.Plugin), special...)...)
-	module, err := module(lowered, opt, whole)
+	options := append(compilerOptions(e.platform, e.info.Plugin), special...)
+	module, err := moduleFor(e.platform, lowered, opt, whole)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
 	x := &executable{f: f, donate: slices.Clone(opt.Donate)}
-	if x.program, err = e.program(module, options); err != nil {
+	if x.program, err = e.programWithGraphs(module, options); err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, locate(err, module))
 	}
 	return x, nil

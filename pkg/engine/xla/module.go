@@ -10,11 +10,34 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/lower"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 
 // mainHead begins the function that XLA runs, as stablehlo.Print writes it.
 const mainHead = "  func.func public @main("
+
+// Module returns the StableHLO that the engine of a GPU or TPU platform (cuda or tpu) compiles for f.
+func Module(platform string, f *tensor.Func, opt engine.Options) (string, error) {
+	lowered, err := Lower(platform, f)
+	if err != nil {
+		return "", err
+	}
+	return moduleFor(platform, lowered, opt, false)
+}
+
+// moduleFor is module, with the guards that a platform supports.
+func moduleFor(platform string, f *tensor.Func, opt engine.Options, whole bool) (string, error) {
+	text, err := module(f, opt, whole)
+	if platform == lower.TPU {
+		text = guardF64.ReplaceAllString(text, "stablehlo.optimization_barrier $1 : $2")
+	}
+	return text, err
+}
+
+// guardF64 matches the instruction with which package stablehlo hides an f64 from XLA's simplifier. It is defined on
+// the bits of an IEEE number, which a TPU's f64 is not.
+var guardF64 = regexp.MustCompile(`"stablehlo.reduce_precision"\((\S+)\) <\{exponent_bits = 11 .* -> (\S+)`)
 
 // module returns the text of f in which the parameters of donations may be overwritten by their results: XLA calls that
 // an aliasing output. whole makes its compiler for CPUs write one kernel (isWhole).

@@ -7,6 +7,7 @@ import (
 	"runtime"
 
 	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // errLeftOut says why there is no XLA here.
@@ -23,6 +24,18 @@ func Built() error { return errLeftOut }
 
 // Open returns the error of Built.
 func Open(string, Config) (engine.Engine, error) { return nil, errLeftOut }
+
+// Module returns the error of Built.
+func Module(string, *tensor.Func, engine.Options) (string, error) { return "", errLeftOut }
+
+// Target is not available in this build.
+type Target struct{ Memory int64 }
+
+// OpenTarget returns the error of Built.
+func OpenTarget(string) (*Target, error) { return nil, errLeftOut }
+
+// Compile returns the error of Built.
+func (*Target) Compile(string, string, bool) (int64, error) { return 0, errLeftOut }
 
 // Describe returns the error of Built.
 func Describe(string, Config) (Info, error) { return Info{}, errLeftOut }

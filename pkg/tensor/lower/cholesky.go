@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Blocks of a matrix that is factorised or solved with on a CPU: within one a loop goes from row to row, between them there are
+// Blocks of a matrix that is factorised or solved with: within one a loop goes from row to row, between them there are
 // products. A matrix has no more than mostBlocks along a side, so that the program stays short.
 const (
 	leastBlock = 32
@@ -194,7 +194,7 @@ func CholeskyVJP(l, ct tensor.Value, solve func(b tensor.Value) tensor.Value) te
 	return half(s.Add(transposed(s)))
 }
 
-// factorised is the form of an instruction of linear algebra on a CPU.
+// factorised is the form of an instruction of linear algebra.
 func factorised(n *tensor.Node, in []tensor.Value) tensor.Value {
 	switch n.Op {
 	case tensor.OpCholesky:

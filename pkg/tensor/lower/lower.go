@@ -16,10 +16,10 @@
 // matrix, or the order and the pieces, out of the loop. NaN and infinities spread to all targets of a lane by OneHot; the
 // gradient that has them in one element belongs to a divergence all the same.
 //
-// # Linear algebra on a CPU
+// # Linear algebra
 //
-// XLA computes a Cholesky factor there by a loop that makes the whole matrix anew for each column: 80 ms for 100 × 100 numbers, some
-// hundred times what it takes. Factors, their adjoints and triangular systems become products of blocks; a loop from row to row makes a
+// XLA computes a Cholesky factor by a loop that makes the whole matrix anew for each column: on a CPU 80 ms for 100 × 100 numbers, some
+// hundred times what it takes, and on a GPU a cuBLAS call per column. Its triangular solve cannot be part of a CUDA graph. Factors, their adjoints and triangular systems become products of blocks; a loop from row to row makes a
 // block of a factor's columns, and the inverses of a triangle's blocks on the diagonal.
 //
 // # Long sums without f64
@@ -68,7 +68,7 @@ func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool
 			out = compensatedSum(n, in[0])
 		}
 	case tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve:
-		if l.platform == CPU && tensor.NumElements(in[0].Shape()) > 0 {
+		if (l.platform == CPU || l.platform == CUDA || l.platform == TPU) && tensor.NumElements(in[0].Shape()) > 0 {
 			out = factorised(n, in)
 		}
 	}

@@ -235,6 +235,10 @@ type api struct {
 	bufferDestroy                    uintptr
 	_                                [11]uintptr
 	bufferToHostBuffer               uintptr
-	_                                [25]uintptr
+	_                                [11]uintptr
+	topologyCreate                   uintptr
+	_                                [6]uintptr
+	compile                          uintptr
+	_                                [6]uintptr
 	executableGetCompiledMemoryStats uintptr
 }

@@ -213,13 +213,18 @@ type Executable struct {
 // addressOf returns where bytes are.
 func addressOf(b []byte) unsafe.Pointer { return unsafe.Pointer(unsafe.SliceData(b)) }
 
-// Compile compiles a StableHLO module, text or bytecode, with CompileOptions.
-func (c *Client) Compile(module, options []byte) (*Executable, error) {
+// programOf describes a StableHLO module.
+func programOf(module []byte) program {
 	const format = "mlir"
-	source := program{
+	return program{
 		head: headOf[program](), code: addressOf(module), codeSize: uintptr(len(module)),
 		format: unsafe.Pointer(unsafe.StringData(format)), formatSize: uintptr(len(format)),
 	}
+}
+
+// Compile compiles a StableHLO module, text or bytecode, with CompileOptions.
+func (c *Client) Compile(module, options []byte) (*Executable, error) {
+	source := programOf(module)
 	args := compileArgs{
 		head: headOf[compileArgs](), client: c.client, program: unsafe.Pointer(&source), options: addressOf(options), optionsSize: uintptr(len(options)),
 	}

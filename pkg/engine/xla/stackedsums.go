@@ -1,0 +1,91 @@
+package xla
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// leastStacked is the shortest axis for whose sum XLA launches a kernel. Shorter sums fuse with their users.
+const leastStacked = 32
+
+// stackSums returns f with independent sums of the same shape computed as one sum over their stacked operands. XLA
+// seldom fuses them, and a step of NUTS has some twenty inner products. It reorders the instructions of f.
+func stackSums(f *tensor.Func) (*tensor.Func, error) {
+	groups := map[*tensor.Node]*sumGroup{}
+	groupSums(f.Body, groups)
+	return tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
+		env := tensor.Env{}
+		return tensor.CopyRegion(f.Body, env, args, func(n *tensor.Node, _ []tensor.Value) ([]tensor.Value, bool) {
+			g := groups[n]
+			if g == nil || len(g.sums) == 1 {
+				return nil, false
+			}
+			i := slices.Index(g.sums, n)
+			if i == 0 {
+				g.stacked = g.operands(env).Sum(n.Attr.Axis + 1)
+			}
+			return []tensor.Value{g.stacked.Slice(0, i, i+1).Squeeze(0)}, true
+		})
+	})
+}
+
+// sumGroup is sums that are computed together, in program order.
+type sumGroup struct {
+	sums    []*tensor.Node
+	stacked tensor.Value
+}
+
+// operands stacks the copies of the group's operands. It uses selects, because XLA would split a sum over a
+// concatenation again.
+func (g *sumGroup) operands(env tensor.Env) tensor.Value {
+	first := env[g.sums[0].In[0]]
+	shape := append([]int{len(g.sums)}, first.Shape()...)
+	out, which := first.BroadcastTo(shape...), tensor.In(first, tensor.Iota(tensor.I32, 0, shape...))
+	for i, sum := range g.sums[1:] {
+		out = tensor.Select(which.Eq(i+1), env[sum.In[0]].BroadcastTo(shape...), out)
+	}
+	return out
+}
+
+// mostStacked bounds the sums of a group, since each element of the stack may compute all their operands.
+const mostStacked = 8
+
+func isStackable(n *tensor.Node) bool {
+	return n.Op == tensor.OpReduceSum && n.Attr.Axis2 == n.Attr.Axis+1 &&
+		n.In[0].Dim(n.Attr.Axis) >= leastStacked && n.In[0].Size() <= mostSelected
+}
+
+// groupSums groups the sums of r and of its inner regions by shape and by depth, the largest number of sums on a path
+// to them. Sums of equal depth are independent. It sorts the instructions by depth, so that all operands of a group
+// precede its first sum.
+func groupSums(r *tensor.Region, groups map[*tensor.Node]*sumGroup) {
+	depth, byKind := map[*tensor.Node]int{}, map[string]*sumGroup{}
+	for _, n := range r.Nodes {
+		operands := n.In
+		for _, inner := range n.Regions {
+			groupSums(inner, groups)
+			operands = slices.Concat(operands, inner.Captures())
+		}
+		for _, v := range operands {
+			depth[n] = max(depth[n], depth[v.Node()])
+		}
+		if isStackable(n) {
+			depth[n]++
+			kind := fmt.Sprint(depth[n], n.In[0], n.Attr.Axis)
+			if byKind[kind] == nil || len(byKind[kind].sums) == mostStacked {
+				byKind[kind] = &sumGroup{}
+			}
+			groups[n] = byKind[kind]
+			groups[n].sums = append(groups[n].sums, n)
+		}
+	}
+	rank := func(n *tensor.Node) int {
+		if groups[n] != nil {
+			return 2*depth[n] - 1
+		}
+		return 2 * depth[n]
+	}
+	slices.SortStableFunc(r.Nodes, func(a, b *tensor.Node) int { return rank(a) - rank(b) })
+}
