@@ -30,7 +30,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
 .PHONY: docs reference test-site test-manual test-libraries
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla wheel dist test-browser check-page
+.PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured lint-python
 
 help: ## list the targets
@@ -64,6 +64,10 @@ test-xla: ## install XLA's CPU plugin and run the XLA tests
 	go run ./cmd/drey xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./integration/xla
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./internal/local ./internal/sampler/sparse
+
+test-devices: ## compile all kernels for an A100 and an H100, without a GPU; needs drey xla install cuda (3.8 GB)
+	DREY_REQUIRE=devices go test -timeout 2h -v -run TestGPU ./integration/xla
+	DREY_REQUIRE=devices go test -timeout 2h -v -run TestDevice ./integration/xla
 
 test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh

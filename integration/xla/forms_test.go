@@ -1,0 +1,184 @@
+package xla_test
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+var devicePlatforms = []string{"cuda", "tpu"}
+
+// forbidden matches the StableHLO that each platform must not get.
+var forbidden = map[string]*regexp.Regexp{
+	// A loop of cuBLAS calls, and a call that cannot be part of a CUDA graph.
+	"cuda": regexp.MustCompile(`stablehlo\.(cholesky|triangular_solve|custom_call).*`),
+	// What depends on the bits of an f64, and products of 64-bit integers.
+	"tpu": regexp.MustCompile(`(?m)stablehlo\.(cholesky|triangular_solve|custom_call|(bitcast_convert|reduce_precision).*f64|dot_general.*i64>$).*`),
+}
+
+// walk calls visit with each instruction of r and the number of loops around it.
+func walk(r *tensor.Region, loops int, visit func(n *tensor.Node, loops int)) {
+	for _, n := range r.Nodes {
+		visit(n, loops)
+		for _, inner := range n.Regions {
+			if n.Op == tensor.OpWhile {
+				walk(inner, loops+1, visit)
+			} else {
+				walk(inner, loops, visit)
+			}
+		}
+	}
+}
+
+// TestDeviceRules checks what is emitted for GPUs and TPUs. It needs no plugin.
+func TestDeviceRules(t *testing.T) {
+	if err := xlaengine.Built(); err != nil {
+		require.Skip(t, "xla", err.Error())
+	}
+	runs := deviceRuns()
+	if !require.Required("xla") && !require.Required("devices") {
+		runs = runs[:2]
+	}
+	for _, r := range runs {
+		t.Run(r.String(), func(t *testing.T) {
+			for _, p := range programsFor(t, "cuda", r.plan(t, 8)) { // only the engine distinguishes the two platforms
+				for _, platform := range devicePlatforms {
+					if line := forbidden[platform].FindString(p.module(t, platform)); line != "" {
+						t.Errorf("%s for %s has %.200s", p.Name, platform, line)
+					}
+				}
+				checkRange(t, p)
+				if kernelLimits[r] > 0 && p.role() == samplerRole {
+					walk(p.Body, 0, func(n *tensor.Node, loops int) {
+						if n.Op == tensor.OpWhile && loops > 0 {
+							t.Error("a leapfrog step has a loop")
+						}
+					})
+				}
+			}
+		})
+	}
+}
+
+// checkRange checks that a TPU can represent the constants of a program.
+func checkRange(t *testing.T, p emitted) {
+	f, err := xlaengine.Lower("tpu", p.Func)
+	if err != nil {
+		t.Fatal(err)
+	}
+	walk(f.Body, 0, func(n *tensor.Node, _ int) {
+		if n.Op != tensor.OpConst || n.DType != tensor.F64 {
+			return
+		}
+		for _, x := range n.Attr.Array.Float64s() {
+			if x = math.Abs(x); x > 0 && x < 0x1p-126 || x > math.MaxFloat32 && !math.IsInf(x, 0) {
+				t.Errorf("%s for tpu has the constant %g", p.Name, x)
+			}
+		}
+	})
+}
+
+// standIn runs the programs for a platform on another engine.
+type standIn struct {
+	engine.Engine
+	platform string
+}
+
+func (s standIn) Name() string { return xlaengine.Prefix + s.platform }
+
+func (s standIn) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
+	f, err := xlaengine.Lower(s.platform, f)
+	if err != nil {
+		return nil, err
+	}
+	return s.Engine.Compile(f, opt)
+}
+
+// firstSite collects the draws of the first site, by chain.
+type firstSite struct {
+	mu    sync.Mutex
+	draws [][]byte
+}
+
+func (s *firstSite) Append(b *chain.Batch) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.draws[b.Chain] = append(s.draws[b.Chain], b.Values[0]...)
+	return nil
+}
+
+// warmupDraws returns the first warmup draws of a plan's chains.
+func warmupDraws(t *testing.T, e engine.Engine, p *plan.Plan) [][]byte {
+	t.Helper()
+	program, err := chain.Compile(e, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer program.Close()
+	w, err := program.NewWorker()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	chains, sink := make([]*chain.Chain, p.Batch), &firstSite{draws: make([][]byte, p.Batch)}
+	for i := range chains {
+		chains[i] = program.NewChain(i, p.Starts[0])
+	}
+	if err := w.Advance(chains, chain.Goal{Warmup: 4, Draws: 1, Slice: time.Hour}, sink); err != nil {
+		t.Fatal(err)
+	}
+	return sink.draws
+}
+
+// TestDeviceForms runs the programs for GPUs and TPUs on the CPU plugin, and compares the first draws with those of the
+// ordinary programs on wasm. make test-devices does so for all runs, and also runs those forms on wasm.
+func TestDeviceForms(t *testing.T) {
+	hosts, runs := map[string]func(testing.TB) engine.Engine{"plugin": open}, deviceRuns()
+	if require.Required("devices") {
+		hosts["wasm"] = func(testing.TB) engine.Engine { return wasm.Engine{} }
+	} else {
+		require.SlowXLA(t)
+		runs = runs[:1]
+	}
+	for name, host := range hosts {
+		t.Run(name, func(t *testing.T) {
+			for _, r := range runs {
+				t.Run(r.String(), func(t *testing.T) {
+					e, p := host(t), r.plan(t, 8)
+					want := warmupDraws(t, wasm.Engine{}, p)
+					for _, platform := range devicePlatforms {
+						compareDraws(t, platform, warmupDraws(t, standIn{e, platform}, p), want)
+					}
+				})
+			}
+		})
+	}
+}
+
+// compareDraws allows one chain to differ, because trajectories far from the posterior amplify rounding.
+func compareDraws(t *testing.T, platform string, got, want [][]byte) {
+	t.Helper()
+	var problems []string
+	for i := range want {
+		if len(want[i]) == 0 || len(got[i]) != len(want[i]) {
+			t.Fatalf("%s: chain %d has %d bytes of draws, and %d on wasm", platform, i, len(got[i]), len(want[i]))
+		}
+		draws := tensor.Param{Name: "the draws", DType: tensor.F64, Shape: []int{len(want[i]) / 8}}
+		problems = append(problems, agree(draws, got[i], want[i], 1e-6))
+	}
+	if problems = slices.DeleteFunc(problems, func(s string) bool { return s == "" }); len(problems) > 1 {
+		t.Errorf("%s: %d chains differ: %s", platform, len(problems), strings.Join(problems, "; "))
+	}
+}
