@@ -63,7 +63,7 @@ test-clients: ## sample with drey from brms, cmdstanr and cmdstanpy: half an hou
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	go run ./cmd/drey xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./integration/xla
-	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./internal/local ./internal/sampler/sparse
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./internal/local ./internal/sampler/sparse ./internal/view/devicebench ./integration/cluster
 
 test-devices: ## compile all kernels for an A100 and an H100, without a GPU; needs drey xla install cuda (3.8 GB)
 	DREY_REQUIRE=devices go test -timeout 2h -v -run TestGPU ./integration/xla

@@ -217,7 +217,7 @@ func (c *command) worker() *cobra.Command {
 		"the rest is read from disk in each pass (default: the free memory)")
 	f.Var(byteSize{&cfg.MaxMemory}, "max-memory", "`size` of the memory that the worker may use; "+
 		"it refuses packs that do not fit (default: the limit of its container, or the machine's memory)")
-	f.IntVar(&cfg.Slots, "slots", 0, "packs of chains to run at once (default: one per core, 1 on XLA)")
+	f.IntVar(&cfg.Slots, "slots", 0, "packs of chains to run at once (default: one per core; on XLA, one per device)")
 	f.DurationVar(&cfg.Idle, "idle", 0, "exit after this much idle `time`, such as 15m (default: never)")
 	flags.add(f)
 	return cmd

@@ -46,6 +46,7 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 		return
 	}
 	s.run.addStop(f)
+	f.BoolVar(&s.terms.MixEngines, "mix-engines", false, "run on the cluster's CPU, GPU and TPU workers together; the run is then not bitwise reproducible (default: on workers like the first)")
 	f.Lookup("batch").Usage = "chains per pack, the unit that a worker runs " +
 		"(default: 1, more with over 64 chains; at least 8 on XLA)"
 }

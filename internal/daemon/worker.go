@@ -65,7 +65,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	slots := cfg.Slots
 	if slots == 0 {
 		if slots = runtime.GOMAXPROCS(0); lanes {
-			slots = 1
+			slots = max(1, engines.Devices(engine))
 		}
 	}
 	engine = engines.WithThreads(engine, slots)

@@ -370,7 +370,7 @@ func next[M transport.Message](ctx context.Context, from transport.Subscription)
 }
 
 // slots returns how many packs are advanced at once.
-func slots(p *plan.Plan) int { return min(p.Config.Threads(), p.Packs(), maxSlots) }
+func slots(p *plan.Plan) int { return min(p.Slots(), maxSlots) }
 
 // pending returns how many uncommitted blocks each pack may have. Many packs share the threads, and then one block each
 // keeps the worker busy while others are stored.
@@ -397,7 +397,7 @@ func (r *session) worker() worker.Config {
 	return worker.Config{
 		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, plan.MaxPacks), Uncommitted: r.pending(&state.Spec),
 		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
-		Own: true, Stored: r.objects != nil,
+		Own: true, Stored: r.objects != nil, Notice: p.Config.Notice,
 		Log: slog.New(slog.DiscardHandler),
 	}
 }

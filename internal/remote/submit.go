@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"os/user"
-	"slices"
 	"strings"
 	"time"
 
@@ -28,12 +27,14 @@ type Submission struct {
 // Submit uploads what a run needs and submits it. It returns the run's ID and its plan.
 func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.RunID, *plan.Plan, error) {
 	cfg, terms := s.Config, s.Terms
-	if cfg.Engine == engines.Auto && cfg.Batch == 0 {
+	if cfg.Engine != engines.Wasm && cfg.Batch == 0 || terms.MixEngines {
 		workers, err := conn.Workers(ctx)
 		if err != nil {
 			return "", nil, err
 		}
-		terms.Lanes = slices.ContainsFunc(workers, onXLA)
+		if terms, err = suitWorkers(terms, cfg, workers); err != nil {
+			return "", nil, err
+		}
 	}
 	terms.By, cfg.Context = submitter(), ctx
 	p, err := plan.New(cfg.OnCluster(terms), s.Model)
@@ -78,5 +79,3 @@ func submitter() string {
 	}
 	return strings.Trim(name+"@"+host, "@")
 }
-
-func onXLA(w transport.WorkerSummary) bool { return strings.HasPrefix(w.Class, engines.XLA+":") }

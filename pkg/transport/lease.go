@@ -162,6 +162,10 @@ func (m *RenewReply) fields(c *codec) {
 // Unfit prefixes the reason of a Release when this worker cannot execute the run but others might.
 const Unfit = "unfit: "
 
+// NotCompiled prefixes the reason of a failed Release when XLA cannot compile a run that names no engine, so that it may
+// fall back to wasm.
+const NotCompiled = "not compiled: "
+
 // Release returns leases. With no leases it announces that the worker is exiting. Reply: Done.
 type Release struct {
 	Command Command

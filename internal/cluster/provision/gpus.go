@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// gpuVariable lists the GPUs visible to a process. XLA uses only the first.
+// gpuVariable lists the GPUs visible to a process. A worker uses them all.
 const gpuVariable = "CUDA_VISIBLE_DEVICES"
 
 // visibleGPUs returns the machine's NVIDIA GPUs, by index or as listed in gpuVariable.
@@ -26,7 +26,7 @@ func visibleGPUs() []string {
 // gpuMemory is the fraction of a GPU's memory that its workers share, equal to what a single worker takes.
 const gpuMemory = 0.75
 
-// gpuShare returns the flags and environment that assign worker i of n a GPU and, if it shares that GPU, a fraction of
+// gpuShare returns the flags and environment that assign worker i of n its GPUs and, if it shares one, a fraction of
 // its memory.
 func gpuShare(engine string, i, n int, gpus []string) (flags, env []string) {
 	if engine != "xla" && engine != "xla:cuda" || len(gpus) == 0 || n == 1 {
@@ -36,5 +36,9 @@ func gpuShare(engine string, i, n int, gpus []string) (flags, env []string) {
 	if with := (n - mine + len(gpus) - 1) / len(gpus); with > 1 {
 		flags = []string{"--gpu-memory", fmt.Sprintf("%.3g", gpuMemory/float64(with))}
 	}
-	return flags, []string{gpuVariable + "=" + gpus[mine]}
+	own := []string{gpus[mine]}
+	for k := i + n; k < len(gpus); k += n {
+		own = append(own, gpus[k])
+	}
+	return flags, []string{gpuVariable + "=" + strings.Join(own, ",")}
 }

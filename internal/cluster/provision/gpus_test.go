@@ -18,6 +18,7 @@ func TestGPUShare(t *testing.T) {
 		{"xla:cuda", 1, []string{"0", "1"}, []string{"[] []"}},
 		{"xla:cuda", 2, nil, []string{"[] []", "[] []"}},
 		{"xla:cuda", 2, []string{"4", "7"}, []string{"[] [CUDA_VISIBLE_DEVICES=4]", "[] [CUDA_VISIBLE_DEVICES=7]"}},
+		{"xla:cuda", 2, []string{"0", "1", "2"}, []string{"[] [CUDA_VISIBLE_DEVICES=0,2]", "[] [CUDA_VISIBLE_DEVICES=1]"}},
 		{"xla", 3, []string{"0", "1"}, []string{
 			"[--gpu-memory 0.375] [CUDA_VISIBLE_DEVICES=0]", "[] [CUDA_VISIBLE_DEVICES=1]", "[--gpu-memory 0.375] [CUDA_VISIBLE_DEVICES=0]",
 		}},

@@ -22,7 +22,7 @@ type Config struct {
 	Name    transport.PartyID // of the worker
 	Host    string            // host name, for display
 	Version string            // of drey
-	Slots   int               // packs advanced concurrently: the number of cores, or 1 on an accelerator
+	Slots   int               // packs advanced concurrently: the number of cores, or of the engine's devices
 	Width   int               // largest pack it accepts, in chains; 0 means any
 	// Packs is the maximum number of packs held, which are time-sliced over the slots. The default, 0, means Slots.
 	Packs int
@@ -42,6 +42,8 @@ type Config struct {
 	Restartable bool
 	// InLoop, if not nil, is called when the worker shuts down within a loop that may be endless. Its error names the loop.
 	InLoop func(error)
+	// Notice, if not nil, receives a line when a pack is split to fit in a device's memory.
+	Notice func(line string)
 	// Idle is how long the worker may be idle before it exits. 0 means forever.
 	Idle time.Duration
 	// Share lets the workers of a cluster split passes over a run's rows between them (data parallelism).

@@ -6,8 +6,9 @@
 // default at most four blocks per pack are uncommitted. Packs share the worker's cores by weighted fair queuing
 // (scheduler.go). Workers can also split a pass over a large data set between them (dataparallel.go).
 //
-// One run cannot take a worker down. Its memory is accounted for before it is allocated (memory.go, footprint.go), and
-// its programs are interrupted when its leases end or a loop in them does not (interrupt.go).
+// One run cannot take a worker down. Its memory is accounted for before it is allocated (memory.go, footprint.go), its
+// packs are split to fit in a device (devicememory.go), and its programs are interrupted when its leases end or a loop
+// in them does not (interrupt.go).
 //
 // A worker makes no decisions: the ledger determines which blocks count, and the coordinator determines how warmup
 // proceeds and whether a lease is valid. A block is a pure function of its run, pack and index. A worker can therefore

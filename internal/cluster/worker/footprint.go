@@ -3,12 +3,12 @@ package worker
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -67,11 +67,8 @@ func (w *worker) fetchJob(ctx context.Context, r *run) (*job.Job, error) {
 	return job.Get(ctx, in, r.manifest)
 }
 
-// onDevice reports whether sessions are in an accelerator's memory, where XLA reports a shortage as an error.
-func (w *worker) onDevice() bool {
-	name := w.cfg.Engine.Name()
-	return strings.HasPrefix(name, "xla:") && name != "xla:cpu"
-}
+// onDevice reports whether sessions are in an accelerator's memory, to which devicememory.go fits them.
+func (w *worker) onDevice() bool { return engine.DevicesOf(w.cfg.Engine).Count > 0 }
 
 // checkGradient returns an error if a lower bound on a run's memory exceeds the limit. There is one gradient in the
 // session that initialises chains, and one on the slot.

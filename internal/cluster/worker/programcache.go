@@ -53,7 +53,7 @@ func cacheKey(r *run, told string) (string, bool) {
 		m.Program = transport.Object{}
 	}
 	text, err := transport.Encode(&m)
-	return fmt.Sprint(r.batchSize, " ", r.job.Sources, code, string(text)), err == nil
+	return fmt.Sprint(r.batchSize, r.tiles, " ", r.job.Sources, code, string(text)), err == nil
 }
 
 // acquire returns the cache entry for a run, which the caller must release, or nil if the run must compile its own

@@ -13,6 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -28,6 +30,7 @@ type run struct {
 	sharing        *sharing           // splits passes over rows, or replicas, between workers; nil if there are none or no peers
 	compileTime    time.Duration      // compile time
 	batchSize      int                // chains advanced per call of the program; 0 means one
+	tiles          int                // as in chain.Packing
 	watchdog       *watchdog.Watchdog // of its programs; leases and peers hold it while they want results
 	footprint      footprint
 
@@ -108,7 +111,8 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
 		r.batchSize = chain.BatchWidth(r.job.Columns, r.batchSize)
 	}
-	cfg.Batch = r.batchSize
+	wanted := w.packings.atMost(r.id, chain.Packing{Batch: r.batchSize})
+	cfg, r.batchSize, r.tiles = cfg.With(wanted), wanted.Batch, wanted.Tiles
 	var told string
 	if about, err := store.ParseDescription(manifest.About); err == nil { // otherwise there is no run directory whose schema the draws must match
 		r.weight = float64(about.Priority.Share()) / float64(store.Normal.Share())
@@ -127,7 +131,22 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 			cfg.ReplicaMap = r.sharing
 		}
 	}
-	return w.program(r, cfg, told)
+	if err := w.program(r, cfg, told); err != nil {
+		return w.notCompiled(r, err)
+	}
+	if got := r.program.Packing(); got != wanted {
+		r.batchSize, r.tiles = got.Batch, got.Tiles
+		w.notify(r, fmt.Sprintf("%s: running %s, to fit in the %s of a device", w.cfg.Engine.Name(), got, phrase.Bytes(engine.DevicesOf(w.cfg.Engine).Memory)))
+	}
+	return nil
+}
+
+// notCompiled marks XLA's failure to compile a run that names no engine, which the coordinator then gives to wasm workers.
+func (w *worker) notCompiled(r *run, err error) error {
+	if r.manifest.Engine != "" || w.cfg.Own || !w.hasEngine("xla") {
+		return err
+	}
+	return fmt.Errorf("%s%s cannot compile the model: %w", transport.NotCompiled, w.cfg.Engine.Name(), err)
 }
 
 // spread returns the number of replicas per chain that are moved outside the chain's program.
@@ -142,7 +161,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	compile := func() (p *chain.Program, err error) {
 		begin := time.Now()
 		err = chain.Guard(func() (err error) {
-			p, err = chain.Compile(watched, r.job.Bundle, r.job.Columns, cfg, r.job.Starts)
+			p, err = chain.CompileToFit(watched, chain.Inputs{Bundle: r.job.Bundle, Columns: r.job.Columns, Starts: r.job.Starts}, cfg, w.cfg.Slots)
 			return err
 		})
 		took := time.Since(begin)
@@ -191,9 +210,9 @@ type unfit struct {
 func (u unfit) Unwrap() error { return u.error }
 
 // hasEngine reports whether the worker's engine matches a name. "xla" matches any XLA backend.
-func (w *worker) hasEngine(engine string) bool {
+func (w *worker) hasEngine(wanted string) bool {
 	name := w.cfg.Engine.Name()
-	return engine == "" || engine == name || strings.HasPrefix(name, engine+":")
+	return wanted == "" || wanted == name || strings.HasPrefix(name, wanted+":")
 }
 
 // retry calls get with exponential backoff while it fails with Unavailable, until ctx ends.

@@ -20,7 +20,7 @@ func (w *worker) sample(l *lease) error {
 	}
 	defer w.memory.releasePack(r)
 	context.AfterFunc(l.ctx, r.watchdog.Hold())
-	return w.afterInterrupt(r, w.sampleRun(l, r))
+	return w.afterOutOfMemory(r, w.afterInterrupt(r, w.sampleRun(l, r)))
 }
 
 // sampleRun is sample for a run that is open.

@@ -11,6 +11,7 @@ import (
 
 // slot is one thread's worth of the engine: the sessions of one program. Only one goroutine uses it at a time.
 type slot struct {
+	index    int  // selects its device, if the engine has any
 	run      *run // owner of the sessions, or nil
 	advance  advanceFunc
 	close    func() error
@@ -31,8 +32,8 @@ type slots struct {
 
 func newSlots(n int, rs *runs, m *memory) *slots {
 	s := &slots{runs: rs, memory: m}
-	for range n {
-		s.free = append(s.free, &slot{})
+	for i := range n {
+		s.free = append(s.free, &slot{index: i})
 	}
 	return s
 }
@@ -88,7 +89,7 @@ func (s *slots) load(ctx context.Context, x *slot, r *run) error {
 
 // open creates a run's sessions.
 func (x *slot) open(r *run) error {
-	w, err := r.program.NewWorker()
+	w, err := r.program.NewWorkerOn(x.index)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ type worker struct {
 	slots       *slots
 	peers       peerServer
 	memory      memory
+	packings    packings
 	counters    counters
 	signals     signals        // wakes the background loops
 	halted      atomic.Bool    // interrupts blocks in progress

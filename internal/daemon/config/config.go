@@ -168,7 +168,7 @@ type Worker struct {
 	Common
 	NATS   string // the cluster's URL, or a comma-separated list
 	Engine string // one of engines.Names
-	Slots  int    // concurrent packs; 0 means one per core, or one on an accelerator
+	Slots  int    // concurrent packs; 0 means one per core, or on XLA one per device
 	Batch  int    // largest pack it accepts, in chains; 0 means any
 	Memory int64  // budget in bytes for data read in shards; 0 means all free memory
 

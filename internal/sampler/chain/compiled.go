@@ -6,6 +6,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/tile"
 )
 
 // compileFunc compiles f, whose last parameters are p's data columns. If p runs its chains in batches, f is vectorized
@@ -18,8 +19,9 @@ func (p *Program) compileFunc(f *tensor.Func, perLane func(param int) bool, opt 
 	}
 	return compiled.Compile(p.engine, f, p.columns, opt, func(f *tensor.Func) (*tensor.Func, error) {
 		defer runtime.Gosched() // simplifying and compiling each take milliseconds, so yield the core in between
-		if p.cfg.Batch <= 0 {
-			return f, nil
+		f, err := tile.Sums(f, p.cfg.tiles)
+		if err != nil || p.cfg.Batch <= 0 {
+			return f, err
 		}
 		batched := make([]bool, len(f.In))
 		for i := range first {

@@ -51,6 +51,8 @@ type Config struct {
 	Pass mapreduce.Pass
 	// ReplicaMap runs the trajectories of ConcurrentReplicas. nil means this machine does. The caller closes it.
 	ReplicaMap mapreduce.ParallelMap
+
+	tiles int // see Packing
 }
 
 // DefaultConfig returns the constant defaults of package settings, with seed 0.

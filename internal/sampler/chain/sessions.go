@@ -10,12 +10,12 @@ import (
 type sessions struct{ run, transform engine.Session }
 
 // open creates the sessions. After an error none is left open.
-func (s *sessions) open(p *Program) error {
+func (s *sessions) open(p *Program, device int) error {
 	var err error
-	if s.run, err = p.run.NewSession(); err != nil {
+	if s.run, err = p.run.NewSessionOn(device); err != nil {
 		return err
 	}
-	if s.transform, err = p.transform.NewSession(); err != nil {
+	if s.transform, err = p.transform.NewSessionOn(device); err != nil {
 		return errors.Join(err, s.run.Close())
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
@@ -32,9 +33,12 @@ type Worker struct {
 }
 
 // NewWorker creates a thread's sessions and loads the data into them.
-func (p *Program) NewWorker() (*Worker, error) {
+func (p *Program) NewWorker() (*Worker, error) { return p.NewWorkerOn(engine.AnyDevice) }
+
+// NewWorkerOn is NewWorker on one of the engine's devices, as in engine.Placer.
+func (p *Program) NewWorkerOn(device int) (*Worker, error) {
 	w := &Worker{p: p, lanes: interleaver{width: p.lanes()}}
-	if err := w.open(p); err != nil {
+	if err := w.open(p, device); err != nil {
 		return nil, err
 	}
 	w.ticks = newTickBudget(w.run)

@@ -71,8 +71,11 @@ func (c *Func) DataBytes() int {
 }
 
 // NewSession returns a session with the data loaded.
-func (c *Func) NewSession() (engine.Session, error) {
-	s, err := c.exe.NewSession()
+func (c *Func) NewSession() (engine.Session, error) { return c.NewSessionOn(engine.AnyDevice) }
+
+// NewSessionOn is NewSession on one of the engine's devices, if it has any.
+func (c *Func) NewSessionOn(device int) (engine.Session, error) {
+	s, err := engine.NewSessionOn(c.exe, device)
 	if err != nil {
 		return nil, err
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// SessionBytes returns the memory of a session, with its data. It is exact on wasm and a lower bound on other engines.
-// It is 0 for a nil Func.
+// SessionBytes returns the memory of a session, with its data. It is exact on wasm, the compiler's plan on XLA, and
+// otherwise a lower bound. It is 0 for a nil Func.
 func (c *Func) SessionBytes() int64 {
 	if c == nil {
 		return 0

@@ -66,6 +66,9 @@ func Open(name string, gpuMemory float64) (engine.Engine, error) {
 	return nil, fmt.Errorf("unknown engine %q (want one of %s)", name, strings.Join(Names(), ", "))
 }
 
+// Devices returns the number of GPUs or TPU cores that an engine uses.
+func Devices(e engine.Engine) int { return engine.DevicesOf(e).Count }
+
 // WithThreads returns an engine whose programs may use idle cores, up to the given number of busy threads in the
 // process. Results do not change. It applies only to wasm, since XLA has its own thread pool.
 func WithThreads(e engine.Engine, threads int) engine.Engine {

@@ -32,13 +32,13 @@ type Holder struct {
 }
 
 // Local returns a pass of p over the table columns that p names. It uses the given number of threads; 0 means one per
-// core.
+// core or device.
 func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Holder, error) {
 	if threads < 1 {
-		threads = runtime.GOMAXPROCS(0)
+		threads = max(runtime.GOMAXPROCS(0), engine.DevicesOf(eng).Count)
 	}
 	l := &Holder{engine: eng, program: p, table: table, threads: threads, cached: make([]*Session, shards.Count(table))}
-	l.capacity.Store(int64(shards.Room(table)))
+	l.capacity.Store(room(eng, p, table))
 	all := table.Columns()
 	for i, name := range p.Columns {
 		at := slices.IndexFunc(all, func(c dataset.Column) bool { return c.Name == name })
@@ -55,6 +55,23 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 		return nil, fmt.Errorf("shards of %d rows for a program of at most %d", rows, p.Height())
 	}
 	return l, nil
+}
+
+// DeviceShare is the inverse of the fraction of each device's memory that shards may occupy. The rest is for the
+// temporaries of a pass and for the chains.
+const DeviceShare = 2
+
+// room returns how many shards can stay loaded. On an accelerator they are spread over the memory of all its devices.
+func room(eng engine.Engine, p *Program, table shards.Table) int64 {
+	d := engine.DevicesOf(eng)
+	if d.Memory == 0 {
+		return int64(shards.Room(table))
+	}
+	bytes := int64(0)
+	for _, param := range p.Density.In {
+		bytes += int64(engine.SizeOf(param))
+	}
+	return int64(d.Count) * (d.Memory / DeviceShare / bytes)
 }
 
 // function returns the function for an order, compiling it on first use.
@@ -193,11 +210,20 @@ func (l *Holder) sumShard(ctx context.Context, f *Function, scratch **Session, s
 	if fresh {
 		var err error
 		if *s, err = f.NewSession(); err != nil {
+			if keeps && errors.Is(err, engine.ErrOutOfMemory) { // something else has taken the room
+				l.capacity.Store(0)
+				return l.sumShard(ctx, f, scratch, shard, positions)
+			}
 			return nil, err
 		}
 	}
 	if fresh || !keeps {
 		if err := l.load(ctx, *s, shard); err != nil {
+			if keeps { // a later pass must not take the session for loaded
+				err = errors.Join(err, (*s).Close())
+				*s = nil
+				l.capacity.Add(1)
+			}
 			return nil, err
 		}
 	}

@@ -81,8 +81,9 @@ type Config struct {
 
 	Files store.Options // for the run directory; tests inject failures here
 
-	lanes  bool // XLA workers will run it, regardless of Engine
-	stored bool // the settings come from a stored run, whose defaults are already resolved
+	lanes   bool // XLA workers will run it, regardless of Engine
+	stored  bool // the settings come from a stored run, whose defaults are already resolved
+	devices int  // GPUs or TPU cores of the engine
 	// workersRead says that a cluster's workers will read rows in object storage themselves, so planning keeps no copy.
 	workersRead bool
 

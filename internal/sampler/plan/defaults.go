@@ -192,8 +192,10 @@ const maxChainsPerPass = 8
 // several chains only if they can share reads of the data and every worker still gets some.
 func (c Config) defaultBatch(engineName string, columns []model.Column) (chains int, why string) {
 	balanced := func(most int) int {
-		packs := (c.Chains + most - 1) / most
-		return (c.Chains + packs - 1) / packs
+		if c.usesPasses() { // a pass already uses all devices
+			return balancedWidth(c.Chains, most, 1)
+		}
+		return balancedWidth(c.Chains, most, max(1, c.devices))
 	}
 	switch platform, xla := engines.XLAPlatform(engineName); {
 	case c.usesPasses():
@@ -207,6 +209,12 @@ func (c Config) defaultBatch(engineName string, columns []model.Column) (chains 
 		return n, "the data exceed the CPU's caches, so chains share their reads"
 	}
 	return 1, "the data fit in the CPU's caches or are grouped rows, or each chain has its own thread"
+}
+
+// balancedWidth returns the largest number of chains per pack, up to most, that gives each device as many equal packs.
+func balancedWidth(chains, most, devices int) int {
+	packs := (chains + devices*most - 1) / (devices * most) * devices
+	return (chains + packs - 1) / packs
 }
 
 func explainBatch(p *Plan, _ *settings.Definition) string {

@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 )
 
@@ -40,6 +41,8 @@ func (p *Plan) choose() error {
 	}
 	if platform == "cpu" {
 		c.xlaOverhead, c.minRatio = xlaOverheadSeconds*each, minTimeRatio
+	} else {
+		c.xlaOverhead = deviceStepSeconds / float64(p.Config.Chains)
 	}
 	if most, ok := workOf(p.Run.LogDensity.Body); ok {
 		if c.wasm = most.all / float64(threads); c.hopeless() {
@@ -55,24 +58,35 @@ func (p *Plan) choose() error {
 			return nil
 		}
 		name := xla.Prefix + platform
-		return p.use(platform, p.Config.batch(name, p.Run.Read), fmt.Sprintf("engine auto: %s: %v", name, err))
+		return p.use(platform, fmt.Sprintf("engine auto: %s: %v", name, err))
 	}
 	if data := bytesOf(p.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
 		p.notify(fmt.Sprintf("engine auto: wasm: with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data)))
 		return nil
 	}
-	if !c.hopeless() {
-		if err := p.measure(&c); err != nil {
-			p.notify(fmt.Sprintf("engine auto: wasm: %s%s does not work here: %v", xla.Prefix, platform, err))
-			return nil
+	p.compare(&c)
+	return nil
+}
+
+// compare benchmarks XLA unless it is hopeless. On a CPU, where it rarely wins, the gradient alone is tried first, which
+// compiles much sooner than the sampler.
+func (p *Plan) compare(c *engineChoice) {
+	if c.hopeless() {
+		p.notify(c.whyWasm())
+		return
+	}
+	eng, err := xla.Open(c.platform, xla.Config{GPUMemory: p.Config.GPUMemory})
+	if err == nil && c.platform == "cpu" {
+		if err = p.measure(eng, c); err == nil && !c.xlaFaster(c.pack.seconds) {
+			p.notify(c.whyWasm())
+			return
 		}
 	}
-	width, why := c.winner()
-	if width == 0 {
-		p.notify(why)
-		return nil
+	if err != nil {
+		p.notify(unusable(xla.Prefix+c.platform, err))
+		return
 	}
-	return p.use(platform, width, why)
+	p.trySampler(eng, c)
 }
 
 // fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows. It needs many chains
@@ -88,11 +102,7 @@ const trialBytes = 32 << 20
 const maxFirstCallRatio = 5
 
 // measure times XLA's gradient with the pack width that an XLA run would use.
-func (p *Plan) measure(c *engineChoice) error {
-	eng, err := xla.Open(c.platform, xla.Config{GPUMemory: p.Config.GPUMemory})
-	if err != nil {
-		return err
-	}
+func (p *Plan) measure(eng engine.Engine, c *engineChoice) error {
 	width := p.Config.batch(eng.Name(), p.Run.Read)
 	threads := min(p.Config.Threads(), (p.Config.Chains+width-1)/width)
 	seconds, err := chain.GradientSeconds(eng, p.Run.Bundle, p.Run.Columns, width, threads, maxFirstCallRatio*float64(threads)*c.wasm)
@@ -101,17 +111,12 @@ func (p *Plan) measure(c *engineChoice) error {
 }
 
 // use switches the run to an XLA engine.
-func (p *Plan) use(platform string, width int, why string) error {
+func (p *Plan) use(platform, why string) error {
 	eng, err := xla.Open(platform, xla.Config{GPUMemory: p.Config.GPUMemory})
 	if err != nil {
 		return err
 	}
-	p.Engine, p.Config.Batch = eng, width
-	for _, setting := range []string{"engine", "batch", "halve-steps"} { // their defaults depend on the engine
-		p.resolve(setting)
-	}
-	p.Chain.HalveSteps = p.Config.HalveSteps
-	p.setBatch()
+	*p = *p.on(eng)
 	p.notify(why)
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// TestWinner checks the rule of engines.Auto on realistic measured times.
+// TestWinner checks which runs get a trial of XLA's sampler, on realistic times of gradients.
 func TestWinner(t *testing.T) {
 	leapfrogs := func(chains, transitions float64) float64 { return typicalLeapfrogs * chains * transitions }
 	for name, w := range map[string]struct {
@@ -28,7 +28,7 @@ func TestWinner(t *testing.T) {
 		"many chains of a small model": {engineChoice{leapfrogs: leapfrogs(10_000, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.1e-6}, 0, "not finish sooner"},
 		"64 chains of a large dense one": {
 			engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
-			64, "auto: xla:cpu, packs of 64: a gradient takes 250 µs per chain on wasm, xla:cpu in packs of 64 95 µs",
+			64, "",
 		},
 		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "auto: wasm: a gradient"},
 		"a small Gaussian process": {
@@ -37,12 +37,16 @@ func TestWinner(t *testing.T) {
 		"a warmup in which chains wait for each other": {
 			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "auto: wasm",
 		},
-		"nearly a tie":          {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "auto: wasm"},
-		"what compiling costs":  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "auto: wasm"},
-		"a GPU":                 {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, "auto: xla:cuda, packs of 64"},
-		"a GPU and a short run": {engineChoice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "not finish sooner"},
+		"nearly a tie":             {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "auto: wasm"},
+		"what compiling costs":     {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "auto: wasm"},
+		"a GPU":                    {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, ""},
+		"a GPU, and a run of 17 s": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cuda", wasm: 300e-6}, 0, "not finish sooner"},
+		"a GPU and a short run":    {engineChoice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "not finish sooner"},
 	} {
-		width, why := w.winner()
+		width, why := w.pack.width, ""
+		if w.hopeless() || !w.xlaFaster(w.pack.seconds) {
+			width, why = 0, w.whyWasm()
+		}
 		if width != w.width || !strings.Contains(why, w.says) {
 			t.Errorf("%s: packs of %d, %q; want %d, %q", name, width, why, w.width, w.says)
 		}
@@ -187,13 +191,18 @@ func TestAutoWithPlugin(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := engineChoice{platform: "cpu", wasm: 1}
-	if err := p.measure(&c); err != nil {
+	eng, err := engines.Open(xla.Prefix+"cpu", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.measure(eng, &c); err != nil {
 		t.Fatal(err)
 	}
 	if c.pack.width != 7 || !(c.pack.seconds > 0) {
 		t.Errorf("measured %+v", c.pack)
 	}
-	if err := p.use("cpu", 3, ""); err != nil {
+	p.Config.Batch = 3
+	if err := p.use("cpu", ""); err != nil {
 		t.Fatal(err)
 	}
 	run, _, err := p.Describe()

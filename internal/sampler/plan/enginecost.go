@@ -19,12 +19,16 @@ const (
 	// minTimeRatio is a lower bound on XLA's gradient time relative to wasm's on a CPU, whose vectors are up to four
 	// times as wide as WebAssembly's.
 	minTimeRatio = 0.25
-	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler (docs/benchmarks.md).
-	compileSeconds = 3.0
+	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler for a CPU
+	// (docs/benchmarks.md), and deviceCompileSeconds the time to compile one for an A100.
+	compileSeconds       = 3.0
+	deviceCompileSeconds = 20.0
+	// deviceStepSeconds is a lower bound on a pack's leapfrog step on a GPU or TPU: 25 kernels of 2 µs each. It is an
+	// estimate, and only decides whether the sampler is timed.
+	deviceStepSeconds = 50e-6
 	// xlaOverheadSeconds and wasmOverheadSeconds are the cost of a leapfrog step apart from the gradient, per
 	// dimension, chain and CPU core: 0.2 and 0.1 µs for the 10 dimensions of eight schools
-	// (docs/inference/gpus-and-tpus.md, docs/benchmarks.md). GPUs and TPUs have no such term, since a few kernel
-	// launches serve a whole pack.
+	// (docs/inference/gpus-and-tpus.md, docs/benchmarks.md).
 	xlaOverheadSeconds  = 0.02e-6
 	wasmOverheadSeconds = 0.01e-6
 	// advantage is the ratio of predicted run times below which XLA is chosen. The margin matches the model's error.
@@ -36,13 +40,15 @@ type engineChoice struct {
 	leapfrogs                 float64 // estimated total over all chains
 	waits                     float64 // waiting time of XLA's lanes, in leapfrog steps
 	platform                  string
-	xlaOverhead, wasmOverhead float64 // leapfrog overhead per chain on XLA and on wasm, in seconds
-	wasm                      float64 // seconds per chain and gradient, with all threads busy
-	minRatio                  float64 // lower bound on XLA's time, as a fraction of that
-	pack                      packSpeed
+	xlaOverhead, wasmOverhead float64   // leapfrog overhead per chain on XLA and on wasm, in seconds
+	wasm                      float64   // seconds per chain and gradient, with all threads busy
+	minRatio                  float64   // lower bound on XLA's time, as a fraction of that
+	pack                      packSpeed // of XLA's gradient
+	wasmStep                  float64   // seconds per chain and step of the whole sampler
+	step                      packSpeed // the same on XLA
 }
 
-// packSpeed is the measured time per chain and gradient at a pack width.
+// packSpeed is the measured time per chain at a pack width.
 type packSpeed struct {
 	width   int
 	seconds float64
@@ -53,26 +59,35 @@ func (c *engineChoice) onWasm() float64 { return c.leapfrogs * (c.wasm + c.wasmO
 
 // xlaFaster reports whether XLA wins if its gradient takes the given seconds per chain.
 func (c *engineChoice) xlaFaster(gradient float64) bool {
-	return compileSeconds+(c.leapfrogs+c.waits)*(gradient+c.xlaOverhead) < advantage*c.onWasm()
+	compile := deviceCompileSeconds
+	if c.platform == "cpu" {
+		compile = compileSeconds
+	}
+	return compile+(c.leapfrogs+c.waits)*(gradient+c.xlaOverhead) < advantage*c.onWasm()
 }
 
 // hopeless reports whether XLA loses even with its fastest possible gradient.
 func (c *engineChoice) hopeless() bool { return !c.xlaFaster(c.minRatio * c.wasm) }
 
-// winner returns XLA's pack width, or 0 if wasm is faster, and the reason.
-func (c *engineChoice) winner() (width int, why string) {
-	wasm := fmt.Sprintf("a gradient takes %s per chain on wasm", duration(c.wasm))
+// whyWasm is the notice for a run that stays on wasm without a trial of XLA's sampler.
+func (c *engineChoice) whyWasm() string {
+	wasm := fmt.Sprintf("engine auto: wasm: a gradient takes %s per chain on wasm", duration(c.wasm))
 	if c.hopeless() {
-		reason := fmt.Sprintf("and the run about %s: XLA would not finish sooner", duration(c.onWasm()))
-		return 0, fmt.Sprintf("engine auto: wasm: %s %s", wasm, reason)
+		return fmt.Sprintf("%s and the run about %s: XLA would not finish sooner", wasm, duration(c.onWasm()))
 	}
-	p := c.pack
+	return fmt.Sprintf("%s, %s%s in packs of %d %s", wasm, xla.Prefix, c.platform, c.pack.width, duration(c.pack.seconds))
+}
+
+// verdict reports whether XLA wins, given the times of both samplers, and the notice. Compilation no longer counts,
+// since the trial has paid for it.
+func (c *engineChoice) verdict() (xlaWins bool, why string) {
 	name := xla.Prefix + c.platform
-	measured := fmt.Sprintf("%s, %s in packs of %d %s", wasm, name, p.width, duration(p.seconds))
-	if c.xlaFaster(p.seconds) {
-		return p.width, fmt.Sprintf("engine auto: %s, packs of %d: %s", name, p.width, measured)
+	measured := fmt.Sprintf("a step of the sampler takes %s per chain on wasm, and %s on %s in packs of %d",
+		duration(c.wasmStep), duration(c.step.seconds), name, c.step.width)
+	if (c.leapfrogs+c.waits)*c.step.seconds < advantage*c.leapfrogs*c.wasmStep {
+		return true, fmt.Sprintf("engine auto: %s: %s", name, measured)
 	}
-	return 0, fmt.Sprintf("engine auto: wasm: %s", measured)
+	return false, "engine auto: wasm: " + measured
 }
 
 // duration formats seconds with three significant digits.

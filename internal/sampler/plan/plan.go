@@ -121,6 +121,7 @@ func SubsampleNotes(kernel string, m *model.Manifest) (lines []string) {
 
 // setBatch sets the pack width, once the engine is known.
 func (p *Plan) setBatch() {
+	p.Config.devices = engines.Devices(p.Engine)
 	p.Batch, p.Chain.Batch = p.Config.batch(p.Engine.Name(), p.Run.Read), 0
 	if p.Batch > 1 {
 		p.Chain.Batch = p.Batch

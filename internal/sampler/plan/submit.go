@@ -33,6 +33,12 @@ type ClusterOptions struct {
 	// Lanes says that XLA workers are available for a run that names no engine. They advance all chains of a pack at
 	// once.
 	Lanes bool
+	// Devices is the number of GPUs and TPU cores that the run can use, if no CPU worker can take it; otherwise 0.
+	Devices int
+	// MixEngines lets workers of all the replay classes in Classes share the run, which marks it as TimingDependent.
+	// Otherwise it stays with the class of its first worker.
+	MixEngines bool
+	Classes    []string
 	// Folder is as in job.Job.
 	Folder   string
 	By       string         // the submitter, for display
@@ -68,6 +74,9 @@ func (p *Plan) ForCluster(cfg Config, opts ClusterOptions) (*job.Job, *transport
 		return nil, nil, err
 	}
 	width := packWidth(cfg.Chains, cfg.Batch, p.Config.lanes)
+	if opts.Devices > 0 && cfg.Batch == 0 {
+		width = max(width, balancedWidth(cfg.Chains, acceleratorPack, opts.Devices))
+	}
 	if p.Config.ShareRows == Yes { // one request serves all chains of a pack
 		width = p.Batch
 	}
@@ -119,12 +128,12 @@ func (p *Plan) submission(run store.Run, wanted string, c partition, opts Cluste
 		run.Settings.Engine = wanted
 	}
 	run.Settings.Batch = c.width
-	run.TimingDependent, run.SubmittedBy, run.Priority = opts.Deadline > 0, opts.By, opts.Priority
+	run.TimingDependent, run.SubmittedBy, run.Priority = opts.Deadline > 0 || len(opts.Classes) > 1, opts.By, opts.Priority
 	if run.Priority == store.Normal {
 		run.Priority = "" // the default is not stored
 	}
 	open := 0
-	if run.TimingDependent {
+	if opts.Deadline > 0 {
 		if open = job.OpenWindows(p.Chain); open == 0 {
 			return nil, nil, ErrNoBarrier
 		}
@@ -147,7 +156,7 @@ func (p *Plan) submission(run store.Run, wanted string, c partition, opts Cluste
 	return j, &transport.Manifest{
 		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),
 		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(opts.Lease.Milliseconds()), Late: lateMillis, About: about,
-		Deadline: uint32(opts.Deadline.Milliseconds()), Open: uint32(open),
+		Deadline: uint32(opts.Deadline.Milliseconds()), Open: uint32(open), Classes: opts.Classes,
 	}, nil
 }
 

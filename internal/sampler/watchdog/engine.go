@@ -39,6 +39,9 @@ type watchedEngine struct {
 	w *Watchdog
 }
 
+// Devices implements engine.Accelerator.
+func (e watchedEngine) Devices() engine.Devices { return engine.DevicesOf(e.Engine) }
+
 func (e watchedEngine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
 	x, err := e.Engine.Compile(f, opt)
 	if err != nil {
@@ -64,8 +67,11 @@ func (x *executable) SessionBytes() int64 {
 	return 0
 }
 
-func (x *executable) NewSession() (engine.Session, error) {
-	s, err := x.Executable.NewSession()
+func (x *executable) NewSession() (engine.Session, error) { return x.NewSessionOn(engine.AnyDevice) }
+
+// NewSessionOn implements engine.Placer.
+func (x *executable) NewSessionOn(device int) (engine.Session, error) {
+	s, err := engine.NewSessionOn(x.Executable, device)
 	if err != nil {
 		return nil, err
 	}

@@ -256,10 +256,10 @@ const maxCounted = 100
 
 // deadlineWarning reports that --warmup-deadline excluded packs from pooled adaptation.
 func deadlineWarning(s *results.Summary) string {
-	if !s.Run.TimingDependent {
+	late := s.Late()
+	if len(late) == 0 {
 		return ""
 	}
-	late := s.Late()
 	packs := map[int]bool{}
 	for _, d := range late {
 		for _, p := range d.Excluded {

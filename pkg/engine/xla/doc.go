@@ -12,13 +12,17 @@ type Config struct {
 	Plugin string // path of the plugin; "" is the one that plugin.Find returns
 	// Programs is the directory of compiled programs; "" is drey/xla/programs in the user's cache directory.
 	Programs string
-	// GPUMemory is the part of a GPU's memory that may be taken, as it is needed: 0 to 1; 0: DefaultGPUMemory. The first engine of a plugin
+	// GPUMemory is the part of each GPU's memory that may be taken, as it is needed: 0 to 1; 0: DefaultGPUMemory. The first engine of a plugin
 	// that a process opens has its say.
 	GPUMemory float64
 }
 
 // DefaultGPUMemory leaves others some of a GPU's memory. It is XLA's own bound, which by itself would take it all at once, of every GPU.
 const DefaultGPUMemory = 0.75
+
+// VirtualVariable names the environment variable that makes the CPU plugin's virtual devices stand in for GPUs, to try out
+// several devices without any: "2" for two, "2x500MB" for two with that much memory each.
+const VirtualVariable = "DREY_XLA_VIRTUAL_DEVICES"
 
 // Info describes an engine and what it runs on.
 type Info struct {

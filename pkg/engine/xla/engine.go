@@ -25,7 +25,7 @@ import (
 // Built returns nil: this build has XLA.
 func Built() error { return nil }
 
-// Engine compiles programs with a plugin for its first device.
+// Engine compiles programs with a plugin for its devices.
 type Engine struct {
 	*connection
 	programs cache
@@ -36,6 +36,7 @@ var _ engine.Engine = (*Engine)(nil)
 // connection is a client of a plugin: one a plugin and process.
 type connection struct {
 	client   *pjrt.Client
+	devices  *devices
 	platform string
 	info     Info
 	kind     string // of the device
@@ -88,12 +89,13 @@ func connect(platform string, cfg Config) (*connection, error) {
 	}
 	connecting.Lock()
 	defer connecting.Unlock()
-	c := connections[path]
+	key := path + "\x00" + os.Getenv(VirtualVariable)
+	c := connections[key]
 	if c == nil {
 		if c, err = dial(path, expected, cfg.GPUMemory); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
-		connections[path] = c
+		connections[key] = c
 	}
 	if platform != "" && platform != c.platform {
 		return nil, fmt.Errorf("%s is a plugin for %s, not for %s", path, c.platform, platform)
@@ -145,6 +147,9 @@ func dial(path, platform string, gpuMemory float64) (*connection, error) {
 	}
 	major, minor := p.Version()
 	c := &connection{client: client, platform: platform, kind: devices[0].Kind, flags: flags}
+	if c.devices, err = useDevices(client, platform, devices); err != nil {
+		return nil, err
+	}
 	build, err := identify(path)
 	if err != nil {
 		return nil, err
@@ -259,15 +264,17 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	x := &executable{f: f, donate: slices.Clone(opt.Donate)}
+	x := &executable{f: f, donate: slices.Clone(opt.Donate), devices: e.devices}
 	if x.program, err = e.programWithGraphs(module, options); err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, locate(err, module))
 	}
+	x.memory, _ = x.program.Memory() // zero if the plugin has no statistics, which callers take as unknown
 	return x, nil
 }
 
 // program returns the compiled module, from the cache where it has it.
 func (e *Engine) program(module string, options []byte) (*pjrt.Executable, error) {
+	options = e.client.Options(options)
 	key := e.programs.key(module, e.Version(), string(options), e.flags)
 	if code := e.programs.load(key); code != nil {
 		if x, err := e.client.Deserialize(code); err == nil {
@@ -289,23 +296,19 @@ type executable struct {
 	f       *tensor.Func
 	donate  []engine.Donation
 	program *pjrt.Executable
-}
-
-// NewSession allocates the parameters on the device.
-func (x *executable) NewSession() (engine.Session, error) {
-	c, err := x.program.NewCall(x.f.In, x.f.Out, x.donate)
-	if err != nil {
-		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
-	}
-	return &session{x.f, c}, nil
+	memory  pjrt.Memory
+	devices *devices
 }
 
 // Close frees the program on the device.
 func (x *executable) Close() error { return x.program.Destroy() }
 
 type session struct {
-	f    *tensor.Func
-	call *pjrt.Call
+	f      *tensor.Func
+	call   *pjrt.Call
+	x      *executable
+	device int
+	closed bool
 }
 
 var _ engine.Keeper = (*session)(nil)
@@ -317,9 +320,6 @@ func (s *session) Put(param int, data []byte) error {
 	}
 	return s.explain("put", s.call.Put(param, data))
 }
-
-// Run executes the program and waits for it.
-func (s *session) Run() error { return s.explain("run", s.call.Run()) }
 
 // Get copies a result from the device.
 func (s *session) Get(result int, dst []byte) error {
@@ -352,9 +352,6 @@ func (s *session) Kept(result int, dst []byte) error {
 	}
 	return s.explain("kept", s.call.Kept(result, dst))
 }
-
-// Close frees the parameters and results on the device.
-func (s *session) Close() error { return s.explain("close", s.call.Destroy()) }
 
 func (s *session) explain(what string, err error) error {
 	if err == nil {

@@ -329,7 +329,7 @@ func (d *leaseService) release(ctx context.Context, m *transport.Release) (trans
 	for _, l := range m.Leases {
 		leases = append(leases, leaseID(l))
 	}
-	if !m.Failed {
+	if !m.Failed || d.fallsBack(m) {
 		d.recordRefusal(m)
 		_, err := d.proposer.propose(ctx, &coordinator.Release{Worker: coordinator.WorkerID(m.Command.Party), Leases: leases})
 		return &transport.Done{}, err

@@ -2,51 +2,68 @@ package shell
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 )
 
 // migrateRuns moves runs to workers of this coordinator's version when, after an upgrade, no worker of their original
-// version remains. A run whose workers are still present stays with them.
+// version remains. A run whose workers are still present stays with them, unless they cannot compile it.
 func (d *leaseService) migrateRuns(ctx context.Context) {
 	if d.version == "" {
 		return
 	}
-	var moves []*coordinator.Move
+	var workers []coordinator.WorkerState
+	var idle []coordinator.RunState
 	d.proposer.View(func(m *coordinator.Machine) {
-		workers := d.workers.alive(m.Workers(), d.proposer.began)
+		workers = d.workers.alive(m.Workers(), d.proposer.began)
 		for _, id := range m.Runs() {
-			p, _ := m.Progress(id)
-			if p.Status != coordinator.Running || p.Leases > 0 {
-				continue
-			}
-			state, _ := m.Run(id)
-			if to := d.successor(&state, workers); to != "" {
-				moves = append(moves, m.MoveTo(id, to, nil))
+			if p, _ := m.Progress(id); p.Status == coordinator.Running && p.Leases == 0 {
+				state, _ := m.Run(id)
+				idle = append(idle, state)
 			}
 		}
 	})
-	for _, x := range moves {
+	for _, run := range idle {
+		var x *coordinator.Move
+		if to := d.successor(&run, workers); to != "" {
+			d.proposer.View(func(m *coordinator.Machine) { x = m.MoveTo(run.Run, to, nil) })
+		}
+		if x == nil {
+			continue
+		}
 		if _, err := d.proposer.propose(ctx, x); err != nil { // retried on a later tick
 			return
 		}
 	}
 }
 
-// successor returns the replay class to migrate a run to: that of workers of this version that have the run's engine
-// and accept its packs. It returns "" if there are none, or if a worker of the run's own class is present.
-func (d *leaseService) successor(run *coordinator.RunState, workers []coordinator.WorkerState) (class string) {
+// successor returns the replay class to migrate a run to: that of workers of this version with the run's engine, or with
+// wasm if its workers cannot compile it. It returns "" if there are none, or if a worker of the run's own class can go on.
+func (d *leaseService) successor(run *coordinator.RunState, workers []coordinator.WorkerState) string {
 	if run.Class == "" || len(run.Spec.Classes) > 0 {
 		return ""
 	}
+	excluded := d.placement.trouble(run.Run, "").excluded
+	if slices.ContainsFunc(workers, func(w coordinator.WorkerState) bool {
+		return w.Class == run.Class && !slices.Contains(excluded, w.Worker)
+	}) {
+		return ""
+	}
 	engine, _, _ := strings.Cut(run.Class, " ")
+	if len(excluded) > 0 {
+		engine = fallbackEngine
+	}
+	return d.classFor(run, engine, workers)
+}
+
+// classFor returns the replay class of workers of this version that have an engine and accept a run's packs, or "".
+func (d *leaseService) classFor(run *coordinator.RunState, engine string, workers []coordinator.WorkerState) (class string) {
 	for _, w := range workers {
 		name, _, _ := strings.Cut(w.Class, " ")
-		switch {
-		case w.Class == run.Class:
-			return ""
-		case name == engine && strings.HasSuffix(w.Class, " "+d.version) && (w.Width == 0 || run.Spec.Width <= w.Width):
+		admitted := coordinator.HasEngine(w.Class, run.Spec.Engine) && (len(run.Spec.Classes) == 0 || slices.Contains(run.Spec.Classes, w.Class))
+		if name == engine && admitted && strings.HasSuffix(w.Class, " "+d.version) && (w.Width == 0 || run.Spec.Width <= w.Width) {
 			class = w.Class
 		}
 	}

@@ -31,6 +31,9 @@ type history struct {
 	refused map[coordinator.WorkerID]time.Time // when a worker last had no memory for a pack
 	nowhere time.Time                          // since when no worker has been large enough; zero if one is
 
+	excluded    []coordinator.WorkerID // those that cannot compile it (fallback.go)
+	notCompiled string                 // the last one's reason
+
 	losses []loss                       // since the run last committed a block
 	round  int                          // number of losses ever counted
 	joined map[coordinator.WorkerID]int // the round in which a worker last got a pack
@@ -164,6 +167,8 @@ func (p *placement) restrict(worker coordinator.WorkerID, in *coordinator.Schedu
 	for run, claim := range in.Claims {
 		t := p.trouble(run, worker)
 		switch {
+		case slices.Contains(t.excluded, worker):
+			claim.Fit = coordinator.Unfit
 		case t.tooLargeFor(limit):
 			if p.verdict(run) == "" { // otherwise it is granted once more, since only a lease can fail a run
 				claim.Fit = coordinator.Unfit
@@ -199,6 +204,9 @@ type trouble struct {
 	refused time.Time // by the worker in question
 	anyone  bool      // some worker has refused it
 	losses  []loss
+
+	excluded    []coordinator.WorkerID
+	notCompiled string
 }
 
 func (t trouble) tooLargeFor(limit uint64) bool { return limit > 0 && t.need > limit }
@@ -210,7 +218,7 @@ func (t trouble) memoryLosses() []loss {
 func (p *placement) trouble(run coordinator.RunID, worker coordinator.WorkerID) (t trouble) {
 	p.mu.Lock()
 	if h := p.runs[run]; h != nil {
-		t = trouble{h.need, h.refused[worker], len(h.refused) > 0, slices.Clone(h.losses)}
+		t = trouble{h.need, h.refused[worker], len(h.refused) > 0, slices.Clone(h.losses), slices.Clone(h.excluded), h.notCompiled}
 	}
 	p.mu.Unlock()
 	t.losses = slices.DeleteFunc(t.losses, func(l loss) bool { // it was only cut off
@@ -289,12 +297,14 @@ func (t trouble) lost() string {
 	return text
 }
 
-// notice says how memory or lost workers hold up a run, or returns "".
+// notice says how memory, lost workers or a failed compilation hold up a run, or returns "".
 func (p *placement) notice(run coordinator.RunID, leases int) string {
 	t := p.trouble(run, "")
 	switch {
 	case len(t.losses) >= suspectLosses:
 		return t.lost()
+	case t.notCompiled != "" && (leases > 0 || !t.anyone):
+		return "other workers take over, because " + t.notCompiled
 	case !t.anyone || leases > 0:
 		return ""
 	}

@@ -99,7 +99,7 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 		list := suspects(decisions)
 		out.Suspects = list[:min(len(list), listedSuspects)]
 	}
-	if out.TimingDependent = s.manifest.Deadline > 0; out.TimingDependent {
+	if out.TimingDependent = s.manifest.Deadline > 0 || len(s.manifest.Classes) > 1; s.manifest.Deadline > 0 {
 		out.Late = lateStatuses(decisions)
 	}
 	if p.Most > 0 {

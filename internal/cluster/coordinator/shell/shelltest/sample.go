@@ -23,6 +23,12 @@ func (w *Worker) make(ctx context.Context, l *lease) {
 		defer w.mu.Unlock()
 		l.held = false
 	}()
+	if w.cfg.Fail != "" {
+		w.sleep(ctx, w.cfg.Block)
+		m := &transport.Release{Command: w.command(), Leases: []transport.LeaseRef{l.Lease}, Reason: w.cfg.Fail, Failed: true}
+		_, _ = ask[*transport.Done](ctx, w.t, m) // otherwise the lease expires
+		return
+	}
 	at, err := w.seek(ctx, l)
 	if err != nil {
 		return

@@ -38,6 +38,8 @@ type WorkerConfig struct {
 	Die func(at Point, pack transport.PackID, index uint64) bool
 	// Wrong, while it is true, makes the worker produce corrupted draws. It may be nil.
 	Wrong *atomic.Bool
+	// Fail, unless it is empty, is the reason with which the worker reports every pack as failed, after a block's time.
+	Fail string
 }
 
 // Worker is a worker that samples the fake model.

@@ -15,6 +15,7 @@ import (
 type Call struct {
 	client     *Client
 	executable uintptr
+	device     uintptr
 	in, out    []array
 	inputs     []uintptr // buffers
 	outputs    []uintptr // likewise; 0: none yet
@@ -34,7 +35,13 @@ type array struct {
 // NewCall prepares a call of the program with buffers of zeros. After each Run the inputs of donate become its outputs;
 // the program's text says that it may write the one over the other.
 func (x *Executable) NewCall(in, out []tensor.Param, donate []engine.Donation) (*Call, error) {
+	return x.NewCallOn(0, in, out, donate)
+}
+
+// NewCallOn is NewCall on one of the devices that the client uses.
+func (x *Executable) NewCallOn(device int, in, out []tensor.Param, donate []engine.Donation) (*Call, error) {
 	k := &Call{
+		device: x.client.devices[device],
 		client: x.client, executable: x.x, in: arrays(in), out: arrays(out), inputs: make([]uintptr, len(in)), outputs: make([]uintptr, len(out)),
 		donated: none(len(in)), holder: none(len(out)), aside: make([]uintptr, len(out)),
 	}
@@ -81,7 +88,7 @@ func none(n int) []int {
 func (k *Call) toDevice(a *array, data []byte) (uintptr, error) {
 	p := k.client.plugin
 	args := fromHostArgs{
-		head: headOf[fromHostArgs](), client: k.client.client, device: k.client.device, data: addressOf(data), kind: a.kind,
+		head: headOf[fromHostArgs](), client: k.client.client, device: k.device, data: addressOf(data), kind: a.kind,
 		dims: unsafe.Pointer(unsafe.SliceData(a.dims)), numDims: uintptr(len(a.dims)),
 	}
 	if err := p.call(p.api.clientBufferFromHostBuffer, unsafe.Pointer(&args)); err != nil {
@@ -141,6 +148,9 @@ func (k *Call) execute() error {
 	args := executeArgs{
 		head: headOf[executeArgs](), executable: k.executable, options: unsafe.Pointer(&options), numDevices: 1, numArgs: uintptr(len(k.inputs)),
 		arguments: unsafe.Pointer(&in), outputs: unsafe.Pointer(&out), events: unsafe.Pointer(&done),
+	}
+	if len(k.client.devices) > 1 { // the program is portable
+		args.device = k.device
 	}
 	if err := p.call(p.api.loadedExecutableExecute, unsafe.Pointer(&args)); err != nil {
 		return err

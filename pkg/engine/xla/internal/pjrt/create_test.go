@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
-// TestClientOptions: a client of a GPU takes memory as it is needed, at most a part, of the first device alone; others are given no options,
+// TestClientOptions: a client of a GPU takes memory as it is needed, at most a part, of every device; others are given no options,
 // which they might not know. A plugin without devices says what it was told.
 func TestClientOptions(t *testing.T) {
 	cc := os.Getenv("CC")
@@ -29,7 +29,7 @@ func TestClientOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for part, want := range map[float64]string{0: "0 options", 0.5: "3 options; preallocate false; memory_fraction 0.5; visible_devices [0]"} {
+	for part, want := range map[float64]string{0: "0 options", 0.5: "2 options; preallocate false; memory_fraction 0.5"} {
 		if _, err := p.NewClient(part); err == nil || err.Error() != want {
 			t.Errorf("a client that may take %v of the memory: %v, want %q", part, err, want)
 		}

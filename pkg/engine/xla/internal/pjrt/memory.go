@@ -79,8 +79,14 @@ func (p Plugin) memoryLimit(device uintptr) int64 {
 	return args.limit.value
 }
 
-// MemoryLimit returns the bytes that can be allocated on the client's device, or 0 if it does not say.
-func (c *Client) MemoryLimit() int64 { return c.plugin.memoryLimit(c.device) }
+// MemoryLimit returns the bytes that can be allocated on each of the devices in use, or 0 if one does not say.
+func (c *Client) MemoryLimit() int64 {
+	least := c.plugin.memoryLimit(c.devices[0])
+	for _, d := range c.devices[1:] {
+		least = min(least, c.plugin.memoryLimit(d))
+	}
+	return least
+}
 
 // errorCodeArgs is PJRT_Error_GetCode_Args.
 type errorCodeArgs struct {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"unsafe"
@@ -114,10 +115,11 @@ func (p Plugin) Attributes() (map[string]string, error) {
 	return out, nil
 }
 
-// Client is a plugin's connection to its devices, of which it uses the first.
+// Client is a plugin's connection to its devices, of which it uses the first unless Use says otherwise.
 type Client struct {
-	plugin         Plugin
-	client, device uintptr
+	plugin  Plugin
+	client  uintptr
+	devices []uintptr // in use
 }
 
 // Device describes a device.
@@ -126,23 +128,19 @@ type Device struct {
 	Name string // as the plugin prints it
 }
 
-// firstDevice is a list of one device; its address is given to plugins.
-var firstDevice int64
-
-// option returns a value of a name, which is a constant: neither its text nor firstDevice moves.
+// option returns a value of a name, which is a constant, so that its text does not move.
 func option(name string, kind int32, value uint64) namedValue {
 	return namedValue{
 		head: headOf[namedValue](), name: uintptr(unsafe.Pointer(unsafe.StringData(name))), nameSize: uintptr(len(name)), kind: kind, value: value, valueSize: 1,
 	}
 }
 
-// NewClient connects to the devices. Where they are GPUs gpuMemory is the part of the first one's memory that may be taken, as it is needed,
-// and the others are left alone; 0 is for other devices, whose plugins might not know the options.
+// NewClient connects to the devices. Where they are GPUs gpuMemory is the part of each one's memory that may be taken, as it is needed;
+// 0 is for other devices, whose plugins might not know the options.
 func (p Plugin) NewClient(gpuMemory float64) (*Client, error) {
 	args := createArgs{head: headOf[createArgs]()}
 	options := []namedValue{
 		option("preallocate", kindBool, 0), option("memory_fraction", kindFloat, uint64(math.Float32bits(float32(gpuMemory)))),
-		option("visible_devices", kindInt64List, uint64(uintptr(unsafe.Pointer(&firstDevice)))),
 	}
 	if gpuMemory > 0 {
 		args.options, args.numOptions = unsafe.Pointer(unsafe.SliceData(options)), uintptr(len(options))
@@ -158,8 +156,31 @@ func (p Plugin) NewClient(gpuMemory float64) (*Client, error) {
 	if len(devices) == 0 {
 		return nil, errors.New("the plugin finds no device")
 	}
-	c.device = devices[0]
+	c.devices = []uintptr{devices[0]}
 	return c, nil
+}
+
+// Use makes the client use the devices with the given indices in Describe's list. If there are several, programs must be
+// compiled with the options that Options returns. It must be called before anything is compiled.
+func (c *Client) Use(indices []int) error {
+	all, err := c.addressable()
+	if err != nil {
+		return err
+	}
+	c.devices = nil
+	for _, i := range indices {
+		c.devices = append(c.devices, all[i])
+	}
+	return nil
+}
+
+// Options returns CompileOptions for the client's devices. With several, a program is portable: it is compiled once,
+// and each execution names its device.
+func (c *Client) Options(options []byte) []byte {
+	if len(c.devices) == 1 {
+		return options
+	}
+	return slices.Concat(options, []byte{4 << 3, 1}) // compile_portable_executable, field 4
 }
 
 func (c *Client) addressable() ([]uintptr, error) {

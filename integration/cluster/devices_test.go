@@ -1,0 +1,73 @@
+//go:build unix
+
+package cluster
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+)
+
+// deviceWorker starts a worker with some of the CPU plugin's virtual devices, and waits until it has registered.
+func deviceWorker(t *testing.T, u user, devices string) *process {
+	t.Helper()
+	path, err := program("drey")
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := strings.Count(u.must(t, "workers"), "xla:cpu")
+	cmd := exec.Command(path, "worker", "--nats", u.cluster, "--engine", "xla:cpu")
+	cmd.Env = append(os.Environ(), xla.VirtualVariable+"="+devices)
+	p := begin(t, cmd)
+	await(t, "the worker registers", func() bool { return strings.Count(u.must(t, "workers"), "xla:cpu") > before })
+	return p
+}
+
+// TestXLADevicesKilled kills a worker with three devices while it samples a pack on each. A worker with two takes over,
+// and the draws are those of one process without virtual devices.
+func TestXLADevicesKilled(t *testing.T) {
+	require.SlowXLA(t)
+	u, _, _ := open(t)
+	first := deviceWorker(t, u, "3")
+	s := schools{seed: 31, draws: 3000, warmup: 100, chains: 6, of: []string{"eight-schools", "--engine", "xla:cpu", "--batch", "2"}}
+	run := strings.TrimSpace(u.must(t, append([]string{"submit", "--lease", "3s"}, s.args()...)...))
+	u.reaches(t, run, 300)
+	first.kill()
+	deviceWorker(t, u, "2")
+	s.check(t, u, run)
+	expired := regexp.MustCompile(`lease expired pack=(\d+)`).FindAllString(u.must(t, "logs", run), -1)
+	if len(expired) < 3 {
+		t.Errorf("the killed worker should have held a pack for each device: %q", expired)
+	}
+}
+
+// TestXLAMixedEngines runs one model on a wasm worker and a device worker, and kills the latter, whose chains then
+// continue on wasm.
+func TestXLAMixedEngines(t *testing.T) {
+	require.SlowXLA(t)
+	u, worker, _ := open(t)
+	device, cpu := deviceWorker(t, u, "2"), worker()
+	await(t, "the wasm worker registers", func() bool { return strings.Contains(u.must(t, "workers"), "wasm") })
+	s := schools{seed: 32, draws: 3000, warmup: 200, chains: 16, batch: 2}
+	run := s.submit(t, u, "--mix-engines")
+	device.says(t, "msg=lease ")
+	cpu.says(t, "msg=lease ")
+	u.reaches(t, run, 300)
+	device.kill()
+	u.must(t, "watch", run)
+	dir := filepath.Join(t.TempDir(), "pulled")
+	u.must(t, "pull", run, dir)
+	summary := user{}.must(t, "summary", dir, "--json")
+	if !regexp.MustCompile(`"timing_dependent": ?true`).MatchString(summary) || strings.Contains(summary, "deadline") || strings.Contains(summary, "R-hat") {
+		t.Errorf("want a converged run that is marked as timing dependent:\n%s", summary)
+	}
+	if got := strings.Count(export(t, dir), "\n"); got != 1+s.chains*s.draws {
+		t.Errorf("%d lines of draws", got)
+	}
+}

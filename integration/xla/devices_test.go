@@ -1,0 +1,196 @@
+package xla_test
+
+import (
+	"errors"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+type groupedRows struct {
+	X tensor.Value `drey:"x"`
+	G tensor.Value `drey:"g,index=3"`
+	Y tensor.Value `drey:"y"`
+}
+
+// groupedModel is a logistic regression with three intercepts. A row has 20 bytes at most.
+func groupedModel(t *testing.T, rows int) plan.Model {
+	t.Helper()
+	random := rand.New(rand.NewPCG(5, 6))
+	x, g, y := make([]float64, rows), make([]int, rows), make([]int, rows)
+	for i := range x {
+		x[i], g[i] = random.NormFloat64(), random.IntN(3)
+		if random.Float64()*(1+math.Exp(1-x[i]-float64(g[i]))) < 1 {
+			y[i] = 1
+		}
+	}
+	m, err := model.New("grouped", tensor.F64, func(c *model.Context, d groupedRows) {
+		a, b := c.Plate("group", 3).Sample("a", dist.Normal(0, 1)), c.Sample("b", dist.Normal(0, 1))
+		c.Plate("row", d.X.Dim(0)).Observe("obs", dist.BernoulliLogits(a.Take(d.G, 0).Add(d.X.Mul(b))), d.Y)
+	}, model.Data{"x": x, "g": g, "y": y})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plan.Model{Model: m}
+}
+
+// onVirtual returns a configuration for virtual devices.
+func onVirtual(t *testing.T, devices string) plan.Config {
+	t.Helper()
+	require.SlowXLA(t)
+	t.Setenv(xla.VirtualVariable, devices)
+	cfg := localtest.Config(7)
+	cfg.Engine, cfg.HalveSteps = "xla:cpu", plan.No
+	return cfg
+}
+
+// TestPacksFitDevices runs packs that are too large for their two devices unless the rows are tiled. Their first draws
+// are those of wasm, up to rounding.
+func TestPacksFitDevices(t *testing.T) {
+	cfg, m, said := onVirtual(t, "2x3MB"), groupedModel(t, 20_000), ""
+	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.StepSize, cfg.MaxTreeDepth = 16, 0, 3, 0.005, 3
+	cfg.Notice = func(line string) { said += line }
+	var draws [][]float64
+	for _, cfg.Engine = range []string{"xla:cpu", "wasm"} {
+		r, err := local.Run(t.Context(), cfg, m, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		draws = append(draws, localtest.Elements(t, r.Draws, "a", 1))
+	}
+	if !strings.Contains(said, "chains at a time, with the rows in") {
+		t.Errorf("notices: %q", said)
+	}
+	for i, x := range draws[0] {
+		if !(math.Abs(x-draws[1][i]) < 1e-6) || i%cfg.Draws > 0 && x == draws[0][i-1] {
+			t.Errorf("draw %d is %v, and %v on wasm", i, x, draws[1][i])
+		}
+	}
+	cfg.Engine = "xla:cpu"
+	if _, err := local.Run(t.Context(), cfg, groupedModel(t, 400_000), nil); err == nil || !strings.Contains(err.Error(), "of data, and a device has 3") {
+		t.Errorf("data larger than a device: %v", err)
+	}
+}
+
+// metered counts the bytes of the arrays that the host copies to an engine's devices.
+type metered struct {
+	engine.Accelerator
+	bytes *atomic.Int64
+}
+
+func (e metered) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
+	x, err := e.Accelerator.Compile(f, opt)
+	return meteredProgram{x, e.bytes}, err
+}
+
+type meteredProgram struct {
+	engine.Executable
+	bytes *atomic.Int64
+}
+
+func (x meteredProgram) NewSession() (engine.Session, error) {
+	s, err := x.Executable.NewSession()
+	return meteredSession{s, x.bytes}, err
+}
+
+type meteredSession struct {
+	engine.Session
+	bytes *atomic.Int64
+}
+
+func (s meteredSession) Put(param int, data []byte) error {
+	if len(data) > 16 { // smaller ones control a call, and the number of calls depends on timing
+		s.bytes.Add(int64(len(data)))
+	}
+	return s.Session.Put(param, data)
+}
+
+// meteredPlan returns a plan and its engine, metered.
+func meteredPlan(t *testing.T, cfg plan.Config, rows int) (*plan.Plan, metered) {
+	t.Helper()
+	p, err := plan.New(cfg, groupedModel(t, rows))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p, metered{p.Engine.(engine.Accelerator), new(atomic.Int64)}
+}
+
+// TestShardsStayOnDevices checks that a pass copies only the shards that the devices have no room for, and that its sums
+// do not depend on where they are.
+func TestShardsStayOnDevices(t *testing.T) {
+	const shards = 6
+	var first float64
+	for _, c := range []struct {
+		devices string
+		held    int
+	}{{"3x2MB", shards}, {"1x2MB", 3}} {
+		cfg := onVirtual(t, c.devices)
+		cfg.ShareRows = plan.Yes
+		p, e := meteredPlan(t, cfg, shards*chain.ShardRows)
+		pass, err := chain.NewPass(e, p.Run.Surrogate, p.Run.Columns, nil, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var sums []mapreduce.Sum
+		for range 2 {
+			e.bytes.Store(0)
+			if sums, err = pass.Sums(t.Context(), mapreduce.Gradient, [][]float64{{0.1, 0.2, 0.3, 0.4}}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if first == 0 {
+			first = sums[0].Value
+		}
+		if copied := e.bytes.Load(); pass.Held() != c.held || (copied < 1000) != (c.held == shards) || sums[0].Value != first {
+			t.Errorf("%s: %d shards held, %d bytes copied, sum %v; want %d and %v", c.devices, pass.Held(), copied, sums[0].Value, c.held, first)
+		}
+		if err := pass.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// TestSubsamplesStayOnDevice checks that HMCECS gathers its subsamples on the device: once its first audit has loaded
+// the shards, 15 draws copy only positions to it, for audits and to be constrained.
+func TestSubsamplesStayOnDevice(t *testing.T) {
+	const drawBuffer = 2 * 1024 * 4 * 8 // chains × capacity × parameters × bytes
+	cfg := onVirtual(t, "1x100MB")
+	cfg.Kernel, cfg.Chains, cfg.Warmup, cfg.Adapt = string(chain.HMCECS), 2, 20, plan.AdaptPerChain
+	p, e := meteredPlan(t, cfg, 20_000)
+	program, err := chain.Compile(e, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := program.NewWorker()
+	if err != nil {
+		t.Fatal(err)
+	}
+	chains := []*chain.Chain{program.NewChain(0, p.Starts[0]), program.NewChain(1, p.Starts[1])}
+	for _, draws := range []int{15, 30} {
+		e.bytes.Store(0)
+		if err := w.Advance(chains, chain.Goal{Draws: draws, Slice: time.Hour}, discard{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if copied := e.bytes.Load(); !chains[1].Done(30) || copied > drawBuffer+1000 {
+		t.Errorf("%d bytes were copied to the device", copied)
+	}
+	if err := errors.Join(w.Close(), program.Close()); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,83 @@
+package worker
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// A run's program is compiled to fit its planned memory in a device (chain.CompileToFit). The device can run out
+// nevertheless, through fragmentation, other runs or other processes. The pack's lease then ends, and the next one
+// continues from its last stored block with a smaller program. The packs themselves stay as they are, since other
+// workers may have more memory.
+
+// packings remembers the largest packing that is still worth trying for each run that has run out of device memory.
+type packings struct {
+	mu    sync.Mutex // guards the field below
+	limit map[transport.RunID]chain.Packing
+}
+
+// atMost returns s, or the run's limit if that is smaller.
+func (m *packings) atMost(run transport.RunID, s chain.Packing) chain.Packing {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if limit, ok := m.limit[run]; ok && limit.Size() < s.Size() {
+		return limit
+	}
+	return s
+}
+
+// lower lowers a run's limit to s. Several packs that fail with the same program lower it once.
+func (m *packings) lower(run transport.RunID, s chain.Packing) (lowered bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if limit, ok := m.limit[run]; ok && limit.Size() <= s.Size() {
+		return false
+	}
+	if m.limit == nil {
+		m.limit = map[transport.RunID]chain.Packing{}
+	}
+	m.limit[run] = s
+	return true
+}
+
+// forget lets a run that is resumed try its full size again.
+func (m *packings) forget(run transport.RunID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.limit, run)
+}
+
+// afterOutOfMemory discards the program of a run whose device ran out of memory, and returns the error with which the
+// lease ends. It returns other errors unchanged.
+func (w *worker) afterOutOfMemory(r *run, err error) error {
+	if !errors.Is(err, engine.ErrOutOfMemory) {
+		return err
+	}
+	w.runs.discard(r)
+	if freeing := errors.Join(w.slots.clearIdle(), w.runs.evict(0)); freeing != nil {
+		return errors.Join(err, freeing)
+	}
+	packing := r.program.Packing()
+	next, ok := packing.Smaller(r.job.Bundle)
+	if !ok {
+		w.packings.forget(r.id)
+		return fmt.Errorf("%s ran out of memory even with %s: free its memory and drey resume the run, or use --engine wasm: %w", w.cfg.Engine.Name(), packing, err)
+	}
+	if w.packings.lower(r.id, next) {
+		w.notify(r, fmt.Sprintf("%s ran out of memory with %s: continuing with %s", w.cfg.Engine.Name(), packing, next))
+	}
+	return unfit{err, 0}
+}
+
+// notify tells the user of a local run, and the log, how the worker runs it.
+func (w *worker) notify(r *run, line string) {
+	w.cfg.Log.Warn(line, "run", r.id)
+	if w.cfg.Notice != nil {
+		w.cfg.Notice(line)
+	}
+}

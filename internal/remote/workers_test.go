@@ -1,0 +1,38 @@
+package remote
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+func TestSuitWorkers(t *testing.T) {
+	cpu, gpus := transport.WorkerSummary{Class: "wasm 4 v1", Slots: 32}, transport.WorkerSummary{Class: "xla:cuda a100 v1", Slots: 4}
+	gone := transport.WorkerSummary{Class: "wasm 3 v0", Slots: 8, SinceMillis: 60_000}
+	for _, c := range []struct {
+		engine  string
+		mix     bool
+		workers []transport.WorkerSummary
+		devices int
+		classes []string
+	}{
+		{"auto", false, nil, 0, nil},
+		{"auto", false, []transport.WorkerSummary{gpus, gone, gpus}, 8, nil},
+		{"auto", false, []transport.WorkerSummary{gpus, cpu}, 0, nil}, // either may take the run
+		{"xla", false, []transport.WorkerSummary{gpus, cpu}, 4, nil},
+		{"auto", true, []transport.WorkerSummary{cpu, gone, cpu}, 0, nil},
+		{"auto", true, []transport.WorkerSummary{gpus, cpu, gone, cpu}, 0, []string{cpu.Class, gpus.Class}},
+	} {
+		cfg := plan.DefaultConfig()
+		cfg.Engine = c.engine
+		got, err := suitWorkers(plan.ClusterOptions{MixEngines: c.mix}, cfg, c.workers)
+		if err != nil || got.Devices != c.devices || !slices.Equal(got.Classes, c.classes) {
+			t.Errorf("%+v: %d devices, classes %q, %v", c, got.Devices, got.Classes, err)
+		}
+	}
+	if _, err := suitWorkers(plan.ClusterOptions{MixEngines: true}, plan.DefaultConfig(), []transport.WorkerSummary{gone}); err == nil {
+		t.Error("engines were mixed without a live worker")
+	}
+}
