@@ -75,7 +75,7 @@ func writeUsage(cmd *cobra.Command) error {
 		for i, g := range groups {
 			list := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.GroupID != g.id || !c.IsAvailableCommand() })
 			if i == 0 {
-				fmt.Fprintf(&b, "\n%s:\n", g.title)
+				fmt.Fprintf(&b, "%s:\n", g.title)
 				describe(&b, list)
 				continue
 			}

@@ -82,8 +82,8 @@ def arguments(options: Mapping[str, Any], directory: str, command: str = "run") 
 
 
 def _element(text: str, option: str, command: str) -> str:
-    """Returns one element of a list, quoted as in CSV if the command would split it at its commas."""
-    if any(c in text for c in ',"') and any(in_python(f["name"]) == option and f["type"] == "list" for f in description(command)["flags"]):
+    """Returns one element of a list, quoted as in CSV if the command would split it at its commas or line breaks."""
+    if any(c in text for c in ',"\r\n') and any(in_python(f["name"]) == option and f["type"] == "list" for f in description(command)["flags"]):
         return '"' + text.replace('"', '""') + '"'
     return text
 
