@@ -1,6 +1,7 @@
 package shell_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -38,7 +39,9 @@ func TestFallback(t *testing.T) {
 				m.Classes = x.classes
 				run := c.submit(m)
 				c.work(shelltest.WorkerConfig{Class: gpu, Beat: time.Second, Fail: transport.NotCompiled + why, Block: 3 * time.Second})
-				c.until(run, "leased", func(s *transport.RunStatus) bool { return len(s.Leases) > 0 })
+				c.until(run, "leased", func(s *transport.RunStatus) bool {
+					return slices.ContainsFunc(s.Leases, func(l transport.LeaseStatus) bool { return l.Worker != "" })
+				})
 				for _, class := range x.others {
 					c.work(shelltest.WorkerConfig{Class: class, Beat: time.Second})
 				}

@@ -233,6 +233,7 @@ func TestBusLosesItsTail(t *testing.T) {
 				c.work(shelltest.WorkerConfig{})
 			}
 			c.within(run, blocks)
+			synctest.Wait() // a run does not recover if a decision that is due loses both its reports and its leader
 			c.wipe()
 			for range 2 {
 				c.work(shelltest.WorkerConfig{})

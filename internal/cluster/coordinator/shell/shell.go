@@ -279,7 +279,6 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	})
 	r.proposer.performDue(ctx)
 	s.leads.Store(true)
-	defer s.leads.Store(false)
 	if s.cfg.OnLead != nil {
 		s.cfg.OnLead()
 	}
@@ -287,6 +286,7 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	case <-ctx.Done():
 	case err = <-broken:
 	}
+	s.leads.Store(false) // at once: the parts may take a while to end
 	end()
 	err = errors.Join(err, control.Close())
 	parts.Wait()
