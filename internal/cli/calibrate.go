@@ -22,9 +22,10 @@ func (c *command) calibrate() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if c.BuiltIn && len(args) == 0 {
 				return arguments("MODEL")(cmd, args)
-			} else if err := cmp.Or(flags.resolve(), probability(o.Prob), runplot.CheckPaths(plots)); err != nil {
+			} else if err := cmp.Or(flags.resolve(), runplot.CheckPaths(plots)); err != nil {
 				return err
 			}
+			o.Prob = flags.output.intervals
 			m, cfg, err := c.modelOrRun(cmd, append(args, c.Models[0].Name)[0], flags, own)
 			if c.formula = (formulaFlags{}); err == nil && generator != "" {
 				o.Generator = new(plan.Model)
@@ -53,7 +54,7 @@ func (c *command) calibrate() *cobra.Command {
 	own.IntVar(&o.Simulations, "simulations", calibrate.DefaultSimulations, "number of data sets to simulate and fit")
 	own.StringVar(&generator, "generator", "", "another `model` or a run that simulates the parameters and the data")
 	own.StringSliceVar(&o.Sites, "sites", nil, "`sites` to rank (default: all parameters)")
-	own.Float64Var(&o.Prob, "prob", defaultProb, "probability of the intervals whose coverage is reported")
+	own.Float64Var(&flags.output.intervals, "prob", defaultProb, "probability of the intervals whose coverage is reported")
 	own.BoolVar(&flags.output.json, "json", false, "print one JSON object")
 	own.StringArrayVar(&plots, "to", nil, "`file` for the plot, .svg or .png; may be repeated")
 	own.Var(&choiceFlag{&look, []string{"light", "dark"}}, "look", "colour theme")

@@ -399,7 +399,7 @@ func (r *runFlags) ranges() error {
 // inputs returns the model's data file and precision. On a TPU the default is mixed, unless the kernel needs f64.
 func (r *runFlags) inputs() modelFlags {
 	in := modelFlags{r.data, model.Precision(r.config.Precision), r.flags.Changed("precision")}
-	if !in.precisionGiven && in.precision == model.F64 && r.config.Kernel != string(chain.Split) && engines.EmulatesF64(r.config.Engine) {
+	if !in.precisionGiven && in.precision == model.F64 && !r.config.Traits().FitsMap && engines.EmulatesF64(r.config.Engine) {
 		in.precision = model.Mixed
 	}
 	return in

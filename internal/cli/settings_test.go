@@ -169,12 +169,16 @@ func own(c chain.Config) chain.Config {
 	return c
 }
 
-// different returns the fields in which two chain configurations differ. It ignores Batch, which the executor of the
-// chains chooses.
+// different returns the fields in which two chain configurations differ. It ignores Batch and the unexported fields,
+// which the executor of the chains chooses.
 func different(a, b chain.Config) (out []string) {
 	a, b = own(a), own(b)
 	for i := range reflect.TypeFor[chain.Config]().NumField() {
-		name := reflect.TypeFor[chain.Config]().Field(i).Name
+		field := reflect.TypeFor[chain.Config]().Field(i)
+		if !field.IsExported() {
+			continue
+		}
+		name := field.Name
 		x, y := reflect.ValueOf(a).Field(i).Interface(), reflect.ValueOf(b).Field(i).Interface()
 		if name == "Keep" {
 			x, y = []bool{a.Keep("a"), a.Keep("b")}, []bool{b.Keep("a"), b.Keep("b")}
