@@ -1,7 +1,7 @@
 """The gradient of a Cholesky factor as one operation.
 
-JAX differentiates a factorisation with two triangular solves and a matrix product. drey has the reverse-mode algorithm of
-Murray (2016), arXiv 1602.07527, which takes a sixth of that arithmetic.
+JAX differentiates a factorisation with two triangular solves and a matrix product. drey has the reverse-mode algorithm
+of Murray (2016), arXiv 1602.07527, which takes a sixth of that arithmetic.
 """
 
 from collections.abc import Callable
@@ -26,7 +26,10 @@ def with_fast_cholesky(function: Callable[..., Any]) -> Callable[..., Any]:
     """
 
     def rewritten(*args: Any) -> Any:
-        closed = _rewrite(jax.make_jaxpr(function)(*args))
+        traced = jax.make_jaxpr(function)(*args)
+        closed = _rewrite(traced)
+        if closed is traced:  # errors of differentiation then have the user's line in their traceback
+            return function(*args)
         return jax.extend.core.jaxpr_as_fun(closed)(*jax.tree.leaves(args))[0]
 
     return rewritten
