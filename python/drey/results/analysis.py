@@ -97,7 +97,7 @@ class _Analyses:
     ) -> Plot:
         """Plots marginal effects, like `conditional_effects` of brms. See `effects` and `plot` for the arguments."""
         options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
-        return self._effects_plot(look=look, **options)
+        return self._estimates_plot("effects", look=look, **options)
 
     @briefly
     def contrasts(
@@ -150,7 +150,7 @@ class _Analyses:
     ) -> Plot:
         """Returns a forest plot of contrasts. See `contrasts` and `plot` for the arguments."""
         options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
-        return self._effects_plot(contrast=contrast, measure=measure, look=look, **options)
+        return self._estimates_plot("effects", contrast=contrast, measure=measure, look=look, **options)
 
     @briefly
     def slopes(
@@ -177,6 +177,24 @@ class _Analyses:
         return self._estimates("effects", slope=True, contrast=contrast, **options)
 
     @briefly
+    def plot_slopes(
+        self,
+        of: str,
+        *,
+        by: str | None = None,
+        contrast: Literal["pairwise", "first", "consecutive"] | None = None,
+        at: Mapping[str, Any] | None = None,
+        fitted_groups: bool = False,
+        marginal_means: bool = False,
+        scale: Scale = "response",
+        prob: float = 0.9,
+        look: Look = "light",
+    ) -> Plot:
+        """Returns a forest plot of slopes. See `slopes` and `plot` for the arguments."""
+        options = _effect_options(of, None, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        return self._estimates_plot("effects", slope=True, contrast=contrast, look=look, **options)
+
+    @briefly
     def hypothesis(self, *expressions: str | Iterable[str], prob: float = 0.9) -> DataFrame:
         """Evaluates expressions of parameters for each draw, like `hypothesis` of brms. It takes any kind of model.
 
@@ -190,7 +208,12 @@ class _Analyses:
             `ess_bulk` and `r_hat`. The estimate of a comparison is that of its left side minus its right side, and
             `probability` is the posterior probability that it holds. `attrs["notes"]` has the command's notes.
         """
-        return self._estimates("hypothesis", [text for some in expressions for text in _names(some) or ()], prob=prob)
+        return self._estimates("hypothesis", _flattened(expressions), prob=prob)
+
+    @briefly
+    def plot_hypothesis(self, *expressions: str | Iterable[str], prob: float = 0.9, look: Look = "light") -> Plot:
+        """Returns a forest plot of expressions of parameters. See `hypothesis` and `plot` for the arguments."""
+        return self._estimates_plot("hypothesis", _flattened(expressions), prob=prob, look=look)
 
     @briefly
     def r2(self, *, prob: float = 0.9) -> DataFrame:
@@ -204,6 +227,11 @@ class _Analyses:
             conditional and a marginal R², and the intraclass correlation (ICC) of each grouping factor.
         """
         return self._estimates("r2", prob=prob).drop(columns="probability")
+
+    @briefly
+    def plot_r2(self, *, prob: float = 0.9, look: Look = "light") -> Plot:
+        """Returns a forest plot of R² and the intraclass correlations. See `r2` and `plot` for the arguments."""
+        return self._estimates_plot("r2", prob=prob, look=look)
 
     @briefly
     def prediction_table(
@@ -360,9 +388,10 @@ class _Analyses:
         result = json.loads(commands.run("computing estimates", command, *arguments, operands=operands))
         return frames.estimates(result, {"by": options.get("by") or "by"})
 
-    def _effects_plot(self, **options: Any) -> Plot:
+    def _estimates_plot(self, command: str, operands: Sequence[str] = (), /, **options: Any) -> Plot:
         def render(path: str) -> None:
-            self._call("computing effects", "effects", to=path, **options)
+            arguments = flags.arguments({"to": path, **options}, "", command)
+            Commands(self._run_directory(), self.told).run("plotting", command, *arguments, operands=operands)
 
         return Plot(_rendered(render, "plot.svg"), render)
 
@@ -386,6 +415,10 @@ class _Analyses:
 
 def _names(names: str | Iterable[str] | None) -> list[str] | None:
     return [names] if isinstance(names, str) else None if names is None else list(names)
+
+
+def _flattened(texts: Iterable[str | Iterable[str]]) -> list[str]:
+    return [text for some in texts for text in _names(some) or ()]
 
 
 def _effect_options(

@@ -60,6 +60,7 @@ def test_contrasts_and_slopes(post, data):
     slopes = post.slopes("price", by="shop")
     assert list(slopes.shop) == ["Enns, Nord", "Linz"] and slopes["mean"][1] == pytest.approx(draws.price.mean())
     assert "Linz - Enns, Nord" in texts(post.plot_contrasts("shop"))
+    assert "Enns, Nord" in post.plot_slopes("price", by="shop").svg
     with pytest.raises(drey.InputError, match="no odds ratio"):
         post.contrasts("shop", measure="odds-ratio")
 
@@ -74,6 +75,7 @@ def test_hypothesis_and_r2(post, data):
     fit = post.predict(expected=True)["y_expected"].reshape(-1, DAYS)
     r2 = fit.var(1) / (fit.var(1) + (data.y.to_numpy() - fit).var(1))
     assert post.r2().set_index("statistic")["mean"]["R2"] == pytest.approx(r2.mean())
+    assert "-price > 0.5" in texts(post.plot_hypothesis("-price > 0.5")) and "R2" in post.plot_r2().svg
 
 
 def test_intervals_of_any_probability(post):

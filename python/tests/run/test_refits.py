@@ -62,6 +62,10 @@ def test_compare(right, wrong):
         drey.compare({"right": right, "text": "runs/a"})
 
 
+def test_hypothesis_of_stan(right):
+    assert right.hypothesis("mu > 1").probability[0] == pytest.approx(np.mean(right["mu"] > 1))
+
+
 def test_calibrate(right, wrong, tmp_path):
     result = right.calibrate(30)
     assert result.passed and list(result.table.index) == ["mu", "log likelihood"] and result.verdict in repr(result)
@@ -83,5 +87,6 @@ def test_numpyro():
 
     post = drey.sample(model, y=Y, **QUICK)
     assert list(post.kfold().pointwise.elpd) == pytest.approx(exact(lambda i: np.arange(6) != i), abs=TOLERANCE)
+    assert post.hypothesis("exp(mu)")["mean"][0] == pytest.approx(np.exp(post["mu"]).mean())
     result = post.calibrate(50)
     assert result.passed and result.table.contraction["mu"] > 0.9
