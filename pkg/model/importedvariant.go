@@ -98,16 +98,19 @@ func withoutHeldOut(p *Imported, sites []SiteShape, first int) (*tensor.Func, er
 
 // observedColumn returns the index of the replaceable column that a site observes, and that serves no other purpose.
 func (k *importer) observedColumn(site string) (int, error) {
-	values, err := k.observedValues(site)
+	values, inputs, err := k.observedValues(site)
 	if err != nil {
 		return 0, err
 	}
-	at := slices.IndexFunc(k.source.Columns, func(c Column) bool {
-		return values != nil && slices.Contains(k.source.Given, c.Name) && slices.Equal(c.Array().Float64s(), values)
-	})
+	at := -1
+	for _, i := range inputs { // another column may have the same values, such as zeros that only give the shape
+		if c := k.source.Columns[i]; slices.Contains(k.source.Given, c.Name) && slices.Equal(c.Array().Float64s(), values) {
+			at = i
+		}
+	}
 	if at < 0 {
 		return 0, k.problem("the observations of %q are not an input of its programs, so simulated ones can't replace them: "+
-			"in NumPyro, observe an array argument without transforming it; PyMC models are not supported", site)
+			"in NumPyro, observe an array argument without transforming it; export a PyMC model with calibration=True", site)
 	}
 	if prior := k.from.Prior; prior != nil {
 		first := len(prior.In) - len(k.source.Columns)
@@ -119,27 +122,33 @@ func (k *importer) observedColumn(site string) (int, error) {
 	return at, nil
 }
 
-// observedValues returns the values that a site observes, or nil if the programs do not show them.
-func (k *importer) observedValues(site string) ([]float64, error) {
+// observedValues returns the values that a site observes and the columns that they are computed from, or nothing if the
+// programs do not show them.
+func (k *importer) observedValues(site string) (values []float64, columns []int, err error) {
 	f := k.from.DataCheck
 	if f == nil {
-		return nil, nil
+		return nil, nil, nil
 	}
 	at := slices.IndexFunc(f.Out, func(p tensor.Param) bool { return p.Name == valuePrefix+site })
 	if at < 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
-	program, err := eval.Compile(simplify.Run(f))
+	f, err = tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value { return f.Apply(anys(args)...)[at : at+1] })
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	f, used := simplify.Used(f, 1)
+	program, err := eval.Compile(f)
+	if err != nil {
+		return nil, nil, err
 	}
 	in := []*tensor.Array{tensor.NewArray(f.In[0].DType, f.In[0].Shape)}
-	for _, c := range k.source.Columns {
-		in = append(in, c.Shared())
+	for _, i := range used {
+		columns, in = append(columns, i-1), append(in, k.source.Columns[i-1].Shared())
 	}
 	out, err := program.Run(in)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return out[at].Float64s(), nil
+	return out[0].Float64s(), columns, nil
 }

@@ -28,13 +28,13 @@ def of_variable(model, rv):
     return np.asarray(_known(model.rvs_to_values[rv]))
 
 
-def of_pymc(model):
+def of_pymc(model, replaced):
     """The program for a pymc.Model, which finds nothing wrong: PyMC itself has looked at the data."""
 
-    def program(_):
+    def program(data):
         out = {}
         for rv in model.observed_RVs:
-            value = of_variable(model, rv)
+            value = replaced(data).get(rv.name, of_variable(model, rv))
             out[rv.name], out[VALUE + rv.name] = jnp.asarray(True), jnp.asarray(value)
         return out
 

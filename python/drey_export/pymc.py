@@ -11,6 +11,7 @@ from drey_export import betainc, checks, constants, conversions, file, index_gua
 from drey_export import initvals as starts
 from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import Programs, spec
+from drey_export.observed_inputs import ObservedInputs
 from drey_export.predict import WHICH, key_of
 
 # What drey calls the supports that PyMC's transforms map to, by the transforms' names.
@@ -28,7 +29,8 @@ _NOT_SUMMED = "in PyMC the model has to do that, with pymc.Mixture for labels or
 
 
 def pymc_model(
-    model, path="model.drey", *, name=None, precision="f64", shifts=None, without=(), drawn=(), initvals=(), transformed=False, predictive=True
+    model, path="model.drey", *, name=None, precision="f64", shifts=None, without=(), drawn=(), initvals=(), transformed=False, predictive=True,
+    calibration=False,
 ):
     """Writes a pymc.Model as the program file `path`.
 
@@ -39,11 +41,12 @@ def pymc_model(
 
     initvals is a list of pymc.sample's dicts of initial values, one for all chains or one for each; with [{}] chains start at PyMC's
     initial point. transformed also stores the unconstrained values, such as sigma_log__. predictive=False makes a file that can
-    only be sampled, which takes less time. Raises ExportError for what can't be exported.
+    only be sampled, which takes less time. calibration=True makes the observations inputs of the programs, as drey calibrate needs.
+    Raises ExportError for what can't be exported.
     """
     name = name or getattr(model, "name", "") or "model"
     file.check_name(name)
-    export = _Model(model, file.check_precision(precision), shifts or {}, without, transformed)
+    export = _Model(model, file.check_precision(precision), shifts or {}, without, transformed, calibration)
     asked = whole.asked(drawn, export.whole)
     unasked = [k for k in export.whole if k not in asked]
     with tracing(), checks.enforced(model.check_bounds), betainc.differentiable():
@@ -73,9 +76,10 @@ def pymc_model(
 class _Model:
     """A PyMC model on its way into a file."""
 
-    def __init__(self, model, float_dtype, shifts, without, transformed):
+    def __init__(self, model, float_dtype, shifts, without, transformed, calibration):
         self.model, self.unavailable, self.shifts = model, {}, shifts
         self.observed = list(dict.fromkeys(model.observed_RVs))  # PyMC 5 lists them anew when it predicts
+        self.replaceable = ObservedInputs(model, self.observed if calibration else [])
         self.deterministics = [v for v in model.deterministics if v.name not in without]
         self.unconstrained = [v for v in model.value_vars if v.name not in model.named_vars] if transformed else []
         self.whole = {v.name: v for v in model.free_RVs if v.dtype.startswith(("int", "uint", "bool"))}  # chains draw these
@@ -109,17 +113,20 @@ class _Model:
     def trace_programs(self, initvals, predictive):
         """The programs, and the results of the one that constrains."""
         model, inputs, position = self.model, list(self.values.values()), self.layout.spec()
-        programs = Programs({})
+        programs = Programs(self.replaceable.columns)
         programs.data |= observations.columns_of_pymc(model)
         scored = [*model.free_RVs, *self.observed, *model.potentials]
-        density = _jaxified(inputs, [checks.total_log_density(model, scored)])
+        with self.replaceable.in_model():
+            density = _jaxified([*inputs, *self.replaceable.inputs], [checks.total_log_density(model, scored)])
         programs.add("log_density", layout.with_gradient(partial(self._log_density, density), self.layout, False), [position])
         stored = [*model.free_RVs, *self.deterministics]
         constrain = _jaxified(inputs, [*model.replace_rvs_by_values(self._stored(stored)), *self.unconstrained])
         outputs = programs.add("constrain", self._named([*stored, *self.unconstrained], constrain), [position])
         densities = None
         if predictive or self.whole:
-            densities = self._named(scored, _jaxified(inputs, model.logp(vars=scored, jacobian=False, sum=False)), self.layout.float)
+            with self.replaceable.in_model():
+                terms = _jaxified([*inputs, *self.replaceable.inputs], model.logp(vars=scored, jacobian=False, sum=False))
+            densities = self._named(scored, terms, self.layout.float, self.replaceable.arguments)
             programs.add("site_log_density", densities, [position])
         if predictive:
             self._add_unconstrain(programs, outputs)
@@ -127,7 +134,7 @@ class _Model:
             self._add_start(programs, densities, initvals)
         if predictive:
             self._add_draws(programs)
-        programs.add("data_check", observations.of_pymc(model), [])
+        programs.add("data_check", observations.of_pymc(model, self.replaceable.by_site), [])
         programs.drop_unused()
         programs.data |= observations.columns_of_pymc(model)
         return programs, outputs
@@ -161,9 +168,9 @@ class _Model:
         parts = self.layout.split(position)
         return [whole.value(parts[k], jax.dtypes.canonicalize_dtype(v.dtype)) if k in self.whole else parts[k] for k, v in self.values.items()]
 
-    def _log_density(self, density, position, _):
+    def _log_density(self, density, position, data):
         parts = self.layout.split(position)
-        return sum((whole.barrier(parts[k]) for k in self.whole), jnp.asarray(density(*self._parts(position))[0]))
+        return sum((whole.barrier(parts[k]) for k in self.whole), jnp.asarray(density(*self._parts(position), *self.replaceable.arguments(data))[0]))
 
     def _add_start(self, programs, densities, initvals):
         """The program that moves a position to PyMC's initial point, if the model has an initval, and gives the other discrete sites
@@ -178,7 +185,7 @@ class _Model:
             parts |= starts.jittered(points, parts, self.whole, which[:3], len(initvals) > 1)
 
             def inside(more):
-                found = densities(self.layout.join(parts | more), None)
+                found = densities(self.layout.join(parts | more), which[-1])
                 return {k: jnp.isfinite(found[k]).reshape(found[k].shape + (1,) * (x.ndim - found[k].ndim)) for k, x in more.items()}
 
             counts = whole.raised(first(self.layout.join(parts), *which), which[2], inside) if drawn else {}
@@ -197,11 +204,11 @@ class _Model:
         """The variables whose values are stored under the names of some."""
         return [v + self.shifts[v.name] if v.name in self.shifts else v for v in variables]
 
-    def _named(self, variables, function, dtype=None):
+    def _named(self, variables, function, dtype=None, more=lambda data: ()):
         """The program position → results of a function, named as the variables; PyTensor has 32 bits where no number needs more."""
 
-        def program(position, _):
-            values = function(*self._parts(position))
+        def program(position, data):
+            values = function(*self._parts(position), *more(data))
             return {v.name: jnp.asarray(x).astype(dtype or self._dtype(v)) for v, x in zip(variables, values)}
 
         return program

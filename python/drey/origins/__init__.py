@@ -24,6 +24,10 @@ class Origin:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
         raise InputError("a log density says nothing of observations: compute predictions from the draws")
 
+    def write_for_calibration(self, path: str, name: str) -> bool:
+        """Writes a program file whose observations can be replaced, if those of the run's own file can't."""
+        return False
+
     def predictive(self, drawn: Groups, seed: int) -> tuple[Group, Group]:
         """Returns deterministic values and observations for the run's own data, for each draw of the posterior one."""
         raise NotImplementedError

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from drey.results.groups import Groups
 
 
-def write(model: Any, path: str, name: str) -> Origin:
+def write(model: Any, path: str, name: str, calibration: bool = False) -> Origin:
     """Writes the program file of a bambi.Model; returns what predicts with it.
 
     Its PyMC model has the intercept where all covariates have their means. The file stores that where they are 0, as Model.fit does.
@@ -28,7 +28,7 @@ def write(model: Any, path: str, name: str) -> Origin:
             intercept = pymc[_name(component.component.intercept_term)]
             shifts[intercept.name] = -_at_means(pymc, component, intercept.ndim)
     rows = model.family.likelihood.params  # values for each row, which bambi computes when they are wanted
-    drey_export.pymc_model(pymc, path, name=name, shifts=shifts, without=rows)
+    drey_export.pymc_model(pymc, path, name=name, shifts=shifts, without=rows, calibration=calibration)
     return Bambi(model)
 
 
@@ -71,6 +71,11 @@ class Bambi(Origin):
         dims = {name: [str(dim) for dim in x.dims] for name, x in wanted.items()}
         coords = {str(dim): labels.values for x in wanted.values() for dim, labels in x.coords.items() if dim not in DRAWN}
         return Group({name: x.values for name, x in wanted.items()}, dims, coords, {})
+
+    def write_for_calibration(self, path: str, name: str) -> bool:
+        """Exports the model again."""
+        write(self._model, path, name, calibration=True)
+        return True
 
     def predictive(self, drawn: Groups, seed: int) -> tuple[Group, Group]:
         """Returns the parameters of each row, and observations, for the run's own data and each draw of the posterior one."""

@@ -76,6 +76,14 @@ class PyMC(Origin):
                 bad = BadIndex(index, size, element_with(index, integers), line_of_index(self._model, index))
                 raise InputError(f"data: {bad}: predict only for groups that the model has") from None
 
+    def write_for_calibration(self, path: str, name: str) -> bool:
+        """Exports the model again, with the data of the run."""
+        import drey_export
+
+        with self._having({}, {}):
+            drey_export.pymc_model(self._model, path, name=name, calibration=True)
+        return True
+
     def predictive(self, drawn: Groups, seed: int) -> tuple[Group, Group]:
         """Returns deterministic values and observations for the run's own data, for each draw of the posterior one."""
         with self._having({}, {}):

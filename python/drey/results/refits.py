@@ -20,7 +20,11 @@ from drey.results.figures import Plot
 if TYPE_CHECKING:
     from pandas import DataFrame
 
+    from drey.origins import Origin
     from drey.results.posterior import Posterior
+
+_CALIBRATION_SETTINGS = ("chains", "draws", "thin", "target_accept", "max_tree_depth")
+"""What a model that is exported again for calibration keeps of its run's settings."""
 
 
 @dataclass(frozen=True, eq=False, repr=False)
@@ -77,6 +81,10 @@ class _Refits:
     """The analyses of a `Posterior` that refit its model, with the settings of its run."""
 
     if TYPE_CHECKING:
+        _origin: Origin | None
+
+        @property
+        def run(self) -> Mapping[str, Any]: ...
 
         def _run_directory(self) -> str: ...
 
@@ -154,7 +162,12 @@ class _Refits:
         with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
             svg, png = Path(scratch, "plot.svg"), Path(scratch, "plot.png")  # to plot later would repeat the fits
             options |= {"json": True, "to": [svg, png], "look": look, "cluster": cluster}
-            output = self._call("fitting simulated data", "calibrate", **options)
+            program = os.path.join(scratch, "model.drey")
+            exported = self._origin is not None and self._origin.write_for_calibration(program, self.run["model"])
+            if exported:
+                options |= {name: self.run["settings"].get(name) for name in _CALIBRATION_SETTINGS}
+                options["seed"] = self.run["seed"] if seed is None else seed
+            output = self._call("fitting simulated data", "calibrate", program if exported else None, **options)
             plot = _stored_plot(svg.read_text(encoding="utf-8"), png.read_bytes())
         result = json.loads(output)
         columns = ["label", "p_value", "problem", "coverage", "z_score", "contraction", "rmse", "rank_counts"]

@@ -90,3 +90,19 @@ def test_numpyro():
     assert post.hypothesis("exp(mu)")["mean"][0] == pytest.approx(np.exp(post["mu"]).mean())
     result = post.calibrate(50)
     assert result.passed and result.table.contraction["mu"] > 0.9
+
+
+def test_pymc():
+    """Two sites observe the same zeros, so each must be told from the other by more than its values."""
+    pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+
+    def fit(shift):
+        with pm.Model() as model:
+            pm.Normal("y", pm.Normal("mu", 0, 2) + shift, 1, observed=pm.Data("seen", np.zeros(20)))
+            pm.Poisson("count", pm.LogNormal("rate", 1, 1), observed=np.zeros(20, int))
+        return drey.sample(model, **QUICK | {"draws": 500})
+
+    right = fit(0)
+    result = right.calibrate(50)
+    assert result.passed and (result.table.contraction[["mu", "rate"]] > 0.9).all()
+    assert fit(-5).calibrate(30, generator=right).table.problem.to_dict()["mu"] == "too high"
