@@ -33,7 +33,11 @@ func (c Spec[P, S, A]) run(p *Programs[S, A]) (*tensor.Func, error) {
 			begin.State = holding.Recall(c.Target, env, begin.State, begin.Buffers.Held)
 			begin.Buffers.Held = ResidentRows{}
 		}
-		end := tensor.While(loopState[S, A]{begin, ctl.Ticks},
+		ticks := ctl.Ticks
+		if env.Accelerator { // a counter for each chain fuses with its other scalars; a shared one takes a kernel of its own
+			ticks = tensor.Select(begin.Counts.Row.Ge(0), ticks, 0)
+		}
+		end := tensor.While(loopState[S, A]{begin, ticks},
 			func(t loopState[S, A]) tensor.Value { return c.continues(ctl, t) },
 			func(t loopState[S, A]) loopState[S, A] {
 				return loopState[S, A]{c.tick(ctl, env, t.Chain), t.Left.Sub(1)}

@@ -131,8 +131,9 @@ func (n NUTS) turningBatched(s NUTSState, before, low, high tensor.Value) tensor
 // updated. Of the result, bool[max tree depth], element 0 is turningTree and element r + 1 is turningFrom row r.
 func (n NUTS) turningAtOnce(s NUTSState, before tensor.Value) tensor.Value {
 	c, end := s.Checkpoints, s.Moving.Momentum
-	shifted := func(top, rows tensor.Value) tensor.Value {
-		return tensor.Concat(0, top.ExpandDims(0), rows).Slice(0, 0, n.MaxTreeDepth)
+	isTop := tensor.In(s.Leaf, tensor.Iota(tensor.I32, 0, n.MaxTreeDepth, 1)).Eq(0)
+	shifted := func(top, rows tensor.Value) tensor.Value { // XLA would launch a kernel for a concatenation
+		return tensor.Select(isTop, top, rows.Pad(0.0, []int{1, 0}, []int{0, 0}).Slice(0, 0, n.MaxTreeDepth))
 	}
 	first := s.Steps.Eq(1) // the only leaf that completes a subtree and also writes row 0
 	return n.turning(mergedSpan{

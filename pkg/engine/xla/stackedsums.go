@@ -57,23 +57,16 @@ func isStackable(n *tensor.Node) bool {
 		n.In[0].Dim(n.Attr.Axis) >= leastStacked && n.In[0].Size() <= mostSelected
 }
 
-// groupSums groups the sums of r and of its inner regions by shape and by depth, the largest number of sums on a path
-// to them. Sums of equal depth are independent. It sorts the instructions by depth, so that all operands of a group
-// precede its first sum.
+// groupSums groups the sums of r and of its inner regions by shape and by depth. Sums of equal depth are independent. It
+// sorts the instructions by depth, so that all operands of a group precede its first sum.
 func groupSums(r *tensor.Region, groups map[*tensor.Node]*sumGroup) {
-	depth, byKind := map[*tensor.Node]int{}, map[string]*sumGroup{}
+	depth, byKind := sumDepths(r, postponed(r, sumDepths(r, nil))), map[string]*sumGroup{}
 	for _, n := range r.Nodes {
-		operands := n.In
 		for _, inner := range n.Regions {
 			groupSums(inner, groups)
-			operands = slices.Concat(operands, inner.Captures())
-		}
-		for _, v := range operands {
-			depth[n] = max(depth[n], depth[v.Node()])
 		}
 		if isStackable(n) {
-			depth[n]++
-			kind := fmt.Sprint(depth[n], n.In[0], n.Attr.Axis)
+			kind := fmt.Sprint(depth[n], shapeOfSum(n))
 			if byKind[kind] == nil || len(byKind[kind].sums) == mostStacked {
 				byKind[kind] = &sumGroup{}
 			}
@@ -88,4 +81,51 @@ func groupSums(r *tensor.Region, groups map[*tensor.Node]*sumGroup) {
 		return 2 * depth[n]
 	}
 	slices.SortStableFunc(r.Nodes, func(a, b *tensor.Node) int { return rank(a) - rank(b) })
+}
+
+func shapeOfSum(n *tensor.Node) string { return fmt.Sprint(n.In[0], n.Attr.Axis) }
+
+// dependencies returns the operands of n, and the values that its regions capture.
+func dependencies(n *tensor.Node) []tensor.Value {
+	all := n.In
+	for _, inner := range n.Regions {
+		all = slices.Concat(all, inner.Captures())
+	}
+	return all
+}
+
+// sumDepths returns for each instruction the largest number of sums on a path to it, or its depth in least if that is more.
+func sumDepths(r *tensor.Region, least map[*tensor.Node]int) map[*tensor.Node]int {
+	depth := map[*tensor.Node]int{}
+	for _, n := range r.Nodes {
+		for _, v := range dependencies(n) {
+			depth[n] = max(depth[n], depth[v.Node()])
+		}
+		if isStackable(n) {
+			depth[n] = max(depth[n]+1, least[n])
+		}
+	}
+	return depth
+}
+
+// postponed returns a depth for each sum that no other sum depends on: that of the last sum of its shape, whose kernel
+// it can share. The initial kinetic energy is one.
+func postponed(r *tensor.Region, depth map[*tensor.Node]int) map[*tensor.Node]int {
+	needed, last, out := map[*tensor.Node]bool{}, map[string]int{}, map[*tensor.Node]int{}
+	for _, n := range slices.Backward(r.Nodes) {
+		if isStackable(n) {
+			last[shapeOfSum(n)] = max(last[shapeOfSum(n)], depth[n])
+		}
+		if needed[n] || isStackable(n) {
+			for _, v := range dependencies(n) {
+				needed[v.Node()] = true
+			}
+		}
+	}
+	for _, n := range r.Nodes {
+		if isStackable(n) && !needed[n] {
+			out[n] = last[shapeOfSum(n)]
+		}
+	}
+	return out
 }
