@@ -341,8 +341,8 @@ func (b *builder) adoptAll(op Op, in []Value) []Value {
 	return out
 }
 
-// sharesDType reports whether operand i of an operation that unifies is one of those that share a dtype: conditions and
-// indices are not.
+// sharesDType reports whether operand i of an operation has the dtype that its operands share: conditions and indices
+// do not.
 func sharesDType(op Op, i int) bool {
 	switch op {
 	case OpSelect:
@@ -351,6 +351,8 @@ func sharesDType(op Op, i int) bool {
 		return i != 1
 	case OpDynamicUpdate:
 		return i < 2
+	case OpTake, OpDynamicSlice:
+		return i == 0
 	}
 	return true
 }
