@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
@@ -93,6 +96,32 @@ func checkStep(t *testing.T, r deviceRun, step iteration, memory int64) {
 	}
 	if limit := kernelLimits[r]; limit > 0 && step.kernels > limit {
 		t.Errorf("a leapfrog step launches %d kernels, want at most %d", step.kernels, limit)
+	}
+}
+
+// TestGPUManyRows checks that smaller packings of a million rows and 1,000 chains need less of a GPU's memory.
+func TestGPUManyRows(t *testing.T) {
+	target := openTarget(t, gpus[0].description)
+	cfg := localtest.Config(7)
+	cfg.Engine, cfg.Chains, cfg.Batch, cfg.HalveSteps, cfg.ShareRows = "wasm", 1000, 1000, plan.No, plan.No
+	p, err := plan.New(cfg, groupedModel(t, 1_000_000))
+	if err != nil {
+		t.Fatal(err)
+	}
+	last := target.Memory
+	for _, packing := range []chain.Packing{{Batch: 1000}, {Batch: 63}, {Batch: 63, Tiles: 16}} {
+		p.Chain = p.Chain.With(packing)
+		for _, program := range programsFor(t, "cuda", p) {
+			if program.role() != samplerRole {
+				continue
+			}
+			_, memory := compileFor(t, target, program.module(t, "cuda"), false)
+			t.Logf("%s: %.0f MiB", packing, float64(memory)/(1<<20))
+			if memory > last/2 {
+				t.Errorf("%s: %d bytes are planned, want less than half of %d", packing, memory, last)
+			}
+			last = memory
+		}
 	}
 }
 
