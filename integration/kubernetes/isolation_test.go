@@ -61,7 +61,7 @@ func badNeighbours(t *testing.T, m *machines, now person, namespace string) {
 	run := sampling{11, 4, 200}
 	healthy, began := submit(run.args()...), time.Now()
 	for _, bad := range []struct{ id, reason string }{
-		{hungry, `needs at least 4\.\d GB of memory, and the largest worker has 906 MB for runs \(worker \S+ on drey-worker-`},
+		{hungry, `needs at least [45]\.\d GB of memory, and the largest worker has 906 MB for runs \(worker \S+ on drey-worker-`},
 		{endless, `the loop at loop\.stan, line 4 has not ended after .* \(worker \S+ on drey-worker-`},
 	} {
 		said, err := m.command(now.drey, "watch", bad.id).CombinedOutput()

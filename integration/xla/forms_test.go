@@ -158,8 +158,12 @@ func TestDeviceForms(t *testing.T) {
 				t.Run(r.String(), func(t *testing.T) {
 					e, p := host(t), r.plan(t, 8)
 					want := warmupDraws(t, wasm.Engine{}, p)
+					tolerance := 1e-6
+					if r.kernel == "smc" { // its first draw follows all stages, whose trajectories amplify rounding
+						tolerance = 1e-3
+					}
 					for _, platform := range devicePlatforms {
-						compareDraws(t, platform, warmupDraws(t, standIn{e, platform}, p), want)
+						compareDraws(t, platform, warmupDraws(t, standIn{e, platform}, p), want, tolerance)
 					}
 				})
 			}
@@ -168,7 +172,7 @@ func TestDeviceForms(t *testing.T) {
 }
 
 // compareDraws allows one chain to differ, because trajectories far from the posterior amplify rounding.
-func compareDraws(t *testing.T, platform string, got, want [][]byte) {
+func compareDraws(t *testing.T, platform string, got, want [][]byte, tolerance float64) {
 	t.Helper()
 	var problems []string
 	for i := range want {
@@ -176,7 +180,7 @@ func compareDraws(t *testing.T, platform string, got, want [][]byte) {
 			t.Fatalf("%s: chain %d has %d bytes of draws, and %d on wasm", platform, i, len(got[i]), len(want[i]))
 		}
 		draws := tensor.Param{Name: "the draws", DType: tensor.F64, Shape: []int{len(want[i]) / 8}}
-		problems = append(problems, agree(draws, got[i], want[i], 1e-6))
+		problems = append(problems, agree(draws, got[i], want[i], tolerance))
 	}
 	if problems = slices.DeleteFunc(problems, func(s string) bool { return s == "" }); len(problems) > 1 {
 		t.Errorf("%s: %d chains differ: %s", platform, len(problems), strings.Join(problems, "; "))
