@@ -232,7 +232,8 @@ def line(jaxpr, names):
         types = {_SHORT.get(str(getattr(v.aval, "dtype", ""))) for v in eqn.outvars}
         inside = [found for inner in within(eqn) if (found := line(inner, names)) is not None]
         if inside or eqn.primitive.name in names and not rules.is_check(eqn.params.get("callback")) or types & names:
-            return inside and inside[0] or user_line(eqn)
+            cached = eqn.params.get("name") in names  # a function of JAX's, which keeps the line of its first call
+            return cached and user_line(eqn) or inside and inside[0] or user_line(eqn)
     return None
 
 

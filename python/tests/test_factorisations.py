@@ -61,9 +61,13 @@ def test_signs_of_eigenvectors(tmp_path):
     def density(p):
         return -jnp.sum((jnp.linalg.eigh(jnp.diag(p["x"]) + 1)[1] @ p["x"] - 1) ** 2)
 
-    line = f"test_factorisations.py:{density.__code__.co_firstlineno + 1}"
-    with pytest.raises(ExportError, match=rf"signs of the vectors of eigh \({line}\)"):
-        log_density(density, {"x": 2}, path=tmp_path / "m.drey")
+    def again(p):  # JAX has cached its eigh, with the line of the first call
+        return -jnp.sum((jnp.linalg.eigh(jnp.diag(p["x"]) + 2)[1] @ p["x"] - 1) ** 2)
+
+    for f in (density, again):
+        line = f"test_factorisations.py:{f.__code__.co_firstlineno + 1}"
+        with pytest.raises(ExportError, match=rf"signs of the vectors of eigh \({line}\)"):
+            log_density(f, {"x": 2}, path=tmp_path / "m.drey")
 
 
 def test_callback_is_refused(tmp_path):
