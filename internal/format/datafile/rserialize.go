@@ -216,7 +216,7 @@ func (r *rReader) strings() []string {
 // char reads a string whose flags have been read. NA is "".
 func (r *rReader) char(flags int) string {
 	if flags&0xff != rChar {
-		r.failf("an object of type %d stands in the place of a string", flags&0xff)
+		r.failf("expected a string, found an object of type %d", flags&0xff)
 	}
 	n := r.int32()
 	switch {

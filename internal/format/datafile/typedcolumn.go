@@ -16,7 +16,7 @@ import (
 // Columns from the typed vectors of SPSS and R. They get the types that the same values have in a CSV file.
 
 // numberColumn returns a column of numbers in which NaN is missing. SPSS stores integers as floats, and so does R
-// unless it is told otherwise, so integral values become integers.
+// by default, so integral values become integers.
 func numberColumn(name string, x []float64) Column {
 	c := Column{Name: name, Shape: []int{len(x)}}
 	integral := true

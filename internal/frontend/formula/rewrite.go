@@ -43,7 +43,7 @@ func (n *node) rewritten(f func(*node) *node) *node {
 	return &out
 }
 
-// substituted returns n with a value in the place of a name.
+// substituted returns n with a name replaced by a value.
 func (n *node) substituted(name string, value *node) *node {
 	return n.rewritten(func(n *node) *node {
 		if n.op == "column" && n.name == name {

@@ -111,7 +111,7 @@ func operandAxes(n *tensor.Node, axis int) []int {
 	return nil
 }
 
-// takeAxes is operandAxes for a gather, whose result has the axes of the indices in the place of the gathered one.
+// takeAxes is operandAxes for a gather, in whose result the axes of the indices replace the gathered axis.
 func takeAxes(n *tensor.Node, axis int) []int {
 	switch at, rank := n.Attr.Axis, n.In[1].Rank(); {
 	case axis < at:

@@ -93,7 +93,7 @@ def test_numpyro():
 
 
 def test_pymc():
-    """Two sites observe the same zeros, so each must be told from the other by more than its values."""
+    """Two sites observe the same zeros, so their values alone do not identify their columns."""
     pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
 
     def fit(shift):
