@@ -48,6 +48,7 @@ func (m *interpreter) atStep(loop *syntax.For) {
 // scopeAtStep returns a scope with copies, without lanes, of the variables that a statement mentions.
 func (m *interpreter) scopeAtStep(s syntax.Statement) *scope {
 	mentioned, out := mentionedNames(s), &scope{names: map[string]*variable{}}
+	mentioned[targetName] = true
 	for from := m.scope; from != nil; from = from.outer {
 		for _, name := range slices.Sorted(maps.Keys(from.names)) {
 			if v := from.names[name]; mentioned[rootName(name)] && out.names[name] == nil {

@@ -161,6 +161,9 @@ func (m *interpreter) callUser(f *syntax.Function, args []*values.Value, varies 
 	}()
 	m.scope, m.fallOff, m.loop, m.returnType = &scope{names: map[string]*variable{}}, sigReturn, nil, f.Result
 	m.level = autodiffLevel{localsAreVars: slices.Contains(varies, true), propto: drops && types.propto}
+	if v := outer.find(targetName); v != nil && accessesTarget(f) {
+		m.scope.names[targetName] = v
+	}
 	for i, a := range f.Args {
 		m.declare(a.Name, m.state.InLanes(args[i]).As(a.Type), varies[i])
 	}

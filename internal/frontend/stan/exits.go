@@ -54,9 +54,6 @@ func (m *interpreter) withExitFlags(pos syntax.Pos, body syntax.Statement, loop 
 	f.returned = typed(&syntax.Variable{Name: "the return from the loop at " + place}, whole)
 	after := &syntax.Return{Pos: pos}
 	if hasReturn(body) && !m.returnType.Is(syntax.Void) {
-		if m.returnType.PartTypes() != nil {
-			panic(&values.VectorizeError{Reason: "an iteration may return a tuple or a complex value"})
-		}
 		f.result = typed(&syntax.Variable{Name: resultPrefix + place}, m.returnType)
 		after.Value = f.result
 	}
@@ -64,37 +61,55 @@ func (m *interpreter) withExitFlags(pos syntax.Pos, body syntax.Statement, loop 
 	if hasReturn(body) {
 		rest.statements = []syntax.Statement{&syntax.If{Pos: pos, Cond: f.returned, Then: after}}
 	}
-	run := func(shape []int) {
+	shapes := map[string][]int{}
+	run := func() {
 		defer m.restore(m.position())
 		m.scope = rest.scope
 		m.declare(f.done.Name, values.Int(0), false)
 		m.declare(f.returned.Name, values.Int(0), false)
 		if f.result != nil {
-			m.declare(f.result.Name, unassigned(m.returnType, shape), m.level.localsAreVars)
+			m.declare(f.result.Name, unassignedResult(f.result.Name, m.returnType, shapes), m.level.localsAreVars)
 		}
 		loop(f.rewrite(body, false), typed(&syntax.Unary{Op: "!", X: f.done}, whole))
 	}
-	if shape := m.findResultShape(f, run); shape != nil {
-		run(shape)
+	for m.findResultShape(f, shapes, run) {
 	}
 	return rest
 }
 
-// findResultShape calls run with an empty result. If the loop returns a container of another shape, it undoes the run
-// and returns that shape.
-func (m *interpreter) findResultShape(f *exitFlags, run func(shape []int)) (shape []int) {
+// unassignedResult returns the initial value of a loop's result. Parts that are not in shapes are empty.
+func unassignedResult(name string, t syntax.Type, shapes map[string][]int) *values.Value {
+	if t.PartTypes() != nil {
+		return values.Tuple(t, func(i int, part syntax.Type) *values.Value {
+			return unassignedResult(partName(name, t, i), part, shapes)
+		})
+	}
+	if shape, ok := shapes[name]; ok {
+		return unassigned(t, shape)
+	}
+	return unassigned(t, make([]int, t.Rank()))
+}
+
+// findResultShape calls run. If the loop returns a container whose shape is not yet in shapes, it adds that, undoes the
+// run and reports true.
+func (m *interpreter) findResultShape(f *exitFlags, shapes map[string][]int, run func()) (again bool) {
 	start := m.snapshot()
 	defer func() {
 		r := recover()
-		if found, ok := r.(resultShape); ok && f.result != nil && found.name == f.result.Name {
+		found, ok := r.(resultShape)
+		switch {
+		case ok && f.result != nil && rootName(found.name) == f.result.Name:
+			if shapes[found.name] != nil {
+				panic(&values.VectorizeError{Reason: "its iterations return values of different sizes"})
+			}
 			m.rollback(start)
-			shape = found.shape
-		} else if r != nil {
+			shapes[found.name], again = found.shape, true
+		case r != nil:
 			panic(r)
 		}
 	}()
-	run(make([]int, m.returnType.Rank()))
-	return nil
+	run()
+	return false
 }
 
 // checkResultShape reports the shape of x if v is a loop's result that has none yet.

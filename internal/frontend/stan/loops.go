@@ -123,6 +123,9 @@ func (m *interpreter) assignedVariables(s syntax.Statement) []*variable {
 			out = append(out, v)
 		}
 	}
+	if v := m.scope.find(targetName); v != nil && !m.usesOnlyData(s) {
+		out = append(out, v)
+	}
 	return out
 }
 

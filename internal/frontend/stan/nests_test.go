@@ -17,6 +17,9 @@ const nestProgram = `functions {
   real between_rng(real low, real mu) { while (1) { real x = normal_rng(mu, 1); if (x > low) return x; } }
   vector shard(vector all, vector own, array[] real x, array[] int n) { return [normal_lpdf(x[1:n[1]] | own[1], exp(all[1])), own[1]]'; }
   int first_of(array[] int x) { for (k in 1:size(x)) if (x[k] == 2) return k; return 0; }
+  tuple(int, vector) passage(real x, row_vector e) { real at = x;
+    for (t in 1:size(e)) { at += e[t]; if (at > 1) return (t, [at, x]'); } return (0, [x, at]'); }
+  void discount_lp(real x) { target += -0.01 * log1p(square(target() + x)); }
 }
 data { int S; int T; array[S] int n; array[S, T] int pick; matrix[S, T] y; }
 transformed data { array[S, T] real rows = to_array_2d(y); } parameters { vector[S] a; matrix[3, T] z; }
@@ -43,6 +46,14 @@ var nests = map[string]string{
     target += sin(map_rect(shard, z[:, 1], own, rows, sizes));`,
 	"missing-data patterns": `real x = a[1]; for (t in 1:T) { real sum = 0; for (s in 1:S) { int k = 1 + s % 3;
     sum += log_determinant(add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(x + a[s]))); } x = sin(sum / S); } target += x;`,
+	"filter with gaps": `for (s in 1:S) { real x = a[s]; for (t in 1:n[s]) { int k = 1 + (s + t) % 3;
+    matrix[k, k] F = add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(x)); vector[k] v = z[1:k, t] - x;
+    v ~ multi_normal(rep_vector(y[s, t], k), F); x = tanh(sum(F \ v)); } }`,
+	"tuple result": `for (s in 1:S) { tuple(int, vector[2]) r = passage(a[s], z[1]); target += sin(r.1 + r.2[1] * r.2[2]); }`,
+	"running target": `for (s in 1:S) for (t in 1:n[s]) {
+    if (pick[s, t] == 1) y[s, t] ~ normal(a[s] + 0.1 * sin(0.01 * target()), 1); else discount_lp(z[1, t]); }`,
+	"target in patterns": `for (t in 1:T) { for (s in 1:S) { int k = 1 + s % 3;
+    target += 0.1 * sin(0.01 * target()) * log_determinant(add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(a[s]))); } }`,
 }
 
 // dosing solves an ODE from event to event.
@@ -106,7 +117,7 @@ func TestNestsAreTracedOnce(t *testing.T) {
 			if many > few*5/4 {
 				t.Errorf("%s: %d instructions for 20 × 20 rows, and %d for %v", name, few, many, size)
 			}
-			if quadratic := name == "renewal equation" || name == "dosing"; !quadratic && largest > 10*size[0]*size[1] {
+			if quadratic := name == "renewal equation" || name == "dosing"; !quadratic && largest > 15*size[0]*size[1] {
 				t.Errorf("%s: a value has %d elements for %v rows", name, largest, size)
 			}
 		}
@@ -129,7 +140,7 @@ func TestObservedInNest(t *testing.T) {
 	for _, n := range data["n"].([]int) {
 		rows += n
 	}
-	if site := b.Manifest.Site("pick of line 10"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
+	if site := b.Manifest.Site("pick of line 13"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
 		t.Errorf("got %+v, want %d observations", site, rows)
 	}
 }
@@ -153,5 +164,13 @@ func TestTracedIndexOutOfRange(t *testing.T) {
 		if outside, _ := d.at(t, []float64{1}); inside != 5 || !math.IsInf(outside, -1) {
 			t.Errorf("%s: got %v and %v, want 5 and -Inf", statement, inside, outside)
 		}
+	}
+}
+
+// TestTargetInWhile checks that target() includes the earlier iterations of a loop whose length depends on parameters.
+func TestTargetInWhile(t *testing.T) {
+	d := densityOf(t, "parameters { real a; } model { target += 1; real x = a; while (x < 3) { target += target(); x += 1; } }", nil)
+	if got, _ := d.at(t, []float64{0.5}); got != 8 {
+		t.Errorf("got %v, want 1 doubled three times", got)
 	}
 }

@@ -26,6 +26,11 @@ type scan struct {
 	cond   syntax.Expr // of a while loop
 	counts []int       // the number of iterations in each enclosing lane; shorter runs are padded with inactive steps
 	known  []*knownVariable
+	lanes  *values.Lanes // the steps, in the latest pass
+
+	splittable bool  // the steps may be split into classes of equal sizes: see sizeclasses.go
+	class      []int // of each step; nil if they are not split
+	classes    int
 }
 
 // maxPadding limits the steps of a large scan, including the inactive ones, to this multiple of its iterations.
@@ -46,7 +51,7 @@ func (l *scan) run(reason string) {
 	values.Reserve(m.state.Lanes, steps)
 	run := loopRun{l.pos, runsVectorized, total, ""}
 	var vars []*carried
-	for _, v := range l.analyse() {
+	for _, v := range l.analyseBySize() {
 		w, dependent := newWindow(v.record)
 		if vars = append(vars, m.carry(v.outer, v.record, w)); dependent && run.how == runsVectorized {
 			run.how, run.reason = runsAsScan, dependsThrough(v.outer)
@@ -126,6 +131,7 @@ func (l *scan) step(index tensor.Value, before, after func()) {
 		}
 	}
 	defer m.restore(m.position())
+	l.lanes = lanes
 	m.watcher.enter(lanes)
 	m.state.Lanes, m.state.Trace, m.loopIndices = lanes, index, append(slices.Clip(m.loopIndices), index)
 	m.scope, m.padding, m.copies = &scope{m.scope, map[string]*variable{}}, true, 1
@@ -141,9 +147,12 @@ func (l *scan) step(index tensor.Value, before, after func()) {
 		}
 		return m.iteration(l.body)
 	}
-	if slices.Contains(running.Numbers, 0) {
+	switch {
+	case l.class != nil:
+		l.forEachClass(running, body)
+	case slices.Contains(running.Numbers, 0):
 		m.ifConvert(running, m.withActive(running, true, body), func() outcome { return outcome{} })
-	} else {
+	default:
 		body()
 	}
 	after()

@@ -64,9 +64,9 @@ func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome 
 	case *syntax.Tilde:
 		m.tilde(s)
 	case *syntax.For:
-		return m.forLoop(s, then)
+		return m.withRunningTarget(s, func() outcome { return m.forLoop(s, then) })
 	case *syntax.While:
-		return m.while(s, then)
+		return m.withRunningTarget(s, func() outcome { return m.while(s, then) })
 	case *syntax.If:
 		return m.branch(s, then)
 	case *syntax.BreakOrContinue:

@@ -75,12 +75,18 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	// Unrolling copies the rest of the loop for each branch of a traced condition that may leave it.
 	forks := slices.Max(it.counts) > maxShortLoopInScan && leavesLoop(s.Body) && m.tracedNames(s).decidesExit(s.Body)
 	if m.wantsScan(s, it.counts, how.costly || forks) {
-		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how.reason) })
+		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how.reason, false) })
 		if failure == "" {
 			return m.afterLoop(rest, then)
 		}
 		if how.reason = failure; m.vectorizeInstead(it, how.costly) {
 			return outcome{}
+		}
+		if slices.Max(it.counts) > maxSizeClasses || forceScan {
+			key := failedScan{s.Pos, len(m.loopIndices), true}
+			if rest, failure := m.tryOnce(key, func() *continuation { return m.scanFor(it, "", true) }); failure == "" {
+				return m.afterLoop(rest, then)
+			}
 		}
 	}
 	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !leavesLoop(s.Body) {
@@ -141,12 +147,17 @@ func (m *interpreter) wantsScan(loop syntax.Statement, counts []int, costly bool
 type failedScan struct {
 	pos   syntax.Pos
 	depth int
+	split bool // not even with its steps split by size
 }
 
 // tryScan calls trace, which traces a loop once and returns what must follow it. If that fails, it undoes everything and
 // returns the reason. Any error in the program counts as such a failure, since the loop may never reach it.
 func (m *interpreter) tryScan(loop syntax.Statement, trace func() *continuation) (rest *continuation, failure string) {
-	key := failedScan{loop.Position(), len(m.loopIndices)}
+	return m.tryOnce(failedScan{loop.Position(), len(m.loopIndices), false}, trace)
+}
+
+// tryOnce is tryScan with the key under which a failure is remembered.
+func (m *interpreter) tryOnce(key failedScan, trace func() *continuation) (rest *continuation, failure string) {
 	if failure = m.failedScans[key]; failure != "" {
 		return nil, failure
 	}
@@ -161,15 +172,15 @@ func (m *interpreter) tryScan(loop syntax.Statement, trace func() *continuation)
 	return trace(), ""
 }
 
-// scanFor traces a for loop as a scan.
-func (m *interpreter) scanFor(it *iterations, reason string) *continuation {
+// scanFor traces a for loop as a scan. splittable allows a copy of the body for each size.
+func (m *interpreter) scanFor(it *iterations, reason string, splittable bool) *continuation {
 	run := func(body syntax.Statement) {
 		loop := *it.For
 		if loop.Body = body; m.usesOnlyData(&loop) {
 			m.runOnData(&loop)
 			return
 		}
-		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts}
+		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts, splittable: splittable}
 		l.knownPart(&loop)
 		l.run(reason)
 	}

@@ -43,7 +43,9 @@ func (m *interpreter) addTerm(t *term) {
 		if i := slices.IndexFunc(x.Numbers, isImpossible); i >= 0 && len(m.conditions) == 0 {
 			panic(syntax.Errorf(t.pos, "nothing can be sampled: the log density is %v here, whatever the parameters are", x.Numbers[i]))
 		}
-		t.value = m.masked(x)
+		if t.value = m.masked(x); t.reason == "" && m.hasRunningTarget() {
+			m.addToRunningTarget(t.value)
+		}
 	}
 	m.terms = append(m.terms, t)
 }
@@ -146,7 +148,9 @@ func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool, el
 			o.active = m.state.Lanes.Active
 		}
 		o.args[0] = m.state.Broadcast(o.args[0], m.state.Lanes) // it counts once per iteration, even if all share it
-		m.terms = append(m.terms, &term{pos: at, observation: o})
+		if m.terms = append(m.terms, &term{pos: at, observation: o}); m.hasRunningTarget() {
+			m.addToRunningTarget(m.masked(m.state.Apply(all, o.logDensity)))
+		}
 	} else {
 		x := m.state.Apply(all, o.logDensity)
 		if i := slices.IndexFunc(x.Numbers, isImpossible); i >= 0 && len(m.conditions) == 0 {
@@ -220,28 +224,6 @@ func orInfinite(v *values.Value, sign int) *values.Value {
 		return values.Real(math.Inf(sign))
 	}
 	return v
-}
-
-// target returns the log density accumulated so far.
-func (m *interpreter) target() *values.Value {
-	if m.state.Lanes != nil {
-		panic(&values.VectorizeError{Reason: "its iterations read target()"})
-	}
-	sum := values.Real(0)
-	for _, f := range m.jacobians {
-		sum = m.state.Binary("+", sum, m.state.Wrap(sum.Type, nil, nil, f().Sum()))
-	}
-	for _, t := range m.terms {
-		x := t.value
-		if t.observation != nil {
-			d := t.observation.density(m.state)
-			x = m.state.Wrap(syntax.Of(syntax.Real), nil, nil, d.Dist.LogProb(d.Y).Sum())
-		} else if x.Lanes != nil {
-			x = m.state.Sum(x.Flatten())
-		}
-		sum = m.state.Binary("+", sum, x)
-	}
-	return sum
 }
 
 // density returns the distribution of the data.

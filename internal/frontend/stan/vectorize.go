@@ -71,21 +71,9 @@ func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes
 	if len(k.sizes) > 0 && len(k.sizes[0]) > 8 {
 		return false
 	}
-	size := make([]int, n)
-	for i := range size {
-		size[i] = -1
-	}
-	if c.Lanes.Within(inner) {
-		for l, i := range c.Lanes.IndicesIn(inner) {
-			if size[i] >= 0 && size[i] != c.Sizes[l] {
-				return false // the size varies within one iteration
-			}
-			size[i] = c.Sizes[l]
-		}
-	} else {
-		for i, l := range inner.IndicesIn(c.Lanes) {
-			size[i] = c.Sizes[l]
-		}
+	size := sizesPerLane(c, inner)
+	if size == nil {
+		return false
 	}
 	if k.sizes == nil {
 		k.sizes = make([][]int, n)

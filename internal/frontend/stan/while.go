@@ -47,7 +47,7 @@ func (m *interpreter) while(s *syntax.While, then *continuation) outcome {
 
 // scanWhile traces a long loop whose condition depends only on data as a scan. For other loops it returns nil.
 func (m *interpreter) scanWhile(s *syntax.While) *continuation {
-	l := &scan{m: m, pos: s.Pos, body: s.Body, cond: s.Cond}
+	l := &scan{m: m, pos: s.Pos, body: s.Body, cond: s.Cond, splittable: true}
 	switch {
 	case m.usesOnlyData(s):
 		m.runOnData(s)

@@ -37,7 +37,7 @@ type window struct {
 
 // A window is fixed if the loop uses at most smallWindow elements, or if many wait, and for more than maxWait
 // steps.
-const smallWindow, maxWait = 8, 64
+const smallWindow, maxWait = 8, 16
 
 // newWindow lays out the window for the recorded accesses. dependent reports whether steps need each other's results.
 func newWindow(r *accessRecord) (w *window, dependent bool) {

@@ -312,11 +312,7 @@ func RequireInt(v *Value, what string) int {
 		}
 	}
 	if differ {
-		sizes := make([]int, len(v.Numbers))
-		for i, y := range v.Numbers {
-			sizes[i] = int(y)
-		}
-		panic(&VectorizeError{Reason: what + " differs between the iterations of a loop", Sizes: sizes, Lanes: v.Lanes})
+		panic(sizesDiffer(what+" differs between the iterations of a loop", v))
 	}
 	if x != math.Trunc(x) {
 		Fail("%s has no value yet", what)

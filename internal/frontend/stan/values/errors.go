@@ -21,7 +21,7 @@ func Fail(format string, args ...any) { panic(&Error{Message: fmt.Sprintf(format
 type VectorizeError struct {
 	Reason string
 	// Sizes holds one size for each of Lanes, if differing sizes are the reason. Lanes of equal size can still be
-	// vectorized together.
+	// vectorized together. Inactive lanes have -1.
 	Sizes []int
 	Lanes *Lanes
 	Limit bool // all iterations together exceed a limit
@@ -29,5 +29,16 @@ type VectorizeError struct {
 }
 
 func (c *VectorizeError) Error() string { return c.Reason }
+
+// sizesDiffer returns the error for a size that differs between lanes.
+func sizesDiffer(reason string, size *Value) *VectorizeError {
+	sizes := make([]int, len(size.Numbers))
+	for i, n := range size.Numbers {
+		if sizes[i] = int(n); !size.Lanes.IsActive(i) {
+			sizes[i] = -1
+		}
+	}
+	return &VectorizeError{Reason: reason, Sizes: sizes, Lanes: size.Lanes}
+}
 
 func cannotVectorize(why string) { panic(&VectorizeError{Reason: why}) }

@@ -17,11 +17,7 @@ func RequireRectangular(v *Value) *Value {
 	if v == nil || v.Lengths == nil {
 		return v
 	}
-	sizes := make([]int, len(v.Lengths.Numbers))
-	for i, n := range v.Lengths.Numbers {
-		sizes[i] = int(n)
-	}
-	panic(&VectorizeError{Reason: "the sizes of slices differ between the iterations of a loop", Sizes: sizes, Lanes: v.Lengths.Lanes})
+	panic(sizesDiffer("the sizes of slices differ between the iterations of a loop", v.Lengths))
 }
 
 // WithLengths returns v with other lengths, or as a rectangular value if they are nil.

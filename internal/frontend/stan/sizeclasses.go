@@ -1,0 +1,110 @@
+package stan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+)
+
+// This file lets a scan use matrices whose order differs between its steps, as a Kalman filter with missing observations
+// does. Steps of equal sizes form a class. The body is traced once for each class, under the condition that the step
+// belongs to it. Every step computes all classes, so this is tried only where the alternative is to unroll a long loop.
+
+// maxSizeClasses limits the copies of the body.
+const maxSizeClasses = 32
+
+// analyseBySize is analyse. If the scan may be split, it refines the classes until the sizes in each are equal.
+func (l *scan) analyseBySize() []recorded {
+	for l.splittable {
+		if vars, done := l.analyseOrSplit(); done {
+			return vars
+		}
+	}
+	return l.analyse()
+}
+
+// analyseOrSplit is one attempt of analyseBySize.
+func (l *scan) analyseOrSplit() (vars []recorded, done bool) {
+	m := l.m
+	start, position, draws, failed := m.snapshot(), m.position(), m.draws, maps.Clone(m.failedScans)
+	defer func() {
+		if done {
+			return
+		}
+		r := recover()
+		if e, ok := r.(*values.VectorizeError); !ok || e.Sizes == nil || !l.split(e) {
+			panic(r)
+		}
+		m.restore(position)
+		m.rollback(start)
+		m.draws, m.failedScans = draws, failed // with equal sizes, inner loops may become scans after all
+	}()
+	return l.analyse(), true
+}
+
+// split refines the classes by the sizes in an error, and reports whether that gave more classes, but not too many.
+func (l *scan) split(e *values.VectorizeError) bool {
+	sizes := sizesPerLane(e, l.lanes)
+	if sizes == nil {
+		return false
+	}
+	if l.class == nil {
+		l.class, l.classes = make([]int, len(sizes)), 1
+	}
+	before := l.classes
+	var seen [][2]int // the old class and the size, for each new class
+	for i, size := range sizes {
+		if size < 0 { // the step does not reach the statement
+			continue
+		}
+		key := [2]int{l.class[i], size}
+		k := slices.Index(seen, key)
+		if k < 0 {
+			if k, seen = len(seen), append(seen, key); before+k > maxSizeClasses {
+				return false
+			}
+		}
+		if k > 0 { // the first size keeps the class, since only one class was running
+			l.class[i], l.classes = before+k-1, max(l.classes, before+k)
+		}
+	}
+	return l.classes > before
+}
+
+// forEachClass runs the body for the steps of each class in turn. running is 1 in the steps that are not padding.
+func (l *scan) forEachClass(running *values.Value, body func() outcome) {
+	m := l.m
+	for class := range l.classes {
+		member := *running
+		member.Numbers = slices.Clone(running.Numbers)
+		for i, c := range l.class {
+			if c != class {
+				member.Numbers[i] = 0
+			}
+		}
+		m.ifConvert(&member, m.withActive(&member, true, body), func() outcome { return outcome{} })
+	}
+}
+
+// sizesPerLane returns the size that an error reports for each of the lanes, or -1 where it has none. It returns nil if
+// the size varies within a lane.
+func sizesPerLane(e *values.VectorizeError, lanes *values.Lanes) []int {
+	sizes := slices.Repeat([]int{-1}, lanes.Len())
+	switch {
+	case e.Lanes.Within(lanes):
+		for l, i := range e.Lanes.IndicesIn(lanes) {
+			if e.Sizes[l] >= 0 && sizes[i] >= 0 && sizes[i] != e.Sizes[l] {
+				return nil
+			}
+			sizes[i] = max(sizes[i], e.Sizes[l])
+		}
+	case lanes.Within(e.Lanes):
+		for i, l := range lanes.IndicesIn(e.Lanes) {
+			sizes[i] = e.Sizes[l]
+		}
+	default:
+		return nil
+	}
+	return sizes
+}
