@@ -63,19 +63,37 @@ func (a *accum) layers() [][]piece {
 		}
 		return p.lo - q.lo
 	})
+	merged = slices.DeleteFunc(merged, func(p piece) bool { return p.l.zero || p.lo == p.hi })
 	var layers [][]piece
-place:
-	for _, p := range merged {
-		if p.l.zero || p.lo == p.hi {
-			continue
+	for len(merged) > 0 {
+		n := slices.IndexFunc(merged, func(p piece) bool { return p.axis != merged[0].axis })
+		if n < 0 {
+			n = len(merged)
 		}
-		for i, layer := range layers {
-			if last := layer[len(layer)-1]; last.axis == p.axis && last.hi <= p.lo {
-				layers[i] = append(layer, p)
-				continue place
-			}
+		layers, merged = append(layers, firstFit(merged[:n])...), merged[n:]
+	}
+	return layers
+}
+
+// firstFit puts each piece in the first layer that ends before it, by a sweep over their starts and ends. The pieces
+// have one axis, and are sorted by their starts.
+func firstFit(pieces []piece) (layers [][]piece) {
+	byEnd, layerOf := make([]int, len(pieces)), make([]int, len(pieces))
+	for i := range byEnd {
+		byEnd[i] = i
+	}
+	slices.SortFunc(byEnd, func(i, j int) int { return pieces[i].hi - pieces[j].hi })
+	var free []int // the layers that have ended, in descending order
+	for i, p := range pieces {
+		for ; pieces[byEnd[0]].hi <= p.lo; byEnd = byEnd[1:] {
+			at, _ := slices.BinarySearchFunc(free, layerOf[byEnd[0]], func(a, b int) int { return b - a })
+			free = slices.Insert(free, at, layerOf[byEnd[0]])
 		}
-		layers = append(layers, []piece{p})
+		if len(free) == 0 {
+			free, layers = append(free, len(layers)), append(layers, nil)
+		}
+		layerOf[i], free = free[len(free)-1], free[:len(free)-1]
+		layers[layerOf[i]] = append(layers[layerOf[i]], p)
 	}
 	return layers
 }
