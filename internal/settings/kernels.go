@@ -38,7 +38,7 @@ var kernelTable = []KernelTraits{
 		Name: "slice", Summary: "slice sampler, without gradients",
 		Settings:     []string{"max-expansions", "share-rows"},
 		TargetAccept: 0.5, // as many expansions as contractions: Tibbits, Groendyke, Haran & Liechty (2014)
-		GradientFree: true, Gibbs: true,
+		GradientFree: true, BlackBox: true, Gibbs: true,
 	},
 	{
 		Name: "hmcecs", Summary: "HMC with energy-conserving subsampling, for large data",
@@ -87,13 +87,13 @@ var kernelTable = []KernelTraits{
 	{
 		Name: "sa", Summary: "sample-adaptive MCMC, without gradients",
 		Settings:     []string{"walkers"},
-		TargetAccept: StandardTargetAccept, NoStepSize: true, Metric: NoMetric, GradientFree: true,
+		TargetAccept: StandardTargetAccept, NoStepSize: true, Metric: NoMetric, GradientFree: true, BlackBox: true,
 		Population: true, Gibbs: true, NoBlockSums: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "aies", Summary: "affine-invariant ensemble sampler, without gradients",
 		Settings:     []string{"walkers", "move"},
-		TargetAccept: 0.25, Metric: NoMetric, GradientFree: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
+		TargetAccept: 0.25, Metric: NoMetric, GradientFree: true, BlackBox: true, Population: true, Gibbs: true, NoDivergenceCheck: true,
 	},
 	{
 		Name: "ess", Summary: "ensemble slice sampler, without gradients",

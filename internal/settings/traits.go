@@ -32,6 +32,9 @@ type KernelTraits struct {
 	// FitsMap marks a kernel that samples in the coordinates of a transport map, if one can be fitted to the posterior.
 	FitsMap bool
 
+	// BlackBox marks a gradient-free kernel that can pause for each evaluation of a function outside its program.
+	BlackBox bool
+
 	GradientFree bool
 	Likelihood   LikelihoodTrait
 	Tempering    TemperingTrait

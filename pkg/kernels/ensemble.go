@@ -76,7 +76,16 @@ func (w Ensemble) initializing() tensor.Value { return w.Placed.Lt(w.size()) }
 // initNext tries to initialise the next walker. If the density is not finite, the next attempt is closer to the first
 // walker. k must be unique to this tick.
 func (w Ensemble) initNext(k rng.Key, t Target, e bundle.Env) Ensemble {
-	at := evalPoint(t, e, w.Positions.Row(0).Add(k.With(rng.PurposeInit).Normal(t.Dim()).Mul(w.Radius)))
+	return w.place(evalPoint(t, e, w.nextStart(k)))
+}
+
+// nextStart returns the position that initNext tries.
+func (w Ensemble) nextStart(k rng.Key) tensor.Value {
+	return w.Positions.Row(0).Add(k.With(rng.PurposeInit).Normal(w.Positions.Dim(1)).Mul(w.Radius))
+}
+
+// place finishes initNext, given the point at nextStart.
+func (w Ensemble) place(at Point) Ensemble {
 	ok := at.LogDensity.IsFinite().Or(w.Radius.Le(0.0))
 	w = w.with(w.Placed, at)
 	w.Placed, w.Radius = w.Placed.Add(ok.Convert(tensor.I32)), tensor.Select(ok, w.Radius.Mul(2.0).Min(1.0), w.Radius.Mul(0.5))

@@ -56,27 +56,36 @@ func (c SA) Begin(k rng.Key, t Target, e bundle.Env, p Params, s SAState) SAStat
 	return s
 }
 
-// Tick initialises one walker, or proposes a point and drops one.
+// Tick initialises one walker, or proposes a point and drops one. It evaluates the target outside all branches, as
+// External requires.
 func (c SA) Tick(k rng.Key, t Target, e bundle.Env, p Params, s SAState) (SAState, tensor.Value) {
 	k, s.Steps = k.At(s.Steps), s.Steps.Add(1)
-	s = tensor.Cond(s.Ensemble.initializing(),
+	initializing := s.Ensemble.initializing()
+	position := tensor.Cond(initializing, func() tensor.Value { return s.Ensemble.nextStart(k) }, func() tensor.Value { return s.propose(k) })
+	leaf := evalPoint(noGradient{t}, e, position)
+	s = tensor.Cond(initializing,
 		func() SAState {
 			s := s
-			s.Ensemble = s.Ensemble.initNext(k, t, e)
+			s.Ensemble = s.Ensemble.place(leaf)
 			return s
 		},
-		func() SAState { return s.substitute(k, t, e) })
+		func() SAState { return s.substitute(k, leaf) })
 	n := s.Ensemble.size()
 	return s, s.Moves.Ge(tensor.Select(e.Warming, n, tensor.In(s.Moves, int32(max(n/walkersPerProposal, min(n, minProposals))))))
 }
 
-// substitute drops one of the N + 1 points, with probability proportional to its proposal density given the other N,
-// divided by its target density.
-func (s SAState) substitute(k rng.Key, t Target, e bundle.Env) SAState {
+// propose draws from the normal distribution that is fitted to the walkers.
+func (s SAState) propose(k rng.Key) tensor.Value {
 	w, n := s.Ensemble, s.Ensemble.size()
 	mean := w.Positions.Mean(0)
 	z := k.With(rng.PurposeProposal).Normal(n).Mul(1 / math.Sqrt(float64(n)))
-	leaf := evalPoint(noGradient{t}, e, mean.Add(z.MatMul(w.Positions.Sub(mean))))
+	return mean.Add(z.MatMul(w.Positions.Sub(mean)))
+}
+
+// substitute drops one of the N + 1 points, with probability proportional to its proposal density given the other N,
+// divided by its target density.
+func (s SAState) substitute(k rng.Key, leaf Point) SAState {
+	w, n := s.Ensemble, s.Ensemble.size()
 	all := tensor.Concat(0, w.Positions, leaf.Position.ExpandDims(0))
 	weights := leaveOneOutLogDensity(all).Sub(tensor.Concat(0, w.LogDensities, leaf.LogDensity.Reshape(1)))
 	weights = weights.Sub(weights.MaxOver()).Exp()

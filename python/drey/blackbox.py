@@ -26,7 +26,7 @@ _TOKEN_SECONDS = 10.0  # how long a client may take to send the token
 
 
 class BlackBox:
-    """A log density that is any Python function, without a gradient. drey.sample slice-samples it on this machine.
+    """A log density that is any Python function, without a gradient. drey.sample samples it on this machine.
 
     f(values, *args, **kwargs) returns the log posterior density up to a constant, or -inf outside its support; the
     arguments are those that follow the model in drey.sample. parameters is either their number, and values is then a
@@ -144,7 +144,7 @@ class Evaluator:
         return np.where(nans, -np.inf, out)
 
     def _check_repeatable(self, points: Any, first: Any) -> None:
-        """Refuses a noisy function, on which a slice sampler is biased."""
+        """Refuses a noisy function, on which the samplers are biased."""
         import numpy as np
 
         self._repeatable = True
@@ -191,11 +191,12 @@ def defaults(command: str, options: Mapping[str, Any]) -> dict[str, Any]:
             "a BlackBox has no gradient and runs only in this process: use drey.sample without cluster=, or write it "
             "in JAX as a drey.LogDensity"
         )
-    if options.get("kernel", "slice") != "slice":
-        raise InputError(f"kernel={options['kernel']!r} can't sample a BlackBox: use slice, which is the default")
+    kernel = options.get("kernel", "slice")
+    if kernel not in ("slice", "aies", "sa"):
+        raise InputError(f"kernel={kernel!r} can't sample a BlackBox: use slice, which is the default, aies or sa")
     return {
-        "kernel": "slice",
-        "metric": "dense",  # nearly invariant under affine maps, as emcee's moves are
+        "kernel": kernel,
+        **({"metric": "dense"} if kernel == "slice" else {}),  # nearly invariant under affine maps, as the others are
         "adapt": "per-chain",  # the pooled schedule is too short to learn strong correlations without gradients
         "engine": "wasm",
         "batch": options.get("chains") or 4,  # one pack has all chains, so that they share each request

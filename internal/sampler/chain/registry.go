@@ -84,6 +84,9 @@ func implement[A any, S kernels.Located, K interface {
 		if many, ok := any(k).(interface{ Batched() K }); ok && t.cfg.Batch > 0 {
 			k = many.Batched()
 		}
+		if aies, ok := any(k).(kernels.AIES); ok && t.externalRows() {
+			return traceKernel(t, erase(kernels.StepwiseAIES{AIES: aies}), w)
+		}
 		return traceKernel(t, erase(k), w)
 	}
 	return r

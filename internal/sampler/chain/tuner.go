@@ -24,7 +24,7 @@ type tuner struct {
 
 func newTuner(p *Program, f *tensor.Func, exe *compiled.Func) *tuner {
 	t := &tuner{p: p, exe: exe, lanes: interleaver{width: p.lanes()}}
-	if p.layout.externalRows() {
+	if p.layout.externalRows() && len(f.Out) > len(p.layout.adapt) { // not every warmup searches for a step size
 		t.search = newSearcher(p, f)
 	}
 	return t

@@ -16,6 +16,7 @@ func stepOnly() warmupOf[adapt.State] {
 	w.trace = func(t *tracer, target bundle.Target) (*tracedWarmup[adapt.State], error) {
 		s, err := steer(t, target)
 		a := s.Adapter.(adapter)
+		s.tuneInputs = s.tuneInputs[:1] // only the event
 		s.tune = func(_ rng.Key, _ bundle.Env, _ kernels.Point, x adapt.State, in []tensor.Value) (adapt.State, []tensor.Value) {
 			return a.applyEvent(x, in[0]), nil
 		}

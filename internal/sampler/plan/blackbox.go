@@ -4,7 +4,6 @@ package plan
 
 import (
 	"errors"
-	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
@@ -15,9 +14,7 @@ import (
 // errBlackBoxHere refuses to send a black box to a cluster.
 var errBlackBoxHere = errors.New("a black-box function runs only in the Python process that has it, not on a cluster: sample it on this machine")
 
-// takesBlackBox reports whether a kernel needs no gradient and can wait for the host's answer, as those can that share
-// rows.
-func takesBlackBox(k traits) bool { return k.GradientFree && slices.Contains(k.Settings, "share-rows") }
+func takesBlackBox(k traits) bool { return k.BlackBox }
 
 // useBlackBox sets Run for such a model.
 func (p *Plan) useBlackBox() error {

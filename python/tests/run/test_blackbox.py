@@ -41,6 +41,20 @@ def test_vector_in_batches():
     assert np.median(sizes) == 16 and post.summary()["theta[0]"]["ess_bulk"] > 600  # with the dense metric
 
 
+@pytest.mark.parametrize("options", [{"kernel": "sa"}, {"kernel": "aies"}, {"kernel": "aies", "move": "stretch"}])
+def test_ensembles(options):
+    def gammas(theta):  # skewed, correlated, and zero outside a cone
+        x = np.stack([theta[:, 0], theta[:, 1] - theta[:, 0]])
+        return np.where((x > 0).all(0), (4 * np.log(np.abs(x)) - x).sum(0), -np.inf)
+
+    box = drey.BlackBox(gammas, 2, vectorize=True)
+    sizes = {"chains": 16, "warmup": 60, "draws": 300}
+    post = drey.sample(box, init={"theta": [1, 2]}, seed=1, progress=False, **sizes, **options)
+    assert_moments(post.summary()["theta[0]"], 5, 5**0.5)
+    assert_moments(post.summary()["theta[1]"], 10, 10**0.5)
+    assert post.summary()["theta[1]"]["ess_bulk"] > 300
+
+
 def test_constraints_and_pool():
     def density(p):
         return 2 * np.log(p["rate"]) - 4 * p["rate"] + np.log(p["shares"]) @ [0, 1, 2]
