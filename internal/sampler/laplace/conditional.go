@@ -139,7 +139,7 @@ func (p *problem) solve(a *average, g *normal, gradient []float64, tolerance flo
 func (p *problem) conjugate(a *average, g *normal, gradient []float64, tolerance float64) []float64 {
 	r := p.whiten(g, gradient)
 	z, direction, rr := make([]float64, len(r)), slices.Clone(r), dot(r, r)
-	for k := 0; k < maxConjugate && rr > square(tolerance); k++ {
+	for k := 0; k < maxConjugate && rr > square(tolerance*p.tighten); k++ {
 		hd := p.product(a, g, direction)
 		curvature := dot(direction, hd)
 		if !(curvature > 0) {

@@ -22,11 +22,34 @@ func (p *problem) findDirections(g *normal) (directions [][]float64, stretches [
 	if p.exact() {
 		return nil, nil
 	}
+	basis, pairs := p.lanczos(g, p.signs(len(p.z)))
+	for _, pair := range pairs {
+		d := make([]float64, len(p.z))
+		for i, b := range basis {
+			addScaled(d, pair.vector[i], b)
+		}
+		directions, stretches = append(directions, d), append(stretches, 1/math.Sqrt(pair.value)-1)
+	}
+	return directions, stretches
+}
+
+// leastEigenvalue estimates that of the whitened Hessian. It is at most 1.
+func (p *problem) leastEigenvalue(g *normal) float64 {
+	least := 1.0
+	if !p.exact() && p.needsLocalMap() {
+		_, pairs := p.lanczos(g, slices.Clone(p.z))
+		for _, pair := range pairs {
+			least = min(least, pair.value)
+		}
+	}
+	return least
+}
+
+// lanczos returns an orthonormal basis that starts with v, and the extreme eigenpairs of the whitened Hessian in it.
+func (p *problem) lanczos(g *normal, v []float64) (basis [][]float64, found []ritzPair) {
 	a := p.average(g.theta, g.mean, p.offset(g))
-	var basis [][]float64
 	var diagonal, beside []float64
-	var found []ritzPair
-	for v := p.signs(len(p.z)); len(basis) < min(maxLanczos, len(v)); {
+	for len(basis) < min(maxLanczos, len(v)) {
 		length := norm(v)
 		if !(length > 1e-4) { // the space is exhausted
 			break
@@ -44,14 +67,7 @@ func (p *problem) findDirections(g *normal) (directions [][]float64, stretches [
 			}
 		}
 	}
-	for _, pair := range outliers(diagonal, beside) {
-		d := make([]float64, len(p.z))
-		for i, b := range basis {
-			addScaled(d, pair.vector[i], b)
-		}
-		directions, stretches = append(directions, d), append(stretches, 1/math.Sqrt(pair.value)-1)
-	}
-	return directions, stretches
+	return basis, outliers(diagonal, beside)
 }
 
 // ritzPair is an eigenvalue with its eigenvector in the Lanczos basis.

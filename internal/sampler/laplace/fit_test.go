@@ -151,6 +151,40 @@ func TestModeOfStudentModel(t *testing.T) {
 	}
 }
 
+// TestPreciseCrossedEffects has so little noise that only the priors identify the difference of two factors' means. Both
+// searches must end at the one mode, and the intercept must have its whole variance.
+func TestPreciseCrossedEffects(t *testing.T) {
+	const levels, rows = 200, 4000
+	g := generator{rand.New(rand.NewPCG(1, 2))}
+	effects, y, user, item := g.normals(2*levels, 1), g.normals(rows, 0.01), make([]int32, rows), make([]int32, rows)
+	for i := range y {
+		user[i], item[i] = int32(i%levels), g.Int32N(levels)
+		y[i] += effects[user[i]] + effects[levels+item[i]]
+	}
+	run := runOf(func(c *model.Context) {
+		mean, sigma := c.Sample("intercept", dist.Normal(0, 5)), c.Sample("sigma", dist.HalfNormal(1))
+		mean = mean.Add(c.Plate("user", levels).Sample("u", dist.Normal(0, 1)).Take(user, 0))
+		mean = mean.Add(c.Plate("item", levels).Sample("v", dist.Normal(0, 1)).Take(item, 0))
+		c.Factor("y", dist.Normal(mean, sigma).LogProb(tensor.Lift(y)).Sum())
+	})
+	s, graph := firstGlobal(2, 2*levels), sparse.NewBuilder(2*levels)
+	for i := range y {
+		graph.Add(user[i], levels+item[i])
+		s.Group[levels+item[i]] = 1
+	}
+	s.Graph = graph.Graph()
+	p := newProblem(open(t, run, s), &run.Manifest, s)
+	m := must(p.findMode())
+	if want := math.Sqrt(2.0 / levels); p.exact() || !(math.Abs(m.deviation[0]/want-1) < 0.03) {
+		t.Errorf("the intercept's sd is %v, want %v; complete factor: %v", m.deviation[0], want, p.exact())
+	}
+	for range 3 {
+		if err := p.checkModes(m); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // TestDefaultStepIsShorter: a quarter of the rejections takes half the step.
 func TestDefaultStepIsShorter(t *testing.T) {
 	run, s := funnel()

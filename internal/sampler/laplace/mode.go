@@ -1,6 +1,7 @@
 package laplace
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -24,6 +25,8 @@ const (
 	sameMode = 3
 	// sameLocalMode is the same for x: the mean of the squared distances of its elements.
 	sameLocalMode = 4
+	// wellConditioned is the least eigenvalue of the whitened Hessian for which the usual tolerances suffice.
+	wellConditioned = 0.02
 )
 
 var (
@@ -45,10 +48,22 @@ type mode struct {
 func (p *problem) findMode() (*mode, error) {
 	for _, spread := range []float64{1e-3, 1} {
 		if m := p.search(p.start(spread), nil); m != nil {
-			return m, nil
+			return p.polish(m), nil
 		}
 	}
 	return nil, errNoMode
+}
+
+// polish makes linear solves more accurate if the Hessian is ill-conditioned, and then corrects the mode. With many rows
+// per level, only the priors say how a constant is shared between crossed factors. A residual r along such a direction,
+// of eigenvalue λ, is an error of r/√λ standard deviations, so two searches would end at different points.
+func (p *problem) polish(m *mode) *mode {
+	least := p.leastEigenvalue(m.normal)
+	if least >= wellConditioned {
+		return m
+	}
+	p.tighten = math.Sqrt(least)
+	return cmp.Or(p.climb(m.normal, nil), m)
 }
 
 // search is climb from a distant guess, which L-BFGS moves first if climb fails without it. Where Hessians are costly, the
@@ -156,7 +171,8 @@ func (p *problem) near(known *mode, g *normal) bool {
 	for i, x := range g.mean {
 		distance += square((x - predicted[i]) / max(g.sd[i], known.sd[i]))
 	}
-	return distance <= sameLocalMode*float64(len(g.mean))
+	weak := 1/square(p.tighten) - 1 // the variance along the direction of polish, which the factor lacks
+	return distance <= sameLocalMode*(float64(len(g.mean))+weak)
 }
 
 // lineSearch returns the first point along a step that raises the bound, or nil. It doubles a step that gains more than

@@ -24,6 +24,8 @@ type problem struct {
 	// little kurtosis to weigh a skewed conditional against a normal one.
 	z, noise  []float64
 	quadratic bool // the log density is quadratic in x, so one point gives the mean gradient and Hessian
+	// tighten scales the tolerance of conjugate gradients: see polish.
+	tighten float64
 	// standard is nil unless the problem is in coordinates that need no local map.
 	standard *standardisation
 }
@@ -36,6 +38,7 @@ func newProblem(model *density, manifest *bundle.Manifest, s *structure.Structur
 	byGroup := indices(len(s.Local))
 	slices.SortStableFunc(byGroup, func(i, j int) int { return cmp.Compare(s.Group[i], s.Group[j]) })
 	p := &problem{density: model, random: random{rng.NewStream(0, 0, 0, rng.PurposeMomentum, 0)}, order: slices.Clone(s.Global)}
+	p.tighten = 1
 	groups := make([]int32, len(byGroup))
 	for i, old := range byGroup {
 		p.order, groups[i] = append(p.order, s.Local[old]), s.Group[old]
