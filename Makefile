@@ -9,12 +9,13 @@ test test-short test-long lint: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
-# Large libraries that drey does not link, and that tests barely run, are not optimised. All targets that CI runs
+# Large libraries that tests barely run, or that mostly wait for a network, are not optimised. All targets that CI runs
 # use these flags, so that they share one build cache. For a binary to debug: make build QUICK=
 COMPILER = -c=1 -dwarf=false
-UNUSED   = github.com/apache/ github.com/goccy/ github.com/fxamacker/ github.com/json-iterator/ golang.org/x/net/
-UNUSED  += k8s.io/api sigs.k8s.io/ gonum.org/v1/gonum/lapack gonum.org/v1/gonum/blas
-QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,$(UNUSED),'-gcflags=$(prefix)...=$(COMPILER) -N -l')
+PLAIN    = github.com/apache/ github.com/goccy/ github.com/fxamacker/ github.com/json-iterator/ golang.org/x/net/
+PLAIN   += k8s.io/ sigs.k8s.io/ gonum.org/v1/gonum/lapack gonum.org/v1/gonum/blas
+PLAIN   += github.com/aws/ github.com/docker/ github.com/google/go-containerregistry/ golang.org/x/oauth2
+QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,$(PLAIN),'-gcflags=$(prefix)...=$(COMPILER) -N -l')
 USER_GOFLAGS := $(shell go env GOFLAGS)
 export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
 image wheel dist reference: export GOFLAGS := $(USER_GOFLAGS)

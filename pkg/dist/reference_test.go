@@ -241,7 +241,7 @@ func (r scalarReference) dtype() tensor.DType {
 	return tensor.F64
 }
 
-func TestReference(t *testing.T) {
+func TestScalarReference(t *testing.T) {
 	for _, r := range scalarReferences {
 		t.Run(r.file, func(t *testing.T) {
 			ref := readReference(t, r.file)

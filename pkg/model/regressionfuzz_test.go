@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -17,10 +18,7 @@ var regressions = flag.Int("regressions", 150, "random regressions that FuzzRegr
 // FuzzRegressions compares the log density and the gradient that chains have of a random regression with those of all rows: where chains begin, near
 // the fit and a standard deviation away.
 func FuzzRegressions(f *testing.F) {
-	n := *regressions
-	if testing.Short() {
-		n /= 5
-	}
+	n := *regressions / require.Size(5, 1)
 	for seed := range n {
 		f.Add(uint64(seed))
 	}

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // The run of these tests: 5 chains in packs of 2, blocks of 2 warmup and then of 3 sampling draws, of which 8 a chain count.
@@ -301,10 +303,7 @@ func TestCutBlocks(t *testing.T) {
 // TestBlocksCrashAtEveryOperation: what Write returned for is there after any crash, and the run can go on.
 func TestBlocksCrashAtEveryOperation(t *testing.T) {
 	want := plainDigests(t)
-	resumed, every := 0, 1
-	if testing.Short() {
-		every = 7
-	}
+	resumed, every := 0, require.Size(7, 1)
 	for at := 0; ; at += every {
 		dir := filepath.Join(t.TempDir(), "run")
 		fsys := newCrashFS()

@@ -14,6 +14,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 // fewRows are sizes at which a pack's draws are in several row groups, and a run in several tables.
@@ -215,10 +217,7 @@ func TestGatherRefuses(t *testing.T) {
 // TestGatherCrashAtEveryOperation: whatever operation a process dies at, the run reads whole, and the next start finishes or cleans up.
 func TestGatherCrashAtEveryOperation(t *testing.T) {
 	want := plainDigests(t)
-	tried, every := 0, 1
-	if testing.Short() {
-		every = 11
-	}
+	tried, every := 0, require.Size(11, 1)
 	for at := 0; ; at += every {
 		dir := filepath.Join(t.TempDir(), "run")
 		fsys := newCrashFS()

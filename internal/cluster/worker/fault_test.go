@@ -80,8 +80,8 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// TestSinkDies: a sink that dies after it has written a block, or after it has committed it, gets the block again.
-func TestSinkDies(t *testing.T) {
+// TestSinkRestarts: a sink that dies after it has written a block, or after it has committed it, gets the block again.
+func TestSinkRestarts(t *testing.T) {
 	x := small(t)
 	want := x.alone(t)
 	for _, point := range []string{"persisted", "committed"} {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
@@ -70,10 +71,7 @@ func TestMutations(t *testing.T) {
 		}
 		texts = append(texts, text)
 	}
-	n := 10
-	if testing.Short() {
-		n = 2
-	}
+	n := require.Size(2, 10)
 	r := rand.New(rand.NewPCG(1, 2))
 	read := 0
 	for range n {

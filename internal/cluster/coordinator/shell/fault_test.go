@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/faulty"
@@ -99,10 +100,7 @@ func TestZombie(t *testing.T) {
 
 // TestMessagesFault drops, duplicates, delays and reorders every kind of message.
 func TestMessagesFault(t *testing.T) {
-	seeds := int64(12)
-	if testing.Short() {
-		seeds = 3
-	}
+	seeds := require.Size[int64](3, 12)
 	for seed := range seeds {
 		p := faulty.Plan{Seed: uint64(seed + 1), Drop: 0.05, Lost: 0.05, Duplicate: 0.1, Delay: 0.1}
 		t.Run(p.String(), func(t *testing.T) {
@@ -158,10 +156,7 @@ func (f fragile) Propose(ctx context.Context, cmd coordinator.Command) (coordina
 // Unanswered requests are retried.
 func TestCoordinatorDies(t *testing.T) {
 	died := 0
-	every := int64(3)
-	if testing.Short() {
-		every = 11
-	}
+	every := require.Size[int64](11, 3)
 	for n := int64(2); ; n += every { // the first is the submission
 		over := false
 		for _, after := range []bool{false, true} {
@@ -371,10 +366,7 @@ func (f diskFile) Write(b []byte) (int, error) {
 // TestDiskFull makes the run directory's disk temporarily full, starting at each operation in turn. Workers wait and
 // then continue.
 func TestDiskFull(t *testing.T) {
-	every := int64(9)
-	if testing.Short() {
-		every = 61
-	}
+	every := require.Size[int64](61, 9)
 	full, told := 0, 0
 	for n := int64(0); ; n += every {
 		var left, more atomic.Int64
@@ -409,10 +401,7 @@ func TestDiskFull(t *testing.T) {
 // TestSinkDies kills the coordinator and its sink at disk operations: between a segment and its index, and before the
 // ledger is updated. Blocks are redelivered with the same digests and committed once.
 func TestSinkDies(t *testing.T) {
-	every := int64(7)
-	if testing.Short() {
-		every = 61
-	}
+	every := require.Size[int64](61, 7)
 	died := 0
 	for n := int64(0); ; n += every {
 		var left, more atomic.Int64
