@@ -96,49 +96,6 @@ func (p *dotPlan) swap() {
 	p.rows, p.cols = swap(p.cols), swap(p.rows)
 }
 
-// plain writes scalar loops.
-func (p *dotPlan) plain() {
-	a, d := p.e.a, p.n.DType
-	lanes := p.n.Attr.Dot.Order == tensor.SumLanes
-	outer := axes{
-		slices.Concat(p.batch.dims, p.rows.dims, p.cols.dims), slices.Concat(p.batch.a, p.rows.a, p.cols.a),
-		slices.Concat(p.batch.b, p.rows.b, p.cols.b), slices.Concat(p.batch.out, p.rows.out, p.cols.out),
-	}
-	acc := a.newLocal(typeOf(d))
-	p.e.nested(outer.dims, func(is []local) {
-		pa, pb := p.e.affine(p.a.Dyn, is, outer.a), p.e.affine(p.b.Dyn, is, outer.b)
-		po := p.e.affine(p.out.Dyn, is, outer.out)
-		if lanes && len(p.inner.dims) == 1 {
-			n := a.newLocal(tI32)
-			a.setI32(n, p.inner.dims[0])
-			p.e.laneDot(d, pa, p.a.Addr, p.inner.a[0], pb, p.b.Addr, p.inner.b[0], n)
-			a.set(acc)
-		} else {
-			p.e.constant(d, 0)
-			a.set(acc)
-			p.e.nested(p.inner.dims, func(ks []local) {
-				a.get(acc)
-				a.get(p.e.affine(pa, ks, p.inner.a))
-				a.load(d, p.a.Addr)
-				a.get(p.e.affine(pb, ks, p.inner.b))
-				a.load(d, p.b.Addr)
-				p.e.mul(d)
-				p.e.add(d)
-				a.set(acc)
-			})
-			if lanes { // a single product: lane 0 joined with empty lanes
-				a.get(acc)
-				p.e.constant(d, 0)
-				p.e.add(d)
-				a.set(acc)
-			}
-		}
-		a.get(po)
-		a.get(acc)
-		a.store(d, p.out.Addr)
-	})
-}
-
 func (e *writer) mul(d tensor.DType) {
 	switch d {
 	case tensor.F64:

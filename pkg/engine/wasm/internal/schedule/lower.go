@@ -14,7 +14,8 @@ import (
 func prepare(f *tensor.Func) (*tensor.Func, error) {
 	f = simplify.Exact(f)
 	g, err := tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
-		l := &lowering{env: make(tensor.Env, f.IDs())}
+		l := &lowering{make(tensor.Env, f.IDs()), map[*tensor.Node]bool{}, scalarised{}}
+		markTiny(f.Body, false, l.tiny)
 		return tensor.CopyRegion(f.Body, l.env, args, l.rule)
 	})
 	if err != nil {
@@ -26,7 +27,11 @@ func prepare(f *tensor.Func) (*tensor.Func, error) {
 // lowering rewrites a program into what the code generator takes: scans become while loops over row updates, calls are inlined,
 // inner products become a product and a sum (the lane rule of both is the same, so the bits are too), and functions such as exp are written
 // out. env has the copies.
-type lowering struct{ env tensor.Env }
+type lowering struct {
+	env     tensor.Env
+	tiny    map[*tensor.Node]bool // the instructions to compute as scalars
+	scalars scalarised
+}
 
 func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	switch n.Op {
@@ -35,10 +40,42 @@ func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool
 	case tensor.OpCall:
 		return tensor.CopyRegion(n.Regions[0], l.env, in, l.rule), true
 	}
+	if l.tiny[n] {
+		if out, ok := l.scalars.rule(n, in); ok {
+			return out, true
+		}
+	}
 	if out, ok := lowerNode(n, in); ok {
 		return out, true
 	}
+	if out, ok := expandFlat(n, in); ok {
+		return out, true
+	}
 	return expand.Rule(n, in)
+}
+
+// Functions of arrays with short rows are flattened between these sizes. Larger arrays belong to pipelines over rows.
+const fewestFlattened, mostFlattened = 32, 4096
+
+// expandFlat expands a function such as exp on the flattened array if its rows are shorter than a vector. Fused with
+// a broadcast or a sum along the rows, it would leave part of every vector empty.
+func expandFlat(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
+	if !n.Op.IsElementwise() || len(n.Shape) < 2 {
+		return nil, false
+	}
+	shape, size := Squeezed(n.Shape), tensor.NumElements(n.Shape)
+	if len(shape) < 2 || shape[len(shape)-1] >= 4 || size < fewestFlattened || size > mostFlattened {
+		return nil, false
+	}
+	flat := make([]tensor.Value, len(in))
+	for i, x := range in {
+		flat[i] = x.Reshape(size)
+	}
+	out, ok := expand.Rule(n, flat)
+	if ok {
+		out[0] = out[0].Reshape(n.Shape...)
+	}
+	return out, ok
 }
 
 func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
@@ -83,19 +120,20 @@ func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 // them once for all chains.
 const mostNarrow, fewestNarrow, mostNarrowRows = 4, 16, 512
 
-// isNarrow reports whether a dot is the product of a narrow matrix and a vector, by the lane rule.
+// isNarrow reports whether a dot is the product of a narrow matrix and a vector, or a batch of those, by the lane rule.
 func isNarrow(n *tensor.Node) bool {
-	a, d := n.In[0], n.Attr.Dot
-	if n.DType != tensor.F64 || d.Order != tensor.SumLanes || a.Rank() != 2 || n.In[1].Rank() != 1 || len(d.BatchA) > 0 || !slices.Equal(d.ContractA, []int{1}) {
+	a, d, batch := n.In[0], n.Attr.Dot, []int{0}[:min(1, len(n.Attr.Dot.BatchA))]
+	if n.DType != tensor.F64 || d.Order != tensor.SumLanes || a.Rank() != len(batch)+2 || n.In[1].Rank() != len(batch)+1 ||
+		!slices.Equal(d.BatchA, batch) || !slices.Equal(d.BatchB, batch) {
 		return false
 	}
-	return a.Dim(1) >= 1 && a.Dim(1) <= mostNarrow && a.Dim(0) >= fewestNarrow && a.Dim(0) <= mostNarrowRows
+	return a.Dim(-1) >= 1 && a.Dim(-1) <= mostNarrow && a.Dim(-2) >= fewestNarrow && a.Dim(-2) <= mostNarrowRows
 }
 
 // byColumns returns that product with rows side by side, in the loop that takes it, where each row would add up its own lanes. A column is a lane, so the bits
 // are the same.
 func byColumns(a, x tensor.Value) tensor.Value {
-	return laneSum(a.Dim(1), func(j int) tensor.Value { return a.Slice(1, j, j+1).Reshape(a.Dim(0)).Mul(x.At(j)) })
+	return laneSum(a.Dim(-1), func(j int) tensor.Value { return a.Slice(-1, j, j+1).Squeeze(-1).Mul(x.Slice(-1, j, j+1)) })
 }
 
 // laneSum returns the sum of some arrays, one or more, by the lane rule.
