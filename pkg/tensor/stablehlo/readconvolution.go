@@ -71,7 +71,8 @@ func readConvolution(r *reader, o *operation, in []tensor.Value) tensor.Value {
 		y = y.Reshape(batches, n/batches, inputs, p, q)
 	}
 	k := kernel.Reshape(all, outputs/all, inputs, q)
-	sum := tensor.DotGeneral(y, k, []int{0}, []int{2, 4}, []int{0}, []int{2, 3}) // group, batch, place, output
+	sum := squeezedDot(y, k, &tensor.DotDims{BatchA: []int{0}, ContractA: []int{2, 4}, BatchB: []int{0}, ContractB: []int{2, 3}})
+	// Its axes are the group, the batch, the place and the output.
 	sum = sum.Transpose(1, 0, 3, 2).Reshape(append([]int{n / batches, outputs}, places...)...)
 	perm := make([]int, rank)
 	for i, axis := range back {

@@ -24,6 +24,9 @@ func readDotGeneral(r *reader, o *operation, in []tensor.Value) tensor.Value {
 	}{{d.BatchA, d.ContractA, x.Rank()}, {d.BatchB, d.ContractB, y.Rank()}} {
 		o.axes("dimensions", anyInts(append(slices.Clone(v.batch), v.contract...)), v.rank)
 	}
+	if _, ordered := o.attrs["drey.order"]; !r.own && !ordered {
+		return squeezedDot(x, y, d)
+	}
 	d.Order = dotOrder(d, []tensor.Value{x, y})
 	if s, ok := o.attrs["drey.order"].(string); ok {
 		d.Order = sumOrderOf(o, s)
