@@ -74,7 +74,7 @@ test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
 
 test-libraries: build ## pymc-marketing, CausalPy, HSSM, Bambi, pymc-extras, Meridian and Jupyter; CASES=hssm selects some
-	DREY_BINARY=$(CURDIR)/bin/drey sh python/tests/libraries/run.sh $(CASES)
+	DREY_BINARY=$(CURDIR)/bin/drey $(RECORDER) sh python/tests/libraries/run.sh $(CASES)
 
 image: ## build the container image as dist/image and dist/image.tar, without Docker; TAG=2 sets its tag
 	mkdir -p dist

@@ -10,6 +10,15 @@ from pathlib import Path
 LARGEST_Z = 4.5
 
 NAMES = {"drey": "drey", "nutpie": "nutpie", "numpyro": "NumPyro", "tfp": "TFP"}
+COLUMNS = (
+    "case",
+    "CPU seconds of the fit",
+    "least ESS",
+    "speed-up of the fit",
+    "of the sampling call",
+    "largest z",
+    "gradient, µs: drey, JAX",
+)
 
 
 def largest_z(ours, theirs):
@@ -38,8 +47,8 @@ def main(directory):
         case, sampler = path.stem.split(".")
         fits.setdefault(case, {})[sampler] = json.loads(path.read_text())
     failures, ratios = [], []
-    print("| case | CPU seconds of the fit | least ESS | speed-up of the fit | of the sampling call | largest z |")
-    print("|---|---|---:|---:|---:|---:|")
+    print("<!-- table: libraries -->")
+    print(f"| {' | '.join(COLUMNS)} |\n{'|---' * len(COLUMNS)}|")
     for case, others in fits.items():
         ours = others.pop("drey", None)
         if ours is None or not others:
@@ -55,14 +64,17 @@ def main(directory):
         everyone = {"drey": ours, **others}
         seconds = ", ".join(f"{NAMES[name]} {fit['fit_seconds']:.0f}" for name, fit in everyone.items())
         sizes = ", ".join(f"{least_ess(fit):.0f}" for fit in everyone.values())
-        print(f"| {case} | {seconds} | {sizes} | {ratios[-1][0]:.1f} | {ratios[-1][1]:.1f} | {z:.1f} |")
+        timed = Path(directory, f"{case}.gradient")
+        gradient = ", ".join(f"{time:.3g}" for time in json.loads(timed.read_text())) if timed.exists() else ""
+        print(f"| {case} | {seconds} | {sizes} | {ratios[-1][0]:.1f} | {ratios[-1][1]:.1f} | {z:.1f} | {gradient} |")
         if z > LARGEST_Z:
             failures.append(f"{case}: drey differs from another sampler by {z:.1f} standard errors")
         if not ours.get("workflow"):
             failures.append(f"{case}: a step after the fit failed")
     if ratios:
         whole, sampling = map(statistics.geometric_mean, zip(*ratios, strict=True))
-        print(f"| geometric mean | | | {whole:.1f} | {sampling:.1f} | |")
+        print(f"| geometric mean | | | {whole:.1f} | {sampling:.1f} | | |")
+    print("<!-- end of table -->")
     sys.exit("\n".join(failures) if failures else None if ratios else f"no fits in {directory}")
 
 
