@@ -126,6 +126,7 @@ func sample(t survey.Target, w way, seed uint64) (figures, error) {
 	}
 	choices := plan.DefaultConfig()
 	choices.Seed = &seed
+	choices.KernelGiven = true // NUTS, since the gradients that fit a transport map would not be counted
 	if w == before {
 		choices.Metric, choices.Adapt, choices.ShortenSteps = string(adapt.MetricDraws), plan.AdaptPerChain, true
 		choices.HalveSteps = plan.No

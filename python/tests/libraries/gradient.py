@@ -1,7 +1,7 @@
 """gradient.py CASE DIRECTORY times a gradient in drey and in JAX, and writes DIRECTORY/CASE.gradient for compare.py.
 
-Both take tiny steps along the gradient in a compiled loop, drey as leapfrog steps of HMC. The figures are the time of one
-core, the least of a few rounds.
+Both take tiny steps along the gradient in a compiled loop, drey as leapfrog steps of HMC. The figures are the time
+of one core, the least of a few rounds.
 """
 
 import contextlib
