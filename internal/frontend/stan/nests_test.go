@@ -117,7 +117,11 @@ func TestNestsAreTracedOnce(t *testing.T) {
 			if many > few*5/4 {
 				t.Errorf("%s: %d instructions for 20 × 20 rows, and %d for %v", name, few, many, size)
 			}
-			if quadratic := name == "renewal equation" || name == "dosing"; !quadratic && largest > 15*size[0]*size[1] {
+			perRow := 10
+			if name == "filter with gaps" {
+				perRow = 12 // a 3 × 3 matrix and a vector
+			}
+			if quadratic := name == "renewal equation" || name == "dosing"; !quadratic && largest > perRow*size[0]*size[1] {
 				t.Errorf("%s: a value has %d elements for %v rows", name, largest, size)
 			}
 		}
