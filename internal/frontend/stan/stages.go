@@ -167,13 +167,13 @@ func (t *term) mapped(f func(tensor.Value) tensor.Value) *term {
 
 // newStageCache returns an empty cache, or nil for a program that calls target(), which reaches back before its stage.
 func newStageCache(p *syntax.Program) *stageCache {
-	if anyStatement(p, func(s syntax.Statement) bool { return slices.ContainsFunc(syntax.Expressions(s), callsTarget) }) {
+	var readsTarget func(e syntax.Expr) bool
+	readsTarget = func(e syntax.Expr) bool {
+		c, ok := e.(*syntax.Call)
+		return ok && c.Name == "target" || slices.ContainsFunc(syntax.Children(e), readsTarget)
+	}
+	if anyStatement(p, func(s syntax.Statement) bool { return slices.ContainsFunc(syntax.Expressions(s), readsTarget) }) {
 		return nil
 	}
 	return &stageCache{stages: map[stageKey]*stage{}}
-}
-
-func callsTarget(e syntax.Expr) bool {
-	c, ok := e.(*syntax.Call)
-	return ok && c.Name == "target" || slices.ContainsFunc(syntax.Children(e), callsTarget)
 }

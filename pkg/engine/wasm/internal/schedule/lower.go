@@ -122,9 +122,10 @@ const mostNarrow, fewestNarrow, mostNarrowRows = 4, 16, 512
 
 // isNarrow reports whether a dot is the product of a narrow matrix and a vector, or a batch of those, by the lane rule.
 func isNarrow(n *tensor.Node) bool {
-	a, d, batch := n.In[0], n.Attr.Dot, []int{0}[:min(1, len(n.Attr.Dot.BatchA))]
-	if n.DType != tensor.F64 || d.Order != tensor.SumLanes || a.Rank() != len(batch)+2 || n.In[1].Rank() != len(batch)+1 ||
-		!slices.Equal(d.BatchA, batch) || !slices.Equal(d.BatchB, batch) {
+	a, x, d := n.In[0], n.In[1], n.Attr.Dot
+	single := a.Rank() == 2 && x.Rank() == 1 && len(d.BatchA) == 0
+	batched := a.Rank() == 3 && x.Rank() == 2 && slices.Equal(d.BatchA, []int{0}) && slices.Equal(d.BatchB, []int{0})
+	if n.DType != tensor.F64 || d.Order != tensor.SumLanes || !single && !batched {
 		return false
 	}
 	return a.Dim(-1) >= 1 && a.Dim(-1) <= mostNarrow && a.Dim(-2) >= fewestNarrow && a.Dim(-2) <= mostNarrowRows
