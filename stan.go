@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -27,10 +26,7 @@ func Stan(ctx context.Context, program string, data Data, options ...Option) (*P
 const stanFile = store.ModelText + "stan"
 
 func prepareStan(text string, options []Option) (*settings, binder, error) {
-	p, err := stan.Read(text, func(name string) (string, error) {
-		included, err := os.ReadFile(name)
-		return string(included), err
-	})
+	p, err := stan.Read(text, (&stan.Includes{Dirs: []string{"."}}).Read)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -31,16 +31,11 @@ func readProgram(path string, flags []string) (p *stan.Program, included []strin
 		return nil, nil, err
 	}
 	folders, _ := flagValue(flags, "include-paths")
-	p, err = stan.Read(string(text), func(name string) (string, error) {
-		for _, dir := range append(strings.Split(folders, ","), filepath.Dir(path)) {
-			file := filepath.Join(strings.Trim(dir, `'"`), name)
-			if text, err := os.ReadFile(file); err == nil {
-				included = append(included, file)
-				return string(text), nil
-			}
-		}
-		return "", errors.New("it is neither beside the program nor in the include paths")
-	})
+	var includes stan.Includes
+	for _, dir := range append(strings.Split(folders, ","), filepath.Dir(path)) {
+		includes.Dirs = append(includes.Dirs, strings.Trim(dir, `'"`))
+	}
+	p, err = stan.Read(string(text), includes.Read)
 	if e := new(syntax.Error); errors.As(err, &e) {
 		kind := "Syntax"
 		if _, _, unread := syntax.Parse(string(text), func(string) (string, error) { return "", nil }); unread == nil {
@@ -52,7 +47,7 @@ func readProgram(path string, flags []string) (p *stan.Program, included []strin
 		}
 		err = fmt.Errorf("%s error in '%s', %w", kind, shown, err)
 	}
-	return p, included, err
+	return p, includes.Found, err
 }
 
 // warn writes the warnings of --warn-pedantic, if that is among the flags.

@@ -77,13 +77,7 @@ func stanProgram(path string) (*stan.Program, error) {
 	if err != nil {
 		return nil, err
 	}
-	return stan.Read(string(text), func(name string) (string, error) {
-		if !filepath.IsAbs(name) {
-			name = filepath.Join(filepath.Dir(path), name)
-		}
-		included, err := os.ReadFile(name)
-		return string(included), err
-	})
+	return stan.Read(string(text), (&stan.Includes{Dirs: []string{filepath.Dir(path)}}).Read)
 }
 
 func readStan(path string) (*cli.Text, error) {
