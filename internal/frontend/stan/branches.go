@@ -81,11 +81,13 @@ func (m *interpreter) withActive(cond *values.Value, want bool, f func() outcome
 		l := m.state.Lanes
 		before := l.Active
 		defer func() { l.Active = before }()
-		now := make([]bool, l.Len())
-		for i := range now {
-			now[i] = (before == nil || before[i]) && (cond.Lane(i)[0] != 0) == want
-		}
-		l.Active = now
+		l.Active = values.Memoize(m.state.Memo, "active", func() []bool {
+			now := make([]bool, l.Len())
+			for i := range now {
+				now[i] = (before == nil || before[i]) && (cond.Scalar(i) != 0) == want
+			}
+			return now
+		}, l.Len(), before, cond, want)
 		return f()
 	}
 }

@@ -167,7 +167,7 @@ func (m *interpreter) takeInScan(v *variable, p *values.Selection) *values.Value
 		m.state.Lanes = v.lanes
 		defer func() { m.state.Lanes = here }()
 	}
-	return m.state.Broadcast(m.state.Take(v.value, v.window.translate(p, m.state.Lanes)), here)
+	return m.state.Broadcast(m.state.Take(v.value, v.window.translate(m.state, p)), here)
 }
 
 // storeInScan is store inside a scan.
@@ -180,7 +180,7 @@ func (m *interpreter) storeInScan(v *variable, p *values.Selection, x *values.Va
 	switch {
 	case v.record != nil && len(v.dims) > 0:
 	case v.window != nil:
-		m.set(v, m.state.PutStep(v.value, v.window.translate(p, m.state.Lanes), x, add, m.mask(v.lanes)))
+		m.set(v, m.state.PutStep(v.value, v.window.translate(m.state, p), x, add, m.mask(v.lanes)))
 	case !add && isWhole(p, v):
 		m.set(v, x.As(v.typ))
 	default:

@@ -1,6 +1,8 @@
 package stan
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
@@ -49,6 +51,15 @@ func (m *interpreter) record(v *variable, p *values.Selection, kind access) {
 	r.sites = append(r.sites, accessSite{p, kind, here.Active, here.Len() / r.lanes.Len()})
 }
 
+// inputs returns all that the analysis of the record depends on, for values.Memoize.
+func (r *accessRecord) inputs() []any {
+	all := []any{r.lanes, r.size, r.sumOnly, r.needsAll()}
+	for _, s := range r.sites {
+		all = append(all, s.Selection, int(s.kind), s.active, s.copies)
+	}
+	return all
+}
+
 // maxWholeReads limits the elements that the analysis lists for reads of a whole array, as when it is passed to a
 // function.
 const maxWholeReads = 1 << 22
@@ -82,26 +93,32 @@ func (d *dataflow) of(lane int) []use { return d.uses[d.first[lane]:d.first[lane
 
 // analyse returns the dataflow of the recorded accesses.
 func (r *accessRecord) analyse() *dataflow {
-	d, steps := &dataflow{}, r.lanes.Steps()
+	d, steps := &dataflow{first: make([]int, 0, r.lanes.Len()+1)}, r.lanes.Steps()
 	latest := make([]int32, r.size) // 1 + the index of each element's latest use
 	start, distinct := 0, 0         // of the current run
 	for lane := range r.lanes.Len() {
 		if d.first = append(d.first, len(d.uses)); lane%steps == 0 {
 			start, distinct = len(d.uses), 0
 		}
-		r.visit(lane, func(element int, kind access) {
-			if at := int(latest[element]); at <= d.first[lane] {
-				u := use{element: int32(element), lane: int32(lane), previous: int32(at - 1), next: -1, exposed: kind != writing}
-				if at <= start {
-					u.previous = -1
-					distinct++
+		for i := range r.sites {
+			kind := r.sites[i].kind
+			r.sites[i].visit(lane, func(element int) {
+				if at := int(latest[element]); at <= d.first[lane] {
+					u := use{element: int32(element), lane: int32(lane), previous: int32(at - 1), next: -1, exposed: kind != writing}
+					if at <= start {
+						u.previous = -1
+						distinct++
+					}
+					d.uses = append(d.uses, u)
+					latest[element] = int32(len(d.uses))
 				}
-				d.uses = append(d.uses, u)
-				latest[element] = int32(len(d.uses))
-			}
-			u := &d.uses[latest[element]-1]
-			u.written = u.written || kind != reading
-		})
+				u := &d.uses[latest[element]-1]
+				u.written = u.written || kind != reading
+			})
+		}
+		if lane == 0 { // most loops use equally many elements in each step
+			d.uses = slices.Grow(d.uses, min(len(d.uses)*(r.lanes.Len()-1), maxWholeReads))
+		}
 		d.perStep, d.perRun = max(d.perStep, len(d.uses)-d.first[lane]), max(d.perRun, distinct)
 	}
 	d.first = append(d.first, len(d.uses))
@@ -110,19 +127,36 @@ func (r *accessRecord) analyse() *dataflow {
 }
 
 // visit calls f for the elements that a step accesses, in order.
-func (r *accessRecord) visit(lane int, f func(element int, kind access)) {
-	for _, site := range r.sites {
-		for l := lane * site.copies; l < (lane+1)*site.copies; l++ {
-			if site.active != nil && !site.active[l] {
-				continue
-			}
-			for _, element := range site.Lane(l) {
-				if element != values.None {
-					f(element, site.kind)
-				}
+func (s *accessSite) visit(lane int, f func(element int)) {
+	for l := lane * s.copies; l < (lane+1)*s.copies; l++ {
+		if s.active != nil && !s.active[l] {
+			continue
+		}
+		for _, element := range s.Lane(l) {
+			if element != values.None {
+				f(element)
 			}
 		}
 	}
+}
+
+// bitSets returns, for each step, the elements that it reads before writing them, and those that it writes. The
+// variable must have at most smallWindow elements.
+func (r *accessRecord) bitSets() (exposed, written []uint8) {
+	exposed, written = make([]uint8, r.lanes.Len()), make([]uint8, r.lanes.Len())
+	for _, site := range r.sites {
+		for lane := range exposed {
+			var set uint8
+			site.visit(lane, func(element int) { set |= 1 << uint(element) })
+			if site.kind != writing {
+				exposed[lane] |= set &^ written[lane]
+			}
+			if site.kind != reading {
+				written[lane] |= set
+			}
+		}
+	}
+	return exposed, written
 }
 
 // link connects each use to the step that takes its value, and finds the final writes. The summands of a sum are

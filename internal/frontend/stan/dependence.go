@@ -9,12 +9,21 @@ import (
 
 // accessLog holds, for each element of a variable, the latest iteration that read it, wrote it and added to it.
 type accessLog struct {
-	read, written, added []values.Access
-	by                   *values.Lanes // the lanes of the outermost loop that tracks the variable
+	latest   [3][]values.Access // by kind; nil until there is such an access
+	elements int
+	by       *values.Lanes // the lanes of the outermost loop that tracks the variable
+	used     bool
+	// first enters the first access into the log. That can't conflict with any, and often is the only one, so it is put off
+	// until there is a second.
+	first func()
 }
 
-func newAccessLog(elements int, by *values.Lanes) *accessLog {
-	return &accessLog{make([]values.Access, elements), make([]values.Access, elements), make([]values.Access, elements), by}
+// entry returns the latest access of a kind to an element.
+func (w *accessLog) entry(kind access, element int) *values.Access {
+	if w.latest[kind] == nil {
+		w.latest[kind] = make([]values.Access, w.elements)
+	}
+	return &w.latest[kind][element]
 }
 
 // privateCopy marks a variable as the per-iteration copy of another.
@@ -47,15 +56,27 @@ const (
 // trackAccesses logs accesses to elements of v. at holds their offsets, equally many for each current lane. It panics
 // with a dependence if running the iterations at once would change the order of conflicting accesses.
 func (m *interpreter) trackAccesses(v *variable, at []int, kind access) {
-	if len(at) == 0 || m.probing {
+	if len(at) == 0 || m.probing || !m.tracked(v) {
 		return
 	}
-	count := len(at) / m.state.Lanes.Len()
-	for i, p := range at {
-		if p != values.None {
-			m.trackAccess(v, p, i/count, kind)
+	here, count := m.state.Lanes, len(at)/m.state.Lanes.Len()
+	each := func(f func(p, lane int)) {
+		for lane := range here.Len() {
+			for _, p := range at[lane*count : (lane+1)*count] {
+				if p != values.None {
+					f(p, lane)
+				}
+			}
 		}
 	}
+	if w := v.log; w != nil && !w.used && v.private == nil {
+		m.accesses, w.used = append(m.accesses, accessUndo{log: w}), true
+		w.first = func() {
+			each(func(p, lane int) { *w.entry(kind, p) = values.Access{Lanes: here, Lane: int32(lane)} })
+		}
+		return
+	}
+	each(func(p, lane int) { m.trackAccess(v, p, lane, kind) })
 }
 
 // trackAccess is trackAccesses for one element and one lane.
@@ -73,18 +94,22 @@ func (m *interpreter) trackAccess(v *variable, p, lane int, kind access) {
 	if w == nil || here == nil {
 		return
 	}
-	for of, last := range [][]values.Access{w.read, w.written, w.added} {
-		if access(of) == kind && kind != writing {
+	if w.used = true; w.first != nil {
+		w.first()
+		w.first = nil
+	}
+	for of, last := range &w.latest {
+		if last == nil || access(of) == kind && kind != writing {
 			continue // reads commute with reads, and additions with additions
 		}
 		if in := last[p].After(here, lane); in != nil {
 			panic(&dependence{dependsThrough(v), v, in})
 		}
 	}
-	last := &[][]values.Access{w.read, w.written, w.added}[kind][p]
-	if last.After(here, lane) == nil {
-		m.accesses = append(m.accesses, accessUndo{last, *last})
-		*last = values.Access{Lanes: here, Lane: int32(lane)}
+	last, now := w.entry(kind, p), values.Access{Lanes: here, Lane: int32(lane)}
+	if *last != now && last.After(here, lane) == nil {
+		m.accesses = append(m.accesses, accessUndo{at: last, was: *last})
+		*last = now
 	}
 }
 
@@ -101,10 +126,19 @@ func (m *interpreter) markWritten(w firstWrite) {
 	}
 }
 
-// accessUndo restores an entry of an accessLog.
+// accessUndo restores an entry of an accessLog, or empties the log.
 type accessUndo struct {
 	at  *values.Access
 	was values.Access
+	log *accessLog // set instead of at for its first access
+}
+
+func (u accessUndo) undo() {
+	if u.log != nil {
+		*u.log = accessLog{elements: u.log.elements, by: u.log.by}
+	} else {
+		*u.at = u.was
+	}
 }
 
 // tracked reports whether accesses to a variable must be logged.

@@ -104,18 +104,19 @@ func (m *interpreter) binary(e *syntax.Binary) *values.Value {
 // lanesWhere returns the current lanes in which a known condition equals want. Inactive lanes are included, unless no
 // active lane matches.
 func (m *interpreter) lanesWhere(cond *values.Value, want bool) []int {
-	var out []int
-	some := false
-	for l := range m.state.Lanes.Len() {
-		counts := m.state.Lanes.IsActive(l)
-		if (cond.Lane(l)[0] != 0) == want || !counts {
-			out, some = append(out, l), some || counts
+	lanes := m.state.Lanes
+	return values.Memoize(m.state.ScanMemo(), "where", func() []int {
+		out, some := make([]int, 0, lanes.Len()), false
+		for l := range lanes.Len() {
+			if counts := lanes.IsActive(l); (cond.Scalar(l) != 0) == want || !counts {
+				out, some = append(out, l), some || counts
+			}
 		}
-	}
-	if !some {
-		return nil
-	}
-	return out
+		if !some {
+			return nil
+		}
+		return out
+	}, lanes.Len(), lanes.ActiveMask(), cond, want)
 }
 
 // underCondition evaluates f, whose terms of the log density count only where cond holds.
@@ -149,7 +150,7 @@ func (m *interpreter) selectByLane(cond *values.Value, these []int, yes, no func
 
 // complement returns those of n lanes that are not in the sorted list these.
 func complement(these []int, n int) []int {
-	var out []int
+	out := make([]int, 0, n-len(these))
 	for l, i := 0, 0; l < n; l++ {
 		if i < len(these) && these[i] == l {
 			i++

@@ -55,6 +55,9 @@ type interpreter struct {
 func (b *boundProgram) newInterpreter(space *values.State) *interpreter {
 	m := &interpreter{state: space, strategies: b.loops, seed: b.seed, rejection: rejection{first: values.Real(0)}, scope: &scope{names: map[string]*variable{}}}
 	m.source, m.copies, m.failedScans = b.source, 1, map[failedScan]string{}
+	if space.Memo == nil && !withoutMemo {
+		space.Memo = new(values.Memo)
+	}
 	for name, v := range b.known {
 		m.scope.names[name] = &variable{name: name, typ: v.Type, value: v}
 	}

@@ -89,7 +89,7 @@ func (l *scan) runKnown(body syntax.Statement, vars []*variable, usesIndex bool)
 			if usesIndex {
 				at := make([]float64, len(running))
 				for i, lane := range running {
-					at[i] = l.loop.first[lane] + float64(t)
+					at[i] = l.loop.first.Scalar(lane) + float64(t)
 				}
 				m.declareLoopVariable(l.loop, at)
 			}

@@ -32,16 +32,17 @@ func (m *interpreter) countParameters(n int) {
 	}
 }
 
-// checkIterations fails if a loop over from:to in the current lanes is too long to list its iterations.
-func (m *interpreter) checkIterations(from, to *values.Value) {
+// countIterations returns the sum of a loop's lengths in the active lanes. It fails if those are too many to list.
+func countIterations(lanes *values.Lanes, lengths *values.Value) int {
 	total := 0.0
-	for l := range m.state.Lanes.Len() {
-		if n := to.Lane(l)[0] - from.Lane(l)[0] + 1; n > 0 && m.state.Lanes.IsActive(l) {
-			total += n
+	for l := range lanes.Len() {
+		if lanes.IsActive(l) {
+			total += lengths.Scalar(l)
 		}
 	}
 	if total > maxIterations {
 		values.Exceed("a loop has %.0f iterations: the limit is %d", total, maxIterations)
 	}
 	values.Reserve(nil, int(total))
+	return int(total)
 }

@@ -15,22 +15,32 @@ import (
 type iterations struct {
 	*syntax.For
 	container    *values.Value   // of a foreach loop; nil for a range
-	tracedBounds []*values.Value // set if the range depends on parameters or random numbers; the lists below are then empty
-	parentLane   []int           // the enclosing lane of each iteration; this and index are empty inside a scan
-	index        []float64       // the value of the loop variable, or the index into the container
-	first        []float64       // per enclosing lane, the first index
+	tracedBounds []*values.Value // set if the range depends on parameters or random numbers; the fields below are then unset
+	first        *values.Value   // per enclosing lane, the first value of the loop variable, or index into the container
 	counts       []int           // and the number of iterations
+	total        int             // their sum
 }
 
-// padded returns the indices of a scan in which each enclosing lane has the same number of steps.
-func (it *iterations) padded(steps int) []float64 {
-	at := make([]float64, 0, steps*len(it.first))
-	for _, first := range it.first {
-		for t := range steps {
-			at = append(at, first+float64(t))
+// lanes returns a lane for each iteration, and the index of each.
+func (it *iterations) lanes() (parentLane []int, index []float64) {
+	parentLane, index = make([]int, 0, it.total), make([]float64, 0, it.total)
+	for l, n := range it.counts {
+		for k := range n {
+			parentLane, index = append(parentLane, l), append(index, it.first.Scalar(l)+float64(k))
 		}
 	}
-	return at
+	return parentLane, index
+}
+
+// prefix returns the first n iterations.
+func (it *iterations) prefix(n int) *iterations {
+	out := *it
+	out.counts, out.total = make([]int, len(it.counts)), 0
+	for l, count := range it.counts {
+		out.counts[l] = min(count, n-out.total)
+		out.total += out.counts[l]
+	}
+	return &out
 }
 
 func (m *interpreter) iterations(s *syntax.For) *iterations {
@@ -52,21 +62,19 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 		it.tracedBounds = []*values.Value{from, to}
 		return it
 	}
-	m.checkIterations(from, to)
-	lanes := m.state.Lanes
-	it.first, it.counts = make([]float64, lanes.Len()), make([]int, lanes.Len())
-	for l := range lanes.Len() {
-		first, last := from.Lane(l)[0], to.Lane(l)[0]
-		if n := last - first; n != n && lanes.IsActive(l) {
-			values.Fail("the range of this loop has no value yet")
+	lanes, lengths := m.state.Lanes, m.state.RangeLengths(from, to, "the range of this loop")
+	it.first = from
+	it.total = values.Memoize(m.state.ScanMemo(), "total", func() int { return countIterations(lanes, lengths) },
+		lengths, lanes, lanes.ActiveMask())
+	it.counts = values.Memoize(m.state.ScanMemo(), "counts", func() []int {
+		counts := make([]int, lanes.Len())
+		for l := range counts {
+			if lanes.IsActive(l) {
+				counts[l] = int(lengths.Scalar(l))
+			}
 		}
-		if it.first[l] = first; lanes.IsActive(l) && last >= first {
-			it.counts[l] = int(last-first) + 1
-		}
-		for k := 0; k < it.counts[l] && !lanes.IsScan(); k++ {
-			it.parentLane, it.index = append(it.parentLane, l), append(it.index, first+float64(k))
-		}
-	}
+		return counts
+	}, lengths, lanes, lanes.ActiveMask())
 	return it
 }
 

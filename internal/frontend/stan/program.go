@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/convert"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -80,7 +81,8 @@ type boundProgram struct {
 	constants *values.Constants
 	loops     *strategyCache
 	stages    *stageCache
-	random    map[string]bool // the generated quantities that depend on random numbers
+	memo      *atomic.Pointer[values.Memo] // of the dry run; the next trace takes it, and has the last use for it
+	random    map[string]bool              // the generated quantities that depend on random numbers
 	notes     []string
 	loopRuns  []loopRun           // of the dry run
 	levels    map[string][]string // the factor levels of int variables in the data; the first is 1
@@ -91,7 +93,7 @@ type boundProgram struct {
 // with reads and transforms the data.
 func (p *Program) with(data model.Data) (*boundProgram, error) {
 	b := &boundProgram{Program: p, known: map[string]*values.Value{}, constants: values.NewConstants(), loops: newStrategyCache(), levels: map[string][]string{}, random: randomNames(p.tree.GeneratedQuantities)}
-	b.stages = newStageCache(p.tree)
+	b.stages, b.memo = newStageCache(p.tree), new(atomic.Pointer[values.Memo])
 	err := b.read(data)
 	if err == nil {
 		err = b.transform()
@@ -188,6 +190,7 @@ func (b *boundProgram) dryRun() error {
 		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0], Constants: b.constants})
 		m.stages = b.stages
 		problem = b.execute(m, h)
+		b.memo.Store(m.state.Memo)
 		b.notes, b.loopRuns = append(b.notes, truncateLines(m.printed)...), m.loopRuns
 		return in
 	})
@@ -248,7 +251,7 @@ func (b *boundProgram) columns() ([]dataset.Field, model.Data) {
 
 // run is the model function.
 func (b *boundProgram) run(c *model.Context, in model.Inputs) {
-	space := &values.State{Float: in.Float(), Constants: b.constants, Column: in.Numbers}
+	space := &values.State{Float: in.Float(), Constants: b.constants, Column: in.Numbers, Memo: b.memo.Swap(nil)}
 	m := b.newInterpreter(space)
 	m.stages = b.stages
 	if err := b.execute(m, &modelHandler{c: c}); err != nil {

@@ -52,8 +52,8 @@ func (l *scan) run(reason string) {
 	run := loopRun{l.pos, runsVectorized, total, ""}
 	var vars []*carried
 	for _, v := range l.analyseBySize() {
-		w, dependent := newWindow(v.record)
-		if vars = append(vars, m.carry(v.outer, v.record, w)); dependent && run.how == runsVectorized {
+		w := values.Memoize(m.state.Memo, "window", func() *window { return newWindow(v.record) }, v.record.inputs()...)
+		if vars = append(vars, m.carry(v.outer, v.record, w)); w.dependent && run.how == runsVectorized {
 			run.how, run.reason = runsAsScan, dependsThrough(v.outer)
 		}
 	}
@@ -82,25 +82,19 @@ type recorded struct {
 // analyse returns the accesses to the variables that the steps assign to, other than those that are known in each step.
 func (l *scan) analyse() (vars []recorded) {
 	m := l.m
-	start, draws, placeholder := m.snapshot(), m.draws, m.state.Placeholder
-	defer func() { m.state.Placeholder = placeholder }()
-	tensor.RegionOf(m.state.Trace, []tensor.Param{{DType: m.state.Float}, {DType: tensor.I32}}, func(p []tensor.Value) []tensor.Value {
-		m.state.Placeholder = p[0]
+	m.discarding(func(index tensor.Value) {
 		assigned := m.assignedVariables(l.body)
-		l.step(p[1], func() {
+		l.step(index, func() {
 			for _, v := range assigned {
 				if slices.ContainsFunc(l.known, func(k *knownVariable) bool { return k.outer == v && k.steps != nil }) {
 					continue
 				}
-				inner := m.shadow(v, m.state.Wrap(v.typ, v.shape(), m.state.Lanes, p[0]))
+				inner := m.shadow(v, m.state.Wrap(v.typ, v.shape(), m.state.Lanes, m.state.Placeholder))
 				inner.record = &accessRecord{lanes: m.state.Lanes, size: inner.value.Size(), conditions: len(m.conditions), sumOnly: true}
 				vars = append(vars, recorded{v, inner.record})
 			}
 		}, func() {})
-		return nil
 	})
-	m.rollback(start)
-	m.draws = draws
 	return vars
 }
 
@@ -114,22 +108,40 @@ func (m *interpreter) shadow(v *variable, value *values.Value) *variable {
 	return inner
 }
 
+// stepGrid lays out the steps of a scan, with equally many in each run, that is, in each enclosing lane.
+type stepGrid struct {
+	run     []int
+	active  []bool    // whether the run is; nil means all
+	running []float64 // 0 for the padding after the end of an active run, else 1
+	padded  bool
+}
+
+func gridOf(parent *values.Lanes, counts []int) stepGrid {
+	steps := slices.Max(counts)
+	g := stepGrid{run: make([]int, steps*len(counts)), running: slices.Repeat([]float64{1}, steps*len(counts))}
+	if parent.ActiveMask() != nil {
+		g.active = make([]bool, len(g.run))
+	}
+	for run, n := range counts {
+		for lane := run * steps; lane < (run+1)*steps; lane++ {
+			if g.run[lane] = run; g.active != nil {
+				g.active[lane] = parent.Active[run]
+			}
+		}
+		if n < steps && parent.IsActive(run) {
+			clear(g.running[run*steps+n : (run+1)*steps])
+			g.padded = true
+		}
+	}
+	return g
+}
+
 // step traces the body for the step with the given index. It calls before and after in the step's lanes and scope.
 func (l *scan) step(index tensor.Value, before, after func()) {
 	m, parent, steps := l.m, l.m.state.Lanes, slices.Max(l.counts)
-	lanes := &values.Lanes{Parent: parent, Step: index}
-	running := &values.Value{Type: syntax.Of(syntax.Int), Lanes: lanes, Numbers: make([]float64, steps*len(l.counts))}
-	for run, n := range l.counts {
-		for t := range steps {
-			lanes.ParentLane = append(lanes.ParentLane, run)
-			if t < n || !parent.IsActive(run) {
-				running.Numbers[run*steps+t] = 1
-			}
-			if parent != nil && parent.Active != nil {
-				lanes.Active = append(lanes.Active, parent.Active[run])
-			}
-		}
-	}
+	grid := values.Memoize(m.state.Memo, "grid", func() stepGrid { return gridOf(parent, l.counts) }, l.counts, parent.ActiveMask())
+	lanes := &values.Lanes{Parent: parent, ParentLane: grid.run, Active: grid.active, Step: index}
+	running := &values.Value{Type: syntax.Of(syntax.Int), Lanes: lanes, Numbers: grid.running}
 	defer m.restore(m.position())
 	l.lanes = lanes
 	m.watcher.enter(lanes)
@@ -143,14 +155,14 @@ func (l *scan) step(index tensor.Value, before, after func()) {
 	before()
 	body := func() outcome {
 		if l.loop != nil {
-			m.declareLoopVariable(l.loop, l.loop.padded(steps))
+			m.declareLoopVariable(l.loop, m.state.Ranges(m.state.Broadcast(l.loop.first, parent), steps))
 		}
 		return m.iteration(l.body)
 	}
 	switch {
 	case l.class != nil:
 		l.forEachClass(running, body)
-	case slices.Contains(running.Numbers, 0):
+	case grid.padded:
 		m.ifConvert(running, m.withActive(running, true, body), func() outcome { return outcome{} })
 	default:
 		body()

@@ -66,7 +66,7 @@ func (m *interpreter) traceStage(b *boundProgram, run func(m *interpreter)) *sta
 	}
 	var problem, err error
 	s.f, err = tensor.Trace("stan", m.state.Float, params, func(in []tensor.Value) []tensor.Value {
-		inner := b.newInterpreter(&values.State{Float: m.state.Float, Trace: in[0], Constants: b.constants, Column: s.column(b, in[0])})
+		inner := b.newInterpreter(&values.State{Float: m.state.Float, Trace: in[0], Constants: b.constants, Column: s.column(b, in[0]), Memo: m.state.Memo})
 		inner.keys, inner.level, inner.declared = noKey, m.level, m.declared
 		for name, v := range m.scope.names {
 			inner.scope.names[name] = v.mapped(func(tensor.Value) tensor.Value { return in[1+slices.Index(s.inputs, name)] })

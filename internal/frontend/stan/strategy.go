@@ -15,6 +15,7 @@ import (
 type loopStrategy struct {
 	sequential bool
 	reason     string          // why the loop is sequential
+	dependent  bool            // the reason is a dependence between iterations
 	tooLarge   bool            // the reason is a limit
 	costly     bool            // the reason is a solver or a long inner loop, so even a short loop should become a scan
 	private    map[string]bool // variables that are privatized: each iteration has its own copy
@@ -46,8 +47,15 @@ func (l *strategyCache) put(s *syntax.For, k loopStrategy) {
 	l.byLoop[s] = k
 }
 
+func (l *strategyCache) clone() *strategyCache {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return &strategyCache{byLoop: maps.Clone(l.byLoop)}
+}
+
 // Tests set forceUnroll to get a reference for the other strategies, and forceScan to make scans of short loops too.
-var forceUnroll, forceScan bool
+// withoutMemo gives the reference for values.Memo.
+var forceUnroll, forceScan, withoutMemo bool
 
 // forLoop runs a for loop: vectorized if possible, else as a scan, else unrolled. then is the code that follows it.
 func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
@@ -55,14 +63,14 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	if it.tracedBounds != nil {
 		return m.forAsWhile(s, it.tracedBounds, then)
 	}
-	if slices.Max(it.counts) == 0 {
+	if it.total == 0 {
 		return outcome{}
 	}
 	how := m.strategies.get(s)
 	if forceUnroll || m.tooShortToVectorize(it) {
 		return m.unroll(it, then, how.reason)
 	}
-	vectorizable := len(it.index) > 1 && !forceScan
+	vectorizable := it.total > 1 && !m.state.Lanes.IsScan() && !forceScan
 	if vectorizable && !how.sequential {
 		scans := m.scansWanted || m.state.Lanes == nil && m.state.Trace.IsValid()
 		if how.sequential = !m.vectorizeLoop(it, &how, scans); !m.probing {
@@ -89,7 +97,7 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 			}
 		}
 	}
-	if how.tooLarge && m.state.Trace.IsValid() && len(it.index) > maxUnrolled*m.state.Lanes.Len() && !leavesLoop(s.Body) {
+	if how.tooLarge && m.state.Trace.IsValid() && !m.state.Lanes.IsScan() && it.total > maxUnrolled*m.state.Lanes.Len() && !leavesLoop(s.Body) {
 		panic(syntax.Limitf(s.Pos, "this loop is too long to unroll, and too large to vectorise: %s", how.reason))
 	}
 	return m.unroll(it, then, how.reason)
@@ -101,7 +109,7 @@ func (m *interpreter) vectorizeLoop(it *iterations, how *loopStrategy, scans boo
 	m.scansWanted = scans
 	done := m.vectorize(it, how)
 	if done {
-		m.noteLoop(loopRun{it.Pos, runsVectorized, len(it.index), ""})
+		m.noteLoop(loopRun{it.Pos, runsVectorized, it.total, ""})
 	}
 	return done
 }
@@ -135,7 +143,9 @@ func (m *interpreter) wantsScan(loop syntax.Statement, counts []int, costly bool
 	case !m.state.Trace.IsValid():
 		return false
 	case lanes.IsScan():
-		ragged := slices.ContainsFunc(lanes.ActiveLanes(), func(l int) bool { return counts[l] != n })
+		ragged := values.Memoize(m.state.Memo, "ragged", func() bool {
+			return slices.ContainsFunc(lanes.ActiveLanes(), func(l int) bool { return counts[l] != n })
+		}, counts, lanes.Active)
 		return ragged || n > maxShortLoopInScan || n*m.copies > maxShortCopiesInScan || forceScan
 	case lanes != nil && long && m.scansWanted && !m.usesOnlyData(loop):
 		panic(&values.VectorizeError{Reason: "it contains a long sequential loop", Scan: true})

@@ -66,49 +66,39 @@ func (m *interpreter) runToCommonExit(out outcome) outcome {
 // unrolledLoop is a for loop whose iterations run sequentially, in all enclosing lanes at once.
 type unrolledLoop struct {
 	*iterations
-	lanes  *values.Lanes // the enclosing lanes
-	then   *continuation
-	reason string
+	lanes   *values.Lanes // the enclosing lanes
+	active  []bool        // of those, when the loop began
+	then    *continuation
+	reason  string
+	longest int // of the counts
 }
 
 func (m *interpreter) unroll(it *iterations, then *continuation, why string) outcome {
-	run, longest := loopRun{it.Pos, runsUnrolled, 0, why}, slices.Max(it.counts)
-	for l, n := range it.counts {
-		if run.iterations += n; !m.state.Lanes.IsActive(l) {
-			it.counts[l] = longest // an inactive step does not end the loop early
-		}
-	}
+	run, longest := loopRun{it.Pos, runsUnrolled, it.total, why}, slices.Max(it.counts)
 	if m.state.Lanes.IsScan() && longest <= maxShortLoopInScan {
 		run.reason = "it is short"
 	}
 	m.noteLoop(run)
 	defer func(copies int) { m.copies = copies }(m.copies)
 	m.copies = min(m.copies*longest, maxUnrolled)
-	return m.unrollFrom(&unrolledLoop{it, m.state.Lanes, then, why}, 0)
+	return m.unrollFrom(&unrolledLoop{it, m.state.Lanes, m.state.Lanes.ActiveMask(), then, why, longest}, 0)
 }
 
 // unrollFrom runs a loop from iteration k on, in the current lanes, which are the loop's own or a subset of them.
 func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
-	home := m.state.Lanes.IndicesIn(l.lanes)
 	for ; ; k++ {
-		var on []int
-		var at []float64
-		for lane, h := range home {
-			if k < l.counts[h] {
-				on, at = append(on, lane), append(at, l.first[h]+float64(k))
-			}
-		}
+		on := l.running(m.state, k)
 		switch {
 		case len(on) == 0:
 			return outcome{}
-		case len(on) < len(home):
+		case len(on) < m.state.Lanes.Len():
 			return m.continueIn(on, func() outcome { return m.unrollFrom(l, k) })
 		case k == maxUnrolled && m.state.Trace.IsValid() && !m.usesOnlyData(l.For):
 			panic(syntax.Errorf(l.Pos, "this loop has more than %d iterations that must be unrolled, since %s", maxUnrolled, l.reason))
 		}
 		scope := m.scope
 		out := m.scoped(func() outcome {
-			m.declareLoopVariable(l.iterations, at)
+			m.declareLoopVariable(l.iterations, m.state.Binary("+", l.first, values.Int(k)).Numbers)
 			return m.step(sequentialLoop{body: l.Body, then: l.then, rest: func() outcome {
 				m.scope = scope
 				return m.unrollFrom(l, k+1)
@@ -121,6 +111,19 @@ func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
 			return out
 		}
 	}
+}
+
+// running returns the current lanes that have an iteration k. An inactive step does not end the loop early.
+func (l *unrolledLoop) running(s *values.State, k int) []int {
+	return values.Memoize(s.ScanMemo(), "running", func() []int {
+		on := make([]int, 0, s.Lanes.Len())
+		for lane, h := range s.Lanes.IndicesIn(l.lanes) {
+			if k < l.counts[h] || k < l.longest && l.active != nil && !l.active[h] {
+				on = append(on, lane)
+			}
+		}
+		return on
+	}, s.Lanes, l.lanes, l.counts, l.active, k)
 }
 
 // continueIn runs the rest of a loop in the lanes in which it has not ended.

@@ -98,7 +98,7 @@ func (m *interpreter) rollback(to snapshot) {
 	m.rollbackWrites(to)
 	m.changes, m.terms, m.printed, m.conditions = m.changes[:to.changes], m.terms[:to.terms], m.printed[:to.told], m.conditions[:to.when]
 	for i := len(m.accesses) - 1; i >= to.accesses; i-- {
-		*m.accesses[i].at = m.accesses[i].was
+		m.accesses[i].undo()
 	}
 	m.accesses, m.loopRuns = m.accesses[:to.accesses], m.loopRuns[:to.loops]
 }

@@ -16,7 +16,7 @@ import (
 // that tracking accesses to them would take longer than running it.
 func (m *interpreter) tooShortToVectorize(it *iterations) bool {
 	return !m.state.Trace.IsValid() && m.state.Lanes == nil &&
-		slices.ContainsFunc(m.assignedVariables(it.Body), func(v *variable) bool { return v.value.Size() > 100*len(it.index) })
+		slices.ContainsFunc(m.assignedVariables(it.Body), func(v *variable) bool { return v.value.Size() > 100*it.total })
 }
 
 // vectorize runs all iterations at once, one per lane, and reports whether that was possible. The attempt is
@@ -26,10 +26,14 @@ func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
 	if how.private == nil {
 		how.private = map[string]bool{}
 	}
+	if m.startsSequentially(it, how) {
+		return false
+	}
 	counters := m.inductionVariables(it)
+	parentLane, index := it.lanes()
 	for {
 		start := m.snapshot()
-		a := &vectorization{iterations: it, strategy: how, lanes: &values.Lanes{Parent: m.state.Lanes, ParentLane: it.parentLane}, inductions: counters}
+		a := &vectorization{iterations: it, strategy: how, lanes: &values.Lanes{Parent: m.state.Lanes, ParentLane: parentLane}, index: index, inductions: counters}
 		guess := len(counters) > 0 && counters[0].starts == nil
 		conflict := m.tryVectorize(a, guess)
 		if conflict == nil && !guess {
@@ -42,7 +46,7 @@ func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
 		switch c := conflict.(type) {
 		case *dependence:
 			how.reason, how.costly = c.reason, false
-			if how.private[c.variable.name] || c.variable.value.Size()*len(it.index) > maxPrivateElements {
+			if how.dependent = how.private[c.variable.name] || !canPrivatize(c.variable, it); how.dependent {
 				return false
 			}
 			how.private[c.variable.name] = true
@@ -60,6 +64,10 @@ func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
 
 // maxPrivateElements limits the total size of a variable's private copies to 32 MB.
 const maxPrivateElements = 1 << 22
+
+func canPrivatize(v *variable, it *iterations) bool {
+	return v.value.Size()*it.total <= maxPrivateElements
+}
 
 // splitBySize records the sizes that differ between iterations. It reports false if grouping by size won't help.
 func (k *loopStrategy) splitBySize(c *values.VectorizeError, inner *values.Lanes) bool {
@@ -115,6 +123,7 @@ type vectorization struct {
 	*iterations
 	strategy   *loopStrategy
 	lanes      *values.Lanes
+	index      []float64 // of each lane
 	inductions []*inductionVariable
 }
 
@@ -143,7 +152,7 @@ func (m *interpreter) tryVectorize(a *vectorization, guess bool) (conflict any) 
 		case a.strategy.private[v.name]:
 			copies = append(copies, m.privatize(v, a.lanes))
 		case v.log == nil:
-			v.log = newAccessLog(v.value.Size()*v.lanes.Len(), a.lanes)
+			v.log = &accessLog{elements: v.value.Size() * v.lanes.Len(), by: a.lanes}
 			watched = append(watched, v)
 		}
 	}

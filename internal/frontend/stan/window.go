@@ -18,10 +18,11 @@ import (
 
 // window maps the elements of a variable to slots.
 type window struct {
-	lanes *values.Lanes // the steps
-	size  int           // of the variable
-	slots int
-	fixed bool
+	lanes     *values.Lanes // the steps
+	size      int           // of the variable
+	slots     int
+	fixed     bool
+	dependent bool // steps need each other's results
 	// elements has the element in each slot, or values.None: per run of the loop if the window is fixed, and otherwise
 	// per step. It is nil if each element is its own slot.
 	elements []int
@@ -39,14 +40,18 @@ type window struct {
 // steps.
 const smallWindow, maxWait = 8, 16
 
-// newWindow lays out the window for the recorded accesses. dependent reports whether steps need each other's results.
-func newWindow(r *accessRecord) (w *window, dependent bool) {
-	w = &window{lanes: r.lanes, size: r.size}
+// newWindow lays out the window for the recorded accesses.
+func newWindow(r *accessRecord) *window {
+	w := &window{lanes: r.lanes, size: r.size}
 	if r.needsAll() {
-		w.fixed, w.slots = true, r.size
-		return w, true
+		w.fixed, w.dependent, w.slots = true, true, r.size
+		return w
+	}
+	if r.size <= smallWindow && !r.sumOnly && w.fixSmall(r) {
+		return w
 	}
 	d := r.analyse()
+	w.dependent = d.live > 0
 	switch {
 	case r.sumOnly && d.perRun <= 2*d.perStep,
 		d.live > 0 && d.perRun <= max(smallWindow, 2*(d.live+d.perStep)), d.live > 4*d.perStep && d.wait > maxWait:
@@ -54,7 +59,7 @@ func newWindow(r *accessRecord) (w *window, dependent bool) {
 	default:
 		w.slide(d)
 	}
-	return w, d.live > 0
+	return w
 }
 
 func nones(n int) []int { return slices.Repeat([]int{values.None}, n) }
@@ -91,6 +96,33 @@ func (w *window) fix(d *dataflow) {
 			}
 		}
 	}
+}
+
+// fixSmall is a quicker analyse and fix for the state of a typical recursion, whose elements fit in a bit set. It
+// reports false, and does nothing, if the steps are independent.
+func (w *window) fixSmall(r *accessRecord) bool {
+	exposed, written := r.bitSets()
+	runs, steps := w.lanes.Parent.Len(), w.lanes.Steps()
+	initial, outputs := nones(runs*w.size), nones(runs*w.size)
+	var live uint8
+	for run := range runs {
+		var old, dirty uint8
+		for lane := run * steps; lane < (run+1)*steps; lane++ {
+			old, live, dirty = old|exposed[lane]&^dirty, live|exposed[lane]&dirty, dirty|written[lane]
+		}
+		for element := range w.size {
+			if old>>element&1 != 0 {
+				initial[run*w.size+element] = element
+			}
+			if dirty>>element&1 != 0 {
+				outputs[run*w.size+element] = element
+			}
+		}
+	}
+	if live != 0 {
+		w.fixed, w.dependent, w.slots, w.initial, w.outputs = true, true, w.size, initial, outputs
+	}
+	return w.fixed
 }
 
 // slot is the content of a slot of a sliding window in one step.
@@ -181,13 +213,22 @@ func (w *window) slide(d *dataflow) {
 	w.keep = append(table(w.carried, func(_, _ int, s slot) int { return s.from })[n:], nones(n)...)
 }
 
-// translate turns a selection from the variable into one from the window. here are the steps, or those of an inner loop.
-func (w *window) translate(p *values.Selection, here *values.Lanes) *values.Selection {
+// translate turns a selection from the variable into one from the window. The current lanes are its steps, or
+// those of an inner loop.
+func (w *window) translate(s *values.State, p *values.Selection) *values.Selection {
 	if w.elements == nil {
 		return p
 	}
 	out := *p
-	out.PerLane, out.Offsets = true, nones(here.Len()*p.Count)
+	out.PerLane = true
+	out.Offsets = values.Memoize(s.Memo, "slots", func() []int { return w.slotsOf(p, s.Lanes) },
+		w.elements, w.fixed, w.lanes, p, s.Lanes, s.Lanes.Active)
+	return &out
+}
+
+// slotsOf returns the slots that hold a selection in each of the lanes here.
+func (w *window) slotsOf(p *values.Selection, here *values.Lanes) []int {
+	out := nones(here.Len() * p.Count)
 	lanesPerLayout := here.Len() / w.lanes.Len()
 	if w.fixed {
 		lanesPerLayout *= w.lanes.Steps()
@@ -208,13 +249,13 @@ func (w *window) translate(p *values.Selection, here *values.Lanes) *values.Sele
 				continue
 			}
 			if i := int(slotOf[element]); i < len(layout) && layout[i] == element {
-				out.Offsets[l*p.Count+k] = i
+				out[l*p.Count+k] = i
 			} else {
 				panic(&values.VectorizeError{Reason: "the elements that its iterations use could not be determined"})
 			}
 		}
 	}
-	return &out
+	return out
 }
 
 // vectorSelection selects the given offsets as a vector: equally many for each of the lanes, or the same for all if

@@ -67,7 +67,7 @@ func (s *State) Binary(op string, x, y *Value) *Value {
 	}
 	x, y = s.InLanes(x), s.InLanes(y)
 	if x.Known() && y.Known() {
-		return s.zip(kind, exactOps[op], x, y)
+		return s.zip(kind, op, exactOps[op], x, y)
 	}
 	return s.Map(kind, []*Value{x, y}, func(v []tensor.Value) tensor.Value { return tracedBinary(op, v[0], v[1]) })
 }
@@ -103,8 +103,8 @@ func tracedBinary(op string, x, y tensor.Value) tensor.Value {
 	panic("values: operator " + op)
 }
 
-// zip applies f elementwise to known values.
-func (s *State) zip(kind syntax.Kind, f func(x, y float64) float64, x, y *Value) *Value {
+// zip applies f, which computes the operator op, elementwise to known values.
+func (s *State) zip(kind syntax.Kind, op string, f func(x, y float64) float64, x, y *Value) *Value {
 	like := x
 	if len(x.Shape) == 0 {
 		like = y
@@ -118,20 +118,23 @@ func (s *State) zip(kind syntax.Kind, f func(x, y float64) float64, x, y *Value)
 	if y.Lanes != nil {
 		out.Lanes = y.Lanes
 	}
-	n := out.Size()
-	out.Numbers = make([]float64, n*out.Lanes.Len())
-	if n == 1 {
-		for l := range out.Numbers {
-			out.Numbers[l] = f(x.Numbers[min(l, len(x.Numbers)-1)], y.Numbers[min(l, len(y.Numbers)-1)])
+	out.Numbers = Memoize(s.ScanMemo(), op, func() []float64 {
+		n := out.Size()
+		z := make([]float64, n*out.Lanes.Len())
+		if n == 1 {
+			for l := range z {
+				z[l] = f(x.Scalar(l), y.Scalar(l))
+			}
+			return z
 		}
-		return out
-	}
-	for l := range out.Lanes.Len() {
-		a, b := x.Lane(l), y.Lane(l)
-		for i := range n {
-			out.Numbers[l*n+i] = f(a[min(i, len(a)-1)], b[min(i, len(b)-1)])
+		for l := range out.Lanes.Len() {
+			a, b := x.Lane(l), y.Lane(l)
+			for i := range n {
+				z[l*n+i] = f(a[min(i, len(a)-1)], b[min(i, len(b)-1)])
+			}
 		}
-	}
+		return z
+	}, x, y)
 	return out
 }
 
@@ -144,7 +147,7 @@ func (s *State) intDivide(op string, x, y *Value) *Value {
 				Fail("an int is divided by 0")
 			}
 		}
-		return s.zip(syntax.Int, func(x, y float64) float64 {
+		return s.zip(syntax.Int, op, func(x, y float64) float64 {
 			switch {
 			case x != x || y != y || y == 0:
 				return x + y // uninitialized, or unused
@@ -165,7 +168,7 @@ func (s *State) intDivide(op string, x, y *Value) *Value {
 // Power returns x to the power y, elementwise. It uses products and square roots for known exponents where it can.
 func (s *State) Power(x, y *Value) *Value {
 	if x, y := s.InLanes(x), s.InLanes(y); x.Known() && y.Known() && !slices.ContainsFunc(y.Numbers, func(p float64) bool { return p != math.Trunc(p) || math.Abs(p) > 64 }) {
-		return s.zip(syntax.Real, IntPower, x, y)
+		return s.zip(syntax.Real, "^", IntPower, x, y)
 	}
 	return s.Map(syntax.Real, []*Value{x, y}, func(v []tensor.Value) tensor.Value {
 		if y.Known() && y.Size() == 1 && y.Lanes == nil {
@@ -202,16 +205,11 @@ func (s *State) Unary(op string, x *Value) *Value {
 	case "!":
 		return s.Binary("==", x, Int(0))
 	}
+	if x.Known() && x.Type.Kind == syntax.Int { // ints have no -0
+		return s.zip(syntax.Int, "-", exactOps["-"], Int(0), x)
+	}
 	if x.Known() {
-		out := *x
-		out.Numbers = make([]float64, len(x.Numbers))
-		for i, y := range x.Numbers {
-			out.Numbers[i] = -y
-			if y == 0 && x.Type.Kind == syntax.Int {
-				out.Numbers[i] = 0 // ints have no -0
-			}
-		}
-		return &out
+		return s.zip(syntax.Real, "negate", func(x, _ float64) float64 { return -x }, x, x)
 	}
 	return &Value{Type: x.Type, Shape: x.Shape, Lanes: x.Lanes, Traced: x.Traced.Neg()}
 }
@@ -233,15 +231,18 @@ func (s *State) Select(cond, x, y *Value) *Value {
 		if out.Type.Kind == syntax.Int {
 			out.Type.Kind = kind
 		}
-		Reserve(out.Lanes, out.Shape...)
-		out.Numbers = make([]float64, 0, out.Size()*out.Lanes.Len())
-		for l := range out.Lanes.Len() {
-			if cond.Lane(l)[0] != 0 {
-				out.Numbers = append(out.Numbers, x.Lane(l)...)
-			} else {
-				out.Numbers = append(out.Numbers, y.Lane(l)...)
+		out.Numbers = Memoize(s.ScanMemo(), "select", func() []float64 {
+			Reserve(out.Lanes, out.Shape...)
+			z := make([]float64, 0, out.Size()*out.Lanes.Len())
+			for l := range out.Lanes.Len() {
+				if cond.Scalar(l) != 0 {
+					z = append(z, x.Lane(l)...)
+				} else {
+					z = append(z, y.Lane(l)...)
+				}
 			}
-		}
+			return z
+		}, cond, x, y)
 		return out
 	}
 	return s.Map(kind, []*Value{x, y, cond}, func(v []tensor.Value) tensor.Value { return tensor.Select(v[2].Ne(0.0), v[0], v[1]) })
@@ -277,16 +278,18 @@ func (s *State) Sum(x *Value) *Value {
 		out.Traced = x.Traced.Sum(LastAxes(len(x.Shape))...)
 		return out
 	}
-	if t.Kind == syntax.Real && x.Size() > 1 {
-		return s.Fold([]*Value{x}, func(s *State, a []*Value) *Value { return s.Sum(a[0]) }) // add in the same order as traced programs do
-	}
-	for l := range x.Lanes.Len() {
-		sum := 0.0
-		for _, y := range x.Lane(l) {
-			sum += y
+	out.Numbers = Memoize(s.ScanMemo(), "sum", func() []float64 {
+		if t.Kind == syntax.Real && x.Size() > 1 { // add in the same order as traced programs do
+			return s.Fold([]*Value{x}, func(s *State, a []*Value) *Value { return s.Sum(a[0]) }).Numbers
 		}
-		out.Numbers = append(out.Numbers, sum)
-	}
+		sums := make([]float64, x.Lanes.Len())
+		for l := range sums {
+			for _, y := range x.Lane(l) {
+				sums[l] += y
+			}
+		}
+		return sums
+	}, x, t.Kind == syntax.Real)
 	return out
 }
 

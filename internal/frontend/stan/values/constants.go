@@ -1,9 +1,7 @@
 package values
 
 import (
-	"encoding/binary"
 	"fmt"
-	"hash/maphash"
 	"math"
 	"slices"
 
@@ -17,7 +15,6 @@ type Constants struct {
 	Arrays []Constant
 	Frozen bool
 
-	seed   maphash.Seed
 	byHash map[uint64][]int // indices into Arrays, by the hash of the contents
 	named  []namedArray
 }
@@ -39,7 +36,7 @@ type namedArray struct {
 
 // NewConstants returns an empty pool.
 func NewConstants() *Constants {
-	return &Constants{seed: maphash.MakeSeed(), byHash: map[uint64][]int{}}
+	return &Constants{byHash: map[uint64][]int{}}
 }
 
 // Register gives the name to use for an array if it is later added to the pool.
@@ -53,7 +50,7 @@ func (c *Constants) find(d tensor.DType, shape []int, x []float64) string {
 	if d != tensor.I32 {
 		d = tensor.Invalid
 	}
-	key := c.hash(d, shape, x)
+	key := floats.hash(x)
 	for _, i := range c.byHash[key] {
 		if f := c.Arrays[i]; f.DType == d && slices.Equal(f.Shape, shape) && sameBits(f.X, x) {
 			return f.Name
@@ -103,21 +100,4 @@ func sameBits(a, b []float64) bool {
 		}
 	}
 	return true
-}
-
-func (c *Constants) hash(d tensor.DType, shape []int, x []float64) uint64 {
-	var h maphash.Hash
-	h.SetSeed(c.seed)
-	fmt.Fprint(&h, d, shape)
-	var b [512]byte
-	n := 0
-	for _, y := range x {
-		binary.LittleEndian.PutUint64(b[n:], math.Float64bits(y))
-		if n += 8; n == len(b) {
-			_, _ = h.Write(b[:])
-			n = 0
-		}
-	}
-	_, _ = h.Write(b[:n])
-	return h.Sum64()
 }

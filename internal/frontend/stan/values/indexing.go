@@ -82,15 +82,20 @@ func (s *State) resolve(t syntax.Type, shape []int, by []Index, pad bool) *Selec
 	if own {
 		lanes = s.Lanes
 	}
-	Reserve(lanes, p.Shape...)
-	p.Offsets = make([]int, lanes.Len()*p.Count)
-	if p.Count > 0 {
-		repeats, strides := p.Count, tensor.Strides(shape)
-		for k, a := range axes {
-			repeats /= a.indices.Size()
-			a.addOffsets(p, shape[k], strides[k], repeats)
-		}
+	inputs := append(make([]any, 0, 8), shape, lanes.ActiveMask())
+	for _, a := range axes {
+		inputs = append(inputs, a.indices)
 	}
+	p.Offsets = Memoize(s.ScanMemo(), "offsets", func() []int {
+		Reserve(lanes, p.Shape...)
+		p.Offsets = make([]int, lanes.Len()*p.Count)
+		repeats, strides := p.Count, tensor.Strides(shape)
+		for k := 0; k < len(axes) && p.Count > 0; k++ {
+			repeats /= axes[k].indices.Size()
+			axes[k].addOffsets(p, shape[k], strides[k], repeats)
+		}
+		return p.Offsets
+	}, inputs...)
 	return p
 }
 
@@ -98,6 +103,16 @@ func (s *State) resolve(t syntax.Type, shape []int, by []Index, pad bool) *Selec
 // consecutive offsets.
 func (a axis) addOffsets(p *Selection, size, stride, repeats int) {
 	v, n := a.indices, a.indices.Size()
+	if p.Count == 1 && v.Lanes != nil && p.Lengths == nil { // the common case of one element per lane
+		for lane, x := range v.Numbers {
+			if x >= 1 && x <= float64(size) {
+				p.Offsets[lane] += (int(x) - 1) * stride
+			} else if v.Lanes.IsActive(lane) {
+				outOfRange(x, size, true)
+			}
+		}
+		return
+	}
 	for lane, at := 0, 0; at < len(p.Offsets); lane++ {
 		indices, length := v.Numbers, n
 		if v.Lanes != nil {
@@ -168,29 +183,44 @@ func (s *State) axis(index Index, size int, pad bool) axis {
 // span returns the ints from:to, which may be ragged if pad is set.
 func (s *State) span(from, to *Value, pad bool) *Value {
 	l := cmp.Or(from.Lanes, to.Lanes)
-	lengths := &Value{Type: syntax.Of(syntax.Int), Lanes: l, Numbers: make([]float64, l.Len())}
-	for i := range l.Len() {
-		n := to.Lane(i)[0] - from.Lane(i)[0] + 1
-		if n != n && l.IsActive(i) {
-			Fail("the end of a range has no value yet")
-		}
-		if n > 0 {
-			lengths.Numbers[i] = n
-		}
-	}
+	lengths := s.RangeLengths(from, to, "the end of a range")
 	size, lengths := s.Width(lengths)
 	out := &Value{Type: syntax.ArrayOf(syntax.Of(syntax.Int), 1), Shape: []int{size}, Lanes: l, Lengths: lengths}
 	if !pad {
 		RequireRectangular(out)
 	}
-	Reserve(l, size)
-	out.Numbers = make([]float64, 0, size*l.Len())
-	for i := range l.Len() {
-		for k := range size {
-			out.Numbers = append(out.Numbers, from.Lane(i)[0]+float64(k))
-		}
-	}
+	out.Numbers = s.Ranges(s.Broadcast(from, l), size)
 	return out
+}
+
+// RangeLengths returns the number of ints in from:to, which are known. what names the range in messages.
+func (s *State) RangeLengths(from, to *Value, what string) *Value {
+	l := cmp.Or(from.Lanes, to.Lanes)
+	return &Value{Type: syntax.Of(syntax.Int), Lanes: l, Numbers: Memoize(s.ScanMemo(), "lengths", func() []float64 {
+		lengths := make([]float64, l.Len())
+		for i := range lengths {
+			if n := to.Scalar(i) - from.Scalar(i) + 1; n > 0 {
+				lengths[i] = n
+			} else if n != n && l.IsActive(i) {
+				Fail("%s has no value yet", what)
+			}
+		}
+		return lengths
+	}, from, to, l.ActiveMask())}
+}
+
+// Ranges returns size consecutive ints for each lane of from, beginning with its value there.
+func (s *State) Ranges(from *Value, size int) []float64 {
+	return Memoize(s.ScanMemo(), "ranges", func() []float64 {
+		Reserve(from.Lanes, size)
+		out := make([]float64, 0, size*len(from.Numbers))
+		for _, first := range from.Numbers {
+			for k := range size {
+				out = append(out, first+float64(k))
+			}
+		}
+		return out
+	}, from.Numbers, size)
 }
 
 // indexedType returns the type of the result of indexing.
@@ -239,25 +269,37 @@ func (s *State) Take(v *Value, p *Selection) *Value {
 	case p.Count == 0:
 		out.Numbers, out.Lanes = []float64{}, nil
 	case v.Known():
-		Reserve(out.Lanes, p.Shape...)
-		out.Numbers = make([]float64, 0, p.Count*out.Lanes.Len())
-		size := v.Size()
-		for l, home := range out.Lanes.IndicesIn(v.Lanes) {
-			from := v.Numbers[home*size:]
-			for _, i := range p.Lane(l) {
-				if i == None {
-					out.Numbers = append(out.Numbers, 1) // valid as an index, a size or a scale
-				} else {
-					out.Numbers = append(out.Numbers, from[i])
-				}
-			}
-		}
+		out.Numbers = Memoize(s.ScanMemo(), "take", func() []float64 { return v.gather(p, out.Lanes) }, v, p, out.Lanes)
 	case p.PerLane && s.Lanes.IsScan():
 		out.Traced = s.takeStep(v.Traced.Reshape(-1), p).Reshape(p.Shape...)
 	default:
 		out.Traced = s.takeLanes(v, p, out.Lanes).Reshape(out.tracedShape()...)
 	}
 	return s.InLanes(out)
+}
+
+// gather returns the selected elements of a known value for each of the lanes l.
+func (v *Value) gather(p *Selection, l *Lanes) []float64 {
+	Reserve(l, p.Shape...)
+	out := make([]float64, 0, p.Count*l.Len())
+	add := func(from []float64, offsets []int) {
+		for _, i := range offsets {
+			if i == None {
+				out = append(out, 1) // valid as an index, a size or a scale
+			} else {
+				out = append(out, from[i])
+			}
+		}
+	}
+	if v.Lanes == nil {
+		add(v.Numbers, p.Offsets)
+		return out
+	}
+	size := v.Size()
+	for lane, home := range l.IndicesIn(v.Lanes) {
+		add(v.Numbers[home*size:], p.Lane(lane))
+	}
+	return out
 }
 
 // takeLanes gathers the selected elements of a traced value for each of the lanes l.
@@ -267,7 +309,7 @@ func (s *State) takeLanes(v *Value, p *Selection, l *Lanes) tensor.Value {
 	if l.HasAxis() {
 		homes = l.IndicesIn(v.Lanes)
 	}
-	var at []int
+	at := make([]int, 0, len(homes)*p.Count/width)
 	for lane, home := range homes {
 		offsets := p.Lane(lane)
 		for i := 0; i < len(offsets); i += width {

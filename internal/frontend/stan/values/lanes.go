@@ -25,6 +25,14 @@ func (l *Lanes) HasAxis() bool { return l != nil && !l.Step.IsValid() }
 // IsActive reports whether the results of lane i are used.
 func (l *Lanes) IsActive(i int) bool { return l == nil || l.Active == nil || l.Active[i] }
 
+// ActiveMask returns Active, also for nil lanes.
+func (l *Lanes) ActiveMask() []bool {
+	if l == nil {
+		return nil
+	}
+	return l.Active
+}
+
 // Len returns the number of lanes.
 func (l *Lanes) Len() int {
 	if l == nil {
@@ -37,7 +45,8 @@ func (l *Lanes) Len() int {
 func (l *Lanes) Steps() int { return l.Len() / l.Parent.Len() }
 
 // ActiveLanes returns the lanes whose results are used.
-func (l *Lanes) ActiveLanes() (these []int) {
+func (l *Lanes) ActiveLanes() []int {
+	these := make([]int, 0, l.Len())
 	for i := range l.Len() {
 		if l.IsActive(i) {
 			these = append(these, i)
@@ -65,6 +74,14 @@ func (l *Lanes) IndicesIn(up *Lanes) []int {
 		}
 	}
 	return at
+}
+
+// nest returns l and the lanes that enclose it, outermost first.
+func (l *Lanes) nest() []*Lanes {
+	if l == nil {
+		return nil
+	}
+	return append(l.Parent.nest(), l)
 }
 
 // depth returns the nesting depth of l, which is 1 for an outermost loop.

@@ -14,23 +14,19 @@ import (
 // table holds an entry for each combination of the steps of some nested scans.
 type table struct {
 	numbers []float64
-	scans   []*Lanes // outermost first
+	levels  []int // of those scans, in order; the outermost scan has level 0
 }
 
 // tableOf returns x, which has an entry for each of the lanes l, without the scans along which it is constant. If
 // wildcards is set, NaN equals any number.
 func tableOf(l *Lanes, x []float64, wildcards bool) table {
-	var all []*Lanes
-	for ; l != nil; l = l.Parent {
-		all = slices.Insert(all, 0, l)
-	}
 	t, inner := table{numbers: x}, len(x)
-	for _, scan := range all {
+	for level, scan := range l.nest() {
 		inner /= scan.Steps()
 		if merged := mergeRows(t.numbers, scan.Steps(), inner, wildcards); merged != nil {
 			t.numbers = merged
 		} else {
-			t.scans = append(t.scans, scan)
+			t.levels = append(t.levels, level)
 		}
 	}
 	return t
@@ -57,25 +53,26 @@ func mergeRows(x []float64, rows, width int, wildcards bool) []float64 {
 	return out
 }
 
-// lookUp returns a table's entry for the current steps.
-func (s *State) lookUp(t table, d tensor.DType, shape ...int) tensor.Value {
-	var steps []int
-	for _, scan := range t.scans {
-		steps = append(steps, scan.Steps())
+// lookUp returns the entry for the current steps from a table for the lanes l.
+func (s *State) lookUp(l *Lanes, t table, d tensor.DType, shape ...int) tensor.Value {
+	scans, steps := l.nest(), []int{}
+	for _, level := range t.levels {
+		steps = append(steps, scans[level].Steps())
 	}
 	var x tensor.Value
 	if all := slices.Concat(steps, shape); len(steps) < 2 {
 		x = s.constant(d, all, t.numbers)
 	} else { // the outermost scan is most often vectorized, which wants its axis last
-		columns := s.Transpose(FromSlice(syntax.Of(syntax.Matrix), []int{all[0], len(t.numbers) / all[0]}, t.numbers))
+		rows := FromSlice(syntax.Of(syntax.Matrix), []int{all[0], len(t.numbers) / all[0]}, t.numbers)
+		columns := Memoize(s.ScanMemo(), "transpose", func() []float64 { return s.Transpose(rows).Numbers }, rows)
 		axes := []int{len(all) - 1}
 		for k := range len(all) - 1 {
 			axes = append(axes, k)
 		}
-		x = s.constant(d, append(slices.Clone(all[1:]), all[0]), columns.Numbers).Transpose(axes...)
+		x = s.constant(d, append(slices.Clone(all[1:]), all[0]), columns).Transpose(axes...)
 	}
-	for _, scan := range t.scans {
-		x = tensor.In(scan.Step, x).At(scan.Step)
+	for _, level := range t.levels {
+		x = tensor.In(scans[level].Step, x).At(scans[level].Step)
 	}
 	return x
 }
@@ -88,15 +85,18 @@ func (s *State) currentStep(d tensor.DType, v *Value, x []float64) tensor.Value 
 		}
 		return s.Placeholder.Convert(d).BroadcastTo(v.Shape...)
 	}
-	if v.Lanes.Active != nil && slices.ContainsFunc(x, math.IsNaN) { // only a table without NaN can be a column of data
-		x = slices.Clone(x)
-		for i, y := range x {
-			if y != y && !v.Lanes.Active[i/v.Size()] {
-				x[i] = 1
+	t := Memoize(s.ScanMemo(), "table", func() table {
+		if v.Lanes.Active != nil && slices.ContainsFunc(x, math.IsNaN) { // only a table without NaN can be a column of data
+			x = slices.Clone(x)
+			for i, y := range x {
+				if y != y && !v.Lanes.Active[i/v.Size()] {
+					x[i] = 1
+				}
 			}
 		}
-	}
-	return s.lookUp(tableOf(v.Lanes, x, false), d, v.Shape...)
+		return tableOf(v.Lanes, x, false)
+	}, x, v.Lanes, v.Lanes.Active)
+	return s.lookUp(v.Lanes, t, d, v.Shape...)
 }
 
 // stepIndex addresses elements of a vector in the current step.
@@ -114,36 +114,51 @@ func (s *State) stepIndex(p *Selection, size int, read bool) stepIndex {
 		index.static = p.Offsets
 		return index
 	}
+	t := Memoize(s.ScanMemo(), "index", func() offsetTable { return offsetsOf(s.Lanes, p, size, read) },
+		s.Lanes, s.Lanes.Active, p, size, read)
+	switch {
+	case t.levels == nil:
+		for _, y := range t.numbers {
+			index.static = append(index.static, int(y))
+		}
+	case t.starts != nil:
+		index.start = s.lookUp(s.Lanes, table{t.starts, t.levels}, tensor.I32)
+	default:
+		index.each = s.lookUp(s.Lanes, t.table, tensor.I32, p.Count)
+	}
+	return index
+}
+
+// offsetTable holds the offsets of a selection in each step.
+type offsetTable struct {
+	table
+	starts []float64 // the first of each step's offsets, if there are several and they are consecutive
+}
+
+// offsetsOf returns the table for stepIndex. Where any offset would do, it takes one that keeps the table regular.
+func offsetsOf(lanes *Lanes, p *Selection, size int, read bool) offsetTable {
 	x := make([]float64, 0, len(p.Offsets))
-	for l := range s.Lanes.Len() {
+	for l := range lanes.Len() {
 		for _, at := range p.Lane(l) {
-			if read && at == None || !s.Lanes.IsActive(l) {
+			if read && at == None || !lanes.IsActive(l) {
 				x = append(x, math.NaN())
 			} else {
 				x = append(x, float64(at))
 			}
 		}
 	}
-	t := tableOf(s.Lanes, x, true)
-	starts := runStarts(t.numbers, p.Count, size)
+	t := offsetTable{table: tableOf(lanes, x, true)}
+	if p.Count > 1 {
+		t.starts = runStarts(t.numbers, p.Count, size)
+	}
 	for i, y := range t.numbers {
-		if y != y && starts != nil {
-			t.numbers[i] = starts[i/p.Count] + float64(i%p.Count)
+		if y != y && t.starts != nil {
+			t.numbers[i] = t.starts[i/p.Count] + float64(i%p.Count)
 		} else if y != y {
 			t.numbers[i] = 0
 		}
 	}
-	switch {
-	case t.scans == nil:
-		for _, y := range t.numbers {
-			index.static = append(index.static, int(y))
-		}
-	case starts != nil && p.Count > 1:
-		index.start = s.lookUp(table{starts, t.scans}, tensor.I32)
-	default:
-		index.each = s.lookUp(t, tensor.I32, p.Count)
-	}
-	return index
+	return t
 }
 
 // runStarts returns the first offset of each row of count offsets, or nil unless all rows are consecutive and lie
@@ -240,7 +255,9 @@ func (s *State) takeStep(x tensor.Value, p *Selection) tensor.Value {
 // where that is nonzero. Otherwise any element of v may change in the inactive steps.
 func (s *State) PutStep(v *Value, p *Selection, x *Value, add bool, mask *Value) *Value {
 	if v.Known() && x.Known() && mask == nil {
-		return s.Put(s.Broadcast(v, s.Lanes), s.FlatOffsets(s.Lanes, v.Size(), p), x, add)
+		return &Value{Type: v.Type, Shape: v.Shape, Lanes: s.Lanes, Numbers: Memoize(s.ScanMemo(), "put", func() []float64 {
+			return s.Put(s.Broadcast(v, s.Lanes), s.FlatOffsets(s.Lanes, v.Size(), p), x, add).Numbers
+		}, s.Lanes, v, p, x, add)}
 	}
 	if s.Placeholder.IsValid() {
 		return s.Wrap(v.Type, v.Shape, s.Lanes, s.Placeholder)
@@ -268,8 +285,11 @@ func (s *State) PutStep(v *Value, p *Selection, x *Value, add bool, mask *Value)
 }
 
 // FlatOffsets returns the offsets of a selection within the elements of all the lanes home, which have size elements
-// each. There are equally many for each current lane.
+// each. There are equally many for each current lane. The caller must not change them.
 func (s *State) FlatOffsets(home *Lanes, size int, p *Selection) []int {
+	if home == nil && p.PerLane {
+		return p.Offsets
+	}
 	out := make([]int, 0, s.Lanes.Len()*p.Count)
 	for l, h := range s.Lanes.IndicesIn(home) {
 		for _, i := range p.Lane(l) {

@@ -27,6 +27,7 @@ type State struct {
 	// Placeholder, if valid, is a traced scalar that stands for every known array. It makes a trace cheaper whose
 	// operations will be discarded.
 	Placeholder tensor.Value
+	Memo        *Memo // may be nil
 }
 
 // InLanes returns v in the current lanes. A value without lanes is returned as it is.
@@ -50,29 +51,15 @@ func (s *State) in(v *Value, l *Lanes) *Value {
 		out.Lanes = l
 		return &out
 	}
-	return s.gatherLanes(v, l.IndicesIn(v.Lanes), l)
-}
-
-// gatherLanes returns a value in the lanes l that consists of the given lanes of v.
-func (s *State) gatherLanes(v *Value, at []int, l *Lanes) *Value {
 	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Lengths: v.Lengths}
 	if v.Known() {
-		Reserve(l, v.Shape...)
-		n := v.Size()
-		out.Numbers = make([]float64, n*len(at))
-		for l, i := range at {
-			if n == 1 {
-				out.Numbers[l] = v.Numbers[i]
-			} else {
-				copy(out.Numbers[l*n:], v.Numbers[i*n:(i+1)*n])
-			}
-		}
+		out.Numbers = Memoize(s.ScanMemo(), "in", func() []float64 { return v.gather(SelectAll(v.Type, v.Shape), l) }, v, l)
 		return out
 	}
 	if v.Lanes.IsScan() {
 		cannotVectorize("a loop over data uses a value that depends on parameters")
 	}
-	out.Traced = s.takeRows(v.Traced, at)
+	out.Traced = s.takeRows(v.Traced, l.IndicesIn(v.Lanes))
 	return out
 }
 
@@ -84,18 +71,17 @@ func (s *State) Broadcast(v *Value, l *Lanes) *Value {
 	case v.Lanes != nil:
 		return s.in(v, l)
 	case v.Known():
-		Reserve(l, v.Shape...)
-		return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Numbers: slices.Repeat(v.Numbers, l.Len())}
+		return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Numbers: Memoize(s.ScanMemo(), "broadcast", func() []float64 {
+			Reserve(l, v.Shape...)
+			return slices.Repeat(v.Numbers, l.Len())
+		}, v.Numbers, l.Len())}
 	}
 	return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Traced: v.Traced.BroadcastTo(withLanes(l, v.Shape)...)}
 }
 
 // takeRows gathers along the first axis of x. For consecutive rows it returns a slice, or x itself.
 func (s *State) takeRows(x tensor.Value, at []int) tensor.Value {
-	follow := len(at) > 0
-	for i := range at {
-		follow = follow && at[i] == at[0]+i
-	}
+	follow := len(at) > 0 && isRun(at)
 	switch {
 	case follow && len(at) == x.Dim(0):
 		return x
@@ -139,11 +125,7 @@ func (s *State) Indices(v *Value, base int) tensor.Value {
 	if !v.Known() {
 		return v.Traced.Sub(float64(base)).Convert(tensor.I32)
 	}
-	x := make([]float64, len(v.Numbers))
-	for i, n := range v.Numbers {
-		x[i] = n - float64(base)
-	}
-	return s.knownTensor(tensor.I32, v, x)
+	return s.knownTensor(tensor.I32, v, s.zip(syntax.Int, "-", exactOps["-"], v, Int(base)).Numbers)
 }
 
 // maxLiterals is the size of the largest array that is embedded in a program. Larger ones would bloat its text, and the

@@ -42,6 +42,9 @@ func (v *Value) Lane(i int) []float64 {
 	return v.Numbers[i*n : (i+1)*n]
 }
 
+// Scalar returns a known scalar's value in a lane.
+func (v *Value) Scalar(lane int) float64 { return v.Numbers[min(lane, len(v.Numbers)-1)] }
+
 // tracedShape returns the shape of the value's tensor, including the lane axis.
 func (v *Value) tracedShape() []int { return withLanes(v.Lanes, v.Shape) }
 
