@@ -125,26 +125,16 @@ func (m *interpreter) storeBack(c *carried, last, outputs tensor.Value) {
 		m.store(v, values.SelectAll(v.typ, v.shape()), x.Reshaped(v.typ, v.shape()...), c.sum)
 		return
 	}
-	var stored, offsets []int // the positions in result that some lane stores, and where
-	for k := range p.Count {
-		for l := range here.Len() {
-			if p.Lane(l)[k] != values.None {
-				stored = append(stored, k)
-				break
-			}
-		}
-	}
-	for l := range here.Len() {
-		for _, k := range stored {
-			offsets = append(offsets, p.Lane(l)[k])
-		}
-	}
-	m.store(v, vectorSelection(here, offsets), m.state.Take(x, vectorSelection(nil, stored)), c.sum)
+	at := values.Memoize(m.state.Memo, "stored", func() [2][]int {
+		positions, offsets := withoutEmptyColumns(p.Offsets, p.Count)
+		return [2][]int{positions, offsets}
+	}, p)
+	m.store(v, vectorSelection(here, at[1]), m.state.Take(x, vectorSelection(nil, at[0])), c.sum)
 }
 
 // selectsAll reports whether a selection is all of size elements, in order, in every active lane.
 func selectsAll(p *values.Selection, lanes *values.Lanes, size int) bool {
-	for l := range lanes.Len() {
+	for l := 0; l < lanes.Len() && p.Count == size; l++ {
 		for k, offset := range p.Lane(l) {
 			if offset != k && lanes.IsActive(l) {
 				return false

@@ -1,6 +1,7 @@
 package stan
 
 import (
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
@@ -48,7 +49,28 @@ func (m *interpreter) record(v *variable, p *values.Selection, kind access) {
 	if !p.PerLane {
 		here = r.lanes
 	}
-	r.sites = append(r.sites, accessSite{p, kind, here.Active, here.Len() / r.lanes.Len()})
+	site, recent := accessSite{p, kind, here.Active, here.Len() / r.lanes.Len()}, r.sites[max(len(r.sites)-recentSites, 0):]
+	if !slices.ContainsFunc(recent, func(s accessSite) bool { return s.covers(site, m.state.Memo) }) {
+		r.sites = append(r.sites, site)
+	}
+}
+
+// recentSites is the number of earlier accesses among which record looks for a repetition.
+const recentSites = 16
+
+// covers reports whether a later access adds nothing to the dataflow, because it repeats s in some of its steps.
+func (s accessSite) covers(later accessSite, memo *values.Memo) bool {
+	if s.kind == reading && later.kind != reading || s.PerLane != later.PerLane || s.copies != later.copies {
+		return false
+	}
+	return values.Memoize(memo, "covers", func() bool {
+		for l, active := range s.active {
+			if !active && (later.active == nil || later.active[l]) {
+				return false
+			}
+		}
+		return slices.Equal(s.Offsets, later.Offsets)
+	}, s.Offsets, later.Offsets, s.active, later.active)
 }
 
 // inputs returns all that the analysis of the record depends on, for values.Memoize.
@@ -74,6 +96,7 @@ type use struct {
 	element, lane int32
 	previous      int32 // index of the last use of the element in an earlier step of the same run of the loop, or -1
 	next          int32 // the lane that takes the element's value from this step, or -1
+	from          int32 // in a sliding window, the slot of the previous step that held the element, or values.None
 	exposed       bool  // the step reads it before writing it
 	written       bool
 	dirty         bool // this step or an earlier one writes it
@@ -100,22 +123,19 @@ func (r *accessRecord) analyse() *dataflow {
 		if d.first = append(d.first, len(d.uses)); lane%steps == 0 {
 			start, distinct = len(d.uses), 0
 		}
-		for i := range r.sites {
-			kind := r.sites[i].kind
-			r.sites[i].visit(lane, func(element int) {
-				if at := int(latest[element]); at <= d.first[lane] {
-					u := use{element: int32(element), lane: int32(lane), previous: int32(at - 1), next: -1, exposed: kind != writing}
-					if at <= start {
-						u.previous = -1
-						distinct++
-					}
-					d.uses = append(d.uses, u)
-					latest[element] = int32(len(d.uses))
+		r.visit(lane, func(element int, kind access) {
+			if at := int(latest[element]); at <= d.first[lane] {
+				u := use{element: int32(element), lane: int32(lane), previous: int32(at - 1), next: -1, from: values.None, exposed: kind != writing}
+				if at <= start {
+					u.previous = -1
+					distinct++
 				}
-				u := &d.uses[latest[element]-1]
-				u.written = u.written || kind != reading
-			})
-		}
+				d.uses = append(d.uses, u)
+				latest[element] = int32(len(d.uses))
+			}
+			u := &d.uses[latest[element]-1]
+			u.written = u.written || kind != reading
+		})
 		if lane == 0 { // most loops use equally many elements in each step
 			d.uses = slices.Grow(d.uses, min(len(d.uses)*(r.lanes.Len()-1), maxWholeReads))
 		}
@@ -127,14 +147,17 @@ func (r *accessRecord) analyse() *dataflow {
 }
 
 // visit calls f for the elements that a step accesses, in order.
-func (s *accessSite) visit(lane int, f func(element int)) {
-	for l := lane * s.copies; l < (lane+1)*s.copies; l++ {
-		if s.active != nil && !s.active[l] {
-			continue
-		}
-		for _, element := range s.Lane(l) {
-			if element != values.None {
-				f(element)
+func (r *accessRecord) visit(lane int, f func(element int, kind access)) {
+	for i := range r.sites {
+		site := &r.sites[i]
+		for l := lane * site.copies; l < (lane+1)*site.copies; l++ {
+			if site.active != nil && !site.active[l] {
+				continue
+			}
+			for _, element := range site.Lane(l) {
+				if element != values.None {
+					f(element, site.kind)
+				}
 			}
 		}
 	}
@@ -145,14 +168,26 @@ func (s *accessSite) visit(lane int, f func(element int)) {
 func (r *accessRecord) bitSets() (exposed, written []uint8) {
 	exposed, written = make([]uint8, r.lanes.Len()), make([]uint8, r.lanes.Len())
 	for _, site := range r.sites {
-		for lane := range exposed {
-			var set uint8
-			site.visit(lane, func(element int) { set |= 1 << uint(element) })
-			if site.kind != writing {
-				exposed[lane] |= set &^ written[lane]
+		var reads, writes, set uint8
+		if site.kind != writing {
+			reads = math.MaxUint8
+		}
+		if site.kind != reading {
+			writes = math.MaxUint8
+		}
+		for l := range len(exposed) * site.copies {
+			if l == 0 || site.PerLane {
+				set = 0
+				for _, element := range site.Lane(l) {
+					set |= 1 << uint(element) // 0 for None
+				}
 			}
-			if site.kind != reading {
-				written[lane] |= set
+			if lane := l; site.active == nil || site.active[l] {
+				if site.copies > 1 {
+					lane /= site.copies
+				}
+				exposed[lane] |= set & reads &^ written[lane]
+				written[lane] |= set & writes
 			}
 		}
 	}

@@ -62,6 +62,9 @@ func (m *interpreter) trackAccesses(v *variable, at []int, kind access) {
 	here, count := m.state.Lanes, len(at)/m.state.Lanes.Len()
 	each := func(f func(p, lane int)) {
 		for lane := range here.Len() {
+			if count == 1 && lane > 0 && lane+1 < len(at) && at[lane-1] == at[lane] && at[lane] == at[lane+1] {
+				continue // of the lanes that share an element, only the first and the last matter
+			}
 			for _, p := range at[lane*count : (lane+1)*count] {
 				if p != values.None {
 					f(p, lane)

@@ -105,7 +105,7 @@ func (m *interpreter) binary(e *syntax.Binary) *values.Value {
 // active lane matches.
 func (m *interpreter) lanesWhere(cond *values.Value, want bool) []int {
 	lanes := m.state.Lanes
-	return values.Memoize(m.state.ScanMemo(), "where", func() []int {
+	return values.Memoize(m.state.LoopMemo(), "where", func() []int {
 		out, some := make([]int, 0, lanes.Len()), false
 		for l := range lanes.Len() {
 			if counts := lanes.IsActive(l); (cond.Scalar(l) != 0) == want || !counts {

@@ -38,6 +38,7 @@ type interpreter struct {
 	stages      *stageCache            // nil if blocks are interpreted anew
 	padding     bool                   // values may be ragged: see ragged.go
 	scansWanted bool                   // a long sequential loop should fail the enclosing vectorization, rather than be unrolled in it
+	wholeNest   bool                   // any loop that is not vectorized should fail it too: see vectorizeDataNest
 	copies      int                    // how many times the enclosing loops are unrolled
 	failedScans map[failedScan]string  // with the reasons
 	keys        func() (rng.Key, bool) // returns the random key, or false if there is none

@@ -16,7 +16,7 @@ import (
 // knownVariable is a variable whose values in a loop depend only on data.
 type knownVariable struct {
 	outer *variable
-	steps [][]float64   // before each step, in all enclosing lanes; nil if they are too many to keep
+	steps [][]float64   // before each step, in all enclosing lanes; nil if they are too many to keep, and empty if no step reads them
 	last  *values.Value // after the loop
 }
 
@@ -25,8 +25,12 @@ const maxKnownSteps = 1 << 22
 
 // inSteps returns the values before each step.
 func (k *knownVariable) inSteps(lanes *values.Lanes) *values.Value {
+	if len(k.steps) == 0 {
+		return unassigned(k.outer.typ, k.outer.shape())
+	}
 	v := &values.Value{Type: k.outer.typ, Shape: k.outer.shape(), Lanes: lanes}
 	size := v.Size()
+	v.Numbers = make([]float64, 0, size*lanes.Len())
 	for run := range lanes.Parent.Len() {
 		for _, step := range k.steps {
 			v.Numbers = append(v.Numbers, step[run*size:(run+1)*size]...)
@@ -61,7 +65,14 @@ func (l *scan) knownPart(whole syntax.Statement) bool {
 	for _, v := range assigned {
 		l.known = append(l.known, &knownVariable{outer: v, steps: [][]float64{}})
 	}
-	for i, v := range m.onData(assigned, func(copies []*variable) { l.runKnown(body, copies, l.loop != nil && !traced[l.loop.Name]) }) {
+	usesIndex := l.loop != nil && !traced[l.loop.Name]
+	run := func(copies []*variable) { l.runKnown(body, copies, usesIndex) }
+	if l.cond == nil && !slices.ContainsFunc(assigned, func(v *variable) bool { return !assignsFirst(l.body, v.name) }) {
+		run = func([]*variable) { // only the values after the loop are needed
+			l.knownStep(body, l.stillRunning(m.state.Lanes.ActiveLanes(), 0), usesIndex, func(lane int) int { return l.counts[lane] - 1 })
+		}
+	}
+	for i, v := range m.onData(assigned, run) {
 		l.known[i].last = v
 	}
 	return true
@@ -85,18 +96,38 @@ func (l *scan) runKnown(body syntax.Statement, vars []*variable, usesIndex bool)
 				k.steps = append(k.steps, slices.Clone(m.state.Broadcast(vars[i].value, lanes).Numbers))
 			}
 		}
-		m.inDataLanes(running, func() {
-			if usesIndex {
-				at := make([]float64, len(running))
-				for i, lane := range running {
-					at[i] = l.loop.first.Scalar(lane) + float64(t)
-				}
-				m.declareLoopVariable(l.loop, at)
-			}
-			m.iteration(body)
-		})
+		l.knownStep(body, running, usesIndex, func(int) int { return t })
 		m.changes = nil
 	}
+}
+
+// knownStep runs a slice of the body in some enclosing lanes, for the given step of each.
+func (l *scan) knownStep(body syntax.Statement, lanes []int, usesIndex bool, step func(lane int) int) {
+	l.m.inDataLanes(lanes, func() {
+		if usesIndex {
+			at := make([]float64, len(lanes))
+			for i, lane := range lanes {
+				at[i] = l.loop.first.Scalar(lane) + float64(step(lane))
+			}
+			l.m.declareLoopVariable(l.loop, at)
+		}
+		l.m.iteration(body)
+	})
+}
+
+// assignsFirst reports whether every path through a statement assigns to all of a variable before it reads it or exits.
+func assignsFirst(s syntax.Statement, name string) bool {
+	switch s := s.(type) {
+	case *syntax.Assignment:
+		v, ok := s.LHS.(*syntax.Variable)
+		return ok && v.Name == name && s.Op == "" && !mentions(s.Value, name)
+	case *syntax.If:
+		return !mentions(s.Cond, name) && assignsFirst(s.Then, name) && assignsFirst(s.Else, name)
+	case *syntax.Block:
+		i := slices.IndexFunc(s.Statements, func(x syntax.Statement) bool { return mentionedNames(x)[name] || mayExit(x) })
+		return i >= 0 && assignsFirst(s.Statements[i], name)
+	}
+	return false
 }
 
 // stillRunning returns those of some enclosing lanes in which the loop has a step t.

@@ -64,9 +64,9 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 	}
 	lanes, lengths := m.state.Lanes, m.state.RangeLengths(from, to, "the range of this loop")
 	it.first = from
-	it.total = values.Memoize(m.state.ScanMemo(), "total", func() int { return countIterations(lanes, lengths) },
+	it.total = values.Memoize(m.state.LoopMemo(), "total", func() int { return countIterations(lanes, lengths) },
 		lengths, lanes, lanes.ActiveMask())
-	it.counts = values.Memoize(m.state.ScanMemo(), "counts", func() []int {
+	it.counts = values.Memoize(m.state.LoopMemo(), "counts", func() []int {
 		counts := make([]int, lanes.Len())
 		for l := range counts {
 			if lanes.IsActive(l) {

@@ -141,7 +141,7 @@ func (m *interpreter) summand(s *syntax.Assignment) *values.Value {
 	}
 	x := m.state.InLanes(m.evalRagged(value))
 	if op == "-" {
-		x = m.state.Unary("-", x)
+		x = m.state.Unary("-", x).WithLengths(x.Lengths)
 	}
 	if p := m.resolve(v.typ, v.shape(), v.lengths, at); len(x.Shape) == 0 && len(p.Shape) > 0 {
 		x = m.state.Binary("+", values.FromSlice(syntax.Of(syntax.Vector), p.Shape, make([]float64, p.Count)), x).WithLengths(p.Lengths)

@@ -16,6 +16,7 @@ type loopStrategy struct {
 	sequential bool
 	reason     string          // why the loop is sequential
 	dependent  bool            // the reason is a dependence between iterations
+	nestTried  bool            // see vectorizeDataNest
 	tooLarge   bool            // the reason is a limit
 	costly     bool            // the reason is a solver or a long inner loop, so even a short loop should become a scan
 	private    map[string]bool // variables that are privatized: each iteration has its own copy
@@ -66,8 +67,14 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	if it.total == 0 {
 		return outcome{}
 	}
+	if m.wholeNest && it.total > maxDataNest {
+		panic(&values.VectorizeError{Reason: "it has too many iterations"})
+	}
 	how := m.strategies.get(s)
 	if forceUnroll || m.tooShortToVectorize(it) {
+		if !forceUnroll && m.vectorizeDataNest(it, how) {
+			return outcome{}
+		}
 		return m.unroll(it, then, how.reason)
 	}
 	vectorizable := it.total > 1 && !m.state.Lanes.IsScan() && !forceScan

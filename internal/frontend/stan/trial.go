@@ -19,7 +19,7 @@ func (m *interpreter) startsSequentially(it *iterations, how *loopStrategy) bool
 	if it.total < minForTrial || len(vars) == 0 || m.probing || !m.state.Trace.IsValid() {
 		return false
 	}
-	trial, strategies, failed, forks := loopStrategy{private: maps.Clone(how.private)}, m.strategies, m.failedScans, m.forks
+	trial, strategies, failed, forks := loopStrategy{}, m.strategies, m.failedScans, m.forks
 	defer func() { m.strategies, m.failedScans, m.forks = strategies, failed, forks }()
 	m.strategies, m.failedScans = strategies.clone(), maps.Clone(failed)
 	m.discarding(func(tensor.Value) { m.vectorize(it.prefix(trialIterations), &trial) })

@@ -23,6 +23,9 @@ type sequentialLoop struct {
 
 // step runs one iteration of a sequential loop.
 func (m *interpreter) step(l sequentialLoop) outcome {
+	if m.wholeNest {
+		panic(&values.VectorizeError{Reason: "it contains a sequential loop"})
+	}
 	edge, outer := m.fallOff, m.loop
 	l.fallOff, l.outer = edge, outer
 	rest, scope := l.rest, m.scope
@@ -115,7 +118,7 @@ func (m *interpreter) unrollFrom(l *unrolledLoop, k int) outcome {
 
 // running returns the current lanes that have an iteration k. An inactive step does not end the loop early.
 func (l *unrolledLoop) running(s *values.State, k int) []int {
-	return values.Memoize(s.ScanMemo(), "running", func() []int {
+	return values.Memoize(s.LoopMemo(), "running", func() []int {
 		on := make([]int, 0, s.Lanes.Len())
 		for lane, h := range s.Lanes.IndicesIn(l.lanes) {
 			if k < l.counts[h] || k < l.longest && l.active != nil && !l.active[h] {

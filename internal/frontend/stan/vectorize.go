@@ -1,10 +1,10 @@
 package stan
 
 import (
-	"maps"
 	"math/bits"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
@@ -19,15 +19,41 @@ func (m *interpreter) tooShortToVectorize(it *iterations) bool {
 		slices.ContainsFunc(m.assignedVariables(it.Body), func(v *variable) bool { return v.value.Size() > 100*it.total })
 }
 
+// maxDataNest limits the iterations of a loop inside vectorizeDataNest, and with them its memory.
+const maxDataNest = 1 << 20
+
+// vectorizeDataNest tries to vectorize a loop that is tooShortToVectorize together with all loops inside it, which may
+// well fill the variables. It tries that once, since the loop may run very often. Random numbers depend on how a loop
+// runs, and a stored run must get the same transformed data again, so loops that draw any are left alone.
+func (m *interpreter) vectorizeDataNest(it *iterations, how loopStrategy) bool {
+	if how.nestTried {
+		return false
+	}
+	how.nestTried = true
+	m.strategies.put(it.For, how)
+	nested, prints := false, false
+	syntax.Walk(it.Body, func(s syntax.Statement) bool {
+		_, isLoop := s.(*syntax.For)
+		_, isPrint := s.(*syntax.PrintStmt)
+		nested, prints = nested || isLoop, prints || isPrint
+		return true
+	})
+	if !nested || prints || it.total < 2 || statementDependsOn(it.Body, nil) {
+		return false
+	}
+	defer func(strategies *strategyCache) { m.strategies, m.wholeNest = strategies, false }(m.strategies)
+	m.strategies, m.wholeNest = m.strategies.clone(), true
+	return m.vectorizeLoop(it, &how, false)
+}
+
 // vectorize runs all iterations at once, one per lane, and reports whether that was possible. The attempt is
 // speculative: dependences are detected as the body runs, and a failed attempt is rolled back. It then retries with a
 // variable privatized, or with the iterations grouped by the sizes that differ between them.
 func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
-	if how.private == nil {
-		how.private = map[string]bool{}
-	}
-	if m.startsSequentially(it, how) {
-		return false
+	if how.private == nil { // the first time
+		if how.private = map[string]bool{}; m.startsSequentially(it, how) {
+			return false
+		}
 	}
 	counters := m.inductionVariables(it)
 	parentLane, index := it.lanes()
@@ -230,7 +256,7 @@ func (m *interpreter) privatize(v *variable, inner *values.Lanes) *variable {
 func (m *interpreter) copyOut(c *variable, inner *values.Lanes) {
 	v, size := c.private.original, c.value.Size()
 	home := inner.IndicesIn(v.lanes)
-	by := map[int]int{} // offset in the variable → offset in the copies
+	by := nones(size * v.lanes.Len()) // offset in the variable → offset in the copies
 	for l, h := range home {
 		for i := range size {
 			if c.private.written[l*size+i] {
@@ -238,13 +264,9 @@ func (m *interpreter) copyOut(c *variable, inner *values.Lanes) {
 			}
 		}
 	}
-	if len(by) == 0 {
+	to, from := withoutEmptyColumns(by, len(by))
+	if len(to) == 0 {
 		return
-	}
-	to := slices.Sorted(maps.Keys(by))
-	from := make([]int, len(to))
-	for i, p := range to {
-		from[i] = by[p]
 	}
 	flat, here := m.state.Broadcast(c.value, inner).Flatten(), m.state.Lanes
 	if slices.ContainsFunc(m.conditions, func(c condition) bool { return c.lanes != v.lanes && c.lanes.Within(v.lanes) }) {

@@ -125,92 +125,110 @@ func (w *window) fixSmall(r *accessRecord) bool {
 	return w.fixed
 }
 
-// slot is the content of a slot of a sliding window in one step.
-type slot struct {
-	use      // of the step that used the element last
-	from int // the slot of the previous step that held it, or values.None
-}
-
-// assignSlots returns the slots of each step. Regular accesses get the same slots in every step.
-func (w *window) assignSlots(d *dataflow) [][]slot {
-	all := make([][]slot, w.lanes.Len())
+// assignSlots returns the contents of each step's slots: the elements that it uses, and then the last uses of those that
+// wait. Regular accesses get the same slots in every step.
+func (w *window) assignSlots(d *dataflow) *dataflow {
+	if w.slots = d.perStep; d.live == 0 {
+		return d
+	}
+	all := &dataflow{uses: make([]use, 0, len(d.uses)), first: make([]int, 1, len(d.first))}
 	held := make([]int32, w.size) // the slot of each element in the previous step
-	var before []slot
-	for lane := range all {
-		now := make([]slot, 0, len(d.of(lane)))
+	var before []use
+	for lane := range w.lanes.Len() {
 		for _, u := range d.of(lane) {
-			s := slot{u, values.None}
 			if u.previous >= 0 && int(d.uses[u.previous].next) == lane {
-				s.from = int(held[u.element])
+				u.from = held[u.element]
 			}
-			now = append(now, s)
+			all.uses = append(all.uses, u)
 		}
-		for i, s := range before {
-			if int(s.next) > lane {
-				s.from, s.final = i, false
-				now = append(now, s)
+		for i, u := range before {
+			if int(u.next) > lane {
+				u.from, u.final = int32(i), false
+				all.uses = append(all.uses, u)
 			}
 		}
-		for i, s := range now {
-			held[s.element] = int32(i)
+		all.first = append(all.first, len(all.uses))
+		before = all.of(lane)
+		for i, u := range before {
+			held[u.element] = int32(i)
 		}
-		all[lane], before, w.slots = now, now, max(w.slots, len(now))
+		w.slots = max(w.slots, len(before))
 	}
 	return all
 }
 
 // slide lays out a sliding window.
 func (w *window) slide(d *dataflow) {
-	all, steps := w.assignSlots(d), w.lanes.Steps()
-	where := func(f func(lane, i int, s slot) bool) (slots []int) {
-		found := make([]bool, w.slots)
-		for lane, step := range all {
-			for i, s := range step {
-				found[i] = found[i] || f(lane, i, s)
+	all, lanes, steps := w.assignSlots(d), w.lanes.Len(), w.lanes.Steps()
+	w.elements = nones(lanes * w.slots)
+	from, old, final := slotTable{window: w}, slotTable{window: w}, slotTable{window: w}
+	for lane := range lanes {
+		for i, u := range all.of(lane) {
+			if w.elements[lane*w.slots+i] = int(u.element); u.from != values.None {
+				from.set(lane, i, u.from)
+			} else if u.exposed {
+				old.set(lane, i, u.element)
 			}
-		}
-		for i, is := range found {
-			if is {
-				slots = append(slots, i)
+			if u.final {
+				final.set(lane, i, u.element)
 			}
-		}
-		return slots
-	}
-	table := func(slots []int, f func(lane, i int, s slot) int) []int {
-		out := nones(len(all) * len(slots))
-		for lane, step := range all {
-			for k, i := range slots {
-				if i < len(step) {
-					out[lane*len(slots)+k] = f(lane, i, step[i])
-				}
-			}
-		}
-		return out
-	}
-	elementIf := func(f func(lane, i int, s slot) bool) func(lane, i int, s slot) int {
-		return func(lane, i int, s slot) int {
-			if f(lane, i, s) {
-				return int(s.element)
-			}
-			return values.None
 		}
 	}
-	always := func(int, int, slot) bool { return true }
-	isOld := func(_, _ int, s slot) bool { return s.exposed && s.from == values.None }
-	isFinal := func(_, _ int, s slot) bool { return s.final }
-	w.carried = where(func(_, _ int, s slot) bool { return s.from != values.None })
-	isCarried := func(i int) bool { _, ok := slices.BinarySearch(w.carried, i); return ok }
-	isFresh := func(lane, i int, s slot) bool { return isOld(lane, i, s) && (lane%steps > 0 || !isCarried(i)) }
-	w.fresh, w.results = where(isFresh), where(isFinal)
+	w.carried, w.keep = withoutEmptyColumns(from.entries, w.slots)
+	w.keep = append(w.keep[len(w.carried):], nones(len(w.carried))...)
+	for lane := 0; lane < lanes; lane += steps {
+		for _, i := range w.carried {
+			w.initial = append(w.initial, old.remove(lane, i))
+		}
+	}
+	w.fresh, w.inputs = withoutEmptyColumns(old.entries, w.slots)
+	w.results, w.outputs = withoutEmptyColumns(final.entries, w.slots)
+	w.mixed = slices.ContainsFunc(w.fresh, func(i int) bool { _, ok := slices.BinarySearch(w.carried, i); return ok })
+}
 
-	w.elements = table(where(always), elementIf(always))
-	w.inputs, w.outputs = table(w.fresh, elementIf(isFresh)), table(w.results, elementIf(isFinal))
-	w.mixed = slices.ContainsFunc(w.fresh, isCarried)
-	n, old := len(w.carried), table(w.carried, elementIf(isOld))
-	for lane := 0; lane < len(all); lane += steps {
-		w.initial = append(w.initial, old[lane*n:(lane+1)*n]...)
+// slotTable has an entry, or values.None, for each step and slot of a window.
+type slotTable struct {
+	window  *window
+	entries []int // nil while all are None
+}
+
+func (t *slotTable) set(lane, slot int, entry int32) {
+	if t.entries == nil {
+		t.entries = nones(len(t.window.elements))
 	}
-	w.keep = append(table(w.carried, func(_, _ int, s slot) int { return s.from })[n:], nones(n)...)
+	t.entries[lane*t.window.slots+slot] = int(entry)
+}
+
+// remove returns an entry, and sets it to None.
+func (t *slotTable) remove(lane, slot int) int {
+	entry, at := values.None, lane*t.window.slots+slot
+	if t.entries != nil {
+		entry, t.entries[at] = t.entries[at], entry
+	}
+	return entry
+}
+
+// withoutEmptyColumns returns the columns of a row-major table in which some entry is not values.None, and the table of
+// only those.
+func withoutEmptyColumns(table []int, width int) (columns, entries []int) {
+	for i := range width {
+		for at := i; at < len(table); at += width {
+			if table[at] != values.None {
+				columns = append(columns, i)
+				break
+			}
+		}
+	}
+	if len(columns) == width {
+		return columns, table
+	}
+	entries = make([]int, 0, len(table)/width*len(columns))
+	for row := range slices.Chunk(table, width) {
+		for _, i := range columns {
+			entries = append(entries, row[i])
+		}
+	}
+	return columns, entries
 }
 
 // translate turns a selection from the variable into one from the window. The current lanes are its steps, or

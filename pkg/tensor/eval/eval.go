@@ -81,8 +81,9 @@ func checkArgument(p tensor.Param, a *tensor.Array) error {
 // canonical returns a with NaN, Bool and unused high bits in their canonical form: a itself where it has it already.
 func canonical(a *tensor.Array) *tensor.Array {
 	canon := canonicalBits(a.DType)
+	ignored, largest := plainBits(a.DType)
 	for i, b := range a.Bits {
-		if canon(b) == b {
+		if b&^ignored <= largest || canon(b) == b {
 			continue
 		}
 		out := &tensor.Array{DType: a.DType, Shape: a.Shape, Bits: slices.Clone(a.Bits)}

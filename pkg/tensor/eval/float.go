@@ -30,6 +30,20 @@ func bits32(x float32) uint64 {
 func from64(b uint64) float64 { return math.Float64frombits(b) }
 func from32(b uint64) float32 { return math.Float32frombits(uint32(b)) }
 
+// plainBits returns a quick test for most elements: bits that are at most largest, apart from the ignored sign, are
+// canonical.
+func plainBits(d tensor.DType) (ignored, largest uint64) {
+	switch d {
+	case tensor.F64:
+		return 1 << 63, bits64(math.MaxFloat64)
+	case tensor.F32:
+		return 1 << 31, bits32(math.MaxFloat32)
+	case tensor.Bool:
+		return 0, 1
+	}
+	return 0, math.MaxUint32
+}
+
 // canonicalBits returns the function that makes an element's bits canonical.
 func canonicalBits(d tensor.DType) func(uint64) uint64 {
 	switch d {

@@ -34,10 +34,17 @@ func (v view) each(f func(pos int)) {
 
 // read copies the elements of src that the view addresses to dst.
 func (v view) read(dst, src []uint64) {
-	i := 0
-	v.each(func(p int) {
-		dst[i] = src[p]
-		i++
+	last := len(v.shape) - 1
+	if last < 0 {
+		dst[0] = src[v.offset]
+		return
+	}
+	n, stride := v.shape[last], v.strides[last]
+	view{v.shape[:last], v.strides[:last], v.offset}.each(func(p int) {
+		for i, row := 0, dst[:n]; i < n; i++ {
+			row[i] = src[p+i*stride]
+		}
+		dst = dst[n:]
 	})
 }
 

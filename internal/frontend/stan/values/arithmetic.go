@@ -118,7 +118,7 @@ func (s *State) zip(kind syntax.Kind, op string, f func(x, y float64) float64, x
 	if y.Lanes != nil {
 		out.Lanes = y.Lanes
 	}
-	out.Numbers = Memoize(s.ScanMemo(), op, func() []float64 {
+	out.Numbers = Memoize(s.LoopMemo(), op, func() []float64 {
 		n := out.Size()
 		z := make([]float64, n*out.Lanes.Len())
 		if n == 1 {
@@ -231,7 +231,7 @@ func (s *State) Select(cond, x, y *Value) *Value {
 		if out.Type.Kind == syntax.Int {
 			out.Type.Kind = kind
 		}
-		out.Numbers = Memoize(s.ScanMemo(), "select", func() []float64 {
+		out.Numbers = Memoize(s.LoopMemo(), "select", func() []float64 {
 			Reserve(out.Lanes, out.Shape...)
 			z := make([]float64, 0, out.Size()*out.Lanes.Len())
 			for l := range out.Lanes.Len() {
@@ -278,7 +278,7 @@ func (s *State) Sum(x *Value) *Value {
 		out.Traced = x.Traced.Sum(LastAxes(len(x.Shape))...)
 		return out
 	}
-	out.Numbers = Memoize(s.ScanMemo(), "sum", func() []float64 {
+	out.Numbers = Memoize(s.LoopMemo(), "sum", func() []float64 {
 		if t.Kind == syntax.Real && x.Size() > 1 { // add in the same order as traced programs do
 			return s.Fold([]*Value{x}, func(s *State, a []*Value) *Value { return s.Sum(a[0]) }).Numbers
 		}

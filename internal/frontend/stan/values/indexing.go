@@ -86,7 +86,7 @@ func (s *State) resolve(t syntax.Type, shape []int, by []Index, pad bool) *Selec
 	for _, a := range axes {
 		inputs = append(inputs, a.indices)
 	}
-	p.Offsets = Memoize(s.ScanMemo(), "offsets", func() []int {
+	p.Offsets = Memoize(s.LoopMemo(), "offsets", func() []int {
 		Reserve(lanes, p.Shape...)
 		p.Offsets = make([]int, lanes.Len()*p.Count)
 		repeats, strides := p.Count, tensor.Strides(shape)
@@ -196,7 +196,7 @@ func (s *State) span(from, to *Value, pad bool) *Value {
 // RangeLengths returns the number of ints in from:to, which are known. what names the range in messages.
 func (s *State) RangeLengths(from, to *Value, what string) *Value {
 	l := cmp.Or(from.Lanes, to.Lanes)
-	return &Value{Type: syntax.Of(syntax.Int), Lanes: l, Numbers: Memoize(s.ScanMemo(), "lengths", func() []float64 {
+	return &Value{Type: syntax.Of(syntax.Int), Lanes: l, Numbers: Memoize(s.LoopMemo(), "lengths", func() []float64 {
 		lengths := make([]float64, l.Len())
 		for i := range lengths {
 			if n := to.Scalar(i) - from.Scalar(i) + 1; n > 0 {
@@ -211,7 +211,7 @@ func (s *State) RangeLengths(from, to *Value, what string) *Value {
 
 // Ranges returns size consecutive ints for each lane of from, beginning with its value there.
 func (s *State) Ranges(from *Value, size int) []float64 {
-	return Memoize(s.ScanMemo(), "ranges", func() []float64 {
+	return Memoize(s.LoopMemo(), "ranges", func() []float64 {
 		Reserve(from.Lanes, size)
 		out := make([]float64, 0, size*len(from.Numbers))
 		for _, first := range from.Numbers {
@@ -269,7 +269,7 @@ func (s *State) Take(v *Value, p *Selection) *Value {
 	case p.Count == 0:
 		out.Numbers, out.Lanes = []float64{}, nil
 	case v.Known():
-		out.Numbers = Memoize(s.ScanMemo(), "take", func() []float64 { return v.gather(p, out.Lanes) }, v, p, out.Lanes)
+		out.Numbers = Memoize(s.LoopMemo(), "take", func() []float64 { return v.gather(p, out.Lanes) }, v, p, out.Lanes)
 	case p.PerLane && s.Lanes.IsScan():
 		out.Traced = s.takeStep(v.Traced.Reshape(-1), p).Reshape(p.Shape...)
 	default:
@@ -305,17 +305,21 @@ func (v *Value) gather(p *Selection, l *Lanes) []float64 {
 // takeLanes gathers the selected elements of a traced value for each of the lanes l.
 func (s *State) takeLanes(v *Value, p *Selection, l *Lanes) tensor.Value {
 	width := p.width(v.Shape)
-	rows, homes := v.Size()/width, []int{0}
-	if l.HasAxis() {
-		homes = l.IndicesIn(v.Lanes)
-	}
-	at := make([]int, 0, len(homes)*p.Count/width)
-	for lane, home := range homes {
-		offsets := p.Lane(lane)
-		for i := 0; i < len(offsets); i += width {
-			at = append(at, home*rows+max(offsets[i], 0)/width)
+	rows := v.Size() / width
+	at := Memoize(s.LoopMemo(), "rows", func() []int {
+		homes := []int{0}
+		if l.HasAxis() {
+			homes = l.IndicesIn(v.Lanes)
 		}
-	}
+		at := make([]int, 0, len(homes)*p.Count/width)
+		for lane, home := range homes {
+			offsets := p.Lane(lane)
+			for i := 0; i < len(offsets); i += width {
+				at = append(at, home*rows+max(offsets[i], 0)/width)
+			}
+		}
+		return at
+	}, l, l.HasAxis(), v.Lanes, p, rows, width)
 	if width > 1 {
 		return s.takeRows(v.Traced.Reshape(-1, width), at)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Memo caches the work that tracing does for every step of a scan: index tables, conditions and dependences. A body is
-// traced twice per level of nesting, repeats expressions such as choice[i, t], and often recurs in generated quantities.
+// Memo caches the work that tracing does for every iteration of a loop: index tables, conditions and dependences. A scan
+// is traced twice per level of nesting, repeats expressions such as choice[i, t], and often recurs in generated quantities.
 // With a Memo, each distinct table is computed once, and otherwise a statement costs the same for any number of steps.
 // This is value numbering: equal arrays get the same number, and an operation is keyed by the numbers of its inputs.
 //
@@ -56,12 +56,13 @@ func Memoize[T any](m *Memo, op string, compute func() T, inputs ...any) T {
 	return result.(T)
 }
 
-// ScanMemo returns the Memo inside a scan, and nil elsewhere. Other code is traced once, and may change arrays in place.
-func (s *State) ScanMemo() *Memo {
-	if !s.Lanes.IsScan() {
-		return nil
+// LoopMemo returns the Memo inside a traced loop, and nil elsewhere: code that uses only data changes arrays in place. A
+// vectorized loop is traced only once, so a very long one would gain less time than it costs memory.
+func (s *State) LoopMemo() *Memo {
+	if s.Lanes.IsScan() || s.Lanes != nil && s.Trace.IsValid() && s.Lanes.Len() <= maxMemo/memoArrays {
+		return s.Memo
 	}
-	return s.Memo
+	return nil
 }
 
 // keep returns a result, or an equal array that the Memo already holds. size estimates the elements of other results.

@@ -64,7 +64,7 @@ func (s *State) lookUp(l *Lanes, t table, d tensor.DType, shape ...int) tensor.V
 		x = s.constant(d, all, t.numbers)
 	} else { // the outermost scan is most often vectorized, which wants its axis last
 		rows := FromSlice(syntax.Of(syntax.Matrix), []int{all[0], len(t.numbers) / all[0]}, t.numbers)
-		columns := Memoize(s.ScanMemo(), "transpose", func() []float64 { return s.Transpose(rows).Numbers }, rows)
+		columns := Memoize(s.LoopMemo(), "transpose", func() []float64 { return s.Transpose(rows).Numbers }, rows)
 		axes := []int{len(all) - 1}
 		for k := range len(all) - 1 {
 			axes = append(axes, k)
@@ -85,7 +85,7 @@ func (s *State) currentStep(d tensor.DType, v *Value, x []float64) tensor.Value 
 		}
 		return s.Placeholder.Convert(d).BroadcastTo(v.Shape...)
 	}
-	t := Memoize(s.ScanMemo(), "table", func() table {
+	t := Memoize(s.LoopMemo(), "table", func() table {
 		if v.Lanes.Active != nil && slices.ContainsFunc(x, math.IsNaN) { // only a table without NaN can be a column of data
 			x = slices.Clone(x)
 			for i, y := range x {
@@ -114,7 +114,7 @@ func (s *State) stepIndex(p *Selection, size int, read bool) stepIndex {
 		index.static = p.Offsets
 		return index
 	}
-	t := Memoize(s.ScanMemo(), "index", func() offsetTable { return offsetsOf(s.Lanes, p, size, read) },
+	t := Memoize(s.LoopMemo(), "index", func() offsetTable { return offsetsOf(s.Lanes, p, size, read) },
 		s.Lanes, s.Lanes.Active, p, size, read)
 	switch {
 	case t.levels == nil:
@@ -255,7 +255,7 @@ func (s *State) takeStep(x tensor.Value, p *Selection) tensor.Value {
 // where that is nonzero. Otherwise any element of v may change in the inactive steps.
 func (s *State) PutStep(v *Value, p *Selection, x *Value, add bool, mask *Value) *Value {
 	if v.Known() && x.Known() && mask == nil {
-		return &Value{Type: v.Type, Shape: v.Shape, Lanes: s.Lanes, Numbers: Memoize(s.ScanMemo(), "put", func() []float64 {
+		return &Value{Type: v.Type, Shape: v.Shape, Lanes: s.Lanes, Numbers: Memoize(s.LoopMemo(), "put", func() []float64 {
 			return s.Put(s.Broadcast(v, s.Lanes), s.FlatOffsets(s.Lanes, v.Size(), p), x, add).Numbers
 		}, s.Lanes, v, p, x, add)}
 	}

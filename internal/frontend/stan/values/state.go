@@ -53,7 +53,7 @@ func (s *State) in(v *Value, l *Lanes) *Value {
 	}
 	out := &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Lengths: v.Lengths}
 	if v.Known() {
-		out.Numbers = Memoize(s.ScanMemo(), "in", func() []float64 { return v.gather(SelectAll(v.Type, v.Shape), l) }, v, l)
+		out.Numbers = Memoize(s.LoopMemo(), "in", func() []float64 { return v.gather(SelectAll(v.Type, v.Shape), l) }, v, l)
 		return out
 	}
 	if v.Lanes.IsScan() {
@@ -71,7 +71,7 @@ func (s *State) Broadcast(v *Value, l *Lanes) *Value {
 	case v.Lanes != nil:
 		return s.in(v, l)
 	case v.Known():
-		return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Numbers: Memoize(s.ScanMemo(), "broadcast", func() []float64 {
+		return &Value{Type: v.Type, Shape: v.Shape, Lanes: l, Numbers: Memoize(s.LoopMemo(), "broadcast", func() []float64 {
 			Reserve(l, v.Shape...)
 			return slices.Repeat(v.Numbers, l.Len())
 		}, v.Numbers, l.Len())}
@@ -93,10 +93,13 @@ func (s *State) takeRows(x tensor.Value, at []int) tensor.Value {
 
 // indices returns known zero-based indices as a tensor.
 func (s *State) indices(at []int) tensor.Value {
-	x := make([]float64, len(at))
-	for i, n := range at {
-		x[i] = float64(n)
-	}
+	x := Memoize(s.LoopMemo(), "floats", func() []float64 {
+		x := make([]float64, len(at))
+		for i, n := range at {
+			x[i] = float64(n)
+		}
+		return x
+	}, at)
 	v := s.constant(tensor.I32, []int{len(at)}, x)
 	if v.Rank() == 0 {
 		return v.BroadcastTo(len(at))
@@ -125,7 +128,16 @@ func (s *State) Indices(v *Value, base int) tensor.Value {
 	if !v.Known() {
 		return v.Traced.Sub(float64(base)).Convert(tensor.I32)
 	}
-	return s.knownTensor(tensor.I32, v, s.zip(syntax.Int, "-", exactOps["-"], v, Int(base)).Numbers)
+	if base == 0 {
+		return s.knownTensor(tensor.I32, v, v.Numbers)
+	}
+	return s.knownTensor(tensor.I32, v, Memoize(s.LoopMemo(), "from zero", func() []float64 {
+		x := make([]float64, len(v.Numbers))
+		for i, n := range v.Numbers {
+			x[i] = n - float64(base)
+		}
+		return x
+	}, v.Numbers, base))
 }
 
 // maxLiterals is the size of the largest array that is embedded in a program. Larger ones would bloat its text, and the
