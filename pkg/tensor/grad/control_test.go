@@ -1,7 +1,6 @@
 package grad
 
 import (
-	"math"
 	"strings"
 	"testing"
 
@@ -86,34 +85,6 @@ func controlProblems() map[string]problem {
 			})
 			return values{c.S, c.Other}
 		}},
-	}
-}
-
-// TestWhileCheckpoints compares reverse mode through a While with forward mode, at lengths around those at which each
-// level of checkpoints fills up.
-func TestWhileCheckpoints(t *testing.T) {
-	const width = checkpointElements / minCheckpoints // of a carry that leaves the fewest checkpoints
-	params := []tensor.Param{{Name: "x", DType: tensor.F64}, {Name: "n", DType: tensor.I32}}
-	f := mustTrace(t, params, func(x values) values {
-		ballast := tensor.In(x[0], tensor.Zeros(tensor.I32, width))
-		end := tensor.WhileN(values{tensor.In(x[0], 0), x[0], ballast},
-			func(c values) tensor.Value { return c[0].Lt(x[1]) },
-			func(c values) values {
-				return values{c[0].Add(1), c[1].Add(c[1].Mul(c[0].Float()).Mul(x[0]).Sin().Div(1000)), c[2].SetRow(c[0], c[0])}
-			})
-		return values{end[1]}
-	})
-	reverse, err := ValueAndGrad(f, 0)
-	reverse = must(t, reverse, err)
-	forward, err := JVP(f, 0)
-	forward = must(t, forward, err)
-	number := func(d tensor.DType, x float64) *tensor.Array { return tensor.ArrayOf(d, nil, []float64{x}) }
-	for _, n := range []float64{0, 1, 2, 16, 17, 33, 256, 257, 300} {
-		in := []*tensor.Array{number(tensor.F64, 0.3), number(tensor.I32, n)}
-		got, want := mustRun(t, reverse, in)[1][0], mustRun(t, forward, append(in, number(tensor.F64, 1)))[1][0]
-		if math.Abs(got-want) > 1e-12*math.Abs(want) {
-			t.Errorf("%v iterations: derivative %v, want %v", n, got, want)
-		}
 	}
 }
 

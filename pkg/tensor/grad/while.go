@@ -7,17 +7,20 @@ import (
 )
 
 // This file differentiates a While in reverse mode. Programs can't allocate, so there is no tape that grows with the
-// loop. The forward pass only counts the iterations, and the reverse pass recomputes the states from two levels of
-// checkpoints (Griewank 1992, "Achieving logarithmic growth of temporal and spatial complexity in reverse automatic
-// differentiation"). With c checkpoints per level, a loop of up to c iterations is run once more and one of up to c²
-// twice more. Longer loops are still exact, but their cost grows quadratically.
+// loop. The forward pass only counts the iterations. The reverse pass tapes one segment of c iterations at a time, and
+// recomputes each segment's first state from a stack of c checkpoints, by binomial checkpointing (Griewank 1992,
+// "Achieving logarithmic growth of temporal and spatial complexity in reverse automatic differentiation").
+//
+// For a loop of up to c·C(c-1+r, r) iterations, the stack costs at most r more runs of each: none up to c iterations,
+// one up to c², and for ten million, 3 if c is 128 and 9 if c is 16.
 
-// The number of checkpoints per level lies between these limits, and is as large as checkpointElements allows.
+// c lies between minCheckpoints and maxCheckpoints, and is as large as checkpointElements allows.
 const (
 	minCheckpoints     = 16
-	maxCheckpoints     = 128
 	checkpointElements = 1 << 16
 )
+
+var maxCheckpoints = 128 // tests lower it
 
 // whileForward copies an active While, and counts its iterations.
 func (r *reverse) whileForward(n *tensor.Node, in []tensor.Value) []tensor.Value {
@@ -80,50 +83,95 @@ func (f *frame) while(n *tensor.Node) {
 	}
 }
 
-// backward propagates cts through all iterations, in segments from the last to the first.
+// checkpointStack holds states in the order of their iterations. Row 0 is the state before the loop.
+type checkpointStack struct {
+	Top        tensor.Value   // i32[], the last row in use
+	Iterations tensor.Value   // i32[c], the number of iterations before each row
+	States     []tensor.Value // [c, …] for each changing carry
+}
+
+// backward propagates cts through all iterations, in segments from the last to the first. Segments and checkpoints are
+// counted from the end, so that under vmap loops of different lengths tend to recompute at the same time.
 func (w *whileReverse) backward(iterations tensor.Value, cts []tensor.Value) []tensor.Value {
-	c := w.checkpoints
-	stride := iterations.Add(c - 1).Div(c).Max(c)
-	coarse := w.replay(w.start, iterations.Sub(1).Div(stride).Mul(stride), func(i tensor.Value) tensor.Value {
-		return i.Add(stride).Sub(1).Div(stride)
-	})
-	return tensor.WhileN(append([]tensor.Value{iterations}, cts...),
+	type carry struct {
+		End        tensor.Value // the number of iterations left
+		Stack      checkpointStack
+		Cotangents []tensor.Value
+	}
+	stack := checkpointStack{tensor.Zeros(tensor.I32), tensor.Zeros(tensor.I32, w.checkpoints), w.rowsOf(w.start)}
+	return tensor.While(carry{iterations, stack, cts},
+		func(s carry) tensor.Value { return s.End.Gt(0) },
+		func(s carry) carry {
+			first := s.End.Sub(w.checkpoints).Max(0)
+			stack := tensor.While(s.Stack,
+				func(k checkpointStack) tensor.Value { return k.Iterations.Row(k.Top).Lt(first) },
+				func(k checkpointStack) checkpointStack { return w.push(k, s.End) })
+			cts := w.segment(w.restore(stack.States, stack.Top), s.End.Sub(first), s.Cotangents)
+			stack.Top = stack.Top.Sub(1)
+			return carry{first, stack, cts}
+		}).Cotangents
+}
+
+// push adds a checkpoint between the top one and iteration end, which are more than a segment apart.
+func (w *whileReverse) push(k checkpointStack, end tensor.Value) checkpointStack {
+	c, from := w.checkpoints, k.Iterations.Row(k.Top)
+	segments, free := end.Sub(from).Add(c-1).Div(c), k.Top.Neg().Add(c-1)
+	to := end.Sub(binomialSplit(segments, free).Mul(c))
+	state := tensor.WhileN(append([]tensor.Value{from}, w.restore(k.States, k.Top)...),
+		func(s []tensor.Value) tensor.Value { return s[0].Lt(to) },
+		func(s []tensor.Value) []tensor.Value {
+			return append([]tensor.Value{s[0].Add(1)}, tensor.CopyRegion(w.body, w.env, s[1:], nil)...)
+		})[1:]
+	top := k.Top.Add(1)
+	return checkpointStack{top, k.Iterations.SetRow(top, to), w.save(k.States, top, state)}
+}
+
+// binomialSplit returns how many of segments ≥ 2 follow the next checkpoint, if free ≥ 1 rows are left. With r runs of
+// each segment, those rows reach β(free, r) = C(free+r, r) segments: β(free, r-1) before the checkpoint, and β(free-1, r)
+// after it. The smallest r that suffices is used. The products fit in an i32 for loops of up to 10⁹ iterations.
+func binomialSplit(segments, free tensor.Value) tensor.Value {
+	type reach struct{ Runs, All, Before tensor.Value }
+	one := tensor.In(free, int32(1))
+	b := tensor.While(reach{one, free.Add(1), one},
+		func(b reach) tensor.Value { return b.All.Lt(segments) },
+		func(b reach) reach {
+			r := b.Runs.Add(1)
+			return reach{r, b.All.Mul(free.Add(r)).Div(r), b.All}
+		})
+	return b.All.Sub(b.Before).Min(segments.Sub(1))
+}
+
+// segment tapes the states of count ≤ c iterations from a state on, and propagates cts through those iterations.
+func (w *whileReverse) segment(state []tensor.Value, count tensor.Value, cts []tensor.Value) []tensor.Value {
+	nc := len(state)
+	tape := tensor.WhileN(slices.Concat([]tensor.Value{tensor.In(count, int32(1))}, state, w.rowsOf(state)),
+		func(s []tensor.Value) tensor.Value { return s[0].Lt(count) },
+		func(s []tensor.Value) []tensor.Value {
+			next := tensor.CopyRegion(w.body, w.env, s[1:1+nc], nil)
+			return slices.Concat([]tensor.Value{s[0].Add(1)}, next, w.save(s[1+nc:], s[0], next))
+		})[1+nc:]
+	return tensor.WhileN(append([]tensor.Value{count}, cts...),
 		func(s []tensor.Value) tensor.Value { return s[0].Gt(0) },
 		func(s []tensor.Value) []tensor.Value {
-			end := s[0]
-			segment := end.Sub(1).Div(stride)
-			from := segment.Mul(stride)
-			first := end.Sub(c).Max(from)
-			fine := w.replay(w.restore(coarse, segment), end.Sub(1).Sub(from), func(i tensor.Value) tensor.Value {
-				return i.Add(from).Sub(first).Max(0)
-			})
-			return tensor.WhileN(s,
-				func(s []tensor.Value) tensor.Value { return s[0].Gt(first) },
-				func(s []tensor.Value) []tensor.Value {
-					i := s[0].Sub(1)
-					return append([]tensor.Value{i}, w.step(w.restore(fine, i.Sub(first)), s[1:])...)
-				})
+			i := s[0].Sub(1)
+			return append([]tensor.Value{i}, w.step(w.restore(tape, i), s[1:])...)
 		})[1:]
 }
 
-// replay runs count iterations from a state, and returns checkpoints in which row(i) holds the state after i of them.
-// row(0) is 0. Where several iterations have the same row, the last one stays.
-func (w *whileReverse) replay(state []tensor.Value, count tensor.Value, row func(i tensor.Value) tensor.Value) []tensor.Value {
-	nc := len(state)
-	init := append([]tensor.Value{tensor.In(count, tensor.Zeros(tensor.I32))}, state...)
+// rowsOf returns checkpoints that hold a state in every row.
+func (w *whileReverse) rowsOf(state []tensor.Value) (checkpoints []tensor.Value) {
 	for _, k := range w.changing {
-		init = append(init, state[k].BroadcastTo(append([]int{w.checkpoints}, state[k].Shape()...)...))
+		checkpoints = append(checkpoints, state[k].BroadcastTo(append([]int{w.checkpoints}, state[k].Shape()...)...))
 	}
-	return tensor.WhileN(init,
-		func(s []tensor.Value) tensor.Value { return s[0].Lt(count) },
-		func(s []tensor.Value) []tensor.Value {
-			i := s[0].Add(1)
-			next := tensor.CopyRegion(w.body, w.env, s[1:1+nc], nil)
-			for j, k := range w.changing {
-				next = append(next, s[1+nc+j].SetRow(row(i), next[k]))
-			}
-			return append([]tensor.Value{i}, next...)
-		})[1+nc:]
+	return checkpoints
+}
+
+// save returns checkpoints with a state in one row.
+func (w *whileReverse) save(checkpoints []tensor.Value, row tensor.Value, state []tensor.Value) (out []tensor.Value) {
+	for j, k := range w.changing {
+		out = append(out, checkpoints[j].SetRow(row, state[k]))
+	}
+	return out
 }
 
 // restore returns the state in a row of checkpoints.
