@@ -170,18 +170,28 @@ func (d *Distribution) Observable() bool { return !d.factorOnly }
 func (d *Distribution) LocationIndex() int { return slices.Index(d.params, location) }
 
 // ParameterSet returns the set that the density requires of parameter i, such as Positive, or "" if there is none.
-func (d *Distribution) ParameterSet(i int) string {
-	if i >= len(d.params) {
-		return ""
+func (d *Distribution) ParameterSet(i int) string { return d.densityParam(i).set }
+
+// densityParam returns parameter i of the density, or the zero param if nothing is known of it.
+func (d *Distribution) densityParam(i int) param {
+	const predictor = 3 // the design matrix, intercept and slopes of a GLM stand for the first parameter of its base
+	if d.glm != nil && i >= predictor && d.glm.design == 1 {
+		return FindDistribution(d.glm.base).densityParam(i - predictor + 1)
 	}
-	return d.params[i].set
+	if slices.Contains(d.params, dimension) { // only the _rng function takes it
+		i++
+	}
+	if i >= len(d.params) {
+		return param{}
+	}
+	return d.params[i]
 }
 
 // Violated describes the domain of parameter i if the density rejects the number x there. Otherwise, and for NaN, it
 // returns "".
 func (d *Distribution) Violated(i int, x float64) string {
 	switch set := d.ParameterSet(i); {
-	case set == Probability && (x < 0 || x > 1), set == Positive && (x < 0 || x == 0 && d.params[i].domain == positive.domain):
+	case set == Probability && (x < 0 || x > 1), set == Positive && (x < 0 || x == 0 && d.densityParam(i).domain == positive.domain):
 		return set
 	}
 	return ""

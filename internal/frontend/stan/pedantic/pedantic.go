@@ -16,8 +16,8 @@ import (
 // parameter is a parameter with its uses.
 type parameter struct {
 	*syntax.Declaration
-	used   bool
-	priors int // distribution statements for the whole parameter
+	used   bool // it may affect the log density
+	priors int  // densities of the whole parameter
 }
 
 type warning struct {
@@ -36,9 +36,12 @@ type findings struct {
 type checker struct {
 	*findings
 	parameters map[string]*parameter // empty in a function
-	// sources holds, for each variable, the parameters that its value may depend on.
+	// sources holds, for each variable, the parameters that its value may depend on, and anyData.
 	sources map[string][]string
 }
+
+// anyData is the source that stands for all data. It sorts before the names of parameters.
+const anyData = "#data"
 
 // Warnings returns the warnings in order of position.
 func Warnings(p *syntax.Program) (lines []string) {
@@ -53,29 +56,27 @@ func Warnings(p *syntax.Program) (lines []string) {
 			c.bounds(d)
 		}
 	}, p.Parameters)
+	walk(func(s syntax.Statement) {
+		if d, ok := s.(*syntax.Declaration); ok {
+			c.sources[d.Name] = []string{anyData}
+		}
+	}, p.Data)
 	for grown := true; grown; { // a loop may carry a dependence back to an earlier statement
 		grown = false
-		walk(func(s syntax.Statement) { grown = c.propagate(s) || grown }, p.TransformedParameters, p.Model)
+		walk(func(s syntax.Statement) { grown = c.propagate(s) || grown }, p.TransformedData, p.TransformedParameters, p.Model)
 		for f, inner := range all.functions {
 			walk(func(s syntax.Statement) { grown = inner.propagate(s) || grown }, f.Body)
 		}
 	}
 	for f, inner := range all.functions {
 		walk(inner.statement, f.Body)
+		walk(all.divisions, f.Body)
 		all.unassigned(f.Body)
 	}
 	all.unassigned(p.TransformedData, p.TransformedParameters, p.Model, p.GeneratedQuantities)
+	walk(all.divisions, p.Data, p.TransformedData, p.Parameters, p.TransformedParameters, p.Model, p.GeneratedQuantities)
 	walk(c.statement, p.Parameters, p.TransformedParameters, p.Model)
-	for name, x := range c.parameters {
-		switch {
-		case !x.used:
-			c.warn(x.Pos, "the parameter %s is not used in the log density", name)
-		case !c.hasPrior[name]:
-			c.warn(x.Pos, "the parameter %s has no prior, unless the program writes one out in target += …", name)
-		case x.priors > 1:
-			c.warn(x.Pos, "the parameter %s is on the left of %d distribution statements", name, x.priors)
-		}
-	}
+	c.uses()
 	slices.SortFunc(c.warnings, func(a, b warning) int {
 		return cmp.Or(cmp.Compare(a.at.File, b.at.File), a.at.Line-b.at.Line, a.at.Column-b.at.Column, cmp.Compare(a.text, b.text))
 	})
@@ -83,6 +84,20 @@ func Warnings(p *syntax.Program) (lines []string) {
 		lines = append(lines, w.at.Place()+": "+w.text)
 	}
 	return slices.Compact(lines)
+}
+
+// uses warns about parameters that are unused, or don't have exactly one prior.
+func (c *checker) uses() {
+	for name, x := range c.parameters {
+		switch {
+		case !x.used:
+			c.warn(x.Pos, "the parameter %s is not used in the log density", name)
+		case !c.hasPrior[name]:
+			c.warn(x.Pos, "the parameter %s has no prior, unless the program writes one out in target += …", name)
+		case x.priors > 1:
+			c.warn(x.Pos, "the parameter %s has %d priors", name, x.priors)
+		}
+	}
 }
 
 func walk(f func(syntax.Statement), blocks ...*syntax.Block) {
@@ -97,7 +112,24 @@ func (c *findings) warn(at syntax.Pos, format string, args ...any) {
 	c.warnings = append(c.warnings, warning{at, fmt.Sprintf(format, args...)})
 }
 
-// sourcesOf returns the parameters that an expression may depend on, in sorted order.
+// parametersOf returns the parameters that an expression may depend on, in sorted order.
+func (c *checker) parametersOf(e syntax.Expr) []string {
+	names := c.sourcesOf(e)
+	if len(names) > 0 && names[0] == anyData {
+		return names[1:]
+	}
+	return names
+}
+
+// soleSource returns the parameter that e depends on, if it depends on no other and on no data. Otherwise it returns nil.
+func (c *checker) soleSource(e syntax.Expr) *parameter {
+	if names := c.sourcesOf(e); len(names) == 1 {
+		return c.parameters[names[0]]
+	}
+	return nil
+}
+
+// sourcesOf returns the sources of an expression, in sorted order.
 func (c *checker) sourcesOf(e syntax.Expr) (names []string) {
 	switch e := e.(type) {
 	case *syntax.Variable:
@@ -125,7 +157,10 @@ func (c *checker) propagate(s syntax.Statement) (grown bool) {
 	case *syntax.Declaration:
 		grown = c.addSources(s.Name, c.sourcesOf(s.Value))
 	case *syntax.Assignment:
-		grown = c.addSources(variableOf(s.LHS), c.sourcesOf(s.Value))
+		assign := func(v *syntax.Variable) { grown = c.addSources(v.Name, c.sourcesOf(s.Value)) || grown }
+		eachTarget(s.LHS, assign, func(*syntax.Variable) {})
+	case *syntax.For:
+		grown = c.addSources(s.Name, c.sourcesOf(s.In))
 	case *syntax.Tilde:
 		grown = c.pass(s.UserFunc, append([]syntax.Expr{s.Variate}, s.Args...))
 	}
@@ -174,7 +209,7 @@ func variableOf(e syntax.Expr) string {
 	return ""
 }
 
-// constant returns the value of a literal with an optional sign, or NaN.
+// constant returns the value of arithmetic on literals, or NaN.
 func constant(e syntax.Expr) float64 {
 	switch e := e.(type) {
 	case *syntax.Number:
@@ -182,6 +217,19 @@ func constant(e syntax.Expr) float64 {
 	case *syntax.Unary:
 		if e.Op == "-" {
 			return -constant(e.X)
+		}
+	case *syntax.Binary:
+		switch x, y := constant(e.X), constant(e.Y); {
+		case e.Op == "+":
+			return x + y
+		case e.Op == "-":
+			return x - y
+		case e.Op == "*":
+			return x * y
+		case dividesInts(e):
+			return math.Trunc(x / y)
+		case e.Op == "/":
+			return x / y
 		}
 	}
 	return math.NaN()
@@ -196,97 +244,84 @@ func (c *checker) bounds(d *syntax.Declaration) {
 	}
 }
 
+func dividesInts(e *syntax.Binary) bool { return e.Op == "/" && e.Type().Kind == syntax.Int }
+
 func (c *checker) statement(s syntax.Statement) {
 	switch s := s.(type) {
 	case *syntax.If:
-		c.condition(s.Cond)
+		c.controlFlow("condition", s.Cond)
 	case *syntax.While:
-		c.condition(s.Cond)
+		c.controlFlow("condition", s.Cond)
+	case *syntax.For:
+		c.controlFlow("loop bound", s.From)
+		c.controlFlow("loop bound", s.To)
+	case *syntax.Declaration:
+		c.markUsed(s.Type.Lower, s.Type.Upper, s.Type.Offset, s.Type.Multiplier)
+	case *syntax.TargetIncrement:
+		c.markUsed(s.Value)
+		if _, call := s.Value.(*syntax.Call); !call && !s.Jacobian && c.soleSource(s.Value) != nil { // a prior written out
+			c.markPriors(s.Value)
+		}
 	case *syntax.Tilde:
-		if v, ok := s.Variate.(*syntax.Variable); ok && c.parameters[v.Name] != nil {
-			c.parameters[v.Name].priors++
-		}
-		if call, ok := s.Variate.(*syntax.Call); ok && !slices.Contains(linear, call.Name) && len(c.sourcesOf(call)) > 0 {
-			c.warn(s.Pos, "the left side of ~ is a function of parameters: if it is not linear, add the log Jacobian to target")
-		}
+		c.markUsed(syntax.Expressions(s)...)
+		c.variate(s.Pos, s.Variate)
 		c.density(s.Pos, s.Name, s.Variate, s.Args)
 	}
 	for _, e := range syntax.Expressions(s) {
-		c.expression(e)
+		c.expression(e, s)
 	}
 }
 
-// linear lists common functions whose Jacobian is constant.
-var linear = strings.Fields("to_vector to_row_vector to_array_1d to_matrix head tail segment row col block diagonal sum mean append_row append_col")
-
-func (c *checker) condition(e syntax.Expr) {
-	if names := c.sourcesOf(e); len(names) > 0 {
-		c.warn(e.Position(), "this condition depends on %s, which may make the log density discontinuous", strings.Join(names, ", "))
+func (c *checker) controlFlow(what string, e syntax.Expr) {
+	if names := c.parametersOf(e); len(names) > 0 {
+		c.markUsed(e)
+		c.warn(e.Position(), "this %s depends on %s, which may make the log density discontinuous", what, strings.Join(names, ", "))
 	}
 }
 
-func (c *checker) expression(e syntax.Expr) {
-	switch e := e.(type) {
-	case *syntax.Variable:
-		if x := c.parameters[e.Name]; x != nil {
-			x.used = true
-		}
-	case *syntax.Call:
-		family, suffix := library.SplitSuffix(e.Name)
-		if slices.Contains([]string{"_lpdf", "_lupdf", "_lpmf", "_lupmf"}, suffix) && len(e.Args) > 0 {
-			c.density(e.Pos, family, e.Args[0], e.Args[1:])
-		} else if strings.HasSuffix(e.Name, "_lp") { // it may give its arguments priors
+// expression checks an expression of the statement s.
+func (c *checker) expression(e syntax.Expr, s syntax.Statement) {
+	if call, ok := e.(*syntax.Call); ok {
+		family, suffix := library.SplitSuffix(call.Name)
+		switch {
+		case slices.Contains([]string{"_lpdf", "_lupdf", "_lpmf", "_lupmf"}, suffix) && len(call.Args) > 0:
+			c.density(call.Pos, family, call.Args[0], call.Args[1:])
+			if t, ok := s.(*syntax.TargetIncrement); ok && t.Value == e { // and not a component of a mixture
+				c.variate(call.Pos, call.Args[0])
+			}
+		case strings.HasSuffix(call.Name, "_lp"): // it may give its arguments priors
 			c.markPriors(e)
+			c.markUsed(e)
+		case strings.HasSuffix(call.Name, "_jacobian"):
+			c.markUsed(e)
 		}
 	}
 	for _, x := range syntax.Children(e) {
-		c.expression(x)
+		c.expression(x, s)
+	}
+}
+
+// divisions warns about the integer divisions in a statement.
+func (c *findings) divisions(s syntax.Statement) {
+	for todo := slices.Clone(syntax.Expressions(s)); len(todo) > 0; todo = append(todo[1:], syntax.Children(todo[0])...) {
+		if e, ok := todo[0].(*syntax.Binary); ok && dividesInts(e) {
+			c.warn(s.Position(), "a division of ints rounds toward zero: make one of them real, or write %%/%% if that is intended")
+		}
+	}
+}
+
+func (c *checker) markUsed(list ...syntax.Expr) {
+	for _, e := range list {
+		for _, name := range c.parametersOf(e) {
+			if x := c.parameters[name]; x != nil {
+				x.used = true
+			}
+		}
 	}
 }
 
 func (c *checker) markPriors(variate syntax.Expr) {
-	for _, name := range c.sourcesOf(variate) {
+	for _, name := range c.parametersOf(variate) {
 		c.hasPrior[name] = true
-	}
-}
-
-// density checks a distribution statement, or a call of a density.
-func (c *checker) density(at syntax.Pos, family string, variate syntax.Expr, args []syntax.Expr) {
-	c.markPriors(variate)
-	d := library.FindDistribution(family)
-	if d == nil {
-		return
-	}
-	for i, a := range args {
-		if domain := d.Violated(i, constant(a)); domain != "" {
-			c.warn(at, "argument %d of %s must be %s, but is %s", i+1, family, domain, syntax.Format(a))
-		} else if x := math.Abs(constant(a)); x > 10 || x > 0 && x < 0.1 {
-			c.warn(at, "the argument %s suggests parameters that are not on unit scale", syntax.Format(a))
-		}
-		c.constrained(at, a, d.ParameterSet(i), fmt.Sprintf("argument %d of %s", i+1, family))
-	}
-	c.constrained(at, variate, d.Support, "the variate of "+family)
-	switch prior := c.parameters[variableOf(variate)] != nil; {
-	case family == "lkj_corr":
-		c.warn(at, "lkj_corr_cholesky is faster and more stable than lkj_corr")
-	case prior && family == "uniform":
-		c.warn(at, "a uniform prior is either redundant, or cuts off values that the declaration allows")
-	case prior && (family == "gamma" || family == "inv_gamma") && constant(args[0]) == constant(args[1]) && constant(args[0]) < 1:
-		c.warn(at, "%s with equal arguments below 1 looks uninformative, but strongly affects the posterior of a scale", family)
-	}
-}
-
-// constrained warns if e is a parameter whose declaration doesn't confine it to a set.
-func (c *checker) constrained(at syntax.Pos, e syntax.Expr, set, role string) {
-	x := c.parameters[variableOf(e)]
-	if x == nil || x.Type.Constraint != "" || x.Type.Parts != nil {
-		return
-	}
-	negative := x.Type.Lower == nil || constant(x.Type.Lower) < 0
-	switch {
-	case set == library.Positive && negative:
-		c.warn(at, "%s must be positive, but %s is not declared with <lower=0>", role, x.Name)
-	case set == library.Probability && (negative || x.Type.Upper == nil || constant(x.Type.Upper) > 1):
-		c.warn(at, "%s must be a probability, but %s is not declared with <lower=0, upper=1>", role, x.Name)
 	}
 }

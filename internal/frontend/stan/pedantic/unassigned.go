@@ -1,40 +1,74 @@
 package pedantic
 
-import "github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+import (
+	"maps"
 
-// unassigned warns, once per variable, where one is read although no assignment to it can have run. The blocks run in
-// the given order. An assignment to a part of a variable, or in one branch, counts as an assignment to all of it.
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
+)
+
+// unassigned warns, once per variable, where one is read although some branch has not assigned to it. The blocks run in
+// the given order. An assignment to a part of a variable, or anywhere in a loop, counts as an assignment to all of it.
 func (c *findings) unassigned(blocks ...*syntax.Block) {
-	unset := map[string]bool{}
-	read := func(v *syntax.Variable) {
-		if unset[v.Name] {
-			c.warn(v.Pos, "%s is used before a value is assigned to it", v.Name)
-			delete(unset, v.Name)
+	a := &assignments{c, map[string]bool{}, map[string]bool{}}
+	for _, b := range blocks {
+		if b != nil {
+			syntax.Walk(b, a.statement)
 		}
 	}
-	assign := func(v *syntax.Variable) { delete(unset, v.Name) }
-	walk(func(s syntax.Statement) {
-		if a, ok := s.(*syntax.Assignment); ok {
-			eachRead(a.Value, true, read)
-			if a.Op != "" {
-				eachTarget(a.LHS, read, read)
-			}
-			eachTarget(a.LHS, assign, read)
-			return
+}
+
+// assignments is the state of a definite assignment analysis.
+type assignments struct {
+	*findings
+	unset, warned map[string]bool
+}
+
+func (a *assignments) read(v *syntax.Variable) {
+	if a.unset[v.Name] && !a.warned[v.Name] {
+		a.warn(v.Pos, "%s may be used before a value is assigned to it", v.Name)
+		a.warned[v.Name] = true
+	}
+}
+
+func (a *assignments) assign(v *syntax.Variable) { delete(a.unset, v.Name) }
+
+// statement follows a statement, and reports whether those within it are still to be followed.
+func (a *assignments) statement(s syntax.Statement) bool {
+	if s, ok := s.(*syntax.Assignment); ok {
+		eachRead(s.Value, true, a.read)
+		if s.Op != "" {
+			eachTarget(s.LHS, a.read, a.read)
 		}
-		for _, e := range syntax.Expressions(s) {
-			eachRead(e, true, read)
+		eachTarget(s.LHS, a.assign, a.read)
+		return false
+	}
+	for _, e := range syntax.Expressions(s) {
+		eachRead(e, true, a.read)
+	}
+	switch s := s.(type) {
+	case *syntax.Declaration:
+		if a.unset[s.Name], a.warned[s.Name] = true, false; s.Value != nil {
+			delete(a.unset, s.Name)
 		}
-		switch s := s.(type) {
-		case *syntax.Declaration:
-			unset[s.Name] = s.Value == nil
-		case *syntax.For:
-			delete(unset, s.Name)
-			eachInitialized(s.Body, assign)
-		case *syntax.While:
-			eachInitialized(s.Body, assign)
+	case *syntax.For:
+		delete(a.unset, s.Name)
+		eachInitialized(s.Body, a.assign)
+	case *syntax.While:
+		eachInitialized(s.Body, a.assign)
+	case *syntax.If:
+		other := &assignments{a.findings, maps.Clone(a.unset), a.warned}
+		syntax.Walk(s.Then, a.statement)
+		syntax.Walk(s.Else, other.statement)
+		maps.Copy(a.unset, other.unset)
+		return false
+	case *syntax.Return, *syntax.BreakOrContinue: // this branch doesn't reach the next statement
+		clear(a.unset)
+	case *syntax.PrintStmt:
+		if s.Keyword != "print" {
+			clear(a.unset)
 		}
-	}, blocks...)
+	}
+	return true
 }
 
 // eachInitialized calls f with the variables that an earlier iteration of a loop may have given a first value: those
