@@ -14,7 +14,7 @@ import (
 
 // recordChecks checks the draws in a run directory for prior-data conflict and unexplored tails, and records the results
 // in run.json. The plan has the model's programs, which a later reader may be unable to trace. before is the run as this
-// process found it: one that was already complete stays untouched.
+// process found it: one that was already complete stays untouched. It also reports rejections.
 func recordChecks(ctx context.Context, p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
 	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
@@ -24,6 +24,7 @@ func recordChecks(ctx context.Context, p *plan.Plan, w *store.BlockWriter, befor
 		return err
 	}
 	priors, tails := loo.CheckPriors(ctx, p.Model, p.Bundle, d), fitted.CheckTails(ctx, p, d)
+	diagnoseRejections(ctx, p, d, w)
 	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats an interrupted check of the priors
 		return err
 	}

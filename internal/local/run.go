@@ -57,12 +57,14 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 			return nil, errors.New("a stop rule needs a run directory, from which it reads the draws")
 		}
 		mem := results.NewMemory(run)
-		state, err := newSession(p, newMemoryBlocks(mem, p.Packs()), new(coordinator.Volatile), events).run(ctx, &run)
+		blocks := newMemoryBlocks(mem, p.Packs())
+		state, err := newSession(p, blocks, new(coordinator.Volatile), events).run(ctx, &run)
 		result := &Result{mem, state}
 		if err == nil {
 			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
 			mem.Run().TailCheck = fitted.CheckTails(ctx, p, mem)
 			diagnoseSolvers(p, result)
+			diagnoseRejections(ctx, p, mem, blocks)
 			mem.Run().Evidence = evidence.Estimate(p, mem)
 		}
 		return result, check.ExplainStart(p, p.Starts, *p.Config.Seed, err)

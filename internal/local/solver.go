@@ -6,7 +6,6 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -50,18 +49,6 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 		}
 	}
 	return "", nil
-}
-
-// rejectionNotes says which reject statements of a model are reached near divergent transitions, and with what text.
-func rejectionNotes(p *plan.Plan, d results.Draws) ([]string, error) {
-	if p.Model.Debugger == nil || p.Bundle.Unconstrain == nil {
-		return nil, nil
-	}
-	points, err := beyondDivergences(p, d)
-	if len(points) == 0 || err != nil {
-		return nil, err
-	}
-	return check.Rejections(p, points, "points near divergent transitions")
 }
 
 // beyondDivergences returns positions that are extrapolated from regular draws through divergent ones.
@@ -113,17 +100,12 @@ func divergentAndRegular(d results.Draws) (divergent, regular [][2]int, err erro
 	return divergent, regular, nil
 }
 
-// diagnoseSolvers passes solverNote and rejectionNotes to Config.Notice. A failure of the diagnosis does not fail the run.
+// diagnoseSolvers passes solverNote to Config.Notice. A failure of the diagnosis does not fail the run.
 func diagnoseSolvers(p *plan.Plan, r *Result) {
 	if p.Config.Notice == nil || r == nil {
 		return
 	}
 	if note, err := solverNote(p, r.Draws); err == nil && note != "" {
 		p.Config.Notice(note)
-	}
-	if notes, err := rejectionNotes(p, r.Draws); err == nil {
-		for _, note := range notes {
-			p.Config.Notice("Note: " + note)
-		}
 	}
 }

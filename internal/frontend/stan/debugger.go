@@ -28,6 +28,14 @@ func (p *Program) New(precision model.Precision, name string, data model.Data) (
 // Files returns the names of the program's files, as the limits of its while loops index them.
 func (d *Debugger) Files() []string { return d.b.source.Files() }
 
+// Rejects reports whether a reject or fatal_error may run after transformed data.
+func (d *Debugger) Rejects() bool {
+	return anyStatement(d.b.tree, func(s syntax.Statement) bool {
+		p, ok := s.(*syntax.PrintStmt)
+		return ok && p.Keyword != "print"
+	})
+}
+
 // Pedantic returns warnings like those of stanc --warn-pedantic.
 func (p *Program) Pedantic() []string { return pedantic.Warnings(p.tree) }
 

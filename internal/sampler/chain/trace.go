@@ -25,6 +25,8 @@ type traced struct {
 	tune *tensor.Func
 	// refresh traces (State, columns…) → State.
 	refresh func() (*tensor.Func, error)
+	// replay traces the program of a Replayer. It is nil if the kernel's transitions cannot be replayed.
+	replay  func() (*tensor.Func, error)
 	layout  *layout // of the chain in run
 	first   []*tensor.Array
 	windows []adapt.Window // planned warmup windows
@@ -131,6 +133,9 @@ func traceWith[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error)
 	out := &traced{
 		init: p.Init, run: p.Run, refresh: func() (*tensor.Func, error) { return spec.Refresh(p) },
 		layout: layoutOf(p, known), first: a.first, windows: a.windows,
+	}
+	if onlyPointPersists(p.Chain.State) {
+		out.replay = func() (*tensor.Func, error) { return traceReplay(spec, p.Chain.Adapt, out.layout, t.cfg.Thin) }
 	}
 	if a.tune != nil {
 		out.tune, err = spec.BetweenWith(p, "tune", a.tuneInputs, func(key rng.Key, e bundle.Env, s kernels.Located, x A, in []tensor.Value) (A, []tensor.Value) {

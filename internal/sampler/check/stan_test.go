@@ -2,6 +2,7 @@ package check_test
 
 import (
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 func stanModel(t *testing.T, text string) plan.Model {
@@ -60,17 +62,54 @@ func TestRejectTexts(t *testing.T) {
 	if _, err := check.Model(t.Context(), always, check.Config{}); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("check: %v", err)
 	}
-	var notes []string
 	cfg, seed := plan.DefaultConfig(), uint64(1)
-	cfg.Chains, cfg.Draws, cfg.Seed, cfg.Notice = 1, 200, &seed, func(line string) { notes = append(notes, line) }
+	cfg.Chains, cfg.Draws, cfg.Seed = 1, 200, &seed
 	if _, err := local.Run(t.Context(), cfg, always, nil); !strings.Contains(fmt.Sprint(err), want) {
 		t.Errorf("run: %v", err)
 	}
-	if _, err := local.Run(t.Context(), cfg, stanModel(t, fmt.Sprintf(limited, 0)), nil); err != nil {
-		t.Fatal(err)
-	}
-	if !regexp.MustCompile(`line 4 rejects \d+ of \d+ points near divergent transitions, the first with: the dose is \d`).MatchString(fmt.Sprint(notes)) {
-		t.Errorf("notes: %q", notes)
+}
+
+// TestRejectionsWhileSampling samples a normal distribution between two walls, the only causes of divergences. So the
+// counts of the two statements must add up to the divergent transitions.
+func TestRejectionsWhileSampling(t *testing.T) {
+	m := stanModel(t, `parameters { real<lower=0> x; real y; } model { x ~ lognormal(0, 3); y ~ normal(log(x), 5);
+  if (log(x) > 4) reject(log(x));
+  if (log(x) < -6) reject(log(x)); }`)
+	note := regexp.MustCompile(`line (.) rejects (\d+) of (\d+) divergent transitions.*, the first with: (.+)`)
+	for name, change := range map[string]func(*plan.Config){
+		"default":    func(*plan.Config) {},
+		"no halving": func(c *plan.Config) { c.HalveSteps, c.Thin, c.Dir = plan.No, 3, filepath.Join(t.TempDir(), "run") },
+		"packs":      func(c *plan.Config) { c.Chains, c.Batch, c.Draws = 4, 2, 100 },
+	} {
+		var notes string
+		cfg, seed := plan.DefaultConfig(), uint64(1)
+		cfg.Chains, cfg.Draws, cfg.Seed, cfg.Notice = 2, 200, &seed, func(line string) { notes += line + "\n" }
+		change(&cfg)
+		r, err := local.Run(t.Context(), cfg, m, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Draws.Close()
+		diverging, err := r.Draws.Stat("diverging", store.Sampling)
+		if err != nil {
+			t.Fatal(err)
+		}
+		want, counts := 0, map[int]int{}
+		for c := range cfg.Chains {
+			for i := 1; i < cfg.Draws; i++ {
+				want += int(diverging.At(c, i))
+			}
+		}
+		for _, m := range note.FindAllStringSubmatch(notes, -1) {
+			var line, count, of int
+			var x float64
+			if _, err := fmt.Sscan(strings.Join(m[1:], " "), &line, &count, &of, &x); err == nil && of == want && (x >= 4 || x <= -6) {
+				counts[line] = count
+			}
+		}
+		if counts[2]+counts[3] != want || counts[2] <= counts[3] || counts[3] == 0 {
+			t.Errorf("%s: %d divergent transitions, but the notes are:\n%s", name, want, notes)
+		}
 	}
 }
 

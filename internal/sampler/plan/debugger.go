@@ -13,6 +13,8 @@ type Debugger interface {
 	Files() []string
 	// Profiles returns a line for each profile block with its share of the gradient.
 	Profiles() ([]string, error)
+	// Rejects reports whether the model has a reject statement.
+	Rejects() bool
 	// Watch returns a function of the position, f64[dimension], or nil if the model neither prints nor rejects. read
 	// turns its results into the lines printed up to the first rejection, and the place and text of that rejection, which
 	// are empty if there is none. generated says whether the generated quantities run too.
