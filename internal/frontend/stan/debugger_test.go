@@ -1,7 +1,6 @@
 package stan
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -103,26 +102,5 @@ model { vector[30] y = z; int n = 0;
 	}
 	if got := d.Loops(); !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
-	}
-}
-
-// TestProfiles uses blocks whose work is in the ratio 1:3, however their loop runs.
-func TestProfiles(t *testing.T) {
-	const work = "x = sin(cos(sin(cos(sin(cos(sin(cos(sin(cos(x))))))))));"
-	blocks := `profile("one") { ` + work + ` } profile("three") { ` + work + work + ` } profile("three") { ` + work + " }"
-	for _, body := range []string{
-		"vector[100] x = z; " + blocks + " target += x;",
-		"for (i in 1:100) { real x = z[i]; " + blocks + " target += x; }",
-		"real x = z[1]; for (i in 1:100) { " + blocks + " } target += x;",
-	} {
-		_, d := debuggerOf(t, "parameters { vector[100] z; } model { "+body+` } generated quantities { profile("late") { } }`, nil)
-		lines, err := d.Profiles()
-		var one, three float64
-		if err == nil {
-			_, err = fmt.Sscanf(strings.Join(lines, " "), "one (line 1): %f%% three (line 1): %f%% late (line 1): not counted", &one, &three)
-		}
-		if err != nil || math.Abs(three-3*one) > 2 || one+three < 85 || one+three > 100 { // the sum and the loop counter take the rest
-			t.Errorf("%s: %q, %v", body, lines, err)
-		}
 	}
 }

@@ -63,9 +63,9 @@ func (*dryRunHandler) record(string, tensor.Value, bool) {}
 
 func (t *dryRunHandler) key() (rng.Key, bool) { return fixedKey(t.any, 0), true }
 
-// sumHandler is a dryRunHandler that adds up the log density.
+// sumHandler is a positionHandler that adds up the log density.
 type sumHandler struct {
-	dryRunHandler
+	positionHandler
 	sum tensor.Value
 }
 

@@ -6,13 +6,13 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
-// This file estimates the share of each profile block in a gradient. The compiler fuses operations across statements,
-// so a block has no time of its own to measure. Instead its arithmetic is counted in the traced log density, which
-// reverse mode multiplies by a small constant (Griewank and Walther 2008, "Evaluating Derivatives").
+// This file says which instructions of the log density belong to each profile block, so that package check can time
+// them. A scan is rearranged after its body is traced, so blocks inside it divide its instructions by estimated cost.
 
 // profiler records which instructions were traced inside each profile block.
 type profiler struct {
@@ -51,8 +51,10 @@ func (m *interpreter) block(s *syntax.Block, then *continuation) outcome {
 	return out
 }
 
-// Profiles returns a line for each name of a profile block, with its share of the gradient's operations.
-func (d *Debugger) Profiles() (lines []string, err error) {
+// Profiles returns the log density, without Jacobians, as a function of the position, or nil if the program has no
+// profile block. labels has the name and first place of each. shares returns the fraction of an instruction of the
+// function's body that belongs to each block.
+func (d *Debugger) Profiles(manifest *model.Manifest) (f *tensor.Func, labels []string, shares func(*tensor.Node) []float64, err error) {
 	var blocks []*syntax.Block
 	anyStatement(d.b.tree, func(s syntax.Statement) bool {
 		b, ok := s.(*syntax.Block)
@@ -62,32 +64,32 @@ func (d *Debugger) Profiles() (lines []string, err error) {
 		return false
 	})
 	if blocks == nil {
-		return nil, nil
+		return nil, nil, nil, nil
 	}
 	p := &profiler{blocks: map[string][]span{}}
-	f, err := d.b.traceDensity(func(m *interpreter) { m.profiler = p })
-	if err != nil {
-		return nil, err
+	if f, err = d.b.traceDensity(manifest, p); err != nil {
+		return nil, nil, nil, err
 	}
-	nodes := differentiated(f.Body)
+	var each []func(*tensor.Node, bool) float64
 	for _, b := range blocks {
-		share := "not counted: it is outside the log density, or inside a solver or a loop of unknown length"
-		if spans := p.blocks[b.Profile]; spans != nil {
-			share = fmt.Sprintf("%.0f%%", 100*p.share(nodes, spans))
-		}
-		lines = append(lines, fmt.Sprintf("%s (%s): %s", b.Profile, b.Place(), share))
+		labels, each = append(labels, fmt.Sprintf("%s (%s)", b.Profile, b.Place())), append(each, p.shareOf(p.blocks[b.Profile]))
 	}
-	return lines, nil
+	return f, labels, func(n *tensor.Node) (out []float64) {
+		for _, share := range each {
+			out = append(out, share(n, true))
+		}
+		return out
+	}, nil
 }
 
-// traceDensity traces the log density, without Jacobians, as a function of one placeholder for all parameters. prepare
-// configures the interpreter.
-func (b *boundProgram) traceDensity(prepare func(*interpreter)) (*tensor.Func, error) {
+// traceDensity traces the log density under a profiler.
+func (b *boundProgram) traceDensity(manifest *model.Manifest, p *profiler) (*tensor.Func, error) {
 	var problem error
-	f, err := tensor.Trace("stan", tensor.F64, []tensor.Param{{Name: "any", DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
-		h := &sumHandler{dryRunHandler{in[0]}, tensor.In(in[0], 0.0)}
-		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0]})
-		prepare(m)
+	params := []tensor.Param{{Name: "position", DType: tensor.F64, Shape: []int{manifest.Dimension}}}
+	f, err := tensor.Trace("stan", tensor.F64, params, func(in []tensor.Value) []tensor.Value {
+		h := &sumHandler{positionHandler{dryRunHandler{in[0].Sum()}, in[0], manifest}, tensor.In(in[0], 0.0)}
+		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: h.any})
+		m.profiler = p
 		problem = m.catch(func() {
 			m.logDensity(b, h)
 			m.emitSites(b, h)
@@ -100,71 +102,105 @@ func (b *boundProgram) traceDensity(prepare func(*interpreter)) (*tensor.Func, e
 	return f, err
 }
 
-// share returns the fraction of the operations of nodes that were traced within the spans.
-func (p *profiler) share(nodes []*tensor.Node, spans []span) float64 {
-	inScans := make([]float64, len(p.scans))
-	for i, s := range p.scans {
-		inScans[i] = (&profiler{scans: p.scans[:i]}).share(s.body.Nodes, spans)
-	}
-	inside, total := 0.0, 0.0
-	for _, n := range nodes {
-		count := operations(n)
-		total += count
+// shareOf returns a function for the fraction of an instruction that was traced within the spans. alone says that no
+// enclosing loop vectorises the instruction.
+func (p *profiler) shareOf(spans []span) (share func(n *tensor.Node, alone bool) float64) {
+	known := map[int]float64{} // by scan
+	return func(n *tensor.Node, alone bool) float64 {
 		if slices.ContainsFunc(spans, func(s span) bool { return s.has(n) }) {
-			inside += count
-		} else if i := slices.IndexFunc(p.scans, func(s copiedScan) bool { return s.has(n) }); i >= 0 {
-			inside += count * inScans[i]
+			return 1
 		}
-	}
-	return inside / max(total, 1)
-}
-
-// differentiated returns the instructions of a function's body that depend on its parameter and that its result needs.
-func differentiated(body *tensor.Region) (nodes []*tensor.Node) {
-	operands := func(n *tensor.Node) []tensor.Value {
-		in := slices.Clone(n.In)
-		for _, r := range n.Regions {
-			in = append(in, r.Captures()...)
+		i := slices.IndexFunc(p.scans, func(s copiedScan) bool { return s.has(n) })
+		if _, ok := known[i]; ok || i < 0 {
+			return known[i]
 		}
-		return in
-	}
-	varies := map[*tensor.Node]bool{body.Params[0].Node(): true}
-	for _, n := range body.Nodes {
-		varies[n] = slices.ContainsFunc(operands(n), func(v tensor.Value) bool { return varies[v.Node()] })
-	}
-	needed := map[*tensor.Node]bool{body.Results[0].Node(): true}
-	for _, n := range slices.Backward(body.Nodes) {
-		if needed[n] && varies[n] {
-			nodes = append(nodes, n)
-			for _, v := range operands(n) {
-				needed[v.Node()] = true
+		body := p.scans[i].body
+		carries := len(body.Params) - 1
+		varying, recurrent := between(body, body.Params, body.Results), between(body, body.Params[:carries], body.Results[:carries])
+		inside, total := 0.0, 0.0
+		for _, n := range body.Nodes {
+			if varying[n] { // the others are hoisted or removed
+				c := estimate(n, alone && recurrent[n])
+				inside, total = inside+c*share(n, alone && recurrent[n]), total+c
 			}
 		}
+		known[i] = inside / max(total, 1)
+		return known[i]
 	}
-	return nodes
 }
 
-// operations counts the operations on single elements of an instruction and its regions. A loop of unknown length
-// counts as one iteration.
-func operations(n *tensor.Node) float64 {
-	switch {
-	case n.Op == tensor.OpReshape, n.Op == tensor.OpBroadcast, n.Op == tensor.OpSlice, n.Op == tensor.OpStopGradient:
-		return 0
-	case n.Op == tensor.OpTake, n.Op == tensor.OpDynamicSlice: // these don't touch the rest of the array
-		return float64(tensor.NumElements(n.Shape))
-	case n.Op == tensor.OpDynamicUpdate:
-		return float64(tensor.NumElements(n.In[1].Shape()))
-	case !n.Op.HasRegions():
-		return cost.Of(n)
+// between returns the instructions of a region that lie on a path from some of its values to others.
+func between(r *tensor.Region, from, to []tensor.Value) map[*tensor.Node]bool {
+	reached, needed := map[*tensor.Node]bool{}, map[*tensor.Node]bool{}
+	for _, v := range from {
+		reached[v.Node()] = true
 	}
-	sum := 0.0
-	for _, r := range n.Regions {
-		for _, inner := range r.Nodes {
-			sum += operations(inner)
+	operands := make([][]tensor.Value, len(r.Nodes))
+	for i, n := range r.Nodes {
+		operands[i] = slices.Clone(n.In)
+		for _, inner := range n.Regions {
+			operands[i] = append(operands[i], inner.Captures()...)
+		}
+		reached[n] = slices.ContainsFunc(operands[i], func(v tensor.Value) bool { return reached[v.Node()] })
+	}
+	need := func(list []tensor.Value) {
+		for _, v := range list {
+			needed[v.Node()] = reached[v.Node()]
 		}
 	}
-	if n.Op == tensor.OpScan {
-		sum *= float64(n.Attr.Length)
+	need(to)
+	for i, n := range slices.Backward(r.Nodes) {
+		if needed[n] {
+			need(operands[i])
+		}
+	}
+	return needed
+}
+
+// Rough costs of an operation with its derivative, relative to an addition.
+const (
+	divisionCost       = 4
+	transcendentalCost = 20 // the terms of a polynomial of pkg/tensor/expand, and its range reduction
+	assumedIterations  = 30 // of a solver or a loop of unknown length
+	latency            = 16 // elements that cost no more than one in a recurrence: 4 in a register, for 4 cycles
+)
+
+// estimate returns the cost of an instruction with its regions. See shareOf for alone.
+func estimate(n *tensor.Node, alone bool) float64 {
+	elements := cost.Of(n)
+	switch n.Op {
+	case tensor.OpConst, tensor.OpGet, tensor.OpReshape, tensor.OpBroadcast, tensor.OpSlice, tensor.OpStopGradient:
+		return 0
+	case tensor.OpTake, tensor.OpDynamicSlice: // these don't touch the rest of the array
+		return float64(tensor.NumElements(n.Shape))
+	case tensor.OpDynamicUpdate:
+		return float64(n.In[1].Size())
+	case tensor.OpScatter, tensor.OpScatterAdd:
+		return float64(n.In[2].Size())
+	case tensor.OpScan:
+		return float64(n.Attr.Length) * estimateRegions(n, alone)
+	case tensor.OpWhile:
+		return assumedIterations * estimateRegions(n, alone)
+	case tensor.OpCond, tensor.OpCall:
+		return estimateRegions(n, alone)
+	}
+	if alone {
+		elements = max(elements, latency)
+	}
+	switch {
+	case n.Op >= tensor.OpExp && n.Op <= tensor.OpSoftplus, n.Op == tensor.OpPow, n.Op == tensor.OpAtan2, n.Op == tensor.OpLogAddExp:
+		return transcendentalCost * elements
+	case n.Op == tensor.OpDiv, n.Op == tensor.OpSqrt, n.Op == tensor.OpRsqrt:
+		return divisionCost * elements
+	}
+	return elements
+}
+
+func estimateRegions(n *tensor.Node, alone bool) (sum float64) {
+	for _, r := range n.Regions {
+		for _, inner := range r.Nodes {
+			sum += estimate(inner, alone)
+		}
 	}
 	return sum
 }

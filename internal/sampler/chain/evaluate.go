@@ -2,6 +2,7 @@ package chain
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -67,6 +68,17 @@ func (e *Evaluator) Run() error {
 		}
 	}
 	return nil
+}
+
+// Time returns how long the given number of runs take, without reading their results.
+func (e *Evaluator) Time(runs int) (time.Duration, error) {
+	began := time.Now()
+	for range runs {
+		if err := e.session.Run(); err != nil {
+			return 0, fmt.Errorf("%s: %w", e.f.Name, err)
+		}
+	}
+	return time.Since(began), nil
 }
 
 // Results returns the results of the last Run.

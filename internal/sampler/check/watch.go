@@ -143,11 +143,13 @@ func (k *checker) sections(seed uint64, started bool) (all []Section, err error)
 		return nil, nil
 	}
 	if started {
-		profiles, err := d.Profiles()
-		if err != nil {
+		profiles, err := k.profiles()
+		if err != nil && k.ctx.Err() != nil {
 			return nil, err
+		} else if err != nil { // the model itself runs
+			profiles = []string{"not measured: " + err.Error()}
 		}
-		all = []Section{{"Loops", d.Loops()}, {"Profile blocks, by their share of the gradient's operations", profiles}}
+		all = []Section{{"Loops", d.Loops()}, {"Profile blocks, by their share of the gradient's time", profiles}}
 		at, err := outputsAt(k.plan, [][]float64{k.position}, true)
 		if err != nil {
 			return nil, err

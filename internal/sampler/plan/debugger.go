@@ -11,8 +11,9 @@ type Debugger interface {
 	Loops() []string
 	// Files returns the names of the source files, indexed as in cost.SourceLimit. The main file's is "".
 	Files() []string
-	// Profiles returns a line for each profile block with its share of the gradient.
-	Profiles() ([]string, error)
+	// Profiles returns the log density as a function of the position, f64[dimension], or nil if the model has no profile
+	// block. shares returns the fraction of an instruction of its body that belongs to each of the labelled blocks.
+	Profiles(m *model.Manifest) (f *tensor.Func, labels []string, shares func(*tensor.Node) []float64, err error)
 	// Rejects reports whether the model has a reject statement.
 	Rejects() bool
 	// Watch returns a function of the position, f64[dimension], or nil if the model neither prints nor rejects. read

@@ -1,0 +1,180 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/grad"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+)
+
+// This file times profile blocks. The compiler fuses operations across statements, so a block has no start and end in
+// the sampler's gradient. Instead its forward and reverse pass are compiled on their own, and run on the values that
+// reach the block at the initial point.
+
+// Programs are timed in turn, and each keeps its best time, which other processes disturb least.
+const (
+	timingRounds = 50
+	timingBatch  = 200 * time.Microsecond // long for the clock, short for the scheduler
+	timingBudget = time.Second            // after which two rounds suffice
+)
+
+// profiles returns a line for each profile block with its share of the gradient's time, and one for the total.
+func (k *checker) profiles() ([]string, error) {
+	f, labels, shares, err := k.model.Debugger.Profiles(&k.bundle.Manifest)
+	if f == nil || err != nil {
+		return nil, err
+	}
+	c := newPartition(f, shares)
+	programs, err := k.partPrograms(c)
+	if err != nil {
+		return nil, err
+	}
+	whole := boundFunc{k.plan.Run.LogDensity, [][]byte{k.bytes(k.position)}}
+	for _, column := range k.plan.Run.Columns {
+		whole.in = append(whole.in, column.Bytes)
+	}
+	seconds, err := k.time(append(programs, whole))
+	if err != nil {
+		return nil, err
+	}
+	return profileLines(labels, c.parts, seconds), nil
+}
+
+// profileLines formats the seconds of each part, which those of the whole gradient follow.
+func profileLines(labels []string, parts []*part, seconds []float64) (lines []string) {
+	total := 0.0
+	for i := range parts {
+		total += seconds[i]
+	}
+	for b, label := range labels {
+		sum, estimated := 0.0, ""
+		for i, p := range parts {
+			if sum += p.shares[b] * seconds[i]; p.shares[b] > 0 && p.shares[b] < 1 {
+				estimated = ", estimated from the time of its loop"
+			}
+		}
+		text := fmt.Sprintf("%.0f%%, %s%s", 100*sum/total, formatSeconds(sum), estimated)
+		if sum == 0 {
+			text = "not timed: it adds nothing to the gradient, or is inside a solver or a loop of unknown length"
+		}
+		lines = append(lines, label+": "+text)
+	}
+	return append(lines, fmt.Sprintf("the gradient takes %s in parts, and %s as a run compiles it", formatSeconds(total), formatSeconds(seconds[len(parts)])))
+}
+
+func formatSeconds(s float64) string {
+	for _, unit := range []string{"s", "ms", "µs"} {
+		if s >= 0.9995 {
+			return fmt.Sprintf("%.3g %s", s, unit)
+		}
+		s *= 1000
+	}
+	return fmt.Sprintf("%.0f ns", s)
+}
+
+// boundFunc is a program with its arguments.
+type boundFunc struct {
+	f  *tensor.Func
+	in [][]byte
+}
+
+// partPrograms returns the gradient of each part, at the initial point.
+func (k *checker) partPrograms(c *partition) (programs []boundFunc, err error) {
+	if len(c.parts) == 0 {
+		return nil, nil
+	}
+	recorder, err := c.recorder()
+	if err != nil {
+		return nil, err
+	}
+	recorded, err := chain.Evaluate(k.engine, recorder, [][]byte{engine.Bytes(tensor.ArrayOf(tensor.F64, c.f.In[0].Shape, k.position))})
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range c.parts {
+		in := recorded[:len(p.inputs)]
+		recorded = recorded[len(in):]
+		f, wrt, err := c.objective(p)
+		if err != nil {
+			return nil, err
+		}
+		if len(k.plan.Run.Sums) > 0 {
+			f, wrt, in = withStatistics(f, wrt, in)
+		}
+		var g boundFunc
+		if g.f, err = grad.ValueAndGrad(f, wrt...); err != nil {
+			return nil, err
+		}
+		for _, a := range in {
+			g.in = append(g.in, engine.Bytes(a))
+		}
+		programs = append(programs, g)
+	}
+	return programs, nil
+}
+
+// withStatistics returns an objective, its variables and its arguments with sufficient statistics, or else as they are.
+// Package reduce takes the variables as one vector, before the data.
+func withStatistics(f *tensor.Func, wrt []int, in []*tensor.Array) (*tensor.Func, []int, []*tensor.Array) {
+	var x []float64
+	for _, i := range wrt {
+		x = append(x, in[i].Float64s()...)
+	}
+	params := append([]tensor.Param{{Name: "position", DType: f.Float, Shape: []int{len(x)}}}, f.In...)
+	args := append([]*tensor.Array{tensor.ArrayOf(f.Float, params[0].Shape, x)}, in...)
+	packed, err := tensor.Trace(f.Name, f.Float, params, func(v []tensor.Value) []tensor.Value {
+		own, at := slices.Clone(v[1:]), 0
+		for _, i := range wrt {
+			own[i], at = v[0].Slice(0, at, at+own[i].Size()).Reshape(own[i].Shape()...), at+own[i].Size()
+		}
+		return f.ApplyWith(nil, own...)
+	})
+	if err != nil {
+		return f, wrt, in
+	}
+	r, err := reduce.Run(packed, func(i int) *tensor.Array { return args[i] })
+	if r == nil || err != nil {
+		return f, wrt, in
+	}
+	return r.Func, []int{0}, append(args, r.Data...)
+}
+
+// time returns the seconds of one run of each program.
+func (k *checker) time(programs []boundFunc) (seconds []float64, err error) {
+	var loaded []*chain.Evaluator
+	for _, p := range programs {
+		e, err := chain.NewEvaluator(k.engine, p.f)
+		if err != nil {
+			return nil, err
+		}
+		defer e.Close()
+		for i, b := range p.in {
+			err = errors.Join(err, e.Put(i, b))
+		}
+		if loaded = append(loaded, e); err != nil {
+			return nil, err
+		}
+	}
+	seconds, runs := slices.Repeat([]float64{math.Inf(1)}, len(loaded)), slices.Repeat([]int{1}, len(loaded))
+	for round, began := 0, time.Now(); round < 2 || round < timingRounds && time.Since(began) < timingBudget; round++ {
+		for i, e := range loaded {
+			took, err := e.Time(runs[i])
+			for ; took < timingBatch && err == nil; took, err = e.Time(runs[i]) {
+				runs[i] *= 2
+			}
+			if err = errors.Join(err, context.Cause(k.ctx)); err != nil {
+				return nil, err
+			}
+			seconds[i] = min(seconds[i], took.Seconds()/float64(runs[i]))
+		}
+	}
+	return seconds, nil
+}
