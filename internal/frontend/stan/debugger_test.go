@@ -72,6 +72,7 @@ func TestPrintInLoops(t *testing.T) {
 	for _, body := range []string{
 		`y[t] = a * y[t - 1] + 1; if (t % 3 == 0) print(t, ": ", y[t], a); if (y[t] > 1.9999) reject("at ", t, (y[t], t));`,
 		`y[t] = a * t; if (t % 2 == 0) { print("even ", t); continue; } for (k in 1:(t % 3)) print(y[t], " ", k);`,
+		`y[t] = a * t; for (k in 1:(3 + t % 4)) { print(t, " ", k, " ", y[t]); if (y[t] * k > 40) reject(k); } if (y[t] > 8) reject(t);`,
 	} {
 		text := "parameters { real a; } model { vector[20] y; y[1] = a; for (t in 2:20) { " + body + " } target += y; }"
 		forceUnroll = false
@@ -102,5 +103,18 @@ model { vector[30] y = z; int n = 0;
 	}
 	if got := d.Loops(); !slices.Equal(got, want) {
 		t.Errorf("got\n%s", strings.Join(got, "\n"))
+	}
+}
+
+func TestPrintedBeforeError(t *testing.T) {
+	const body = `{ vector[2] x; print(x, negative_infinity(), " ", positive_infinity()); x[3] = 1; }`
+	for _, text := range []string{"transformed data " + body + " parameters { real a; }", "parameters { real a; } model " + body} {
+		p, err := Read(text, nil)
+		if err == nil {
+			_, _, err = p.New(model.F64, "m", nil)
+		}
+		if err == nil || !strings.HasSuffix(err.Error(), "^\nLast printed:\n  [nan,nan]-inf inf") {
+			t.Errorf("%s: %v", text, err)
+		}
 	}
 }

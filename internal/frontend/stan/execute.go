@@ -55,6 +55,8 @@ func (m *interpreter) transformed(b *boundProgram) {
 	}
 }
 
+const noParameters = "this program has no parameters, and none__ stands for them: drey predict draws its generated quantities"
+
 // addDummyParameter gives the sampler something to sample in a program that has no parameters and only simulates.
 func (m *interpreter) addDummyParameter(b *boundProgram, h handler) {
 	if len(b.random) == 0 {
@@ -62,7 +64,7 @@ func (m *interpreter) addDummyParameter(b *boundProgram, h handler) {
 	}
 	m.state.Trace = h.latent("none__", dist.Real, nil, nil)
 	h.factor("none__ is standard normal", m.state.Trace.Square().Mul(-0.5))
-	m.printed = append(m.printed, "this program has no parameters, and none__ stands for them: drey predict draws its generated quantities")
+	m.printed = append(m.printed, noParameters)
 }
 
 // parameter declares a parameter and gets its value from the handler.

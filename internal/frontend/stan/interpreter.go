@@ -72,15 +72,17 @@ func (m *interpreter) catch(f func()) (err error) {
 		if r == nil {
 			return
 		}
-		if e, ok := r.(*syntax.Error); ok {
-			err = e
-			return
-		}
 		message, ok := panicMessage(r)
 		if !ok {
 			panic(r)
 		}
-		err = &syntax.Error{Pos: m.pos, Message: message, Limit: exceedsLimit(r)}
+		e, ok := r.(*syntax.Error)
+		if !ok {
+			e = &syntax.Error{Pos: m.pos, Message: message, Limit: exceedsLimit(r)}
+		}
+		if err = e; len(e.Printed) == 0 {
+			e.Printed = m.lastPrinted()
+		}
 	}()
 	f()
 	return nil

@@ -12,6 +12,12 @@ import (
 // This file runs print, reject and fatal_error. A compiled program can't print, so only known values are shown here.
 // The others are shown by a separate program: see watch.go.
 
+// Notes that follow the place of a print whose values depend on parameters.
+const (
+	printOnlyInCheck = ": this print is shown only by drey check"
+	printHidden      = ": this print is not shown inside a solver or a loop of varying length: print its results instead"
+)
+
 // printStmt runs print, reject or fatal_error.
 func (m *interpreter) printStmt(s *syntax.PrintStmt) {
 	var args []*values.Value
@@ -25,14 +31,28 @@ func (m *interpreter) printStmt(s *syntax.PrintStmt) {
 	case s.Keyword == "print" && !conditional && values.AllKnown(args):
 		m.printed = append(m.printed, formatMessage(s, args, formatKnown))
 	case s.Keyword == "print":
-		if note := s.Place() + ": this print is shown only by drey check"; !slices.Contains(m.printed, note) {
+		note := s.Place() + printOnlyInCheck
+		if m.opaque > 0 {
+			note = s.Place() + printHidden
+		}
+		if !slices.Contains(m.printed, note) {
 			m.printed = append(m.printed, note)
 		}
 	case conditional: // the density is 0 for the parameters that lead here
 		m.addTerm(&term{pos: s.Pos, reason: s.Keyword, value: values.Real(logZero)})
+	case !values.AllKnown(args):
+		panic(syntax.Errorf(s.Pos, "the program rejects all values of its parameters: %s", formatMessage(s, args, formatKnown)))
 	default:
 		panic(syntax.Errorf(s.Pos, "the program rejects its data: %s", formatMessage(s, args, formatKnown)))
 	}
+}
+
+// lastPrinted returns the last lines that the program has printed, to be shown with an error.
+func (m *interpreter) lastPrinted() []string {
+	lines := slices.DeleteFunc(slices.Clone(m.printed), func(line string) bool {
+		return strings.HasSuffix(line, printOnlyInCheck) || strings.HasSuffix(line, printHidden) || line == noParameters
+	})
+	return lines[max(0, len(lines)-maxShown):]
 }
 
 // formatMessage returns the text of a statement. args holds the values of its arguments other than string literals.
@@ -87,8 +107,12 @@ func formatValue(v *values.Value, at []int, numbers func(*values.Value) []float6
 	for k, i := range at {
 		offset = offset*v.Shape[k] + i
 	}
-	if v.Type.Kind == syntax.Int {
-		return strconv.FormatFloat(numbers(v)[offset], 'f', -1, 64)
+	switch x := numbers(v)[offset]; {
+	case x-x != 0: // nan, inf or -inf
+		return strings.ToLower(strings.TrimPrefix(strconv.FormatFloat(x, 'g', 6, 64), "+"))
+	case v.Type.Kind == syntax.Int:
+		return strconv.FormatFloat(x, 'f', -1, 64)
+	default:
+		return strconv.FormatFloat(x, 'g', 6, 64)
 	}
-	return strconv.FormatFloat(numbers(v)[offset], 'g', 6, 64)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sort"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/library"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -174,20 +175,20 @@ func (t *transcript) read(results []*tensor.Array) (printed []string, place, tex
 		}
 		return known.Lane(lane)
 	}
-	all := t.executions(numbers)
+	prints, count, rejection := t.executions(numbers)
 	format := func(e execution) string {
 		return formatMessage(e.PrintStmt, e.args, func(v *values.Value) string {
 			return formatValue(v, nil, func(leaf *values.Value) []float64 { return numbers(leaf, e.lane) })
 		})
 	}
-	if i := slices.IndexFunc(all, func(e execution) bool { return e.Keyword != "print" }); i >= 0 {
-		place, text, all = all[i].Place(), format(all[i]), all[:i]
+	if rejection != nil {
+		place, text = rejection.Place(), format(*rejection)
 	}
-	for _, e := range all[:min(len(all), maxPrinted)] {
+	for _, e := range prints {
 		printed = append(printed, format(e))
 	}
-	if len(all) > maxPrinted {
-		printed = append(printed, fmt.Sprintf("(%d more lines)", len(all)-maxPrinted))
+	if count > len(prints) {
+		printed = append(printed, fmt.Sprintf("(%d more lines)", count-len(prints)))
 	}
 	return printed, place, text
 }
@@ -199,15 +200,31 @@ type execution struct {
 	key  []int
 }
 
-// executions returns the calls that were reached, in program order.
-func (t *transcript) executions(numbers func(v *values.Value, lane int) []float64) (all []execution) {
+// executions returns the first maxPrinted of the count prints that precede the first rejection, in program order, and that
+// rejection, if there is one. The lanes of each call are in program order already.
+func (t *transcript) executions(numbers func(v *values.Value, lane int) []float64) (prints []execution, count int, rejection *execution) {
+	before := func(c *printCall) int { // the number of lanes that precede the rejection
+		return sort.Search(c.lanes, func(lane int) bool { return rejection != nil && slices.Compare(c.order(lane), rejection.key) >= 0 })
+	}
 	for _, c := range t.calls {
-		for lane := range c.lanes {
+		for lane, end := 0, before(c); lane < end && c.Keyword != "print"; lane++ {
 			if numbers(c.reached, lane)[0] != 0 {
-				all = append(all, execution{c, lane, c.order(lane)})
+				rejection = &execution{c, lane, c.order(lane)}
+				break
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b execution) int { return slices.Compare(a.key, b.key) })
-	return all
+	for _, c := range t.calls {
+		earlier := count
+		for lane, end := 0, before(c); lane < end && c.Keyword == "print"; lane++ {
+			if numbers(c.reached, lane)[0] == 0 {
+				continue
+			}
+			if count++; count-earlier <= maxPrinted {
+				prints = append(prints, execution{c, lane, c.order(lane)})
+			}
+		}
+	}
+	slices.SortFunc(prints, func(a, b execution) int { return slices.Compare(a.key, b.key) })
+	return prints[:min(len(prints), maxPrinted)], count, rejection
 }

@@ -21,6 +21,8 @@ type Error struct {
 	Remedy  error  // follows Message, for front ends that can apply it; may be nil
 	Text    string // the source line, or "" if unknown
 	Limit   bool   // the program exceeds a limit; the message is one line, without the source
+	// Printed holds the last lines that the program printed before the error. They follow the source line.
+	Printed []string
 }
 
 // Errorf returns an Error.
@@ -53,7 +55,11 @@ func (e *Error) Error() string {
 		}
 		under.WriteRune(c)
 	}
-	return fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, text, number, string(line), strings.Repeat(" ", len(number)), under.String())
+	text = fmt.Sprintf("%s: %s\n  %s | %s\n  %s | %s^", where, text, number, string(line), strings.Repeat(" ", len(number)), under.String())
+	if len(e.Printed) > 0 {
+		text += "\nLast printed:\n  " + strings.Join(e.Printed, "\n  ")
+	}
+	return text
 }
 
 // excerpt shortens a very long line to the part around an offset. It also returns the offset in that part.
