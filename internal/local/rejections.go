@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -15,73 +16,106 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// This file counts the divergent transitions that each reject statement of a model has caused, by replaying them.
+// This file counts the divergent transitions that each reject statement of a model has caused, by replaying them, and
+// the draws whose generated quantities it has rejected.
 
-// Limits on the transitions that are replayed.
+// Limits on the draws that are examined.
 const (
-	maxReplays     = 200     // a twentieth of the draws of a default run
-	replayElements = 1 << 24 // of all their positions
+	maxExamined      = 200     // a twentieth of the draws of a default run
+	examinedElements = 1 << 24 // of all their positions
 )
 
-// diagnoseRejections passes rejectionNotes to Config.Notice. A failure of the diagnosis does not fail the run.
+// diagnoseRejections passes rejectionNotes and generatedNotes to Config.Notice. A failure does not fail the run.
 func diagnoseRejections(ctx context.Context, p *plan.Plan, d results.Draws, blocks blockStore) {
 	if p.Config.Notice == nil || p.Model.Debugger == nil || p.Bundle.Unconstrain == nil || !p.Model.Debugger.Rejects() {
 		return
 	}
 	_ = chain.Guard(func() error {
 		notes, err := rejectionNotes(ctx, p, d, blocks)
-		for _, note := range notes {
+		more, other := generatedNotes(p, d)
+		for _, note := range append(notes, more...) {
 			p.Config.Notice("Note: " + note)
 		}
-		return err
+		return errors.Join(err, other)
 	})
 }
 
 // rejectionNotes says how many divergent transitions each reject statement has ended, and with what text. Where they
 // cannot be replayed, it tries points near them.
 func rejectionNotes(ctx context.Context, p *plan.Plan, d results.Draws, blocks blockStore) ([]string, error) {
-	chosen, all, err := divergentDraws(d, min(maxReplays, 1+replayElements/p.Bundle.Manifest.Dimension))
+	diverging, err := d.Stat("diverging", store.Sampling)
+	if err != nil {
+		return nil, err
+	}
+	chosen, all, err := chooseDraws(p, diverging, 1, func(x float64) bool { return x != 0 }) // draw 0 has no stored predecessor
 	if all == 0 || err != nil {
 		return nil, err
 	}
 	points, err := replay(ctx, p, d, blocks, chosen)
-	what := "divergent transitions"
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return nil, nil
-	case len(points) == 0 || err != nil:
-		what = "points near " + what
+	}
+	what := "divergent transitions" + examined(len(points), all)
+	if len(points) == 0 || err != nil {
+		what = "points near divergent transitions"
 		if points, err = beyondDivergences(p, d); err != nil {
 			return nil, err
 		}
-	case len(points) < all:
-		what += fmt.Sprintf(" examined (of %d)", all)
 	}
-	return check.Rejections(p, points, what)
+	return check.Rejections(p, points, what, false)
 }
 
-// divergentDraws counts the divergent draws, and chooses up to limit evenly spaced ones, each as chain and index.
-// A chain's first draw is never chosen, since the position before it is unknown.
-func divergentDraws(d results.Draws, limit int) (chosen [][2]int, all int, err error) {
-	stat, err := d.Stat("diverging", store.Sampling)
-	if err != nil {
-		return nil, 0, err
+func examined(some, all int) string {
+	if some == all {
+		return ""
 	}
-	chains, err := stat.Element(0)
-	var later [][2]int
+	return fmt.Sprintf(" examined (of %d)", all)
+}
+
+// generatedNotes says which reject statements have made the stored generated quantities NaN. They come last among the
+// sites, and a rejection concerns all of them.
+func generatedNotes(p *plan.Plan, d results.Draws) (notes []string, err error) {
+	sites := p.Bundle.Manifest.Kept()
+	last, err := d.Site(sites[len(sites)-1].Name, store.Sampling)
+	if err != nil {
+		return nil, err
+	}
+	chosen, all, err := chooseDraws(p, last, 0, math.IsNaN)
+	if all == 0 || err != nil {
+		return nil, err
+	}
+	positions, err := fitted.NewPositions(p, d)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, positions.Close()) }()
+	points := make([][]float64, len(chosen))
+	for i, at := range chosen {
+		if points[i], err = positions.At(at[0], at[1]); err != nil {
+			return nil, err
+		}
+	}
+	return check.Rejections(p, points, "draws with NaN generated quantities"+examined(len(points), all), true)
+}
+
+// chooseDraws counts the draws whose first element in a passes a test. It chooses evenly spaced ones among those from
+// the given index on, each as chain and index.
+func chooseDraws(p *plan.Plan, a results.Array, from int, test func(float64) bool) (chosen [][2]int, all int, err error) {
+	chains, err := a.Element(0)
+	var eligible [][2]int
 	for c, draws := range chains {
-		for i, diverged := range draws {
-			if diverged == 0 {
+		for i, x := range draws {
+			if !test(x) {
 				continue
 			}
-			if all++; i > 0 {
-				later = append(later, [2]int{c, i})
+			if all++; i >= from {
+				eligible = append(eligible, [2]int{c, i})
 			}
 		}
 	}
-	n := min(len(later), limit)
+	n := min(len(eligible), maxExamined, 1+examinedElements/p.Bundle.Manifest.Dimension)
 	for i := range n {
-		chosen = append(chosen, later[i*len(later)/n])
+		chosen = append(chosen, eligible[i*len(eligible)/n])
 	}
 	return chosen, all, err
 }

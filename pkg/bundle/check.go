@@ -3,6 +3,7 @@ package bundle
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -98,11 +99,28 @@ func (b *Bundle) NonFinite(results []*tensor.Array) string {
 	for i, out := range b.SiteLogDensity.Out {
 		for e, x := range results[i].Float64s() {
 			if math.IsNaN(x) || math.IsInf(x, 0) {
-				return fmt.Sprintf("%s = %v%s", dataset.ElementName(out.Name, out.Shape, e), x, b.cause(out.Name, x))
+				return b.describeTerm(out, e, x)
 			}
 		}
 	}
 	return ""
+}
+
+// describeTerm describes the element with a row-major index of a result of SiteLogDensity, whose value x is not finite.
+func (b *Bundle) describeTerm(out tensor.Param, index int, x float64) string {
+	name := dataset.ElementName(out.Name, out.Shape, index)
+	fromOne := !slices.ContainsFunc(b.Manifest.Sites, func(s SiteInfo) bool { return !s.FromOne }) // as in a Stan program
+	switch {
+	case fromOne && strings.Contains(out.Name, ": "): // a check, named for its line and what is wrong
+		return out.Name
+	case fromOne && len(out.Shape) > 0:
+		indices := make([]string, len(out.Shape))
+		for axis, n := range slices.Backward(out.Shape) {
+			indices[axis], index = fmt.Sprint(1+index%n), index/n
+		}
+		name = out.Name + "[" + strings.Join(indices, ",") + "]"
+	}
+	return fmt.Sprintf("%s = %v%s", name, x, b.cause(out.Name, x))
 }
 
 // cause returns the likely reason why a site's log density is x.
@@ -124,7 +142,7 @@ func (b *Bundle) cause(site string, x float64) string {
 	if !random {
 		return ""
 	}
-	remedy := "the exponential function, Exp() in Go, makes a scale or a rate positive"
+	remedy := "a lower bound or the exponential function makes a scale or a rate positive"
 	switch {
 	case strings.HasPrefix(s.Distribution, "Multivariate"):
 		remedy = "a covariance is positive definite, which a little more on its diagonal can make it"

@@ -222,7 +222,7 @@ func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 	if why != "" {
 		return fmt.Errorf("chain %d: the log density or its gradient is not finite at %s %s (position %s)", c.index, tried, why, p.describePosition(position))
 	}
-	return message.Errorf("chain %d: the log density or its gradient is not finite at %s %s (position %s): check the data and the priors of this site, or start elsewhere: --init feasible, --init prior, or a file of values",
+	return message.Errorf("chain %d: the log density or its gradient is not finite at %s %s (position %s): check the data and the priors there, or start elsewhere: --init feasible, --init prior, or a file of values",
 		c.index, tried, where, p.describePosition(position))
 }
 

@@ -247,7 +247,7 @@ func (k *checker) start(seed uint64) error {
 	if where == "" {
 		where = "a derivative"
 	}
-	return fmt.Errorf("the log density or its gradient is not finite at any of %d starting points: at the last one %s: check the data and the priors of this site", checkStarts, where)
+	return fmt.Errorf("the log density or its gradient is not finite at any of %d starting points: at the last one %s: check the data and the priors there", checkStarts, where)
 }
 
 func finite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
@@ -281,6 +281,9 @@ func (k *checker) report() (*Report, error) {
 	r.Notes = append(r.Notes, plan.SubsampleNotes(settings.Default().Kernel, manifest)...)
 	r.Notes = append(r.Notes, k.reductions...)
 	for _, program := range slices.Sorted(maps.Keys(manifest.Unavailable)) {
+		if program == "prior" && k.model.Language == model.Stan { // true of every Stan program
+			continue
+		}
 		r.Notes = append(r.Notes, fmt.Sprintf("no %s draws can be made: %s", program, manifest.Unavailable[program]))
 	}
 	arrays, err := k.sites()

@@ -113,6 +113,33 @@ func TestRejectionsWhileSampling(t *testing.T) {
 	}
 }
 
+func TestOtherRejectionNotes(t *testing.T) {
+	for want, rest := range map[string]string{
+		`rejects \d+ of \d+ points near divergent transitions, the first with: \d`:   "if (x > 0) reject(x); }", // chees can't be replayed
+		`rejects \d+ of \d+ draws with NaN generated quantities, the first with: \d`: "} generated quantities { real y = x; if (x > 0) reject(x); }",
+	} {
+		var notes string
+		cfg, seed := plan.DefaultConfig(), uint64(1)
+		cfg.Kernel, cfg.Draws, cfg.Seed, cfg.Notice = "chees", 50, &seed, func(line string) { notes += line }
+		_, err := local.Run(t.Context(), cfg, stanModel(t, "parameters { real x; } model { x ~ std_normal(); "+rest), nil)
+		if err != nil || !regexp.MustCompile(want).MatchString(notes) {
+			t.Errorf("%s: %q, %v", rest, notes, err)
+		}
+	}
+}
+
+func TestStartFailureInStansTerms(t *testing.T) {
+	for want, rest := range map[string]string{
+		"y[2] = NaN":                      "model { y ~ normal(0, [1, x - 5]'); }",
+		"line 1: s is below lower: check": "transformed parameters { real<lower=0> s = x - 5; }",
+	} {
+		m := stanModel(t, "transformed data { vector[2] y = [1, 2]'; } parameters { real x; } "+rest)
+		if _, err := check.Model(t.Context(), m, check.Config{}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v", rest, err)
+		}
+	}
+}
+
 func TestMemory(t *testing.T) {
 	p, err := plan.New(plan.DefaultConfig(), stanModel(t, `parameters { real<lower=0> a; }
 model { target += cholesky_decompose(add_diag(rep_matrix(a, 100, 100), 1)); }`))

@@ -50,9 +50,9 @@ func outputsAt(p *plan.Plan, positions [][]float64, generated bool) (out []outpu
 }
 
 // Rejections returns a line for each reject statement that rejects some of the positions, with their number and the
-// text at the first. points describes the positions: "initial points".
-func Rejections(p *plan.Plan, positions [][]float64, points string) ([]string, error) {
-	all, err := outputsAt(p, positions, false)
+// text at the first. points describes the positions: "initial points". generated includes the generated quantities.
+func Rejections(p *plan.Plan, positions [][]float64, points string, generated bool) ([]string, error) {
+	all, err := outputsAt(p, positions, generated)
 	return countRejections(all, points), err
 }
 
@@ -121,7 +121,7 @@ func ExplainStart(p *plan.Plan, starts []chain.Start, seed uint64, cause error) 
 	if initialPoints(p, starts[index], seed, index, func(x []float64) bool { points = append(points, x); return true }) != nil {
 		return cause
 	}
-	if lines, _ := Rejections(p, points, "initial points"); lines != nil { // if the diagnosis fails, the cause stands alone
+	if lines, _ := Rejections(p, points, "initial points", false); lines != nil { // if the diagnosis fails, the cause stands alone
 		return message.Errorf("%w\n%s", cause, strings.Join(lines, "\n"))
 	}
 	return cause
