@@ -8,7 +8,7 @@ import (
 )
 
 // By default the heap doubles between two garbage collections. A collection costs time only for memory that holds
-// pointers, and the heap of a large model is mostly arrays of numbers. So the heap is allowed to grow by as much as the
+// pointers, and the heap of a large model is mostly arrays of numbers. So the heap is allowed to grow by half of what the
 // collector has to scan, which keeps its share of the time, but at least by these amounts.
 const (
 	minHeapGrowth = 48 << 20 // bytes
@@ -17,7 +17,7 @@ const (
 
 // gcPercent returns the setting of GOGC for a live heap of which scanned bytes may hold pointers.
 func gcPercent(live, scanned uint64) int {
-	return int(min(max(100*max(scanned, minHeapGrowth)/max(live, 1), minGCPercent), 100))
+	return int(min(max(100*max(scanned/2, minHeapGrowth)/max(live, 1), minGCPercent), 100))
 }
 
 // paceCollector applies gcPercent after every garbage collection, unless the user has set GOGC.
