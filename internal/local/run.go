@@ -84,7 +84,12 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 
 // trace returns the plan of a run, and reports the stage meanwhile.
 func trace(cfg plan.Config, m plan.Model) (*plan.Plan, error) {
-	defer Stage(cfg.Stage, "tracing the model")()
+	end := Stage(cfg.Stage, "tracing the model")
+	defer func() { end() }()
+	cfg.OnMapFit = func() {
+		end()
+		end = Stage(cfg.Stage, "fitting a transport map (--kernel nuts samples without one)")
+	}
 	return plan.New(cfg, m)
 }
 

@@ -73,6 +73,8 @@ type Config struct {
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
 	// preparation has taken a second. text may have two lines, and is empty when preparation ends.
 	Stage func(text string, took time.Duration)
+	// OnMapFit, if not nil, is called when New has traced the model and begins to fit a transport map.
+	OnMapFit func()
 	// LiveDiagnostics adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.
 	LiveDiagnostics bool
 	// Notice, if not nil, receives one-line notes: which engine engines.Auto chose and why, a chain that may stall the

@@ -150,6 +150,9 @@ func (p *Plan) fitMap(asked bool, arranged func() (*model.Reduced, error)) (*lap
 	if err != nil {
 		return nil, nil, err
 	}
+	if p.Config.OnMapFit != nil {
+		p.Config.OnMapFit()
+	}
 	var fit *laplace.Result
 	err = chain.Guard(func() (err error) {
 		fit, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), run, s, p.Config.TargetAccept)
