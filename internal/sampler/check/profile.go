@@ -26,6 +26,8 @@ const (
 	timingBudget = time.Second            // after which two rounds suffice
 )
 
+var timePrograms = (*checker).time // tests replace it
+
 // profiles returns a line for each profile block with its share of the gradient's time, and one for the total.
 func (k *checker) profiles() ([]string, error) {
 	f, labels, shares, err := k.model.Debugger.Profiles(&k.bundle.Manifest)
@@ -41,7 +43,7 @@ func (k *checker) profiles() ([]string, error) {
 	for _, column := range k.plan.Run.Columns {
 		whole.in = append(whole.in, column.Bytes)
 	}
-	seconds, err := k.time(append(programs, whole))
+	seconds, err := timePrograms(k, append(programs, whole))
 	if err != nil {
 		return nil, err
 	}
