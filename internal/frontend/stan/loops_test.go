@@ -33,6 +33,7 @@ func FuzzLoops(f *testing.F) {
 func compareStrategies(t *testing.T, text string, data model.Data) {
 	t.Helper()
 	quick := densityOf(t, text, data)
+	compareWithoutMemo(t, quick, text, data)
 	forceScan = true
 	defer func() { forceScan = false }()
 	compare(t, quick, densityOf(t, text, data))

@@ -49,6 +49,14 @@ var nests = map[string]string{
 	"filter with gaps": `for (s in 1:S) { real x = a[s]; for (t in 1:n[s]) { int k = 1 + (s + t) % 3;
     matrix[k, k] F = add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(x)); vector[k] v = z[1:k, t] - x;
     v ~ multi_normal(rep_vector(y[s, t], k), F); x = tanh(sum(F \ v)); } }`,
+	"patterns with ragged sums": `vector[S * T] x = to_vector(y); vector[S * T] e = to_vector(a * z[1]); for (s in 1:S) { int k = 1 + s % 3;
+    int from = (s - 1) * T + 1; int to = from + s % min(T, 19); x[from:to] -= e[from:to];
+    target += log_determinant(add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(a[s]))); } target += sin(x);`,
+	"scratch ints": `for (s in 1:S) { vector[2] q = [0, a[s]]'; int other = 7; int sign = 5; for (t in 1:(s == 2 ? 0 : n[s])) {
+    other = 3 - pick[s, t]; if (y[s, t] > 0) sign = t; else sign = -other; q[other] = sin(sum(q) + sign); } target += other * q[1] + sign * q[2]; }`,
+	"int that may stay": `for (s in 1:S) { real x = a[s]; int seen = 1; int last = 1;
+    for (t in 1:n[s]) { if (y[s, t] > 0) seen = t; x = sin(x + z[1, seen]); }
+    for (t in 1:n[s]) { if (y[s, t] > 0) continue; last = t; x = sin(x + z[2, last]); } target += x * seen + last; }`,
 	"tuple result": `for (s in 1:S) { tuple(int, vector[2]) r = passage(a[s], z[1]); target += sin(r.1 + r.2[1] * r.2[2]); }`,
 	"running target": `for (s in 1:S) for (t in 1:n[s]) {
     if (pick[s, t] == 1) y[s, t] ~ normal(a[s] + 0.1 * sin(0.01 * target()), 1); else discount_lp(z[1, t]); }`,
@@ -130,6 +138,14 @@ func TestNestsAreTracedOnce(t *testing.T) {
 		check(name, statements)
 	}
 	check("dosing", dosing)
+}
+
+// TestRaggedSubtraction checks that x[a:b] -= e[a:b] keeps a loop vectorized.
+func TestRaggedSubtraction(t *testing.T) {
+	_, d := debuggerOf(t, fmt.Sprintf(nestProgram, nests["patterns with ragged sums"]), nestData(40, 20))
+	if got := d.Loops(); len(got) != 1 || !strings.Contains(got[0], runsVectorized) {
+		t.Error(got)
+	}
 }
 
 // TestObservedInNest checks that the data of a ragged nest are one observed site, without the padding.

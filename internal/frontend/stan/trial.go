@@ -9,20 +9,20 @@ import (
 // This file tries to vectorize the first iterations of a long loop before all of them. A dependence among the first is
 // one of the whole loop, so most sequential loops are recognized at a cost that does not grow with their length.
 
-// A loop of at least minForTrial iterations is tried on the first trialIterations.
-const minForTrial, trialIterations = 256, 32
+// A trial runs one in trialShare of the iterations, but at most maxTrial.
+const trialShare, maxTrial = 8, 32
 
 // startsSequentially reports whether the first iterations of a loop depend on each other. It notes the reason in how, or
 // else the variables that they needed privatized.
 func (m *interpreter) startsSequentially(it *iterations, how *loopStrategy) bool {
-	vars := m.assignedVariables(it.Body)
-	if it.total < minForTrial || len(vars) == 0 || m.probing || !m.state.Trace.IsValid() {
+	vars, n := m.assignedVariables(it.Body), min(it.total/trialShare, maxTrial)
+	if n < 2 || len(vars) == 0 || m.probing || !m.state.Trace.IsValid() {
 		return false
 	}
-	trial, strategies, failed, forks := loopStrategy{}, m.strategies, m.failedScans, m.forks
+	trial, strategies, failed, forks := loopStrategy{private: map[string]bool{}}, m.strategies, m.failedScans, m.forks
 	defer func() { m.strategies, m.failedScans, m.forks = strategies, failed, forks }()
 	m.strategies, m.failedScans = strategies.clone(), maps.Clone(failed)
-	m.discarding(func(tensor.Value) { m.vectorize(it.prefix(trialIterations), &trial) })
+	m.discarding(func(tensor.Value) { m.vectorize(it.prefix(n), &trial) })
 	if trial.sizes != nil { // grouping by size reorders the iterations, which may be the only cause of a conflict
 		return false
 	}

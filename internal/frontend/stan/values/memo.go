@@ -148,7 +148,7 @@ func (a arrayKind[E]) addTo(k *memoKey, x []E) {
 	n, ok := m.byAddress[at]
 	if !ok {
 		n = a.number(m, x)
-		if _, isNew := m.byAddress[at]; !isNew {
+		if _, added := m.byAddress[at]; !added { // x is a copy, which the key of the map keeps alive
 			m.byAddress[at], m.elements = n, m.elements+len(x)
 		}
 	}
