@@ -12,7 +12,18 @@ import (
 // the version that made it, up to rounding.
 func TestMap(t *testing.T) {
 	t.Parallel()
-	want := unpack(t, "map")
+	must(t, "drey", "predict", extendMapped(t, "map"))
+}
+
+// TestMapOfStanConstants: the same holds for a map that reads constants of a Stan program, which now have other numbers.
+func TestMapOfStanConstants(t *testing.T) {
+	t.Parallel()
+	must(t, "drey", "extend", extendMapped(t, "stanmap"), "--draws", "1") // again, as a run of this version
+}
+
+// extendMapped extends the run in an archive, compares its draws with the stored ones, and returns its directory.
+func extendMapped(t *testing.T, archive string) string {
+	want := unpack(t, archive)
 	dir := filepath.Join(want, "run")
 	must(t, "drey", "extend", dir, "--draws", "10")
 	stays(t, dir, read(t, filepath.Join(want, "draws.csv")), 30)
@@ -29,5 +40,5 @@ func TestMap(t *testing.T) {
 			t.Fatalf("cell %d is %s, and was %s", i, now[i], was[i])
 		}
 	}
-	must(t, "drey", "predict", dir)
+	return dir
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -53,6 +54,33 @@ func (m *Map) Numbers() (count int) {
 		}
 	}
 	return count
+}
+
+// ModelColumns describes the columns of the model's data that the map reads.
+func (m *Map) ModelColumns() (read []tensor.Param) {
+	seen := map[string]bool{}
+	for _, c := range m.columns {
+		seen[c.Name] = true
+	}
+	for _, p := range slices.Concat(m.forward.In, m.pullback.In) {
+		if name, ok := strings.CutPrefix(p.Name, bundle.DataPrefix); ok && !seen[name] {
+			p.Name, seen[name] = name, true
+			read = append(read, p)
+		}
+	}
+	return read
+}
+
+// Embed makes the map read c instead of the model's column of the same name.
+func (m *Map) Embed(c dataset.Column) {
+	was := bundle.DataPrefix + c.Name
+	c.Name = columnPrefix + was
+	m.columns = append(m.columns, c)
+	for _, f := range []*tensor.Func{m.forward, m.pullback} {
+		if i := slices.IndexFunc(f.In, func(p tensor.Param) bool { return p.Name == was }); i >= 0 {
+			f.In[i].Name = bundle.DataPrefix + c.Name
+		}
+	}
 }
 
 // Apply returns a run whose positions are the map's q. Only the programs that chains run take the new positions.

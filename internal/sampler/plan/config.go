@@ -83,9 +83,10 @@ type Config struct {
 
 	Files store.Options // for the run directory; tests inject failures here
 
-	lanes   bool // XLA workers will run it, regardless of Engine
-	stored  bool // the settings come from a stored run, whose defaults are already resolved
-	devices int  // GPUs or TPU cores of the engine
+	lanes    bool   // XLA workers will run it, regardless of Engine
+	stored   bool   // the settings come from a stored run, whose defaults are already resolved
+	storedIn string // the directory that ReadDocuments has read
+	devices  int    // GPUs or TPU cores of the engine
 	// workersRead says that a cluster's workers will read rows in object storage themselves, so planning keeps no copy.
 	workersRead bool
 
@@ -264,6 +265,7 @@ func ConfigOf(r *store.Run) Config {
 
 // ReadDocuments reads the stored copies of a run's other inputs, and verifies their digests.
 func (c *Config) ReadDocuments(dir string, run *store.Run) error {
+	c.storedIn = dir
 	for _, f := range run.Files {
 		doc := &c.Init
 		switch f.Name {

@@ -47,11 +47,7 @@ const MapRole = "map"
 func (p *Plan) chooseMap(arranged func() (*model.Reduced, error)) (*laplace.Map, error) {
 	c := &p.Config
 	if len(c.Map.Text) > 0 {
-		m, err := laplace.Decode(c.Map.Text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", store.TransportFile, err)
-		}
-		return m, nil
+		return p.storedMap()
 	}
 	asked := c.Traits().FitsMap
 	if c.stored || !asked && !p.mayChooseSplit() {
