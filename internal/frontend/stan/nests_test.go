@@ -57,6 +57,9 @@ var nests = map[string]string{
 	"int that may stay": `for (s in 1:S) { real x = a[s]; int seen = 1; int last = 1;
     for (t in 1:n[s]) { if (y[s, t] > 0) seen = t; x = sin(x + z[1, seen]); }
     for (t in 1:n[s]) { if (y[s, t] > 0) continue; last = t; x = sin(x + z[2, last]); } target += x * seen + last; }`,
+	"one test in two branches": `for (s in 1:S) { vector[2] q = [a[s], 1]'; row_vector[T] x = z[1]; for (t in 1:T) {
+    if (pick[s, t] == 1) { if (y[s, t] ^ 2 > 0.4) { y[s, t] ~ normal(q[1 + t % 2], 1); x[t] = q[1]; } for (k in 1:(t % 3)) q[k] += z[k, t]; }
+    else { if (y[s, t] ^ 2 > 0.4) { y[s, t] ~ normal(q[1 + t % 2], 2); x[t] = q[2]; } for (k in 1:(t % 3)) q[k] *= z[k, t]; } } target += sin(x); }`,
 	"tuple result": `for (s in 1:S) { tuple(int, vector[2]) r = passage(a[s], z[1]); target += sin(r.1 + r.2[1] * r.2[2]); }`,
 	"running target": `for (s in 1:S) for (t in 1:n[s]) {
     if (pick[s, t] == 1) y[s, t] ~ normal(a[s] + 0.1 * sin(0.01 * target()), 1); else discount_lp(z[1, t]); }`,

@@ -70,6 +70,7 @@ func TestDataNests(t *testing.T) {
 		"if (k <= i + j) d[i, j, k] = i * j - k; else d[i, j, k] = 0;": true,
 		"d[i, j, k] = k > 1 ? d[i, j, k - 1] + i : j;":                 false,
 		"d[i, j, k] = i > 1 ? d[i - 1, j, k] + k : j;":                 false,
+		"d[i, j, k] = sum(rep_array(i + k, 2100));":                    false, // too large
 		"d[i, j, k] = j + k == 2 ? normal_rng(0, 1) : 0;":              false,
 	} {
 		p, err := Read("transformed data { array[10, 20, 10] real d; for (i in 1:10) for (j in 1:20) for (k in 1:10) "+body+"}", nil)

@@ -4,47 +4,12 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
 // This file vectorizes for loops. The body runs once, with a lane for each iteration, so that a loop over rows becomes
 // a few operations on whole columns. Three classic techniques remove dependences that would prevent that: privatization
 // of scratch variables (here), induction variables (induction.go) and sum reductions (summand in statements.go).
-
-// tooShortToVectorize reports whether a loop in transformed data is so short, relative to the variables it changes,
-// that tracking accesses to them would take longer than running it.
-func (m *interpreter) tooShortToVectorize(it *iterations) bool {
-	return !m.state.Trace.IsValid() && m.state.Lanes == nil &&
-		slices.ContainsFunc(m.assignedVariables(it.Body), func(v *variable) bool { return v.value.Size() > 100*it.total })
-}
-
-// maxDataNest limits the iterations of a loop inside vectorizeDataNest, and with them its memory.
-const maxDataNest = 1 << 20
-
-// vectorizeDataNest tries to vectorize a loop that is tooShortToVectorize together with all loops inside it, which may
-// well fill the variables. It tries that once, since the loop may run very often. Random numbers depend on how a loop
-// runs, and a stored run must get the same transformed data again, so loops that draw any are left alone.
-func (m *interpreter) vectorizeDataNest(it *iterations, how loopStrategy) bool {
-	if how.nestTried {
-		return false
-	}
-	how.nestTried = true
-	m.strategies.put(it.For, how)
-	nested, prints := false, false
-	syntax.Walk(it.Body, func(s syntax.Statement) bool {
-		_, isLoop := s.(*syntax.For)
-		_, isPrint := s.(*syntax.PrintStmt)
-		nested, prints = nested || isLoop, prints || isPrint
-		return true
-	})
-	if !nested || prints || it.total < 2 || statementDependsOn(it.Body, nil) {
-		return false
-	}
-	defer func(strategies *strategyCache) { m.strategies, m.wholeNest = strategies, false }(m.strategies)
-	m.strategies, m.wholeNest = m.strategies.clone(), true
-	return m.vectorizeLoop(it, &how, false)
-}
 
 // vectorize runs all iterations at once, one per lane, and reports whether that was possible. The attempt is
 // speculative: dependences are detected as the body runs, and a failed attempt is rolled back. It then retries with a
@@ -59,7 +24,8 @@ func (m *interpreter) vectorize(it *iterations, how *loopStrategy) bool {
 	parentLane, index := it.lanes()
 	for {
 		start := m.snapshot()
-		a := &vectorization{iterations: it, strategy: how, lanes: &values.Lanes{Parent: m.state.Lanes, ParentLane: parentLane}, index: index, inductions: counters}
+		lanes := &values.Lanes{Parent: m.state.Lanes, ParentLane: parentLane, Optional: m.wholeNest}
+		a := &vectorization{iterations: it, strategy: how, lanes: lanes, index: index, inductions: counters}
 		guess := len(counters) > 0 && counters[0].starts == nil
 		conflict := m.tryVectorize(a, guess)
 		if conflict == nil && !guess {

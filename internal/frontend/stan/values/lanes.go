@@ -14,6 +14,8 @@ type Lanes struct {
 	Step tensor.Value
 	// Active marks the steps whose results are used; nil means all. The others compute arbitrary values.
 	Active []bool
+	// Optional means that the loop had better run sequentially than make a large value: see Reserve.
+	Optional bool
 }
 
 // IsScan reports whether the lanes are the steps of a scan.

@@ -2,6 +2,7 @@ package values
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -15,6 +16,9 @@ const copies = 3
 
 // smallArray is the number of elements up to which an array is allocated without asking how much memory is free.
 const smallArray = 1 << 20
+
+// maxOptional limits a value in Optional lanes to 32 MB.
+const maxOptional = 1 << 22
 
 // freeMemory returns the memory available to the process. Tests replace it.
 var freeMemory = freemem.Bytes
@@ -45,6 +49,9 @@ func Reserve(l *Lanes, shape ...int) {
 	elements := CheckSize(shape...)
 	if elements <= smallArray {
 		return
+	}
+	if elements > maxOptional && slices.ContainsFunc(l.nest(), func(l *Lanes) bool { return l.Optional }) {
+		cannotVectorize("its iterations together take too much memory")
 	}
 	if need, free := 8*copies*elements, freeMemory(); need > float64(free) {
 		panic(&Error{Limit: true, Memory: true, Message: fmt.Sprintf("computing %s elements takes about %s of memory, and %s are free",
