@@ -183,6 +183,13 @@ func (in *interpreter) while(n *tensor.Node) []value {
 	}
 }
 
+// maxOpaque bounds the parameters that a loop of unknown length may couple in each step of an outer loop, as an ODE solver
+// for all subjects does from dose to dose. Their block of the Hessian counts as dense, and following it through all steps
+// takes seconds and hundreds of megabytes.
+const maxOpaque = 2 * few
+
+const opaqueLoop refusal = "too many parameters pass through a solver, or another loop of unknown length, inside a loop"
+
 // fixedPoint returns the results of a loop with an unknown number of steps. An elementwise iteration, such as a
 // continued fraction, soon stops adding layers. Any other loop is treated as an arbitrary function of all its inputs.
 func (in *interpreter) fixedPoint(n *tensor.Node, carry []value) []value {
@@ -203,6 +210,9 @@ func (in *interpreter) fixedPoint(n *tensor.Node, carry []value) []value {
 	id := none
 	for _, v := range in.inputs(n) {
 		id = in.sets.union(id, in.whole(in.of(v).on, size(v)))
+	}
+	if in.loops > 1 && in.sets.exceeds(id, maxOpaque) {
+		panic(opaqueLoop)
 	}
 	all := in.repeat(id, 1)
 	in.interact(all, all, 1)

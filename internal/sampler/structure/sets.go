@@ -138,6 +138,17 @@ func (s *sets) walk(id int32, visit func(id int32) bool) {
 	}
 }
 
+// exceeds reports whether a set holds more than limit local parameters, apart from those of detachable reductions.
+func (s *sets) exceeds(id int32, limit int) bool {
+	s.walk(id, func(id int32) bool {
+		if id < s.dimension {
+			limit--
+		}
+		return limit >= 0 && !s.isReduction(id)
+	})
+	return limit < 0
+}
+
 // maxShared bounds the sets that share looks at, so that a long chain of unions costs little at each link.
 const maxShared = 1024
 
