@@ -23,12 +23,18 @@ type arranger struct {
 	out      []byte
 	limits   schedule.Limits
 	constant func(address int) bool // whether static memory there stays as it is
-	block    []statement
-	steps    int // comparisons of memory accesses
+	block    []statement            // those of the current block that are not written yet
+	work     int                    // instructions of the whole block
+	steps    int                    // comparisons of memory accesses
 
 	// By local: the statement of the block that wrote it last, that proved its bounds, -1 for none, and those that have read it since.
 	written, proved []int
 	read            [][]int
+
+	// Buffers that all windows share.
+	after [][]edge
+	due   [][]int
+	seen  []seenAccess
 }
 
 // arrange returns the code of a function in a better order, and the comparisons that it took. Short blocks stay.
@@ -42,41 +48,51 @@ func arrange(a *asm, limits schedule.Limits, constant func(address int) bool) (c
 		s.written[i], s.proved[i] = -1, -1
 	}
 	looping := false // the block is the first one of a loop
+	from := 0        // where it begins
 	for s.at < len(s.code) {
 		x := s.next()
 		if !x.fixed {
-			s.block = append(s.block, x)
+			s.add(x)
 			continue
 		}
-		s.flush(looping && s.control == 0x0d && s.target == 0) // a loop of one block is in order: its turns wait for each other
+		s.flush(from, x.from, looping && s.control == 0x0d && s.target == 0) // a loop of one block is in order: its turns wait for each other
 		s.write(x)
+		from = x.to
 		if s.control != 0 {
 			looping = s.control == 0x03
 		}
 	}
-	s.flush(false)
+	s.flush(from, len(s.code), false)
 	return s.out, s.steps
 }
 
 func (s *arranger) write(x statement) { s.out = append(s.out, s.code[x.from:x.to]...) }
 
-// flush writes the block, as it is or in its new order.
-func (s *arranger) flush(asIs bool) {
+// add appends a statement to the block. It orders full windows at once, so that a long block is never held whole.
+func (s *arranger) add(x statement) {
+	s.block, s.work = append(s.block, x), s.work+x.work
+	if len(s.block) == 2*windowStatements {
+		s.orderAllBut(windowStatements)
+	}
+}
+
+// flush finishes the block code[from:to], as it is or in its new order.
+func (s *arranger) flush(from, to int, asIs bool) {
+	if asIs || s.work < s.limits.Block {
+		s.out = append(s.out[:from], s.code[from:to]...) // ordering keeps the length of the code
+	} else {
+		s.orderAllBut(0)
+	}
+	s.block, s.work = s.block[:0], 0
+}
+
+// orderAllBut writes windows of the block until at most n statements are left.
+func (s *arranger) orderAllBut(n int) {
 	b := s.block
-	s.block = b[:0]
-	work := 0
-	for _, x := range b {
-		work += x.work
-	}
-	if asIs || work < s.limits.Block {
-		for _, x := range b {
-			s.write(x)
-		}
-		return
-	}
-	for len(b) > 0 {
+	for len(b) > n {
 		b = b[s.order(b[:min(len(b), windowStatements)]):]
 	}
+	s.block = append(s.block[:0], b...)
 }
 
 // order writes the statements of the first window of b when what they need is there, the first ones first. It returns
@@ -85,10 +101,10 @@ func (s *arranger) order(b []statement) int {
 	after, open := s.edges(b)
 	b = b[:len(open)]
 	start := make([]int, len(b)) // the earliest cycle
-	var due [][]int              // by cycle
+	due := s.due[:0]             // by cycle
 	wait := func(i int) {
 		for len(due) <= start[i] {
-			due = append(due, nil)
+			due = appendEmpty(due)
 		}
 		due[start[i]] = append(due[start[i]], i)
 	}
@@ -104,7 +120,7 @@ func (s *arranger) order(b []statement) int {
 				at, _ := slices.BinarySearch(ready, i)
 				ready = slices.Insert(ready, at, i)
 			}
-			due[cycle] = nil
+			due[cycle] = due[cycle][:0]
 		}
 		if len(ready) == 0 || begun >= atOnce {
 			cycle, begun = cycle+1, max(0, begun-atOnce)
@@ -122,7 +138,16 @@ func (s *arranger) order(b []statement) int {
 			}
 		}
 	}
+	s.due = due
 	return len(b)
+}
+
+// appendEmpty appends an empty list, which reuses the memory of the one that was there before.
+func appendEmpty[T any](lists [][]T) [][]T {
+	n := len(lists)
+	lists = slices.Grow(lists, 1)[:n+1]
+	lists[n] = lists[n][:0]
+	return lists
 }
 
 // edge says that a statement follows another after so many cycles.
@@ -130,19 +155,20 @@ type edge struct{ to, latency int }
 
 // edges returns what follows each statement of the first window of b, and how many each one follows.
 func (s *arranger) edges(b []statement) (after [][]edge, open []int) {
+	after = s.after[:0]
 	add := func(from, to, latency int) {
 		if from >= 0 && from != to {
 			after[from] = append(after[from], edge{to, latency})
 			open[to]++
 		}
 	}
-	m := memoryOrder{b: b, add: add}
+	m := memoryOrder{b: b, add: add, seen: s.seen[:0]}
 	for i, x := range b {
 		if len(m.seen) >= s.limits.Pending {
 			b = b[:i]
 			break
 		}
-		after, open = append(after, nil), append(open, 0)
+		after, open = appendEmpty(after), append(open, 0)
 		s.orderLocals(b, i, add)
 		for _, a := range x.accesses {
 			if a.base >= 0 {
@@ -159,6 +185,7 @@ func (s *arranger) edges(b []statement) (after [][]edge, open []int) {
 			s.written[l], s.proved[l], s.read[l] = -1, -1, s.read[l][:0]
 		}
 	}
+	s.after, s.seen = after, m.seen
 	return after, open
 }
 
