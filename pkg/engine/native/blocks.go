@@ -24,10 +24,8 @@ func (m *machine) ways(k int) []int {
 	if b.falls {
 		out = append(out, k+1)
 	}
-	if n := len(b.code); n > 0 {
-		if i := b.code[n-1]; i.op == opJump || i.op == opJumpIf {
-			out = append(out, m.labels[i.target])
-		}
+	if b.jump >= 0 {
+		out = append(out, m.labels[b.jump])
 	}
 	return out
 }
@@ -59,24 +57,26 @@ func (m *machine) reach() {
 func (m *machine) fuse() {
 	uses := make([]int32, len(m.types))
 	for _, b := range m.blocks {
-		for i := range b.code {
-			b.code[i].values(func(o *operand) { uses[o.v]++ })
+		code := m.instructions(b)
+		for i := range code {
+			code[i].values(func(o *operand) { uses[o.v]++ })
 		}
 	}
 	written, truth := make([]int32, len(m.types)), make([]int32, len(m.types)) // places of the last ones, counted over all blocks
 	at, begin, stored := int32(0), int32(0), int32(0)
 	for _, b := range m.blocks {
 		begin = at
-		for k := range b.code {
+		code, changed := m.instructions(b), false
+		for k := range code {
 			at++
-			i := &b.code[k]
+			i := &code[k]
 			if v := i.in[2].v; i.test == opI32Ne && i.in[2].kind == inRegister && i.in[3] == number32(0) && truth[v] > begin && uses[v] == 1 {
-				from := &b.code[truth[v]-begin-1]
+				from := &code[truth[v]-begin-1]
 				same := true
 				from.values(func(o *operand) { same = same && written[o.v] < truth[v] && (o.kind != inMemory || stored < truth[v]) })
 				if same && (from.in[3].kind != inMemory || stored < truth[v] || m.f.Fixed(int(from.in[3].n))) {
 					i.in[2], i.in[3], i.test, i.not = from.in[2], from.in[3], from.test, i.not != from.not
-					*from = instruction{op: opNothing, dst: noValue}
+					*from, changed = instruction{op: opNothing, dst: noValue}, true
 				}
 			}
 			if i.dst != noValue {
@@ -88,6 +88,9 @@ func (m *machine) fuse() {
 				stored = at
 			}
 		}
+		if changed {
+			b.update(code)
+		}
 	}
 }
 
@@ -97,14 +100,15 @@ func (m *machine) live() {
 	written := make([]int32, len(m.types)) // by which block, + 1
 	n := int32(0)
 	for k, b := range m.blocks {
-		for i := range b.code {
-			b.code[i].values(func(o *operand) {
+		code := m.instructions(b)
+		for i := range code {
+			code[i].values(func(o *operand) {
 				if written[o.v] != int32(k+1) && m.shared[o.v] < 0 {
 					m.shared[o.v] = n
 					n++
 				}
 			})
-			if d := b.code[i].dst; d != noValue {
+			if d := code[i].dst; d != noValue {
 				written[d] = int32(k + 1)
 			}
 		}
@@ -129,9 +133,9 @@ func (m *machine) live() {
 
 // liveBefore returns the values that a block begins with, given those that it ends with.
 func (m *machine) liveBefore(b *block) *set {
-	live := b.liveOut
-	for k := len(b.code) - 1; k >= 0; k-- {
-		i := &b.code[k]
+	live, code := b.liveOut, m.instructions(b)
+	for k := len(code) - 1; k >= 0; k-- {
+		i := &code[k]
 		if i.dst != noValue {
 			live = live.with(m.shared[i.dst], false)
 		}
@@ -141,7 +145,7 @@ func (m *machine) liveBefore(b *block) *set {
 }
 
 // uses notes the next use of each value that a block reads or writes, and drops what nobody needs.
-func (m *machine) uses(b *block) {
+func (m *machine) uses(b *block, code []instruction) {
 	m.b = b
 	for _, v := range m.touched {
 		m.next[v], m.known[v] = never, false
@@ -154,8 +158,8 @@ func (m *machine) uses(b *block) {
 			m.touched = append(m.touched, v)
 		}
 	}
-	for k := len(b.code) - 1; k >= 0; k-- {
-		i := &b.code[k]
+	for k := len(code) - 1; k >= 0; k-- {
+		i := &code[k]
 		if i.dst != noValue {
 			if i.dstNext = m.soon(i.dst); i.dstNext == never {
 				*i = instruction{op: opNothing, dst: noValue}

@@ -12,11 +12,13 @@ func (m *machine) compile() {
 			continue
 		}
 		m.begin(k)
-		m.uses(b)
-		for i := range b.code {
+		code := m.instructions(b)
+		m.uses(b, code)
+		for i := range code {
 			m.settle()
-			m.write(&b.code[i])
+			m.write(&code[i])
 		}
+		b.code, b.packed = nil, nil
 		if b.falls {
 			m.fall(k + 1)
 		}
@@ -45,11 +47,18 @@ func (m *machine) begin(k int) {
 	switch {
 	case k == 0:
 	case b.loop >= 0:
-		m.enter(b, b.home)
+		m.enter(b, *b.home)
 	default:
 		m.enter(b, common(b.states))
 	}
-	b.at = len(m.Code)
+	b.at, b.states = len(m.Code), nil
+}
+
+// arrive notes the state at the end of a way to b. A loop begins with its own.
+func (b *block) arrive(s state) {
+	if b.loop < 0 {
+		b.states = append(b.states, s)
+	}
 }
 
 // fall goes on to the next block.
@@ -58,7 +67,7 @@ func (m *machine) fall(k int) {
 	if b.loop >= 0 {
 		m.choose(k)
 	}
-	b.states = append(b.states, m.leave(b))
+	b.arrive(m.leave(b))
 }
 
 // jumpTo writes a jump to a block.
@@ -70,7 +79,7 @@ func (m *machine) jumpTo(k int) {
 func (m *machine) jump(label int) {
 	to := m.labels[label]
 	b := m.blocks[to]
-	b.states = append(b.states, m.leave(b))
+	b.arrive(m.leave(b))
 	m.jumpTo(to)
 }
 
@@ -82,17 +91,17 @@ func (m *machine) jumpIf(i *instruction) {
 	at := m.Assembler.jump(0x0f, 0x80|condition)
 	if m.quiet(b) {
 		m.jumps = append(m.jumps, patch{at, to})
-		b.states = append(b.states, m.state)
+		b.arrive(m.state)
 		return
 	}
 	m.stubs = append(m.stubs, stub{at, to, m.state})
-	b.states = append(b.states, m.after(b))
+	b.arrive(m.after(b))
 }
 
 // after returns what leave will.
 func (m *machine) after(b *block) state {
 	if b.loop >= 0 {
-		return b.home
+		return *b.home
 	}
 	s := m.state
 	s.newer = 0

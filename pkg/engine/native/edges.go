@@ -52,8 +52,8 @@ func (m *machine) leave(b *block) state {
 		s.newer &^= 1 << r
 	}
 	if b.loop >= 0 {
-		m.arrange(s, b.home)
-		return b.home
+		m.arrange(s, *b.home)
+		return *b.home
 	}
 	return s
 }
@@ -165,26 +165,28 @@ const (
 // choose decides what the turns of a loop that begins at block k begin with.
 func (m *machine) choose(k int) {
 	b := m.blocks[k]
-	b.home = emptyState()
+	home := emptyState()
+	b.home = &home
 	if !b.innermost {
 		return
 	}
 	count, written := map[value]int{}, map[value]bool{}
 	var order []value
 	for _, c := range m.blocks[k : b.loop+1] {
-		for i := range c.code {
-			c.code[i].values(func(o *operand) {
+		code := m.instructions(c)
+		for i := range code {
+			code[i].values(func(o *operand) {
 				if b.liveIn.has(m.shared[o.v]) {
 					if count[o.v]++; count[o.v] == 1 {
 						order = append(order, o.v)
 					}
 				}
 			})
-			if d := c.code[i].dst; d != noValue {
+			if d := code[i].dst; d != noValue {
 				written[d] = true
 			}
 		}
-		if len(c.code) > 0 && c.code[len(c.code)-1].op == opCall {
+		if len(code) > 0 && code[len(code)-1].op == opCall {
 			return
 		}
 	}

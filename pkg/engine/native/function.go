@@ -18,6 +18,9 @@ type Function struct {
 	Routines map[int][]byte
 	// Fixed reports whether what an address has never changes.
 	Fixed func(address int) bool
+	// MaxBlock, if positive, makes a long function compile in less memory: straight code is split into blocks of about
+	// so many instructions, which are stored compactly. Results do not depend on it.
+	MaxBlock int
 }
 
 // Mailbox is where a function and its host speak about calls, in the memory: five u32, which are where to go on, 0 after the end, and the operands.

@@ -20,17 +20,19 @@ type test struct {
 
 // block is code that is entered at its beginning and left at its end.
 type block struct {
-	code      []instruction
-	falls     bool // into the next block
-	entries   int  // how many ways lead here
-	loop      int  // the last block that goes back to this one, -1 for none
+	code      []instruction // see machine.instructions
+	packed    []byte        // replaces code in a long function
+	jump      int           // the label that the last instruction may jump to, -1 for none
+	falls     bool          // into the next block
+	entries   int           // how many ways lead here
+	loop      int           // the last block that goes back to this one, -1 for none
 	innermost bool
 	liveIn    *set
 	liveOut   *set
 
 	at     int     // in the machine code, -1 before it is written
 	states []state // at the ends of the ways here
-	home   state   // of a loop: what its turns begin with
+	home   *state  // of a loop: what its turns begin with
 }
 
 // scope is a block, loop or branch of WebAssembly that is open.
@@ -49,6 +51,7 @@ type reader struct {
 	labels []int // blocks
 	used   []bool
 	scopes []scope
+	packed []byte // a buffer for endBlock
 }
 
 func (r *reader) cur() *block { return r.blocks[len(r.blocks)-1] }
@@ -60,10 +63,11 @@ func (r *reader) emit(i instruction) {
 
 // begin starts a block, into which the one before falls or not.
 func (r *reader) begin(falls bool) {
+	b := &block{jump: -1, loop: -1, at: -1}
 	if len(r.blocks) > 0 {
-		r.cur().falls = falls
+		b.code = r.endBlock(falls)
 	}
-	r.blocks = append(r.blocks, &block{loop: -1, at: -1})
+	r.blocks = append(r.blocks, b)
 }
 
 func (r *reader) newLabel() int {
@@ -205,6 +209,9 @@ func (r *reader) read() {
 	r.begin(false)
 	r.scopes = append(r.scopes, scope{r.newLabel(), -1, false})
 	for r.at < len(r.f.Code) {
+		if r.f.MaxBlock > 0 && len(r.stack) == 0 && len(r.cur().code) >= r.f.MaxBlock {
+			r.begin(true)
+		}
 		op := int(r.f.Code[r.at])
 		r.at++
 		switch {
@@ -228,6 +235,7 @@ func (r *reader) read() {
 	}
 	r.land(r.scopes[0].label)
 	r.emit(instruction{op: opReturn, dst: noValue})
+	r.endBlock(false)
 }
 
 func (r *reader) local(op int) {

@@ -27,6 +27,8 @@ type machine struct {
 	blocks []*block
 	labels []int
 
+	unpacked []instruction // see instructions
+
 	shared  []int32 // numbers of the values that blocks begin with, -1 for others
 	b       *block
 	next    []int32 // see soon

@@ -55,6 +55,9 @@ func (e Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, 
 	}
 	giveWay()
 	for _, c := range x.loops {
+		if c.Routine && x.machine != nil { // which has a copy; another would take a page and two system calls
+			continue
+		}
 		if err := c.Load(); err != nil {
 			return nil, errors.Join(err, x.Close())
 		}
@@ -114,6 +117,7 @@ func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m
 	if err != nil {
 		return nil, nil, err
 	}
+	x = &Executable{f: f, in: p.In, out: p.Out, pauses: p.Heavy > 0} // so that Write can free the plan
 	m = module.Write(p, kernels(), !opt.Seldom)
 	if onlyMachineCode && m.Lacks != nil {
 		return nil, nil, m.Lacks
@@ -121,7 +125,7 @@ func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m
 	if m.Pages > maxMemory>>16 {
 		return nil, nil, fmt.Errorf("wasm: %s needs %d MiB of memory, counting its arrays twice; the wasm engine addresses 4096 MiB", f.Name, m.Pages>>4)
 	}
-	x = &Executable{f: f, in: p.In, out: p.Out, initial: m.Initial, runs: m.Runs, pauses: p.Heavy > 0, bytes: m.Pages << 16, calls: m.Calls, loops: m.Loops}
+	x.initial, x.runs, x.bytes, x.calls, x.loops = m.Initial, m.Runs, m.Pages<<16, m.Calls, m.Loops
 	x.concurrent, x.safepoints, x.budget = m.Concurrent, m.Safepoints, m.Budget
 	if m.Machine != nil {
 		x.machine, err = native.Load(m.Machine)

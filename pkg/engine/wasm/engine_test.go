@@ -37,7 +37,7 @@ func TestDifferentialInRoutines(t *testing.T) {
 var programs = flag.Int("programs", 150, "random programs that FuzzPrograms begins with")
 
 // FuzzPrograms compares random programs with the evaluator: every other one in blocks that are suspended after each, every fourth one with
-// a routine for each loop, and every third one as WebAssembly.
+// a routine for each loop, every fifth one as a very long program, and every third one as WebAssembly.
 func FuzzPrograms(f *testing.F) {
 	for seed := range *programs {
 		f.Add(uint64(seed))
@@ -48,6 +48,9 @@ func FuzzPrograms(f *testing.F) {
 		}
 		if seed%4 == 2 {
 			defer wasm.EveryRoutine()()
+		}
+		if seed%5 == 3 {
+			defer wasm.SplitBlocks(1 + int(seed%16))()
 		}
 		if seed%3 == 1 {
 			defer wasm.WithoutMachineCode()()

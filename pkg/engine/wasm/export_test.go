@@ -24,6 +24,14 @@ func LowerLimits() (restore func()) {
 func LowerBudgets() (restore func()) {
 	before := limits
 	limits.Packed, limits.Search, limits.Pending = 8, 100, 32
+	limits.Code, limits.Straight = 0, 20
+	return func() { limits = before }
+}
+
+// SplitBlocks translates every program to machine code as a very long one, in blocks of about so many instructions.
+func SplitBlocks(instructions int) (restore func()) {
+	before := limits
+	limits.Code, limits.Straight = 0, instructions
 	return func() { limits = before }
 }
 
@@ -78,6 +86,12 @@ func Steps(f *tensor.Func) (int, error) {
 	}
 	m := module.Write(p, kernels(), true)
 	return p.Steps + m.Steps, nil
+}
+
+// CodeWriter plans a program, and returns a function that writes its machine code.
+func CodeWriter(f *tensor.Func) (func() []byte, error) {
+	p, err := planOf(f, engine.Options{}, 1)
+	return func() []byte { return module.Write(p, kernels(), true).Machine }, err
 }
 
 // Memory returns the bytes that a program's arrays take.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -152,11 +153,7 @@ func TestCompileWorkIsLinear(t *testing.T) {
 				if p.name == "normalised-chain" && (name == "reduce" || name == "hoist-sums") {
 					return // a budget bounds these: see reduce's TestChainOfSums
 				}
-				var before, after runtime.MemStats
-				runtime.ReadMemStats(&before)
-				run()
-				runtime.ReadMemStats(&after)
-				counts["bytes of "+name] = int(after.TotalAlloc - before.TotalAlloc)
+				counts["bytes of "+name] = allocated(run)
 			})
 			steps, err := wasm.Steps(f)
 			if err != nil {
@@ -170,6 +167,53 @@ func TestCompileWorkIsLinear(t *testing.T) {
 			if count > bound*few[name] {
 				t.Errorf("%s: %s grow from %d to %d", p.name, name, few[name], count)
 			}
+		}
+	}
+}
+
+// allocated returns the bytes that run allocates.
+func allocated(run func()) int {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	run()
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc - before.TotalAlloc)
+}
+
+// TestStraightCodeMemory bounds the memory for writing one very long basic block. Holding all of its statements or
+// instructions at once exceeds the bound.
+func TestStraightCodeMemory(t *testing.T) {
+	defer wasm.SplitBlocks(1024)()
+	const operations, bound = 6000, 20_000 // bytes per operation
+	i := slices.IndexFunc(longPrograms, func(p longProgram) bool { return p.name == "short-vector-chain" })
+	write, err := wasm.CodeWriter(longPrograms[i].compileStages(t, operations, func(name string, run func()) {
+		if name != "engine" {
+			run()
+		}
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := allocated(func() { write() }) / operations
+	if t.Logf("%d bytes per operation", got); got > bound {
+		t.Errorf("want at most %d", bound)
+	}
+}
+
+// TestPackingKeepsCode: packed blocks give the same machine code as long as none is split.
+func TestPackingKeepsCode(t *testing.T) {
+	for _, p := range longPrograms {
+		f := p.compileStages(t, 40, func(_ string, run func()) { run() })
+		code := func(block int) []byte {
+			defer wasm.SplitBlocks(block)()
+			write, err := wasm.CodeWriter(f)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return write()
+		}
+		if !slices.Equal(code(0), code(1<<30)) {
+			t.Errorf("%s: packing changes the code", p.name)
 		}
 	}
 }

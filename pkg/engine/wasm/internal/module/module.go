@@ -30,17 +30,21 @@ type Module struct {
 func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 	e := newEmitter(p, k)
 	e.program()
-	steps := 0
+	o, steps := p.Options, 0
+	e.p, e.locals, e.homes, e.scope = nil, nil, nil, nil // frees the plan and its copy of the program
 	if often {
-		e.a.code, steps = arrange(e.a, p.Options.Limits, e.isConstant)
+		e.a.code, steps = arrange(e.a, o.Limits, e.isConstant)
 	}
-	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps, body: e.a.body()}
+	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps}
 	m.Safepoints, m.Budget = make([]*Safepoint, len(m.Calls)), e.safepoints.budget
 	for call, s := range e.safepoints.byCall {
 		m.Safepoints[call] = s
 	}
-	if p.Options.MachineCode {
-		m.Machine, m.Lacks = e.machine()
+	if o.MachineCode {
+		m.Machine, m.Lacks = e.machine(o.Limits)
+	}
+	if m.Machine == nil {
+		m.body = e.a.body()
 	}
 	m.Initial = e.initial
 	m.Pages = (2*e.top + 1<<16 + 64) >> 16 // an index may reach the end of static memory, and the proof looks as far again
@@ -48,12 +52,15 @@ func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 }
 
 // machine returns the function as machine code.
-func (e *emitter) machine() ([]byte, error) {
+func (e *emitter) machine(limits schedule.Limits) ([]byte, error) {
 	types := make([]byte, len(e.a.types))
 	for i, t := range e.a.types {
 		types[i] = byte(t)
 	}
 	f := native.Function{Code: e.a.code, Locals: types, Zero: int(e.a.base), Alloc: e.alloc, Constant: e.pair, Fixed: e.isConstant, Routines: e.routines}
+	if len(f.Code) > limits.Code {
+		f.MaxBlock = limits.Straight
+	}
 	return f.Compile()
 }
 
@@ -70,7 +77,7 @@ const (
 )
 
 // Binary returns the module as WebAssembly: with one memory of the size it has (exported "m"), and one function without parameters and results
-// (exported "run"). Where it calls machine code, function 0 is imported for that.
+// (exported "run"). Where it calls machine code, function 0 is imported for that. Machine must be nil.
 func (m *Module) Binary() []byte {
 	calls := len(m.Calls) > 0
 	b := []byte{0, 'a', 's', 'm', 1, 0, 0, 0}

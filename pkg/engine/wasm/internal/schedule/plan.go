@@ -104,11 +104,14 @@ type Limits struct {
 	Search int
 	// Pending is the number of memory accesses that each new one is compared with when a block is put in order.
 	Pending int
+	// Code is the size in bytes of WebAssembly above which its translation to machine code saves memory, by working on
+	// blocks of about Straight instructions.
+	Code, Straight int
 }
 
 // Usual are the limits of all programs but those of tests.
 var Usual = Limits{Rows: 64, Heavy: 300_000, Long: 6000, Brief: 250, Chain: 60, Block: 250, Body: 100, Matrix: 20,
-	Part: 500_000, Large: 4096, Packed: 2048, Search: 1 << 19, Pending: 512}
+	Part: 500_000, Large: 4096, Packed: 2048, Search: 1 << 19, Pending: 512, Code: 4 << 20, Straight: 4096}
 
 // Slot is where a parameter or result lies in memory.
 type Slot struct {
