@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -30,6 +31,9 @@ func compileProgram(f *tensor.Func) (*program, error) {
 	p := &program{f: simplify.Run(f)}
 	if p.executable, err = eng.Compile(p.f, engine.Options{}); err != nil {
 		return nil, err
+	}
+	if err := compiled.CheckMemory(eng, p.executable); err != nil {
+		return nil, errors.Join(err, p.executable.Close())
 	}
 	return p, nil
 }

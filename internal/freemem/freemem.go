@@ -2,6 +2,7 @@
 package freemem
 
 import (
+	"runtime/debug"
 	"sync"
 	"time"
 )
@@ -31,6 +32,19 @@ func Bytes() int64 {
 		last.at, last.bytes = time.Now(), n
 	}
 	return last.bytes
+}
+
+// For returns the memory available for an allocation of need bytes. If Bytes is too little, it first returns the
+// process's garbage to the system, such as that of compiling a program.
+func For(need int64) int64 {
+	if n := Bytes(); n >= need {
+		return n
+	}
+	debug.FreeOSMemory()
+	last.Lock()
+	last.at = time.Time{}
+	last.Unlock()
+	return Bytes()
 }
 
 // Total returns the memory limit of this process's container or machine, or 0 if the system does not report it.

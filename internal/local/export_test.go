@@ -1,6 +1,11 @@
 package local
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+)
 
 // QuickEvents makes events frequent enough for a short run to have many, and returns a function that undoes it.
 func QuickEvents() (undo func()) {
@@ -12,7 +17,7 @@ func QuickEvents() (undo func()) {
 // SetFreeMemory overrides the free memory that the system reports, and returns a function that undoes it.
 func SetFreeMemory(n int64) (undo func()) {
 	old := freeMemory
-	freeMemory = func() int64 { return n }
+	freeMemory = func(int64) int64 { return n }
 	return func() { freeMemory = old }
 }
 
@@ -29,3 +34,16 @@ var Keep = acceptFlow
 
 // Programs returns the number of compiled programs that the Fitter keeps.
 func (f *Fitter) Programs() int { return len(f.compiled) }
+
+// Reserve takes the memory of one fit of a model from the Fitter's budget.
+func (f *Fitter) Reserve(ctx context.Context, bind func() (plan.Model, error)) (release func(), _ error) {
+	p, s, err := f.prepare(bind)
+	if err != nil {
+		return nil, err
+	}
+	program, err := s.program()
+	if err != nil {
+		return nil, err
+	}
+	return f.memory.reserve(ctx, p.Plan, program)
+}

@@ -24,6 +24,7 @@ import (
 type Fitter struct {
 	cfg    plan.Config
 	checks loo.PriorChecks
+	memory memoryBudget
 
 	mu       sync.Mutex // guards the fields below, and tracing
 	series   *plan.Series
@@ -83,6 +84,11 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	if own {
 		defer func(first *chain.Program) { err = errors.Join(err, first.Close()) }(program)
 	}
+	release, err := f.memory.reserve(ctx, p.Plan, program)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	program = program.WithDataAndSeed(p.Run.Bundle, p.Run.Columns, p.Chain.Seed)
 	defer func() { err = errors.Join(err, program.Close()) }()
 	d, err := sample(ctx, p, program, s.starts)

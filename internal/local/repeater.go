@@ -20,7 +20,8 @@ type Repeater struct {
 	Model   plan.Model
 	Tracing sync.Locker // held while the model is traced
 
-	made map[string]*sharedPlan // by Config.Kind; Tracing guards it
+	made   map[string]*sharedPlan // by Config.Kind; Tracing guards it
+	memory memoryBudget
 }
 
 // sharedPlan is what runs of the same kind share.
@@ -47,8 +48,19 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 	if err != nil {
 		return nil, err
 	}
+	release, err := r.memory.reserve(ctx, first.Plan, program)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	program, run.Seed = program.WithSeed(*cfg.Seed), *cfg.Seed
 	defer func() { err = errors.Join(err, program.Close()) }()
+	return first.sample(ctx, cfg, program, start, run, done)
+}
+
+// sample runs one chain to completion.
+func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain.Program, start chain.Start, run store.Run,
+	done func(share float64)) (_ results.Draws, err error) {
 	w, err := program.NewWorker()
 	if err != nil {
 		return nil, err
@@ -63,14 +75,14 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 			phase = &seconds.Sampling
 		}
 		if c.Waiting() {
-			err = decide(program, alone, first.Chain.Pooling(1))
+			err = decide(program, alone, p.Chain.Pooling(1))
 		} else {
 			err = w.Advance(alone, goal, memorySink{mem, program})
 		}
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("interrupted: %w", context.Cause(ctx))
 		} else if err != nil {
-			return nil, check.ExplainStart(first.Plan, []chain.Start{start}, *cfg.Seed, err)
+			return nil, check.ExplainStart(p.Plan, []chain.Start{start}, *cfg.Seed, err)
 		}
 		*phase += store.Float(time.Since(began).Seconds())
 		done(float64(c.Totals().Transitions) / float64(max(1, cfg.Warmup+cfg.Draws*cfg.Thin)))

@@ -58,7 +58,7 @@ type session struct {
 	reports   reportStore
 	objects   *objectFile        // nil for a run in memory
 	stored    *store.BlockWriter // likewise
-	storeErr  chan error         // receives the first storage error
+	storeErr  chan error         // receives the first fault
 	drawBytes int                // bytes of a draw
 }
 
@@ -184,7 +184,7 @@ func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	return sh.Alone(ctx)
 }
 
-// fault ends the run because draws or decisions cannot be stored.
+// fault ends the run because draws or decisions cannot be stored, or it does not fit in memory.
 func (r *session) fault(err error) {
 	select {
 	case r.storeErr <- err:
@@ -397,7 +397,7 @@ func (r *session) worker() worker.Config {
 	return worker.Config{
 		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, plan.MaxPacks), Uncommitted: r.pending(&state.Spec),
 		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
-		Own: true, Stored: r.objects != nil, Notice: p.Config.Notice,
+		Own: true, Stored: r.objects != nil, Notice: p.Config.Notice, Admit: r.admit,
 		Log: slog.New(slog.DiscardHandler),
 	}
 }

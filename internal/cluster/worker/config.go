@@ -38,6 +38,8 @@ type Config struct {
 	// MemoryLimit is the memory in bytes that runs may take together. Packs that do not fit are refused. 0 means no
 	// limit.
 	MemoryLimit int64
+	// Admit, if not nil, is called with a run's compiled program before its memory is allocated. An error fails the run.
+	Admit func(*chain.Program) error
 	// Restartable lets Run return ErrStuck. Otherwise a call that cannot be interrupted is left running.
 	Restartable bool
 	// InLoop, if not nil, is called when the worker shuts down within a loop that may be endless. Its error names the loop.

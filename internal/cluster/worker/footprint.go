@@ -97,6 +97,11 @@ func (w *worker) compileWithin(r *run, g *transport.Grant) error {
 
 // reserveProgram reserves what the packs of a compiled run share, if there is room for one of them as well.
 func (w *worker) reserveProgram(ctx context.Context, r *run) error {
+	if w.cfg.Admit != nil {
+		if err := w.cfg.Admit(r.program); err != nil {
+			return err
+		}
+	}
 	if w.memory.limit == 0 {
 		return nil
 	}

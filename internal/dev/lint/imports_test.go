@@ -67,7 +67,7 @@ var below = map[string][]string{
 	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},
-	"internal/sampler/compiled":  {"internal/sampler/watchdog", "pkg/dataset"},
+	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
 	"internal/sampler/chain":     {"internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -40,6 +41,10 @@ type Evaluator struct {
 func NewEvaluator(eng engine.Engine, f *tensor.Func) (*Evaluator, error) {
 	exe, err := watchdog.Compile(eng, simplify.Run(f), engine.Options{})
 	if err != nil {
+		return nil, err
+	}
+	if err := compiled.CheckMemory(eng, exe); err != nil {
+		exe.Close()
 		return nil, err
 	}
 	s, err := exe.NewSession()

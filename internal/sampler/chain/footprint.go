@@ -23,3 +23,17 @@ func (p *Program) Footprint() Footprint {
 	}
 	return f
 }
+
+// SingleBatchBytes returns the peak memory of the sessions if all chains start in one batch. It may be less than the
+// sum of Footprint's Shared and Worker, because a transient starter is freed before the other sessions first run.
+func (p *Program) SingleBatchBytes() int64 {
+	var kept, transient int64
+	for _, s := range p.starters {
+		if s.transient() {
+			transient = max(transient, s.exe.SessionBytes())
+		} else {
+			kept += s.exe.SessionBytes()
+		}
+	}
+	return kept + max(transient+int64(p.run.DataBytes()), p.tuner.exe.SessionBytes()+p.Footprint().Worker)
+}

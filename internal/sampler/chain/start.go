@@ -81,12 +81,15 @@ const (
 	startGiven
 )
 
+// transient reports whether the session is freed after each start. Copying the data is cheaper than a start, and the
+// chains' session needs the memory.
+func (s *starter) transient() bool { return s.exe.DataBytes() >= cacheBytes || s.dim >= hugeDimension }
+
 // start initialises chains, at most one batch.
 func (s *starter) start(chains []*Chain) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Copying the data is cheaper than a start, and the chains' session needs the memory.
-	if s.exe.DataBytes() >= cacheBytes || s.dim >= hugeDimension {
+	if s.transient() {
 		defer func() { err = errors.Join(err, s.free()) }()
 	}
 	if err := s.prepare(chains); err != nil {

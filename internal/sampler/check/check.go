@@ -5,6 +5,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -167,13 +168,13 @@ func (k *checker) run(seed uint64) (*Report, error) {
 	return r, err
 }
 
-// compileAll verifies that the engine can compile the sampler and the predictive program.
+// compileAll verifies that the engine can compile the sampler and the predictive program, and that each fits in memory.
 func compileAll(p *plan.Plan) error {
 	program, err := chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {
 		return err
 	}
-	err = program.Close()
+	err = errors.Join(SamplerMemory(p, program, 1, freemem.For), program.Close())
 	if p.Bundle.Predictive == nil || err != nil {
 		return err
 	}

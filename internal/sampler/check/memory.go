@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -22,4 +23,45 @@ func Memory(p *plan.Plan, free int64) error {
 	}
 	return &plan.InputError{Err: fmt.Errorf("one gradient of this model takes at least %s of memory, and %s are free: "+
 		"its largest array is %s, from %s", phrase.Bytes(need), phrase.Bytes(free), tensor.FormatShape(largest.DType(), largest.Shape()), compiled.Maker(largest).Op)}
+}
+
+// SamplerBytes returns the memory that the default engine has planned for a compiled sampler on so many threads. It is
+// 0 for other engines.
+func SamplerBytes(p *plan.Plan, program *chain.Program, threads int) int64 {
+	if p.Engine.Name() != engines.Wasm {
+		return 0
+	}
+	f, batch := program.Footprint(), max(1, p.Chain.Batch)
+	states := int64(batch) * f.Chain
+	if p.Config.Chains <= batch {
+		return program.SingleBatchBytes() + states
+	}
+	return f.Shared + int64(threads)*(f.Worker+states)
+}
+
+// SamplerMemory returns an error if SamplerBytes exceeds the free memory, which available reports as freemem.For does.
+func SamplerMemory(p *plan.Plan, program *chain.Program, threads int, available func(need int64) int64) error {
+	need := SamplerBytes(p, program, threads)
+	free := available(need)
+	if need <= free {
+		return nil
+	}
+	fit := threads - 1
+	for fit > 0 && SamplerBytes(p, program, fit) > free {
+		fit--
+	}
+	on, remedy := "", "make its arrays smaller, or use a machine with more memory"
+	if threads > 1 {
+		on = fmt.Sprintf(" on %d threads (%s on one)", threads, phrase.Bytes(SamplerBytes(p, program, 1)))
+	}
+	switch {
+	case fit > 0 && p.Config.Workers > 0:
+		remedy = fmt.Sprintf("run fewer chains at once with drey.Workers(%d)", fit)
+	case fit > 0:
+		remedy = fmt.Sprintf("run fewer chains at once by setting GOMAXPROCS=%d", fit)
+	case p.Chain.Batch > 1:
+		remedy = "use a smaller batch of chains, " + remedy
+	}
+	return &plan.InputError{Err: fmt.Errorf("sampling this model takes %s of memory%s, and %s are free: %s",
+		phrase.Bytes(need), on, phrase.Bytes(free), remedy)}
 }

@@ -1,8 +1,11 @@
 package compiled
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/freemem"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -14,6 +17,27 @@ func (c *Func) SessionBytes() int64 {
 		return 0
 	}
 	return c.bytes
+}
+
+// freeMemory is freemem.For. Tests replace it.
+var freeMemory = freemem.For
+
+// smallSession is the size in bytes below which a session is not worth asking the system for its free memory.
+const smallSession = 16 << 20
+
+// CheckMemory returns an error if a session of exe, which eng has compiled, does not fit in free memory. Sessions on
+// a GPU or TPU always pass.
+func CheckMemory(eng engine.Engine, exe engine.Executable) error {
+	s, ok := exe.(engine.Sized)
+	if !ok || s.SessionBytes() < smallSession || engine.DevicesOf(eng).Count > 0 {
+		return nil
+	}
+	need := s.SessionBytes()
+	if free := freeMemory(need); need > free {
+		return fmt.Errorf("evaluating this model takes %s of memory, and %s are free: "+
+			"make its arrays smaller, or use a machine with more memory", phrase.Bytes(need), phrase.Bytes(free))
+	}
+	return nil
 }
 
 func sessionBytes(exe engine.Executable, f *tensor.Func) int64 {

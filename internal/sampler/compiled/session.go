@@ -25,6 +25,9 @@ func Open(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Session
 	if err != nil {
 		return nil, err
 	}
+	if err := CheckMemory(eng, program.exe); err != nil {
+		return nil, errors.Join(err, program.Close())
+	}
 	session, err := program.NewSession()
 	if err != nil {
 		return nil, errors.Join(err, program.Close())
