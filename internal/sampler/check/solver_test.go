@@ -10,9 +10,9 @@ import (
 
 // TestSolverInLoopIsNotAnalysed checks that the search for a transport map gives up at the first dose of a population model.
 func TestSolverInLoopIsNotAnalysed(t *testing.T) {
-	m := stanModel(t, `functions { vector f(real t, vector y, real k) { return -k * y ./ (1 + y); } }
+	m := stanModel(t, `functions { vector f(real t, vector y, real k) { return [-k * y[1], y[1] - y[2] / (1 + y[2])]'; } }
 		parameters { vector[100] z; }
-		model { z ~ std_normal(); for (s in 1:100) { vector[1] y = [0]';
+		model { z ~ std_normal(); for (s in 1:100) { vector[2] y = [0, 0]';
 			for (dose in 1:6) { y = ode_rk45(f, y + 1, 0, {1}, exp(z[s]))[1]; 1 ~ normal(y, 1); } } }`)
 	b, err := model.Compile(m.Model, model.Options{})
 	if err != nil {
