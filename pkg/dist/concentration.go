@@ -86,13 +86,22 @@ func middleOf(x tensor.Value, event int, least float64) middle {
 
 // isTransformed reports whether x or 1-x is the output of a constraining transform, judging by its last operations.
 func isTransformed(x tensor.Value) bool {
-	switch n := x.Node(); n.Op {
-	case tensor.OpExp, tensor.OpSigmoid:
-		return true
-	case tensor.OpNeg, tensor.OpReshape, tensor.OpBroadcast, tensor.OpSlice, tensor.OpTake:
-		return isTransformed(n.In[0])
-	case tensor.OpAdd, tensor.OpSelect:
-		return isTransformed(n.In[len(n.In)-1]) || isTransformed(n.In[len(n.In)-2])
+	seen := map[*tensor.Node]bool{} // an unrolled recursion has exponentially many paths to a value
+	var search func(x tensor.Value) bool
+	search = func(x tensor.Value) bool {
+		n := x.Node()
+		if seen[n] {
+			return false
+		}
+		switch seen[n] = true; n.Op {
+		case tensor.OpExp, tensor.OpSigmoid:
+			return true
+		case tensor.OpNeg, tensor.OpReshape, tensor.OpBroadcast, tensor.OpSlice, tensor.OpTake:
+			return search(n.In[0])
+		case tensor.OpAdd, tensor.OpSelect:
+			return search(n.In[len(n.In)-1]) || search(n.In[len(n.In)-2])
+		}
+		return false
 	}
-	return false
+	return search(x)
 }

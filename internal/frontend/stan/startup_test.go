@@ -50,6 +50,21 @@ func TestWorkPerIteration(t *testing.T) {
 	}
 }
 
+// TestUnrolledRecursions checks programs with 2⁴⁰ paths from a parameter to the log density, which no pass may follow.
+func TestUnrolledRecursions(t *testing.T) {
+	for _, c := range []struct{ first, step, use string }{
+		{"inv_logit(z)", "x = 2.9 * x .* (1 - x);", "x[{3, 1}]"},
+		{"exp(z)", "if (z[1] > 0) x = 0.9 * x;", "log(x)"},
+		{"inv_logit(z)", "if (z[1] > 0) x = reverse(x);", "bernoulli_lpmf(1 | x)"},
+		{"exp(z)", "x = append_row(x[3:6], x[1:2]);", "log(x)"},
+		{"-exp(z - 30)", "x = x + x;", "log(1 - exp(x))"},
+		{"square(z)", "if (z[1] > 0) x += 0.1;", "gamma_lpdf(x | x, 2)"},
+	} {
+		text := fmt.Sprintf("parameters { vector[6] z; } model { vector[6] x = %s; %s target += %s; }", c.first, strings.Repeat(c.step, 40), c.use)
+		t.Run(c.step, func(t *testing.T) { compareStrategies(t, text, nil) })
+	}
+}
+
 // TestLateDependence checks loops whose first iterations, on which vectorization is tried, differ from the others.
 func TestLateDependence(t *testing.T) {
 	for _, body := range []string{

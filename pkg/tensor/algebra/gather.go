@@ -15,6 +15,9 @@ func BeforeGathers(f *tensor.Func) (*tensor.Func, error) {
 
 func beforeGather(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	if n.Op == tensor.OpTake {
+		if treeBudget(in[0], maxTree) < 0 {
+			return nil, false
+		}
 		v := taken(in[0], in[1], n.Attr.Axis)
 		return []tensor.Value{v}, v.Node().Op != tensor.OpTake || v.Node().In[0] != in[0]
 	}
@@ -53,6 +56,21 @@ func beforeGather(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 // GathersGroups reports whether n gathers from a vector that is shorter than its result.
 func GathersGroups(n *tensor.Node) bool {
 	return n.Op == tensor.OpTake && n.Attr.Axis == 0 && n.In[0].Rank() == 1 && n.In[1].Rank() == 1 && n.In[0].Size() < n.In[1].Size()
+}
+
+// maxTree limits the instructions that taken may copy for one gather. It follows every path to a value, and an unrolled
+// recursion has exponentially many.
+const maxTree = 1024
+
+// treeBudget subtracts from budget the size of the elementwise expression for v, as a tree. It stops below 0.
+func treeBudget(v tensor.Value, budget int) int {
+	if n := v.Node(); n.Op.IsElementwise() || n.Op == tensor.OpReshape {
+		budget--
+		for i := 0; i < len(n.In) && budget >= 0; i++ {
+			budget = treeBudget(n.In[i], budget)
+		}
+	}
+	return budget
 }
 
 // taken returns x.Take(index, axis), pushing the gather through elementwise operations, so that only the selected

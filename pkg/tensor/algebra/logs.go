@@ -24,10 +24,32 @@ func ExactLogs(f *tensor.Func) (*tensor.Func, error) {
 type logs struct {
 	position tensor.Value
 	moves    map[*tensor.Node]bool
+	forks    map[*tensor.Node]bool // that the rewrite of the current instruction has met
+	revisits int
 }
 
-func (l logs) rewrite(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
+// maxRevisits bounds the work for one instruction. The rules follow every path to a value, and an unrolled recursion has
+// exponentially many.
+const maxRevisits = 128
+
+// exhausted notes a visit to n, and reports whether the rules should stop there, with their cautious answer.
+func (l *logs) exhausted(n *tensor.Node) bool {
+	if n.Op != tensor.OpSelect && n.Op != tensor.OpConcat && n.Op != tensor.OpAdd {
+		return false
+	}
+	if l.forks == nil {
+		l.forks = map[*tensor.Node]bool{}
+	}
+	if l.forks[n] {
+		l.revisits++
+	}
+	l.forks[n] = true
+	return l.revisits > maxRevisits
+}
+
+func (l *logs) rewrite(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	var y tensor.Value
+	l.forks, l.revisits = nil, 0
 	switch n.Op {
 	case tensor.OpLog:
 		y = l.of(in[0], false, unchanged)
@@ -39,7 +61,7 @@ func (l logs) rewrite(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) 
 		y = oneSoftplus(in)
 	default:
 		if n.Op.IsCompare() {
-			y = compareWithEnd(n.Op, in[0], in[1])
+			y = l.compareWithEnd(n.Op, in[0], in[1])
 		}
 	}
 	return []tensor.Value{y}, y.IsValid()
@@ -59,9 +81,9 @@ func rearranges(n *tensor.Node) bool {
 // of returns log view(v), or log(1 - view(v)) if rest is set, computed without evaluating v. It returns an absent Value
 // if no rule applies. view rearranges elements, and is applied to the inner operand so that the number of logarithms
 // does not grow.
-func (l logs) of(v tensor.Value, rest bool, view func(tensor.Value) tensor.Value) tensor.Value {
+func (l *logs) of(v tensor.Value, rest bool, view func(tensor.Value) tensor.Value) tensor.Value {
 	n := v.Node()
-	if !DependsOn(v, l.position, l.moves) {
+	if !DependsOn(v, l.position, l.moves) || l.exhausted(n) {
 		return tensor.Value{}
 	}
 	if rearranges(n) {
@@ -80,7 +102,7 @@ func (l logs) of(v tensor.Value, rest bool, view func(tensor.Value) tensor.Value
 		if !rest {
 			return view(n.In[0])
 		}
-		if neverPositive(n.In[0]) {
+		if l.neverPositive(n.In[0]) {
 			return view(n.In[0]).Expm1().Neg().Log()
 		}
 	case tensor.OpNeg: // 1 - exp(u), the other way round
@@ -102,7 +124,7 @@ func (l logs) of(v tensor.Value, rest bool, view func(tensor.Value) tensor.Value
 }
 
 // ofArithmetic implements of for 1 - x, products and quotients.
-func (l logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) tensor.Value) tensor.Value {
+func (l *logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) tensor.Value) tensor.Value {
 	switch n.Op {
 	case tensor.OpSub: // 1 - x
 		if c, ok := constant(n.In[0]); ok && c == 1 {
@@ -119,7 +141,7 @@ func (l logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) te
 			}
 		}
 	case tensor.OpDiv: // shape/exp(u)
-		if rest || bothSigned(n.In[1], n.In[0]) {
+		if rest || l.bothSigned(n.In[1], n.In[0]) {
 			break
 		}
 		if x := l.of(n.In[1], false, view); x.IsValid() {
@@ -130,8 +152,8 @@ func (l logs) ofArithmetic(n *tensor.Node, rest bool, view func(tensor.Value) te
 }
 
 // ofMultiple implements of for v times a factor that does not depend on the position.
-func (l logs) ofMultiple(v, factor tensor.Value, view func(tensor.Value) tensor.Value) tensor.Value {
-	if !bothSigned(v, factor) {
+func (l *logs) ofMultiple(v, factor tensor.Value, view func(tensor.Value) tensor.Value) tensor.Value {
+	if !l.bothSigned(v, factor) {
 		if x := l.of(v, false, view); x.IsValid() {
 			return x.Add(plainLog(view(factor)))
 		}
@@ -149,27 +171,29 @@ func (l logs) ofMultiple(v, factor tensor.Value, view func(tensor.Value) tensor.
 
 // bothSigned reports whether v and other may both be negative. Their product then has a logarithm although they do not,
 // so it must not be split.
-func bothSigned(v, other tensor.Value) bool { return signed(v) && !within(other, false) }
+func (l *logs) bothSigned(v, other tensor.Value) bool { return l.signed(v) && !l.within(other, false) }
 
 // signed reports whether v, as decomposed by logs.of, has a factor that may be negative.
-func signed(v tensor.Value) bool {
+func (l *logs) signed(v tensor.Value) bool {
 	if c, ok := constant(v); ok {
 		return c < 0
 	}
 	switch n := v.Node(); {
+	case l.exhausted(n):
+		return true
 	case n.Op == tensor.OpMul, n.Op == tensor.OpDiv:
-		return !within(n.In[0], false) || !within(n.In[1], false)
+		return !l.within(n.In[0], false) || !l.within(n.In[1], false)
 	case n.Op == tensor.OpSelect:
-		return slices.ContainsFunc(n.In[1:], signed)
+		return slices.ContainsFunc(n.In[1:], l.signed)
 	case n.Op == tensor.OpSub: // 1 - x
-		return !within(n.In[1], true)
+		return !l.within(n.In[1], true)
 	case n.Op == tensor.OpAdd: // -x + 1
 		m := n.In[0].Node()
-		return m.Op != tensor.OpNeg || !within(m.In[0], true)
+		return m.Op != tensor.OpNeg || !l.within(m.In[0], true)
 	case n.Op == tensor.OpConcat:
-		return slices.ContainsFunc(n.In, signed)
+		return slices.ContainsFunc(n.In, l.signed)
 	case rearranges(n):
-		return signed(n.In[0])
+		return l.signed(n.In[0])
 	}
 	return false
 }
@@ -183,7 +207,7 @@ func plainLog(v tensor.Value) tensor.Value {
 }
 
 // ofParts applies of to each part of a Select or Concat, and returns nil if it fails for any. A part may be constant.
-func (l logs) ofParts(parts []tensor.Value, rest bool, view func(tensor.Value) tensor.Value) []tensor.Value {
+func (l *logs) ofParts(parts []tensor.Value, rest bool, view func(tensor.Value) tensor.Value) []tensor.Value {
 	out := make([]tensor.Value, len(parts))
 	for i, v := range parts {
 		switch _, ok := constant(v); {
@@ -202,9 +226,9 @@ func (l logs) ofParts(parts []tensor.Value, rest bool, view func(tensor.Value) t
 
 // compareWithEnd folds a comparison of x with 0 or 1 if x is, by construction, strictly above 0 or below 1. Otherwise
 // the support checks of densities would see the rounded value.
-func compareWithEnd(op tensor.Op, x, end tensor.Value) tensor.Value {
+func (l *logs) compareWithEnd(op tensor.Op, x, end tensor.Value) tensor.Value {
 	c, ok := constant(end)
-	if !ok || c != 0 && c != 1 || !within(x, c == 1) {
+	if !ok || c != 0 && c != 1 || !l.within(x, c == 1) {
 		return tensor.Value{}
 	}
 	truth := op == tensor.OpNe
@@ -217,39 +241,41 @@ func compareWithEnd(op tensor.Op, x, end tensor.Value) tensor.Value {
 }
 
 // within reports whether v is known to be above 0, or below 1.
-func within(v tensor.Value, belowOne bool) bool {
+func (l *logs) within(v tensor.Value, belowOne bool) bool {
 	n := v.Node()
 	if c, ok := constant(v); ok {
 		return belowOne && c < 1 || !belowOne && c > 0
 	}
 	switch {
+	case l.exhausted(n):
 	case n.Op == tensor.OpSigmoid:
 		return true
 	case n.Op == tensor.OpExp:
-		return !belowOne || neverPositive(n.In[0])
+		return !belowOne || l.neverPositive(n.In[0])
 	case n.Op == tensor.OpSelect:
-		return within(n.In[1], belowOne) && within(n.In[2], belowOne)
+		return l.within(n.In[1], belowOne) && l.within(n.In[2], belowOne)
 	case rearranges(n):
-		return within(n.In[0], belowOne)
+		return l.within(n.In[0], belowOne)
 	}
 	return false
 }
 
 // neverPositive reports whether v is known to be a sum of non-positive terms. Examples are the logarithms of a simplex
 // and the log probability of no event at a positive rate.
-func neverPositive(v tensor.Value) bool {
+func (l *logs) neverPositive(v tensor.Value) bool {
 	n := v.Node()
 	if c, ok := constant(v); ok {
 		return c <= 0
 	}
 	switch {
+	case l.exhausted(n):
 	case n.Op == tensor.OpNeg:
 		op := n.In[0].Node().Op
 		return op == tensor.OpSoftplus || op == tensor.OpExp
 	case n.Op == tensor.OpAdd, n.Op == tensor.OpConcat:
-		return !slices.ContainsFunc(n.In, func(x tensor.Value) bool { return !neverPositive(x) })
+		return !slices.ContainsFunc(n.In, func(x tensor.Value) bool { return !l.neverPositive(x) })
 	case n.Op == tensor.OpCumsum, rearranges(n):
-		return neverPositive(n.In[0])
+		return l.neverPositive(n.In[0])
 	}
 	return false
 }
