@@ -86,9 +86,11 @@ func (r *accessRecord) inputs() []any {
 // function.
 const maxWholeReads = 1 << 22
 
-// needsAll reports whether every step needs the whole variable.
+// needsAll reports whether every step needs the whole variable. One that is replaced before it is read may be scratch
+// space, which is not carried.
 func (r *accessRecord) needsAll() bool {
-	return r.anywhere || !r.replaced && r.wholeReads*r.size*r.lanes.Len() > maxWholeReads
+	scratch := r.replaced && r.sites[0].kind != reading
+	return r.anywhere || !scratch && r.wholeReads*r.size*r.lanes.Len() > maxWholeReads
 }
 
 // use summarises what one step does with one element.

@@ -50,6 +50,20 @@ func TestWorkPerIteration(t *testing.T) {
 	}
 }
 
+// TestLargeState checks that the analysis of a recursion does not list every element of its state for every step.
+func TestLargeState(t *testing.T) {
+	const size, steps = 1000, 5000
+	text := fmt.Sprintf(`parameters { real a; } model { vector[%d] x = rep_vector(a, %[1]d);
+		for (t in 1:%d) x = 0.5 * x + a; target += x; }`, size, steps)
+	var d density
+	if bytes := allocated(func() { d = densityOf(t, text, nil) }); bytes > 8*size*steps {
+		t.Errorf("tracing allocates %d bytes", bytes)
+	}
+	if value, gradient := d.at(t, []float64{3}); !close(value, 6*size) || !close(gradient[0], 2*size) { // x tends to 2a
+		t.Errorf("log density %v and gradient %v", value, gradient)
+	}
+}
+
 // TestUnrolledRecursions checks programs with 2⁴⁰ paths from a parameter to the log density, which no pass may follow.
 func TestUnrolledRecursions(t *testing.T) {
 	for _, c := range []struct{ first, step, use string }{
