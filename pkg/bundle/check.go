@@ -106,14 +106,18 @@ func (b *Bundle) NonFinite(results []*tensor.Array) string {
 	return ""
 }
 
+// fromStan reports whether the sites are those of a Stan program, which numbers all elements from 1.
+func (b *Bundle) fromStan() bool {
+	return !slices.ContainsFunc(b.Manifest.Sites, func(s SiteInfo) bool { return !s.FromOne })
+}
+
 // describeTerm describes the element with a row-major index of a result of SiteLogDensity, whose value x is not finite.
 func (b *Bundle) describeTerm(out tensor.Param, index int, x float64) string {
 	name := dataset.ElementName(out.Name, out.Shape, index)
-	fromOne := !slices.ContainsFunc(b.Manifest.Sites, func(s SiteInfo) bool { return !s.FromOne }) // as in a Stan program
 	switch {
-	case fromOne && strings.Contains(out.Name, ": "): // a check, named for its line and what is wrong
+	case b.fromStan() && strings.Contains(out.Name, ": "): // a check, named for its line and what is wrong
 		return out.Name
-	case fromOne && len(out.Shape) > 0:
+	case b.fromStan() && len(out.Shape) > 0:
 		indices := make([]string, len(out.Shape))
 		for axis, n := range slices.Backward(out.Shape) {
 			indices[axis], index = fmt.Sprint(1+index%n), index/n
@@ -142,7 +146,10 @@ func (b *Bundle) cause(site string, x float64) string {
 	if !random {
 		return ""
 	}
-	remedy := "a lower bound or the exponential function makes a scale or a rate positive"
+	remedy := "the exponential function, Exp() in Go, makes a scale or a rate positive"
+	if b.fromStan() {
+		remedy = "a lower bound or the exponential function makes a scale or a rate positive"
+	}
 	switch {
 	case strings.HasPrefix(s.Distribution, "Multivariate"):
 		remedy = "a covariance is positive definite, which a little more on its diagonal can make it"
