@@ -131,7 +131,7 @@ func envelope(subject string, payload []byte) (transport.Envelope, bool) {
 	return transport.Envelope{Subject: s, Payload: payload}, err == nil
 }
 
-// request is a message that is not stored.
+// request is a message that needs no acknowledgement.
 type request struct {
 	envelope transport.Envelope
 	conn     *client.Conn
@@ -164,24 +164,16 @@ func errNoRequest(s transport.Subject) error {
 	return transport.Errorf(transport.Invalid, "reply", "a message on %s is not a request", s)
 }
 
-// reader is a subscription of a stream.
+// reader is a subscription to a queue.
 type reader struct {
 	c        *connection
 	messages jetstream.MessagesContext
-	queue    bool          // messages are to be acknowledged
 	turn     chan struct{} // semaphore: one goroutine at a time waits for a message
 	once     sync.Once
 
 	mu     sync.Mutex // guards the fields below
 	closed bool
 	held   map[*stored]bool // delivered and neither acknowledged nor returned
-	left   int              // messages of a history after the last one that was delivered
-}
-
-func (c *connection) reader(messages jetstream.MessagesContext, queue bool) *reader {
-	r := &reader{c: c, messages: messages, queue: queue, turn: make(chan struct{}, 1), held: map[*stored]bool{}}
-	r.turn <- struct{}{}
-	return r
 }
 
 // consume subscribes to a queue.
@@ -196,35 +188,9 @@ func (c *connection) consume(ctx context.Context, f transport.Filter) (*reader, 
 	if err != nil {
 		return nil, err
 	}
-	return c.reader(messages, true), nil
-}
-
-// replay subscribes to a history, from its oldest message on.
-func (c *connection) replay(ctx context.Context, f transport.Filter) (*reader, error) {
-	ctx, cancel := context.WithTimeout(ctx, replyTime)
-	defer cancel()
-	cons, err := c.js.OrderedConsumer(ctx, stream(f.Channel), jetstream.OrderedConsumerConfig{
-		FilterSubjects: []string{f.String()}, DeliverPolicy: jetstream.DeliverAllPolicy,
-	})
-	if err != nil {
-		return nil, err
-	}
-	messages, err := cons.Messages(jetstream.PullHeartbeat(heartbeat), jetstream.PullExpiry(requestLife))
-	if err != nil {
-		return nil, err
-	}
-	r := c.reader(messages, false)
-	if info := cons.CachedInfo(); info != nil {
-		r.left = int(info.NumPending)
-	}
+	r := &reader{c: c, messages: messages, turn: make(chan struct{}, 1), held: map[*stored]bool{}}
+	r.turn <- struct{}{}
 	return r, nil
-}
-
-// Left implements transport.Backlog.
-func (r *reader) Left() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return r.left
 }
 
 func (r *reader) Next(ctx context.Context) (transport.Received, error) {
@@ -246,10 +212,8 @@ func (r *reader) Next(ctx context.Context) (transport.Received, error) {
 		}
 		e, ok := envelope(msg.Subject(), msg.Data())
 		if !ok { // from another version or not from drey: prevent endless redelivery
-			if r.queue {
-				if err := msg.Term(); err != nil {
-					return nil, fault("next", err)
-				}
+			if err := msg.Term(); err != nil {
+				return nil, fault("next", err)
 			}
 			continue
 		}
@@ -263,16 +227,9 @@ func (r *reader) deliver(e transport.Envelope, msg jetstream.Msg) (transport.Rec
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
-		if r.queue {
-			return nil, errors.Join(errClosed("next"), msg.Nak())
-		}
-		return nil, errClosed("next")
+		return nil, errors.Join(errClosed("next"), msg.Nak())
 	}
-	if r.queue {
-		r.held[s] = true
-	} else if about, err := msg.Metadata(); err == nil {
-		r.left = int(about.NumPending)
-	}
+	r.held[s] = true
 	return s, nil
 }
 
@@ -296,7 +253,7 @@ func (r *reader) Close() error {
 
 // returnFetched returns prefetched messages to the queue. An unreachable server redelivers them after AckWait.
 func (r *reader) returnFetched() error {
-	if !r.queue || !r.c.conn.IsConnected() {
+	if !r.c.conn.IsConnected() {
 		r.messages.Stop()
 		return nil
 	}
@@ -318,7 +275,7 @@ func (r *reader) returnFetched() error {
 	return nil // an unreachable server redelivers after AckWait
 }
 
-// stored is a message of a stream.
+// stored is a message of a queue.
 type stored struct {
 	envelope transport.Envelope
 	reader   *reader
@@ -328,9 +285,6 @@ type stored struct {
 func (s *stored) Envelope() transport.Envelope { return s.envelope }
 
 func (s *stored) Ack(ctx context.Context) error {
-	if !s.reader.queue {
-		return nil
-	}
 	if err := s.msg.DoubleAck(ctx); err != nil && !errors.Is(err, jetstream.ErrMsgAlreadyAckd) {
 		return fault("ack", err)
 	}
@@ -341,9 +295,6 @@ func (s *stored) Ack(ctx context.Context) error {
 func (s *stored) Retry(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return fault("retry", ctx.Err())
-	}
-	if !s.reader.queue {
-		return nil
 	}
 	s.release()
 	if err := s.msg.Nak(); err != nil && !errors.Is(err, jetstream.ErrMsgAlreadyAckd) {
