@@ -119,7 +119,7 @@ func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 	r.proposer.work.Go(func() {
 		for {
 			err := r.cfg.Sink.Note(ctx, r, run)
-			if err == nil || ctx.Err() != nil {
+			if err == nil || ctx.Err() != nil || transport.KindOf(err) == transport.NotFound { // the run was removed
 				break
 			}
 			r.cfg.Log.Error("how a run ended can't be written down yet", "run", string(run), "reason", err.Error())
