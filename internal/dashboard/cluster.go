@@ -327,13 +327,13 @@ func (c *Cluster) diagnose(run transport.RunID, f *clusterRun, d *RunDetail) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	key := fmt.Sprint(s.State, s.Committed)
-	if s.State.Ended() && f.ended != key {
+	if s.State.Ended() && f.ended != key && replicated(c.path(run), s) {
 		f.ended, f.final, f.tooLarge = key, nil, false
 		c.work.Go(func() {
 			v, err := summarise(c.life, c.path(run), &f.history)
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			if f.final, f.tooLarge = v, v == nil && err == nil; err != nil { // replication may be incomplete: retry
+			if f.final, f.tooLarge = v, v == nil && err == nil; err != nil { // its files may be being merged: retry
 				f.ended = ""
 			}
 		})

@@ -158,3 +158,10 @@ func liveWarnings(run *store.Run, x *transport.RunStatus, chains int) []string {
 	slices.SortStableFunc(s.Parameters, func(a, b results.Parameter) int { return cmp.Compare(a.Site, b.Site) }) // Warnings expects a site's elements to be adjacent
 	return summary.AdviceWithHelp(s)
 }
+
+// replicated reports whether dir has all draws of a run that has ended. A coordinator that is not the leader hears of
+// the end first, and records it only once it has fetched the last block.
+func replicated(dir string, s *transport.RunStatus) bool {
+	run, err := store.ReadRun(dir)
+	return err == nil && run.State != store.Running && uint64(run.Settings.Chains)*uint64(run.Settings.Draws) >= s.Committed
+}

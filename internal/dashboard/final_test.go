@@ -1,7 +1,10 @@
 package dashboard
 
 import (
+	"bytes"
 	"math"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -43,6 +46,33 @@ func TestEndedOnCluster(t *testing.T) {
 	c.work.Wait()
 	c.diagnose("run", f, d)
 	agreesWithSummary(t, dir, viewOf(d))
+}
+
+// TestNoSummaryBeforeReplication checks that a coordinator that lacks the last draws of a run does not show a summary
+// of the others as final, and shows the right one once it has them.
+func TestNoSummaryBeforeReplication(t *testing.T) {
+	whole, unextended, active := sampled(t, t.TempDir(), 200), sampled(t, t.TempDir(), 100), sampled(t, t.TempDir(), 200)
+	description := filepath.Join(active, "run.json")
+	text, err := os.ReadFile(description)
+	if err == nil {
+		err = os.WriteFile(description, bytes.Replace(text, []byte(`"done"`), []byte(`"running"`), 1), 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &clusterRun{}
+	for _, dir := range []string{unextended, active, whole} {
+		c := &Cluster{path: func(transport.RunID) string { return dir }, life: t.Context()}
+		d := &RunDetail{Status: &transport.RunStatus{State: transport.Complete, Committed: 600, Sampling: 2}, Chains: 3, History: &f.history}
+		c.diagnose("run", f, d)
+		c.work.Wait()
+		if c.diagnose("run", f, d); d.Final != (dir == whole) {
+			t.Fatalf("%s: final is %v", dir, d.Final)
+		}
+		if d.Final {
+			agreesWithSummary(t, dir, viewOf(d))
+		}
+	}
 }
 
 // TestPrefixes checks that the prefixes of a long run ascend, and have fewer draws in all than the run.
