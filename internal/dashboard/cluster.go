@@ -56,6 +56,7 @@ const (
 	listTime    = 2 * time.Second
 	answerTime  = 3 * time.Second  // timeout, after which cached data are shown
 	firstTime   = 12 * time.Second // timeout without cached data: a new leader first reads all draws
+	actionTime  = 14 * time.Second // outlasts an election and a lost request; the browser waits 15 s
 	listenAgain = time.Second
 )
 
@@ -359,7 +360,7 @@ func (c *Cluster) Draws(run transport.RunID) (*store.Reader, error) {
 
 // Apply implements Source.
 func (c *Cluster) Apply(ctx context.Context, run transport.RunID, o Action) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*answerTime)
+	ctx, cancel := context.WithTimeout(ctx, actionTime)
 	defer cancel()
 	defer c.list.invalidate()
 	defer c.run(run).status.invalidate()
