@@ -37,6 +37,7 @@ func compareStrategies(t *testing.T, text string, data model.Data) {
 	forceScan = true
 	defer func() { forceScan = false }()
 	compare(t, quick, densityOf(t, text, data))
+	withEagerBuckets(func() { compare(t, quick, densityOf(t, text, data)) })
 
 	r := rand.New(rand.NewPCG(3, 4))
 	q, direction := make([]float64, quick.dim), make([]float64, quick.dim)

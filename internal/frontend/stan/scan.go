@@ -1,6 +1,7 @@
 package stan
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -31,27 +32,52 @@ type scan struct {
 	splittable bool  // the steps may be split into classes of equal sizes: see sizeclasses.go
 	class      []int // of each step; nil if they are not split
 	classes    int
-}
 
-// maxPadding limits the steps of a large scan, including the inactive ones, to this multiple of its iterations.
-const maxPadding = 32
+	// For an outermost loop: see buckets.go, and the fields of values.Lanes.
+	bucket    []int
+	onPadding func(longest []int, copies int)
+	number    int // in the watcher, which all buckets share
+}
 
 // run traces the loop, after knownPart.
 func (l *scan) run(reason string) {
-	m, steps, total := l.m, slices.Max(l.counts), 0
-	for _, n := range l.counts {
-		total += n
-	}
-	if lanes := steps * len(l.counts); lanes > min(maxIterations, max(maxPadding*total, 1<<20)) {
-		panic(&values.VectorizeError{Reason: "the lengths of an inner loop differ too much"})
-	}
+	m, steps := l.m, slices.Max(l.counts)
 	if steps == 0 {
 		return
 	}
-	values.Reserve(m.state.Lanes, steps)
-	run := loopRun{l.pos, runsVectorized, total, ""}
+	if steps*len(l.counts) > min(maxIterations, max(maxPadding*l.total(), maxFreelyPadded)) {
+		panic(&values.VectorizeError{Reason: "the lengths of an inner loop differ too much"})
+	}
+	if values.Reserve(m.state.Lanes, steps); m.state.Lanes == nil {
+		l.runOutermost(reason)
+	} else {
+		l.emit(l.analyseBySize(), reason)
+	}
+	for _, k := range l.known {
+		m.store(k.outer, values.SelectAll(k.outer.typ, k.outer.shape()), k.last, false)
+	}
+}
+
+// A scan of more than maxFreelyPadded steps, including the inactive ones, may have maxPadding for each iteration.
+const maxFreelyPadded, maxPadding = 1 << 23, 32
+
+// total returns the number of iterations in all runs of the loop.
+func (l *scan) total() (total int) {
+	for _, n := range l.counts {
+		total += n
+	}
+	return total
+}
+
+// emit is the last pass, given the accesses that the analysis found.
+func (l *scan) emit(accesses []recorded, reason string) {
+	m, steps := l.m, slices.Max(l.counts)
+	run := loopRun{l.pos, runsVectorized, l.total(), ""}
+	if l.bucket != nil {
+		run.reason = "its iterations are bucketed by length"
+	}
 	var vars []*carried
-	for _, v := range l.analyseBySize() {
+	for _, v := range accesses {
 		w := values.Memoize(m.state.Memo, "window", func() *window { return newWindow(v.record) }, v.record.inputs()...)
 		if vars = append(vars, m.carry(v.outer, v.record, w)); w.dependent && run.how == runsVectorized {
 			run.how, run.reason = runsAsScan, dependsThrough(v.outer)
@@ -67,9 +93,6 @@ func (l *scan) run(reason string) {
 		}
 	} else {
 		l.trace(vars, steps)
-	}
-	for _, k := range l.known {
-		m.store(k.outer, values.SelectAll(k.outer.typ, k.outer.shape()), k.last, false)
 	}
 }
 
@@ -140,11 +163,11 @@ func gridOf(parent *values.Lanes, counts []int) stepGrid {
 func (l *scan) step(index tensor.Value, before, after func()) {
 	m, parent, steps := l.m, l.m.state.Lanes, slices.Max(l.counts)
 	grid := values.Memoize(m.state.Memo, "grid", func() stepGrid { return gridOf(parent, l.counts) }, l.counts, parent.ActiveMask())
-	lanes := &values.Lanes{Parent: parent, ParentLane: grid.run, Active: grid.active, Step: index}
+	lanes := &values.Lanes{Parent: parent, ParentLane: grid.run, Active: grid.active, Step: index, Bucket: l.bucket, OnPadding: l.onPadding}
 	running := &values.Value{Type: syntax.Of(syntax.Int), Lanes: lanes, Numbers: grid.running}
 	defer m.restore(m.position())
 	l.lanes = lanes
-	m.watcher.enter(lanes)
+	m.watcher.enter(lanes, cmp.Or(l.number, m.watcher.next()))
 	m.state.Lanes, m.state.Trace, m.loopIndices = lanes, index, append(slices.Clip(m.loopIndices), index)
 	m.scope, m.padding, m.copies = &scope{m.scope, map[string]*variable{}}, true, 1
 	for _, k := range l.known {
@@ -155,7 +178,7 @@ func (l *scan) step(index tensor.Value, before, after func()) {
 	before()
 	body := func() outcome {
 		if l.loop != nil {
-			m.declareLoopVariable(l.loop, m.state.Ranges(m.state.Broadcast(l.loop.first, parent), steps))
+			m.declareLoopVariable(l.loop, l.indices(parent, steps))
 		}
 		return m.iteration(l.body)
 	}
@@ -168,6 +191,16 @@ func (l *scan) step(index tensor.Value, before, after func()) {
 		body()
 	}
 	after()
+}
+
+// indices returns the loop variable, or the index into the container, in each step.
+func (l *scan) indices(parent *values.Lanes, steps int) []float64 {
+	s := l.m.state
+	if l.bucket == nil {
+		return s.Ranges(s.Broadcast(l.loop.first, parent), steps)
+	}
+	all := s.Ranges(l.loop.first, l.loop.total)
+	return values.Memoize(s.Memo, "bucket", func() []float64 { return pick(all, l.bucket) }, all, l.bucket)
 }
 
 // trace emits the scan.

@@ -1,7 +1,6 @@
 package stan
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
@@ -26,8 +25,7 @@ func (l *scan) analyseBySize() []recorded {
 
 // analyseOrSplit is one attempt of analyseBySize.
 func (l *scan) analyseOrSplit() (vars []recorded, done bool) {
-	m := l.m
-	start, position, draws, failed := m.snapshot(), m.position(), m.draws, maps.Clone(m.failedScans)
+	undo := l.m.undoPoint()
 	defer func() {
 		if done {
 			return
@@ -36,9 +34,7 @@ func (l *scan) analyseOrSplit() (vars []recorded, done bool) {
 		if e, ok := r.(*values.VectorizeError); !ok || e.Sizes == nil || !l.split(e) {
 			panic(r)
 		}
-		m.restore(position)
-		m.rollback(start)
-		m.draws, m.failedScans = draws, failed // with equal sizes, inner loops may become scans after all
+		undo()
 	}()
 	return l.analyse(), true
 }

@@ -89,7 +89,7 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	}
 	// Unrolling copies the rest of the loop for each branch of a traced condition that may leave it.
 	forks := slices.Max(it.counts) > maxShortLoopInScan && leavesLoop(s.Body) && m.tracedNames(s).decidesExit(s.Body)
-	if m.wantsScan(s, it.counts, how.costly || forks) {
+	if m.wantsScan(s, it.counts, how.costly || forks) || m.mayDifferByBucket(it) {
 		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how.reason, false) })
 		if failure == "" {
 			return m.afterLoop(rest, then)
@@ -189,6 +189,17 @@ func (m *interpreter) tryOnce(key failedScan, trace func() *continuation) (rest 
 	return trace(), ""
 }
 
+// undoPoint returns a function that undoes an attempt to trace a scan, before another with other steps. It forgets
+// failures too, since inner loops may then become scans after all.
+func (m *interpreter) undoPoint() func() {
+	start, position, draws, failed := m.snapshot(), m.position(), m.draws, maps.Clone(m.failedScans)
+	return func() {
+		m.restore(position)
+		m.rollback(start)
+		m.draws, m.failedScans = draws, failed
+	}
+}
+
 // scanFor traces a for loop as a scan. splittable allows a copy of the body for each size.
 func (m *interpreter) scanFor(it *iterations, reason string, splittable bool) *continuation {
 	run := func(body syntax.Statement) {
@@ -197,6 +208,7 @@ func (m *interpreter) scanFor(it *iterations, reason string, splittable bool) *c
 			m.runOnData(&loop)
 			return
 		}
+		m.state.Lanes.AnnouncePadding(func(lane int) int { return it.counts[lane] })
 		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts, splittable: splittable}
 		l.knownPart(&loop)
 		l.run(reason)

@@ -149,7 +149,7 @@ func (m *interpreter) tryVectorize(a *vectorization, guess bool) (conflict any) 
 		}
 	}
 	m.state.Lanes = a.lanes
-	m.watcher.enter(a.lanes)
+	m.watcher.enter(a.lanes, m.watcher.next())
 	m.declareLoopVariable(a.iterations, a.index)
 	body := func() outcome { return m.iteration(a.Body) }
 	if groups := a.strategy.groups(len(a.index)); groups != nil {

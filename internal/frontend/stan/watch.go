@@ -23,11 +23,19 @@ type watcher struct {
 	loops map[*values.Lanes]int // the vectorized loops and scans
 }
 
-// enter notes that l are the iterations of a loop. It does nothing if w is nil.
-func (w *watcher) enter(l *values.Lanes) {
+// next returns a new number, or 0 if w is nil.
+func (w *watcher) next() int {
+	if w == nil {
+		return 0
+	}
+	w.count++
+	return w.count
+}
+
+// enter notes that l are iterations of the loop with the given number. It does nothing if w is nil.
+func (w *watcher) enter(l *values.Lanes, number int) {
 	if w != nil {
-		w.count++
-		w.loops[l] = w.count
+		w.loops[l] = number
 	}
 }
 
@@ -54,14 +62,17 @@ func (m *interpreter) watch(s *syntax.PrintStmt, args []*values.Value) {
 	if w == nil || m.opaque > 0 {
 		return
 	}
-	w.count++
-	c := &printCall{PrintStmt: s, lanes: here.Len(), reached: m.masked(values.Real(1)), number: w.count}
+	c := &printCall{PrintStmt: s, lanes: here.Len(), reached: m.masked(values.Real(1)), number: w.next()}
 	for _, v := range args {
 		c.args = append(c.args, m.state.InLanes(v)) // which copies the parts, so that eachLeaf may replace them
 	}
 	for l := here; l != nil; l = l.Parent {
 		if number, ok := w.loops[l]; ok {
-			c.loops = slices.Insert(c.loops, 0, enclosingLoop{number, here.IndicesIn(l)})
+			iterations := here.IndicesIn(l)
+			if l.Bucket != nil {
+				iterations = pick(l.Bucket, iterations)
+			}
+			c.loops = slices.Insert(c.loops, 0, enclosingLoop{number, iterations})
 		}
 	}
 	m.terms = append(m.terms, &term{pos: s.Pos, value: values.Real(0), print: c})

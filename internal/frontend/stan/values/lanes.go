@@ -16,6 +16,11 @@ type Lanes struct {
 	Active []bool
 	// Optional means that the loop had better run sequentially than make a large value: see Reserve.
 	Optional bool
+	// Bucket lists the iterations that the steps of an outermost scan stand for, if they are only some of the loop's.
+	Bucket []int
+	// OnPadding, if an outermost scan has it, is called before something in it is padded. It receives the largest size
+	// in each step, and the number of inner lanes per step. It may panic to have the loop traced in another way.
+	OnPadding func(longest []int, copies int)
 }
 
 // IsScan reports whether the lanes are the steps of a scan.
@@ -76,6 +81,31 @@ func (l *Lanes) IndicesIn(up *Lanes) []int {
 		}
 	}
 	return at
+}
+
+// Outermost returns the lanes of the outermost loop around l, which must not be nil.
+func (l *Lanes) Outermost() *Lanes {
+	for l.Parent != nil {
+		l = l.Parent
+	}
+	return l
+}
+
+// AnnouncePadding calls OnPadding for the sizes of the active lanes of a scan.
+func (l *Lanes) AnnouncePadding(size func(lane int) int) {
+	if !l.IsScan() || l.Outermost().OnPadding == nil {
+		return
+	}
+	outer := l.Outermost()
+	longest, copies := make([]int, outer.Len()), l.Len()/outer.Len()
+	for step := range longest {
+		for lane := step * copies; lane < (step+1)*copies; lane++ {
+			if l.IsActive(lane) {
+				longest[step] = max(longest[step], size(lane))
+			}
+		}
+	}
+	outer.OnPadding(longest, copies)
 }
 
 // nest returns l and the lanes that enclose it, outermost first.

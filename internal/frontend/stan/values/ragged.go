@@ -46,6 +46,9 @@ func (s *State) Width(sizes *Value) (width int, lengths *Value) {
 		}
 		width = max(width, int(n))
 	}
+	if lengths != nil {
+		s.Lanes.AnnouncePadding(func(lane int) int { return int(lengths.Numbers[lane]) })
+	}
 	return max(width, 0), lengths
 }
 

@@ -1,0 +1,177 @@
+package stan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+)
+
+// This file limits the padding in a nest whose inner lengths are skewed, as when a few customers have most of the
+// purchases. It is the bucketing of sequence models: the outermost loop becomes one scan for each bucket of iterations
+// with similar lengths. That reorders the iterations, which reorder.go checks. If they depend on each other, the buckets
+// are ranges of consecutive iterations instead, which still isolates a few long ones.
+
+const (
+	maxBuckets = 8 // each is a copy of the body
+	// stepOverhead is the fixed cost of a step of an inner loop, in the subjects that it could compute instead.
+	stepOverhead = 2
+)
+
+// A nest is bucketed if that divides its padded steps by minBucketGain, and each bucket must save minBucketSaving of
+// them. Tests lower both.
+var minBucketGain, minBucketSaving = 2.0, 2048
+
+// bucketing runs an outermost loop.
+type bucketing struct {
+	loop    *scan
+	order   *reordering // nil if the iterations must stay in order
+	buckets int
+}
+
+// newBuckets is raised as a panic when the analysis of a scan finds that these sets of its steps should replace it.
+type newBuckets [][]int
+
+// runOutermost traces a loop that is in no other, in buckets if that saves much padding.
+func (l *scan) runOutermost(reason string) {
+	undo := l.m.undoPoint()
+	if !(&bucketing{loop: l, order: &reordering{}, buckets: 1}).run(reason) {
+		undo()
+		(&bucketing{loop: l, buckets: 1}).run(reason)
+	}
+}
+
+// run reports false if the order of the buckets would violate a dependence.
+func (b *bucketing) run(reason string) bool {
+	m := b.loop.m
+	first := len(m.terms)
+	b.loop.number = m.watcher.next()
+	for pending := []*scan{b.loop}; len(pending) > 0; {
+		l := pending[0]
+		vars, parts := b.analyse(l)
+		if pending = append(parts, pending[1:]...); parts != nil {
+			continue
+		}
+		if l == b.loop || b.order == nil {
+			l.emit(vars, reason)
+		} else if !b.order.run(l, vars, func() { l.emit(vars, reason) }) {
+			return false
+		}
+	}
+	if b.buckets > 1 {
+		m.terms = append(m.terms[:first:first], m.mergeObservations(m.terms[first:])...)
+	}
+	return true
+}
+
+// analyse returns the accesses of a scan, or else the scans that should replace it.
+func (b *bucketing) analyse(l *scan) (vars []recorded, parts []*scan) {
+	undo := l.m.undoPoint()
+	defer func() {
+		l.onPadding = nil
+		r := recover()
+		buckets, ok := r.(newBuckets)
+		if !ok && r != nil {
+			panic(r)
+		}
+		if ok {
+			undo()
+			b.buckets += len(buckets) - 1
+		}
+		for _, steps := range buckets {
+			parts = append(parts, l.subset(steps))
+		}
+	}()
+	l.onPadding = func(longest []int, copies int) {
+		if buckets := bucketsOf(longest, copies, b.order != nil, maxBuckets-b.buckets+1); buckets != nil {
+			panic(newBuckets(buckets))
+		}
+	}
+	return l.analyseBySize(), nil
+}
+
+// subset returns the scan of some steps of an outermost loop.
+func (l *scan) subset(steps []int) *scan {
+	part := &scan{m: l.m, pos: l.pos, body: l.body, loop: l.loop, counts: []int{len(steps)}, splittable: l.splittable, number: l.number}
+	if part.bucket = steps; l.bucket != nil {
+		part.bucket = pick(l.bucket, steps)
+	}
+	for _, k := range l.known {
+		own := *k
+		if len(k.steps) > 0 {
+			own.steps = pick(k.steps, steps)
+		}
+		part.known = append(part.known, &own)
+	}
+	return part
+}
+
+func pick[T any](list []T, at []int) []T {
+	out := make([]T, len(at))
+	for k, i := range at {
+		out[k] = list[i]
+	}
+	return out
+}
+
+// inBucket reports whether l are the steps of a bucket, or of a scan in one.
+func inBucket(l *values.Lanes) bool { return l.IsScan() && l.Outermost().Bucket != nil }
+
+// mayDifferByBucket reports whether a loop may have other lengths in other buckets. It is then not unrolled where it is
+// short, so that all buckets make the same observations.
+func (m *interpreter) mayDifferByBucket(it *iterations) bool {
+	return it.perLane && m.state.Trace.IsValid() && inBucket(m.state.Lanes)
+}
+
+// bucketsOf partitions steps into at most limit ascending lists, or returns nil if that saves too little. Step i has
+// the given number of copies of an inner loop, of length longest[i]. It greedily makes the best cut, as a regression tree does.
+func bucketsOf(longest []int, copies int, reorder bool, limit int) [][]int {
+	steps, needed := make([]int, len(longest)), 0
+	for i, n := range longest {
+		steps[i], needed = i, needed+n*copies
+	}
+	whole := paddedCost(len(longest)*copies, slices.Max(longest))
+	if minBucketGain*float64(needed) > float64(whole) {
+		return nil
+	}
+	if reorder {
+		slices.SortStableFunc(steps, func(i, j int) int { return cmp.Compare(longest[j], longest[i]) })
+	}
+	buckets, cost := [][]int{steps}, whole
+	for len(buckets) < limit {
+		best, bestAt, bestSaving := 0, 0, 0
+		for k, bucket := range buckets {
+			if at, saving := bestCut(pick(longest, bucket), copies); saving > bestSaving {
+				best, bestAt, bestSaving = k, at, saving
+			}
+		}
+		if bestSaving < max(minBucketSaving, cost/10) {
+			break
+		}
+		buckets, cost = slices.Replace(buckets, best, best+1, buckets[best][:bestAt], buckets[best][bestAt:]), cost-bestSaving
+	}
+	if len(buckets) == 1 || minBucketGain*float64(cost) > float64(whole) {
+		return nil
+	}
+	for _, bucket := range buckets {
+		slices.Sort(bucket)
+	}
+	return buckets
+}
+
+func paddedCost(runs, length int) int { return (runs + stepOverhead) * length }
+
+// bestCut returns where to cut a list of lengths in two so that the cost falls most, and by how much.
+func bestCut(lengths []int, copies int) (at, saving int) {
+	n, after := len(lengths), slices.Clone(lengths)
+	for i := n - 2; i >= 0; i-- {
+		after[i] = max(after[i], after[i+1])
+	}
+	for i, before := 1, 0; i < n; i++ {
+		before = max(before, lengths[i-1])
+		if s := paddedCost(n*copies, after[0]) - paddedCost(i*copies, before) - paddedCost((n-i)*copies, after[i]); s > saving {
+			at, saving = i, s
+		}
+	}
+	return at, saving
+}

@@ -1,0 +1,124 @@
+package stan
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// withEagerBuckets runs f while nests are bucketed for any saving.
+func withEagerBuckets(f func()) {
+	defer func(gain float64, saving int) { minBucketGain, minBucketSaving = gain, saving }(minBucketGain, minBucketSaving)
+	minBucketGain, minBucketSaving = 1, 1
+	f()
+}
+
+// panelProgram has a recursion over the rows of each subject. Its blanks are statements before and after that.
+const panelProgram = `data { int S; array[S] int n; vector[sum(n)] y; vector[sum(n)] w; }
+parameters { vector[S] a; }
+model { int at = 0; vector[S] v = a; real c = 0.5; vector[3] scratch = [1, 2, 3]';
+  for (s in 1:S) { real x = a[s]; vector[n[s]] path; %s
+    for (t in 1:n[s]) { y[at + t] ~ normal(x, 1); x = 0.5 * sin(x) + 0.3 * y[at + t]; path[t] = x; }
+    w[(at + 1):(at + n[s])] ~ normal(path, 2);
+    at += n[s]; %s }
+  target += sin(c) + at + sum(sin(cumulative_sum(v))) + [1, 2, 3] * scratch; }`
+
+func panelData(n []int) model.Data {
+	var y, w []float64
+	for _, rows := range n {
+		for range rows {
+			x := float64(len(y))
+			y, w = append(y, math.Sin(x*x)), append(w, math.Cos(x))
+		}
+	}
+	return model.Data{"S": len(n), "n": n, "y": y, "w": w}
+}
+
+// skewedLengths has long subjects at 3 and 8, which run first if the loop is reordered.
+var skewedLengths = []int{2, 0, 40, 1, 2, 2, 1, 40, 2, 2, 1, 2}
+
+// TestBucketsKeepDependences checks each kind of dependence between subjects against the sequential evaluation.
+func TestBucketsKeepDependences(t *testing.T) {
+	for name, blanks := range map[string][2]string{
+		"none":                   {"", "v[s] = x;"},
+		"sum":                    {"", "c += x;"},
+		"scratch":                {"c = x; if (s < 9) scratch[1 + s % 3] = x;", "target += c * x;"},
+		"read after write":       {"if (s == 8) x += c;", "if (s == 1) c = x;"},
+		"write after read":       {"if (s == 1) x += c;", "if (s == 8) c = x;"},
+		"read of a late write":   {"if (s == 9) x += c;", "if (s == 1 || s == 8) c = x;"},
+		"read before a sum":      {"if (s == 1) x += c;", "if (s == 8) c += x;"},
+		"write before a sum":     {"if (s == 1) c = x;", "if (s == 8) c += x;"},
+		"sum before a write":     {"if (s == 1) c += x;", "if (s == 8) c = x;"},
+		"index from a parameter": {"", "v[x > 0 ? 1 : 2] = x; if (s > 7) break;"},
+		"exit on a parameter":    {"", "if (x + s > 5.5) break;"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withEagerBuckets(func() {
+				compareStrategies(t, fmt.Sprintf(panelProgram, blanks[0], blanks[1]), panelData(skewedLengths))
+			})
+		})
+	}
+}
+
+// TestBucketsKeepOrder checks that sites and printed lines are in the order of the loop. A site has the name of a data
+// variable only if it has all its elements in order.
+func TestBucketsKeepOrder(t *testing.T) {
+	text, data := fmt.Sprintf(panelProgram, `print(s);`, `print(x); if (x + s > 9.5) reject("at ", s);`), panelData(skewedLengths)
+	position := make([]float64, len(skewedLengths))
+	want := printedAt(t, text, data, position...)
+	withEagerBuckets(func() {
+		if got := printedAt(t, text, data, position...); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+		m, d := debuggerOf(t, text, data)
+		if loops := d.Loops(); !strings.Contains(loops[0], "bucketed") {
+			t.Fatal(loops)
+		}
+		b, err := model.Compile(m, model.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{"y", "w"} {
+			if site := b.Manifest.Site(name); site == nil || !slices.Equal(site.Shape, []int{len(data["y"].([]float64))}) {
+				t.Errorf("site %s is %+v", name, site)
+			}
+		}
+	})
+}
+
+// TestSkewedPanel checks that lengths which follow Zipf's law give a program of bounded size, with little padding.
+func TestSkewedPanel(t *testing.T) {
+	text := fmt.Sprintf(panelProgram, "c = x;", "v[s] = c * x;")
+	one, _ := instructions(densityOf(t, text, panelData([]int{18, 19, 20})).f.Body)
+	n := make([]int, 5000)
+	for s := range n {
+		n[s*7%len(n)] = len(n) / (s + 1)
+	}
+	data := panelData(n)
+	count, largest := instructions(densityOf(t, text, data).f.Body)
+	if rows := len(data["y"].([]float64)); count > maxBuckets*one*5/4 || largest > 2*rows {
+		t.Errorf("%d instructions against %d for one bucket, and a value of %d elements for %d rows", count, one, largest, rows)
+	}
+}
+
+func TestBucketsOf(t *testing.T) {
+	for _, c := range []struct {
+		lengths []int
+		reorder bool
+		want    string
+	}{
+		{[]int{0}, true, "[]"},
+		{[]int{9000, 1}, true, "[]"},
+		{[]int{1, 1, 90, 1, 1, 1, 1, 1}, true, "[]"},
+		{[]int{1, 1, 9000, 0, 1, 1, 1, 1}, true, "[[2] [0 1 3 4 5 6 7]]"},
+		{[]int{1, 1, 9000, 0, 1, 1, 1, 1}, false, "[[0 1] [2] [3 4 5 6 7]]"},
+	} {
+		if got := fmt.Sprint(bucketsOf(c.lengths, 1, c.reorder, maxBuckets)); got != c.want {
+			t.Errorf("%v: got %s, want %s", c.lengths, got, c.want)
+		}
+	}
+}
