@@ -155,7 +155,12 @@ func (m *interpreter) ifConvert(cond *values.Value, yes, no func() outcome) outc
 		}
 		m.markWritten(w)
 	}
-	return m.joinOutcomes(a.outcome, b.outcome, func() *values.Value { return m.state.Select(cond, a.value, b.value) })
+	return m.joinOutcomes(a.outcome, b.outcome, func() *values.Value {
+		if cond.Known() && !slices.Equal(a.value.Shape, b.value.Shape) {
+			values.RequireInt(m.state.Unary("!", cond), "the size of a function's result")
+		}
+		return m.state.Select(cond, a.value, b.value)
+	})
 }
 
 // sideEffects are the effects of one branch.

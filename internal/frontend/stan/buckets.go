@@ -11,9 +11,12 @@ import (
 // purchases. It is the bucketing of sequence models: the outermost loop becomes one scan for each bucket of iterations
 // with similar lengths. That reorders the iterations, which reorder.go checks. If they depend on each other, the buckets
 // are ranges of consecutive iterations instead, which still isolates a few long ones.
+//
+// Where an operation can't be padded, independent iterations are bucketed by their exact sizes.
 
 const (
-	maxBuckets = 8 // each is a copy of the body
+	// Each bucket is a copy of the body. The alternative to those of exact sizes is a copy for each iteration.
+	maxBuckets, maxExactBuckets = 8, maxUnrolled
 	// stepOverhead is the fixed cost of a step of an inner loop, in the subjects that it could compute instead.
 	stepOverhead = 2
 )
@@ -66,9 +69,9 @@ func (b *bucketing) run(reason string) bool {
 
 // analyse returns the accesses of a scan, or else the scans that should replace it.
 func (b *bucketing) analyse(l *scan) (vars []recorded, parts []*scan) {
-	undo := l.m.undoPoint()
+	undo, outer := l.m.undoPoint(), l.m.bucketBySize
 	defer func() {
-		l.onPadding = nil
+		l.onPadding, l.m.bucketBySize = nil, outer
 		r := recover()
 		buckets, ok := r.(newBuckets)
 		if !ok && r != nil {
@@ -87,7 +90,27 @@ func (b *bucketing) analyse(l *scan) (vars []recorded, parts []*scan) {
 			panic(newBuckets(buckets))
 		}
 	}
+	l.m.bucketBySize = func(e *values.VectorizeError) {
+		if e.Sizes == nil || b.order == nil || !b.loop.mayBeIndependent {
+			return
+		}
+		if buckets := groupEqual(sizesPerLane(e, l.lanes)); len(buckets) > 1 && b.buckets+len(buckets) <= maxExactBuckets {
+			panic(newBuckets(buckets))
+		}
+	}
 	return l.analyseBySize(), nil
+}
+
+// groupEqual returns the indices of each distinct size, in the order of their first occurrence.
+func groupEqual(sizes []int) (groups [][]int) {
+	numbers := map[int]int{}
+	for i, size := range sizes {
+		if _, ok := numbers[size]; !ok {
+			numbers[size], groups = len(groups), append(groups, nil)
+		}
+		groups[numbers[size]] = append(groups[numbers[size]], i)
+	}
+	return groups
 }
 
 // subset returns the scan of some steps of an outermost loop.

@@ -122,3 +122,30 @@ func TestBucketsOf(t *testing.T) {
 		}
 	}
 }
+
+// TestManyMatrixOrders checks filters whose matrices have more orders than maxSelectedClasses, for one series and for
+// several. With 40 orders the program must not grow with the steps.
+func TestManyMatrixOrders(t *testing.T) {
+	program := func(orders int) string {
+		return fmt.Sprintf(nestProgram, fmt.Sprintf(`for (s in 1:S) { real x = a[s]; vector[T] path = z[2]'; int at = 0; real sum = 0;
+  for (t in 1:n[s]) { int k = (s + t) %% %d; at += k; if (k == 0) continue;
+    matrix[k, k] F = add_diag(tcrossprod(z[1:2, 1:k]'), 1 + square(x)); y[s, 1:k] ~ multi_normal(rep_vector(z[3, t], k), F);
+    x = 0.5 * sin(x + 0.1 * trace(F) + at); if (k > 2) path[t] = x; if (k == 1) sum += x; } target += sin(path + sum + at); }`, orders+1))
+	}
+	for _, subjects := range []int{1, 3} {
+		compareStrategies(t, program(5), nestData(subjects, 40))
+	}
+	few, _ := instructions(densityOf(t, program(40), nestData(1, 200)).f.Body)
+	if many, _ := instructions(densityOf(t, program(40), nestData(1, 600)).f.Body); many > few*5/4 {
+		t.Errorf("%d instructions for 200 steps, and %d for 600", few, many)
+	}
+}
+
+// TestRaggedColumnsAreChecked checks that an index into the padding of a later dimension is an error.
+func TestRaggedColumnsAreChecked(t *testing.T) {
+	_, err := readDensity(fmt.Sprintf(nestProgram, `for (s in 1:S) { matrix[2, n[s]] g = rep_matrix(a[s], 2, n[s]);
+  for (t in 2:n[s]) g[1, t] = sin(g[1, t - 1]); target += g[2, T]; }`), nestData(4, 30))
+	if err == nil || !strings.Contains(err.Error(), "the index 30 is out of range") {
+		t.Error(err)
+	}
+}

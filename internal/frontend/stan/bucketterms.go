@@ -51,7 +51,12 @@ func (m *interpreter) mergeStatement(terms []*term) []*term {
 		for i, t := range terms {
 			parts[i] = *t.values()[k]
 		}
-		*into = m.state.Merge(all, parts, at)
+		differs := func(v *values.Value) bool {
+			return v.Lanes != nil || v.Traced != parts[0].Traced || !slices.Equal(v.Numbers, parts[0].Numbers)
+		}
+		if slices.ContainsFunc(parts, differs) {
+			*into = m.state.Merge(all, parts, at)
+		}
 	}
 	return terms[:1]
 }

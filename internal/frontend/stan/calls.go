@@ -40,9 +40,9 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 		v := m.scope.find(x.Name)
 		sizes := &values.Value{Type: x.Type(), Shape: v.shape()}
 		if v.lengths != nil {
-			sizes.Lengths = m.state.InLanes(v.lengths)
+			return library.Find(e.Name).RaggedSize(m.state, sizes.WithLengths(m.state.InLanes(v.lengths)), v.raggedAxis)
 		}
-		return library.Find(e.Name).CallRagged(m.state, []*values.Value{sizes})
+		return library.Find(e.Name).Call(m.state, []*values.Value{sizes})
 	}
 	args := m.raggedValues(e.Args)
 	name, suffix := library.SplitSuffix(e.Name)
@@ -75,6 +75,9 @@ func (m *interpreter) slice(e *syntax.Call) *values.Value {
 	}
 	if x, ok := e.Args[0].(*syntax.Variable); ok {
 		v := m.scope.find(x.Name)
+		if v.raggedAxis > 0 {
+			return m.load(x.Name, e.Type(), indices(v.shape(), nil))
+		}
 		return m.load(x.Name, e.Type(), indices(v.shape(), v.lengths))
 	}
 	x := m.evalRagged(e.Args[0])

@@ -100,7 +100,7 @@ func (m *interpreter) findResultShape(f *exitFlags, shapes map[string][]int, run
 		switch {
 		case ok && f.result != nil && rootName(found.name) == f.result.Name:
 			if shapes[found.name] != nil {
-				panic(&values.VectorizeError{Reason: "its iterations return values of different sizes"})
+				panic(&values.VectorizeError{Reason: differentResults})
 			}
 			m.rollback(start)
 			shapes[found.name], again = found.shape, true
@@ -112,12 +112,26 @@ func (m *interpreter) findResultShape(f *exitFlags, shapes map[string][]int, run
 	return false
 }
 
-// checkResultShape reports the shape of x if v is a loop's result that has none yet.
-func checkResultShape(v *variable, x *values.Value) {
-	if strings.HasPrefix(v.name, resultPrefix) && slices.Contains(v.shape(), 0) {
+// checkResultShape reports the shape of x if v is a loop's result that has none yet. If it has another, the error tells
+// apart the lanes that return x, so that an enclosing loop can be split.
+func (m *interpreter) checkResultShape(v *variable, x *values.Value) {
+	if !strings.HasPrefix(v.name, resultPrefix) || slices.Equal(values.RequireRectangular(x).Shape, v.shape()) {
+		return
+	}
+	if slices.Contains(v.shape(), 0) {
 		panic(resultShape{v.name, x.Shape})
 	}
+	e := &values.VectorizeError{Reason: differentResults}
+	if e.Lanes = m.state.Lanes; e.Lanes != nil {
+		e.Sizes = nones(e.Lanes.Len())
+		for _, lane := range e.Lanes.ActiveLanes() {
+			e.Sizes[lane] = x.Size()
+		}
+	}
+	panic(e)
 }
+
+const differentResults = "its iterations return values of different sizes"
 
 // afterLoop runs what withExitFlags returned. then is the code that follows the loop.
 func (m *interpreter) afterLoop(rest, then *continuation) outcome {

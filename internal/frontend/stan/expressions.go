@@ -199,7 +199,7 @@ func (m *interpreter) index(v *values.Value, t syntax.Type, by []values.Index) *
 		})
 	}
 	return values.MapParts(t, []*values.Value{v}, func(_ syntax.Type, a []*values.Value) *values.Value {
-		x := m.state.Take(a[0], m.resolve(a[0].Type, a[0].Shape, a[0].Lengths, by))
+		x := m.state.Take(a[0], m.resolve(a[0].Type, a[0].Shape, a[0].Lengths, 0, by))
 		if v.Parts != nil {
 			values.RequireRectangular(x)
 		}
@@ -229,7 +229,7 @@ func (m *interpreter) load(name string, t syntax.Type, by []values.Index) *value
 		}
 		return m.index(m.read(v), t, by)
 	}
-	return m.take(v, m.resolve(v.typ, v.shape(), v.lengths, by))
+	return m.take(v, m.selectFrom(v, by))
 }
 
 // baseVariable returns the variable that an expression indexes, and the indices, with those of x[i][j] in one list. The

@@ -20,6 +20,8 @@ const nestProgram = `functions {
   tuple(int, vector) passage(real x, row_vector e) { real at = x;
     for (t in 1:size(e)) { at += e[t]; if (at > 1) return (t, [at, x]'); } return (0, [x, at]'); }
   void discount_lp(real x) { target += -0.01 * log1p(square(target() + x)); }
+  vector until_two(real a, array[] int g, row_vector e) { vector[4] v = rep_vector(a, 4); for (t in 1:size(e)) {
+    v = sin(reverse(v) + e[t]); if (g[t] == 2 && t > 1) return v[1:(1 + t %% 2)]; if (t == 3) return v[1:3]; } return v; }
 }
 data { int S; int T; array[S] int n; array[S, T] int pick; matrix[S, T] y; }
 transformed data { array[S, T] real rows = to_array_2d(y); } parameters { vector[S] a; matrix[3, T] z; }
@@ -60,6 +62,19 @@ var nests = map[string]string{
 	"one test in two branches": `for (s in 1:S) { vector[2] q = [a[s], 1]'; row_vector[T] x = z[1]; for (t in 1:T) {
     if (pick[s, t] == 1) { if (y[s, t] ^ 2 > 0.4) { y[s, t] ~ normal(q[1 + t % 2], 1); x[t] = q[1]; } for (k in 1:(t % 3)) q[k] += z[k, t]; }
     else { if (y[s, t] ^ 2 > 0.4) { y[s, t] ~ normal(q[1 + t % 2], 2); x[t] = q[2]; } for (k in 1:(t % 3)) q[k] *= z[k, t]; } } target += sin(x); }`,
+	"states in columns": `for (s in 1:S) { matrix[2, n[s]] g = rep_matrix(a[s], 2, n[s]); array[2, n[s]] vector[2] h; h[2, 1] = g[:, 1];
+    for (t in 2:cols(g)) { g[:, t] += sin(reverse(col(g, t - 1)) + y[s, t]); h[2, t] = 0.5 * h[2, t - 1] + g[:, t]; }
+    y[s, 1:n[s]] ~ normal(g[2], 1); target += sin(h[2, :, 1]); target += 0.01 * num_elements(h) * rows(g) * g[1, n[s]]; }`,
+	"ragged functions": `for (s in 1:S) { vector[n[s] + 1] v = append_row(a[s], z[1, 1:n[s]]'); matrix[n[s], 2] r = rep_matrix(a[s], n[s], 2);
+    for (t in 1:n[s]) v[t + 1] += sin(v[t] + r[t, 2]); target += dot_product(log_softmax(v), softmax(2 * v));
+    target += append_col(1, y[s, 1:n[s]]) * v + sum(append_array({a[s]}, rows[s, 1:n[s]])); }`,
+	"covariance of each subject": `for (s in 1:S) { int k = 1 + s % 3; vector[k] x = rep_vector(a[s], k);
+    matrix[k, k] F = add_diag(tcrossprod(z[1:k, 1:2]), 1 + square(a[s]));
+    for (t in 1:T) { x = sin(F * x + y[s, t]); rep_vector(y[s, t], k) ~ multi_normal(x, F); } }`,
+	"shared covariance": `matrix[2, 2] F = add_diag(tcrossprod(z[1:2, 1:2]), 1); for (s in 1:S) { vector[2] x = [a[s], 0]';
+    for (t in 1:n[s]) { [y[s, t], 1]' ~ multi_normal(x, F); x = sin(F * x + y[s, t]); } }`,
+	"results of different sizes": `for (s in 1:S) { array[T] int g = rep_array(1, T); if (s % 3 < 2) g[min(T, 2 + s % 3)] = 2;
+    target += sin(cumulative_sum(until_two(a[s], g, z[1]))); }`,
 	"tuple result": `for (s in 1:S) { tuple(int, vector[2]) r = passage(a[s], z[1]); target += sin(r.1 + r.2[1] * r.2[2]); }`,
 	"running target": `for (s in 1:S) for (t in 1:n[s]) {
     if (pick[s, t] == 1) y[s, t] ~ normal(a[s] + 0.1 * sin(0.01 * target()), 1); else discount_lp(z[1, t]); }`,
@@ -163,7 +178,7 @@ func TestObservedInNest(t *testing.T) {
 	for _, n := range data["n"].([]int) {
 		rows += n
 	}
-	if site := b.Manifest.Site("pick of line 13"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
+	if site := b.Manifest.Site("pick of line 15"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
 		t.Errorf("got %+v, want %d observations", site, rows)
 	}
 }

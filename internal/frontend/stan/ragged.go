@@ -12,14 +12,19 @@ import (
 // This file evaluates what may be ragged: containers whose first dimension differs between the iterations of a loop,
 // such as x[1:t]. They are padded (see package values), and may be indexed, assigned, passed to user-defined functions,
 // computed with elementwise, reduced, and given to univariate distributions. Any other use panics with their sizes, and
-// the loop is split by size or unrolled.
+// the loop is split by size. A variable may be ragged in a later dimension instead, and can then only be indexed.
 
-// resolve returns the selection that indices make from a container. lengths is set if that is ragged.
-func (m *interpreter) resolve(t syntax.Type, shape []int, lengths *values.Value, by []values.Index) *values.Selection {
+// resolve returns the selection that indices make from a container. lengths is set if that is ragged along the axis.
+func (m *interpreter) resolve(t syntax.Type, shape []int, lengths *values.Value, axis int, by []values.Index) *values.Selection {
 	if m.padding || lengths != nil {
-		return m.state.ResolveRagged(t, shape, lengths, by)
+		return m.state.ResolveRagged(t, shape, lengths, axis, by)
 	}
 	return m.state.Resolve(t, shape, by)
+}
+
+// selectFrom is resolve for a variable.
+func (m *interpreter) selectFrom(v *variable, by []values.Index) *values.Selection {
+	return m.resolve(v.typ, v.shape(), v.lengths, v.raggedAxis, by)
 }
 
 // raggedValues is values for operands that may be ragged.
@@ -66,19 +71,37 @@ func (m *interpreter) transpose(x *values.Value) *values.Value {
 	return m.state.Transpose(x).WithLengths(x.Lengths)
 }
 
-// uninitializedRagged is uninitializedOf for a local variable, whose first dimension may be ragged.
-func (m *interpreter) uninitializedRagged(d *syntax.SizedType) *values.Value {
+// uninitializedRagged is uninitializedOf for a local variable, of which one dimension may be ragged. It returns that
+// axis too. Unless it is 0, the value is only good for declareRagged.
+func (m *interpreter) uninitializedRagged(d *syntax.SizedType) (x *values.Value, axis int) {
 	sizes := slices.Concat(d.ArrayDims, d.Sizes)
-	if !m.padding || len(sizes) == 0 || d.Type().PartTypes() != nil {
-		return m.uninitializedOf(d)
+	for axis := 0; axis < len(sizes) && m.padding && d.Type().PartTypes() == nil; axis++ {
+		size := m.eval(sizes[axis])
+		if !size.Known() || size.Lanes == nil {
+			continue
+		}
+		if width, lengths := m.state.Width(size); lengths != nil {
+			sizes[axis] = intLiteral(float64(width))
+			return unassigned(d.Type(), m.shape(&syntax.SizedType{Sizes: sizes})).WithLengths(lengths), axis
+		}
 	}
-	first := m.eval(sizes[0])
-	if !first.Known() || first.Lanes == nil {
-		return m.uninitializedOf(d)
+	return m.uninitializedOf(d), 0
+}
+
+// declareRagged declares a variable that is ragged along a later axis, such as matrix[K, T[s]]. No other value is, so its
+// initial value can only be a repeated scalar.
+func (m *interpreter) declareRagged(d *syntax.Declaration, x *values.Value, axis int) {
+	if d.Value != nil {
+		call, ok := d.Value.(*syntax.Call)
+		if !ok || call.UserFunc != nil || call.Name != "rep_matrix" && call.Name != "rep_array" ||
+			!slices.EqualFunc(call.Args[1:], slices.Concat(d.Type.ArrayDims, d.Type.Sizes), sameExpr) {
+			values.RequireRectangular(x)
+		}
+		flat := library.Find("rep_vector").Call(m.state, []*values.Value{m.eval(call.Args[0]), values.Int(x.Size())})
+		x = flat.Reshaped(x.Type, x.Shape...).WithLengths(x.Lengths)
 	}
-	width, lengths := m.state.Width(first)
-	rest := &syntax.SizedType{Kind: d.Kind, Sizes: sizes[1:]}
-	return unassigned(d.Type(), append([]int{width}, m.shape(rest)...)).WithLengths(lengths)
+	m.declare(d.Name, x, m.level.localsAreVars)
+	m.scope.names[d.Name].raggedAxis = axis
 }
 
 // sizeQueryOf returns the variable of which a call asks only the sizes, or nil.

@@ -100,5 +100,7 @@ func (g *writer) statement(loops loopVariables, depth int) string {
 	return strings.ReplaceAll(g.filled(g.pick("u[I] = tanh(E);", "v[I] = E;", "w[I, J] = sin(E);", "s += 0.1 * (E);", "last = E;", "v[g[I]] += 0.1 * (E);", "y[I] ~ normal(E, 2);",
 		"a[J] = E;", "a = [sin(E), p[2]]';", "w[I] = a' * 0.5;", "u[g[I]] = sin(E);", "at += g[I];", "1 ~ bernoulli_logit(E);", "target += sin(E);", "s = s - 0.1 * (E);",
 		"b[:, I] = 0.5 * b[:, max(I - 1, 1)] + sin(E);", "seen[J] = g[I];", "y[1:I] ~ normal(0.1 * u[1:I], 3);", "v[2:(I % 5)] = 0.3 * z[2:(I % 5)];",
-		"v[p[J] > 0 ? I : 2] = sin(E);", "{ vector[g[I]] r = rep_vector(E, g[I]); r[1] = p[1]; target += -0.01 * square(r); }"), loops), "E", e)
+		"v[p[J] > 0 ? I : 2] = sin(E);", "{ vector[g[I]] r = rep_vector(E, g[I]); r[1] = p[1]; target += -0.01 * square(r); }",
+		"{ matrix[2, g[I]] r = rep_matrix(E, 2, g[I]); r[J, g[I]] = p[1]; s += 0.01 * sum(r[2]); }",
+		"{ int k = 1 + g[I] % 5; last = 0.1 * log_determinant(add_diag(z[1:k] * z[1:k]', 1 + square(E))); }"), loops), "E", e)
 }

@@ -34,9 +34,10 @@ type scan struct {
 	classes    int
 
 	// For an outermost loop: see buckets.go, and the fields of values.Lanes.
-	bucket    []int
-	onPadding func(longest []int, copies int)
-	number    int // in the watcher, which all buckets share
+	mayBeIndependent bool // no dependence between its iterations is known
+	bucket           []int
+	onPadding        func(longest []int, copies int)
+	number           int // in the watcher, which all buckets share
 }
 
 // run traces the loop, after knownPart.
@@ -125,7 +126,8 @@ func (l *scan) analyse() (vars []recorded) {
 func (m *interpreter) shadow(v *variable, value *values.Value) *variable {
 	m.declared++
 	inner := &variable{
-		name: v.name, number: m.declared, typ: v.typ, dims: v.shape(), lengths: v.lengths, lanes: m.state.Lanes, value: value, isVar: v.isVar,
+		name: v.name, number: m.declared, typ: v.typ, dims: v.shape(), lanes: m.state.Lanes, value: value, isVar: v.isVar,
+		lengths: v.lengths, raggedAxis: v.raggedAxis,
 	}
 	m.scope.names[v.name] = inner
 	return inner

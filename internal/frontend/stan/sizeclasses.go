@@ -8,19 +8,25 @@ import (
 
 // This file lets a scan use matrices whose order differs between its steps, as a Kalman filter with missing observations
 // does. Steps of equal sizes form a class. The body is traced once for each class, under the condition that the step
-// belongs to it. Every step computes all classes, so this is tried only where the alternative is to unroll a long loop.
+// belongs to it. Shapes are static, so there can't be fewer copies.
 
-// maxSizeClasses limits the copies of the body.
-const maxSizeClasses = 32
+const (
+	// A loop of at most minSplitSteps iterations is unrolled instead.
+	minSplitSteps = 32
+	// Up to maxSelectedClasses, every step computes all classes, which is vectorized better than branches are.
+	maxSelectedClasses = 3
+)
+
+// maxClasses limits the copies of the body. With more, unrolling makes few more copies, and needs no tables.
+func (l *scan) maxClasses() int { return max(minSplitSteps, min(l.total(), maxUnrolled)/4) }
 
 // analyseBySize is analyse. If the scan may be split, it refines the classes until the sizes in each are equal.
 func (l *scan) analyseBySize() []recorded {
-	for l.splittable {
+	for {
 		if vars, done := l.analyseOrSplit(); done {
 			return vars
 		}
 	}
-	return l.analyse()
 }
 
 // analyseOrSplit is one attempt of analyseBySize.
@@ -31,7 +37,11 @@ func (l *scan) analyseOrSplit() (vars []recorded, done bool) {
 			return
 		}
 		r := recover()
-		if e, ok := r.(*values.VectorizeError); !ok || e.Sizes == nil || !l.split(e) {
+		e, ok := r.(*values.VectorizeError)
+		if ok && l.m.bucketBySize != nil {
+			l.m.bucketBySize(e)
+		}
+		if !ok || !l.splittable || e.Sizes == nil || !l.split(e) {
 			panic(r)
 		}
 		undo()
@@ -57,7 +67,7 @@ func (l *scan) split(e *values.VectorizeError) bool {
 		key := [2]int{l.class[i], size}
 		k := slices.Index(seen, key)
 		if k < 0 {
-			if k, seen = len(seen), append(seen, key); before+k > maxSizeClasses {
+			if k, seen = len(seen), append(seen, key); before+k > l.maxClasses() {
 				return false
 			}
 		}
@@ -70,16 +80,22 @@ func (l *scan) split(e *values.VectorizeError) bool {
 
 // forEachClass runs the body for the steps of each class in turn. running is 1 in the steps that are not padding.
 func (l *scan) forEachClass(running *values.Value, body func() outcome) {
-	m := l.m
-	for class := range l.classes {
-		member := *running
-		member.Numbers = slices.Clone(running.Numbers)
-		for i, c := range l.class {
-			if c != class {
-				member.Numbers[i] = 0
-			}
-		}
-		m.ifConvert(&member, m.withActive(&member, true, body), func() outcome { return outcome{} })
+	m, members := l.m, make([]*values.Value, l.classes)
+	for class := range members {
+		members[class] = &values.Value{Type: running.Type, Lanes: running.Lanes, Numbers: make([]float64, len(l.class))}
+	}
+	for i, class := range l.class {
+		members[class].Numbers[i] = running.Numbers[i]
+	}
+	run := func(member *values.Value) {
+		m.ifConvert(member, m.withActive(member, true, body), func() outcome { return outcome{} })
+	}
+	if l.classes > maxSelectedClasses && !m.state.Placeholder.IsValid() && m.watcher == nil && m.profiler == nil {
+		m.switchOn(members, run)
+		return
+	}
+	for _, member := range members {
+		run(member)
 	}
 }
 

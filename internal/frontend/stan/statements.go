@@ -90,7 +90,11 @@ func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome 
 }
 
 func (m *interpreter) declaration(s *syntax.Declaration) {
-	x := m.uninitializedRagged(s.Type)
+	x, axis := m.uninitializedRagged(s.Type)
+	if axis > 0 {
+		m.declareRagged(s, x, axis)
+		return
+	}
 	if s.Value != nil {
 		x = values.MapParts(x.Type, []*values.Value{x, m.state.InLanes(m.evalRagged(s.Value)).As(x.Type)}, func(_ syntax.Type, a []*values.Value) *values.Value {
 			if !slices.Equal(a[0].Shape, a[1].Shape) {
@@ -143,7 +147,7 @@ func (m *interpreter) summand(s *syntax.Assignment) *values.Value {
 	if op == "-" {
 		x = m.state.Unary("-", x).WithLengths(x.Lengths)
 	}
-	if p := m.resolve(v.typ, v.shape(), v.lengths, at); len(x.Shape) == 0 && len(p.Shape) > 0 {
+	if p := m.selectFrom(v, at); len(x.Shape) == 0 && len(p.Shape) > 0 {
 		x = m.state.Binary("+", values.FromSlice(syntax.Of(syntax.Vector), p.Shape, make([]float64, p.Count)), x).WithLengths(p.Lengths)
 	}
 	return x
@@ -177,14 +181,18 @@ func (m *interpreter) storeAt(name string, by []values.Index, x *values.Value, a
 	case values.HasTracedIndex(by):
 		m.storeTraced(v, by, x)
 	case len(by) == 0 && v.lengths == nil:
+		m.checkResultShape(v, x)
 		m.store(v, values.SelectAll(v.typ, v.shape()), x, add)
 	default:
-		m.store(v, m.resolve(v.typ, v.shape(), v.lengths, by), x, add)
+		m.store(v, m.selectFrom(v, by), x, add)
 	}
 }
 
 // storeTraced assigns to elements whose indices depend on parameters.
 func (m *interpreter) storeTraced(v *variable, by []values.Index, x *values.Value) {
+	if v.lengths != nil {
+		values.RequireInt(m.state.InLanes(v.lengths), "the size of "+v.name)
+	}
 	if v.lanes != m.state.Lanes || m.tracked(v) || v.lengths != nil {
 		panic(&values.VectorizeError{Reason: "an index depends on parameters"})
 	}

@@ -61,7 +61,11 @@ func (m *interpreter) takeStepTerms(first int, results []tensor.Value) (*stepTer
 // addStepTerms adds the terms of a scan that has ended, given their stacked values.
 func (m *interpreter) addStepTerms(s *stepTerms, stacked []tensor.Value) {
 	for i, v := range s.outputs {
-		v.Traced = stacked[i].Reshape(slices.Concat([]int{-1}, v.Shape)...)
+		if x, ok := invariantMatrix(stacked[i], v.Shape); ok && m.watcher == nil {
+			v.Traced, v.Lanes = x, m.state.Lanes
+		} else {
+			v.Traced = stacked[i].Reshape(slices.Concat([]int{-1}, v.Shape)...)
+		}
 	}
 	s.lanes.Step, s.lanes.Active = tensor.Value{}, nil
 	for _, t := range s.terms {
@@ -70,9 +74,20 @@ func (m *interpreter) addStepTerms(s *stepTerms, stacked []tensor.Value) {
 			t.value = m.sumSteps(t.value)
 		case m.state.Lanes == nil && o != nil && o.active != nil:
 			m.dropInactive(t)
+		case m.state.Lanes == nil && o != nil:
+			m.moveTo(t, t.lanes())
 		}
 	}
 	m.terms = append(m.terms, s.terms...)
+}
+
+// invariantMatrix returns the matrix that all steps have output, if it is the same. A density then factorises it once.
+func invariantMatrix(stacked tensor.Value, shape []int) (tensor.Value, bool) {
+	n := stacked.Node()
+	if len(shape) != 2 || n.Op != tensor.OpBroadcast || stacked.Rank() != 3 || !slices.Equal(n.Attr.Axes, []int{1, 2}) {
+		return stacked, false
+	}
+	return n.In[0], slices.Equal(n.In[0].Shape(), shape)
 }
 
 // sumSteps returns the sum of a scalar over the steps of a scan, in the current lanes.
@@ -83,9 +98,14 @@ func (m *interpreter) sumSteps(x *values.Value) *values.Value {
 
 // dropInactive restricts an observation to the steps that made it.
 func (m *interpreter) dropInactive(t *term) {
-	all := t.observation.args[0].Lanes
-	subset := *m.state
-	subset.Lanes = &values.Lanes{Parent: all, ParentLane: (&values.Lanes{ParentLane: all.ParentLane, Active: t.observation.active}).ActiveLanes()}
-	t.eachValue(func(v **values.Value) { *v = subset.InLanes(*v) })
+	all := t.lanes()
+	m.moveTo(t, &values.Lanes{Parent: all, ParentLane: (&values.Lanes{ParentLane: all.ParentLane, Active: t.observation.active}).ActiveLanes()})
 	t.observation.active = nil
+}
+
+// moveTo puts the values of a term into lanes that are nested in their own. Those without lanes stay shared.
+func (m *interpreter) moveTo(t *term, lanes *values.Lanes) {
+	s := *m.state
+	s.Lanes = lanes
+	t.eachValue(func(v **values.Value) { *v = s.InLanes(*v) })
 }

@@ -90,16 +90,16 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	// Unrolling copies the rest of the loop for each branch of a traced condition that may leave it.
 	forks := slices.Max(it.counts) > maxShortLoopInScan && leavesLoop(s.Body) && m.tracedNames(s).decidesExit(s.Body)
 	if m.wantsScan(s, it.counts, how.costly || forks) || m.mayDifferByBucket(it) {
-		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how.reason, false) })
+		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how, false) })
 		if failure == "" {
 			return m.afterLoop(rest, then)
 		}
 		if how.reason = failure; m.vectorizeInstead(it, how.costly) {
 			return outcome{}
 		}
-		if slices.Max(it.counts) > maxSizeClasses || forceScan {
+		if slices.Max(it.counts) > minSplitSteps || forceScan {
 			key := failedScan{s.Pos, len(m.loopIndices), true}
-			if rest, failure := m.tryOnce(key, func() *continuation { return m.scanFor(it, "", true) }); failure == "" {
+			if rest, failure := m.tryOnce(key, func() *continuation { return m.scanFor(it, loopStrategy{dependent: true}, true) }); failure == "" {
 				return m.afterLoop(rest, then)
 			}
 		}
@@ -201,7 +201,7 @@ func (m *interpreter) undoPoint() func() {
 }
 
 // scanFor traces a for loop as a scan. splittable allows a copy of the body for each size.
-func (m *interpreter) scanFor(it *iterations, reason string, splittable bool) *continuation {
+func (m *interpreter) scanFor(it *iterations, how loopStrategy, splittable bool) *continuation {
 	run := func(body syntax.Statement) {
 		loop := *it.For
 		if loop.Body = body; m.usesOnlyData(&loop) {
@@ -209,9 +209,9 @@ func (m *interpreter) scanFor(it *iterations, reason string, splittable bool) *c
 			return
 		}
 		m.state.Lanes.AnnouncePadding(func(lane int) int { return it.counts[lane] })
-		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts, splittable: splittable}
+		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts, splittable: splittable, mayBeIndependent: !how.dependent}
 		l.knownPart(&loop)
-		l.run(reason)
+		l.run(how.reason)
 	}
 	if !leavesLoop(it.Body) {
 		run(it.Body)

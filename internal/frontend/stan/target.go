@@ -141,7 +141,7 @@ func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool, el
 	}
 	m.checkArguments(o.family, list, o.args, true)
 	all := slices.Concat(o.args, []*values.Value{orInfinite(o.low, -1), orInfinite(o.high, 1)})
-	if o.args[0].Known() && !values.AllKnown(all) && m.conditionsKnown(0) && o.family.Observable() && m.profiler == nil {
+	if o.args[0].Known() && !values.AllKnown(all) && m.conditionsKnown(0) && o.family.Observable() && m.profiler == nil && !m.inBranch {
 		o.name, _ = baseVariable(list[0])
 		o.name, _, _ = strings.Cut(o.name, "#") // see perElement
 		if m.state.Lanes.IsScan() {

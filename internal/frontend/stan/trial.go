@@ -27,7 +27,7 @@ func (m *interpreter) startsSequentially(it *iterations, how *loopStrategy) bool
 		return false
 	}
 	if trial.dependent {
-		how.reason, how.costly = trial.reason, false
+		how.reason, how.costly, how.dependent = trial.reason, false, true
 		return true
 	}
 	for _, v := range vars {

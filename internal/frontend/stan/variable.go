@@ -9,14 +9,15 @@ import (
 
 // variable is a variable of the running program.
 type variable struct {
-	name    string
-	number  int // position in the order of declaration
-	typ     syntax.Type
-	lanes   *values.Lanes // the lanes in which it was declared; it has a value in each
-	value   *values.Value
-	log     *accessLog // set while an enclosing vectorized loop assigns to it
-	private *privateCopy
-	lengths *values.Value // set if it is ragged
+	name       string
+	number     int // position in the order of declaration
+	typ        syntax.Type
+	lanes      *values.Lanes // the lanes in which it was declared; it has a value in each
+	value      *values.Value
+	log        *accessLog // set while an enclosing vectorized loop assigns to it
+	private    *privateCopy
+	lengths    *values.Value // set if it is ragged
+	raggedAxis int           // the dimension that has those lengths
 	// The next four are for a variable that stands for an outer one inside a scan.
 	dims   []int         // of the outer variable
 	record *accessRecord // set while the scan is analysed
@@ -54,7 +55,7 @@ func (s *scope) find(name string) *variable {
 // read returns the value of a variable.
 func (m *interpreter) read(v *variable) *values.Value {
 	if v.lengths != nil {
-		return m.take(v, m.resolve(v.typ, v.shape(), v.lengths, nil))
+		return m.take(v, m.selectFrom(v, nil))
 	}
 	return m.readPadded(v)
 }
@@ -128,7 +129,6 @@ func (m *interpreter) take(v *variable, p *values.Selection) *values.Value {
 func (m *interpreter) store(v *variable, p *values.Selection, x *values.Value, add bool) {
 	x = m.state.InLanes(x)
 	if !slices.Equal(x.Shape, p.Shape) {
-		checkResultShape(v, x)
 		values.Fail("the sizes of an assignment differ: %s has %s, and the value %s", v.name, values.FormatShape(p.Shape), values.FormatShape(x.Shape))
 	}
 	m.state.SameLengths(p.Lengths, x.Lengths)

@@ -210,7 +210,8 @@ func vectorizeFailure(r any, inner *values.Lanes) any {
 func (m *interpreter) privatize(v *variable, inner *values.Lanes) *variable {
 	m.declared++
 	c := &variable{
-		name: v.name, number: m.declared, typ: v.typ, isVar: v.isVar, lengths: v.lengths, lanes: inner, value: unassigned(v.typ, v.value.Shape),
+		name: v.name, number: m.declared, typ: v.typ, isVar: v.isVar, lanes: inner, value: unassigned(v.typ, v.value.Shape),
+		lengths: v.lengths, raggedAxis: v.raggedAxis,
 		private: &privateCopy{original: v, written: make([]bool, v.value.Size()*inner.Len())},
 	}
 	m.scope.names[v.name] = c

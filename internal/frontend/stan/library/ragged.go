@@ -24,7 +24,7 @@ var prefixFunctions = []string{"cumulative_sum", "to_vector", "to_row_vector", "
 
 // lengthArguments maps the functions that may make a ragged value to the argument that is its length.
 var lengthArguments = map[string]int{
-	"rep_vector": 1, "rep_row_vector": 1, "rep_array": 1,
+	"rep_vector": 1, "rep_row_vector": 1, "rep_array": 1, "rep_matrix": 1,
 	"zeros_vector": 0, "zeros_row_vector": 0, "zeros_array": 0, "ones_vector": 0, "ones_row_vector": 0, "ones_array": 0,
 }
 
@@ -32,11 +32,20 @@ var lengthArguments = map[string]int{
 func (f *Function) CallRagged(s *values.State, a []*values.Value) *values.Value {
 	if !slices.ContainsFunc(a, func(v *values.Value) bool { return v.Lengths != nil }) {
 		i, ok := lengthArguments[f.Name]
-		if !ok || !a[i].Known() || a[i].Lanes == nil || a[0].Parts != nil {
+		if !ok || !a[i].Known() || a[i].Lanes == nil || a[0].Parts != nil || f.Name == "rep_matrix" && a[0].Type.Is(syntax.Vector) {
 			return f.Call(s, a)
 		}
 		width, lengths := s.Width(a[i])
 		return f.Call(s, slices.Replace(slices.Clone(a), i, i+1, values.Int(width))).WithLengths(lengths)
+	}
+	if appendsAlongFirstAxis(f.Name, a) && a[0].Lengths == nil { // the padding stays at the end
+		out := f.Call(s, []*values.Value{a[0], a[1].WithLengths(nil)})
+		return out.WithLengths(s.Binary("+", a[1].Lengths, values.Int(out.Shape[0]-a[1].Shape[0])))
+	}
+	if _, reduces := neutralElements[f.Name]; len(a) > 1 && !reduces && !f.elementwise { // their lengths needn't agree
+		for _, v := range a {
+			values.RequireRectangular(v)
+		}
 	}
 	padded, lengths := s.Unpad(a)
 	neutral, reduces := neutralElements[f.Name]
@@ -44,7 +53,7 @@ func (f *Function) CallRagged(s *values.State, a []*values.Value) *values.Value 
 	switch list := len(a[0].Shape) == 1; {
 	case t.IsComplex():
 	case slices.Contains(SizeFunctions, f.Name):
-		return f.raggedSize(s, a[0])
+		return f.RaggedSize(s, a[0], 0)
 	case reduces && t.IsScalar():
 		for i, v := range a {
 			padded[i] = s.Fill(v, neutral)
@@ -52,6 +61,8 @@ func (f *Function) CallRagged(s *values.State, a []*values.Value) *values.Value 
 		return f.Call(s, padded)
 	case f.Name == "mean" && list:
 		return s.Binary("/", s.Sum(s.Fill(a[0], 0)).As(t), lengths)
+	case (f.Name == "softmax" || f.Name == "log_softmax") && list:
+		return f.Call(s, []*values.Value{s.Fill(a[0], math.Inf(-1))}).WithLengths(lengths)
 	case f.Name == "crossprod":
 		return f.Call(s, []*values.Value{s.Fill(a[0], 0)})
 	case f.Name == "reverse" && list:
@@ -62,13 +73,22 @@ func (f *Function) CallRagged(s *values.State, a []*values.Value) *values.Value 
 	return values.RequireRectangular(padded[0].WithLengths(lengths))
 }
 
-// raggedSize evaluates one of the SizeFunctions. All but dims are linear in the first dimension.
-func (f *Function) raggedSize(s *values.State, v *values.Value) *values.Value {
+// appendsAlongFirstAxis reports whether a call joins two real or int containers along the first axis of the second.
+func appendsAlongFirstAxis(name string, a []*values.Value) bool {
+	if len(a) != 2 || a[0].Parts != nil {
+		return false
+	}
+	row := a[1].Type.Is(syntax.RowVector)
+	return name == "append_array" || name == "append_row" && !row || name == "append_col" && row && len(a[0].Shape) < 2
+}
+
+// RaggedSize evaluates one of the SizeFunctions, if v.Lengths belong to the given axis. All but dims are linear in it.
+func (f *Function) RaggedSize(s *values.State, v *values.Value, axis int) *values.Value {
 	if f.Name == "dims" {
 		return values.RequireRectangular(v)
 	}
 	at := func(n int) *values.Value {
-		return f.Call(s, []*values.Value{{Type: v.Type, Shape: slices.Concat([]int{n}, v.Shape[1:])}})
+		return f.Call(s, []*values.Value{{Type: v.Type, Shape: slices.Concat(v.Shape[:axis], []int{n}, v.Shape[axis+1:])}})
 	}
 	return s.Binary("+", at(0), s.Binary("*", s.Binary("-", at(1), at(0)), v.Lengths))
 }

@@ -103,22 +103,22 @@ func (s *State) Fill(v *Value, x float64) *Value {
 	return s.Map(v.Type.Kind, args, func(a []tensor.Value) tensor.Value { return tensor.Select(a[1].Lt(a[2]), a[0], x) })
 }
 
-// ResolveRagged is Resolve for selections that may be ragged. lengths is set if the container itself is.
-func (s *State) ResolveRagged(t syntax.Type, shape []int, lengths *Value, by []Index) *Selection {
+// ResolveRagged is Resolve for selections that may be ragged. lengths is set if the container itself is, along the
+// given axis.
+func (s *State) ResolveRagged(t syntax.Type, shape []int, lengths *Value, axis int, by []Index) *Selection {
 	if lengths == nil {
 		return s.resolve(t, shape, by, true)
 	}
-	lengths, by = s.InLanes(lengths), slices.Clone(by)
-	if len(by) == 0 {
-		by = []Index{{}}
-	}
-	if by[0].Value == nil && by[0].To == nil {
-		by[0].To = lengths
+	lengths, by = s.InLanes(lengths), slices.Concat(by, make([]Index, max(0, axis+1-len(by))))
+	if by[axis].Value == nil && by[axis].To == nil {
+		by[axis].To = lengths
 	}
 	p := s.resolve(t, shape, by, true)
-	row := tensor.NumElements(shape[1:])
+	stride := tensor.NumElements(shape[axis+1:])
 	for l := range s.Lanes.Len() {
-		if p.Count > 0 && s.Lanes.IsActive(l) && slices.Max(p.Lane(l)) >= row*int(lengths.Lane(l)[0]) {
+		// A selection is a Cartesian product, so its largest offset has the largest index of every axis.
+		if p.Count > 0 && s.Lanes.IsActive(l) && slices.Max(p.Lane(l))%(stride*shape[axis]) >= stride*int(lengths.Lane(l)[0]) &&
+			slices.Max(p.Lane(l)) != None {
 			cannotVectorize("an index is out of range")
 		}
 	}
