@@ -2,8 +2,10 @@ package stan
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 )
 
@@ -101,14 +103,14 @@ func (b *bucketing) analyse(l *scan) (vars []recorded, parts []*scan) {
 	return l.analyseBySize(), nil
 }
 
-// groupEqual returns the indices of each distinct size, in the order of their first occurrence.
+// groupEqual returns the indices of each distinct size, the largest first.
 func groupEqual(sizes []int) (groups [][]int) {
-	numbers := map[int]int{}
+	bySize := map[int][]int{}
 	for i, size := range sizes {
-		if _, ok := numbers[size]; !ok {
-			numbers[size], groups = len(groups), append(groups, nil)
-		}
-		groups[numbers[size]] = append(groups[numbers[size]], i)
+		bySize[size] = append(bySize[size], i)
+	}
+	for _, size := range slices.Backward(slices.Sorted(maps.Keys(bySize))) {
+		groups = append(groups, bySize[size])
 	}
 	return groups
 }
@@ -137,13 +139,18 @@ func pick[T any](list []T, at []int) []T {
 	return out
 }
 
-// inBucket reports whether l are the steps of a bucket, or of a scan in one.
-func inBucket(l *values.Lanes) bool { return l.IsScan() && l.Outermost().Bucket != nil }
+// scanInOtherBucket reports whether a loop in a bucket has been an inner scan before. It is then not unrolled where it
+// is short, so that all buckets make the same observations. The longest bucket is traced first.
+func (m *interpreter) scanInOtherBucket(loop syntax.Statement) bool {
+	return m.state.Lanes.Outermost().Bucket != nil && m.innerScans[loop.Position()]
+}
 
-// mayDifferByBucket reports whether a loop may have other lengths in other buckets. It is then not unrolled where it is
-// short, so that all buckets make the same observations.
-func (m *interpreter) mayDifferByBucket(it *iterations) bool {
-	return it.perLane && m.state.Trace.IsValid() && inBucket(m.state.Lanes)
+// announce notes that an inner loop becomes a scan, which may make the outermost loop start again in buckets.
+func (l *scan) announce() {
+	if lanes := l.m.state.Lanes; lanes != nil {
+		l.m.innerScans[l.pos] = true
+		lanes.AnnouncePadding(func(lane int) int { return l.counts[lane] })
+	}
 }
 
 // bucketsOf partitions steps into at most limit ascending lists, or returns nil if that saves too little. Step i has

@@ -22,7 +22,7 @@ const panelProgram = `data { int S; array[S] int n; vector[sum(n)] y; vector[sum
 parameters { vector[S] a; }
 model { int at = 0; vector[S] v = a; real c = 0.5; vector[3] scratch = [1, 2, 3]';
   for (s in 1:S) { real x = a[s]; vector[n[s]] path; %s
-    for (t in 1:n[s]) { y[at + t] ~ normal(x, 1); x = 0.5 * sin(x) + 0.3 * y[at + t]; path[t] = x; }
+    for (t in 1:rows(path)) { y[at + t] ~ normal(x, 1); x = 0.5 * sin(x) + 0.3 * y[at + t]; path[t] = x; }
     w[(at + 1):(at + n[s])] ~ normal(path, 2);
     at += n[s]; %s }
   target += sin(c) + at + sum(sin(cumulative_sum(v))) + [1, 2, 3] * scratch; }`
@@ -45,6 +45,7 @@ var skewedLengths = []int{2, 0, 40, 1, 2, 2, 1, 40, 2, 2, 1, 2}
 func TestBucketsKeepDependences(t *testing.T) {
 	for name, blanks := range map[string][2]string{
 		"none":                   {"", "v[s] = x;"},
+		"short loop":             {"for (k in 1:3) scratch[k] = k * x;", "for (k in 1:3) v[s] += scratch[k] * x;"},
 		"sum":                    {"", "c += x;"},
 		"scratch":                {"c = x; if (s < 9) scratch[1 + s % 3] = x;", "target += c * x;"},
 		"read after write":       {"if (s == 8) x += c;", "if (s == 1) c = x;"},

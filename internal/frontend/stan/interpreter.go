@@ -42,6 +42,7 @@ type interpreter struct {
 	inBranch     bool                         // in switchOn, where densities are evaluated at once, and are no observed sites
 	copies       int                          // how many times the enclosing loops are unrolled
 	failedScans  map[failedScan]string        // with the reasons
+	innerScans   map[syntax.Pos]bool          // the loops that have been scans inside another
 	bucketBySize func(*values.VectorizeError) // while an outermost scan is analysed: panics if buckets would avoid the error
 	keys         func() (rng.Key, bool)       // returns the random key, or false if there is none
 	printed      []string                     // output of print statements
@@ -57,7 +58,7 @@ type interpreter struct {
 // newInterpreter returns an interpreter with the data and transformed data in scope.
 func (b *boundProgram) newInterpreter(space *values.State) *interpreter {
 	m := &interpreter{state: space, strategies: b.loops, seed: b.seed, rejection: rejection{first: values.Real(0)}, scope: &scope{names: map[string]*variable{}}}
-	m.source, m.copies, m.failedScans = b.source, 1, map[failedScan]string{}
+	m.source, m.copies, m.failedScans, m.innerScans = b.source, 1, map[failedScan]string{}, map[syntax.Pos]bool{}
 	if space.Memo == nil && !withoutMemo {
 		space.Memo = new(values.Memo)
 	}

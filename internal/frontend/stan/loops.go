@@ -19,7 +19,6 @@ type iterations struct {
 	first        *values.Value   // per enclosing lane, the first value of the loop variable, or index into the container
 	counts       []int           // and the number of iterations
 	total        int             // their sum
-	perLane      bool            // the bounds are computed for each lane, though they may be equal
 }
 
 // lanes returns a lane for each iteration, and the index of each.
@@ -64,7 +63,7 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 		return it
 	}
 	lanes, lengths := m.state.Lanes, m.state.RangeLengths(from, to, "the range of this loop")
-	it.first, it.perLane = from, lengths.Lanes != nil
+	it.first = from
 	it.total = values.Memoize(m.state.LoopMemo(), "total", func() int { return countIterations(lanes, lengths) },
 		lengths, lanes, lanes.ActiveMask())
 	it.counts = values.Memoize(m.state.LoopMemo(), "counts", func() []int {
@@ -102,7 +101,7 @@ func (m *interpreter) iteration(body syntax.Statement) outcome {
 // declareLoopVariable declares the loop variable, with one of the values at in each lane.
 func (m *interpreter) declareLoopVariable(it *iterations, at []float64) {
 	i := &values.Value{Type: syntax.Of(syntax.Int), Lanes: m.state.Lanes, Numbers: at}
-	if !inBucket(i.Lanes) && !slices.ContainsFunc(at, func(x float64) bool { return x != at[0] }) {
+	if !slices.ContainsFunc(at, func(x float64) bool { return x != at[0] }) {
 		i.Lanes, i.Numbers = nil, at[:1]
 	}
 	if it.container == nil {

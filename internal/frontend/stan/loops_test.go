@@ -34,6 +34,7 @@ func compareStrategies(t *testing.T, text string, data model.Data) {
 	t.Helper()
 	quick := densityOf(t, text, data)
 	compareWithoutMemo(t, quick, text, data)
+	withEagerBuckets(func() { compare(t, quick, densityOf(t, text, data)) })
 	forceScan = true
 	defer func() { forceScan = false }()
 	compare(t, quick, densityOf(t, text, data))

@@ -89,7 +89,7 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	}
 	// Unrolling copies the rest of the loop for each branch of a traced condition that may leave it.
 	forks := slices.Max(it.counts) > maxShortLoopInScan && leavesLoop(s.Body) && m.tracedNames(s).decidesExit(s.Body)
-	if m.wantsScan(s, it.counts, how.costly || forks) || m.mayDifferByBucket(it) {
+	if m.wantsScan(s, it.counts, how.costly || forks) {
 		rest, failure := m.tryScan(s, func() *continuation { return m.scanFor(it, how, false) })
 		if failure == "" {
 			return m.afterLoop(rest, then)
@@ -153,7 +153,7 @@ func (m *interpreter) wantsScan(loop syntax.Statement, counts []int, costly bool
 		ragged := values.Memoize(m.state.Memo, "ragged", func() bool {
 			return slices.ContainsFunc(lanes.ActiveLanes(), func(l int) bool { return counts[l] != n })
 		}, counts, lanes.Active)
-		return ragged || n > maxShortLoopInScan || n*m.copies > maxShortCopiesInScan || forceScan
+		return ragged || n > maxShortLoopInScan || n*m.copies > maxShortCopiesInScan || forceScan || m.scanInOtherBucket(loop)
 	case lanes != nil && long && m.scansWanted && !m.usesOnlyData(loop):
 		panic(&values.VectorizeError{Reason: "it contains a long sequential loop", Scan: true})
 	}
@@ -208,8 +208,8 @@ func (m *interpreter) scanFor(it *iterations, how loopStrategy, splittable bool)
 			m.runOnData(&loop)
 			return
 		}
-		m.state.Lanes.AnnouncePadding(func(lane int) int { return it.counts[lane] })
 		l := &scan{m: m, pos: it.Pos, body: body, loop: it, counts: it.counts, splittable: splittable, mayBeIndependent: !how.dependent}
+		l.announce()
 		l.knownPart(&loop)
 		l.run(how.reason)
 	}

@@ -51,8 +51,8 @@ func (m *interpreter) scanWhile(s *syntax.While) *continuation {
 	switch {
 	case m.usesOnlyData(s):
 		m.runOnData(s)
-	case l.knownPart(s) && (m.wantsScan(s, l.counts, false) || inBucket(m.state.Lanes)):
-		m.state.Lanes.AnnouncePadding(func(lane int) int { return l.counts[lane] })
+	case l.knownPart(s) && m.wantsScan(s, l.counts, false):
+		l.announce()
 		l.run("")
 	default:
 		return nil
