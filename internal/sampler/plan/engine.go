@@ -60,6 +60,9 @@ func (p *Plan) choose() error {
 		name := xla.Prefix + platform
 		return p.use(platform, fmt.Sprintf("engine auto: %s: %v", name, err))
 	}
+	if platform == "cpu" && p.Config.Chains <= fewChains && isSequential(p.Run.LogDensity.Body) {
+		return nil
+	}
 	if data := bytesOf(p.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
 		p.notify(fmt.Sprintf("engine auto: wasm: with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data)))
 		return nil
@@ -89,8 +92,8 @@ func (p *Plan) compare(c *engineChoice) {
 	p.trySampler(eng, c)
 }
 
-// fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows. It needs many chains
-// to fill its vectors in a gather or scatter-add, and benchmarking it on a million rows costs seconds and hundreds of MB.
+// fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows or sequential loops. It
+// needs many chains to fill its vectors there, and benchmarking it costs seconds and hundreds of MB.
 const fewChains = 8
 
 // trialBytes is the largest data size for which XLA is benchmarked on a CPU. It copies the data for each chain of a

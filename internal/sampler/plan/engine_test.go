@@ -112,6 +112,22 @@ func TestWork(t *testing.T) {
 	}
 }
 
+// TestIsSequential checks which loops rule out a trial of XLA on a CPU.
+func TestIsSequential(t *testing.T) {
+	for size, want := range map[[2]int]bool{{100, 3}: true, {2, 3}: false, {100, smallMatrix + 1}: false} {
+		steps, matrix := size[0], tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{size[1], size[1]}}
+		f, err := tensor.Trace("f", tensor.F64, []tensor.Param{matrix}, func(v []tensor.Value) []tensor.Value {
+			last, _ := tensor.ScanN(v, nil, steps, false, func(c, _ []tensor.Value) (carry, y []tensor.Value) {
+				return []tensor.Value{c[0].Cholesky()}, nil
+			})
+			return last
+		})
+		if err != nil || isSequential(f.Body) != want {
+			t.Errorf("%d steps with matrices of order %d: want %v (%v)", steps, size[1], want, err)
+		}
+	}
+}
+
 func pair(c *model.Context, _ struct{}) {
 	c.Plate("n", 2).Sample("x", dist.Normal(0, 1))
 }
