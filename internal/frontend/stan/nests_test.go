@@ -212,3 +212,11 @@ func TestTargetInWhile(t *testing.T) {
 		t.Errorf("got %v, want 1 doubled three times", got)
 	}
 }
+
+// TestTargetIncludesJacobian checks that target() has the Jacobians of the parameters, which precede the model block.
+func TestTargetIncludesJacobian(t *testing.T) {
+	d := densityOf(t, "parameters { real<lower=0> a; } model { target += 1; target += 2 * target(); }", nil)
+	if got, gradient := d.at(t, []float64{0.5}); !close(got, 4.5) || !close(gradient[0], 3) {
+		t.Errorf("got %v with gradient %v, want 3 × (0.5 + 1) and 3", got, gradient)
+	}
+}

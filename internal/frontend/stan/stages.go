@@ -22,11 +22,13 @@ type stageKey struct {
 
 // stageCache holds the traced stages of a program. It is safe for concurrent use.
 type stageCache struct {
+	readsTarget bool // the log density calls target()
+
 	mu     sync.Mutex
 	stages map[stageKey]*stage
 }
 
-// stage is a traced part of a program. Its function takes any value of the trace, the traced variables and the columns.
+// stage is a traced part of a program. Its function takes the target so far, the traced variables and the columns.
 type stage struct {
 	f        *tensor.Func
 	inputs   []string // the names of the variables
@@ -44,7 +46,11 @@ func (m *interpreter) runStage(b *boundProgram, generated bool, run func(m *inte
 		run(m)
 		return
 	}
-	m.replay(m.stages.get(stageKey{generated, m.level.propto, m.state.Float}, func() *stage { return m.traceStage(b, run) }))
+	target := values.Real(0)
+	if m.stages.readsTarget && !generated {
+		target = m.target()
+	}
+	m.replay(m.stages.get(stageKey{generated, m.level.propto, m.state.Float}, func() *stage { return m.traceStage(b, run) }), target)
 }
 
 func (c *stageCache) get(key stageKey, trace func() *stage) *stage {
@@ -68,6 +74,7 @@ func (m *interpreter) traceStage(b *boundProgram, run func(m *interpreter)) *sta
 	s.f, err = tensor.Trace("stan", m.state.Float, params, func(in []tensor.Value) []tensor.Value {
 		inner := b.newInterpreter(&values.State{Float: m.state.Float, Trace: in[0], Constants: b.constants, Column: s.column(b, in[0]), Memo: m.state.Memo})
 		inner.keys, inner.level, inner.declared = noKey, m.level, m.declared
+		inner.jacobians = []func() tensor.Value{func() tensor.Value { return in[0] }}
 		for name, v := range m.scope.names {
 			inner.scope.names[name] = v.mapped(func(tensor.Value) tensor.Value { return in[1+slices.Index(s.inputs, name)] })
 		}
@@ -118,8 +125,8 @@ func (s *stage) keep(m *interpreter, declared int, first tensor.Value) []tensor.
 }
 
 // replay copies a stage into the current trace.
-func (m *interpreter) replay(s *stage) {
-	args := []tensor.Value{tensor.In(m.state.Trace, 0.0)}
+func (m *interpreter) replay(s *stage, target *values.Value) {
+	args := []tensor.Value{tensor.In(m.state.Trace, m.state.Tensor(target))}
 	for _, name := range s.inputs {
 		args = append(args, m.scope.names[name].value.Traced)
 	}
@@ -165,15 +172,10 @@ func (t *term) mapped(f func(tensor.Value) tensor.Value) *term {
 	return &out
 }
 
-// newStageCache returns an empty cache, or nil for a program that calls target(), which reaches back before its stage.
+// newStageCache returns an empty cache.
 func newStageCache(p *syntax.Program) *stageCache {
-	var readsTarget func(e syntax.Expr) bool
-	readsTarget = func(e syntax.Expr) bool {
-		c, ok := e.(*syntax.Call)
-		return ok && c.Name == "target" || slices.ContainsFunc(syntax.Children(e), readsTarget)
-	}
-	if anyStatement(p, func(s syntax.Statement) bool { return slices.ContainsFunc(syntax.Expressions(s), readsTarget) }) {
-		return nil
-	}
-	return &stageCache{stages: map[stageKey]*stage{}}
+	reads := slices.ContainsFunc([]*syntax.Block{p.TransformedParameters, p.Model}, func(b *syntax.Block) bool {
+		return b != nil && readsTarget(b, map[*syntax.Function]bool{})
+	})
+	return &stageCache{readsTarget: reads, stages: map[stageKey]*stage{}}
 }
