@@ -23,9 +23,9 @@ WORK = BENCH / "out" / "cmdstan"
 Array = NDArray[Any]
 
 
-def seconds_of(*command: object) -> float:
+def seconds_of(*command: object, limit: float | None = None) -> float:
     """Runs a command, and gives the seconds that it took."""
-    seconds, _ = measure.seconds_of(lambda: subprocess.run([str(word) for word in command], check=True, stdout=sys.stderr))
+    seconds, _ = measure.seconds_of(lambda: subprocess.run([str(word) for word in command], check=True, stdout=sys.stderr, timeout=limit))
     return float(seconds)
 
 
@@ -61,14 +61,14 @@ def columns(files: list[Path]) -> dict[str, Array]:
     return {str(name): draws[:, :, header.index(name)] if name in header else draws[:, :, names == name] for name in dict.fromkeys(names)}
 
 
-def sample(program: Path, data: Path, args: argparse.Namespace) -> tuple[list[Path], float]:
+def sample(program: Path, data: Path, args: argparse.Namespace, limit: float | None = None) -> tuple[list[Path], float]:
     """The files of all chains, which share one process, and the seconds from its start to the end of stansummary."""
     files = [WORK / f"draws_{chain + 1}.csv" for chain in range(args.chains)]
     metric = "dense_e" if args.metric == "dense" else "diag_e"
     seconds = seconds_of(
         program, "sample", f"num_samples={args.draws}", f"num_warmup={args.warmup}", f"num_chains={args.chains}", "algorithm=hmc", f"metric={metric}",
         "data", f"file={data}", "random", f"seed={args.seed}", "output", "file=" + ",".join(map(str, files)), "refresh=0",
-        f"num_threads={len(os.sched_getaffinity(0))}",
+        f"num_threads={len(os.sched_getaffinity(0))}", limit=limit,
     )  # fmt: skip
     return files, seconds + seconds_of(CMDSTAN / "bin" / "stansummary", *files)
 

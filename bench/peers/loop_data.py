@@ -50,4 +50,17 @@ def dosing(subjects: int = 10, doses: int = 6) -> dict[str, Array]:
     return {"T": np.asarray(doses), "doses": doses - np.arange(subjects) % 3, "y": y}
 
 
-SIMULATIONS: dict[str, Callable[[], dict[str, Array]]] = {"learning": learning, "renewal": renewal, "dosing": dosing}
+def purchases(customers: int = 300) -> dict[str, Array]:
+    """Choices of a brand, by customers whose numbers of purchases follow Zipf's law."""
+    counts = 1 + customers // np.arange(1, customers + 1)
+    uniform = iter(np.asarray(recipe.uniform(np.arange(counts.sum()) + 2**32)))
+    y = []
+    for count, taste in zip(counts, noise(1, customers)[0], strict=True):
+        loyalty = 0.0
+        for _ in range(count):
+            y.append(int(next(uniform) < 1 / (1 + np.exp(1 - taste - 2 * loyalty))))
+            loyalty = 0.6 * loyalty + 0.4 * y[-1]
+    return {"S": np.asarray(customers), "counts": counts, "y": np.asarray(y)}
+
+
+SIMULATIONS: dict[str, Callable[[], dict[str, Array]]] = {"learning": learning, "renewal": renewal, "dosing": dosing, "purchases": purchases}

@@ -1,6 +1,7 @@
 """Runs the programs of stan/ with drey and with CmdStan, and prints a table in Markdown. Its arguments are drey's path, and the programs unless all are meant."""
 
 import argparse
+import contextlib
 import json
 import os
 import re
@@ -54,13 +55,25 @@ def data_of(name: str) -> dict[str, Array]:
     return {"y": series[name]} if name in series else datasets.load(name)
 
 
-def with_cmdstan(program: Path, data: Path, metric: str) -> Result:
+def with_cmdstan(program: Path, data: Path, metric: str, limit: float) -> Result:
     settings = argparse.Namespace(chains=CHAINS, warmup=1000, draws=1000, seed=SEEDS.get(program.name, 1), metric=metric)
-    files, seconds = cmdstan_bench.sample(program, data, settings)
+    files, seconds = cmdstan_bench.sample(program, data, settings, limit)
     drawn = cmdstan_bench.columns(files)
     sampling = sum(float(x) for file in files for x in re.findall(r"([\d.]+) seconds \(Sampling\)", file.read_text()))
     found = measure.posterior({name: value for name, value in drawn.items() if not name.endswith("__")})
     return Result(seconds, 1e6 * sampling / drawn["n_leapfrog__"].sum(), min(found["min_ess_bulk"], found["min_ess_tail"]))
+
+
+def with_faster_metric(program: Path, data: Path) -> Result:
+    """CmdStan with a dense or a diagonal mass matrix. One can take hours, so each is stopped once it can't win."""
+    results: list[Result] = []
+    limit = 100.0
+    while not results:
+        for metric in ("dense", "diag"):
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                results.append(with_cmdstan(program, data, metric, results[0].seconds if results else limit))
+        limit *= 4
+    return min(results, key=lambda result: result.seconds)
 
 
 def with_drey(drey: str, name: str, data: Path) -> Result:
@@ -82,7 +95,7 @@ def main() -> None:
         program, compiling = cmdstan_bench.compiled(name)
         data = WORK / "data.json"
         data.write_text(json.dumps(cmdstan_bench.stan_data(data_of(name))))
-        theirs = min((with_cmdstan(program, data, metric) for metric in ("diag", "dense")), key=lambda result: result.seconds)
+        theirs = with_faster_metric(program, data)
         ours = with_drey(drey, name, data)
         whole = compiling + theirs.seconds
         row = (ours.seconds, whole, whole / ours.seconds, theirs.seconds, ours.step, theirs.step, ours.ess / ours.seconds, theirs.ess / theirs.seconds)
