@@ -11,8 +11,8 @@ import (
 
 // This file limits the padding in a nest whose inner lengths are skewed, as when a few customers have most of the
 // purchases. It is the bucketing of sequence models: the outermost loop becomes one scan for each bucket of iterations
-// with similar lengths. That reorders the iterations, which reorder.go checks. If they depend on each other, the buckets
-// are ranges of consecutive iterations instead, which still isolates a few long ones.
+// with similar lengths. That reorders the iterations, which reorder.go checks. If they depend on each other, the nest
+// is coalesced (coalesce.go). Failing that, the buckets are ranges of iterations, which still isolates a few long ones.
 //
 // Where an operation can't be padded, independent iterations are bucketed by their exact sizes.
 
@@ -32,6 +32,8 @@ type bucketing struct {
 	loop    *scan
 	order   *reordering // nil if the iterations must stay in order
 	buckets int
+	current *scan // the loop or bucket that is being analysed
+	skewed  *scan // the last inner loop that the analysis of the whole loop has met
 }
 
 // newBuckets is raised as a panic when the analysis of a scan finds that these sets of its steps should replace it.
@@ -39,11 +41,15 @@ type newBuckets [][]int
 
 // runOutermost traces a loop that is in no other, in buckets if that saves much padding.
 func (l *scan) runOutermost(reason string) {
-	undo := l.m.undoPoint()
-	if !(&bucketing{loop: l, order: &reordering{}, buckets: 1}).run(reason) {
-		undo()
-		(&bucketing{loop: l, buckets: 1}).run(reason)
+	undo, b := l.m.undoPoint(), &bucketing{loop: l, order: &reordering{}, buckets: 1}
+	if b.run(reason) {
+		return
 	}
+	if undo(); b.skewed != nil && l.coalesce(b.skewed, reason) {
+		return
+	}
+	undo()
+	(&bucketing{loop: l, buckets: 1}).run(reason)
 }
 
 // run reports false if the order of the buckets would violate a dependence.
@@ -71,9 +77,10 @@ func (b *bucketing) run(reason string) bool {
 
 // analyse returns the accesses of a scan, or else the scans that should replace it.
 func (b *bucketing) analyse(l *scan) (vars []recorded, parts []*scan) {
-	undo, outer := l.m.undoPoint(), l.m.bucketBySize
+	undo, outer := l.m.undoPoint(), l.m.bucketing
+	l.m.bucketing, b.current = b, l
 	defer func() {
-		l.onPadding, l.m.bucketBySize = nil, outer
+		l.onPadding, l.m.bucketing = nil, outer
 		r := recover()
 		buckets, ok := r.(newBuckets)
 		if !ok && r != nil {
@@ -92,15 +99,17 @@ func (b *bucketing) analyse(l *scan) (vars []recorded, parts []*scan) {
 			panic(newBuckets(buckets))
 		}
 	}
-	l.m.bucketBySize = func(e *values.VectorizeError) {
-		if e.Sizes == nil || b.order == nil || !b.loop.mayBeIndependent {
-			return
-		}
-		if buckets := groupEqual(sizesPerLane(e, l.lanes)); len(buckets) > 1 && b.buckets+len(buckets) <= maxExactBuckets {
-			panic(newBuckets(buckets))
-		}
-	}
 	return l.analyseBySize(), nil
+}
+
+// splitBySize panics with buckets of equal sizes, if those would avoid an error. It does nothing if b is nil.
+func (b *bucketing) splitBySize(e *values.VectorizeError) {
+	if b == nil || e.Sizes == nil || b.order == nil || !b.loop.mayBeIndependent {
+		return
+	}
+	if buckets := groupEqual(sizesPerLane(e, b.current.lanes)); len(buckets) > 1 && b.buckets+len(buckets) <= maxExactBuckets {
+		panic(newBuckets(buckets))
+	}
 }
 
 // groupEqual returns the indices of each distinct size, the largest first.
@@ -148,6 +157,9 @@ func (m *interpreter) scanInOtherBucket(loop syntax.Statement) bool {
 // announce notes that an inner loop becomes a scan, which may make the outermost loop start again in buckets.
 func (l *scan) announce() {
 	if lanes := l.m.state.Lanes; lanes != nil {
+		if b := l.m.bucketing; b != nil && lanes == b.loop.lanes {
+			b.skewed = l
+		}
 		l.m.innerScans[l.pos] = true
 		lanes.AnnouncePadding(func(lane int) int { return l.counts[lane] })
 	}

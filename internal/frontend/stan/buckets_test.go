@@ -10,10 +10,11 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// withEagerBuckets runs f while nests are bucketed for any saving.
+// withEagerBuckets runs f while nests are bucketed or coalesced for any saving.
 func withEagerBuckets(f func()) {
-	defer func(gain float64, saving int) { minBucketGain, minBucketSaving = gain, saving }(minBucketGain, minBucketSaving)
-	minBucketGain, minBucketSaving = 1, 1
+	gain, saving, padding := minBucketGain, minBucketSaving, minCoalescedPadding
+	defer func() { minBucketGain, minBucketSaving, minCoalescedPadding = gain, saving, padding }()
+	minBucketGain, minBucketSaving, minCoalescedPadding = 1, 1, 1
 	f()
 }
 
@@ -39,7 +40,7 @@ func panelData(n []int) model.Data {
 }
 
 // skewedLengths has long subjects at 3 and 8, which run first if the loop is reordered.
-var skewedLengths = []int{2, 0, 40, 1, 2, 2, 1, 40, 2, 2, 1, 2}
+var skewedLengths = []int{2, 0, 40, 1, 2, 2, 1, 40, 2, 2, 1, 2, 2, 1, 2, 2, 1}
 
 // TestBucketsKeepDependences checks each kind of dependence between subjects against the sequential evaluation.
 func TestBucketsKeepDependences(t *testing.T) {
@@ -148,5 +149,30 @@ func TestRaggedColumnsAreChecked(t *testing.T) {
   for (t in 2:n[s]) g[1, t] = sin(g[1, t - 1]); target += g[2, T]; }`), nestData(4, 30))
 	if err == nil || !strings.Contains(err.Error(), "the index 30 is out of range") {
 		t.Error(err)
+	}
+}
+
+// TestCoalescedNest checks a recursion that runs through periods of different lengths, one of them empty.
+func TestCoalescedNest(t *testing.T) {
+	const text = `data { int S; array[S] int n; vector[sum(n)] y; vector[sum(n)] w; } parameters { vector[S] a; }
+model { int at = 0; real x = 0.1; vector[S] v = a;
+  for (s in 0:(S - 1)) { int from = at + 1; real start = x; vector[2] q; target += is_nan(q[1]); q = [a[s + 1], x]';
+    for (t in from:(from + n[s + 1] - 1)) { y[t] ~ normal(x + q[1 + t %% 2], 1); at += 1; %s x = 0.5 * sin(x + start + t - from); }
+    %s }
+  target += x + at + sin(cumulative_sum(v)); }`
+	for blanks, coalesced := range map[[2]string]bool{
+		{"q[2] += 0.1 * x;", "real end = x + q[2]; v[s + 1] = end; x *= 0.9;"}: true,
+		{"if (y[t] > 0) continue;", ""}:                                        true,
+		{"if (y[t] > 0) continue;", "x *= 0.9;"}:                               false,
+		{"if (t % 37 == 0) break;", ""}:                                        false,
+		{"", "target += x * sin(w);"}:                                          false,
+	} {
+		withEagerBuckets(func() {
+			text, data := fmt.Sprintf(text, blanks[0], blanks[1]), panelData(skewedLengths)
+			compareStrategies(t, text, data)
+			if _, d := debuggerOf(t, text, data); strings.Contains(fmt.Sprint(d.Loops()), "coalesced") != coalesced {
+				t.Errorf("%q: %q", blanks, d.Loops())
+			}
+		})
 	}
 }

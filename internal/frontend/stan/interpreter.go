@@ -14,45 +14,45 @@ import (
 
 // interpreter runs a program, computing known values and tracing the others.
 type interpreter struct {
-	state        *values.State
-	scope        *scope
-	changes      []valueUndo
-	accesses     []accessUndo
-	terms        []*term         // of the log density
-	conditions   []condition     // that guard the current statement
-	fallOff      signal          // the signal when control reaches the end of the current iteration or function
-	returnType   syntax.Type     // of the current function
-	draws        int             // number of _rng calls so far
-	seed         uint32          // for _rng calls in transformed data
-	callDepth    int             // of user-defined functions
-	declared     int             // number of variables declared so far
-	pos          syntax.Pos      // of the current statement
-	loop         *sequentialLoop // the innermost loop, if it is sequential
-	forks        int             // how often the rest of a loop was duplicated for one branch of a traced condition
-	firstWrites  []firstWrite
-	probing      bool           // only the increments of induction variables are wanted
-	loopIndices  []tensor.Value // of the enclosing traced loops; folded into random keys
-	level        autodiffLevel
-	jacobians    []func() tensor.Value // of the parameters' transforms, which target() includes
-	strategies   *strategyCache
-	stages       *stageCache                  // nil if blocks are interpreted anew
-	padding      bool                         // values may be ragged: see ragged.go
-	scansWanted  bool                         // a long sequential loop should fail the enclosing vectorization, rather than be unrolled in it
-	wholeNest    bool                         // any loop that is not vectorized should fail it too: see vectorizeDataNest
-	inBranch     bool                         // in switchOn, where densities are evaluated at once, and are no observed sites
-	copies       int                          // how many times the enclosing loops are unrolled
-	failedScans  map[failedScan]string        // with the reasons
-	innerScans   map[syntax.Pos]bool          // the loops that have been scans inside another
-	bucketBySize func(*values.VectorizeError) // while an outermost scan is analysed: panics if buckets would avoid the error
-	keys         func() (rng.Key, bool)       // returns the random key, or false if there is none
-	printed      []string                     // output of print statements
-	rejection    rejection                    // set once the generated quantities have run
-	dimension    int                          // number of elements of the parameters so far
-	loopRuns     []loopRun
-	source       *syntax.Source
-	watcher      *watcher  // nil unless the arguments of print and reject are wanted
-	profiler     *profiler // nil unless profile blocks are counted
-	opaque       int       // the number of enclosing solvers and traced while loops, which watcher and profiler can't see into
+	state       *values.State
+	scope       *scope
+	changes     []valueUndo
+	accesses    []accessUndo
+	terms       []*term         // of the log density
+	conditions  []condition     // that guard the current statement
+	fallOff     signal          // the signal when control reaches the end of the current iteration or function
+	returnType  syntax.Type     // of the current function
+	draws       int             // number of _rng calls so far
+	seed        uint32          // for _rng calls in transformed data
+	callDepth   int             // of user-defined functions
+	declared    int             // number of variables declared so far
+	pos         syntax.Pos      // of the current statement
+	loop        *sequentialLoop // the innermost loop, if it is sequential
+	forks       int             // how often the rest of a loop was duplicated for one branch of a traced condition
+	firstWrites []firstWrite
+	probing     bool           // only the increments of induction variables are wanted
+	loopIndices []tensor.Value // of the enclosing traced loops; folded into random keys
+	level       autodiffLevel
+	jacobians   []func() tensor.Value // of the parameters' transforms, which target() includes
+	strategies  *strategyCache
+	stages      *stageCache            // nil if blocks are interpreted anew
+	padding     bool                   // values may be ragged: see ragged.go
+	scansWanted bool                   // a long sequential loop should fail the enclosing vectorization, rather than be unrolled in it
+	wholeNest   bool                   // any loop that is not vectorized should fail it too: see vectorizeDataNest
+	inBranch    bool                   // in switchOn, where densities are evaluated at once, and are no observed sites
+	copies      int                    // how many times the enclosing loops are unrolled
+	failedScans map[failedScan]string  // with the reasons
+	innerScans  map[syntax.Pos]bool    // the loops that have been scans inside another
+	bucketing   *bucketing             // set while an outermost scan is analysed
+	keys        func() (rng.Key, bool) // returns the random key, or false if there is none
+	printed     []string               // output of print statements
+	rejection   rejection              // set once the generated quantities have run
+	dimension   int                    // number of elements of the parameters so far
+	loopRuns    []loopRun
+	source      *syntax.Source
+	watcher     *watcher  // nil unless the arguments of print and reject are wanted
+	profiler    *profiler // nil unless profile blocks are counted
+	opaque      int       // the number of enclosing solvers and traced while loops, which watcher and profiler can't see into
 }
 
 // newInterpreter returns an interpreter with the data and transformed data in scope.

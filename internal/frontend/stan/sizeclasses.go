@@ -38,8 +38,8 @@ func (l *scan) analyseOrSplit() (vars []recorded, done bool) {
 		}
 		r := recover()
 		e, ok := r.(*values.VectorizeError)
-		if ok && l.m.bucketBySize != nil {
-			l.m.bucketBySize(e)
+		if ok {
+			l.m.bucketing.splitBySize(e)
 		}
 		if !ok || !l.splittable || e.Sizes == nil || !l.split(e) {
 			panic(r)

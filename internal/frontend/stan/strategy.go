@@ -196,7 +196,7 @@ func (m *interpreter) undoPoint() func() {
 	return func() {
 		m.restore(position)
 		m.rollback(start)
-		m.draws, m.failedScans = draws, failed
+		m.draws, m.failedScans = draws, maps.Clone(failed)
 	}
 }
 
