@@ -16,7 +16,7 @@ func FuzzLoops(f *testing.F) {
 	for seed := range uint64(10) {
 		f.Add(seed)
 	}
-	f.Add(uint64(86)) // a short loop with a traced continue and a break
+	f.Add(uint64(7017)) // a short loop with a traced continue, a break and matrices of several orders
 	f.Fuzz(func(t *testing.T, seed uint64) {
 		text, data := randomProgram(seed)
 		defer func() {

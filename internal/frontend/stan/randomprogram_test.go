@@ -21,6 +21,10 @@ func randomProgram(seed uint64) (string, model.Data) {
 	var loops string
 	for range 1 + g.IntN(2) {
 		body := g.block(loopVariables{rows: []string{"i"}}, 0)
+		if seed%3 == 2 { // a skewed nest, which is bucketed or coalesced
+			outer, inner := loopVariables{rows: []string{"i"}}, loopVariables{rows: []string{"i", "i", "j"}}
+			body = g.block(outer, 3) + "for (j in 1:(g[i] > 15 ? N : g[i] % 3)) {\n" + g.block(inner, 2) + "}\n" + g.block(outer, 3)
+		}
 		loops += fmt.Sprintf("  for (i in %d:N) {\n%s%s  }\n", 1+2*g.IntN(2), body, g.pick("", "", "", "if (i > 9 && g[i] > 15) break;"))
 	}
 	return `functions {

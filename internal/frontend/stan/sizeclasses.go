@@ -11,7 +11,7 @@ import (
 // belongs to it. Shapes are static, so there can't be fewer copies.
 
 const (
-	// A loop of at most minSplitSteps iterations is unrolled instead.
+	// An outermost loop of at most minSplitSteps iterations is unrolled instead.
 	minSplitSteps = 32
 	// Up to maxSelectedClasses, every step computes all classes, which is vectorized better than branches are.
 	maxSelectedClasses = 3

@@ -97,7 +97,7 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 		if how.reason = failure; m.vectorizeInstead(it, how.costly) {
 			return outcome{}
 		}
-		if slices.Max(it.counts) > minSplitSteps || forceScan {
+		if slices.Max(it.counts) > minSplitSteps || forks || m.state.Lanes.IsScan() || forceScan {
 			key := failedScan{s.Pos, len(m.loopIndices), true}
 			if rest, failure := m.tryOnce(key, func() *continuation { return m.scanFor(it, loopStrategy{dependent: true}, true) }); failure == "" {
 				return m.afterLoop(rest, then)
