@@ -53,17 +53,17 @@ func workOf(r *tensor.Region) (w work, ok bool) {
 	return w, true
 }
 
-// isSequential reports whether a program has a long loop, or one of unknown length, and no large matrix operation. On a
-// CPU, XLA's gradient then took 3 to 11 times as long as wasm's, for four chains of six models.
-func isSequential(r *tensor.Region) bool {
-	const shortLoop = 8
+// isFineGrained reports whether a program has a long loop or very many instructions, and no large matrix operation. On
+// a CPU, XLA's gradient then took 3 to 11 times as long as wasm's, for four chains of six models.
+func isFineGrained(r *tensor.Region) bool {
+	const shortLoop, shortProgram = 8, 1000
 	loop := func(n *tensor.Node) bool {
 		return n.Op == tensor.OpWhile || n.Op == tensor.OpScan && n.Attr.Length > shortLoop
 	}
 	large := func(n *tensor.Node) bool {
 		return (isAlgebra(n.Op) || n.Op == tensor.OpDot) && cost.Of(n) > smallMatrix*smallMatrix*smallMatrix
 	}
-	return anyNode(r, loop) && !anyNode(r, large)
+	return (len(r.Nodes) > shortProgram || anyNode(r, loop)) && !anyNode(r, large)
 }
 
 // anyNode reports whether f holds for an instruction of a region, or of those inside it.

@@ -60,7 +60,7 @@ func (p *Plan) choose() error {
 		name := xla.Prefix + platform
 		return p.use(platform, fmt.Sprintf("engine auto: %s: %v", name, err))
 	}
-	if platform == "cpu" && p.Config.Chains <= fewChains && isSequential(p.Run.LogDensity.Body) {
+	if platform == "cpu" && p.Config.Chains <= fewChains && isFineGrained(p.Run.LogDensity.Body) {
 		return nil
 	}
 	if data := bytesOf(p.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
@@ -92,8 +92,8 @@ func (p *Plan) compare(c *engineChoice) {
 	p.trySampler(eng, c)
 }
 
-// fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows or sequential loops. It
-// needs many chains to fill its vectors there, and benchmarking it costs seconds and hundreds of MB.
+// fewChains is the number of chains up to which XLA is not benchmarked on a CPU for arranged rows or fine-grained programs.
+// It needs many chains to fill its vectors there, and benchmarking it costs seconds and hundreds of MB.
 const fewChains = 8
 
 // trialBytes is the largest data size for which XLA is benchmarked on a CPU. It copies the data for each chain of a

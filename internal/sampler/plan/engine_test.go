@@ -112,8 +112,8 @@ func TestWork(t *testing.T) {
 	}
 }
 
-// TestIsSequential checks which loops rule out a trial of XLA on a CPU.
-func TestIsSequential(t *testing.T) {
+// TestIsFineGrained checks which loops rule out a trial of XLA on a CPU.
+func TestIsFineGrained(t *testing.T) {
 	for size, want := range map[[2]int]bool{{100, 3}: true, {2, 3}: false, {100, smallMatrix + 1}: false} {
 		steps, matrix := size[0], tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{size[1], size[1]}}
 		f, err := tensor.Trace("f", tensor.F64, []tensor.Param{matrix}, func(v []tensor.Value) []tensor.Value {
@@ -122,7 +122,7 @@ func TestIsSequential(t *testing.T) {
 			})
 			return last
 		})
-		if err != nil || isSequential(f.Body) != want {
+		if err != nil || isFineGrained(f.Body) != want {
 			t.Errorf("%d steps with matrices of order %d: want %v (%v)", steps, size[1], want, err)
 		}
 	}

@@ -94,3 +94,14 @@ func TestAfterRunWithMap(t *testing.T) {
 		}
 	}
 }
+
+// TestMapFitIsAnnounced checks that the display hears of a fit, and only of one that takes place.
+func TestMapFitIsAnnounced(t *testing.T) {
+	for size, want := range map[int]int{10: 0, 2 * minCoupledLocal: 1} {
+		cfg, calls := DefaultConfig(), 0
+		cfg.OnMapFit = func() { calls++ }
+		if mustPlan(t, cfg, localLevel(t, size)); calls != want {
+			t.Errorf("%d local parameters: %d calls, want %d", size, calls, want)
+		}
+	}
+}
