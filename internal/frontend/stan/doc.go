@@ -9,7 +9,7 @@
 // A for loop is compiled in the first of three ways that works (strategy.go):
 //
 //   - vectorized, with one lane per iteration, if no iteration depends on another (vectorize.go, dependence.go);
-//   - lowered to a scan, whose body is traced once, and which may contain other scans (scan.go);
+//   - lowered to a scan, whose body is traced once, and which may contain other scans (scan.go, buckets.go);
 //   - unrolled, if it is short or nothing else works (unroll.go).
 //
 // The subpackages are the stages: syntax parses, typecheck checks types, library has the built-in functions and
