@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Loop is a fused loop as machine code: over elements, or over rows and their elements. It has four elements in a vector.
+// Loop is a fused loop of up to maxDims dimensions as machine code. It has four elements in a vector.
 type Loop struct {
 	l      *schedule.Nest
 	within bool                      // of a pipeline, where no result lies in place of an operand
@@ -24,9 +24,12 @@ type Loop struct {
 	Quads   []Quads          // only of a loop with one dimension within a pipeline
 }
 
+// maxDims limits the depth of a nest. Each loop between the first and the last takes a register from the pointers.
+const maxDims = 4
+
 // NewLoop returns a loop and makes room for what it takes from the module, nil if there is no machine code for it.
 func NewLoop(l *schedule.Nest, within bool, m Memory) *Loop {
-	if len(l.Dims) > 2 || tensor.NumElements(l.Dims) == 0 {
+	if len(l.Dims) > maxDims || within && len(l.Dims) > 2 || tensor.NumElements(l.Dims) == 0 {
 		return nil
 	}
 	s := &Loop{l: l, within: within, Places: map[*schedule.Leaf]int{}, Starts: map[schedule.Local]int{}, Sums: map[*schedule.LaneSum]int{}}
@@ -78,8 +81,8 @@ func (b *body) prepare() {
 // pointer is a register with the address of the current row for all accesses that move alike.
 type pointer struct {
 	reg   native.Reg
-	outer int // bytes from row to row
-	walks int // bytes from vector to vector, where the index register can't count them
+	outer []int // the strides of all dimensions but the last, in bytes
+	walks int   // bytes from vector to vector, where the index register can't count them
 }
 
 // pointerRegs are those that pointers take.
@@ -97,10 +100,7 @@ func keyOf(a schedule.Access) string {
 }
 
 func pointerOf(a schedule.Access) pointer {
-	p := pointer{}
-	if len(a.Strides) == 2 {
-		p.outer = a.Strides[0]
-	}
+	p := pointer{outer: a.Strides[:len(a.Strides)-1]}
 	if st := inner(a); st != 0 && st != natural(a) {
 		p.walks = 4 * st
 	}
@@ -128,20 +128,36 @@ func (s *Loop) write(m *machine, count int) {
 		b.storeSums()
 		return
 	}
+	counters := append([]native.Reg{native.DX}, pointerRegs[len(b.order):]...)
+	if len(counters) < len(dims)-1 {
+		m.failed = true
+		return
+	}
 	b.loadSums()
-	m.Zero(native.DX)
-	top := m.Here()
-	b.clearRowSums()
-	walked := b.row(dims[1])
-	b.rowTotals()
+	b.level(0, dims, counters)
+	b.storeSums()
+}
+
+// level writes the loop over dimension k, which is not the last. Each iteration advances the pointers by its stride.
+func (b *body) level(k int, dims []int, counters []native.Reg) {
+	b.Zero(counters[k])
+	top := b.Here()
+	moved := func(p *pointer) int { return dims[k+1] * p.outer[k+1] }
+	if k+2 < len(dims) {
+		b.level(k+1, dims, counters)
+	} else {
+		b.clearRowSums()
+		walked := b.row(dims[k+1])
+		b.rowTotals()
+		moved = func(p *pointer) int { return walked * p.walks }
+	}
 	for _, p := range b.order {
-		if step := p.outer - walked*p.walks; step != 0 {
-			m.AddInt(p.reg, step)
+		if step := p.outer[k] - moved(p); step != 0 {
+			b.AddInt(p.reg, step)
 		}
 	}
-	m.AddInt(native.DX, 1)
-	m.While(native.DX, count, top)
-	b.storeSums()
+	b.AddInt(counters[k], 1)
+	b.While(counters[k], dims[k], top)
 }
 
 // point sets the pointers to the first row.
