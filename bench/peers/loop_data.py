@@ -63,4 +63,9 @@ def purchases(customers: int = 300) -> dict[str, Array]:
     return {"S": np.asarray(customers), "counts": counts, "y": np.asarray(y)}
 
 
-SIMULATIONS: dict[str, Callable[[], dict[str, Array]]] = {"learning": learning, "renewal": renewal, "dosing": dosing, "purchases": purchases}
+SIMULATIONS: dict[str, Callable[[], dict[str, Array]]] = {
+    "learning": learning,
+    "renewal": renewal,
+    "dosing": dosing,
+    "purchases": purchases,
+}
