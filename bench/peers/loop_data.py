@@ -52,7 +52,7 @@ def dosing(subjects: int = 10, doses: int = 6) -> dict[str, Array]:
 
 def purchases(customers: int = 300) -> dict[str, Array]:
     """Choices of a brand, by customers whose numbers of purchases follow Zipf's law."""
-    counts = 1 + customers // np.arange(1, customers + 1)
+    counts: Array = 1 + customers // np.arange(1, customers + 1)
     uniform = iter(np.asarray(recipe.uniform(np.arange(counts.sum()) + 2**32)))
     y = []
     for count, taste in zip(counts, noise(1, customers)[0], strict=True):
