@@ -8,7 +8,7 @@ import (
 
 // scanTape is what the forward copy of a Scan saves for the reverse pass, stacked over the steps: the carries before
 // each step, which suffice to recompute it, and the results of instructions that cost more than a load. Reads of a few
-// elements of a large array are saved too, so that a carry that is updated in place need not be.
+// elements of a large array and long sums are saved too, so that a carry that is updated in place need not be.
 type scanTape struct {
 	before []tensor.Value
 	costly []*tensor.Node
@@ -20,7 +20,7 @@ func (r *reverse) scanForward(n *tensor.Node, in []tensor.Value) []tensor.Value 
 	nc, body := n.Attr.Index, n.Regions[0]
 	tape := &scanTape{}
 	for _, m := range body.Nodes {
-		if isCostly(m.Op) || m.IsSparseRead() {
+		if isCostly(m.Op) || m.IsSparseRead() || isLongSum(m) {
 			tape.costly = append(tape.costly, m)
 		}
 	}
@@ -45,6 +45,12 @@ func isCostly(op tensor.Op) bool {
 		return true
 	}
 	return op >= tensor.OpExp && op <= tensor.OpSoftplus
+}
+
+// isLongSum reports whether n has many terms for each result, as the convolution of a renewal equation does.
+func isLongSum(n *tensor.Node) bool {
+	const minTerms = 8
+	return n.Op == tensor.OpReduceSum && n.In[0].Size() >= minTerms*tensor.NumElements(n.Shape)
 }
 
 // scanReverse is the state of the reverse pass over one Scan.
