@@ -19,6 +19,7 @@ type body struct {
 	sums     map[*schedule.LaneSum]native.Reg
 	sumOf    map[*tensor.Node]*schedule.LaneSum
 	foldOf   map[*tensor.Node]*schedule.Fold
+	masks    map[*schedule.Leaf]native.Reg // see hoistMasks
 
 	count    int // elements in the vector: four, or what is left of a row
 	unit     int // which of the vectors that are written in turn
@@ -27,7 +28,7 @@ type body struct {
 	values   [2]map[tensor.Value]*inVector // by unit
 	held     [16]*inVector
 	locked   [16]bool      // by the instruction that is being written
-	reserved [16]bool      // by sums
+	reserved [16]bool      // by sums and masks
 	spilled  map[int][]int // places in memory, by the position of their last use
 	free     []int         // places in memory
 	next     fetching
@@ -231,6 +232,9 @@ func (b *body) leaf(f *schedule.Leaf) native.Operand {
 	if at, ok := b.s.Places[f]; ok {
 		return native.At(native.Memory, at)
 	}
+	if r, ok := b.masks[f]; ok {
+		return native.Register(r)
+	}
 	a := f.Acc
 	switch {
 	case schedule.Wide(a.DType) && inner(a) == 8:
@@ -243,11 +247,7 @@ func (b *body) leaf(f *schedule.Leaf) native.Operand {
 		return native.Register(b.gather(func(k int) native.Operand { return b.place(a, k) }))
 	case a.DType == tensor.Bool && (inner(a) == 0 || inner(a) == 1):
 		r := b.room()
-		b.V(native.WidenBytes, r, 0, b.place(a, 0))
-		if inner(a) == 0 {
-			b.V(native.Spread, r, 0, native.Register(r), 0)
-		}
-		b.V(native.EqualQ, r, r, b.constant(1))
+		b.loadMask(r, a)
 		return native.Register(r)
 	}
 	b.failed = true

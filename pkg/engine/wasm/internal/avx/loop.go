@@ -147,6 +147,7 @@ func (b *body) level(k int, dims []int, counters []native.Reg) {
 		b.level(k+1, dims, counters)
 	} else {
 		b.clearRowSums()
+		b.hoistMasks()
 		walked := b.row(dims[k+1])
 		b.rowTotals()
 		moved = func(p *pointer) int { return walked * p.walks }
