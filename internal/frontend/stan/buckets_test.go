@@ -176,3 +176,28 @@ model { int at = 0; real x = 0.1; vector[S] v = a;
 		})
 	}
 }
+
+// TestCoalescingKeepsScopes checks a loop body that declares a variable with the name of one in an earlier block.
+func TestCoalescingKeepsScopes(t *testing.T) {
+	compareStrategies(t, `data { int S; array[S] int n; vector[sum(n)] y; vector[sum(n)] w; } parameters { vector[S] a; }
+model { int at = 0; real x = 0.1;
+  for (s in 1:S) { { vector[2] q = [x, a[s]]'; x = q[1] * q[2]; } real q = sin(x);
+    for (t in 1:n[s]) { at += 1; y[at] ~ normal(x, 1); x = 0.5 * sin(x + q); }
+    real t = cos(x); x *= t; } }`, panelData(skewedLengths))
+}
+
+// TestBucketsCheckSizes checks arguments whose sizes are equal among the iterations of each bucket, but not to each
+// other. The errors of the two buckets cancel in the total.
+func TestBucketsCheckSizes(t *testing.T) {
+	const text = `data { int S; array[S] int n; vector[sum(n)] y; vector[sum(n)] w; } parameters { vector[S] a; }
+model { for (s in 1:S) { real x = a[s]; for (t in 1:n[s]) x = sin(x + y[t]);
+  w[1:n[s]] ~ normal(x * y[1:(%s)], 1); } }`
+	for _, size := range []string{"n[s] > 9 ? 34 : 3", "n[s] > 9 ? 40 : 1", "n[s] + 1", "1"} {
+		withEagerBuckets(func() {
+			_, err := readDensity(fmt.Sprintf(text, size), panelData([]int{2, 2, 40, 2, 2, 2, 2}))
+			if err == nil || !strings.Contains(err.Error(), "line 3") || !strings.Contains(err.Error(), "size") {
+				t.Errorf("%s: %v", size, err)
+			}
+		})
+	}
+}
