@@ -97,7 +97,7 @@ func (traced nameSet) reach(e syntax.Expr) bool {
 	case *syntax.Variable:
 		return traced[e.Name] || e.Type().PartTypes() != nil // tuples and complex values are not analysed
 	case *syntax.Call:
-		if sizeQueryOf(e) != nil {
+		if isSizeQuery(e) && isVariable(e.Args[0]) {
 			return false
 		}
 		effect := func(suffix string) bool { return strings.HasSuffix(e.Name, suffix) }

@@ -59,9 +59,7 @@ func TestBucketsKeepDependences(t *testing.T) {
 		"exit on a parameter":    {"", "if (x + s > 5.5) break;"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withEagerBuckets(func() {
-				compareStrategies(t, fmt.Sprintf(panelProgram, blanks[0], blanks[1]), panelData(skewedLengths))
-			})
+			compareStrategies(t, fmt.Sprintf(panelProgram, blanks[0], blanks[1]), panelData(skewedLengths))
 		})
 	}
 }

@@ -36,19 +36,14 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 	if library.SliceFunctions[e.Name] != nil && e.UserFunc == nil && e.Args[0].Type().PartTypes() == nil {
 		return m.slice(e)
 	}
-	if x := sizeQueryOf(e); x != nil { // which reads no elements
-		v := m.scope.find(x.Name)
-		sizes := &values.Value{Type: x.Type(), Shape: v.shape()}
-		if v.lengths != nil {
-			return library.Find(e.Name).RaggedSize(m.state, sizes.WithLengths(m.state.InLanes(v.lengths)), v.raggedAxis)
-		}
-		return library.Find(e.Name).Call(m.state, []*values.Value{sizes})
+	if isSizeQuery(e) {
+		return m.sizeQuery(library.Find(e.Name), e.Args[0])
 	}
-	args := m.raggedValues(e.Args)
 	name, suffix := library.SplitSuffix(e.Name)
 	if e.UserFunc != nil {
-		return m.callUser(e.UserFunc, args, m.areVars(e.Args), suffix == "" || unnormalised(suffix))
+		return m.callWithReferences(e.UserFunc, e.Args, suffix == "" || unnormalised(suffix))
 	}
+	args := m.raggedValues(e.Args)
 	if f := library.Find(e.Name); f != nil {
 		return m.function(f, args)
 	}
@@ -80,8 +75,27 @@ func (m *interpreter) slice(e *syntax.Call) *values.Value {
 		}
 		return m.load(x.Name, e.Type(), indices(v.shape(), v.lengths))
 	}
-	x := m.evalRagged(e.Args[0])
+	r, x := m.referOrEval(e.Args[0])
+	if r != nil {
+		return m.loadReference(r, e.Type(), indices(r.shape(), nil))
+	}
 	return m.index(x, e.Type(), indices(x.Shape, x.Lengths))
+}
+
+// sizeQuery calls one of library.SizeFunctions. It reads no elements of a variable.
+func (m *interpreter) sizeQuery(f *library.Function, e syntax.Expr) *values.Value {
+	sizes := &values.Value{Type: e.Type()}
+	if x, ok := e.(*syntax.Variable); ok {
+		v := m.scope.find(x.Name)
+		if sizes.Shape = v.shape(); v.lengths != nil {
+			return f.RaggedSize(m.state, sizes.WithLengths(m.state.InLanes(v.lengths)), v.raggedAxis)
+		}
+	} else if r, x := m.referOrEval(e); r != nil {
+		sizes.Shape = r.shape()
+	} else {
+		return m.function(f, []*values.Value{x})
+	}
+	return f.Call(m.state, []*values.Value{sizes})
 }
 
 func unnormalised(suffix string) bool { return suffix == "_lupdf" || suffix == "_lupmf" }
@@ -151,6 +165,15 @@ func (m *interpreter) unlessRejected(v *values.Value) *values.Value {
 // callUser calls a user-defined function. varies says which arguments are autodiff variables, and drops whether the
 // call drops constants: see autodiffLevel.
 func (m *interpreter) callUser(f *syntax.Function, args []*values.Value, varies []bool, drops bool) *values.Value {
+	return m.runFunction(f, varies, drops, func(i int) { m.declareArgument(f, i, args[i], varies[i]) })
+}
+
+func (m *interpreter) declareArgument(f *syntax.Function, i int, x *values.Value, varies bool) {
+	m.declare(f.Args[i].Name, m.state.InLanes(x).As(f.Args[i].Type), varies)
+}
+
+// runFunction is callUser with a function that declares argument i.
+func (m *interpreter) runFunction(f *syntax.Function, varies []bool, drops bool, declare func(i int)) *values.Value {
 	if m.callDepth == maxCallDepth {
 		panic(syntax.Errorf(f.Pos, "%s calls itself %d times: does it ever end?", f.Name, maxCallDepth))
 	}
@@ -167,8 +190,8 @@ func (m *interpreter) callUser(f *syntax.Function, args []*values.Value, varies 
 	if v := outer.find(targetName); v != nil && accessesTarget(f) {
 		m.scope.names[targetName] = v
 	}
-	for i, a := range f.Args {
-		m.declare(a.Name, m.state.InLanes(args[i]).As(a.Type), varies[i])
+	for i := range f.Args {
+		declare(i)
 	}
 	out := m.scoped(func() outcome { return m.run(f.Body.Statements, nil) })
 	m.pos = place

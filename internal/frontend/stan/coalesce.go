@@ -141,5 +141,8 @@ func (l *scan) coalesced(inner *iterations, before, after []syntax.Statement) *s
 			index(inner.Name, func(s, t, _ int) float64 { return inner.first.Scalar(s) + float64(t) }), inner.Body),
 		when("last", func(t, n int) bool { return t >= n-1 }, after...),
 	}}
+	if b, ok := l.body.(*syntax.Block); ok {
+		body.Profile = b.Profile
+	}
 	return &syntax.For{Pos: l.pos, Name: row.Name, From: intLiteral(1), To: intLiteral(float64(rows)), Body: body}
 }

@@ -187,7 +187,11 @@ func (m *interpreter) access(e syntax.Expr) *values.Value {
 		return m.eval(p.X).Parts[p.Index-1]
 	}
 	x := e.(*syntax.Indexed)
-	return m.index(m.evalRagged(x.X), e.Type(), m.indices(x.Indices))
+	r, v := m.referOrEval(x.X)
+	if r != nil {
+		return m.loadReference(r, e.Type(), m.indices(x.Indices))
+	}
+	return m.index(v, e.Type(), m.indices(x.Indices))
 }
 
 // index applies indices to a value. t is the type of the result.
@@ -223,6 +227,8 @@ func (m *interpreter) load(name string, t syntax.Type, by []values.Index) *value
 	switch {
 	case len(by) == 0:
 		return m.read(v)
+	case v.reference != nil:
+		return m.loadReference(v.reference, t, by)
 	case values.HasTracedIndex(by):
 		if v.record != nil {
 			v.record.anywhere = true
@@ -248,6 +254,11 @@ func baseVariable(e syntax.Expr) (name string, by []syntax.Index) {
 		}
 	}
 	return "", nil
+}
+
+func isVariable(e syntax.Expr) bool {
+	_, ok := e.(*syntax.Variable)
+	return ok
 }
 
 // isMultiIndex reports whether an index is a range or an array.

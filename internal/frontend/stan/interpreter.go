@@ -75,6 +75,9 @@ func (m *interpreter) catch(f func()) (err error) {
 		if r == nil {
 			return
 		}
+		if e, ok := r.(*reachedError); ok {
+			r = syntax.Errorf(e.at, "%s", e.reason)
+		}
 		message, ok := panicMessage(r)
 		if !ok {
 			panic(r)

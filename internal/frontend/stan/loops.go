@@ -54,7 +54,7 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 		from, to = values.Int(1), values.Int(it.container.Shape[0])
 	} else {
 		from, to = m.state.InLanes(m.eval(s.From)), m.state.InLanes(m.eval(s.To))
-		if slices.ContainsFunc(assignedNames(s.Body), func(name string) bool { return mentions(s.To, name) && !isSizeQuery(s.To) }) {
+		if slices.ContainsFunc(assignedNames(s.Body), func(name string) bool { return mentions(s.To, name) && !dependsOnlyOnSizes(s.To) }) {
 			values.Fail("this loop changes what its end is computed from: keep the end in a variable of its own, or write a while")
 		}
 	}
@@ -78,13 +78,13 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 	return it
 }
 
-// isSizeQuery reports whether an expression depends only on sizes, which no assignment can change.
-func isSizeQuery(e syntax.Expr) bool {
+// dependsOnlyOnSizes reports whether an expression depends only on sizes, which no assignment can change.
+func dependsOnlyOnSizes(e syntax.Expr) bool {
 	if c, ok := e.(*syntax.Call); ok {
 		return slices.Contains(library.SizeFunctions, c.Name)
 	}
 	_, name := e.(*syntax.Variable)
-	return !name && !slices.ContainsFunc(syntax.Children(e), func(x syntax.Expr) bool { return !isSizeQuery(x) })
+	return !name && !slices.ContainsFunc(syntax.Children(e), func(x syntax.Expr) bool { return !dependsOnlyOnSizes(x) })
 }
 
 // iteration runs the body of a loop for all lanes at once. No iteration may break or return.

@@ -22,6 +22,9 @@ const nestProgram = `functions {
   void discount_lp(real x) { target += -0.01 * log1p(square(target() + x)); }
   vector until_two(real a, array[] int g, row_vector e) { vector[4] v = rep_vector(a, 4); for (t in 1:size(e)) {
     v = sin(reverse(v) + e[t]); if (g[t] == 2 && t > 1) return v[1:(1 + t %% 2)]; if (t == 3) return v[1:3]; } return v; }
+  real previous(row_vector x, int t) { return x[t - 1] + 1.0 / size(x); } real half(array[] real x, int t) { return x[t] / 2; }
+  real pull(matrix x, int k, int t) { real f = 0; for (i in 1:rows(x)) f += previous(x[i], t) - x[k, t - 1]; return f; }
+  real lagged_lpdf(real y, vector x, int t) { return normal_lupdf(y | x[t], 2); }
 }
 data { int S; int T; array[S] int n; array[S, T] int pick; matrix[S, T] y; }
 transformed data { array[S, T] real rows = to_array_2d(y); } parameters { vector[S] a; matrix[3, T] z; }
@@ -75,6 +78,13 @@ var nests = map[string]string{
     for (t in 1:n[s]) { [y[s, t], 1]' ~ multi_normal(x, F); x = sin(F * x + y[s, t]); } }`,
 	"results of different sizes": `for (s in 1:S) { array[T] int g = rep_array(1, T); if (s % 3 < 2) g[min(T, 2 + s % 3)] = 2;
     target += sin(cumulative_sum(until_two(a[s], g, z[1]))); }`,
+	"coupled nodes": `matrix[3, T] x = z; for (t in 2:T) for (k in 1:3) x[k, t] += sin(pull(x, k, t));
+    for (s in 1:S) for (t in 2:T) y[s, t] ~ normal(previous(x[1 + s % 3], t) + previous(y[s], t), 1);`,
+	"histories as arguments": `matrix[T, S] x = y'; for (s in 1:S) { row_vector[n[s]] r; r[1] = a[s]; matrix[2, n[s]] g = rep_matrix(a[s], 2, n[s]);
+    for (t in 2:n[s]) { r[t] = sin(previous(r, t)); x[t, s] = r[t]; y[s, t] ~ lagged(x[:, s], t - 1); g[1, t] = r[t]; }
+    if (n[s] > 1) target += sin(pull(g, 1, n[s])); }`,
+	"parts of rows": `matrix[T, S] x = y'; for (s in 1:S) for (t in 2:n[s])
+    x[t, s] = sin(a[s] * col(x, s)[t - 1] + sum(segment(y[s], t - 1, 2)) + x[:, s][1] / rows(x[:, s]) + half(pick[s], t));`,
 	"tuple result": `for (s in 1:S) { tuple(int, vector[2]) r = passage(a[s], z[1]); target += sin(r.1 + r.2[1] * r.2[2]); }`,
 	"running target": `for (s in 1:S) for (t in 1:n[s]) {
     if (pick[s, t] == 1) y[s, t] ~ normal(a[s] + 0.1 * sin(0.01 * target()), 1); else discount_lp(z[1, t]); }`,
@@ -178,7 +188,7 @@ func TestObservedInNest(t *testing.T) {
 	for _, n := range data["n"].([]int) {
 		rows += n
 	}
-	if site := b.Manifest.Site("pick of line 15"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
+	if site := b.Manifest.Site("pick of line 18"); site == nil || !slices.Equal(site.Shape, []int{rows}) {
 		t.Errorf("got %+v, want %d observations", site, rows)
 	}
 }

@@ -104,15 +104,9 @@ func (m *interpreter) declareRagged(d *syntax.Declaration, x *values.Value, axis
 	m.scope.names[d.Name].raggedAxis = axis
 }
 
-// sizeQueryOf returns the variable of which a call asks only the sizes, or nil.
-func sizeQueryOf(e *syntax.Call) *syntax.Variable {
-	if e.UserFunc != nil || len(e.Args) != 1 || !slices.Contains(library.SizeFunctions, e.Name) {
-		return nil
-	}
-	if v, ok := e.Args[0].(*syntax.Variable); ok && v.Type().PartTypes() == nil {
-		return v
-	}
-	return nil
+// isSizeQuery reports whether a call asks only for the sizes of its argument, which is no tuple or complex value.
+func isSizeQuery(e *syntax.Call) bool {
+	return e.UserFunc == nil && len(e.Args) == 1 && slices.Contains(library.SizeFunctions, e.Name) && e.Args[0].Type().PartTypes() == nil
 }
 
 // perElement runs a statement about a univariate distribution once for each element of its ragged arguments. list holds

@@ -12,7 +12,7 @@ import (
 // randomProgram returns a program whose loops read and write elements at random, sometimes with dependences between
 // iterations. The loops are nested, ragged and data-dependent, and may be left early.
 func randomProgram(seed uint64) (string, model.Data) {
-	g := &writer{Rand: rand.New(rand.NewPCG(seed, 9))}
+	g := &writer{Rand: rand.New(rand.NewPCG(seed, 9)), references: seed%2 == 0}
 	n := 17 + g.IntN(3)
 	index, y := make([]int, n), make([]float64, n)
 	for i := range index {
@@ -31,6 +31,11 @@ func randomProgram(seed uint64) (string, model.Data) {
   real f(vector x, int n) { for (j in 1:3) if (x[j] > 0.3 || j == n) return j * x[j]; return 0; }
   vector find(vector x, array[] int g, int n) { for (j in 1:5) if (g[j] > n) return x[j:(j + 1)]; return x[1:2]; }
   real weighted(vector x) { vector[rows(x)] c = cumulative_sum(x); return dot_product(reverse(c), tanh(x)) / (1 + square(rows(x))); }
+  real lag(vector x, int i) { return i > 1 ? 0.4 * x[i - 1] : 0.01 * rows(x); }
+  real lags(vector x, int i) { real r = 0; for (k in max(1, i - 5):i) r = 0.5 * (r + lag(x, k)); return r; }
+  real cell(matrix x, int i, int j) { return lag(x[:, j], i) + 0.1 * sum(sub_col(x, i, j, 1)); }
+  real either(row_vector x, real c) { return 0.3 * x[c > 0 ? 1 : cols(x)]; }
+  real halve(vector x, int i) { real r = 1; while (r > 0.2 + square(x[i])) r *= 0.5 * cos(x[1]); return r; }
 }
 data { int N; array[N] int g; vector[N] y; }
 parameters { vector[3] p; vector[N] z; }
@@ -43,7 +48,10 @@ model {
 }
 
 // writer generates random statements.
-type writer struct{ *rand.Rand }
+type writer struct {
+	*rand.Rand
+	references bool // functions index the variables that the loops assign to
+}
 
 // loopVariables are the variables of the enclosing loops: those that run up to N, and those that run up to 2.
 type loopVariables struct{ rows, pairs []string }
@@ -56,6 +64,12 @@ func (g *writer) filled(text string, loops loopVariables) string {
 }
 
 func (g *writer) value(loops loopVariables) string {
+	if g.references && g.IntN(4) == 0 {
+		return g.filled(g.pick("lag(v, I)", "lag(u, g[I])", "lags(u, I)", "lag(w[:, J], I)", "cell(w, I, J)", "cell(b, J, I)", "lag(a, J)",
+			"either(w[I], p[J])", "either(b[J], y[I])", "0.1 * f(v, g[I])", "0.2 * find(u, g, I)[J]", "halve(u, I)",
+			"0.4 * col(w, J)[g[I]]", "0.2 * b[:, I][J]", "0.1 * sum(segment(b[J], max(I - 1, 1), 2))", "lag(col(w, J), I)", "0.01 * size(b[J])",
+			"tanh(sum(tail(w[:, J], I)))", "0.2 * row(b, z[I] > 0 ? 1 : 2)[I]"), loops)
+	}
 	if g.IntN(2) == 0 { // these create no dependence between iterations
 		return g.filled(g.pick("p[1]", "0.3 * p[J]", "y[I]", "z[I]", "0.5 * u[I]", "0.4 * v[I]", "w[I, J]", "0.2 * f(p, g[I])", "0.1 * f(y[1:3], g[I])",
 			"0.2 * find(z, g, I)[J]", "0.1 * weighted(z[2:I])", "0.01 * normal_lpdf(y[1:g[I]] | z[1:g[I]], 2)", "0.1 * log_sum_exp(tail(z, I))"), loops)

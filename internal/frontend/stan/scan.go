@@ -168,6 +168,7 @@ func (l *scan) step(index tensor.Value, before, after func()) {
 	lanes := &values.Lanes{Parent: parent, ParentLane: grid.run, Active: grid.active, Step: index, Bucket: l.bucket, OnPadding: l.onPadding}
 	running := &values.Value{Type: syntax.Of(syntax.Int), Lanes: lanes, Numbers: grid.running}
 	defer m.restore(m.position())
+	defer m.locateError()
 	l.lanes = lanes
 	m.watcher.enter(lanes, cmp.Or(l.number, m.watcher.next()))
 	m.state.Lanes, m.state.Trace, m.loopIndices = lanes, index, append(slices.Clip(m.loopIndices), index)

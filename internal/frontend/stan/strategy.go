@@ -168,7 +168,7 @@ type failedScan struct {
 }
 
 // tryScan calls trace, which traces a loop once and returns what must follow it. If that fails, it undoes everything and
-// returns the reason. Any error in the program counts as such a failure, since the loop may never reach it.
+// returns the reason. An error in the program counts as such a failure, unless the loop is certain to reach it.
 func (m *interpreter) tryScan(loop syntax.Statement, trace func() *continuation) (rest *continuation, failure string) {
 	return m.tryOnce(failedScan{loop.Position(), len(m.loopIndices), false}, trace)
 }
@@ -181,7 +181,7 @@ func (m *interpreter) tryOnce(key failedScan, trace func() *continuation) (rest 
 	start, position := m.snapshot(), m.position()
 	defer func() {
 		m.restore(position)
-		if e, ok := vectorizeFailure(recover(), nil).(*values.VectorizeError); ok {
+		if e, ok := vectorizeFailure(m.escalate(recover()), nil).(*values.VectorizeError); ok {
 			m.rollback(start)
 			m.failedScans[key], failure = e.Reason, e.Reason
 		}

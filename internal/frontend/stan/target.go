@@ -92,12 +92,12 @@ func (m *interpreter) tilde(s *syntax.Tilde) {
 		})
 		return
 	}
-	o.args = m.raggedValues(list)
-	x := m.callUser(s.UserFunc, o.args, m.areVars(list), true)
-	if o.low != nil || o.high != nil {
-		x = m.truncated(s, o, x)
+	if o.low == nil && o.high == nil {
+		m.addTerm(&term{pos: s.Pos, value: m.callWithReferences(s.UserFunc, list, true)})
+		return
 	}
-	m.addTerm(&term{pos: s.Pos, value: x})
+	o.args = m.raggedValues(list)
+	m.addTerm(&term{pos: s.Pos, value: m.truncated(s, o, m.callUser(s.UserFunc, o.args, m.areVars(list), true))})
 }
 
 // truncated adjusts the log density x of a user-defined distribution for truncation to the bounds of T[ , ].

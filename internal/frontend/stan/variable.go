@@ -18,6 +18,7 @@ type variable struct {
 	private    *privateCopy
 	lengths    *values.Value // set if it is ragged
 	raggedAxis int           // the dimension that has those lengths
+	reference  *reference    // set for an argument that has no elements of its own; value then only says if it is known
 	// The next four are for a variable that stands for an outer one inside a scan.
 	dims   []int         // of the outer variable
 	record *accessRecord // set while the scan is analysed
@@ -31,6 +32,9 @@ type variable struct {
 
 // shape returns the dimensions of the variable.
 func (v *variable) shape() []int {
+	if v.reference != nil {
+		return v.reference.shape()
+	}
 	if v.window != nil {
 		return v.dims
 	}
@@ -54,6 +58,9 @@ func (s *scope) find(name string) *variable {
 
 // read returns the value of a variable.
 func (m *interpreter) read(v *variable) *values.Value {
+	if v.reference != nil {
+		return m.readReference(v.reference).As(v.typ)
+	}
 	if v.lengths != nil {
 		return m.take(v, m.selectFrom(v, nil))
 	}

@@ -25,7 +25,9 @@ type VectorizeError struct {
 	Sizes []int
 	Lanes *Lanes
 	Limit bool // all iterations together exceed a limit
-	Scan  bool // an iteration is costly to trace, so the loop should become a scan even if it is short
+	// Invalid means that Reason is an error in the program, provided that all active iterations reach the operation.
+	Invalid bool
+	Scan    bool // an iteration is costly to trace, so the loop should become a scan even if it is short
 }
 
 func (c *VectorizeError) Error() string { return c.Reason }

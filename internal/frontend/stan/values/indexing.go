@@ -2,6 +2,7 @@ package values
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -145,13 +146,14 @@ func (a axis) addOffsets(p *Selection, size, stride, repeats int) {
 // outOfRange reports an invalid index. With lanes it only fails the vectorization, since a sequential loop might never
 // reach it.
 func outOfRange(x float64, size int, lanes bool) {
-	if lanes {
-		cannotVectorize("an index is out of range")
-	}
+	message := fmt.Sprintf("the index %v is out of range: there are elements 1 to %d", x, size)
 	if x != x {
-		Fail("an index has no value yet")
+		message = "an index has no value yet"
 	}
-	Fail("the index %v is out of range: there are elements 1 to %d", x, size)
+	if lanes {
+		panic(&VectorizeError{Reason: message, Invalid: x == x})
+	}
+	Fail("%s", message)
 }
 
 func (s *State) axis(index Index, size int, pad bool) axis {
