@@ -65,6 +65,16 @@ type Region struct {
 	parent  *Region
 }
 
+// Inputs returns the Values that n reads: its operands, then those that its regions capture. The caller must not
+// modify the elements.
+func (n *Node) Inputs() []Value {
+	in := n.In[:len(n.In):len(n.In)]
+	for _, r := range n.Regions {
+		in = append(in, r.Captures()...)
+	}
+	return in
+}
+
 // Captures returns the Values of enclosing regions that r or its nested regions use, in order of first use.
 func (r *Region) Captures() []Value {
 	inside := map[*Node]bool{}

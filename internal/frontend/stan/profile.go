@@ -137,10 +137,7 @@ func between(r *tensor.Region, from, to []tensor.Value) map[*tensor.Node]bool {
 	}
 	operands := make([][]tensor.Value, len(r.Nodes))
 	for i, n := range r.Nodes {
-		operands[i] = slices.Clone(n.In)
-		for _, inner := range n.Regions {
-			operands[i] = append(operands[i], inner.Captures()...)
-		}
+		operands[i] = n.Inputs()
 		reached[n] = slices.ContainsFunc(operands[i], func(v tensor.Value) bool { return reached[v.Node()] })
 	}
 	need := func(list []tensor.Value) {

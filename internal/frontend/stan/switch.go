@@ -75,13 +75,8 @@ func branchTo(taken tensor.Value, r *tensor.Region, otherwise []tensor.Value, st
 		if outside[n] = outside[n] || n.IsSparseRead() && n.In[0].Size() >= steps/2*tensor.NumElements(n.Shape); !outside[n] {
 			continue
 		}
-		for _, v := range n.In {
+		for _, v := range n.Inputs() {
 			outside[v.Node()] = true
-		}
-		for _, inner := range n.Regions {
-			for _, v := range inner.Captures() {
-				outside[v.Node()] = true
-			}
 		}
 	}
 	env := tensor.Env{taken: taken}

@@ -29,22 +29,13 @@ type partition struct {
 // maxLiteral is the size up to which a part computes its own constants. Larger ones are inputs, like a model's data.
 const maxLiteral = 64
 
-// operands returns the values that an instruction and its regions read.
-func operands(n *tensor.Node) []tensor.Value {
-	in := slices.Clone(n.In)
-	for _, r := range n.Regions {
-		in = append(in, r.Captures()...)
-	}
-	return in
-}
-
 // newPartition cuts f, a function of the position. Instructions that its result doesn't need are left out.
 func newPartition(f *tensor.Func, shares func(*tensor.Node) []float64) *partition {
 	position, byShares := &part{}, map[string]*part{}
 	c := &partition{f: f, owner: map[*tensor.Node]*part{f.Body.Params[0].Node(): position}}
 	needed := c.markNeeded()
 	for _, n := range f.Body.Nodes {
-		if !needed[n] || !slices.ContainsFunc(operands(n), c.varies) {
+		if !needed[n] || !slices.ContainsFunc(n.Inputs(), c.varies) {
 			continue
 		}
 		s := shares(n)
@@ -79,7 +70,7 @@ func (c *partition) markNeeded() map[*tensor.Node]bool {
 		if !needed[n] {
 			continue
 		}
-		for _, v := range operands(n) {
+		for _, v := range n.Inputs() {
 			in := v.Node()
 			if needed[in] = true; c.active[n] && n.Op != tensor.OpStopGradient && (in.DType.IsFloat() || in.Op.HasRegions()) {
 				c.active[in] = true
@@ -92,7 +83,7 @@ func (c *partition) markNeeded() map[*tensor.Node]bool {
 // add adds an instruction to a part, and the operands that it lacks to its instructions or its inputs.
 func (c *partition) add(p *part, n *tensor.Node) {
 	p.nodes[n] = true
-	for _, v := range operands(n) {
+	for _, v := range n.Inputs() {
 		in := v.Node()
 		switch _, seen := p.nodes[in]; {
 		case seen:

@@ -24,10 +24,7 @@ func (in *interpreter) region(r *tensor.Region, args []value) []value {
 func (in *interpreter) inputs(n *tensor.Node) []tensor.Value {
 	inputs, ok := in.captures[n]
 	if !ok {
-		inputs = slices.Clone(n.In)
-		for _, r := range n.Regions {
-			inputs = append(inputs, r.Captures()...)
-		}
+		inputs = n.Inputs()
 		in.captures[n] = inputs
 	}
 	return inputs

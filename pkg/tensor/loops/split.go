@@ -46,7 +46,7 @@ func newSplit(body *tensor.Region, state []tensor.Value, steps int) *split {
 			continue
 		}
 		needs, moves := map[int]bool{}, false
-		for _, v := range operands(n) {
+		for _, v := range n.Inputs() {
 			moves = moves || s.moves[v]
 			for k := range s.needs[v] {
 				needs[k] = true
@@ -75,15 +75,6 @@ func footprint(n *tensor.Node) (size int) {
 		size = max(size, v.Size())
 	}
 	return size
-}
-
-// operands returns the Values that an instruction reads, including those that its regions capture.
-func operands(n *tensor.Node) []tensor.Value {
-	out := slices.Clone(n.In)
-	for _, r := range n.Regions {
-		out = append(out, r.Captures()...)
-	}
-	return out
 }
 
 // resolve finds the parts of the state that are known at all steps without running the loop: those that never change,
@@ -141,7 +132,7 @@ func (s *split) pending(of []tensor.Value) []*tensor.Node {
 		}
 		if n := s.maker[v]; n != nil && !wanted[n] {
 			wanted[n] = true
-			for _, in := range operands(n) {
+			for _, in := range n.Inputs() {
 				want(in)
 			}
 		}
@@ -156,7 +147,7 @@ func (s *split) pending(of []tensor.Value) []*tensor.Node {
 func (s *split) compute(targets []tensor.Value) {
 	var together []*tensor.Node
 	for _, n := range s.pending(targets) {
-		in := operands(n)
+		in := n.Inputs()
 		if slices.ContainsFunc(in, func(v tensor.Value) bool { k, ok := s.of[v]; return !ok || k.each }) {
 			if x, idx, ok := elements(n); ok && s.moves[idx] && (s.moves[x] || idx.Rank() > 0) {
 				s.together(together, s.read(together, append([]tensor.Value{x, idx}, targets...)))
@@ -210,7 +201,7 @@ func (s *split) read(some []*tensor.Node, targets []tensor.Value) []tensor.Value
 	}
 	for _, n := range s.body.Nodes {
 		if n.Op != tensor.OpGet && !inside[n] {
-			for _, v := range operands(n) {
+			for _, v := range n.Inputs() {
 				used[v] = true
 			}
 		}
@@ -231,7 +222,7 @@ func (s *split) inputs(some []*tensor.Node) []tensor.Value {
 	seen := map[tensor.Value]bool{}
 	var out []tensor.Value
 	for _, n := range some {
-		for _, v := range operands(n) {
+		for _, v := range n.Inputs() {
 			if !seen[v] {
 				seen[v] = true
 				out = append(out, v)

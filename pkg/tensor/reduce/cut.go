@@ -157,16 +157,7 @@ func (c *cut) touches(v tensor.Value, rows int, seen map[*tensor.Node]bool) bool
 	if c.isFixed(v) && n.Op != tensor.OpBroadcast {
 		return v.Rank() > 0 && v.Dim(0) == rows
 	}
-	return slices.ContainsFunc(inputs(n), func(x tensor.Value) bool { return c.touches(x, rows, seen) })
-}
-
-// inputs returns the operands of n and the Values that its regions capture.
-func inputs(n *tensor.Node) []tensor.Value {
-	in := n.In
-	for _, r := range n.Regions {
-		in = append(in[:len(in):len(in)], r.Captures()...)
-	}
-	return in
+	return slices.ContainsFunc(n.Inputs(), func(x tensor.Value) bool { return c.touches(x, rows, seen) })
 }
 
 // findSums finds the sums over the given number of rows and the nodes inside them.
@@ -190,7 +181,7 @@ func (c *cut) findSums(rows int) error {
 		return &Obstacle{fmt.Sprintf("the log density has no sum over %d rows of the data", c.rows), -1, 0}
 	}
 	for _, n := range c.f.Body.Nodes {
-		c.holds[n] = slices.Contains(c.sums, n) || slices.ContainsFunc(inputs(n), func(v tensor.Value) bool { return c.holds[v.Node()] })
+		c.holds[n] = slices.Contains(c.sums, n) || slices.ContainsFunc(n.Inputs(), func(v tensor.Value) bool { return c.holds[v.Node()] })
 	}
 	return c.linear(c.f.Body.Results[0])
 }

@@ -131,7 +131,7 @@ func (c *cut) totals() (out []*tensor.Node) {
 // isUsed reports whether any node of a region uses v.
 func isUsed(r *tensor.Region, v tensor.Value) bool {
 	for _, n := range r.Nodes {
-		for _, x := range inputs(n) {
+		for _, x := range n.Inputs() {
 			if x == v {
 				return true
 			}

@@ -150,7 +150,7 @@ func (c *cut) isDownstream(v tensor.Value, known map[*tensor.Node]bool) bool {
 	}
 	is, ok := known[n]
 	if !ok {
-		is = !slices.ContainsFunc(inputs(n), func(x tensor.Value) bool { return !c.isDownstream(x, known) })
+		is = !slices.ContainsFunc(n.Inputs(), func(x tensor.Value) bool { return !c.isDownstream(x, known) })
 		known[n] = is
 	}
 	return is
@@ -172,7 +172,7 @@ func (c *cut) findShared() {
 			}
 			return
 		}
-		for _, x := range inputs(n) {
+		for _, x := range n.Inputs() {
 			look(x)
 		}
 	}

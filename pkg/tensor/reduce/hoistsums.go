@@ -64,10 +64,7 @@ func (s *source) hoist(f *tensor.Func) (before, rest *tensor.Func, err error) {
 		if sum := s.symbolicSum(n); sum != nil {
 			all = append(all, sum)
 		}
-		todo = append(todo, n.In...)
-		for _, r := range n.Regions {
-			todo = append(todo, r.Captures()...)
-		}
+		todo = append(todo, n.Inputs()...)
 	}
 	if len(all) == 0 {
 		return nil, nil, nil

@@ -53,7 +53,7 @@ func (c *cut) minCut() []tensor.Value {
 		if v == position {
 			f.join(sourceVertex, at, infinite)
 		}
-		for _, x := range inputs(n) {
+		for _, x := range n.Inputs() {
 			if !c.isFixed(x) {
 				f.join(add(x)+1, at, infinite)
 			}

@@ -46,20 +46,11 @@ func (s *search) program(f *tensor.Func) *program {
 	return &program{search: s, f: f, read: map[*tensor.Node]spans{}, arrays: map[*tensor.Node]*tensor.Array{}}
 }
 
-// operands returns the values that n uses, including those that its regions capture.
-func operands(n *tensor.Node) []tensor.Value {
-	out := slices.Clip(n.In)
-	for _, r := range n.Regions {
-		out = append(out, r.Captures()...)
-	}
-	return out
-}
-
 // useCounts returns how often each value is an operand or result in r.
 func useCounts(r *tensor.Region) map[tensor.Value]int {
 	uses := map[tensor.Value]int{}
 	for _, n := range r.Nodes {
-		for _, v := range operands(n) {
+		for _, v := range n.Inputs() {
 			uses[v]++
 		}
 	}
@@ -87,7 +78,7 @@ func (p *program) reads(n *tensor.Node) spans {
 	}
 	out, ok := p.read[n]
 	if !ok {
-		for _, v := range operands(n) {
+		for _, v := range n.Inputs() {
 			out = append(out, p.reads(v.Node())...)
 		}
 		out = merged(out)
