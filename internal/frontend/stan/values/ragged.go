@@ -116,7 +116,7 @@ func (s *State) ResolveRagged(t syntax.Type, shape []int, lengths *Value, axis i
 	p := s.resolve(t, shape, by, true)
 	stride := tensor.NumElements(shape[axis+1:])
 	for l := range s.Lanes.Len() {
-		if p.Count == 0 || !s.Lanes.IsActive(l) {
+		if p.Count == 0 || !s.Lanes.IsActive(l) || slices.Max(p.Lane(l)) == None {
 			continue
 		}
 		// A selection is a Cartesian product, so its largest offset has the largest index of every axis.
