@@ -1,51 +1,27 @@
-// Package pkg tells builds of drey apart that have no version.
+// Package pkg identifies builds of drey that have no version.
 package pkg
 
 import (
 	"embed"
-	"fmt"
-	"hash/crc32"
-	"io"
-	"io/fs"
 	"sync"
+
+	"github.com/drey-sampler/drey/internal/version/checksum"
 )
 
-// sources are those that decide which programs a model and its sampler become. What ends in t is named apart, so that no tests are
-// among them, for whose sake this package would be built again.
+// sources determine the programs of a model and its sampler. The patterns avoid names that end in st.go, so that editing
+// a test doesn't rebuild this package.
 //
-//go:embed adapt/*[^t].go adapt/*[^s]t.go bundle/*[^t].go bundle/*[^s]t.go dataset/*[^t].go dist/*[^t].go dist/*[^s]t.go kernels/*[^t].go model/*[^t].go model/*[^s]t.go rng/*[^t].go scalar/*[^t].go
-//go:embed lbfgs/*[^t].go svi/*[^t].go svi/*[^s]t.go
-//go:embed tensor/*[^t].go tensor/*[^s]t.go tensor/algebra/*[^t].go tensor/expand/*[^t].go tensor/expand/*[^s]t.go tensor/grad/*[^t].go tensor/lower/*[^t].go tensor/mixed/*[^t].go
-//go:embed tensor/reduce/*[^t].go tensor/reduce/*[^s]t.go
-//go:embed tensor/simplify/*[^t].go tensor/simplify/*[^s]t.go tensor/stablehlo/*[^t].go tensor/vmap/*[^t].go
+//go:embed adapt/*[^t].go adapt/*[^s]t.go bundle/*[^t].go bundle/*[^s]t.go bundle/manifest.go dataset/*[^t].go dist/*[^t].go
+//go:embed dist/*[^s]t.go dist/dist.go gmrf/*[^t].go gmrf/*[^s]t.go gmrf/forecast.go gp/*[^t].go gp/*[^s]t.go kernels/*[^t].go
+//go:embed kernels/*[^s]t.go lbfgs/*[^t].go model/*[^t].go model/*[^s]t.go network/*[^t].go ode/*[^t].go regress/*[^t].go
+//go:embed rng/*[^t].go scalar/*[^t].go svi/*[^t].go svi/*[^s]t.go tensor/*[^t].go tensor/*[^s]t.go tensor/algebra/*[^t].go
+//go:embed tensor/cost/*[^t].go tensor/cost/cost.go tensor/enumerate/*[^t].go tensor/enumerate/*[^s]t.go tensor/eval/*[^t].go
+//go:embed tensor/eval/*[^s]t.go tensor/expand/*[^t].go tensor/expand/*[^s]t.go tensor/grad/*[^t].go tensor/linalg/*[^t].go
+//go:embed tensor/loops/*[^t].go tensor/loops/*[^s]t.go tensor/lower/*[^t].go tensor/markov/*[^t].go tensor/markov/abreast.go
+//go:embed tensor/mixed/*[^t].go tensor/reduce/*[^t].go tensor/reduce/*[^s]t.go tensor/simplify/*[^t].go
+//go:embed tensor/simplify/*[^s]t.go tensor/solve/*[^t].go tensor/solve/*[^s]t.go tensor/special/*[^t].go
+//go:embed tensor/stablehlo/*[^t].go tensor/stablehlo/*[^s]t.go tensor/tile/*[^t].go tensor/vmap/*[^t].go
 var sources embed.FS
 
-// Digest returns 16 hex digits that tell the sources apart that programs depend on. Each run writes them down: they are checksums that
-// processors compute, which take no time.
-var Digest = sync.OnceValue(digest)
-
-func digest() string {
-	var a, b uint32
-	text := make([]byte, 64<<10) // ReadFile would copy each file into memory of its own
-	err := fs.WalkDir(sources, ".", func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		f, err := sources.Open(path)
-		for err == nil {
-			n := 0
-			n, err = f.Read(text)
-			a, b = crc32.Update(a, crc32.IEEETable, text[:n]), crc32.Update(b, castagnoli, text[:n])
-		}
-		if err == io.EOF {
-			return nil
-		}
-		return err
-	})
-	if err != nil {
-		panic(err) // they are in the program
-	}
-	return fmt.Sprintf("%08x%08x", a, b)
-}
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+// Digest returns 16 hex digits that identify the sources in this folder on which programs depend.
+var Digest = sync.OnceValue(func() string { return checksum.Of("", sources) })

@@ -30,9 +30,3 @@ func TestSources(t *testing.T) {
 		t.Errorf("digest %q", Digest())
 	}
 }
-
-func BenchmarkDigest(b *testing.B) {
-	for b.Loop() {
-		digest()
-	}
-}

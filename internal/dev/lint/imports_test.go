@@ -18,7 +18,7 @@ const everything = "*"
 // anything below them, and nothing else of ours, so dependencies point one way. A package without a row uses that of
 // its nearest parent folder; every folder must be covered by one.
 var below = map[string][]string{
-	"pkg":         {}, // digests of sources
+	"pkg":         {"internal/version/checksum"}, // digests of sources
 	"pkg/scalar":  {},
 	"pkg/lanes":   {},
 	"pkg/tensor":  {"pkg/scalar", "pkg/lanes"},
@@ -48,12 +48,14 @@ var below = map[string][]string{
 	"pkg/engine/wasm/internal/cores":    {},
 	"pkg/engine/wasm/internal/module":   {"pkg/engine/wasm/internal/avx", "pkg/engine/wasm/internal/cores"},
 
-	"internal/text":          {},
-	"internal/settings":      {},
-	"internal/freemem":       {},
-	"internal/version":       {"internal/version/build", "pkg/engine", "pkg/store"},
-	"internal/version/build": {"pkg"},
-	"pkg/transport":          {"internal/settings", "pkg/fields", "pkg/scalar"},
+	"internal/text":             {},
+	"internal/settings":         {},
+	"internal/freemem":          {},
+	"internal/version":          {"internal/version/build", "pkg/engine", "pkg/store"},
+	"internal/version/build":    {"pkg", "internal"},
+	"internal/version/checksum": {},
+	"internal":                  {},
+	"pkg/transport":             {"internal/settings", "pkg/fields", "pkg/scalar"},
 
 	"internal/format":         {"internal/freemem", "pkg/dataset", "pkg/store"},
 	"internal/format/arrow":   {},

@@ -5,7 +5,10 @@ package build
 import (
 	"fmt"
 	"runtime/debug"
+	"sync"
 
+	"github.com/drey-sampler/drey/internal"
+	"github.com/drey-sampler/drey/internal/version/checksum"
 	"github.com/drey-sampler/drey/pkg"
 )
 
@@ -32,5 +35,7 @@ func Drey() string {
 	if v := Release(); v != "" {
 		return v
 	}
-	return fmt.Sprintf("(devel %s)", pkg.Digest())
+	return fmt.Sprintf("(devel %s)", digest())
 }
+
+var digest = sync.OnceValue(func() string { return checksum.Of(pkg.Digest(), internal.FrontEnds) })
