@@ -92,16 +92,21 @@ func controlProblems() map[string]problem {
 // copies of that array.
 func TestCarryUpdatedInPlace(t *testing.T) {
 	const n = 100
-	f := mustTrace(t, []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{n}}}, func(x values) values {
-		end, _ := tensor.ScanN(x, values{tensor.Iota(tensor.I32, 0, n, 2).Mul(7).Rem(n)}, n, false, func(c, at values) (values, values) {
-			return values{c[0].Scatter(0, at[0], c[0].At(at[0].Add(1)).Square())}, nil
+	for name, read := range map[string]func(x, at tensor.Value) tensor.Value{
+		"elements":     func(x, at tensor.Value) tensor.Value { return x.At(at.Add(1)) },
+		"weighted sum": func(x, at tensor.Value) tensor.Value { return x.Mul(at.Float().ExpandDims(-1)).Sum(-1) },
+	} {
+		f := mustTrace(t, []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{n}}}, func(x values) values {
+			end, _ := tensor.ScanN(x, values{tensor.Iota(tensor.I32, 0, n, 2).Mul(7).Rem(n)}, n, false, func(c, at values) (values, values) {
+				return values{c[0].Scatter(0, at[0], read(c[0], at[0]).Square())}, nil
+			})
+			return values{end[0].Sum()}
 		})
-		return values{end[0].Sum()}
-	})
-	g, err := ValueAndGrad(f, 0)
-	for _, node := range must(t, g, err).Body.Nodes {
-		if size := tensor.NumElements(node.Shape); size > 2*n {
-			t.Errorf("%s has %d elements", node.Op, size)
+		g, err := ValueAndGrad(f, 0)
+		for _, node := range must(t, g, err).Body.Nodes {
+			if size := tensor.NumElements(node.Shape); size > 2*n {
+				t.Errorf("%s: %s has %d elements", name, node.Op, size)
+			}
 		}
 	}
 }
