@@ -84,7 +84,8 @@ var nests = map[string]string{
     for (t in 2:n[s]) { r[t] = sin(previous(r, t)); x[t, s] = r[t]; y[s, t] ~ lagged(x[:, s], t - 1); g[1, t] = r[t]; }
     if (n[s] > 1) target += sin(pull(g, 1, n[s])); }`,
 	"parts of rows": `matrix[T, S] x = y'; for (s in 1:S) for (t in 2:n[s])
-    x[t, s] = sin(a[s] * col(x, s)[t - 1] + sum(segment(y[s], t - 1, 2)) + x[:, s][1] / rows(x[:, s]) + half(pick[s], t));`,
+    x[t, s] = sin(a[s] * col(x, s)[t - 1] + sum(segment(y[s], t - 1, 2)) + x[:, s][1] / rows(x[:, s]) + half(pick[s], t));
+    target += sin(x);`,
 	"one element or none": `real x = 0; for (t in 1:T) { row_vector[t % 2] r = z[1, 1:(t % 2)]; x = sin(x + sum(r)); } target += x;`,
 	"tuple result":        `for (s in 1:S) { tuple(int, vector[2]) r = passage(a[s], z[1]); target += sin(r.1 + r.2[1] * r.2[2]); }`,
 	"running target": `for (s in 1:S) for (t in 1:n[s]) {

@@ -40,3 +40,15 @@ transformed data { int T = %d; vector[T] y = linspaced_vector(T, 0, 1); } parame
 		}
 	}
 }
+
+// TestUnreachedIndex checks that an invalid index is no error if the parameters decide whether an inner loop reaches it.
+func TestUnreachedIndex(t *testing.T) {
+	const loops = `for (s in 1:S) { real x = a[s];
+  for (t in 1:T) { x = sin(x + y[s, t]); if (x > 2) x += y[s + 1, t]; } target += x; }`
+	text, data := fmt.Sprintf(nestProgram, loops), nestData(120, 20)
+	d := densityOf(t, text, data)
+	q := make([]float64, d.dim)
+	if got, _ := d.at(t, q); !close(got, evaluateSequentially(t, text, data, q)) {
+		t.Errorf("log density %v", got)
+	}
+}
