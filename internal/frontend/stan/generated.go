@@ -33,19 +33,18 @@ func (m *interpreter) generatedQuantities(b *boundProgram, draws bool) {
 	skip := !draws && !slices.ContainsFunc(g.Statements, func(s syntax.Statement) bool { return !onlyRandom(s, b.random) && statementDependsOn(s, b.random) })
 	for _, s := range g.Statements {
 		m.pos = s.Position()
+		first := len(m.terms)
 		if !skip || !onlyRandom(s, b.random) {
 			m.statement(s, nil)
 		} else if d, ok := s.(*syntax.Declaration); ok {
 			m.declare(d.Name, m.uninitializedOf(d.Type), false)
 		}
-	}
-	if !draws && len(b.random) > 0 {
-		m.terms = nil // these checks may concern placeholder random numbers rather than the draw's
+		if !draws && statementDependsOn(s, b.random) {
+			m.terms = m.terms[:first] // its checks may concern placeholder random numbers rather than the draw's
+		}
 	}
 	if draws {
 		m.rejection = m.rejected()
-	} else {
-		m.terms = slices.DeleteFunc(m.terms, isRNGCheck)
 	}
 	for _, d := range declarations(g) {
 		m.pos = d.Pos

@@ -107,3 +107,30 @@ func TestRejectedDraws(t *testing.T) {
 		t.Errorf("draws %v: want NaN in the place of those above 0.5", got)
 	}
 }
+
+// storing is a handler without random numbers, as while sampling.
+type storing struct{ drawing }
+
+func (*storing) key() (rng.Key, bool) { return rng.Key{}, false }
+
+// TestRejectedStoredQuantities checks that they are NaN after a reject, unless that depends on random numbers.
+func TestRejectedStoredQuantities(t *testing.T) {
+	for condition, want := range map[string]bool{"zero < 1": true, "zero > 1": false, "u < 2": false} {
+		_, d := debuggerOf(t, `parameters { real zero; }
+generated quantities { real x = zero + 1; real u = uniform_rng(0, 1); if (`+condition+`) reject("no"); }`, nil)
+		f, err := tensor.Trace("stored", tensor.F64, []tensor.Param{{DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
+			h := &storing{drawing{dryRunHandler: dryRunHandler{in[0]}}}
+			if err := d.b.execute(d.b.newInterpreter(&values.State{Float: tensor.F64, Trace: in[0]}), h); err != nil {
+				t.Fatal(err)
+			}
+			return h.values[:1]
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := eval.Run(f, []*tensor.Array{tensor.NewArray(tensor.F64, nil)})
+		if err != nil || math.IsNaN(got[0].Float64s()[0]) != want {
+			t.Errorf("%s: got %v, %v", condition, got, err)
+		}
+	}
+}
