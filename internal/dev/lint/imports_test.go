@@ -224,6 +224,9 @@ func TestImportDirection(t *testing.T) {
 
 // TestTable checks the table against edges that the architecture names.
 func TestTable(t *testing.T) {
+	if row := rowOf("internal/unlisted"); row != "" {
+		t.Errorf("an unlisted folder has the row %q", row)
+	}
 	for _, c := range []struct {
 		from, to string
 		want     bool
@@ -268,11 +271,12 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// rowOf returns the key of a package's row in below, "" if it has none.
+// rowOf returns the key of a package's row in below, "" if it has none. The row of internal covers no subfolder, so
+// that each new one must be given a layer.
 func rowOf(path string) string {
 	best := ""
 	for key := range below {
-		if within(path, key) && len(key) > len(best) {
+		if within(path, key) && len(key) > len(best) && (key != "internal" || path == key) {
 			best = key
 		}
 	}
