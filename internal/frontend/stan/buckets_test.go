@@ -59,7 +59,9 @@ func TestBucketsKeepDependences(t *testing.T) {
 		"exit on a parameter":    {"", "if (x + s > 5.5) break;"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			compareStrategies(t, fmt.Sprintf(panelProgram, blanks[0], blanks[1]), panelData(skewedLengths))
+			withEagerBuckets(func() {
+				compareStrategies(t, fmt.Sprintf(panelProgram, blanks[0], blanks[1]), panelData(skewedLengths))
+			})
 		})
 	}
 }
