@@ -116,11 +116,12 @@ func (s *State) ResolveRagged(t syntax.Type, shape []int, lengths *Value, axis i
 	p := s.resolve(t, shape, by, true)
 	stride := tensor.NumElements(shape[axis+1:])
 	for l := range s.Lanes.Len() {
-		if p.Count == 0 || !s.Lanes.IsActive(l) || slices.Max(p.Lane(l)) == None {
+		if p.Count == 0 || !s.Lanes.IsActive(l) {
 			continue
 		}
 		// A selection is a Cartesian product, so its largest offset has the largest index of every axis.
-		if last, n := slices.Max(p.Lane(l))%(stride*shape[axis]), int(lengths.Lane(l)[0]); last >= stride*n {
+		largest := slices.Max(p.Lane(l))
+		if last, n := largest%(stride*shape[axis]), int(lengths.Lane(l)[0]); largest != None && last >= stride*n {
 			outOfRange(float64(last/stride+1), n, true)
 		}
 	}
