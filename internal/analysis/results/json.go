@@ -65,7 +65,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
 		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped}, {"empty_cells", emptyCells},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
-		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving},
+		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()},
 	} {
 		if f.value == nil { // does not apply to this run
 			continue

@@ -30,6 +30,7 @@ type Summary struct {
 	Subsampling *Subsampling // nil unless the kernel subsamples the data
 	Fit         *Fit         // nil unless the run is a variational fit
 	Tempering   *Tempering   // nil unless the kernel is tempering or SMC
+	Modes       []OtherMode  // those of Run.ModeSearch
 	KernelNote  string       // the kernel's own phrase for the last line; "" if it has none
 	Superchains int          // number of groups for nested R-hat; 0 for ordinary R-hat
 	Parameters  []Parameter  // without auxiliary sites, unless Settings.Save names them
@@ -123,6 +124,9 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 		}
 	} else if run.Schema.SampleStats {
 		if diverged, err = s.readSampleStats(d); err != nil {
+			return nil, err
+		}
+		if err := s.readModes(d); err != nil {
 			return nil, err
 		}
 	}

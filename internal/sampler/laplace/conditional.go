@@ -59,12 +59,12 @@ type average struct {
 	theta             []float64
 	points, gradients [][]float64
 	value             float64
-	gradient          []float64
+	gradient, global  []float64 // in x and in θ
 }
 
 // average evaluates the model at mean ± offset, or at the mean if offset is nil.
 func (p *problem) average(theta, mean, offset []float64) *average {
-	a := &average{theta: theta, points: [][]float64{mean}, gradient: make([]float64, len(mean))}
+	a := &average{theta: theta, points: [][]float64{mean}, gradient: make([]float64, len(mean)), global: make([]float64, len(theta))}
 	if offset != nil {
 		a.points = [][]float64{plus(mean, 1, offset), plus(mean, -1, offset)}
 	}
@@ -73,6 +73,7 @@ func (p *problem) average(theta, mean, offset []float64) *average {
 		a.gradients = append(a.gradients, e.local)
 		a.value += e.value / float64(len(a.points))
 		addScaled(a.gradient, 1/float64(len(a.points)), e.local)
+		addScaled(a.global, 1/float64(len(a.points)), e.global)
 	}
 	return a
 }
@@ -226,15 +227,22 @@ func (p *problem) ascend(a *average, mean, offset, step []float64, length float6
 
 // bound estimates the marginal log density of g.theta, up to a constant, by the evidence lower bound. It is −Inf for nil.
 func (p *problem) bound(g *normal) float64 {
+	value, _ := p.boundWithGradient(g)
+	return value
+}
+
+// boundWithGradient also returns the gradient in θ, to which changes of an optimal g add nothing.
+func (p *problem) boundWithGradient(g *normal) (value float64, gradient []float64) {
 	if g == nil {
-		return math.Inf(-1)
+		return math.Inf(-1), nil
 	}
 	var offset []float64
 	if len(g.mean) > 0 {
 		offset = p.spread(g, p.noise)
 	}
-	if value := p.average(g.theta, g.mean, offset).value + sum(each(g.sd, log)); finite(value) {
-		return value
+	a := p.average(g.theta, g.mean, offset)
+	if value := a.value + sum(each(g.sd, log)); finite(value) {
+		return value, a.global
 	}
-	return math.Inf(-1)
+	return math.Inf(-1), nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // MaxGlobal bounds the global parameters, whose dense Hessian takes a gradient for each of them.
@@ -42,39 +43,65 @@ func (r *Refusal) Error() string { return r.Reason.Error() }
 // Unwrap returns the reason.
 func (r *Refusal) Unwrap() error { return r.Reason }
 
-// Fit fits and checks the map of a run in f64, whose structure is s. The step size aims at the given acceptance rate,
-// or if that is 0 at the one that gives the most effective draws per second.
-func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, targetAccept float64) (_ *Result, err error) {
+// Options are the settings of a fit.
+type Options struct {
+	// TargetAccept is the acceptance rate that the step size aims at; 0 for the most effective draws per second.
+	TargetAccept float64
+	// Seed and Chains determine the searches for modes, from which the chains start.
+	Seed   uint64
+	Chains int
+	// Sites are those that the run stores. Modes are described by them.
+	Sites []store.Site
+}
+
+// job is one call of Fit.
+type job struct {
+	Options
+	run       *bundle.Reduced
+	structure *structure.Structure
+	census    *census // nil until a mode is found
+}
+
+// Fit fits and checks the map of the heaviest mode of a run in f64, whose structure is s. It also returns what it has
+// learnt about the modes, even with a Refusal; nil if it found none.
+func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Options) (_ *Result, modes *store.ModeSearch, err error) {
 	if len(s.Global) > MaxGlobal {
-		return nil, &Refusal{fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
+		return nil, nil, &Refusal{fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
 	}
 	d, err := openDensity(ctx, run, s)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer func() {
 		if closed := d.close(); closed != nil {
 			err = closed
 		}
 	}()
-	c, r, refusal := fit(d, run, s, targetAccept)
-	switch {
-	case d.err != nil && !errors.Is(d.err, errTooLong):
-		return nil, d.err
-	case d.err != nil || refusal != nil:
-		return nil, &Refusal{cmp.Or(d.err, refusal)}
+	j := &job{Options: o, run: run, structure: s}
+	c, r, refusal := j.fit(d)
+	debugf("total %d", d.count) // DEBUG
+	if d.err != nil && !errors.Is(d.err, errTooLong) {
+		return nil, nil, d.err
 	}
-	m, err := c.trace(run, s.Coordinates, r.states)
-	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation}, err
+	if j.census != nil {
+		if modes, err = j.census.describe(run, s.Coordinates, o.Sites); err != nil {
+			return nil, nil, err
+		}
+	}
+	if d.err != nil || refusal != nil {
+		return nil, modes, &Refusal{cmp.Or(d.err, refusal)}
+	}
+	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
+	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation}, modes, err
 }
 
 // fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.
-func fit(d *density, run *bundle.Reduced, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
-	manifest := &run.Manifest
-	s = withLocal(s, strays(manifest, s))
-	p := newProblem(d, manifest, s)
+func (j *job) fit(d *density) (*pilot, report, error) {
+	manifest := &j.run.Manifest
+	j.structure = withLocal(j.structure, strays(manifest, j.structure))
+	p := newProblem(d, manifest, j.structure)
 	if p.smallGroups() > maxWide { // their scales will be wide, so spare the search
-		if c, r, err := p.fitSpectral(run, s, targetAccept); !errors.Is(err, errTooWide) || !p.layout.Complete {
+		if c, r, err := j.fitSpectral(p); !errors.Is(err, errTooWide) || !p.layout.Complete {
 			return c, r, err
 		}
 	}
@@ -85,21 +112,33 @@ func fit(d *density, run *bundle.Reduced, s *structure.Structure, targetAccept f
 	if err != nil {
 		return nil, report{}, err
 	}
-	p.classify(m)
-	if len(m.wide) > maxWide {
-		return p.fitSpectral(run, s, targetAccept)
-	}
-	if other, itsMode := p.absorb(manifest, s, m); other != nil && len(itsMode.wide) <= maxWide {
-		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
-		if c, r, err := other.fitAround(itsMode, targetAccept); err == nil {
-			return c, r, p.checkModes(m)
+	if p.classify(m); len(m.wide) <= maxWide {
+		if m, err = j.explore(p, m); err != nil {
+			return nil, report{}, err
+		}
+		if len(m.wide)+len(m.narrow) == 0 {
+			p.classify(m)
 		}
 	}
-	c, r, err := p.fitAround(m, targetAccept)
-	if err != nil {
-		return nil, r, err
+	if len(m.wide) > maxWide {
+		return j.fitSpectral(p)
 	}
-	return c, r, p.checkModes(m)
+	if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= maxWide {
+		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
+		if c, r, err := other.fitAround(itsMode, j.TargetAccept); err == nil {
+			return c, r, nil
+		}
+	}
+	return p.fitAround(m, j.TargetAccept)
+}
+
+// explore takes the census of the modes, and returns the heaviest.
+func (j *job) explore(p *problem, first *mode) (*mode, error) {
+	if p.err != nil {
+		return nil, p.err
+	}
+	j.census = p.explore(first, j.Options)
+	return j.census.found[0].mode, j.census.verdict()
 }
 
 // affordable refuses a problem at once if its pattern shows that the fit would be wasted.

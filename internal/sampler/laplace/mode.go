@@ -29,10 +29,7 @@ const (
 	wellConditioned = 0.02
 )
 
-var (
-	errNoMode       = errors.New("the search for the mode of the global parameters did not converge")
-	errSeveralModes = errors.New("the posterior has several modes")
-)
+var errNoMode = errors.New("the search for the mode of the global parameters did not converge")
 
 // mode is the Laplace approximation of the posterior at the mode of θ.
 type mode struct {
@@ -47,7 +44,7 @@ type mode struct {
 // findMode searches from near the origin, or failing that from a random point.
 func (p *problem) findMode() (*mode, error) {
 	for _, spread := range []float64{1e-3, 1} {
-		if m := p.search(p.start(spread), nil); m != nil {
+		if m := p.search(p.start(spread)); m != nil {
 			return p.polish(m), nil
 		}
 	}
@@ -66,45 +63,15 @@ func (p *problem) polish(m *mode) *mode {
 	return cmp.Or(p.climb(m.normal, nil), m)
 }
 
-// search is climb from a distant guess, which L-BFGS moves first if climb fails without it. Where Hessians are costly, the
-// first search does that at once. The second doesn't, because from its start L-BFGS can go far down the neck of a funnel.
-func (p *problem) search(guess *normal, known *mode) *mode {
-	if p.layout.Colours <= costlyColours || known != nil {
-		if m := p.climb(guess, known); m != nil || !p.needsLocalMap() {
+// search is climb from a distant guess, which L-BFGS moves first if climb fails without it, or if Hessians are costly.
+func (p *problem) search(guess *normal) *mode {
+	if p.layout.Colours <= costlyColours {
+		if m := p.climb(guess, nil); m != nil || !p.needsLocalMap() {
 			return m
 		}
 	}
 	nearer, _ := p.meanField(guess)
-	return p.climb(nearer, known)
-}
-
-// checkModes searches again from a random point, as a dispersed chain would, so that a map of one mode does not hide
-// another from R-hat. Modes often differ only in a sign, so the start has the opposite signs. It also keeps away from the
-// saddle between such modes, at which the first search can end. The search has its own budget; one that fails says nothing.
-func (p *problem) checkModes(known *mode) error {
-	if p.err != nil {
-		return p.err
-	}
-	p.limit = p.count + maxGradients/2
-	found := p.search(p.opposite(known.normal), known)
-	if errors.Is(p.err, errTooLong) {
-		p.err = nil
-	} else if found != nil && found != known {
-		return errSeveralModes
-	}
-	return nil
-}
-
-// opposite returns a random guess whose signs are opposite to g's.
-func (p *problem) opposite(g *normal) *normal {
-	far := p.start(1)
-	for i, t := range g.theta {
-		far.theta[i] = math.Copysign(max(math.Abs(far.theta[i]), 1), -t)
-	}
-	for i, x := range g.mean {
-		far.mean[i] = math.Copysign(1, -x)
-	}
-	return far
+	return p.climb(nearer, nil)
 }
 
 // start returns a random guess around the origin.
@@ -115,15 +82,16 @@ func (p *problem) start(spread float64) *normal {
 	}
 }
 
-// climb searches from a guess. It returns known as soon as it is near that, and nil if it fails.
-func (p *problem) climb(guess *normal, known *mode) *mode {
+// climb searches from a guess. It returns nil if it fails. It stops as soon as known, if not nil, holds, and the mode
+// then has only its normal.
+func (p *problem) climb(guess *normal, known func(*normal) bool) *mode {
 	theta, g := guess.theta, p.conditional(guess, roughTolerance)
 	value := p.bound(g)
 	m := &mode{deviation: slices.Repeat([]float64{0.01}, len(theta))}
 	all := indices(len(theta))
 	for i := 0; i < maxClimb && finite(value); i++ {
-		if known != nil && p.near(known, g) {
-			return known
+		if known != nil && known(g) {
+			return &mode{normal: g}
 		}
 		m.normal, m.tangent = g, p.linearise(g, m.deviation, m.tangent)
 		_, gradient := p.marginal(m.tangent, g.theta)
@@ -160,19 +128,6 @@ func (m *mode) within(theta []float64, deviations float64) bool {
 		}
 	}
 	return true
-}
-
-// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x.
-func (p *problem) near(known *mode, g *normal) bool {
-	if !known.within(g.theta, sameMode) {
-		return false
-	}
-	predicted, distance := known.tangent.at(g.theta).mean, 0.0
-	for i, x := range g.mean {
-		distance += square((x - predicted[i]) / max(g.sd[i], known.sd[i]))
-	}
-	weak := 1/square(p.tighten) - 1 // the variance along the direction of polish, which the factor lacks
-	return distance <= sameLocalMode*(float64(len(g.mean))+weak)
 }
 
 // lineSearch returns the first point along a step that raises the bound, or nil. It doubles a step that gains more than

@@ -20,7 +20,7 @@ const (
 	// The tail check starts trajectories tailDistance standard deviations out. Their mean acceptance probability must be
 	// tailAcceptance.
 	tailDistance, tailAcceptance = 3, 0.3
-	// keptStates is the number of the pilot's states that the run's chains start from.
+	// keptStates is the number of the pilot's states that the tail check starts from.
 	keptStates = 4
 )
 

@@ -55,33 +55,46 @@ type spectral struct {
 }
 
 // fitSpectral is fit for a variance-component model. It returns errTooWide for other models.
-func (p *problem) fitSpectral(run *bundle.Reduced, s *structure.Structure, targetAccept float64) (*pilot, report, error) {
-	f := p.newSpectral(s)
+func (j *job) fitSpectral(p *problem) (*pilot, report, error) {
+	f := p.newSpectral(j.structure)
 	if f == nil {
 		return nil, report{}, errTooWide
 	}
 	start, _ := f.meanField(f.start(1e-3))
 	unit := each(units(f.components, start.theta), func(u float64) float64 { return 1 / u })
 	f.theta, f.effects, f.sd = start.theta, multiply(slices.Clone(start.mean), unit), multiply(start.sd, unit)
+	q, m, err := f.settle(j.run)
+	if err != nil {
+		return nil, report{}, err
+	}
+	best, err := j.explore(q, m)
+	if err == nil && best != m {
+		f.theta, f.effects = best.theta, f.draw(best.theta, best.mean)
+		q, m, err = f.settle(j.run)
+	}
+	if err != nil {
+		return nil, report{}, err
+	}
+	q.classify(m)
+	return q.fitAround(m, j.TargetAccept)
+}
+
+// settle expands the model until its mode stays in place, and returns the standardised problem with that mode.
+func (f *spectral) settle(run *bundle.Reduced) (*problem, *mode, error) {
 	for round := 1; ; round++ {
 		if !f.expand() {
-			return nil, report{}, errConditional
+			return nil, nil, errConditional
 		}
 		q, err := f.standardised(run)
 		if err != nil {
-			return nil, report{}, err
+			return nil, nil, err
 		}
 		m := q.climb(&normal{theta: f.theta}, nil)
 		if m == nil {
-			return nil, report{}, errNoMode
+			return nil, nil, errNoMode
 		}
 		if round == maxExpansions || round > 1 && m.within(f.theta, settled) {
-			q.classify(m)
-			c, r, err := q.fitAround(m, targetAccept)
-			if err == nil {
-				err = cmp.Or(q.checkModes(m), f.checkEffects(start))
-			}
-			return c, r, err
+			return q, m, nil
 		}
 		f.theta, f.effects = m.theta, f.draw(m.theta, make([]float64, len(f.z)))
 	}
@@ -219,6 +232,21 @@ func (f *spectral) draw(theta, z []float64) []float64 {
 	return effects
 }
 
+// innovationsOf is the inverse of draw.
+func (f *spectral) innovationsOf(theta, effects []float64) []float64 {
+	z := make([]float64, len(effects))
+	var earlier []float64
+	for _, s := range f.stages {
+		own := effects[s.from:s.to]
+		for i, v := range s.vectors {
+			precision := s.values[i] + s.precision(theta)
+			z[s.from+i] = (dot(v, own) - (s.linear[i]-dot(s.coupling[i], earlier))/precision) * math.Sqrt(precision)
+		}
+		earlier = append(earlier, own...)
+	}
+	return z
+}
+
 // standardised returns the problem in the coordinates (θ, z).
 func (f *spectral) standardised(run *bundle.Reduced) (*problem, error) {
 	q := *f.problem
@@ -227,8 +255,13 @@ func (f *spectral) standardised(run *bundle.Reduced) (*problem, error) {
 		q.order[i] = int32(i)
 	}
 	coordinates, columns, err := f.coordinates(run.LogDensity.In[0])
-	if err == nil {
-		q.standard, err = f.change(run, coordinates, columns)
+	if err != nil {
+		return nil, err
+	}
+	q.standard, err = f.change(run, coordinates, columns)
+	q.standard.model = func(theta, z []float64) []float64 { return multiply(f.draw(theta, z), units(f.components, theta)) }
+	q.standard.standardise = func(theta, x []float64) []float64 {
+		return f.innovationsOf(theta, multiply(each(units(f.components, theta), func(u float64) float64 { return 1 / u }), x))
 	}
 	return &q, err
 }
@@ -273,26 +306,4 @@ func (f *spectral) coordinates(position tensor.Param) (*tensor.Func, []dataset.C
 		return []tensor.Value{join(v.Slice(0, 0, globals), join(parts...)).Take(integers(back), 0), logDet}
 	})
 	return program, columns, err
-}
-
-// checkEffects is checkModes for the effects and coefficients, which a search in the new coordinates never moves. first is
-// the result of the first search.
-func (f *spectral) checkEffects(first *normal) error {
-	if f.err != nil {
-		return f.err
-	}
-	second, converged := f.meanField(f.opposite(first))
-	difference := slices.Clone(second.mean)
-	before := units(f.components, first.theta)
-	for i, unit := range units(f.components, second.theta) {
-		difference[i] = second.mean[i]/unit - first.mean[i]/before[i]
-	}
-	distance := 0.0
-	for i, row := range f.hessian {
-		distance += float64(difference[i] * dot(row, difference))
-	}
-	if converged && distance > sameLocalMode*float64(len(difference)) {
-		return errSeveralModes
-	}
-	return nil
 }

@@ -38,6 +38,7 @@ type Plan struct {
 	arranged     bool              // arrangeRows changed Run
 	hasBlockSums bool              // what tryBlockSums found
 	modes        []bundle.Mode     // what findModes found
+	modeSearch   *store.ModeSearch // what the fit of a transport map found
 }
 
 // New traces the model and checks data and configuration against it.
@@ -193,7 +194,7 @@ func (p *Plan) Outline() (store.Run, error) {
 		Defaults: maps.Clone(p.reasons), Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
-		Normalised: p.Config.keepsConstants() && p.Model.DropsConstants(),
+		Normalised: p.Config.keepsConstants() && p.Model.DropsConstants(), ModeSearch: p.modeSearch,
 	}, err
 }
 

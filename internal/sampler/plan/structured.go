@@ -17,7 +17,7 @@ import (
 )
 
 // This file decides whether a run samples in the coordinates of a transport map from package laplace, with the split
-// kernel. The decision depends on the model, the data and the settings, and never on a clock or the seed.
+// kernel. The decision depends on the model, the data and the settings, the seed among them, and never on a clock.
 // docs/adr/0062-laplace-transport.md has the measurements behind the constants.
 
 const (
@@ -32,7 +32,7 @@ const (
 	// NUTS needs about nutsStructured gradients per effective draw if there are many local parameters, and nutsOrdinary
 	// if a dense metric suits the posterior. A map must beat that.
 	nutsStructured, nutsOrdinary = 100, 12
-	// burnIn is the warmup of chains that start from the pilot's draws, with its step size.
+	// burnIn is the warmup of chains that start where their searches ended, with the pilot chain's step size.
 	burnIn = 50
 	// Chains are thinned until the autocorrelation of their draws is below maxCorrelation, but by at most maxThin. A
 	// transition costs about as much as storing and summarising its draw.
@@ -149,9 +149,11 @@ func (p *Plan) fitMap(asked bool, arranged func() (*model.Reduced, error)) (*lap
 	if p.Config.OnMapFit != nil {
 		p.Config.OnMapFit()
 	}
+	schema, _ := schemaOf(p.Config, &p.Bundle.Manifest) // Outline reports its error
+	options := laplace.Options{TargetAccept: p.Config.TargetAccept, Seed: *p.Config.Seed, Chains: p.Config.Chains, Sites: schema.Sites}
 	var fit *laplace.Result
 	err = chain.Guard(func() (err error) {
-		fit, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), run, s, p.Config.TargetAccept)
+		fit, p.modeSearch, err = laplace.Fit(cmp.Or(p.Config.Context, context.Background()), run, s, options)
 		return err
 	})
 	return fit, s, err
@@ -180,7 +182,7 @@ func (p *Plan) useMap(fit *laplace.Result, s *structure.Structure) {
 		c.StepSize, p.reasons["step_size"] = fit.StepSize, "the pilot chain adapted it, and checked it in the tails"
 	}
 	if !c.WarmupGiven && c.Warmup == settings.Default().Warmup {
-		c.Warmup, p.reasons["warmup"] = burnIn, "the chains start from the pilot chain's draws"
+		c.Warmup, p.reasons["warmup"] = burnIn, "the chains start where their searches for the mode ended"
 	}
 	if c.Thin == 1 && fit.Correlation > maxCorrelation && float64(c.Draws)*maxThin < math.MaxInt32 {
 		for correlation := fit.Correlation; correlation > maxCorrelation && c.Thin < maxThin; c.Thin++ {

@@ -39,6 +39,9 @@ func verdict(s *results.Summary) []Block {
 		return out
 	}
 	names := samplerChecks(s)
+	if search := s.Run.ModeSearch; search != nil && s.Run.Schema.SampleStats && search.Failed < search.Searches {
+		names = append(names, "other modes")
+	}
 	if s.TailCheck() != nil {
 		names = append(names, "unexplored tails")
 	}

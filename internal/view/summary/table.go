@@ -124,7 +124,7 @@ func dataNotes(s *results.Summary) (all []string) {
 			all = append(all, "Note: "+note+".")
 		}
 	}
-	return all
+	return append(all, modeNotes(s)...)
 }
 
 // Check returns an error if the view names a site that s lacks.

@@ -11,7 +11,7 @@ import (
 // The verdicts on a run, as lists of runs show them.
 const (
 	Converged    = "converged"
-	NotConverged = "not converged" // R-hat is too high or a chain is stuck; for a fit, the optimiser has not converged
+	NotConverged = "not converged" // R-hat is too high, a chain is stuck or a mode is missed; for a fit, the optimiser has not converged
 	Divergences  = "divergences"
 	LowESS       = "low ESS"
 	Approximate  = "approximate" // a variational fit whose optimiser has converged
@@ -28,7 +28,7 @@ func Verdict(s *results.Summary) string {
 		return NotConverged
 	case s.Fit != nil:
 		return Approximate
-	case s.Stuck != nil || !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.SD != 0 }):
+	case s.Stuck != nil || ModeWarning(s) != "" || !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.SD != 0 }):
 		return NotConverged
 	case slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.Kind != store.Auxiliary && p.RHat > maxRHat }):
 		return NotConverged

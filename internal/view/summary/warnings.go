@@ -57,6 +57,11 @@ func Warnings(s *results.Summary) []message.Warning {
 	default:
 		all = append(all, samplerWarnings(s)...)
 	}
+	if modes := ModeWarning(s); modes != "" { // they explain poor mixing
+		all = append(slices.DeleteFunc(all, func(w message.Warning) bool {
+			return w.Kind == message.Multimodality || w.Kind == message.RHat || w.Kind == message.ESS
+		}), warn(message.Multimodality, modes))
+	}
 	all = append(all, warn(message.PriorDataConflict, priorConflict(s)))
 	all = append(all, evidenceWarnings(s)...)
 	return slices.DeleteFunc(all, func(w message.Warning) bool { return w.Text == "" })

@@ -1,0 +1,85 @@
+package results
+
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// OtherMode is a mode of store.ModeSearch, compared with the draws.
+type OtherMode struct {
+	store.OtherMode
+	// Mass is its estimated share of itself and the heaviest mode together. Share is that of the draws, in which its first
+	// parameter is nearer to its value in this mode.
+	Mass  store.Float `json:"mass"`
+	Share store.Float `json:"share_of_draws"`
+	// Mixed says that the chains agree on Share, because they move between the two modes or all stay in one.
+	Mixed bool `json:"mixed"`
+}
+
+// shareTolerance is the factor by which the draws may contradict an estimated mass. Where chains move between modes, they
+// weigh them better than Laplace's method does.
+const shareTolerance = 5
+
+// Matters reports whether the mode has enough mass or draws to change a summary.
+func (m OtherMode) Matters() bool { return max(m.Mass, m.Share) >= store.NegligibleMass }
+
+// Missed reports whether the draws misrepresent the mode's mass, or that of the heaviest one.
+func (m OtherMode) Missed() bool {
+	return m.Matters() && (!m.Mixed || m.Share < m.Mass/shareTolerance || 1-m.Share < (1-m.Mass)/shareTolerance)
+}
+
+// readModes sets Modes.
+func (s *Summary) readModes(d Draws) error {
+	if s.Run.ModeSearch == nil || s.Draws == 0 {
+		return nil
+	}
+	for _, found := range s.Run.ModeSearch.Others {
+		if len(found.Parameters) == 0 {
+			continue
+		}
+		p := found.Parameters[0]
+		site, err := d.Site(p.Site, store.Sampling)
+		if err != nil {
+			return err
+		}
+		draws, err := site.Element(p.Element)
+		if err != nil {
+			return err
+		}
+		inside := repeated(0, draws)
+		for c, chain := range draws {
+			for i, x := range chain {
+				if math.Abs(x-float64(p.Value)) < math.Abs(x-float64(p.Main)) {
+					inside[c][i] = 1
+				}
+			}
+		}
+		share := shareOf(inside)
+		s.Modes = append(s.Modes, OtherMode{
+			OtherMode: found, Mass: store.Float(1 / (1 + math.Exp(-float64(found.LogMassRatio)))), Share: store.Float(share),
+			Mixed: share == 0 || share == 1 || diag.ESSMean(inside) >= minModeESS,
+		})
+	}
+	return nil
+}
+
+// minModeESS effective draws of a mode's indicator give its mass to 0.05.
+const minModeESS = 100
+
+// shareOf returns the mean of an indicator.
+func shareOf(chains [][]float64) float64 {
+	return float64(total(chains)) / float64(len(chains)*len(chains[0]))
+}
+
+// modeSearchObject returns the value of "mode_search" in the JSON, or nil.
+func (s *Summary) modeSearchObject() any {
+	if s.Run.ModeSearch == nil || !s.Run.Schema.SampleStats {
+		return nil
+	}
+	return struct {
+		*store.ModeSearch
+		Others []OtherMode `json:"other_modes"`
+	}{s.Run.ModeSearch, append([]OtherMode{}, s.Modes...)}
+}

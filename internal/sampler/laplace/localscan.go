@@ -1,0 +1,119 @@
+package laplace
+
+import (
+	"math"
+	"slices"
+)
+
+// This file finds the other modes of single local parameters, such as the effect of a subject whose rows form two
+// clusters. Elements of one colour don't interact, so one gradient gives the slope of the conditional density of each.
+
+const (
+	// The coarse scan goes from firstProbe standard deviations to about 200, in coarseProbes steps of equal ratio.
+	firstProbe, probeRatio, coarseProbes = 2, 1.43, 14
+	// fineProbes are the nodes of the quadrature from the mode to beyond the other one.
+	fineProbes = 128
+	// An element moves to a mode that is heavier than this, on the log scale. Equal modes must not swap back and forth.
+	minFlipGain = 0.5
+)
+
+// localMode is another mode of one element of x, given θ and the other elements.
+type localMode struct {
+	element int
+	at      float64
+	logOdds float64 // of its mass, to that of the mode that was scanned
+}
+
+// scanLocals returns the heaviest other mode on each side of each element of x.
+func (p *problem) scanLocals(g *normal) (found []localMode) {
+	if p.quadratic || !p.needsLocalMap() {
+		return nil
+	}
+	gradient, _ := p.anchored(g.theta, g.mean, nil)
+	for colour := range p.layout.Colours {
+		for _, side := range []float64{-1, 1} {
+			unit := make([]float64, len(g.mean))
+			for i, c := range p.layout.Colour {
+				if int(c) == colour {
+					unit[i] = side * p.z[i] * g.sd[i]
+				}
+			}
+			if reach := uphill(gradient, g.mean, unit); reach != nil {
+				found = append(found, weighLocals(gradient, g, reach)...)
+			}
+		}
+	}
+	return found
+}
+
+// uphill moves away from the mode in multiples of unit. It returns, for each element whose density rises somewhere, an
+// offset beyond that rise, and 0 for the others; nil if there is no such element.
+func uphill(gradient func([]float64) []float64, mean, unit []float64) (reach []float64) {
+	for probe, distance := 0, float64(firstProbe); probe < coarseProbes; probe, distance = probe+1, distance*probeRatio {
+		for i, slope := range gradient(plus(mean, distance, unit)) {
+			if finite(slope) && slope*unit[i] > 0 {
+				if reach == nil {
+					reach = make([]float64, len(mean))
+				}
+				reach[i] = 2 * distance * unit[i]
+			}
+		}
+	}
+	return reach
+}
+
+// weighLocals integrates the gradient from the mode to mode + reach, which gives each element's log density there, and
+// returns the masses beyond the first valley.
+func weighLocals(gradient func([]float64) []float64, g *normal, reach []float64) (found []localMode) {
+	profiles := make([][]float64, len(reach))
+	var before []float64
+	for node := range fineProbes + 1 {
+		slopes := gradient(plus(g.mean, float64(node)/fineProbes, reach))
+		for i, r := range reach {
+			if r != 0 && node == 0 {
+				profiles[i] = []float64{0}
+			} else if r != 0 {
+				profiles[i] = append(profiles[i], profiles[i][node-1]+float64(r/(2*fineProbes)*(before[i]+slopes[i])))
+			}
+		}
+		before = slopes
+	}
+	for i, profile := range profiles {
+		if peak, logMass := beyondValley(profile); peak > 0 {
+			spacing := reach[i] / fineProbes
+			logOdds := logMass + log(math.Abs(spacing)/(math.Sqrt(2*math.Pi)*g.sd[i])) - max(profile[0], profile[1], profile[2])
+			found = append(found, localMode{i, g.mean[i] + float64(float64(peak)*spacing), logOdds})
+		}
+	}
+	return found
+}
+
+// beyondValley returns the highest node after the first local minimum of a log density, or 0 if there is none, and the
+// logarithm of the density's sum over those nodes.
+func beyondValley(profile []float64) (peak int, logSum float64) {
+	if end := slices.IndexFunc(profile, func(v float64) bool { return !finite(v) }); end >= 0 {
+		profile = profile[:end]
+	}
+	for i := 1; i+1 < len(profile); i++ {
+		if beyond := profile[i:]; profile[i-1] > profile[i] && profile[i+1] > profile[i] {
+			top := slices.Max(beyond)
+			return i + slices.Index(beyond, top), top + log(sum(each(beyond, func(v float64) float64 { return exp(v - top) })))
+		}
+	}
+	return 0, 0
+}
+
+// flipped returns g with each element of x in its heaviest mode, or nil if they all are.
+func flipped(g *normal, modes []localMode) (better *normal) {
+	gains := map[int]float64{}
+	for _, m := range modes {
+		if m.logOdds > max(minFlipGain, gains[m.element]) {
+			if better == nil {
+				better = new(*g)
+				better.mean = slices.Clone(g.mean)
+			}
+			better.mean[m.element], gains[m.element] = m.at, m.logOdds
+		}
+	}
+	return better
+}

@@ -1,0 +1,175 @@
+package laplace
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// This file describes the modes of a census by the parameters that a run stores.
+
+const (
+	// maxModes bounds the other modes that are described, and maxDifferences the parameters of each.
+	maxModes, maxDifferences = 8, 3
+	// spreadDraws from the heaviest mode give the standard deviations by which differences are ranked.
+	spreadDraws = 12
+	// Optima whose parameters all differ by less than minDifference standard deviations overlap, and count as one mode.
+	minDifference = 2
+)
+
+// describe returns the record of a census. sites are the run's stored sites, and coordinates those of its structure.
+func (c *census) describe(run *bundle.Reduced, coordinates *tensor.Func, sites []store.Site) (_ *store.ModeSearch, err error) {
+	out := &store.ModeSearch{Searches: len(c.ends), Failed: c.failed, Optima: len(c.found), Incomplete: c.incomplete(), Others: []store.OtherMode{}}
+	others := c.others()
+	if len(others) == 0 {
+		return out, nil
+	}
+	v, err := c.openValues(run, coordinates, sites)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
+	best := c.found[0]
+	main := v.at(best.theta, best.mean)
+	sd := v.spread(best.mode, main)
+	for _, o := range others {
+		differences := v.differences(main, v.at(o.theta, o.mean), sd)
+		repeats := func(m store.OtherMode) bool { // as a local mode that a search has found too
+			a, b := m.Parameters[0], differences[0]
+			return a.Site == b.Site && a.Element == b.Element && len(m.Parameters) == len(differences) && math.Abs(float64(a.Value-b.Value)) < 0.1*math.Abs(float64(a.Value-a.Main))
+		}
+		if len(differences) > 0 && !slices.ContainsFunc(out.Others, repeats) {
+			out.Others = append(out.Others, store.OtherMode{LogMassRatio: store.Float(o.logMass - best.logMass), Parameters: differences})
+		}
+		if len(out.Others) == maxModes {
+			break
+		}
+	}
+	return out, nil
+}
+
+// others returns the optima after the first, with the local modes of the first that matter, the heaviest first.
+func (c *census) others() []*optimum {
+	best := c.found[0]
+	local := slices.SortedStableFunc(slices.Values(best.local), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
+	all := slices.Clone(c.found[1:])
+	for _, l := range local[:min(len(local), maxModes)] {
+		if l.logOdds > log(store.NegligibleMass) {
+			g := &normal{theta: best.theta, mean: slices.Clone(best.mean)}
+			g.mean[l.element] = l.at
+			all = append(all, &optimum{mode: &mode{normal: g}, logMass: best.logMass + l.logOdds})
+		}
+	}
+	slices.SortStableFunc(all, func(a, b *optimum) int { return cmp.Compare(b.logMass, a.logMass) })
+	return all
+}
+
+// values evaluates the stored sites that depend on the position alone, as one vector. After a failure, which err records,
+// they are 0.
+type values struct {
+	*census
+	program *compiled.Session
+	sites   []store.Site
+	results []int // of the program, for each site
+	err     error
+}
+
+func (c *census) openValues(run *bundle.Reduced, coordinates *tensor.Func, sites []store.Site) (*values, error) {
+	v, columns := &values{census: c}, run.Columns
+	if c.standard != nil {
+		coordinates, columns = c.standard.coordinates, slices.Concat(columns, c.standard.columns)
+	}
+	kept := run.Manifest.Kept()
+	for _, site := range sites {
+		if i := slices.IndexFunc(kept, func(s bundle.SiteInfo) bool { return s.Name == site.Name }); i >= 0 {
+			v.sites, v.results = append(v.sites, site), append(v.results, i)
+		}
+	}
+	f, err := tensor.Trace("values", tensor.F64, slices.Concat(run.LogDensity.In[:1], dataParams(columns)), func(args []tensor.Value) []tensor.Value {
+		env, position := dataEnv(columns, args[1:]), args[0]
+		if coordinates != nil {
+			position = env.Apply(coordinates, position)[0]
+		}
+		return env.Apply(run.Constrain, position)
+	})
+	if err == nil {
+		v.program, err = compiled.Open(wasm.Engine{}, f, columns)
+	}
+	return v, err
+}
+
+func (v *values) at(theta, x []float64) (all []float64) {
+	position := make([]float64, len(v.order))
+	for i, value := range slices.Concat(theta, x) {
+		position[v.order[i]] = value
+	}
+	out, err := v.program.Call(vector(position))
+	v.err = cmp.Or(v.err, err)
+	for i, site := range v.sites {
+		if err != nil {
+			all = append(all, make([]float64, site.Size())...)
+		} else {
+			all = append(all, out[v.results[i]].Float64s()...)
+		}
+	}
+	return all
+}
+
+// spread returns the standard deviation of each value under the Laplace approximation of a mode, where they are centre.
+func (v *values) spread(m *mode, centre []float64) []float64 {
+	squares, r, root := make([]float64, len(centre)), v.stream(0, 2), m.root()
+	for range spreadDraws {
+		theta := slices.Clone(m.theta)
+		for k, u := range r.normals(len(theta)) {
+			addScaled(theta, u, root[k])
+		}
+		for i, value := range v.at(theta, plus(m.meanAt(theta), 1, v.problem.spread(m.normal, r.normals(len(v.z))))) {
+			squares[i] += square(value-centre[i]) / spreadDraws
+		}
+	}
+	return each(squares, math.Sqrt)
+}
+
+// differences returns the element of each site that differs most between two modes, the largest differences first. Auxiliary
+// sites, which summaries leave out, count only if no other differs.
+func (v *values) differences(main, other, sd []float64) []store.ModeParameter {
+	type candidate struct {
+		site     store.Site
+		element  int
+		at       int
+		distance float64
+	}
+	var shown, auxiliary []candidate
+	first := 0
+	for _, site := range v.sites {
+		best := candidate{distance: minDifference}
+		for i := first; i < first+site.Size(); i++ {
+			if d := math.Abs(other[i]-main[i]) / sd[i]; finite(d) && d > best.distance && sd[i] > 1e-12*math.Abs(main[i]) {
+				best = candidate{site, i - first, i, d}
+			}
+		}
+		if first += site.Size(); best.site.Kind == store.Auxiliary {
+			auxiliary = append(auxiliary, best)
+		} else if best.distance > minDifference {
+			shown = append(shown, best)
+		}
+	}
+	if len(shown) == 0 {
+		shown = auxiliary
+	}
+	slices.SortStableFunc(shown, func(a, b candidate) int { return cmp.Compare(b.distance, a.distance) })
+	var out []store.ModeParameter
+	for _, c := range shown[:min(len(shown), maxDifferences)] {
+		out = append(out, store.ModeParameter{
+			Site: c.site.Name, Element: c.element, Label: store.Labels(c.site)[c.element], Main: store.Float(main[c.at]), Value: store.Float(other[c.at]),
+		})
+	}
+	return out
+}

@@ -1,0 +1,231 @@
+package laplace
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// This file looks for further modes by a multistart search, and weighs them by their Laplace mass. A map describes one
+// mode, so its chains can't show R-hat any other. Each chain therefore has a search of its own, from a dispersed start
+// that depends on the seed. scalescan.go and localscan.go look where such starts rarely lead.
+
+const (
+	// There is a search for each chain, within these limits. Small models can afford more than Stan's four starts.
+	minSearches, minCheapSearches, maxSearches = 2, 8, 32
+	// A search gives up after searchGradients, and none starts after censusGradients.
+	searchGradients, censusGradients = maxGradients / 3, maxGradients
+	// maxFlipRounds bounds how often a search moves local parameters to their better modes.
+	maxFlipRounds = 3
+	// The share of searches that end in a mode that no other search found estimates the probability that one more would
+	// find a new one (Good 1953). From minSingletons such modes on, the best one is trusted only if it attracts at least
+	// the share minAttraction of the starts.
+	minSingletons, minAttraction = 3, 0.25
+)
+
+var errUnchecked = errors.New("the searches for other modes did not converge")
+
+// optimum is a mode that the census has found.
+type optimum struct {
+	*mode
+	logMass float64
+	hits    int         // searches from dispersed starts that ended here
+	local   []localMode // the other modes of single elements of x
+}
+
+// census is the list of a posterior's modes.
+type census struct {
+	*problem
+	seed   uint64
+	found  []*optimum
+	ends   [][]float64 // θ at the end of each search that converged
+	failed int
+}
+
+// explore returns the census that begins with one mode, with the heaviest mode first. It has its own budget of gradients.
+func (p *problem) explore(first *mode, o Options) *census {
+	c, began, limit := &census{problem: p, seed: o.Seed}, p.count, p.limit
+	c.limited(func() { c.add(first) })
+	if len(c.found) == 0 { // its local parameters had better modes, from which the search failed
+		c.found = []*optimum{{mode: first, logMass: p.logMass(first)}}
+	}
+	debugf("first %d after scan %d colours %d quadratic %v", began, p.count, p.layout.Colours, p.quadratic) // DEBUG
+	wanted, scanned := c.searches(o.Chains), map[*optimum]bool{}
+	for i := 0; p.err == nil && p.count-began < censusGradients; {
+		best := c.found[0]
+		if len(c.ends) < wanted && c.failed < wanted || len(c.found) > 1 && i < maxSearches {
+			c.limited(func() { c.search(i) })
+			i++
+		} else if !scanned[best] {
+			scanned[best] = true
+			c.limited(func() { c.scanScales(best.mode) })
+		} else {
+			break
+		}
+	}
+	debugf("census ends %d", p.count) // DEBUG
+	p.limit = limit + p.count - began
+	return c
+}
+
+// searches returns the number of searches that must converge.
+func (c *census) searches(chains int) int {
+	least := minSearches
+	if 0 < len(c.z) && len(c.z) < cheapLocals {
+		least = minCheapSearches
+	}
+	return min(max(least, chains), maxSearches)
+}
+
+// limited runs one part of the census, which fails if it takes too many gradients.
+func (c *census) limited(part func()) {
+	c.limit = c.count + searchGradients
+	if part(); errors.Is(c.err, errTooLong) {
+		c.err = nil
+	}
+}
+
+// verdict returns an error unless most searches converged. One that fails has checked nothing.
+func (c *census) verdict() error {
+	if len(c.ends) < max(minSearches, c.failed) {
+		return errUnchecked
+	}
+	return nil
+}
+
+// incomplete reports whether the searches suggest that a heavier mode has yet to be found.
+func (c *census) incomplete() bool {
+	singletons := 0
+	for _, o := range c.found {
+		if o.hits == 1 {
+			singletons++
+		}
+	}
+	return singletons >= minSingletons && float64(c.found[0].hits) < minAttraction*float64(len(c.ends))
+}
+
+// stream returns the random numbers of search i, or for draw 1 those of chain i's first state.
+func (c *census) stream(i int, draw uint32) random {
+	return random{rng.NewStream(c.seed, uint32(i), draw, rng.PurposeInit, 0)}
+}
+
+// search makes search number i. Modes often differ only in a sign, so the first start has the signs opposite to the mode's.
+func (c *census) search(i int) {
+	var avoid *normal
+	if i == 0 {
+		avoid = c.found[0].normal
+	}
+	end, o := c.descend(c.rprop(c.dispersed(c.stream(i, 0), avoid)))
+	debugf("search %d count %d ok %v found %d", i, c.count, o != nil, len(c.found)) // DEBUG
+	if o == nil {
+		c.failed++
+		return
+	}
+	o.hits++
+	c.ends = append(c.ends, end.theta)
+}
+
+// descend climbs from a guess, and returns where it stopped and the mode there; nil if it fails.
+func (c *census) descend(guess *normal) (*normal, *optimum) {
+	var m *mode
+	if c.standard == nil {
+		m = c.climb(guess, c.isKnown)
+	}
+	if m == nil && len(c.z) > 0 {
+		nearer, converged := c.meanField(guess)
+		if c.standard == nil {
+			m = c.climb(nearer, c.isKnown)
+		} else if converged { // climb would not move x
+			m = new(*c.found[0].mode)
+			m.normal = nearer
+		}
+	}
+	if m == nil {
+		return nil, nil
+	}
+	return c.add(m)
+}
+
+// add moves each local parameter to its heaviest mode, and enters the result unless it is known. Without that, every
+// search would end in another combination of local modes.
+func (c *census) add(m *mode) (*normal, *optimum) {
+	for round := 0; m != nil; round++ {
+		if known := c.basin(m.normal); known != nil {
+			return m.normal, known
+		}
+		local := c.scanLocals(m.normal)
+		if better := flipped(m.normal, local); better != nil && round < maxFlipRounds {
+			m = c.climb(better, c.isKnown)
+			continue
+		}
+		o := &optimum{mode: m, logMass: c.logMass(m), local: local}
+		debugf("  optimum %.1f %.2f local %d", o.logMass, m.theta[:min(8, len(m.theta))], len(local)) // DEBUG
+		if !finite(o.logMass) {
+			break
+		}
+		c.found = append(c.found, o)
+		slices.SortStableFunc(c.found, func(a, b *optimum) int { return cmp.Compare(b.logMass, a.logMass) })
+		return m.normal, o
+	}
+	return nil, nil
+}
+
+// basin returns the known mode that g belongs to, or nil.
+func (c *census) basin(g *normal) *optimum {
+	for _, o := range c.found {
+		if c.near(o.mode, g) {
+			return o
+		}
+	}
+	return nil
+}
+
+func (c *census) isKnown(g *normal) bool { return c.basin(g) != nil }
+
+// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes
+// of one effect only in one element.
+func (p *problem) near(known *mode, g *normal) bool {
+	if !known.within(g.theta, sameMode) {
+		return false
+	}
+	if p.quadratic && p.standard == nil { // θ determines x
+		return true
+	}
+	difference, sd := plus(g.mean, -1, known.meanAt(g.theta)), slices.Clone(g.sd)
+	squares := 0.0
+	for i, d := range difference {
+		sd[i] = max(sd[i], known.sd[i])
+		squares += square(d / sd[i])
+	}
+	// The variance along the direction of polish, which the factor lacks, is spread over all elements.
+	n, weak := float64(len(sd)), 1/square(p.tighten)-1
+	far := func(w float64) bool { return !(square(w) <= square(sameMode)*(1+weak/n)) }
+	return squares <= sameLocalMode*(n+weak) && !slices.ContainsFunc(p.innovations(known.lower, difference, sd, true), far)
+}
+
+// meanAt extrapolates the mean of x from the mode to another θ.
+func (m *mode) meanAt(theta []float64) []float64 {
+	values, _ := featureValues(m.tangent.features, theta)
+	shift := m.tangent.mean.at(values)
+	values, _ = featureValues(m.tangent.features, m.theta)
+	addScaled(shift, -1, m.tangent.mean.at(values))
+	return plus(m.mean, 1, shift)
+}
+
+// root returns the columns of a square root of the covariance matrix of θ.
+func (m *mode) root() [][]float64 {
+	k := len(m.theta)
+	return rootOf(inverse(k, m.covariance), indices(k), k)
+}
+
+// logMass is Laplace's approximation of the logarithm of a mode's mass, up to a constant.
+func (p *problem) logMass(m *mode) float64 {
+	mass := p.bound(m.normal)
+	for k, column := range m.root() {
+		mass += log(math.Abs(column[k]))
+	}
+	return mass
+}

@@ -1,0 +1,102 @@
+package laplace
+
+import (
+	"math"
+	"slices"
+)
+
+// This file leads from a dispersed start to the first state of a chain.
+
+const (
+	// startRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
+	startRadius = 2
+	// The settings of rprop. In that many steps an element can move by hundreds, or find a scale of 10⁻⁶.
+	rpropSteps, rpropFirstStep, rpropGrowth = 30, 0.2, 1.3
+	// startBisections resolve u to 1/64 of a standard deviation.
+	startBisections = 8
+)
+
+// dispersed returns θ and x, uniformly distributed in the model's coordinates. If avoid is not nil, their signs are the
+// opposite of its own.
+func (p *problem) dispersed(r random, avoid *normal) []float64 {
+	k, at := len(p.transformed), make([]float64, len(p.order))
+	for i := range at {
+		at[i] = startRadius * (float64(2*r.Float64()) - 1)
+	}
+	if avoid != nil {
+		x := avoid.mean
+		if p.standard != nil {
+			x = p.standard.model(avoid.theta, x)
+		}
+		for i, v := range slices.Concat(avoid.theta, x) {
+			at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
+		}
+	}
+	if p.standard != nil {
+		copy(at[k:], p.standard.standardise(at[:k], at[k:]))
+	}
+	return at
+}
+
+// rprop moves θ and x towards the typical set by Rprop (Riedmiller & Braun 1993), which follows the gradient's signs with
+// a step for each element, and so needs no scales. An element rests while its step would gain less than 1. Otherwise the
+// scales of centred effects would go down the neck of their funnel.
+func (p *problem) rprop(at []float64) *normal {
+	k := len(p.transformed)
+	steps, moves := slices.Repeat([]float64{rpropFirstStep}, len(at)), make([]float64, len(at))
+	for range rpropSteps {
+		e := p.at(at[:k], at[k:])
+		gradient := slices.Concat(e.global, e.local)
+		if !finite(e.value + sum(gradient)) { // go half of the way back
+			addScaled(at, -1, scale(moves, 0.5))
+			scale(steps, 0.5)
+			continue
+		}
+		for i, g := range gradient {
+			if turn := g * moves[i]; turn > 0 {
+				steps[i] *= rpropGrowth
+			} else if turn < 0 {
+				steps[i] /= 2
+			}
+			if moves[i] = 0; math.Abs(g)*steps[i] >= 1 {
+				moves[i] = math.Copysign(steps[i], g)
+			}
+			at[i] += moves[i]
+		}
+	}
+	sd := each(steps[k:], func(step float64) float64 { return min(step, 0.1) })
+	return &normal{theta: at[:k:k], mean: at[k:], lower: make([]float64, len(p.layout.Row)), sd: sd}
+}
+
+// starts returns the chains' first states in the coordinates of a pilot's map. Each is where one search ended, with x drawn
+// given θ. Searches that ended in a lighter mode give the nearest point of the map's mode.
+func (c *census) starts(of *pilot, chains int) (states [][]float64) {
+	for i := range min(max(1, chains), maxSearches) {
+		position := make([]float64, len(c.order))
+		for k, t := range c.ends[i%len(c.ends)] {
+			position[c.order[k]] = t
+		}
+		u := of.invert(permuted(position, of.order[:len(of.transformed)]))
+		states = append(states, append(u, c.stream(i, 1).normals(len(of.z))...))
+	}
+	return states
+}
+
+// invert returns the u that the global map takes to θ, with each element limited to ±startRadius. The map is triangular, so
+// one bisection for each element does it.
+func (c *pilot) invert(theta []float64) []float64 {
+	u, wide := make([]float64, len(theta)), len(c.global.paths)
+	solve := func(i, axis int) {
+		for step := startRadius / 2.0; step > startRadius/float64(2<<startBisections); step /= 2 {
+			at, _, _ := c.global.at(u)
+			u[i] += math.Copysign(step, theta[axis]-at[axis])
+		}
+	}
+	for i, path := range c.global.paths {
+		solve(i, path.axis)
+	}
+	for i, axis := range slices.Backward(c.mode.narrow) {
+		solve(wide+i, axis)
+	}
+	return u
+}
