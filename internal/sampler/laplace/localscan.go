@@ -3,6 +3,8 @@ package laplace
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file finds the other modes of single local parameters, such as the effect of a subject whose rows form two
@@ -13,6 +15,8 @@ const (
 	firstProbe, probeRatio, coarseProbes = 2, 1.43, 14
 	// fineProbes are the nodes of the quadrature from the mode to beyond the other one.
 	fineProbes = 128
+	// An element stops at a slope of steepWall per standard deviation. Beyond that, rounding errors reach other elements.
+	steepWall = 1e4
 	// An element moves to a mode that is heavier than this, on the log scale. Equal modes must not swap back and forth.
 	minFlipGain = 0.5
 )
@@ -22,9 +26,10 @@ type localMode struct {
 	element int
 	at      float64
 	logOdds float64 // of its mass, to that of the mode that was scanned
+	rise    float64 // of the log density, as the quadrature has it
 }
 
-// scanLocals returns the heaviest other mode on each side of each element of x.
+// scanLocals returns the heaviest other mode on each side of each element of x, if it matters.
 func (p *problem) scanLocals(g *normal) (found []localMode) {
 	if p.quadratic || !p.needsLocalMap() {
 		return nil
@@ -43,7 +48,24 @@ func (p *problem) scanLocals(g *normal) (found []localMode) {
 			}
 		}
 	}
-	return found
+	return p.confirm(g, found)
+}
+
+// confirm corrects the modes that matter by the log density itself, and drops the others. The quadrature is coarse, and
+// wrong where elements of one colour do interact, as through a dense reduction.
+func (p *problem) confirm(g *normal, modes []localMode) (kept []localMode) {
+	modes = slices.DeleteFunc(modes, func(m localMode) bool { return !(m.logOdds > 2*log(store.NegligibleMass)) })
+	if len(modes) == 0 {
+		return nil
+	}
+	here := p.at(g.theta, g.mean).value
+	for _, m := range modes {
+		m.logOdds += p.at(g.theta, moved(g.mean, m.element, m.at-g.mean[m.element])).value - here - m.rise
+		if m.logOdds > log(store.NegligibleMass) {
+			kept = append(kept, m)
+		}
+	}
+	return kept
 }
 
 // uphill moves away from the mode in multiples of unit. It returns, for each element whose density rises somewhere, an
@@ -51,7 +73,9 @@ func (p *problem) scanLocals(g *normal) (found []localMode) {
 func uphill(gradient func([]float64) []float64, mean, unit []float64) (reach []float64) {
 	for probe, distance := 0, float64(firstProbe); probe < coarseProbes; probe, distance = probe+1, distance*probeRatio {
 		for i, slope := range gradient(plus(mean, distance, unit)) {
-			if finite(slope) && slope*unit[i] > 0 {
+			if slope *= unit[i]; !(math.Abs(slope) < steepWall) {
+				unit[i] = 0
+			} else if slope > 0 {
 				if reach == nil {
 					reach = make([]float64, len(mean))
 				}
@@ -82,7 +106,7 @@ func weighLocals(gradient func([]float64) []float64, g *normal, reach []float64)
 		if peak, logMass := beyondValley(profile); peak > 0 {
 			spacing := reach[i] / fineProbes
 			logOdds := logMass + log(math.Abs(spacing)/(math.Sqrt(2*math.Pi)*g.sd[i])) - max(profile[0], profile[1], profile[2])
-			found = append(found, localMode{i, g.mean[i] + float64(float64(peak)*spacing), logOdds})
+			found = append(found, localMode{i, g.mean[i] + float64(float64(peak)*spacing), logOdds, profile[peak]})
 		}
 	}
 	return found

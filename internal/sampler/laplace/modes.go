@@ -55,17 +55,15 @@ func (c *census) describe(run *bundle.Reduced, coordinates *tensor.Func, sites [
 	return out, nil
 }
 
-// others returns the optima after the first, with the local modes of the first that matter, the heaviest first.
+// others returns the optima after the first, with the local modes of the first, the heaviest first.
 func (c *census) others() []*optimum {
 	best := c.found[0]
 	local := slices.SortedStableFunc(slices.Values(best.local), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
 	all := slices.Clone(c.found[1:])
 	for _, l := range local[:min(len(local), maxModes)] {
-		if l.logOdds > log(store.NegligibleMass) {
-			g := &normal{theta: best.theta, mean: slices.Clone(best.mean)}
-			g.mean[l.element] = l.at
-			all = append(all, &optimum{mode: &mode{normal: g}, logMass: best.logMass + l.logOdds})
-		}
+		g := &normal{theta: best.theta, mean: slices.Clone(best.mean)}
+		g.mean[l.element] = l.at
+		all = append(all, &optimum{mode: &mode{normal: g}, logMass: best.logMass + l.logOdds})
 	}
 	slices.SortStableFunc(all, func(a, b *optimum) int { return cmp.Compare(b.logMass, a.logMass) })
 	return all

@@ -14,13 +14,15 @@ import (
 var scanDistances = [...]float64{1, 2, 3, 4.5, 6.5, 9, 12}
 
 const (
-	// A valley between two modes is the price of local parameters that are free but explain nothing yet, which is a few
-	// units for each. A profile that has fallen by hopelessDrop more than their number is not followed further.
-	hopelessDrop = 100
+	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
+	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
+	hopelessDrop, hopelessPerLocal = 50, 0.25
 	// minRise is more than the error of a profile's values.
 	minRise = 2
 	// maxFollow bounds how far the other scales move between two points.
 	maxFollow = 0.5
+	// scanTolerance, for each element of x, is that of conditional. The error after its last step is far smaller.
+	scanTolerance = 0.02
 )
 
 // scanScales searches from each peak of the profiles through a mode.
@@ -36,7 +38,7 @@ func (c *census) scanScales(m *mode) {
 	for _, axis := range scales {
 		for _, sign := range []float64{-1, 1} {
 			c.limited(func() {
-				for _, peak := range c.peaks(m, top, scales, axis, sign) {
+				for _, peak := range peaks(c.walk(m, top, scales, axis, sign)) {
 					if _, o := c.descend(peak); o == nil && c.bound(peak) > top+log(store.NegligibleMass) {
 						c.failed++
 					}
@@ -46,16 +48,23 @@ func (c *census) scanScales(m *mode) {
 	}
 }
 
-// peaks walks along one element of θ, and returns the highest point of each stretch in which the profile rises. The other
-// scales follow one point behind, by a Newton step each, and the gain that the step promises counts towards the profile.
-func (p *problem) peaks(m *mode, top float64, scales []int, axis int, sign float64) (out []*normal) {
-	k := len(m.theta)
+// point is a point of a profile.
+type point struct {
+	*normal
+	distance, value float64 // from the mode
+	slope           float64 // outwards
+}
+
+// walk follows the profile of one element of θ. The other scales follow one point behind, by a Newton step each, and the
+// gain that the step promises counts towards the profile.
+func (p *problem) walk(m *mode, top float64, scales []int, axis int, sign float64) (points []point) {
+	k, n := len(m.theta), float64(len(p.z))
 	precision, trust, moves := inverse(k, m.covariance), slices.Repeat([]float64{maxFollow}, k), make([]float64, k)
-	guess, last, rising := *m.normal, top, false
+	guess := *m.normal
 	for _, distance := range scanDistances {
 		guess.theta = plus(guess.theta, 1, moves)
-		guess.theta[axis] = m.theta[axis] + sign*distance
-		g := p.conditional(&guess, roughTolerance)
+		guess.theta[axis] = m.theta[axis] + float64(sign*distance)
+		g := p.conditional(&guess, roughTolerance+float64(scanTolerance*n))
 		value, gradient := p.boundWithGradient(g)
 		if !finite(value + sum(gradient)) {
 			break
@@ -70,17 +79,31 @@ func (p *problem) peaks(m *mode, top float64, scales []int, axis int, sign float
 			}
 		}
 		debugf("    axis %d %v: %.1f slope %.1f count %d", axis, sign*distance, value-top, sign*gradient[axis], p.count) // DEBUG
-		switch rises := value > last+minRise || sign*gradient[axis] > math.Sqrt(precision[axis*k+axis])+minRise; {
-		case rising && value > last:
-			out[len(out)-1] = g
-		case rises:
-			out, rising = append(out, g), true
-		default:
-			rising = false
-		}
-		if guess, last = *g, value; top-value > hopelessDrop+float64(len(p.z)) {
+		guess, points = *g, append(points, point{g, distance, value - top, sign * gradient[axis]})
+		if top-value > hopelessDrop+float64(hopelessPerLocal*n) {
 			break
 		}
+	}
+	return points
+}
+
+// peaks returns the points from which a search may reach another mode. A profile peaks at a point that is higher than its
+// neighbours, or between a rising point and the next. The points are far apart and the other scales lag, so a peak counts
+// if its tangent regains half of the valley before it, or comes near the mode's height.
+func peaks(points []point) (out []*normal) {
+	before, valley := point{}, 0.0
+	for i, at := range points {
+		next := point{distance: at.distance, value: math.Inf(-1)}
+		if i+1 < len(points) {
+			next = points[i+1]
+		}
+		height := at.value + max(float64(at.slope*(next.distance-at.distance)), float64(at.slope*(before.distance-at.distance)))/2
+		higher := at.value > valley+minRise && at.value > before.value
+		turns := at.slope > minRise && next.slope < 0
+		if (higher || turns) && next.value < at.value && height > min(valley/2, log(store.NegligibleMass)) {
+			out = append(out, at.normal)
+		}
+		before, valley = at, min(valley, at.value)
 	}
 	return out
 }

@@ -21,9 +21,9 @@ const (
 	// maxFlipRounds bounds how often a search moves local parameters to their better modes.
 	maxFlipRounds = 3
 	// The share of searches that end in a mode that no other search found estimates the probability that one more would
-	// find a new one (Good 1953). From minSingletons such modes on, the best one is trusted only if it attracts at least
-	// the share minAttraction of the starts.
-	minSingletons, minAttraction = 3, 0.25
+	// find a new one (Good 1953). Searches go on while it exceeds maxUnseen. If minSingletons such modes remain, the
+	// heaviest is trusted only if it attracts at least the share minAttraction of the starts.
+	maxUnseen, minSingletons, minAttraction = 0.1, 3, 0.25
 )
 
 var errUnchecked = errors.New("the searches for other modes did not converge")
@@ -32,7 +32,7 @@ var errUnchecked = errors.New("the searches for other modes did not converge")
 type optimum struct {
 	*mode
 	logMass float64
-	hits    int         // searches from dispersed starts that ended here
+	hits    int         // searches that ended here, without those from a profile
 	local   []localMode // the other modes of single elements of x
 }
 
@@ -52,11 +52,12 @@ func (p *problem) explore(first *mode, o Options) *census {
 	if len(c.found) == 0 { // its local parameters had better modes, from which the search failed
 		c.found = []*optimum{{mode: first, logMass: p.logMass(first)}}
 	}
+	c.found[0].hits++
 	debugf("first %d after scan %d colours %d quadratic %v", began, p.count, p.layout.Colours, p.quadratic) // DEBUG
 	wanted, scanned := c.searches(o.Chains), map[*optimum]bool{}
 	for i := 0; p.err == nil && p.count-began < censusGradients; {
 		best := c.found[0]
-		if len(c.ends) < wanted && c.failed < wanted || len(c.found) > 1 && i < maxSearches {
+		if len(c.ends) < wanted && c.failed < wanted || float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && i < maxSearches {
 			c.limited(func() { c.search(i) })
 			i++
 		} else if !scanned[best] {
@@ -96,15 +97,19 @@ func (c *census) verdict() error {
 	return nil
 }
 
-// incomplete reports whether the searches suggest that a heavier mode has yet to be found.
-func (c *census) incomplete() bool {
-	singletons := 0
+// singletons counts the modes that just one search ended in.
+func (c *census) singletons() (count int) {
 	for _, o := range c.found {
 		if o.hits == 1 {
-			singletons++
+			count++
 		}
 	}
-	return singletons >= minSingletons && float64(c.found[0].hits) < minAttraction*float64(len(c.ends))
+	return count
+}
+
+// incomplete reports whether the searches suggest that a heavier mode has yet to be found.
+func (c *census) incomplete() bool {
+	return c.singletons() >= minSingletons && float64(c.found[0].hits) < minAttraction*float64(len(c.ends))
 }
 
 // stream returns the random numbers of search i, or for draw 1 those of chain i's first state.
