@@ -79,6 +79,9 @@ func TestCoverage(t *testing.T) {
 					s, _ := sample(t, m, kernel, seed+1)
 					off, warns := s.Tempering.LogEvidence-x.exact, says(s, "log evidence")
 					t.Logf("seed %d: off by %+.4f ± %.4f, warned %v", seed+1, off, s.Tempering.Error, warns)
+					if says(s, "The mode near") {
+						t.Errorf("seed %d: false alarm: %q", seed+1, summary.Advice(s))
+					}
 					if runs++; warns {
 						warned++
 					}
@@ -141,26 +144,37 @@ func TestNarrowMode(t *testing.T) {
 	}
 }
 
-// TestModeWithoutDraws: chains of many data sets make no jumps. The summary names the mode, and the evidence counts it.
+// TestModeWithoutDraws: chains of many data sets make no jumps. The summary names the mode, and the evidence counts it,
+// also beside more modes than can be listed.
 func TestModeWithoutDraws(t *testing.T) {
-	cfg, seed := plan.DefaultConfig(), uint64(1)
-	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "smc", &seed
-	short(&cfg)
-	f, err := local.NewFitter(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	d, err := f.Fit(context.Background(), func() (plan.Model, error) { return plan.Model{Model: compile(t, narrowMode, nil)}, nil })
-	if err != nil {
-		t.Fatal(err)
-	}
-	s, err := results.Summarise(d, 0.9)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !says(s, "x[1] = 1.5, x[2] = 1.5, x[3] = 1.5 has 70 % of the posterior mass but 0 % of the draws") || math.Abs(s.Tempering.LogEvidence) > 4*s.Tempering.Error {
-		t.Errorf("%+v, %q", s.Tempering, summary.Advice(s))
+	for program, want := range map[string]string{
+		narrowMode: "x[1] = 1.5, x[2] = 1.5, x[3] = 1.5 has 70 % of the posterior mass but 0 % of the draws",
+		`parameters { vector[6] x; } model {
+			real corners = 0;
+			for (i in 1:6) corners += log_mix(0.5, normal_lpdf(x[i] | -3, 0.5), normal_lpdf(x[i] | 3, 0.5));
+			target += log_mix(0.3, corners, normal_lpdf(x | 0, 0.01));
+		}`: "x[1] = 0, x[2] = 0, x[3] = 0, x[4] = 0, x[5] = 0, x[6] = 0 has ",
+	} {
+		cfg, seed := plan.DefaultConfig(), uint64(1)
+		cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "smc", &seed
+		short(&cfg)
+		f, err := local.NewFitter(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		d, err := f.Fit(context.Background(), func() (plan.Model, error) { return plan.Model{Model: compile(t, program, nil)}, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := results.Summarise(d, 0.9)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Transient = true // as refit.Each does
+		if !says(s, want) || !says(s, "fit this one on its own") || math.Abs(s.Tempering.LogEvidence) > 4*s.Tempering.Error {
+			t.Errorf("%+v, %q", s.Tempering.Bridge, summary.Advice(s))
+		}
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -16,9 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/version"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // bridgeDraws is the approximate number of draws that a long run is thinned to.
@@ -99,7 +96,10 @@ func bridge(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
 	}
 	e.LogEvidence, e.Error = store.Float(estimate.LogEvidence), store.Float(estimate.Error)
 	e.Inconsistent = estimate.Inconsistent
-	e.Modes, err = describeModes(p, estimate.Modes)
+	e.Modes, err = describeModes(p, estimate)
+	if estimate.Partial { // the figures are fit to show a bias, but they are not the masses of whole modes
+		e.Modes = results.Misweighted(e.Modes)
+	}
 	return err
 }
 
@@ -146,39 +146,4 @@ func nearlyConstant(offsets []float64) bool {
 	slices.Sort(offsets)
 	n := len(offsets)
 	return n == 0 || offsets[n-1-n/100]-offsets[n/100] < 0.1
-}
-
-// describeModes names each mode by the constrained values of the first parameters.
-func describeModes(p *plan.Plan, modes []plan.ModeShare) (out []store.ModeMass, err error) {
-	const named = 3
-	if len(modes) == 0 {
-		return nil, nil
-	}
-	constrain, err := chain.NewEvaluator(p.Engine, p.Bundle.Constrain)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, constrain.Close()) }()
-	for i, c := range p.Model.Columns {
-		err = errors.Join(err, constrain.Put(1+i, c.Bytes))
-	}
-	manifest, in := &p.Bundle.Manifest, p.Bundle.Constrain.In[0]
-	for _, m := range modes {
-		if err = errors.Join(err, constrain.Put(0, engine.Bytes(tensor.ArrayOf(in.DType, in.Shape, m.Position))), constrain.Run()); err != nil {
-			return nil, err
-		}
-		var near []string
-		results := constrain.Results()
-		for i, site := range manifest.Kept() {
-			if !site.IsLatent() || len(near) == named {
-				continue
-			}
-			values, labels := results[i].Float64s(), store.Labels(plan.SiteOf(manifest, site, store.Latent))
-			for k := range min(len(values), named-len(near)) {
-				near = append(near, fmt.Sprintf("%s = %.3g", labels[k], values[k]))
-			}
-		}
-		out = append(out, store.ModeMass{Near: strings.Join(near, ", "), Mass: store.Float(m.Mass), Draws: store.Float(m.Draws), Error: store.Float(m.Error)})
-	}
-	return out, nil
 }

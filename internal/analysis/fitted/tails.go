@@ -43,7 +43,7 @@ func CheckTails(ctx context.Context, p *plan.Plan, d results.Draws) (check *stor
 func canCheckTails(p *plan.Plan, d results.Draws) bool {
 	run, dimension := d.Run(), p.Bundle.Manifest.Dimension
 	traits, gradients := settings.TraitsOf(run.Settings.Kernel), run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs
-	return !traits.Variational && !traits.Tempers() && p.Bundle.Unconstrain != nil &&
+	return !traits.Variational && p.Bundle.Unconstrain != nil &&
 		run.Settings.Engine == engines.Wasm && run.Settings.Chains*d.Len(store.Sampling) >= fewestTailDraws &&
 		dimension > 0 && dimension <= mostTailDimension && int64(tails.Cost(dimension))*gradientsPerProbe <= gradients
 }
@@ -69,6 +69,7 @@ func checkTails(ctx context.Context, p *plan.Plan, d results.Draws) (_ *store.Ta
 		}
 		return x
 	}}
+	posterior.Strays = p.Config.Traits().Tempers()
 	if err := reproducesLP(posterior, d); err != nil {
 		return nil, err
 	}

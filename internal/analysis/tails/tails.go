@@ -46,6 +46,9 @@ type Posterior struct {
 	LogDensity func(x []float64) float64 // up to a constant; must not keep x
 	Draws      int                       // of all chains, at least Probes
 	Draw       func(i int) []float64
+	// Strays says that a few draws may reach a region without giving it its weight, as SMC particles do beyond their
+	// reference. Find then also looks beyond all but the outermost draws.
+	Strays bool
 }
 
 // Missed is posterior mass that the draws do not cover.
@@ -70,13 +73,29 @@ func Find(p Posterior) Missed {
 	if len(lines) == 0 {
 		return Missed{}
 	}
+	positions := make([][]float64, len(lines))
 	for i := range p.Draws {
 		x := p.Draw(i)
-		for _, l := range lines {
-			l.cover(x)
+		for j, l := range lines {
+			if t := l.cover(x); p.Strays {
+				positions[j] = append(positions[j], t)
+			}
 		}
 	}
-	var worst Missed
+	if worst := p.largest(lines, limit); worst.Mass > 0 || !p.Strays {
+		return worst
+	}
+	// Leave out a quarter of the limit on each side, and double the limit. A false alarm is then about as likely as above.
+	strays := int(limit / 4 * float64(p.Draws))
+	for j, l := range lines {
+		slices.Sort(positions[j])
+		l.low, l.high = min(0, positions[j][strays]), max(0, positions[j][p.Draws-1-strays])
+	}
+	return p.largest(lines, 2*limit)
+}
+
+// largest returns the largest mass beyond the range of a line, if it reaches the limit.
+func (p Posterior) largest(lines []*line, limit float64) (worst Missed) {
 	probes := p.probes(Probes)
 	for _, l := range lines {
 		odds := l.medianOdds(p, probes, limit)

@@ -48,11 +48,26 @@ func TestFind(t *testing.T) {
 			for i := range draws {
 				draws[i] = []float64{c.draw(r), c.draw(r), c.draw(r), c.draw(r)}
 			}
-			got := Find(Posterior{c.logDensity, len(draws), func(i int) []float64 { return draws[i] }})
-			// The scales come from the quartiles of 200 draws, with a standard error of 8 %.
-			if got.Axis != c.want.Axis || !(math.Abs(got.Mass-c.want.Mass) <= 0.3*c.want.Mass) {
-				t.Errorf("%s, seed %d: got %+v, want %+v", c.name, seed, got, c.want)
+			for _, strays := range []bool{false, true} {
+				got := Find(Posterior{c.logDensity, len(draws), func(i int) []float64 { return draws[i] }, strays})
+				// The scales come from the quartiles of 200 draws, with a standard error of 8 %.
+				if got.Axis != c.want.Axis || !(math.Abs(got.Mass-c.want.Mass) <= 0.3*c.want.Mass) {
+					t.Errorf("%s, seed %d, strays %v: got %+v, want %+v", c.name, seed, strays, got, c.want)
+				}
 			}
 		}
+	}
+}
+
+// TestStrays: two draws far out in a wide component don't hide that it has 5 % of the mass.
+func TestStrays(t *testing.T) {
+	r, draws := rand.New(rand.NewPCG(1, 1)), make([][]float64, 4000)
+	for i := range draws {
+		draws[i] = []float64{r.NormFloat64()}
+	}
+	draws[0][0], draws[1][0] = -300, 300
+	got := Find(Posterior{func(x []float64) float64 { return mixture(x, 0.05) }, len(draws), func(i int) []float64 { return draws[i] }, true})
+	if math.Abs(got.Mass-0.05) > 0.3*0.05 {
+		t.Errorf("got %+v, want 0.05", got)
 	}
 }

@@ -19,22 +19,21 @@ type Draw struct {
 // Evidence is the result of Bridge.
 type Evidence struct {
 	LogEvidence, Error float64     // Error is the Monte Carlo standard error
-	Modes              []ModeShare // empty unless there are several modes
+	Modes              []ModeShare // empty unless there are several modes, and their masses can be estimated
+	// Partial says that the posterior has too many modes to list. Each of Modes then stands only for the ellipsoid that
+	// holds its Laplace approximation.
+	Partial bool
 	// Inconsistent says that the draws do not follow the density, which bridge sampling assumes: see failsScoreTest.
 	Inconsistent bool
-}
-
-// ModeShare compares the posterior mass of a mode with its share of the draws.
-type ModeShare struct {
-	Position    []float64
-	Mass, Draws float64
-	Error       float64 // standard error of their difference
 }
 
 // Limits of Bridge. Fitting a proposal's covariance costs D² per draw.
 const (
 	MaxBridgeDim   = 500
 	minBridgeDraws = 100 // over all chains
+	// The error of bridge sampling is a first-order one. It levels off near 1 however little the proposal overlaps the
+	// posterior, and is not trusted beyond MaxBridgeError.
+	MaxBridgeError = 0.2
 )
 
 const (
@@ -59,8 +58,22 @@ func Bridge(d *Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evid
 		return Evidence{}, errors.New("the run has too few draws")
 	}
 	b := &bridge{density: d, chains: chains, half: len(chains[0]) / 2, random: rng.NewStream(seed, 0, 0, rng.PurposeSimulate, 2)}
-	b.modes = b.withVisited(modes)
-	for _, chain := range chains {
+	b.modes, b.partial = b.withVisited(modes)
+	e, err := b.run()
+	if err != nil {
+		return e, err
+	}
+	if slab, ok := b.slabOfLostSpike(e.LogEvidence); ok {
+		b.modes = append(b.modes, slab)
+		return b.run()
+	}
+	return e, nil
+}
+
+// run assigns the draws to the regions of the modes, and estimates their masses.
+func (b *bridge) run() (Evidence, error) {
+	b.labels = nil
+	for _, chain := range b.chains {
 		labels := make([]int, len(chain))
 		for i, x := range chain {
 			labels[i] = b.regionOf(x.Position)
@@ -75,6 +88,13 @@ func Bridge(d *Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evid
 		}
 		regions[k] = b.estimate(k, q)
 	}
+	if b.partial {
+		rest, ok := b.remainder(regions)
+		if !ok {
+			return Evidence{}, errors.New("the posterior has too many modes")
+		}
+		regions = append(regions, rest)
+	}
 	return b.combine(regions), nil
 }
 
@@ -83,6 +103,7 @@ type bridge struct {
 	chains  [][]Draw
 	half    int // draws per chain used to fit proposals
 	modes   []bundle.Mode
+	partial bool    // the draws visit further modes, which form the region len(modes)
 	labels  [][]int // the region of each draw
 	random  *rng.Stream
 }
@@ -95,19 +116,20 @@ type region struct {
 	influence []float64
 }
 
-// withVisited adds the modes that optimisation from draws finds.
-func (b *bridge) withVisited(modes []bundle.Mode) []bundle.Mode {
+// withVisited adds the modes that optimisation from draws finds, and reports whether they are too many to keep.
+func (b *bridge) withVisited(modes []bundle.Mode) (_ []bundle.Mode, partial bool) {
 	if len(b.chains[0][0].Position) > maxSearchDim {
-		return nil
+		return nil, false
 	}
 	f := &modeFinder{density: b.density, modes: slices.Clone(modes)}
 	for i := range startsFromDraws {
 		f.optimise(b.chains[i%len(b.chains)][i*b.half/startsFromDraws].Position)
 	}
-	return f.heaviest()
+	return f.heaviest(), len(f.ranked()) > maxModes
 }
 
-// regionOf returns the mode whose Laplace approximation is highest at x.
+// regionOf returns the mode whose Laplace approximation is highest at x. If the modes are partial, a point far from
+// that mode belongs to the remainder: no normal proposal would fit a region with several modes.
 func (b *bridge) regionOf(x []float64) (k int) {
 	if len(b.modes) < 2 {
 		return 0
@@ -117,6 +139,9 @@ func (b *bridge) regionOf(x []float64) (k int) {
 		if height := m.LogDensity - laplaceMode(m).squaredDistance(x)/2; height > best {
 			k, best = i, height
 		}
+	}
+	if b.partial && 2*(b.modes[k].LogDensity-best) > outlierDistance(len(x)) {
+		return len(b.modes)
 	}
 	return k
 }
@@ -232,21 +257,26 @@ func (b *bridge) combine(regions []region) (e Evidence) {
 	}
 	e.LogEvidence = logSumExp(logMasses)
 	rounding := 4 * b.density.epsilon() * max(1, math.Abs(e.LogEvidence)) // rounding error of a long sum
-	variance := rounding * rounding
+	variance, masses := rounding*rounding, make([]float64, len(regions))
 	for k, r := range regions {
-		mass := math.Exp(r.logMass - e.LogEvidence)
-		variance += mass * mass * r.variance
-		if len(regions) > 1 {
-			e.Modes = append(e.Modes, b.share(k, mass, r))
-		}
+		masses[k] = math.Exp(r.logMass - e.LogEvidence)
+		variance += masses[k] * masses[k] * r.variance
 	}
 	next, n := make([]int, len(regions)), float64(len(b.chains)*(len(b.chains[0])-b.half))
 	_, fromDraws := b.average(b.half, func(k int) float64 {
+		if regions[k].influence == nil { // the remainder
+			return 0
+		}
 		next[k]++
-		return n * math.Exp(logMasses[k]-e.LogEvidence) * regions[k].influence[next[k]-1]
+		return n * masses[k] * regions[k].influence[next[k]-1]
 	})
-	e.Error = math.Sqrt(variance + fromDraws*fromDraws)
-	e.Inconsistent = failsScoreTest(b.chains)
+	e.Error, e.Inconsistent, e.Partial = math.Sqrt(variance+fromDraws*fromDraws), failsScoreTest(b.chains), b.partial
+	if len(b.modes) > 1 {
+		var worst float64
+		if e.Modes, worst = b.shares(regions, masses); worst > MaxBridgeError {
+			e.Modes, e.Error = nil, max(e.Error, worst)
+		}
+	}
 	return e
 }
 
@@ -270,22 +300,6 @@ func failsScoreTest(chains [][]Draw) bool {
 		}
 	}
 	return false
-}
-
-// share compares a region's estimated mass with its share of the draws.
-func (b *bridge) share(k int, mass float64, r region) ModeShare {
-	draws, mcse := b.average(0, func(region int) float64 {
-		if region == k {
-			return 1
-		}
-		return 0
-	})
-	binomial, variance := mass*(1-mass)/float64(len(b.chains)*len(b.chains[0])), r.variance
-	for _, x := range r.influence {
-		variance += x * x
-	}
-	ofMass := 2 * variance * math.Pow(mass*(1-mass), 2) // the other regions are about as uncertain
-	return ModeShare{b.modes[k].Position, mass, draws, math.Sqrt(max(mcse*mcse, binomial) + ofMass)}
 }
 
 // average returns the mean of a function of the draws' regions, from index from of each chain onward. Its standard

@@ -21,7 +21,7 @@ type Optimum struct {
 // modeSearch configures searchModes.
 type modeSearch struct {
 	Centre, Scale []float64 // of the region that starting points come from
-	Evaluations   int       // gradient budget, after which no further optimisation starts
+	Evaluations   int       // gradient budget, after which no further optimisation starts; wide components get half as much
 	Seed          uint64
 }
 
@@ -39,8 +39,8 @@ const (
 	sameMode = 0.1
 )
 
-// searchModes returns the modes that multi-start optimisation finds, by decreasing Laplace mass. It misses a mode if no
-// start falls in its basin of attraction. The result is bitwise reproducible.
+// searchModes returns the modes that multi-start optimisation finds and the wide components around them, by decreasing
+// Laplace mass. It misses a mode if no start falls in its basin of attraction. The result is bitwise reproducible.
 func searchModes(d *Density, s modeSearch) []bundle.Mode {
 	if len(s.Centre) > maxSearchDim {
 		return nil
@@ -66,6 +66,7 @@ func searchModes(d *Density, s modeSearch) []bundle.Mode {
 		}
 		f.optimise(start)
 	}
+	f.addWideComponents(f.evaluations + s.Evaluations/2)
 	return f.heaviest()
 }
 
@@ -123,7 +124,7 @@ func (f *modeFinder) optimise(start []float64) {
 	}
 }
 
-// hessian returns the lower triangle of the negative Hessian at an optimum, by central differences of the gradient.
+// hessian returns the lower triangle of the negative Hessian at a point, by central differences of the gradient.
 // Each step is a fixed fraction of the conditional standard deviation, which it finds iteratively.
 func (f *modeFinder) hessian(at Optimum) []float64 {
 	dim, share := len(at.Position), 0.01
@@ -175,13 +176,19 @@ func (f *modeFinder) probe(m bundle.Mode) float64 {
 	return best + margin
 }
 
-// heaviest returns the non-negligible modes, by decreasing Laplace mass.
+// heaviest returns the first maxModes of ranked.
 func (f *modeFinder) heaviest() []bundle.Mode {
+	modes := f.ranked()
+	return modes[:min(len(modes), maxModes)]
+}
+
+// ranked returns the non-negligible modes, by decreasing Laplace mass.
+func (f *modeFinder) ranked() []bundle.Mode {
 	// Round the masses, so that the last bits of math.Log do not decide the order of symmetric modes.
 	rank := func(m bundle.Mode) float64 { return math.Round(laplaceMass(m) * 64) }
 	modes := slices.Clone(f.modes)
 	slices.SortStableFunc(modes, func(a, b bundle.Mode) int { return cmp.Compare(rank(b), rank(a)) })
-	n := min(len(modes), maxModes)
+	n := len(modes)
 	for n > 1 && laplaceMass(modes[n-1]) < laplaceMass(modes[0])-negligible {
 		n--
 	}

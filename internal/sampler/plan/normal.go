@@ -44,9 +44,9 @@ func fitNormal(points [][]float64, dense bool) (normal, bool) {
 // fitTrimmed is a dense fitNormal that iteratively drops outliers. With heavy tails a few points would dominate the
 // covariance, and most of the posterior would lie in a tiny part of the proposal.
 func fitTrimmed(points [][]float64) (normal, bool) {
-	const rounds, beyond = 8, 3 // a normal draw lies at distance √D ± 0.7
+	const rounds = 8
 	q, ok := fitNormal(points, true)
-	limit := math.Pow(math.Sqrt(float64(len(q.mean)))+beyond, 2)
+	limit := outlierDistance(len(q.mean))
 	for i := 0; ok && i < rounds; i++ {
 		kept := slices.DeleteFunc(slices.Clone(points), func(x []float64) bool { return q.squaredDistance(x) > limit })
 		if len(kept) == len(points) {
@@ -58,8 +58,20 @@ func fitTrimmed(points [][]float64) (normal, bool) {
 	return q, ok
 }
 
+// outlierDistance returns a squared Mahalanobis distance that normal draws hardly ever exceed.
+func outlierDistance(dim int) float64 {
+	const beyond = 3 // a normal draw lies at distance √D ± 0.7
+	return math.Pow(math.Sqrt(float64(dim))+beyond, 2)
+}
+
 // squaredDistance returns the squared Mahalanobis distance of x from the mean.
 func (q normal) squaredDistance(x []float64) float64 {
+	z := q.whiten(x)
+	return lanes.Dot(z, z)
+}
+
+// whiten is the inverse of transform.
+func (q normal) whiten(x []float64) []float64 {
 	dim, z := len(x), make([]float64, len(x))
 	for i := range x {
 		row, off := q.factor[i*dim:i*dim+i+1], x[i]-q.mean[i]
@@ -71,7 +83,7 @@ func (q normal) squaredDistance(x []float64) float64 {
 			z[j] += float64(l * off)
 		}
 	}
-	return lanes.Dot(z, z)
+	return z
 }
 
 // transform maps standard normal numbers to a draw.

@@ -8,17 +8,10 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
-)
-
-const (
-	// The error of bridge sampling is a first-order one. It levels off near 1 however little the proposal overlaps the
-	// posterior, and is not trusted beyond maxBridgeError.
-	maxBridgeError = 0.2
-	// A mode has the wrong weight if its share of the draws is off by leastModeGap, and by modeGapErrors standard errors:
-	// there may be 32 modes to compare.
-	minModeGap, modeGapErrors = 0.01, 4
 )
 
 // logEvidence formats the log evidence. The error is no smaller than the last digit.
@@ -33,7 +26,7 @@ func evidenceWarnings(s *results.Summary) []message.Warning {
 	if t == nil || math.IsNaN(t.LogEvidence) {
 		return nil
 	}
-	all := []message.Warning{warn(message.Tempering, modeWeightWarning(s.Style, t))}
+	all := []message.Warning{warn(message.Tempering, modeWeightWarning(s))}
 	if s.Transient { // tables of many data sets have no evidence
 		return all
 	}
@@ -44,20 +37,42 @@ func evidenceWarnings(s *results.Summary) []message.Warning {
 }
 
 // modeWeightWarning names the mode that the draws under-represent most.
-func modeWeightWarning(style message.Style, t *results.Tempering) string {
-	if !t.Bridged() {
+func modeWeightWarning(s *results.Summary) string {
+	if !s.Tempering.Bridged() {
 		return ""
 	}
-	wrong := slices.DeleteFunc(slices.Clone(t.Bridge.Modes), func(m store.ModeMass) bool {
-		return !(math.Abs(float64(m.Mass-m.Draws)) > max(minModeGap, modeGapErrors*float64(m.Error)))
-	})
+	wrong := results.Misweighted(s.Tempering.Bridge.Modes)
 	if len(wrong) == 0 {
 		return ""
 	}
 	m := slices.MaxFunc(wrong, func(a, b store.ModeMass) int { return cmp.Compare(a.Mass-a.Draws, b.Mass-b.Draws) })
-	return style.Sprintf("The mode near %s has %.0f %% of the posterior mass but %.0f %% of the draws, so means and intervals are biased "+
-		"(the log evidence does include its mass). Chains jump only between the modes found by the initial search: "+
-		"run again without --transport or --each, or with a longer --warmup.", m.Near, 100*m.Mass, 100*m.Draws)
+	return fmt.Sprintf("The mode near %s has %s of the posterior mass but %s of the draws, so means and intervals are biased "+
+		"(the log evidence does include its mass). %s.", m.Near, sharePercent(m.Mass), sharePercent(m.Draws), modeWeightRemedy(s))
+}
+
+// sharePercent formats a share without rounding it to none or all.
+func sharePercent(share store.Float) string {
+	switch {
+	case share > 0 && share < 0.01:
+		return "under 1 %"
+	case share > 0.99 && share < 1:
+		return "over 99 %"
+	}
+	return fmt.Sprintf("%.0f %%", 100*share)
+}
+
+// modeWeightRemedy says why jumps did not correct the weights of the modes, and what to do.
+func modeWeightRemedy(s *results.Summary) string {
+	transported := func(f store.Input) bool { return f.Name == store.TransportFile && f.Role != plan.MapRole }
+	switch {
+	case slices.ContainsFunc(s.Run.Files, transported):
+		return s.Style.Sprintf("Chains don't jump between modes under a transport: run again without --transport")
+	case s.Transient:
+		return "Chains don't jump between modes when many data sets are fitted at once: fit this one on its own"
+	case settings.TraitsOf(s.Run.Settings.Kernel).Tempering == settings.SequentialTempering:
+		return s.Style.Sprintf("Run again with a longer --warmup, which extends the search for modes, and a larger --population")
+	}
+	return s.Style.Sprintf("Run again with a longer --warmup, which extends the search for modes, and more --replicas")
 }
 
 // unreliableEvidence says why the log evidence may be further off than its error.
@@ -79,11 +94,13 @@ func unreliableEvidence(s *results.Summary) string {
 	case t.Bridge.Inconsistent:
 		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss part of the " +
 			"posterior, such as the neck of a funnel, and the log evidence is biased. Non-centre hierarchical parameters, or compare tempering with smc."
-	case !(t.Error <= maxBridgeError):
+	case !(t.Error <= plan.MaxBridgeError):
 		return s.Style.Sprintf("The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
 			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.")
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):
 		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
+	case s.TailCheck() != nil && s.TailCheck().MissedMass > 0:
+		return "The log evidence is too low, because it leaves out the mass that the draws miss in the tails."
 	}
 	return ""
 }
