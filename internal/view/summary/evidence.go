@@ -38,7 +38,7 @@ func evidenceWarnings(s *results.Summary) []message.Warning {
 
 // modeWeightWarning names the mode that the draws under-represent most.
 func modeWeightWarning(s *results.Summary) string {
-	if !s.Tempering.Bridged() {
+	if s.Tempering == nil || !s.Tempering.Bridged() {
 		return ""
 	}
 	wrong := results.Misweighted(s.Tempering.Bridge.Modes)
@@ -99,8 +99,8 @@ func unreliableEvidence(s *results.Summary) string {
 			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.")
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):
 		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
-	case s.TailCheck() != nil && s.TailCheck().MissedMass > 0:
-		return "The log evidence is too low, because it leaves out the mass that the draws miss in the tails."
+	case tailWarning(s) != "":
+		return "The log evidence may be too low, because the draws miss mass in the tails."
 	}
 	return ""
 }

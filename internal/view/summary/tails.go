@@ -7,10 +7,10 @@ import (
 	"github.com/drey-sampler/drey/internal/settings"
 )
 
-// tailWarning reports posterior mass beyond the range of the draws; "" where none was found.
+// tailWarning reports posterior mass beyond the range of the draws; "" where none was found, or a mode explains it.
 func tailWarning(s *results.Summary) string {
 	check := s.TailCheck()
-	if check == nil || !(check.MissedMass > 0) {
+	if check == nil || !(check.MissedMass > 0) || modeWeightWarning(s) != "" {
 		return ""
 	}
 	where := "far out in several parameters at once"
