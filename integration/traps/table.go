@@ -15,27 +15,22 @@ const worstTargets = 4
 // table returns the rows in Markdown, followed by the two tables of docs/benchmarks.md.
 func table(rows []row) string {
 	var b strings.Builder
-	b.WriteString(benchtable.Header("target", "kind", "default: right", "wrong, warned", "wrong, silent", "all warned",
-		"conservative: right", "wrong, warned", "wrong, silent", "all warned"))
+	b.WriteString(benchtable.Header("target", "kind", "default: right", "wrong, warned", "wrong, silent", "all warned", "with a map",
+		"NUTS: right", "wrong, warned", "wrong, silent", "all warned"))
 	for _, r := range rows {
-		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", r.name, r.kind, r.byDefault, r.conservative)
+		fmt.Fprintf(&b, "| %s | %s | %s | %d | %s |\n", r.name, r.kind, r.byDefault, r.byDefault.mapped, r.baseline)
 	}
 	return b.String() + benchtable.Mark("traps", kindTable(rows)) + benchtable.Mark("traps-worst", worstTable(rows))
 }
 
-// kindTable has the sums for each kind of target, and the false alarms.
+// kindTable has the sums for each kind of target.
 func kindTable(rows []row) string {
-	text, alarms := benchtable.Header("kind of target", "runs", "default: right", "wrong, warned", "wrong, silent",
-		"conservative: right", "wrong, warned", "wrong, silent"), ""
+	text := benchtable.Header("kind of target", "default: runs", "with a map", "right", "wrong, warned", "wrong, silent", "all warned",
+		"NUTS: right", "wrong, warned", "wrong, silent", "all warned")
 	for _, r := range totals(rows) {
-		d, c := r.byDefault, r.conservative
-		text += fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d | %d |\n",
-			r.kind, d.runs(), d.right, d.wrongWarned, d.wrongSilent, c.right, c.wrongWarned, c.wrongSilent)
-		if r.kind == healthy {
-			alarms = fmt.Sprintf("\nRuns of healthy targets with a warning: %d by default, %d with conservative settings.\n", d.warned, c.warned)
-		}
+		text += fmt.Sprintf("| %s | %d | %d | %s | %s |\n", r.kind, r.byDefault.runs(), r.byDefault.mapped, r.byDefault, r.baseline)
 	}
-	return text + alarms
+	return text
 }
 
 // worstTable has the targets on which the default settings are most often silently wrong.
@@ -43,9 +38,9 @@ func worstTable(rows []row) string {
 	sorted := slices.SortedStableFunc(slices.Values(rows), func(a, b row) int {
 		return cmp.Compare(b.byDefault.wrongSilent, a.byDefault.wrongSilent)
 	})
-	text := benchtable.Header("target", "runs", "silently wrong: default", "conservative")
+	text := benchtable.Header("target", "runs", "silently wrong: default", "NUTS")
 	for _, r := range sorted[:min(worstTargets, len(sorted))] {
-		text += fmt.Sprintf("| `%s` | %d | %d | %d |\n", r.name, r.byDefault.runs(), r.byDefault.wrongSilent, r.conservative.wrongSilent)
+		text += fmt.Sprintf("| `%s` | %d | %d | %d |\n", r.name, r.byDefault.runs(), r.byDefault.wrongSilent, r.baseline.wrongSilent)
 	}
 	return text
 }

@@ -13,6 +13,7 @@ import (
 type tally struct {
 	right, wrongWarned, wrongSilent int
 	warned                          int // right or wrong
+	mapped                          int // runs that took a transport map
 }
 
 func (t *tally) add(v verdict) {
@@ -28,22 +29,28 @@ func (t *tally) add(v verdict) {
 	if warned {
 		t.warned++
 	}
+	if v.mapped {
+		t.mapped++
+	}
 }
 
 func (t tally) plus(u tally) tally {
-	return tally{t.right + u.right, t.wrongWarned + u.wrongWarned, t.wrongSilent + u.wrongSilent, t.warned + u.warned}
+	return tally{t.right + u.right, t.wrongWarned + u.wrongWarned, t.wrongSilent + u.wrongSilent, t.warned + u.warned, t.mapped + u.mapped}
 }
 
 func (t tally) runs() int { return t.right + t.wrongWarned + t.wrongSilent }
 
 func (t tally) String() string {
+	if t.runs() == 0 {
+		return "– | – | – | –"
+	}
 	return fmt.Sprintf("%d | %d | %d | %d", t.right, t.wrongWarned, t.wrongSilent, t.warned)
 }
 
 // row is the outcome of a target, or the sum over several.
 type row struct {
 	target
-	byDefault, conservative tally
+	byDefault, baseline tally // the baseline has no runs if it was skipped
 }
 
 // totals returns a row for each kind of target.
@@ -53,35 +60,40 @@ func totals(rows []row) (out []row) {
 		if i < 0 {
 			i, out = len(out), append(out, row{target: target{name: "all", kind: r.kind}})
 		}
-		out[i].byDefault, out[i].conservative = out[i].byDefault.plus(r.byDefault), out[i].conservative.plus(r.conservative)
+		out[i].byDefault, out[i].baseline = out[i].byDefault.plus(r.byDefault), out[i].baseline.plus(r.baseline)
 	}
 	return out
 }
 
 const (
-	// chance is the p-value below which more silent errors are no accident: with 20 seeds, 7 against none. Only the
-	// few targets with any silent errors can reach it by accident.
+	// chance is the p-value below which more silent errors are no accident: 7 of 20 or 6 of 12 against none. Only
+	// the few targets with any silent errors can reach it by accident.
 	chance = 0.01
-	// mostFalseAlarms is the share of all runs of healthy targets that may have a warning.
+	// mostFalseAlarms is the share of the runs of each healthy kind of target that may have a warning.
 	mostFalseAlarms = 0.05
 )
 
 // check returns the requirements that the rows fail. The sums of each kind are tested too: they show a small excess
-// that is spread over many targets.
+// that is spread over many targets. A baseline that was skipped counts as never silently wrong.
 func check(rows []row) error {
 	var failed []error
 	sums := totals(rows)
 	for _, r := range slices.Concat(rows, sums) {
-		a, b, n := r.byDefault.wrongSilent, r.conservative.wrongSilent, r.byDefault.runs()
+		a, b, n := r.byDefault.wrongSilent, r.baseline.wrongSilent, r.byDefault.runs()
 		if p := fisher(a, b, n); p < chance {
-			failed = append(failed, fmt.Errorf("%s (%s): silently wrong in %d of %d runs by default, in %d with conservative settings (p = %.2g)",
+			failed = append(failed, fmt.Errorf("%s (%s): silently wrong in %d of %d runs by default, in %d with plain NUTS (p = %.2g)",
 				r.name, r.kind, a, n, b, p))
 		}
 	}
+	for _, r := range rows {
+		if t := r.byDefault; r.alwaysRight && t.right < t.runs() {
+			failed = append(failed, fmt.Errorf("%s: right in only %d of %d runs", r.name, t.right, t.runs()))
+		}
+	}
 	for _, r := range sums {
-		if t := r.byDefault; r.kind == healthy && float64(t.warned) > mostFalseAlarms*float64(t.runs()) {
-			failed = append(failed, fmt.Errorf("healthy targets have a warning in %d of %d runs, more than %g %%",
-				t.warned, t.runs(), 100*mostFalseAlarms))
+		if t := r.byDefault; r.kind.isHealthy() && float64(t.warned) > mostFalseAlarms*float64(t.runs()) {
+			failed = append(failed, fmt.Errorf("all (%s): a warning in %d of %d runs, more than %g %%",
+				r.kind, t.warned, t.runs(), 100*mostFalseAlarms))
 		}
 	}
 	return errors.Join(failed...)

@@ -17,7 +17,18 @@ const (
 	spiked  kind = "spike"
 	wall    kind = "wall"
 	tail    kind = "tail"
+
+	// The targets of these kinds are simulated.
+	localMode    kind = "local mode"
+	globalMode   kind = "global mode"
+	symmetry     kind = "symmetry"
+	scaleMode    kind = "mode of a scale"
+	healthyLarge kind = "healthy, large"
+	smooth       kind = "healthy smooth"
 )
+
+// isHealthy reports whether a warning is a false alarm.
+func (k kind) isHealthy() bool { return k == healthy || k == healthyLarge || k == smooth }
 
 // target is a posterior with exact answers.
 type target struct {
@@ -25,6 +36,10 @@ type target struct {
 	kind   kind
 	model  func() (*model.Model, error)
 	truths func() []truth
+	// simulate replaces model and truths in a target that has new data for each seed.
+	simulate simulator
+	// alwaysRight says that a warning is not enough: every default run must be right, and close to the truths.
+	alwaysRight bool
 }
 
 func ofKind(k kind, targets ...target) []target {
@@ -34,10 +49,11 @@ func ofKind(k kind, targets ...target) []target {
 	return targets
 }
 
-// allTargets returns the targets built here, then those of package exact.
+// allTargets returns the targets with fixed data, then the simulated ones.
 func allTargets() ([]target, error) {
 	known, err := exactTargets()
-	return slices.Concat(necks(), spikes(), walls(), tails(), healthyTargets(), known), err
+	return slices.Concat(necks(), spikes(), walls(), tails(), healthyTargets(), known,
+		localModes(), globalModes(), symmetricModes(), scaleModes(), multilevelTargets(), fieldTargets(), smooths()), err
 }
 
 // hiddenNeckData make tau look well identified: its density dips before the neck, which holds 2 % of the mass.

@@ -26,7 +26,7 @@ func TestQuickTraps(t *testing.T) {
 
 func TestEnoughTargets(t *testing.T) {
 	targets, err := allTargets()
-	traps := len(slices.DeleteFunc(slices.Clone(targets), func(x target) bool { return x.kind == healthy }))
+	traps := len(slices.DeleteFunc(slices.Clone(targets), func(x target) bool { return x.kind.isHealthy() }))
 	if err != nil || len(targets) < 60 || 3*traps < len(targets) {
 		t.Errorf("%d targets, %d traps, %v", len(targets), traps, err)
 	}
@@ -63,7 +63,7 @@ func TestCheck(t *testing.T) {
 		{row{target{kind: healthy}, tally{right: 20, warned: 1}, silent(0)}, false},
 	} {
 		if err := check([]row{c.row}); (err != nil) != c.fails {
-			t.Errorf("%v against %v: %v", c.row.byDefault, c.row.conservative, err)
+			t.Errorf("%v against %v: %v", c.row.byDefault, c.row.baseline, err)
 		}
 	}
 }

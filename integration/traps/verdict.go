@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/integration/exact"
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -25,15 +26,20 @@ var probabilities = []float64{0.01, 0.025, 0.05, 0.25, 0.5, 0.75, 0.95, 0.975, 0
 // quantileTruths returns, for each quantile of a site's first element, the probability of lying below it.
 func quantileTruths(site string, quantiles []float64) (out []truth) {
 	for i, q := range quantiles {
-		below := sampling.Quantity{Name: fmt.Sprintf("%s < %.4g", site, q), Site: site, Of: func(x float64) float64 {
-			if x < q {
-				return 1
-			}
-			return 0
-		}}
-		out = append(out, truth{exact.Truth{Quantity: below, Mean: probabilities[i]}, true})
+		quantity := sampling.Quantity{Name: fmt.Sprintf("%s < %.4g", site, q), Site: site, Of: below(q)}
+		out = append(out, truth{exact.Truth{Quantity: quantity, Mean: probabilities[i]}, true})
 	}
 	return out
+}
+
+// below returns the indicator of lying below q.
+func below(q float64) func(float64) float64 {
+	return func(x float64) float64 {
+		if x < q {
+			return 1
+		}
+		return 0
+	}
 }
 
 // figuresUsed is how many elements of a case of package exact are checked: each costs several ESS estimates a run.
@@ -53,11 +59,15 @@ func figureTruths(c exact.Case) (out []truth) {
 }
 
 // wrongFrom is the error, in Monte Carlo standard errors, from which a run is wrong. By chance one estimate in 16,000
-// is that far off, and a run has at most 15.
+// is that far off, and a run has at most 18.
 const wrongFrom = 4.0
 
-// standardError returns how many Monte Carlo standard errors the draws of an element are from the truth.
-func (t truth) standardError(draws [][]float64) float64 {
+// farFrom is the error of a probability from which a run is not close, however large its Monte Carlo error. One chain of
+// four in another mode is off by 0.25, and a run with an ESS of 400 by at most 0.025 on average.
+const farFrom = 0.15
+
+// estimate returns the estimate from the draws of an element, and how many Monte Carlo standard errors it is from the truth.
+func (t truth) estimate(draws [][]float64) (_, standardErrors float64) {
 	values, n, mean := make([][]float64, len(draws)), float64(len(draws)*len(draws[0])), 0.0
 	for c, chain := range draws {
 		values[c] = slices.Clone(chain)
@@ -70,7 +80,7 @@ func (t truth) standardError(draws [][]float64) float64 {
 	}
 	mean /= n
 	if !t.probability {
-		return math.Abs(mean-t.Mean) / diag.MCSEMean(values)
+		return mean, math.Abs(mean-t.Mean) / diag.MCSEMean(values)
 	}
 	// The likelihood ratio statistic of a binomial proportion, which unlike the Wald statistic holds for a region
 	// without any draw. The indicator of such a region has no ESS: the tail ESS stands in for it.
@@ -84,13 +94,16 @@ func (t truth) standardError(draws [][]float64) float64 {
 		}
 		return got * math.Log(got/want)
 	}
-	return math.Sqrt(2 * ess * max(0, term(mean, t.Mean)+term(1-mean, 1-t.Mean)))
+	return mean, math.Sqrt(2 * ess * max(0, term(mean, t.Mean)+term(1-mean, 1-t.Mean)))
 }
 
 // verdict is the outcome of one run.
 type verdict struct {
 	wrong    bool
+	far      bool // a probability is off by farFrom
+	mapped   bool // the run took a transport map
 	warnings []string
+	worst    string // describes the estimate with the most standard errors
 }
 
 // judge compares a run with the truths, and collects the warnings that drey run prints below its summary.
@@ -102,7 +115,8 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 	if err := summary.Explain(s, d, func() summary.Data { return summary.Data{} }); err != nil {
 		return v, err
 	}
-	v.warnings = summary.Advice(s)
+	v.warnings, v.mapped = summary.Advice(s), plan.HasMap(d.Run())
+	most := 0.0
 	for _, t := range truths {
 		site, err := d.Site(t.Site, store.Sampling)
 		if err != nil {
@@ -112,7 +126,11 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 		if err != nil {
 			return v, err
 		}
-		v.wrong = v.wrong || !(t.standardError(draws) < wrongFrom)
+		got, off := t.estimate(draws)
+		v.wrong, v.far = v.wrong || !(off < wrongFrom), v.far || t.probability && math.Abs(got-t.Mean) >= farFrom
+		if !(off <= most) {
+			most, v.worst = off, fmt.Sprintf("%s: %.3g for %.3g, %.1f standard errors", t.Name, got, t.Mean, off)
+		}
 	}
 	return v, nil
 }

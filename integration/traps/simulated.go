@@ -1,0 +1,128 @@
+package main
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"gonum.org/v1/gonum/stat"
+
+	"github.com/drey-sampler/drey/integration/exact"
+	"github.com/drey-sampler/drey/integration/internal/sampling"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// This file has what the simulated targets share. Each has a new data set for every seed, and all but the smooths are
+// large enough for the default to try a transport map.
+
+// problem is a model with one data set.
+type problem struct {
+	stan, formula string // one of them is set
+	data          model.Data
+	truths        func() []truth // nil if only warnings are checked
+}
+
+// simulator returns a problem with new data.
+type simulator func(r *rand.Rand) problem
+
+func simulated(name string, s simulator) target { return target{name: name, simulate: s} }
+
+// problem returns a simulated target's data set for a seed.
+func (t target) problem(seed uint64) problem {
+	return t.simulate(rand.New(rand.NewPCG(seed, rng.SiteHash(t.name))))
+}
+
+// bind returns the model as drey run reads it. funnel is plan.Config.Funnel.
+func (p problem) bind() (m plan.Model, funnel bool, err error) {
+	if p.formula != "" {
+		f, err := formula.Read(p.formula)
+		if err != nil {
+			return m, false, err
+		}
+		m.Model, err = f.New(model.F64, f.Name(), p.data)
+		return m, f.TargetAccept() != 0, err
+	}
+	program, err := stan.Read(p.stan, nil)
+	if err != nil {
+		return m, false, err
+	}
+	m.Model, m.Debugger, err = program.New(model.F64, "model", p.data)
+	return m, false, err
+}
+
+// stanProblem puts a data block before a program. It declares the data, which are vectors and arrays of integers.
+func stanProblem(program string, data model.Data, truths func() []truth) problem {
+	var declared []string
+	for name, value := range data {
+		switch x := value.(type) {
+		case []float64:
+			declared = append(declared, fmt.Sprintf("vector[%d] %s;", len(x), name))
+		case []int:
+			declared = append(declared, fmt.Sprintf("array[%d] int %s;", len(x), name))
+		}
+	}
+	slices.Sort(declared)
+	return problem{stan: "data { " + strings.Join(declared, " ") + " }\n" + program, data: data, truths: truths}
+}
+
+// symmetric returns the truth of a site whose first element is as likely to be negative as positive.
+func symmetric(site string) func() []truth {
+	negative := sampling.Quantity{Name: site + " < 0", Site: site, Of: below(0)}
+	return func() []truth { return []truth{{Truth: exact.Truth{Quantity: negative, Mean: 0.5}, probability: true}} }
+}
+
+// generate returns f(0), …, f(n-1).
+func generate[T any](n int, f func(i int) T) []T {
+	out := make([]T, n)
+	for i := range out {
+		out[i] = f(i)
+	}
+	return out
+}
+
+// normals returns n normal variates with mean zero.
+func normals(r *rand.Rand, n int, sd float64) []float64 {
+	return generate(n, func(int) float64 { return sd * r.NormFloat64() })
+}
+
+// student4 returns a variate of Student's t distribution with 4 degrees of freedom.
+func student4(r *rand.Rand) float64 {
+	return r.NormFloat64() / math.Sqrt((r.ExpFloat64()+r.ExpFloat64())/2)
+}
+
+// blocks returns the group, from 1, of each row of consecutive groups of one size.
+func blocks(groups, size int) []int {
+	return generate(groups*size, func(i int) int { return i/size + 1 })
+}
+
+// cycles returns the position, from 1, of each of those rows within its group.
+func cycles(groups, size int) []int {
+	return generate(groups*size, func(i int) int { return i%size + 1 })
+}
+
+// levels returns groups as the levels of a factor, which sort in the same order.
+func levels(group []int) []string {
+	return generate(len(group), func(i int) string { return fmt.Sprintf("g%03d", group[i]) })
+}
+
+// withEffects returns noise plus a normal effect for each group.
+func withEffects(r *rand.Rand, noise []float64, group []int, sd float64) []float64 {
+	u := normals(r, slices.Max(group), sd)
+	return generate(len(group), func(i int) float64 { return noise[i] + u[group[i]-1] })
+}
+
+// defaultScalePrior is a formula's prior for sigma and for the scale of a latent series.
+func defaultScalePrior(y []float64) scalePrior {
+	s := stat.PopStdDev(y, nil)
+	return scalePrior{logDensity: func(u float64) float64 { return u + logStudent(math.Exp(u)/s, 4) }}
+}
+
+// slowBranch is a Stan statement about a vector b that is never run. It raises the static bound on a gradient's time
+// above the threshold for a map, and spares the suite the minutes that a gradient which is really slow would take.
+const slowBranch = "if (b[1] > 1e100) { real s = 0; for (i in 1:20000) s = sin(s + b[2]); target += s; }"
