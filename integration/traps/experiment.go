@@ -65,8 +65,8 @@ func (e experiment) compare(ctx context.Context, t target) (r row, err error) {
 		last := time.Now()
 		return func(v verdict) {
 			v.wrong = v.wrong || t.alwaysRight && v.far
-			fmt.Fprintf(e.log, "%s, %s, seed %d: %.1f s, map %t, wrong %t (%s) %s\n", t.name, settings, seeds[sum.runs()],
-				time.Since(last).Seconds(), v.mapped, v.wrong, v.worst, strings.Join(v.warnings, " "))
+			fmt.Fprintf(e.log, "%s, %s, seed %d: %.1f s, wrong %t (%s); %s; %s\n", t.name, settings, seeds[sum.runs()],
+				time.Since(last).Seconds(), v.wrong, v.worst, v.kernel, strings.Join(v.warnings, " "))
 			sum.add(v)
 			last = time.Now()
 		}

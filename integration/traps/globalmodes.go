@@ -9,6 +9,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 
+	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -69,9 +70,12 @@ func slowScepticalPrior(r *rand.Rand) problem {
 	}
 	y := normals(r, 12, 1)
 	y[0] = withWeight(0.85, 0.4, 0.9, func(y float64) float64 { return posterior(y).logOdds(0.125) })
-	return stanProblem(`parameters { vector[12] b; }
-		model { b[1] ~ student_t(4, 0, 0.002); b[2:12] ~ std_normal(); y ~ normal(b, 0.1); `+slowBranch+` }`,
-		model.Data{"y": y}, func() []truth { return posterior(y[0]).truths("b") })
+	return problem{function: func(c *model.Context, _ struct{}) {
+		b, others := c.Sample("b", dist.StudentT(4, 0, 0.002)), c.Plate("means", len(y)-1)
+		c.Observe("first", dist.Normal(b, 0.1), y[0])
+		others.Observe("y", dist.Normal(others.Sample("others", dist.Normal(0, 1)), 0.1), y[1:])
+		seemSlow(c, b)
+	}, truths: func() []truth { return posterior(y[0]).truths("b") }}
 }
 
 // rhythm has a sinusoid of unknown frequency in 200 subjects, each measured three times. The likelihood has a local

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"gonum.org/v1/gonum/stat"
+
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -37,17 +39,28 @@ func flatten(rows [][]float64) (y []float64, group []int) {
 	return y, group
 }
 
-// mirroredSubjects has a first subject whose rows form two clusters. Every other subject has a mirror image, so the
-// posterior is symmetric.
+// asymmetry is the centre of mirrored data. At 0 a search could stay at the saddle between the modes, as it would not
+// with real data.
+const asymmetry = 0.05
+
+// nearlySymmetric returns the truth of an effect whose likelihood has equal modes at asymmetry ± distance, and whose
+// prior is normal with mean zero. Its odds differ from 1 by about 20 %, so that an error of a few percent in the
+// distance or the variance changes the probability by about 0.001, an eighth of a Monte Carlo standard error.
+func nearlySymmetric(site string, distance, variance float64) func() []truth {
+	return negative(site, 1/(1+math.Exp(-2*asymmetry*distance/variance)))
+}
+
+// mirroredSubjects has a first subject whose rows form two clusters. Every other subject has a mirror image.
 func mirroredSubjects(r *rand.Rand) problem {
-	rows := [][]float64{{-2.1, -2, -1.9, 1.9, 2, 2.1}}
+	rows := [][]float64{shifted([]float64{-2.1, -2, -1.9, 1.9, 2, 2.1}, asymmetry)}
 	for _, row := range subjects(r, 110) {
 		rows = append(rows, row, generate(len(row), func(i int) float64 { return -row[i] }))
 	}
 	y, group := flatten(rows)
+	variance := stat.Variance(groupMeans(y, group), nil)
 	return problem{
 		formula: "y ~ 1 + (1 | subject); family student",
-		data:    model.Data{"y": y, "subject": levels(group)}, truths: symmetric("r_subject"),
+		data:    model.Data{"y": y, "subject": levels(group)}, truths: nearlySymmetric("r_subject", 2, variance),
 	}
 }
 
@@ -70,19 +83,19 @@ func studentEffects(first ...float64) simulator {
 }
 
 // mirroredQuadratic is a quadratic regression on a noisy predictor, three of whose values are missing. The other rows
-// come in pairs with opposite predictors, so the posterior is symmetric.
+// come in pairs with opposite predictors.
 func mirroredQuadratic(r *rand.Rand) problem {
 	response := func(x float64) float64 { return 1 + x*x + 0.3*r.NormFloat64() }
 	y, w := []float64{response(1.5), response(-1.3), response(1.6)}, []float64{}
 	for _, x := range normals(r, 120, 1) {
 		measured, outcome := x+0.1*r.NormFloat64(), response(x)
-		y, w = append(y, outcome, outcome), append(w, measured, -measured)
+		y, w = append(y, outcome, outcome), append(w, asymmetry+measured, asymmetry-measured)
 	}
 	return stanProblem(`parameters { real a; real b; real c; real<lower=0> sigma; vector[243] x; }
 		model {
 			a ~ normal(0, 5); b ~ normal(0, 5); c ~ normal(0, 5); sigma ~ normal(0, 1); x ~ std_normal();
 			w ~ normal(x[4:243], 0.1); y ~ normal(a + b * x + c * square(x), sigma);
-		}`, model.Data{"y": y, "w": w}, symmetric("x"))
+		}`, model.Data{"y": y, "w": w}, nearlySymmetric("x", math.Sqrt(y[0]-1), 1))
 }
 
 // shiftedQuadratic has known coefficients and one missing predictor. The predictors' mean of 0.6 leaves about 10 % to

@@ -3,11 +3,13 @@ package main
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -167,15 +169,17 @@ func factorModel(r *rand.Rand) problem {
 		}`, model.Data{"y": y, "f": blocks(3, 4)}, nil)
 }
 
-// slowMeans has 12 means and a common scale, and no local parameters.
+// slowMeans has 12 means with 10 observations each and a common scale, and no local parameters.
 func slowMeans(r *rand.Rand) problem {
-	group := blocks(12, 10)
+	group := cycles(10, 12)
 	y := withEffects(r, normals(r, len(group), 1), group, 1)
 	means := between(y, group, [3]float64{1})
 	means.fixed = 10 * 2 * 2
 	overall := grandMean(y, 0, 2/math.Sqrt(12), means.weights)
 	posterior := scales{[]string{"sigma"}, []scalePrior{halfNormal(2)}, strata(means, overall, residual(y, means.weights, means))}
-	return stanProblem(`parameters { vector[12] b; real<lower=0> sigma; }
-		model { b ~ normal(0, 2); sigma ~ normal(0, 2); y ~ normal(b[g], sigma); `+slowBranch+` }`,
-		model.Data{"y": y, "g": group}, posterior.truths)
+	return problem{function: func(c *model.Context, _ struct{}) {
+		b, sigma := c.Plate("means", 12).Sample("b", dist.Normal(0, 2)), c.Sample("sigma", dist.HalfNormal(2))
+		c.Observe("y", dist.ToEvent(dist.Expand(dist.Normal(b, sigma), 10, 12), 2), slices.Collect(slices.Chunk(y, 12)))
+		seemSlow(c, sigma)
+	}, truths: posterior.truths}
 }

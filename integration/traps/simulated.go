@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // This file has what the simulated targets share. Each has a new data set for every seed, and all but the smooths are
@@ -23,7 +24,8 @@ import (
 
 // problem is a model with one data set.
 type problem struct {
-	stan, formula string // one of them is set
+	stan, formula string // the model is one of these, or function
+	function      func(c *model.Context, noData struct{})
 	data          model.Data
 	truths        func() []truth // nil if only warnings are checked
 }
@@ -40,6 +42,10 @@ func (t target) problem(seed uint64) problem {
 
 // bind returns the model as drey run reads it. funnel is plan.Config.Funnel.
 func (p problem) bind() (m plan.Model, funnel bool, err error) {
+	if p.function != nil {
+		m.Model, err = model.New("model", tensor.F64, p.function, nil)
+		return m, false, err
+	}
 	if p.formula != "" {
 		f, err := formula.Read(p.formula)
 		if err != nil {
@@ -71,11 +77,14 @@ func stanProblem(program string, data model.Data, truths func() []truth) problem
 	return problem{stan: "data { " + strings.Join(declared, " ") + " }\n" + program, data: data, truths: truths}
 }
 
-// symmetric returns the truth of a site whose first element is as likely to be negative as positive.
-func symmetric(site string) func() []truth {
-	negative := sampling.Quantity{Name: site + " < 0", Site: site, Of: below(0)}
-	return func() []truth { return []truth{{Truth: exact.Truth{Quantity: negative, Mean: 0.5}, probability: true}} }
+// negative returns the truth that a site's first element is negative with the probability p.
+func negative(site string, p float64) func() []truth {
+	quantity := sampling.Quantity{Name: site + " < 0", Site: site, Of: below(0)}
+	return func() []truth { return []truth{{exact.Truth{Quantity: quantity, Mean: p}, true}} }
 }
+
+// symmetric returns the truth of a site whose first element is as likely to be negative as positive.
+func symmetric(site string) func() []truth { return negative(site, 0.5) }
 
 // generate returns f(0), …, f(n-1).
 func generate[T any](n int, f func(i int) T) []T {
@@ -123,6 +132,10 @@ func defaultScalePrior(y []float64) scalePrior {
 	return scalePrior{logDensity: func(u float64) float64 { return u + logStudent(math.Exp(u)/s, 4) }}
 }
 
-// slowBranch is a Stan statement about a vector b that is never run. It raises the static bound on a gradient's time
-// above the threshold for a map, and spares the suite the minutes that a gradient which is really slow would take.
-const slowBranch = "if (b[1] > 1e100) { real s = 0; for (i in 1:20000) s = sin(s + b[2]); target += s; }"
+// seemSlow adds a branch that is never taken. It raises the static bound on a gradient's time above the threshold for a
+// map, and spares the suite the minutes that a gradient which is really slow would take.
+func seemSlow(c *model.Context, x tensor.Value) {
+	c.Factor("never", tensor.Cond(x.Gt(1e100), func() tensor.Value {
+		return tensor.Iota(tensor.F64, 0, 20_000).Mul(x).Sin().Sum()
+	}, func() tensor.Value { return x.Mul(0) }))
+}

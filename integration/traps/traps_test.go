@@ -61,6 +61,11 @@ func TestCheck(t *testing.T) {
 		{row{target{kind: neck}, silent(0), silent(20)}, false},
 		{row{target{kind: healthy}, tally{right: 20, warned: 2}, silent(0)}, true},
 		{row{target{kind: healthy}, tally{right: 20, warned: 1}, silent(0)}, false},
+		{row{target{kind: healthyLarge}, tally{right: 20, warned: 2}, tally{}}, true},
+		{row{target{kind: smooth}, tally{right: 20, warned: 2}, tally{}}, true},
+		{row{target{kind: localMode}, silent(7), tally{}}, true},
+		{row{target{kind: scaleMode, alwaysRight: true}, tally{right: 11, wrongWarned: 1}, tally{}}, true},
+		{row{target{kind: scaleMode, alwaysRight: true}, tally{right: 12}, tally{}}, false},
 	} {
 		if err := check([]row{c.row}); (err != nil) != c.fails {
 			t.Errorf("%v against %v: %v", c.row.byDefault, c.row.baseline, err)

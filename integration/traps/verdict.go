@@ -103,6 +103,7 @@ type verdict struct {
 	far      bool // a probability is off by farFrom
 	mapped   bool // the run took a transport map
 	warnings []string
+	kernel   string // why it was chosen, if a map was tried
 	worst    string // describes the estimate with the most standard errors
 }
 
@@ -115,7 +116,7 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 	if err := summary.Explain(s, d, func() summary.Data { return summary.Data{} }); err != nil {
 		return v, err
 	}
-	v.warnings, v.mapped = summary.Advice(s), plan.HasMap(d.Run())
+	v.warnings, v.mapped, v.kernel = summary.Advice(s), plan.HasMap(d.Run()), d.Run().Defaults["kernel"]
 	most := 0.0
 	for _, t := range truths {
 		site, err := d.Site(t.Site, store.Sampling)

@@ -12,11 +12,15 @@ import (
 
 // RunSeeds samples a model once for each seed, in memory and on the calling thread, and passes each run's draws to use.
 // The model is traced and compiled once. The draws and checks are those of Run with the same seed, for kernels such as
-// nuts whose plan does not depend on the seed and whose program has all rows.
+// nuts whose plan does not depend on the seed and whose program has all rows. A run with a transport map is an error:
+// it needs a plan for each seed, so call Run.
 func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) (err error) {
 	p, err := plan.New(cfg, m)
 	if err != nil {
 		return err
+	}
+	if len(p.Config.Map.Text) > 0 {
+		return errors.New("runs with a transport map can't share a plan")
 	}
 	run, err := p.Outline()
 	if err != nil {

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+func named(t *testing.T, name string) target {
+	t.Helper()
+	targets, err := matching("^" + name + "$")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return targets[0]
+}
+
+// TestQuickSimulated is the quick part of make traps for the simulated targets: one of each kind, with three data sets.
+// One run may fail, since four independent chains all start in one of two equal modes once in eight runs.
+func TestQuickSimulated(t *testing.T) {
+	for _, name := range []string{
+		"student-discordant-far", "sceptical-prior-slow-gradient", "sign-table-narrow", "rw2-seasonal", "intercepts-formula", "smooth-cyclic",
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, err := experiment{first: 101, count: 3, log: t.Output()}.compare(t.Context(), named(t, name))
+			switch runs := r.byDefault; {
+			case err != nil:
+				t.Fatal(err)
+			case runs.wrongSilent > 1, r.alwaysRight && runs.right < 3, r.kind.isHealthy() && runs.warned > 1,
+				r.kind == healthyLarge && (runs.mapped < 3 || runs.right < 3):
+				t.Errorf("%+v", runs)
+			}
+		})
+	}
+}
+
+func TestEnoughSimulatedTargets(t *testing.T) {
+	targets, err := allTargets()
+	large := slices.DeleteFunc(targets, func(x target) bool { return x.simulate == nil || x.kind == smooth })
+	multimodal := slices.DeleteFunc(slices.Clone(large), func(x target) bool { return x.kind.isHealthy() })
+	if err != nil || len(large) < 32 || 2*len(multimodal) < len(large) {
+		t.Errorf("%d large targets, %d multimodal, %v", len(large), len(multimodal), err)
+	}
+}
+
+// TestSimulatedRunIsWhole: the harness sees the kernel and the warnings of a run with a directory. The default takes a
+// map where the baseline doesn't, and such runs can't share a plan.
+func TestSimulatedRunIsWhole(t *testing.T) {
+	seed := uint64(101)
+	p := named(t, "intercepts-centred").problem(seed)
+	m, _, err := p.bind()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for mapped, cfg := range map[bool]plan.Config{true: plan.DefaultConfig(), false: plainNUTS()} {
+		cfg.Draws = 30 // too few, so that there is a warning
+		v, err := p.sample(t.Context(), cfg, seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cfg.Seed = &seed
+		_, s := sampled(t, target{model: func() (*model.Model, error) { return m.Model, nil }}, cfg)
+		if want := summary.Advice(s); v.mapped != mapped || len(want) == 0 || !slices.Equal(v.warnings, want) {
+			t.Errorf("the harness sees %+v, a run %q", v, want)
+		}
+	}
+	if local.RunSeeds(t.Context(), plan.DefaultConfig(), m, []uint64{seed}, func(results.Draws) error { return nil }) == nil {
+		t.Error("runs with a map shared a plan")
+	}
+}
