@@ -78,7 +78,7 @@ func (e experiment) compare(ctx context.Context, t target) (r row, err error) {
 	return r, err
 }
 
-// sampleFixed judges a run for each seed. The runs share one plan, since the target is too small for a transport map.
+// sampleFixed judges a run for each seed.
 func (t target) sampleFixed(ctx context.Context, cfg plan.Config, seeds []uint64, use func(verdict)) error {
 	m, err := t.model()
 	if err != nil {

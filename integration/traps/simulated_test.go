@@ -49,7 +49,7 @@ func TestEnoughSimulatedTargets(t *testing.T) {
 }
 
 // TestSimulatedRunIsWhole: the harness sees the kernel and the warnings of a run with a directory. The default takes a
-// map where the baseline doesn't, and such runs can't share a plan.
+// map where the baseline doesn't.
 func TestSimulatedRunIsWhole(t *testing.T) {
 	seed := uint64(101)
 	p := named(t, "intercepts-centred").problem(seed)
@@ -69,7 +69,15 @@ func TestSimulatedRunIsWhole(t *testing.T) {
 			t.Errorf("the harness sees %+v, a run %q", v, want)
 		}
 	}
-	if local.RunSeeds(t.Context(), plan.DefaultConfig(), m, []uint64{seed}, func(results.Draws) error { return nil }) == nil {
-		t.Error("runs with a map shared a plan")
+	cfg := plan.DefaultConfig()
+	cfg.Draws = 30
+	err = local.RunSeeds(t.Context(), cfg, m, []uint64{1, 2}, func(d results.Draws) error {
+		if !plan.HasMap(d.Run()) {
+			t.Errorf("seed %d of several has no map of its own", d.Run().Seed)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }

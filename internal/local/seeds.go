@@ -10,17 +10,18 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
-// RunSeeds samples a model once for each seed, in memory and on the calling thread, and passes each run's draws to use.
-// The model is traced and compiled once. The draws and checks are those of Run with the same seed, for kernels such as
-// nuts whose plan does not depend on the seed and whose program has all rows. A run with a transport map is an error:
-// it needs a plan for each seed, so call Run.
+// RunSeeds samples a model once for each seed, in memory and on one thread, and passes each run's draws to use. The
+// draws and checks are those of Run with the same seed, for kernels such as nuts whose program has all rows. The model is
+// traced and compiled once, unless a transport map is tried: that makes the plan depend on the seed.
 func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) (err error) {
+	triesMap := false
+	cfg.OnMapFit = func() { triesMap = true }
 	p, err := plan.New(cfg, m)
 	if err != nil {
 		return err
 	}
-	if len(p.Config.Map.Text) > 0 {
-		return errors.New("runs with a transport map can't share a plan")
+	if triesMap {
+		return runEachSeed(ctx, cfg, m, seeds, use)
 	}
 	run, err := p.Outline()
 	if err != nil {
@@ -40,6 +41,25 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 			err = errors.Join(use(d), d.Close())
 		}
 		if err = errors.Join(err, program.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runEachSeed is RunSeeds with a plan for each seed.
+func runEachSeed(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) error {
+	cfg.Dir, cfg.Workers = "", 1
+	for _, seed := range seeds {
+		cfg.Seed = &seed
+		r, err := Run(ctx, cfg, m, nil)
+		if err == nil {
+			err = use(r.Draws)
+		}
+		if r != nil {
+			err = errors.Join(err, r.Draws.Close())
+		}
+		if err != nil {
 			return err
 		}
 	}
