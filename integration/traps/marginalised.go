@@ -166,10 +166,11 @@ var firstOrderWalk, secondOrderWalk = randomWalk(-1, 1), randomWalk(1, -2, 1)
 // observedWithNoise returns the log likelihood of the variances of the field and of the noise in y. The null space is
 // left out, as if it had a flat prior. A formula's priors there change the result by about 1e-4.
 func (f field) observedWithNoise(y []float64) func([3]float64) float64 {
-	contrasts := make([]float64, len(f.vectors))
-	for k, vector := range f.vectors {
-		contrasts[k] = floats.Dot(vector, y)
-	}
+	return f.withContrasts(generate(len(f.vectors), func(k int) float64 { return floats.Dot(f.vectors[k], y) }))
+}
+
+// withContrasts is observedWithNoise for the coordinates of y along the eigenvectors.
+func (f field) withContrasts(contrasts []float64) func([3]float64) float64 {
 	return func(v [3]float64) float64 {
 		sum, product := 0.0, 1.0
 		for k, z := range contrasts {
