@@ -147,11 +147,15 @@ func (r *run) sampleChain(c chain) (err error) {
 	if err != nil {
 		return err
 	}
+	modes, err := modeWarnings(d)
+	if err != nil {
+		return err
+	}
 	if err := r.write(c, marked, o, every, given, times); err != nil {
 		return err
 	}
 	shown.advance(1) // clients now assume that the file is complete
-	r.printf("%s\n%s", strings.Join(times, "\n"), warning)
+	r.printf("%s\n%s%s", strings.Join(times, "\n"), warning, modes)
 	return nil
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // Repeater makes single-chain runs of one model, in memory and on the calling thread. Runs that differ only in seed and
-// initial values share one compiled program. It is safe for concurrent use.
+// initial values share one compiled program, unless they try a transport map. It is safe for concurrent use.
 type Repeater struct {
 	Model   plan.Model
 	Tracing sync.Locker // held while the model is traced
@@ -98,6 +98,9 @@ func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	kind, err := cfg.CacheKey()
 	if err != nil {
 		return nil, chain.Start{}, err
+	}
+	if first := r.made[kind]; first != nil && first.DependsOnSeed() && *first.Config.Seed != *cfg.Seed {
+		kind = fmt.Sprint(kind, *cfg.Seed)
 	}
 	if first := r.made[kind]; first != nil {
 		start, err := first.StartOf(cfg.Init)

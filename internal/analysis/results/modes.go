@@ -1,8 +1,10 @@
 package results
 
 import (
+	"fmt"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -11,7 +13,7 @@ import (
 type OtherMode struct {
 	store.OtherMode
 	// Mass is its estimated share of itself and the heaviest mode together. Share is that of the draws, in which its first
-	// parameter is nearer to its value in this mode.
+	// parameter is on this mode's side of the boundary.
 	Mass  store.Float `json:"mass"`
 	Share store.Float `json:"share_of_draws"`
 	// Mixed says that the chains agree on Share, because they move between the two modes or all stay in one.
@@ -30,39 +32,65 @@ func (m OtherMode) Missed() bool {
 	return m.Matters() && (!m.Mixed || m.Share < m.Mass/shareTolerance || 1-m.Share < (1-m.Mass)/shareTolerance)
 }
 
-// readModes sets Modes.
-func (s *Summary) readModes(d Draws) error {
-	if s.Run.ModeSearch == nil || s.Draws == 0 {
-		return nil
+// ModesOf compares the modes that a run's search found with its draws.
+func ModesOf(d Draws) (modes []OtherMode, _ error) {
+	search := d.Run().ModeSearch
+	if search == nil || d.Len(store.Sampling) == 0 {
+		return nil, nil
 	}
-	for _, found := range s.Run.ModeSearch.Others {
+	for _, found := range search.Others {
 		if len(found.Parameters) == 0 {
 			continue
 		}
 		p := found.Parameters[0]
 		site, err := d.Site(p.Site, store.Sampling)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		draws, err := site.Element(p.Element)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		inside := repeated(0, draws)
 		for c, chain := range draws {
 			for i, x := range chain {
-				if math.Abs(x-float64(p.Value)) < math.Abs(x-float64(p.Main)) {
+				if (x > float64(p.Boundary)) == (p.Value > p.Main) {
 					inside[c][i] = 1
 				}
 			}
 		}
 		share := shareOf(inside)
-		s.Modes = append(s.Modes, OtherMode{
-			OtherMode: found, Mass: store.Float(1 / (1 + math.Exp(-float64(found.LogMassRatio)))), Share: store.Float(share),
+		modes = append(modes, OtherMode{
+			OtherMode: found, Mass: store.Float(max(math.SmallestNonzeroFloat64, 1/(1+math.Exp(-float64(found.LogMassRatio))))), Share: store.Float(share),
 			Mixed: share == 0 || share == 1 || diag.ESSMean(inside) >= minModeESS,
 		})
 	}
-	return nil
+	return modes, nil
+}
+
+// String compares the mode with the heaviest one.
+func (m OtherMode) String() string {
+	var where []string
+	for _, p := range m.Parameters {
+		where = append(where, fmt.Sprintf("%s is near %.3g instead of %.3g", p.Label, p.Value, p.Main))
+	}
+	return fmt.Sprintf("a second mode, where %s, with %s of the two modes' mass and %s of the draws",
+		phrase.List(where), roughPercent(float64(m.Mass)), roughPercent(float64(m.Share)))
+}
+
+// roughPercent formats an estimated share.
+func roughPercent(share float64) string {
+	switch {
+	case share == 0:
+		return "none"
+	case share == 1:
+		return "all"
+	case share < 0.001:
+		return "less than 0.1 %"
+	case share < 0.01:
+		return fmt.Sprintf("about %.1f %%", 100*share)
+	}
+	return fmt.Sprintf("about %.0f %%", min(100*share, 99))
 }
 
 // minModeESS effective draws of a mode's indicator give its mass to 0.05.

@@ -126,7 +126,7 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 		if diverged, err = s.readSampleStats(d); err != nil {
 			return nil, err
 		}
-		if err := s.readModes(d); err != nil {
+		if s.Modes, err = ModesOf(d); err != nil {
 			return nil, err
 		}
 	}

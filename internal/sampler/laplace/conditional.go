@@ -54,6 +54,17 @@ func (p *problem) isQuadratic(theta []float64) bool {
 	return norm(plus(second, -1, first)) <= 1e-9*norm(first)
 }
 
+// staysQuadratic reports whether the gradient in x is also linear far from a mode. A mixture is quadratic wherever one of its
+// components dominates.
+func (p *problem) staysQuadratic(g *normal) bool {
+	unit, here := multiply(slices.Clone(g.sd), p.z), p.at(g.theta, g.mean).local
+	along := func(by float64) []float64 {
+		return multiply(slope(here, p.at(g.theta, plus(g.mean, by, unit)).local, by), g.sd)
+	}
+	above, below := along(200), along(-140)
+	return norm(plus(above, -1, below)) <= 1e-6*norm(above)
+}
+
 // average holds the model's values at the points over which a normal distribution is fitted.
 type average struct {
 	theta             []float64

@@ -61,8 +61,9 @@ type standardisation struct {
 	coordinates *tensor.Func      // like that of structure.Structure
 	columns     []dataset.Column  // that it reads
 	density     *compiled.Session // the model in these coordinates
-	// model takes x from these coordinates to the model's, and standardise back.
-	model, standardise func(theta, x []float64) []float64
+	model       *problem          // in the model's coordinates
+	// toModel takes x from these coordinates to the model's, and fromModel back.
+	toModel, fromModel func(theta, x []float64) []float64
 }
 
 // change compiles the model in other coordinates. Closing d frees the result.

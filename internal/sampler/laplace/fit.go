@@ -33,6 +33,8 @@ type Result struct {
 	StepSize, Steps float64
 	// Correlation is the pilot chain's lag-one autocorrelation in its slowest coordinate.
 	Correlation float64
+	// Multimodal says that the map's mode is not the only one that matters, or may not be.
+	Multimodal bool
 }
 
 // A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
@@ -92,7 +94,8 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 		return nil, modes, &Refusal{cmp.Or(d.err, refusal)}
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation}, modes, err
+	multimodal := modes.Incomplete || len(modes.Others) > 0 && float64(modes.Others[0].LogMassRatio) > log(store.NegligibleMass)
+	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal}, modes, err
 }
 
 // fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -30,6 +31,31 @@ func firstGlobal(globals, locals int) *structure.Structure {
 	return s
 }
 
+// options are those of a run of four chains that stores all sites.
+func options(run *bundle.Reduced, seed uint64) Options {
+	o := Options{TargetAccept: targetAccept, Seed: seed, Chains: 4}
+	for _, site := range run.Manifest.Kept() {
+		o.Sites = append(o.Sites, store.Site{Name: site.Name, Shape: site.Shape, Kind: store.Latent})
+	}
+	return o
+}
+
+func mustFit(t *testing.T, run *bundle.Reduced, s *structure.Structure, seed uint64) *Result {
+	t.Helper()
+	r, _, err := Fit(t.Context(), run, s, options(run, seed))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+// fit returns the pilot chain and the job that made it.
+func fit(t *testing.T, run *bundle.Reduced, s *structure.Structure, o Options) (*job, *pilot, report, error) {
+	j := &job{Options: o, run: run, structure: s}
+	c, r, err := j.fit(open(t, run, s))
+	return j, c, r, err
+}
+
 // TestNormalTargets fits the smallest problems. A normal posterior must become standard normal.
 func TestNormalTargets(t *testing.T) {
 	for _, size := range [][2]int{{1, 0}, {2, 0}, {0, 1}, {0, 2}, {1, 1}, {2, 2}} {
@@ -43,7 +69,7 @@ func TestNormalTargets(t *testing.T) {
 					c.Plate("i", size[1]).Sample("x", dist.Normal(mean, 0.5))
 				}
 			})
-			mapped := must(must(Fit(t.Context(), run, firstGlobal(size[0], size[1]), targetAccept)).Map.Apply(run))
+			mapped := must(mustFit(t, run, firstGlobal(size[0], size[1]), 1).Map.Apply(run))
 			q := []float64{1, -2, 0.5, 1.5}[:size[0]+size[1]]
 			if _, gradient := evaluator(mapped.LogDensity, mapped.Columns)(q); !(norm(plus(gradient, 1, q)) < 0.1) {
 				t.Errorf("the gradient at %v is %v", q, gradient)
@@ -66,7 +92,7 @@ func funnel() (*bundle.Reduced, *structure.Structure) {
 
 func TestFitIsRepeatable(t *testing.T) {
 	run, s := funnel()
-	first, second := must(Fit(t.Context(), run, s, targetAccept)), must(Fit(t.Context(), run, s, targetAccept))
+	first, second := mustFit(t, run, s, 1), mustFit(t, run, s, 1)
 	if !bytes.Equal(must(first.Map.Encode()), must(second.Map.Encode())) || first.StepSize != second.StepSize {
 		t.Error("two fits of the same model differ")
 	}
@@ -76,7 +102,7 @@ func TestCancellationIsNoRefusal(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	run, s := funnel()
-	if _, err := Fit(ctx, run, s, targetAccept); !errors.Is(err, context.Canceled) || errors.As(err, new(*Refusal)) {
+	if _, _, err := Fit(ctx, run, s, options(run, 1)); !errors.Is(err, context.Canceled) || errors.As(err, new(*Refusal)) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -86,7 +112,7 @@ func TestCancellationIsNoRefusal(t *testing.T) {
 func TestWrongTailIsCaught(t *testing.T) {
 	for _, side := range []float64{-1, 1} {
 		run, s := funnel()
-		c, r, err := fit(open(t, run, s), run, s, targetAccept)
+		_, c, r, err := fit(t, run, s, options(run, 1))
 		if err != nil || len(c.global.paths) == 0 {
 			t.Fatalf("the funnel has no map with a wide element: %v", err)
 		}
@@ -99,27 +125,6 @@ func TestWrongTailIsCaught(t *testing.T) {
 		if err := c.check(r); !errors.Is(err, errPoorTails) {
 			t.Errorf("side %v: got %v, with the step size %v", side, err, c.step)
 		}
-	}
-}
-
-// TestSeveralModesAreRefused: chains that all start in the mode of one map would hide the others from R-hat.
-func TestSeveralModesAreRefused(t *testing.T) {
-	const size = 6
-	for element := range size {
-		run := runOf(func(c *model.Context) {
-			x := c.Plate("i", size).Sample("x", dist.Normal(0, 2))
-			c.Factor("sign", x.At(element).Square().Sub(1.0).Square().Mul(-20.0))
-		})
-		if _, err := Fit(t.Context(), run, firstGlobal(size, 0), targetAccept); !errors.Is(err, errSeveralModes) {
-			t.Errorf("two signs of global element %d: got %v", element, err)
-		}
-	}
-	run := runOf(func(c *model.Context) {
-		x := c.Plate("i", size).Sample("x", dist.Normal(0, 2))
-		c.Factor("signs", x.Square().Sub(1.0).Square().Sum().Mul(-20.0))
-	})
-	if _, err := Fit(t.Context(), run, firstGlobal(0, size), targetAccept); !errors.As(err, new(*Refusal)) {
-		t.Errorf("two signs of each local element: got %v", err)
 	}
 }
 
@@ -151,7 +156,7 @@ func TestModeOfStudentModel(t *testing.T) {
 	}
 }
 
-// TestPreciseCrossedEffects has so little noise that only the priors identify the difference of two factors' means. Both
+// TestPreciseCrossedEffects has so little noise that only the priors identify the difference of two factors' means. All
 // searches must end at the one mode, and the intercept must have its whole variance.
 func TestPreciseCrossedEffects(t *testing.T) {
 	const levels, rows = 200, 4000
@@ -178,10 +183,8 @@ func TestPreciseCrossedEffects(t *testing.T) {
 	if want := math.Sqrt(2.0 / levels); p.exact() || !(math.Abs(m.deviation[0]/want-1) < 0.03) {
 		t.Errorf("the intercept's sd is %v, want %v; complete factor: %v", m.deviation[0], want, p.exact())
 	}
-	for range 3 {
-		if err := p.checkModes(m); err != nil {
-			t.Error(err)
-		}
+	if c := p.explore(m, options(run, 1)); len(c.found) != 1 || c.verdict() != nil {
+		t.Errorf("%d modes, and %d searches failed", len(c.found), c.failed)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 const (
 	// maxModes bounds the other modes that are described, and maxDifferences the parameters of each.
 	maxModes, maxDifferences = 8, 3
-	// spreadDraws from the heaviest mode give the standard deviations by which differences are ranked.
+	// spreadDraws from each mode give the standard deviations by which differences are ranked.
 	spreadDraws = 12
 	// Optima whose parameters all differ by less than minDifference standard deviations overlap, and count as one mode.
 	minDifference = 2
@@ -37,10 +37,9 @@ func (c *census) describe(run *bundle.Reduced, coordinates *tensor.Func, sites [
 	}
 	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
 	best := c.found[0]
-	main := v.at(best.theta, best.mean)
-	sd := v.spread(best.mode, main)
+	main := v.summarise(best.mode)
 	for _, o := range others {
-		differences := v.differences(main, v.at(o.theta, o.mean), sd)
+		differences := v.differences(main, v.summarise(o.mode))
 		repeats := func(m store.OtherMode) bool { // as a local mode that a search has found too
 			a, b := m.Parameters[0], differences[0]
 			return a.Site == b.Site && a.Element == b.Element && len(m.Parameters) == len(differences) && math.Abs(float64(a.Value-b.Value)) < 0.1*math.Abs(float64(a.Value-a.Main))
@@ -61,9 +60,10 @@ func (c *census) others() []*optimum {
 	local := slices.SortedStableFunc(slices.Values(best.local), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
 	all := slices.Clone(c.found[1:])
 	for _, l := range local[:min(len(local), maxModes)] {
-		g := &normal{theta: best.theta, mean: slices.Clone(best.mean)}
-		g.mean[l.element] = l.at
-		all = append(all, &optimum{mode: &mode{normal: g}, logMass: best.logMass + l.logOdds})
+		m := *best.mode
+		m.normal = new(*m.normal)
+		m.mean = moved(m.mean, l.element, l.at-m.mean[l.element])
+		all = append(all, &optimum{mode: &m, logMass: best.logMass + l.logOdds})
 	}
 	slices.SortStableFunc(all, func(a, b *optimum) int { return cmp.Compare(b.logMass, a.logMass) })
 	return all
@@ -120,24 +120,27 @@ func (v *values) at(theta, x []float64) (all []float64) {
 	return all
 }
 
-// spread returns the standard deviation of each value under the Laplace approximation of a mode, where they are centre.
-func (v *values) spread(m *mode, centre []float64) []float64 {
-	squares, r, root := make([]float64, len(centre)), v.stream(0, 2), m.root()
+// moments are the values at a mode, and their standard deviations under its Laplace approximation.
+type moments struct{ centre, sd []float64 }
+
+func (v *values) summarise(m *mode) moments {
+	centre, r, root := v.at(m.theta, m.mean), v.stream(0, 2), m.root()
+	squares := make([]float64, len(centre))
 	for range spreadDraws {
 		theta := slices.Clone(m.theta)
 		for k, u := range r.normals(len(theta)) {
 			addScaled(theta, u, root[k])
 		}
-		for i, value := range v.at(theta, plus(m.meanAt(theta), 1, v.problem.spread(m.normal, r.normals(len(v.z))))) {
+		for i, value := range v.at(theta, plus(m.meanAt(theta), 1, v.spread(m.normal, r.normals(len(v.z))))) {
 			squares[i] += square(value-centre[i]) / spreadDraws
 		}
 	}
-	return each(squares, math.Sqrt)
+	return moments{centre, each(squares, math.Sqrt)}
 }
 
 // differences returns the element of each site that differs most between two modes, the largest differences first. Auxiliary
 // sites, which summaries leave out, count only if no other differs.
-func (v *values) differences(main, other, sd []float64) []store.ModeParameter {
+func (v *values) differences(main, other moments) []store.ModeParameter {
 	type candidate struct {
 		site     store.Site
 		element  int
@@ -149,7 +152,8 @@ func (v *values) differences(main, other, sd []float64) []store.ModeParameter {
 	for _, site := range v.sites {
 		best := candidate{distance: minDifference}
 		for i := first; i < first+site.Size(); i++ {
-			if d := math.Abs(other[i]-main[i]) / sd[i]; finite(d) && d > best.distance && sd[i] > 1e-12*math.Abs(main[i]) {
+			sd := math.Sqrt(main.sd[i] * other.sd[i]) // not their mean: that of a scale is proportional to its value
+			if d := math.Abs(other.centre[i]-main.centre[i]) / sd; finite(d) && d > best.distance && sd > 1e-12*math.Abs(main.centre[i]) {
 				best = candidate{site, i - first, i, d}
 			}
 		}
@@ -165,8 +169,10 @@ func (v *values) differences(main, other, sd []float64) []store.ModeParameter {
 	slices.SortStableFunc(shown, func(a, b candidate) int { return cmp.Compare(b.distance, a.distance) })
 	var out []store.ModeParameter
 	for _, c := range shown[:min(len(shown), maxDifferences)] {
+		a, b, share := main.centre[c.at], other.centre[c.at], main.sd[c.at]/(main.sd[c.at]+other.sd[c.at])
 		out = append(out, store.ModeParameter{
-			Site: c.site.Name, Element: c.element, Label: store.Labels(c.site)[c.element], Main: store.Float(main[c.at]), Value: store.Float(other[c.at]),
+			Site: c.site.Name, Element: c.element, Label: store.Labels(c.site)[c.element],
+			Main: store.Float(a), Value: store.Float(b), Boundary: store.Float(a + float64(share*(b-a))),
 		})
 	}
 	return out

@@ -48,6 +48,7 @@ type census struct {
 // explore returns the census that begins with one mode, with the heaviest mode first. It has its own budget of gradients.
 func (p *problem) explore(first *mode, o Options) *census {
 	c, began, limit := &census{problem: p, seed: o.Seed}, p.count, p.limit
+	p.quadratic = p.quadratic && (!p.needsLocalMap() || p.staysQuadratic(first.normal))
 	c.limited(func() { c.add(first) })
 	if len(c.found) == 0 { // its local parameters had better modes, from which the search failed
 		c.found = []*optimum{{mode: first, logMass: p.logMass(first)}}
@@ -55,14 +56,15 @@ func (p *problem) explore(first *mode, o Options) *census {
 	c.found[0].hits++
 	debugf("first %d after scan %d colours %d quadratic %v", began, p.count, p.layout.Colours, p.quadratic) // DEBUG
 	wanted, scanned := c.searches(o.Chains), map[*optimum]bool{}
-	for i := 0; p.err == nil && p.count-began < censusGradients; {
-		best := c.found[0]
-		if len(c.ends) < wanted && c.failed < wanted || float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && i < maxSearches {
+	for i := 0; p.err == nil; {
+		lacking := len(c.ends) < wanted && c.failed < wanted
+		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && i < maxSearches
+		if best := c.found[0]; (lacking || unseen) && p.count-began < censusGradients {
 			c.limited(func() { c.search(i) })
 			i++
 		} else if !scanned[best] {
 			scanned[best] = true
-			c.limited(func() { c.scanScales(best.mode) })
+			c.scanScales(best.mode)
 		} else {
 			break
 		}
@@ -123,7 +125,7 @@ func (c *census) search(i int) {
 	if i == 0 {
 		avoid = c.found[0].normal
 	}
-	end, o := c.descend(c.rprop(c.dispersed(c.stream(i, 0), avoid)))
+	end, o := c.descend(c.dispersed(c.stream(i, 0), avoid))
 	debugf("search %d count %d ok %v found %d", i, c.count, o != nil, len(c.found)) // DEBUG
 	if o == nil {
 		c.failed++

@@ -259,8 +259,9 @@ func (f *spectral) standardised(run *bundle.Reduced) (*problem, error) {
 		return nil, err
 	}
 	q.standard, err = f.change(run, coordinates, columns)
-	q.standard.model = func(theta, z []float64) []float64 { return multiply(f.draw(theta, z), units(f.components, theta)) }
-	q.standard.standardise = func(theta, x []float64) []float64 {
+	q.standard.model = f.problem
+	q.standard.toModel = func(theta, z []float64) []float64 { return multiply(f.draw(theta, z), units(f.components, theta)) }
+	q.standard.fromModel = func(theta, x []float64) []float64 {
 		return f.innovationsOf(theta, multiply(each(units(f.components, theta), func(u float64) float64 { return 1 / u }), x))
 	}
 	return &q, err

@@ -1,7 +1,6 @@
 package laplace
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -71,7 +70,7 @@ func manyFactors(intercept func(c *model.Context) tensor.Value) (*bundle.Reduced
 // the expansion, and that the log determinant is right.
 func TestSpectralMap(t *testing.T) {
 	run, s := manyFactors(func(c *model.Context) tensor.Value { return c.Sample("mu", dist.Normal(0, 2)) })
-	c, r, err := fit(open(t, run, s), run, s, 0)
+	_, c, r, err := fit(t, run, s, Options{})
 	if err != nil || c.standard == nil {
 		t.Fatalf("no spectral map: %v", err)
 	}
@@ -91,15 +90,14 @@ func TestSpectralMap(t *testing.T) {
 	}
 }
 
-func TestSpectralMapRefusesSeveralModes(t *testing.T) {
+func TestSpectralMapFindsBothSigns(t *testing.T) {
 	run, s := manyFactors(func(c *model.Context) tensor.Value {
 		mu := c.Sample("mu", dist.Normal(0.1, 2))
 		c.Factor("sign", mu.Square().Sub(1.0).Square().Mul(-20.0))
 		return mu.Square().Sub(1.0)
 	})
-	if _, err := Fit(t.Context(), run, s, 0); !errors.Is(err, errSeveralModes) {
-		t.Errorf("got %v", err)
-	}
+	// The prior favours +1 by the factor exp(2 · 0.1 / 2²).
+	checkSecondMode(t, modesOf(t, run, s, 1), "mu", 0, -0.05, 0.5)
 }
 
 // TestOnlyVarianceComponentsAreRecognised: the spectral map would not follow the scale of these effects.

@@ -16,26 +16,27 @@ const (
 	startBisections = 8
 )
 
-// dispersed returns θ and x, uniformly distributed in the model's coordinates. If avoid is not nil, their signs are the
-// opposite of its own.
-func (p *problem) dispersed(r random, avoid *normal) []float64 {
-	k, at := len(p.transformed), make([]float64, len(p.order))
+// dispersed returns a guess that rprop has moved from a start that is uniformly distributed in the model's coordinates. If
+// avoid is not nil, the start has the opposite of its signs.
+func (p *problem) dispersed(r random, avoid *normal) *normal {
+	if s := p.standard; s != nil {
+		if avoid != nil {
+			avoid = &normal{theta: avoid.theta, mean: s.toModel(avoid.theta, avoid.mean)}
+		}
+		g := s.model.dispersed(r, avoid)
+		g.mean, g.sd = s.fromModel(g.theta, g.mean), slices.Repeat([]float64{1}, len(g.sd))
+		return g
+	}
+	at := make([]float64, len(p.order))
 	for i := range at {
 		at[i] = startRadius * (float64(2*r.Float64()) - 1)
 	}
 	if avoid != nil {
-		x := avoid.mean
-		if p.standard != nil {
-			x = p.standard.model(avoid.theta, x)
-		}
-		for i, v := range slices.Concat(avoid.theta, x) {
+		for i, v := range slices.Concat(avoid.theta, avoid.mean) {
 			at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
 		}
 	}
-	if p.standard != nil {
-		copy(at[k:], p.standard.standardise(at[:k], at[k:]))
-	}
-	return at
+	return p.rprop(at)
 }
 
 // rprop moves θ and x towards the typical set by Rprop (Riedmiller & Braun 1993), which follows the gradient's signs with

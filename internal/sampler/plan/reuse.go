@@ -7,7 +7,7 @@ import (
 )
 
 // CacheKey returns a cache key for single-chain configurations. Two have the same key if they differ only in the seed
-// and the initial values, and can then share a plan.
+// and the initial values, and can then share a plan unless it DependsOnSeed.
 func (c Config) CacheKey() (string, error) {
 	values, err := parseStarts(c.Init, 1)
 	if err != nil {
@@ -20,6 +20,9 @@ func (c Config) CacheKey() (string, error) {
 	c.Seed, c.Init, c.InverseMassMatrix.Source = nil, Document{}, ""
 	return fmt.Sprintf("%#v %q", c.Run, given), nil
 }
+
+// DependsOnSeed reports whether another seed needs another plan, because the chains start from a search for modes.
+func (p *Plan) DependsOnSeed() bool { return p.modeSearch != nil }
 
 // StartOf returns the initial point for another configuration with the same CacheKey, given its Init.
 func (p *Plan) StartOf(init Document) (chain.Start, error) {

@@ -161,6 +161,10 @@ func (p *Plan) fitMap(asked bool, arranged func() (*model.Reduced, error)) (*lap
 
 // mapPays returns a Refusal unless the pilot chain promises more effective draws per second than NUTS.
 func (p *Plan) mapPays(fit *laplace.Result, s *structure.Structure) error {
+	// Clients of CmdStan make a run of each chain. Only their own R-hat warns of modes, and it needs dispersed chains.
+	if p.Config.Chains == 1 && fit.Multimodal {
+		return &laplace.Refusal{Reason: errors.New("the posterior has several modes")}
+	}
 	gradient, _ := workOf(p.Run.LogDensity.Body)
 	step := gradient.all + wasmOverheadSeconds*float64(p.Bundle.Manifest.Dimension)
 	mapped := step + plainSeconds*float64(fit.Map.Numbers())

@@ -2,11 +2,9 @@ package summary
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // This file reports the modes that the search before sampling found: see store.ModeSearch.
@@ -26,7 +24,7 @@ func ModeWarning(s *results.Summary) string {
 				m = other
 			}
 		}
-		text = fmt.Sprintf("The posterior has %s", describeMode(m))
+		text = fmt.Sprintf("The posterior has %s", m)
 		if !m.Mixed {
 			text += ", between which the chains rarely move"
 		}
@@ -53,32 +51,7 @@ func modeNotes(s *results.Summary) []string {
 	if i < 0 || ModeWarning(s) != "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("Note: the posterior has %s; the chains move between them.", describeMode(s.Modes[i]))}
-}
-
-// describeMode compares a mode with the heaviest one.
-func describeMode(m results.OtherMode) string {
-	var where []string
-	for _, p := range m.Parameters {
-		where = append(where, fmt.Sprintf("%s is near %.3g instead of %.3g", p.Label, p.Value, p.Main))
-	}
-	return fmt.Sprintf("a second mode, where %s, with %s of the two modes' mass and %s of the draws",
-		phrase.List(where), roughPercent(float64(m.Mass)), roughPercent(float64(m.Share)))
-}
-
-// roughPercent formats an estimated share.
-func roughPercent(share float64) string {
-	switch {
-	case share == 0:
-		return "none"
-	case share == 1:
-		return "all"
-	case share < 0.001:
-		return "less than 0.1 %"
-	case share < 0.01:
-		return fmt.Sprintf("about %.1f %%", 100*share)
-	}
-	return fmt.Sprintf("about %.0f %%", math.Min(100*share, 99))
+	return []string{fmt.Sprintf("Note: the posterior has %s; the chains move between them.", s.Modes[i])}
 }
 
 // otherParameters returns the first parameter of each mode, without those of one that is already named.

@@ -1,0 +1,166 @@
+package laplace
+
+import (
+	"errors"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// modesOf returns what a fit has learnt about the modes, whether or not it has a map.
+func modesOf(t *testing.T, run *bundle.Reduced, s *structure.Structure, seed uint64) *store.ModeSearch {
+	t.Helper()
+	_, modes, err := Fit(t.Context(), run, s, options(run, seed))
+	if err != nil && !errors.As(err, new(*Refusal)) || modes == nil {
+		t.Fatalf("no modes: %v", err)
+	}
+	return modes
+}
+
+// checkSecondMode checks that the only other mode has the opposite sign in one element, and the given log mass ratio.
+func checkSecondMode(t *testing.T, modes *store.ModeSearch, site string, element int, logRatio, tolerance float64) {
+	t.Helper()
+	if len(modes.Others) != 1 {
+		t.Fatalf("got the modes %+v", modes)
+	}
+	other := modes.Others[0]
+	p := other.Parameters[0]
+	if p.Site != site || p.Element != element || !(p.Main*p.Value < 0) || !(math.Abs(float64(other.LogMassRatio)-logRatio) < tolerance) {
+		t.Errorf("got %+v, want the other sign of %s[%d] with the log mass ratio %.2f", other, site, element, logRatio)
+	}
+}
+
+// twoNormals is the log density of a mixture with the given weight at +1.5, with sd 0.05, and the rest at −1.5, with sd 0.15.
+func twoNormals(x tensor.Value, weight float64) tensor.Value {
+	return dist.Normal(1.5, 0.05).LogProb(x).Add(math.Log(weight)).LogAddExp(dist.Normal(-1.5, 0.15).LogProb(x).Add(math.Log1p(-weight)))
+}
+
+// TestModesAreWeighed hides a second mode in one global or local element. Laplace's method is exact for these modes, and
+// the narrow one is the higher even where it is the lighter.
+func TestModesAreWeighed(t *testing.T) {
+	for _, size := range [][2]int{{1, 0}, {6, 0}, {0, 1}, {0, 2}, {1, 300}} {
+		for _, weight := range []float64{0.02, 0.3, 0.9} {
+			n := size[0] + size[1]
+			run := runOf(func(c *model.Context) {
+				x := c.Plate("i", n).Sample("x", dist.Normal(0, 2))
+				last := x.At(n - 1)
+				c.Factor("mixture", twoNormals(last, weight).Sub(dist.Normal(0, 2).LogProb(last)))
+			})
+			modes := modesOf(t, run, firstGlobal(size[0], size[1]), 1)
+			checkSecondMode(t, modes, "x", n-1, -math.Abs(math.Log(weight/(1-weight))), 0.15)
+			if main := modes.Others[0].Parameters[0].Main; (main > 0) != (weight > 0.5) {
+				t.Errorf("%v parameters, weight %v: the heaviest mode is at %v", size, weight, main)
+			}
+		}
+	}
+}
+
+// TestNegligibleModesAreIgnored gives every local element a second mode without mass, so that no search starts in the
+// basin of the main mode.
+func TestNegligibleModesAreIgnored(t *testing.T) {
+	const size = 50
+	run := runOf(func(c *model.Context) {
+		x := c.Plate("i", size).Sample("x", dist.Normal(0, 2))
+		c.Factor("mixture", twoNormals(x, 1-1e-9).Sum())
+	})
+	r, modes, err := Fit(t.Context(), run, firstGlobal(0, size), options(run, 1))
+	if err != nil || r.Multimodal || modes.Optima != 1 {
+		t.Fatalf("got %+v: %v", modes, err)
+	}
+}
+
+// TestOneElementIsNotNear: the mean of the squared distances would hide it among the others.
+func TestOneElementIsNotNear(t *testing.T) {
+	const size = 1000
+	run := runOf(func(c *model.Context) { c.Plate("i", size).Sample("x", dist.StudentT(5, 0, 1)) })
+	s := firstGlobal(0, size)
+	p := newProblem(open(t, run, s), &run.Manifest, s)
+	m := must(p.findMode())
+	for distance, want := range map[float64]bool{1: true, 5: false} {
+		g := *m.normal
+		if g.mean = moved(g.mean, 7, distance*g.sd[7]); p.near(m, &g) != want {
+			t.Errorf("%v sd away: near is %v", distance, !want)
+		}
+	}
+}
+
+// TestProfileFindsDistantScale has nearly all its mass at a scale that no dispersed start leads to.
+func TestProfileFindsDistantScale(t *testing.T) {
+	for _, far := range []float64{-8, 7} {
+		run := runOf(func(c *model.Context) {
+			scale := c.Sample("scale", dist.LogNormal(0, 100))
+			u := scale.Log()
+			c.Factor("prior", dist.Normal(0, 1).LogProb(u).LogAddExp(dist.Normal(far, 0.5).LogProb(u).Add(4.0)))
+			c.Plate("i", 20).Sample("x", dist.Normal(0, scale))
+		})
+		modes := modesOf(t, run, firstGlobal(1, 20), 1)
+		if len(modes.Others) != 1 {
+			t.Fatalf("got %+v", modes)
+		}
+		p, ratio := modes.Others[0].Parameters[0], float64(modes.Others[0].LogMassRatio)
+		if p.Site != "scale" || !(math.Abs(math.Log(float64(p.Main))-far) < 0.5) || !(math.Abs(ratio+4) < 0.2) {
+			t.Errorf("got %+v, want the log scale %v and the log mass ratio -4", modes.Others[0], far)
+		}
+	}
+}
+
+// TestManyModesAreIncomplete has a mode in every tenth of the range of the starts, each far lighter than the next.
+func TestManyModesAreIncomplete(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		x := c.Plate("i", 2).Sample("x", dist.Normal(0, 3))
+		c.Factor("ripples", x.Mul(15.0).Cos().Mul(200.0).Add(x.Mul(20.0)).Sum())
+	})
+	if modes := modesOf(t, run, firstGlobal(2, 0), 1); !modes.Incomplete || modes.Searches < 20 {
+		t.Errorf("got %+v", modes)
+	}
+}
+
+// TestFailedSearchesCheckNothing has a density that is finite only around its mode.
+func TestFailedSearchesCheckNothing(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		x := c.Plate("i", 10).Sample("x", dist.Normal(0, 0.05))
+		c.Factor("wall", tensor.Sub(1.0, x.Square()).Log().Sum())
+	})
+	_, modes, err := Fit(t.Context(), run, firstGlobal(10, 0), options(run, 1))
+	if !errors.Is(err, errUnchecked) || modes.Failed == 0 {
+		t.Errorf("got %+v: %v", modes, err)
+	}
+}
+
+// TestChainsStartWhereTheirSearchesEnd also checks that no two chains or seeds share a start.
+func TestChainsStartWhereTheirSearchesEnd(t *testing.T) {
+	run, s := funnel()
+	var seen []float64
+	for _, seed := range []uint64{1, 2} {
+		j, c, _, err := fit(t, run, s, options(run, seed))
+		if err != nil {
+			t.Fatal(err)
+		}
+		starts := j.census.starts(c, 4)
+		for _, q := range starts {
+			seen = append(seen, q[len(q)-1])
+		}
+		if slices.EqualFunc(j.census.ends[0], j.census.ends[1], func(a, b float64) bool { return a == b }) {
+			t.Errorf("seed %d: two searches end at %v", seed, j.census.ends[0])
+		}
+		g := generator{rand.New(rand.NewPCG(seed, 2))}
+		for range 10 {
+			u := each(g.normals(len(c.transformed), 1), func(x float64) float64 { return clamp(x, -startRadius, startRadius) })
+			theta, _, _ := c.global.at(u)
+			if got := c.invert(theta); !(norm(plus(got, -1, u)) < 0.05) {
+				t.Errorf("the inverse of %v is %v", u, got)
+			}
+		}
+	}
+	if slices.Sort(seen); len(slices.Compact(seen)) != 8 {
+		t.Errorf("8 chains start from %v", seen)
+	}
+}
