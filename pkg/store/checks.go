@@ -13,6 +13,14 @@ type PriorCheck struct {
 	Draws     int             `json:"draws"`            // per chain, at the time of the check
 	Priors    []string        `json:"priors"`           // the sites whose priors were checked
 	Conflicts []PriorConflict `json:"conflicts"`        // at most one for each site, the strongest first
+	// Unchecked are the latent sites that are not among Priors. The check says nothing about them.
+	Unchecked []UncheckedPrior `json:"not_checked,omitempty"`
+}
+
+// UncheckedPrior is a prior that could not be tested.
+type UncheckedPrior struct {
+	Site   string `json:"site"`
+	Reason string `json:"reason"`
 }
 
 // UncheckedPriors returns the record of a check that was not made, for a run with the given number of draws per chain.
@@ -30,7 +38,16 @@ type PriorConflict struct {
 	// Prior and Likelihood are the parameter's power-scaling sensitivities: see diag.PowerScaling.
 	Prior      Float `json:"prior"`
 	Likelihood Float `json:"likelihood"`
+	// Method is ConflictAtOptimum or ConflictAtBound, for which the three numbers above are NaN, or "" for power-scaling.
+	Method string `json:"method,omitempty"`
+	Value  Float  `json:"value,omitempty"` // the parameter's value at the likelihood's optimum, or the bound
 }
+
+// The values of PriorConflict.Method.
+const (
+	ConflictAtOptimum = "optimum" // the likelihood's optimum lies far outside the prior
+	ConflictAtBound   = "bound"   // the draws pile up at a bound of the prior
+)
 
 // TailCheck is the result of probing the density beyond the range of a run's draws.
 type TailCheck struct {

@@ -70,6 +70,7 @@ func (r *Run) Sensitivity(ctx context.Context, priors []string) ([]loo.Sensitivi
 	}
 	ctx, end := r.Busy(ctx, "power-scaling the draws of "+r.Name)
 	defer end()
+	r.EnsurePriorCheck(ctx)
 	list, err := loo.Sensitivities(ctx, m, r.Draws, priors)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Name, err)

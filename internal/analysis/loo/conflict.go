@@ -23,6 +23,7 @@ import (
 // The check for prior-data conflict, by power-scaling (Kallioinen et al. 2024). ADR 0055 derives its rules.
 //
 // Screening evaluates only the top-level priors, in a few draws. The likelihood is evaluated only if a prior fails it.
+// optimum.go and bounds.go look for the conflicts that power-scaling can't see.
 //
 // A variational fit is checked in the draws of its approximation, which understates shifts if it is too narrow. See
 // linearresponse.go for the correction of mean-field and similar fits.
@@ -80,7 +81,6 @@ func checkPriors(ctx context.Context, k *priorChecker) *store.PriorCheck {
 	if err := chain.Guard(func() error { return k.check(ctx, out) }); err != nil {
 		return NotChecked(d, err.Error())
 	}
-	out.Checked = true
 	return out
 }
 
@@ -115,26 +115,54 @@ func (k *priorChecker) check(ctx context.Context, out *store.PriorCheck) error {
 			k.draws = d
 		}
 	}
-	var terms [][]string
-	for _, p := range k.priors {
-		terms = append(terms, p.Terms)
-		for _, site := range p.Sites {
-			if name := k.publicName(site); !slices.Contains(out.Priors, name) {
-				out.Priors = append(out.Priors, name)
-			}
-		}
-	}
-	priors, err := k.openTerms(k.bundle, terms)
+	found := &findings{skipped: map[string]string{}}
+	logs, err := k.powerScale(ctx, found)
 	if err != nil {
 		return err
 	}
-	defer priors.close()
-	suspects, err := k.screen(ctx, priors)
-	if err != nil || len(suspects) == 0 {
+	k.compareWithOptimum(ctx, logs, found)
+	if err := k.checkBounds(logs, found); err != nil {
 		return err
 	}
-	out.Conflicts, err = k.confirm(ctx, priors, suspects)
-	return err
+	k.record(found, out)
+	if out.Checked = len(out.Priors) > 0; !out.Checked {
+		out.Reason = "no prior could be tested"
+		if len(k.priors) == 0 {
+			out.Reason = "no top-level prior was found: the priors are " + ReasonNotTopLevel
+		}
+	}
+	return ctx.Err()
+}
+
+// powerScale records the conflicts that power-scaling finds. It returns the log density of each prior in the draws that
+// it screened.
+func (k *priorChecker) powerScale(ctx context.Context, found *findings) ([][]float64, error) {
+	if len(k.priors) == 0 {
+		return nil, nil
+	}
+	var terms [][]string
+	for _, p := range k.priors {
+		terms = append(terms, p.Terms)
+	}
+	priors, err := k.openTerms(k.bundle, terms)
+	if err != nil {
+		return nil, err
+	}
+	defer priors.close()
+	logs, err := priors.evaluate(ctx, min(k.total, screeningDraws))
+	if err != nil {
+		return nil, err
+	}
+	suspects, err := k.screen(logs)
+	if err == nil && len(suspects) > 0 {
+		found.local, err = k.confirm(ctx, priors, suspects)
+	}
+	return logs, err
+}
+
+// priorOf returns the place in k.priors of a site's prior, or -1.
+func (k *priorChecker) priorOf(site string) int {
+	return slices.IndexFunc(k.priors, func(p model.TopLevelPrior) bool { return slices.Contains(p.Sites, site) })
 }
 
 // possible says why the check can't be made, nil if it can.
@@ -158,8 +186,6 @@ func (k *priorChecker) possible() error {
 		return errors.New("the model's log density does not separate the prior from the likelihood")
 	case !hasLikelihood:
 		return errors.New("the model has no likelihood")
-	case len(k.priors) == 0:
-		return errors.New("no top-level prior was found: the priors are flat, hierarchical, or part of the likelihood's statements")
 	}
 	for _, site := range k.bundle.Manifest.Sites {
 		if site.IsLatent() && run.Schema.Site(site.Name) == nil {
@@ -189,12 +215,7 @@ func (k *priorChecker) publicName(site string) string {
 }
 
 // screen returns the sites that their priors may shift beyond the threshold.
-func (k *priorChecker) screen(ctx context.Context, priors *terms) (all []suspect, err error) {
-	n := min(k.total, screeningDraws)
-	logs, err := priors.evaluate(ctx, n)
-	if err != nil {
-		return nil, err
-	}
+func (k *priorChecker) screen(logs [][]float64) (all []suspect, err error) {
 	for i, p := range k.priors {
 		elements := 0
 		for _, name := range p.Sites {
@@ -228,9 +249,8 @@ func (k *priorChecker) confirm(ctx context.Context, priors *terms, suspects []su
 	var unmixed error
 	conflicts := []store.PriorConflict{}
 	for _, s := range suspects {
-		site := *k.draws.Run().Schema.Site(s.site)
-		site.Name = k.publicName(s.site)
-		if slices.ContainsFunc(conflicts, func(c store.PriorConflict) bool { return c.Site == site.Name }) {
+		name := k.publicName(s.site)
+		if slices.ContainsFunc(conflicts, func(c store.PriorConflict) bool { return c.Site == name }) {
 			continue
 		}
 		prior := logs[s.prior]
@@ -241,7 +261,7 @@ func (k *priorChecker) confirm(ctx context.Context, priors *terms, suspects []su
 		at := found.largest()
 		x, shift := found.values[at], found.shifts[at]
 		if !(diag.ESSMean([][]float64{x}) >= fewestEffective) {
-			unmixed = fmt.Errorf("the chains have not mixed for %s", site.Name)
+			unmixed = fmt.Errorf("the chains have not mixed for %s", name)
 			continue
 		}
 		// The largest of many shifts is the one with most noise, so its margin has Bonferroni's correction too.
@@ -251,14 +271,14 @@ func (k *priorChecker) confirm(ctx context.Context, priors *terms, suspects []su
 		}
 		if likelihood == nil {
 			if likelihood, err = k.likelihood(ctx, n); err != nil {
-				return nil, fmt.Errorf("the prior of %s has a strong effect, but the likelihood can't be evaluated: %w", site.Name, err)
+				return nil, fmt.Errorf("the prior of %s has a strong effect, but the likelihood can't be evaluated: %w", name, err)
 			}
 		}
 		if opposed := -math.Copysign(1, shift) * diag.PowerShift(x, likelihood); !(opposed >= opposedPart*s.threshold) {
 			continue
 		}
 		conflicts = append(conflicts, store.PriorConflict{
-			Site: site.Name, Parameter: store.Labels(site)[found.elements[at]], Shift: store.Float(shift),
+			Site: name, Parameter: k.label(s.site, found.elements[at]), Shift: store.Float(shift),
 			Prior: sensitivity(x, prior), Likelihood: sensitivity(x, likelihood),
 		})
 	}
@@ -282,12 +302,26 @@ func sensitivity(x, logs []float64) store.Float {
 	return store.Float(diag.NewPowerScaling(logs, 1).Sensitivity(x))
 }
 
+var errOutOfCore = errors.New("the data have more rows than fit in memory")
+
+// marginalises reports whether the model has marginalised discrete sites.
+func (k *priorChecker) marginalises() bool {
+	return slices.ContainsFunc(k.bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.SummedOut })
+}
+
+// compileWithoutJacobians needs the tracing lock.
+func (k *priorChecker) compileWithoutJacobians() (*model.Bundle, error) {
+	options := plan.OptionsOf(k.draws.Run())
+	options.NoJacobians, options.Chains = true, true
+	return model.Compile(k.model.Model, options)
+}
+
 // likelihood returns the sum of likelihoodTerms in n draws.
 func (k *priorChecker) likelihood(ctx context.Context, n int) ([]float64, error) {
 	if k.model.Rows != nil {
-		return nil, errors.New("the data have more rows than fit in memory")
+		return nil, errOutOfCore
 	}
-	if slices.ContainsFunc(k.bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.SummedOut }) {
+	if k.marginalises() {
 		return k.marginalLikelihood(ctx, n)
 	}
 	logs, err := k.sums(ctx, k.bundle, [][]string{k.likelihoodTerms()}, n)
@@ -300,9 +334,7 @@ func (k *priorChecker) likelihood(ctx context.Context, n int) ([]float64, error)
 // marginalLikelihood is likelihood for a model whose discrete sites are marginalised. Its terms are known only up to a
 // bound, so the priors are subtracted from the whole log density without Jacobians.
 func (k *priorChecker) marginalLikelihood(ctx context.Context, n int) ([]float64, error) {
-	options := plan.OptionsOf(k.draws.Run())
-	options.NoJacobians, options.Chains = true, true
-	b, err := locked(k.tracing, func() (*model.Bundle, error) { return model.Compile(k.model.Model, options) })
+	b, err := locked(k.tracing, k.compileWithoutJacobians)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package loo
 import (
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -114,21 +113,7 @@ func putFloats(e *chain.Evaluator, i int, p tensor.Param, values []float64) erro
 
 // unconstrained returns the position of an uncorrected draw.
 func (d *responseDraws) unconstrained(chain, draw int) ([]float64, error) {
-	for i, in := range d.unconstrainIn {
-		_, name, _ := strings.Cut(in.Name, ":")
-		site, err := d.Draws.Site(name, store.Sampling)
-		if err != nil {
-			return nil, err
-		}
-		values := make([]float64, tensor.NumElements(in.Shape))
-		if err := errors.Join(site.Draw(values, chain, draw), putFloats(d.unconstrain, i, in, values)); err != nil {
-			return nil, err
-		}
-	}
-	if err := d.unconstrain.Run(); err != nil {
-		return nil, err
-	}
-	return slices.Clone(d.unconstrain.Results()[0].Float64s()), nil
+	return unconstrained(d.unconstrain, d.unconstrainIn, d.Draws, chain, draw)
 }
 
 // corrected returns the values of the latent sites in a corrected draw, in the order of kept.

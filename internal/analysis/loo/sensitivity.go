@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -20,7 +21,15 @@ type Sensitivity struct {
 	Name       string  `json:"name"`
 	Prior      float64 `json:"prior"`
 	Likelihood float64 `json:"likelihood"`
+	// Check is CheckConflict or CheckNotMade where the sensitivities, which are local, would mislead; else "".
+	Check string `json:"check,omitempty"`
 }
+
+// The values of Sensitivity.Check.
+const (
+	CheckConflict = "prior-data conflict"
+	CheckNotMade  = "prior not checked"
+)
 
 // SensitivityThreshold is the sensitivity from which a change of the posterior deserves a look (Kallioinen et al. 2024).
 const SensitivityThreshold = 0.05
@@ -28,6 +37,8 @@ const SensitivityThreshold = 0.05
 // Diagnosis interprets the two sensitivities; it is "" for a parameter that is not sensitive to the prior.
 func (s Sensitivity) Diagnosis() string {
 	switch {
+	case s.Check != "":
+		return s.Check
 	case s.Prior >= SensitivityThreshold && s.Likelihood >= SensitivityThreshold:
 		return "prior and data may disagree"
 	case s.Prior >= SensitivityThreshold:
@@ -91,8 +102,22 @@ func Sensitivities(ctx context.Context, m plan.Model, d results.Draws, priors []
 			}
 		}
 		for k, name := range store.Labels(site) {
-			out = append(out, Sensitivity{name, prior.Sensitivity(values[k]), likelihood.Sensitivity(values[k])})
+			out = append(out, Sensitivity{name, prior.Sensitivity(values[k]), likelihood.Sensitivity(values[k]), checkOf(d, site.Name, name)})
 		}
 	}
 	return out, nil
+}
+
+// checkOf returns Sensitivity.Check for an element of a site, from the check that the run records. Hierarchical priors
+// are not checked after a run, but Sensitivities scales them too.
+func checkOf(d results.Draws, site, element string) string {
+	check := d.Run().CurrentPriorCheck(d.Len(store.Sampling))
+	switch {
+	case check == nil:
+	case slices.ContainsFunc(check.Conflicts, func(c store.PriorConflict) bool { return c.Parameter == element && c.Method != "" }):
+		return CheckConflict
+	case slices.ContainsFunc(check.Unchecked, func(u store.UncheckedPrior) bool { return u.Site == site && u.Reason != ReasonNotTopLevel }):
+		return CheckNotMade
+	}
+	return ""
 }

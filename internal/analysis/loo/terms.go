@@ -98,17 +98,18 @@ func (t *terms) evaluate(ctx context.Context, n int) ([][]float64, error) {
 // imputeNonFinite replaces log densities that are not finite by the mean of the others, so that they add nothing to a
 // covariance. They come from draws that were rounded onto a bound of their support. It fails for more than a tenth.
 func imputeNonFinite(logs []float64) bool {
-	finite := func(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
 	sum, n := 0.0, 0
 	for _, x := range logs {
-		if finite(x) {
+		if !notFinite(x) {
 			sum, n = sum+x, n+1
 		}
 	}
 	for i, x := range logs {
-		if !finite(x) {
+		if notFinite(x) {
 			logs[i] = sum / float64(n)
 		}
 	}
 	return 10*n >= 9*len(logs)
 }
+
+func notFinite(x float64) bool { return math.IsNaN(x) || math.IsInf(x, 0) }

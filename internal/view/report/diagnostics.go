@@ -27,8 +27,9 @@ func diagnostics(s *results.Summary) []Block {
 // only the former are evidence.
 func verdict(s *results.Summary) []Block {
 	priors := summary.PriorCheck(s)
-	dropped := "Note: " + summary.DroppedRows(s) // the section on the model has it
-	if notes := slices.DeleteFunc(summary.NotesWithHelp(s), func(note string) bool { return note == dropped }); len(notes) > 0 {
+	// priors has the one, and the section on the model the other.
+	elsewhere := []string{"Note: " + summary.UncheckedPriors(s), "Note: " + summary.DroppedRows(s)}
+	if notes := slices.DeleteFunc(summary.NotesWithHelp(s), func(note string) bool { return slices.Contains(elsewhere, note) }); len(notes) > 0 {
 		out := []Block{{Text: "The diagnostics found problems:"}, {Warnings: notes}}
 		if !hasProblems(s) && s.Fit != nil {
 			out[0].Text = "The posterior was approximated, not sampled:"

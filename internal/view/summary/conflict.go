@@ -2,11 +2,14 @@ package summary
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // priorConflict warns of priors that the data contradict; "" where none was found.
@@ -14,11 +17,6 @@ func priorConflict(s *results.Summary) string {
 	check := s.PriorCheck()
 	if check == nil || len(check.Conflicts) == 0 {
 		return ""
-	}
-	worst := check.Conflicts[0]
-	byPrior, byData := "up", "down"
-	if worst.Shift < 0 {
-		byPrior, byData = byData, byPrior
 	}
 	others := ""
 	if len(check.Conflicts) > 1 {
@@ -32,28 +30,84 @@ func priorConflict(s *results.Summary) string {
 	if languageOf(s) == model.Formula {
 		how = s.Style.Sprintf(" (--prior)")
 	}
-	return fmt.Sprintf("Prior-data conflict: the prior of %s pulls %s %s and the data pull it %s "+
-		"(power-scaling sensitivities %.2f and %.2f)%s. "+
-		"Unless the prior reflects real knowledge, widen it or move it to the scale of the data%s.",
-		worst.Site, worst.Parameter, byPrior, byData, worst.Prior, worst.Likelihood, others, how)
+	return fmt.Sprintf("Prior-data conflict: %s%s. Unless the prior reflects real knowledge, widen it or move it to the scale of the data%s.",
+		describeConflict(check.Conflicts[0]), others, how)
 }
 
-// PriorCheck says in a sentence that the check for prior-data conflict found none, or why it was not made. It is "" where
-// Advice warns of a conflict.
-func PriorCheck(s *results.Summary) string {
-	switch check := s.PriorCheck(); {
-	case check == nil || len(check.Conflicts) > 0:
-		return ""
-	case !check.Checked:
-		return "Prior-data conflict was not checked: " + strings.TrimSuffix(check.Reason, ".") + "."
-	default:
-		of := ""
-		if s.Fit != nil { // one that is too narrow can hide a conflict
-			of = " of the approximation"
-		}
-		return fmt.Sprintf("Power-scaling%s finds no conflict between the data and the %s of %s.", of,
-			map[bool]string{true: "prior", false: "priors"}[len(check.Priors) == 1], phrase.Some(check.Priors, priorsShown))
+func describeConflict(c store.PriorConflict) string {
+	switch c.Method {
+	case store.ConflictAtOptimum:
+		return fmt.Sprintf("the prior of %s keeps %s far from %.4g, where the likelihood is highest", c.Site, c.Parameter, c.Value)
+	case store.ConflictAtBound:
+		return fmt.Sprintf("the draws of %s pile up at %g, a bound of the prior of %s", c.Parameter, c.Value, c.Site)
 	}
+	byPrior, byData := "up", "down"
+	if c.Shift < 0 {
+		byPrior, byData = byData, byPrior
+	}
+	return fmt.Sprintf("the prior of %s pulls %s %s and the data pull it %s (power-scaling sensitivities %.2f and %.2f)",
+		c.Site, c.Parameter, byPrior, byData, c.Prior, c.Likelihood)
+}
+
+// PriorCheck says in which priors the check for prior-data conflict found none, unless Advice warns of a conflict, and
+// which priors it could not test, or why it was not made.
+func PriorCheck(s *results.Summary) string {
+	check := s.PriorCheck()
+	switch {
+	case check == nil:
+		return ""
+	case !check.Checked && len(check.Unchecked) == 0:
+		return "Prior-data conflict was not checked: " + strings.TrimSuffix(check.Reason, ".") + "."
+	case !check.Checked || len(check.Conflicts) > 0:
+		return notChecked(check.Unchecked)
+	}
+	of := ""
+	if s.Fit != nil { // one that is too narrow can hide a conflict
+		of = " of the approximation"
+	}
+	return strings.TrimSpace(fmt.Sprintf("The check%s finds no conflict between the data and the %s. %s", of,
+		priorsOf(check.Priors), notChecked(check.Unchecked)))
+}
+
+// UncheckedPriors names the priors that could not be tested and may hide a conflict; "" for none.
+func UncheckedPriors(s *results.Summary) string {
+	if check := s.PriorCheck(); check != nil {
+		return notChecked(mayHideConflict(check))
+	}
+	return ""
+}
+
+// mayHideConflict returns the unchecked priors other than those that most models have, such as hierarchical ones.
+func mayHideConflict(check *store.PriorCheck) []store.UncheckedPrior {
+	return slices.DeleteFunc(slices.Clone(check.Unchecked), func(u store.UncheckedPrior) bool {
+		return u.Reason != loo.ReasonReachesBound && u.Reason != loo.ReasonNoOptimum
+	})
+}
+
+// notChecked lists priors by the reason why they were not checked; "" for none.
+func notChecked(unchecked []store.UncheckedPrior) string {
+	var reasons []string
+	sites := map[string][]string{}
+	for _, u := range unchecked {
+		if sites[u.Reason] == nil {
+			reasons = append(reasons, u.Reason)
+		}
+		sites[u.Reason] = append(sites[u.Reason], u.Site)
+	}
+	if reasons == nil {
+		return ""
+	}
+	for i, reason := range reasons {
+		reasons[i] = fmt.Sprintf("the %s (%s)", priorsOf(sites[reason]), reason)
+	}
+	return "Prior-data conflict was not checked for " + strings.Join(reasons, "; ") + "."
+}
+
+func priorsOf(sites []string) string {
+	if len(sites) == 1 {
+		return "prior of " + sites[0]
+	}
+	return "priors of " + phrase.Some(sites, priorsShown)
 }
 
 // priorsShown is how many of the priors that were checked are named.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file reports, for many data sets, the check for prior-data conflict and the coding of outcomes and factors.
@@ -24,12 +25,22 @@ func checkCells(s *results.Summary) []any {
 		conflict = "not checked: " + check.Reason
 	} else if len(parameters) > 0 {
 		conflict = strings.Join(parameters, "; ")
+	} else if sites := suspectSites(check); len(sites) > 0 {
+		conflict = "not checked: " + strings.Join(sites, "; ")
 	}
 	dropped := 0.0
 	if d := s.Run.DroppedRows; d != nil {
 		dropped = float64(d.Count)
 	}
 	return []any{conflict, levelsCell(s.Run.Events), levelsCell(s.Run.ReferenceLevels), dropped}
+}
+
+// suspectSites returns the sites that UncheckedPriors names.
+func suspectSites(check *store.PriorCheck) (sites []string) {
+	for _, u := range mayHideConflict(check) {
+		sites = append(sites, u.Site)
+	}
+	return sites
 }
 
 func levelsCell(levels map[string]string) string {
@@ -63,7 +74,7 @@ func (e *Each) priorNotes() (notes []string) {
 		switch check := s.PriorCheck(); {
 		case len(check.Conflicts) > 0:
 			return "Prior-data conflict"
-		case !check.Checked:
+		case !check.Checked || len(suspectSites(check)) > 0:
 			return "Prior-data conflict was not checked"
 		}
 		return ""

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
 
@@ -32,7 +33,21 @@ func Sensitivities(w io.Writer, list []loo.Sensitivity, columns int) error {
 		}
 		b.WriteByte('\n')
 	}
-	if diagnosisWidth > 0 {
+	for _, note := range [][2]string{
+		{loo.CheckConflict, "Prior-data conflict, which power-scaling can't see: %s. drey summary describes it."},
+		{loo.CheckNotMade, "Not checked, since power-scaling can't test their priors: %s."},
+	} {
+		var names []string
+		for _, s := range list {
+			if s.Check == note[0] {
+				names = append(names, s.Name)
+			}
+		}
+		if names != nil {
+			fmt.Fprintf(&b, "\n"+note[1]+"\n", phrase.Some(names, namesShown))
+		}
+	}
+	if slices.ContainsFunc(list, func(s loo.Sensitivity) bool { return s.Prior >= loo.SensitivityThreshold }) {
 		fmt.Fprintf(&b, "\nA sensitivity of %v or more means that scaling the prior or the likelihood\n"+
 			"visibly changes the posterior. Check that the priors reflect real knowledge.\n%s\n",
 			loo.SensitivityThreshold, message.HelpLine(message.Warning{Kind: message.PriorDataConflict}))

@@ -119,6 +119,9 @@ func dataNotes(s *results.Summary) (all []string) {
 	if dropped := DroppedRows(s); dropped != "" {
 		all = append(all, "Note: "+dropped)
 	}
+	if unchecked := UncheckedPriors(s); unchecked != "" {
+		all = append(all, "Note: "+unchecked)
+	}
 	if s.Run.Schema.SampleStats {
 		for _, note := range s.Run.EmptyCells {
 			all = append(all, "Note: "+note+".")
