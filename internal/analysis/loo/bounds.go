@@ -23,6 +23,9 @@ const (
 	piledShift = 0.5  // towards the bound, from which on the prior made the pile; a prior alone has about 1
 	// The 1 % quantile is 0.02 medians for uniform draws, and 0.15 for a bound 2.6 standard deviations from the mean.
 	reachedRatio = 0.15
+
+	// A bound this close to a natural limit stands for it, like 1e-6 for a scale, unless most draws are closer still.
+	nearLimit = 0.1
 )
 
 // naturalLimits are those of scales, probabilities, correlations and angles. A posterior may well lie at one.
@@ -48,7 +51,7 @@ func boundsOf(s *model.SiteInfo) (lower, upper float64) {
 // edge is how the draws of an element lie at a bound.
 type edge struct {
 	reached, piled bool
-	natural        bool // the bound is a natural limit, or nearer to one than to most draws, like 1e-6 for a scale
+	natural        bool // the bound is a natural limit, or stands for one
 }
 
 func edgeOf(x []float64, bound, width float64) edge {
@@ -61,7 +64,7 @@ func edgeOf(x []float64, bound, width float64) edge {
 	return edge{
 		reached: distances[len(x)/100] <= reachedRatio*median,
 		piled:   distances[len(x)/10] <= piledRatio*median && median < piledWidth*width,
-		natural: slices.ContainsFunc(naturalLimits, func(limit float64) bool { return math.Abs(bound-limit) <= median }),
+		natural: slices.ContainsFunc(naturalLimits, func(limit float64) bool { return math.Abs(bound-limit) <= min(median, nearLimit) }),
 	}
 }
 
@@ -79,9 +82,7 @@ func (k *priorChecker) checkBounds(logs [][]float64, found *findings) error {
 		}
 		lower, upper := boundsOf(&s)
 		switch {
-		// Arrays without a top-level prior may be censored observations, which belong at their bound.
-		case i < 0 && (math.IsInf(lower, 0) && math.IsInf(upper, 0) || s.Drawn || s.Centred ||
-			tensor.NumElements(s.Shape) > 1 && s.Distribution != "Uniform"):
+		case i < 0 && (math.IsInf(upper-lower, 0) || !mayBeUniform(&s)):
 			found.skip(ReasonNotTopLevel, s.Name)
 		case !math.IsInf(lower, 0) || !math.IsInf(upper, 0):
 			if err := k.checkSiteBounds(&s, logPrior, found); err != nil {
@@ -92,6 +93,12 @@ func (k *priorChecker) checkBounds(logs [][]float64, found *findings) error {
 		}
 	}
 	return nil
+}
+
+// mayBeUniform reports whether a site with two bounds and no top-level prior is taken to have a uniform one. The manifest
+// of a Stan program doesn't say, and its arrays may be censored observations, which belong at their bounds.
+func mayBeUniform(s *model.SiteInfo) bool {
+	return s.Distribution == "Uniform" || !s.Drawn && !s.Centred && tensor.NumElements(s.Shape) == 1
 }
 
 // checkSiteBounds is checkBounds for a site with a constant bound. logPrior is nil for a flat or an unknown prior.

@@ -20,7 +20,8 @@ const (
 	climbHistory = 8 // of L-BFGS, as in the mode search
 	// A climb has reached an optimum if no slope is steeper than this, per posterior standard deviation. A density
 	// that grows without limit as a scale shrinks has a slope of 1 or more in the scale's logarithm.
-	levelSlope = 0.05
+	levelSlope  = 0.05
+	stalledGain = 0.1 // of a whole climb; small beside the thresholds, which start at 3.3
 )
 
 // climber is the compiled optimiser. It is not safe for concurrent use.
@@ -89,8 +90,9 @@ func (c *climber) close() error {
 	return errors.Join(c.err, c.source.evaluators.put(c.source.program, "", c.program))
 }
 
-// traceObjective traces (position and a weight for each optional prior, columns…) → the weighted log density, the log
-// density without those priors, theirs f[priors], and the values of each of their sites.
+// traceObjective traces (position and a weight for each optional prior, columns…) → the part of the weighted log
+// density to differentiate, the gradient of its other part, the log density without those priors, theirs f[priors], and
+// the values of each of their sites. The other part is a marginal density, whose derivative may be a custom one.
 func (k *priorChecker) traceObjective(optional []model.TopLevelPrior) (*tensor.Func, error) {
 	b, dimension := k.bundle, k.bundle.Manifest.Dimension
 	var marginal *tensor.Func
@@ -99,9 +101,7 @@ func (k *priorChecker) traceObjective(optional []model.TopLevelPrior) (*tensor.F
 		if err != nil {
 			return nil, err
 		}
-		if marginal = whole.Density; marginal == nil {
-			return nil, errors.New("the marginal likelihood can't be differentiated")
-		}
+		marginal = whole.LogDensity
 	}
 	var sites []string
 	for _, p := range optional {
@@ -122,10 +122,12 @@ func (k *priorChecker) traceObjective(optional []model.TopLevelPrior) (*tensor.F
 			}
 		}
 		priors := tensor.Concat(0, each...)
+		weighted := priors.Mul(in[0].Slice(0, dimension, in[0].Dim(0))).Sum()
+		out := []tensor.Value{weighted.Add(rest), tensor.ZerosLike(args[0]), rest, priors}
 		if marginal != nil {
-			rest = marginal.ApplyWith(nil, args...)[0].Sub(priors.Sum())
+			whole := marginal.ApplyWith(nil, args...)
+			out = []tensor.Value{weighted.Sub(priors.Sum()), whole[1], whole[0].Sub(priors.Sum()), priors}
 		}
-		out := []tensor.Value{rest.Add(priors.Mul(in[0].Slice(0, dimension, in[0].Dim(0))).Sum()), rest, priors}
 		values, kept := b.Constrain.ApplyWith(nil, args...), b.Manifest.Kept()
 		for _, site := range sites {
 			out = append(out, values[slices.IndexFunc(kept, func(s model.SiteInfo) bool { return s.Name == site })])
@@ -138,7 +140,7 @@ func (k *priorChecker) traceObjective(optional []model.TopLevelPrior) (*tensor.F
 const climbInputs = 3
 
 // traceClimb traces (start and weights, scales, most evaluations, columns…) → the final position, its steepest slope,
-// the evaluations used, and the results of the objective there.
+// the evaluations used, and the last results of the objective there, from the third on.
 func traceClimb(objective *tensor.Func, dimension int) (*tensor.Func, error) {
 	g, err := grad.ValueAndGrad(objective, 0)
 	if err != nil {
@@ -155,7 +157,7 @@ func traceClimb(objective *tensor.Func, dimension int) (*tensor.Func, error) {
 			Results     []tensor.Value // at State.Position
 		}
 		first := progress{State: lbfgs.Init(tensor.ZerosLike(start), climbHistory), Evaluations: tensor.ZerosLike(in[2])}
-		for _, p := range objective.Out[1:] {
+		for _, p := range objective.Out[2:] {
 			first.Results = append(first.Results, tensor.In(start, math.NaN()).Convert(p.DType).BroadcastTo(p.Shape...))
 		}
 		end := tensor.While(first,
@@ -163,11 +165,11 @@ func traceClimb(objective *tensor.Func, dimension int) (*tensor.Func, error) {
 			func(x progress) progress {
 				trial := tensor.Concat(0, start.Add(x.State.Trial.Mul(scales)), weights)
 				at := g.ApplyWith(nil, append([]tensor.Value{trial}, in[climbInputs:]...)...)
-				slopes := tensor.Select(scales.Gt(0), at[len(at)-1].Slice(0, 0, dimension).Mul(scales), 0)
-				state, moved := x.State.Tell(at[0], slopes)
+				slopes := tensor.Select(scales.Gt(0), at[len(at)-1].Slice(0, 0, dimension).Add(at[1]).Mul(scales), 0)
+				state, moved := x.State.Tell(at[2].Add(at[3].Mul(weights).Sum()), slopes)
 				next := progress{State: state, Evaluations: x.Evaluations.Add(1)}
 				for i, before := range x.Results {
-					next.Results = append(next.Results, tensor.Select(moved, at[1+i], before))
+					next.Results = append(next.Results, tensor.Select(moved, at[2+i], before))
 				}
 				return next
 			})
@@ -179,6 +181,17 @@ func traceClimb(objective *tensor.Func, dimension int) (*tensor.Func, error) {
 // climb maximises the log density with the given optional priors. It may use half of the remaining budget.
 func (c *climber) climb(start []float64, priors ...int) optimum {
 	return c.run(start, max(1, c.budget/2), priors)
+}
+
+// climbLikelihood is climb without optional priors. ok is false if the density is still rising. On a curved ridge it may
+// have stopped rising without being level.
+func (c *climber) climbLikelihood(start []float64) (best optimum, ok bool) {
+	first := c.climb(start)
+	if first.level {
+		return first, true
+	}
+	best = c.climb(first.position)
+	return best, best.level || best.rest-first.rest < stalledGain
 }
 
 // at evaluates the log densities at a position. They are NaN if one is not finite.

@@ -128,10 +128,11 @@ func (k *priorChecker) compare(ctx context.Context, dominant []dominantPrior, fo
 	counts := k.draws.Run().Counts
 	c.scales, c.budget = scales, int(min(max((counts.Leapfrogs+counts.WarmupLeapfrogs)/gradientsPerClimb, fewestClimbing), mostClimbing))
 
-	best, firstSite := c.climb(start), 0
-	if !best.level {
+	best, ok := c.climbLikelihood(start)
+	if !ok {
 		return errors.New("the likelihood has no optimum within reach")
 	}
+	firstSite := 0
 	for j, p := range dominant {
 		values := best.values[firstSite:]
 		firstSite += len(p.Sites)
@@ -156,7 +157,7 @@ func (k *priorChecker) compare(ctx context.Context, dominant []dominantPrior, fo
 
 // rejects reports whether no point suits both the likelihood, whose optimum is best, and the optional prior j. That an
 // optimum lies far outside a prior is not enough: with separation or a parameter that is not identified, points within
-// the prior fit nearly as well. certain is false if the best compromise was not reached.
+// the prior fit nearly as well. certain is false if the optimum or the best compromise was not reached.
 func (c *climber) rejects(start []float64, best optimum, j int, p dominantPrior) (conflict, certain bool) {
 	acceptable := best.rest + p.highest - halfChiSquare(p.free, rejected)
 	compromise := c.climb(start, j)
@@ -165,7 +166,7 @@ func (c *climber) rejects(start []float64, best optimum, j int, p dominantPrior)
 			compromise = other
 		}
 	}
-	return !(compromise.with(j) >= acceptable), compromise.level
+	return !(compromise.with(j) >= acceptable), best.level && compromise.level
 }
 
 // holdsInDraw reports whether a draw gains at least half as much as the posterior's mode does from the step that takes

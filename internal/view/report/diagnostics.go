@@ -43,7 +43,7 @@ func verdict(s *results.Summary) []Block {
 	if s.TailCheck() != nil {
 		names = append(names, "unexplored tails")
 	}
-	if check := s.PriorCheck(); check.Checked {
+	if check := s.PriorCheck(); check.Checked && summary.UncheckedPriors(s) == "" {
 		names = append(names, "prior-data conflict")
 	}
 	if names == nil {

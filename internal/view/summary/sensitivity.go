@@ -34,8 +34,8 @@ func Sensitivities(w io.Writer, list []loo.Sensitivity, columns int) error {
 		b.WriteByte('\n')
 	}
 	for _, note := range [][2]string{
-		{loo.CheckConflict, "Prior-data conflict, which power-scaling can't see: %s. drey summary describes it."},
-		{loo.CheckNotMade, "Not checked, since power-scaling can't test their priors: %s."},
+		{loo.CheckConflict, "Prior-data conflict: %s.\nPower-scaling can't see it; the summary describes it."},
+		{loo.CheckNotMade, "Not checked: %s.\nPower-scaling can't rule out a conflict with such a prior."},
 	} {
 		var names []string
 		for _, s := range list {
