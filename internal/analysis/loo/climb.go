@@ -64,19 +64,18 @@ func (k *priorChecker) openClimber(optional []model.TopLevelPrior) (*climber, er
 		} else if traced, err = k.traced.lifted(f); err != nil {
 			return nil, err
 		}
-		s := &Source{program: traced.program, columns: pick(slices.Concat(k.model.Columns, traced.constants), traced.kept)}
+		s := &Source{program: traced.program, digest: traced.digest, evaluators: k.evaluators}
+		s.columns = pick(slices.Concat(k.model.Columns, traced.constants), traced.kept)
 		if err := s.useSufficientStatistics(); err != nil {
 			return nil, err
 		}
-		s.program, err = traceClimb(s.program, k.bundle.Manifest.Dimension)
-		return s, err
+		return s, k.traced.wrapInClimb(s, k.bundle.Manifest.Dimension)
 	})
 	if err != nil {
 		return nil, err
 	}
-	s.evaluators = k.evaluators
 	c := &climber{source: s}
-	if c.program, err = s.evaluators.get(wasm.Engine{}, s.program, ""); err != nil {
+	if c.program, err = s.evaluators.get(wasm.Engine{}, s.program, s.digest); err != nil {
 		return nil, err
 	}
 	for i, column := range s.columns {
@@ -85,9 +84,28 @@ func (k *priorChecker) openClimber(optional []model.TopLevelPrior) (*climber, er
 	return c, nil
 }
 
+// wrapInClimb replaces the source's program, an objective, by its climb.
+func (c *termsCache) wrapInClimb(s *Source, dimension int) (err error) {
+	if c == nil || s.digest == "" {
+		s.program, err = traceClimb(s.program, dimension)
+		return err
+	}
+	key := "climb " + s.digest
+	t, ok := c.byStructure[key]
+	if !ok {
+		if t.program, err = traceClimb(s.program, dimension); err != nil {
+			return err
+		}
+		t.digest = t.program.Digest()
+		remember(&c.byStructure, key, t)
+	}
+	s.program, s.digest = t.program, t.digest
+	return nil
+}
+
 // close frees the program, and returns the first error of its climbs.
 func (c *climber) close() error {
-	return errors.Join(c.err, c.source.evaluators.put(c.source.program, "", c.program))
+	return errors.Join(c.err, c.source.evaluators.put(c.source.program, c.source.digest, c.program))
 }
 
 // traceObjective traces (position and a weight for each optional prior, columns…) → the part of the weighted log

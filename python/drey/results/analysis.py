@@ -369,7 +369,8 @@ class _Analyses:
 
         Returns:
             The columns `prior` and `likelihood`, indexed by parameter. From 0.05 on, a `prior` value suggests
-            prior-data conflict if `likelihood` is as high, and otherwise that the prior dominates.
+            prior-data conflict if `likelihood` is as high, and otherwise that the prior dominates. A column `check`
+            is added if the run found a conflict that power-scaling can't see, or could not test a prior.
         """
         pd = frames.pandas()
         rows = json.loads(self._call("weighting the draws", "sensitivity", json=True, prior=_names(prior)))
