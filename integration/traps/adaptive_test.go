@@ -17,14 +17,16 @@ const quadratureError = 1.6e-4
 
 // TestAdaptiveQuadrature compares with gonum's closed forms, for modes that are far narrower than the first grid.
 func TestAdaptiveQuadrature(t *testing.T) {
-	spike, bulk, skewed := distuv.StudentsT{Mu: 0.01, Sigma: 0.0005, Nu: 4}, distuv.Normal{Mu: 0.6, Sigma: 0.01}, distuv.Gamma{Alpha: 2, Beta: 3}
+	spike, bulk := distuv.StudentsT{Mu: 0.01, Sigma: 0.0005, Nu: 4}, distuv.Normal{Mu: 0.6, Sigma: 0.01}
+	skewed := distuv.Gamma{Alpha: 2, Beta: 3}
+	logGamma := overLogScale(func(u float64) float64 { return u + skewed.LogProb(math.Exp(u)) })
 	mixture := density{-2, 2, 64, func(x float64) float64 { return math.Log(0.07*spike.Prob(x) + 0.93*bulk.Prob(x)) }}
 	for name, c := range map[string]struct {
 		density density
 		cdf     func(float64) float64
 	}{
 		"mixture":   {mixture, func(x float64) float64 { return 0.07*spike.CDF(x) + 0.93*bulk.CDF(x) }},
-		"log-gamma": {overLogScale(func(u float64) float64 { return u + skewed.LogProb(math.Exp(u)) }), func(u float64) float64 { return skewed.CDF(math.Exp(u)) }},
+		"log-gamma": {logGamma, func(u float64) float64 { return skewed.CDF(math.Exp(u)) }},
 	} {
 		if got := c.density.logIntegral(); math.Abs(got) > 2e-3 {
 			t.Errorf("%s: log mass %v", name, got)

@@ -24,7 +24,7 @@ type experiment struct {
 	log          io.Writer // gets a line for each run
 }
 
-// The default numbers of seeds. A run of a simulated target takes 20 times as long.
+// The default numbers of seeds. Runs of simulated targets take much longer.
 const fixedSeeds, simulatedSeeds = 20, 12
 
 // plainNUTS returns Stan's settings: --kernel nuts --metric diag --warmup 1000 --adapt per-chain --halve-steps no

@@ -235,5 +235,6 @@ func (e effects) truths(effect, site string, of func(h float64) float64) []truth
 
 // normalEffects are normal with mean zero, and h is the logarithm of their scale, which is known to exceed 0.1.
 func normalEffects(prior scalePrior, count int, logLikelihood func(j int, u float64) float64) effects {
-	return effects{density{-2.3, 1.7, 16, prior.logDensity}, func(u, h float64) float64 { return logNormal(u, math.Exp(h)) }, count, logLikelihood}
+	logPrior := func(u, h float64) float64 { return logNormal(u, math.Exp(h)) }
+	return effects{density{-2.3, 1.7, 16, prior.logDensity}, logPrior, count, logLikelihood}
 }

@@ -24,7 +24,7 @@ func named(t *testing.T, name string) target {
 // One run may fail, since four independent chains all start in one of two equal modes once in eight runs.
 func TestQuickSimulated(t *testing.T) {
 	for _, name := range []string{
-		"student-discordant-far", "sceptical-prior-slow-gradient", "sign-table-narrow", "rw2-seasonal", "intercepts-formula", "smooth-cyclic",
+		"student-discordant-far", "sceptical-prior-equal", "sign-table-narrow", "rw2-seasonal", "intercepts-formula", "smooth-cyclic",
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := experiment{first: 101, count: 3, log: t.Output()}.compare(t.Context(), named(t, name))
@@ -33,7 +33,7 @@ func TestQuickSimulated(t *testing.T) {
 				t.Fatal(err)
 			case runs.wrongSilent > 1, r.alwaysRight && runs.right < 3, r.kind.isHealthy() && runs.warned > 1,
 				r.kind == healthyLarge && (runs.mapped < 3 || runs.right < 3):
-				t.Errorf("%+v", runs)
+				t.Errorf("%d right, %d silently wrong, %d warned, %d with a map", runs.right, runs.wrongSilent, runs.warned, runs.mapped)
 			}
 		})
 	}

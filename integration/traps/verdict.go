@@ -63,7 +63,7 @@ func figureTruths(c exact.Case) (out []truth) {
 const wrongFrom = 4.0
 
 // farFrom is the error of a probability from which a run is not close, however large its Monte Carlo error. One chain of
-// four in another mode is off by 0.25, and a run with an ESS of 400 by at most 0.025 on average.
+// four in another mode is off by 0.25, and the standard error at an ESS of 400 is at most 0.025.
 const farFrom = 0.15
 
 // estimate returns the estimate from the draws of an element, and how many Monte Carlo standard errors it is from the truth.
