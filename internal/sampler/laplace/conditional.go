@@ -58,11 +58,18 @@ func (p *problem) isQuadratic(theta []float64) bool {
 // components dominates.
 func (p *problem) staysQuadratic(g *normal) bool {
 	unit, here := multiply(slices.Clone(g.sd), p.z), p.at(g.theta, g.mean).local
-	along := func(by float64) []float64 {
-		return multiply(slope(here, p.at(g.theta, plus(g.mean, by, unit)).local, by), g.sd)
+	var first []float64
+	for _, distance := range probeDistances(coarseRatio) {
+		for _, by := range []float64{distance, -distance} {
+			change := multiply(slope(here, p.at(g.theta, plus(g.mean, by, unit)).local, by), g.sd)
+			if first == nil {
+				first = change
+			} else if !(norm(plus(change, -1, first)) <= 1e-6*norm(first)) {
+				return false
+			}
+		}
 	}
-	above, below := along(200), along(-140)
-	return norm(plus(above, -1, below)) <= 1e-6*norm(above)
+	return true
 }
 
 // average holds the model's values at the points over which a normal distribution is fitted.

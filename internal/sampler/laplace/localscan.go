@@ -11,8 +11,9 @@ import (
 // clusters. Elements of one colour don't interact, so one gradient gives the slope of the conditional density of each.
 
 const (
-	// The coarse scan goes from firstProbe standard deviations to about 200, in coarseProbes steps of equal ratio.
-	firstProbe, probeRatio, coarseProbes = 2, 1.43, 14
+	// Probes lie between these many standard deviations from the mode. The next is coarseRatio times as far, which finds
+	// a mode that is at least half as wide as this one, or closeRatio times if there are few colours.
+	firstProbe, lastProbe, coarseRatio, closeRatio = 2, 220, 1.43, 1.15
 	// fineProbes are the nodes of the quadrature from the mode to beyond the other one.
 	fineProbes = 128
 	// An element stops at a slope of steepWall per standard deviation. Beyond that, rounding errors reach other elements.
@@ -29,12 +30,23 @@ type localMode struct {
 	rise    float64 // of the log density, as the quadrature has it
 }
 
+func probeDistances(ratio float64) (distances []float64) {
+	for d := float64(firstProbe); d < lastProbe; d *= ratio {
+		distances = append(distances, d)
+	}
+	return distances
+}
+
 // scanLocals returns the heaviest other mode on each side of each element of x, if it matters.
 func (p *problem) scanLocals(g *normal) (found []localMode) {
 	if p.quadratic || !p.needsLocalMap() {
 		return nil
 	}
 	gradient, _ := p.anchored(g.theta, g.mean, nil)
+	distances := probeDistances(coarseRatio)
+	if p.layout.Colours <= cheapColours {
+		distances = probeDistances(closeRatio)
+	}
 	for colour := range p.layout.Colours {
 		for _, side := range []float64{-1, 1} {
 			unit := make([]float64, len(g.mean))
@@ -43,7 +55,7 @@ func (p *problem) scanLocals(g *normal) (found []localMode) {
 					unit[i] = side * p.z[i] * g.sd[i]
 				}
 			}
-			if reach := uphill(gradient, g.mean, unit); reach != nil {
+			if reach := uphill(gradient, g.mean, unit, distances); reach != nil {
 				found = append(found, weighLocals(gradient, g, reach)...)
 			}
 		}
@@ -70,8 +82,8 @@ func (p *problem) confirm(g *normal, modes []localMode) (kept []localMode) {
 
 // uphill moves away from the mode in multiples of unit. It returns, for each element whose density rises somewhere, an
 // offset beyond that rise, and 0 for the others; nil if there is no such element.
-func uphill(gradient func([]float64) []float64, mean, unit []float64) (reach []float64) {
-	for probe, distance := 0, float64(firstProbe); probe < coarseProbes; probe, distance = probe+1, distance*probeRatio {
+func uphill(gradient func([]float64) []float64, mean, unit, distances []float64) (reach []float64) {
+	for _, distance := range distances {
 		for i, slope := range gradient(plus(mean, distance, unit)) {
 			if slope *= unit[i]; !(math.Abs(slope) < steepWall) {
 				unit[i] = 0

@@ -37,6 +37,7 @@ type mode struct {
 	tangent    *localMap // from linearise
 	covariance []float64 // of θ
 	deviation  []float64 // the standard deviations of θ
+	saddle     bool      // the curvature had to be made positive definite
 	// wide lists the elements of θ that need a path in the globalMap, and narrow the others.
 	wide, narrow []int
 }
@@ -44,7 +45,7 @@ type mode struct {
 // findMode searches from near the origin, or failing that from a random point.
 func (p *problem) findMode() (*mode, error) {
 	for _, spread := range []float64{1e-3, 1} {
-		if m := p.search(p.start(spread)); m != nil {
+		if m := p.search(p.start(spread), nil); m != nil {
 			return p.polish(m), nil
 		}
 	}
@@ -64,14 +65,14 @@ func (p *problem) polish(m *mode) *mode {
 }
 
 // search is climb from a distant guess, which L-BFGS moves first if climb fails without it, or if Hessians are costly.
-func (p *problem) search(guess *normal) *mode {
+func (p *problem) search(guess *normal, known func(*normal) bool) *mode {
 	if p.layout.Colours <= costlyColours {
-		if m := p.climb(guess, nil); m != nil || !p.needsLocalMap() {
+		if m := p.climb(guess, known); m != nil || !p.needsLocalMap() {
 			return m
 		}
 	}
 	nearer, _ := p.meanField(guess)
-	return p.climb(nearer, nil)
+	return p.climb(nearer, known)
 }
 
 // start returns a random guess around the origin.
@@ -95,8 +96,8 @@ func (p *problem) climb(guess *normal, known func(*normal) bool) *mode {
 		}
 		m.normal, m.tangent = g, p.linearise(g, m.deviation, m.tangent)
 		_, gradient := p.marginal(m.tangent, g.theta)
-		curvature := p.curvature(m.tangent, g.theta, gradient, all, m.deviation)
-		if curvature == nil {
+		curvature, saddle := p.curvature(m.tangent, g.theta, gradient, all, m.deviation)
+		if m.saddle = saddle; curvature == nil {
 			return nil
 		}
 		m.covariance = inverse(len(theta), curvature)
@@ -167,9 +168,9 @@ func (p *problem) better(g *normal, other []float64) []float64 {
 	return other
 }
 
-// curvature returns the negative Hessian of the marginal log density in the free elements of θ, made positive definite;
-// nil if it is not finite. gradient is that at θ, and sd gives the scale of each element.
-func (p *problem) curvature(m *localMap, theta, gradient []float64, free []int, sd []float64) []float64 {
+// curvature returns the negative Hessian of the marginal log density in the free elements of θ, made positive definite,
+// and whether that changed it; nil if it is not finite. gradient is that at θ, and sd gives the scale of each element.
+func (p *problem) curvature(m *localMap, theta, gradient []float64, free []int, sd []float64) (_ []float64, saddle bool) {
 	n := len(free)
 	h := make([]float64, n*n)
 	for i, k := range free {
@@ -182,22 +183,22 @@ func (p *problem) curvature(m *localMap, theta, gradient []float64, free []int, 
 		}
 	}
 	if !finite(sum(h)) {
-		return nil
+		return nil, false
 	}
 	for i, k := range free {
 		if p.transformed[k] && math.Abs(h[i*n+i]) < minCurvature {
 			h[i*n+i] = minCurvature
 		}
 	}
-	return absolute(n, h)
+	if lanes.Factor(slices.Clone(h), n) {
+		return h, false
+	}
+	return absolute(n, h), true
 }
 
 // absolute replaces the eigenvalues of a symmetric matrix, scaled to a unit diagonal, by their absolute values (Dauphin
 // et al. 2014). It returns nil if the diagonal has a zero.
 func absolute(n int, h []float64) []float64 {
-	if lanes.Factor(slices.Clone(h), n) {
-		return h
-	}
 	unit := make([]float64, n)
 	for i := range unit {
 		if unit[i] = math.Sqrt(math.Abs(h[i*n+i])); unit[i] == 0 {

@@ -194,7 +194,7 @@ func (f *profiler) optimise(theta []float64, free []int) (_, curvature []float64
 		return theta, []float64{}
 	}
 	for range 4 {
-		if curvature = f.curvature(f.local, theta, gradient, free, f.mode.deviation); curvature == nil {
+		if curvature, _ = f.curvature(f.local, theta, gradient, free, f.mode.deviation); curvature == nil {
 			break
 		}
 		step := f.newtonStep(curvature, gradient, free)

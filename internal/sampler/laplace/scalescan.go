@@ -10,23 +10,25 @@ import (
 // This file looks for further modes along the profile of each scale. A trend may treat a cycle as noise or follow it, and
 // the two modes can lie far outside the range of dispersed starts.
 
-// scanDistances are the points of a profile on each side of the mode, on the log scale. They span ten orders of magnitude.
-var scanDistances = [...]float64{1, 2, 3, 4.5, 6.5, 9, 12}
-
 const (
+	// A profile reaches scanRange to each side of the mode, on the log scale: ten orders of magnitude in all. Its points are
+	// fineStep apart where it is curved and within nearTop of the mode's height. Elsewhere they are 1 apart, or half of
+	// their distance if that is more.
+	scanRange, fineStep, nearTop = 12, 0.5, 15
 	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
 	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
 	hopelessDrop, hopelessPerLocal = 50, 0.25
 	// minRise is more than the error of a profile's values.
 	minRise = 2
-	// maxFollow bounds how far the other scales move between two points.
-	maxFollow = 0.5
+	// The other scales follow by at most maxFollow Newton steps at each point. The first is no longer than firstTrust.
+	maxFollow, firstTrust = 6, 0.5
 	// scanTolerance, for each element of x, is that of conditional. The error after its last step is far smaller.
 	scanTolerance = 0.02
 )
 
 // scanScales searches from each peak of the profiles through a mode.
-func (c *census) scanScales(m *mode) {
+func (c *census) scanScales(o *optimum) {
+	m := o.mode
 	var scales []int
 	for k := range m.theta {
 		// In a linear model, only a logarithmic scale changes the sd of x.
@@ -34,12 +36,13 @@ func (c *census) scanScales(m *mode) {
 			scales = append(scales, k)
 		}
 	}
-	top := c.bound(m.normal)
 	for _, axis := range scales {
+		free := slices.DeleteFunc(slices.Clone(scales), func(k int) bool { return k == axis })
+		w := &walker{problem: c.problem, mode: m, top: o.height, axis: axis, free: free}
 		for _, sign := range []float64{-1, 1} {
 			c.limited(func() {
-				for _, peak := range peaks(c.walk(m, top, scales, axis, sign)) {
-					if _, o := c.descend(peak); o == nil && c.bound(peak) > top+log(store.NegligibleMass) {
+				for _, peak := range peaks(w.walk(sign)) {
+					if _, found := c.descend(peak.normal); found == nil && peak.value > log(store.NegligibleMass) {
 						c.failed++
 					}
 				}
@@ -51,46 +54,89 @@ func (c *census) scanScales(m *mode) {
 // point is a point of a profile.
 type point struct {
 	*normal
-	distance, value float64 // from the mode
-	slope           float64 // outwards
+	distance, value float64   // from the mode
+	slope           float64   // outwards
+	gradient        []float64 // in θ
 }
 
-// walk follows the profile of one element of θ. The other scales follow one point behind, by a Newton step each, and the
-// gain that the step promises counts towards the profile.
-func (p *problem) walk(m *mode, top float64, scales []int, axis int, sign float64) (points []point) {
-	k, n := len(m.theta), float64(len(p.z))
-	precision, trust, moves := inverse(k, m.covariance), slices.Repeat([]float64{maxFollow}, k), make([]float64, k)
-	guess := *m.normal
-	for _, distance := range scanDistances {
-		guess.theta = plus(guess.theta, 1, moves)
-		guess.theta[axis] = m.theta[axis] + float64(sign*distance)
-		g := p.conditional(&guess, roughTolerance+float64(scanTolerance*n))
-		value, gradient := p.boundWithGradient(g)
-		if !finite(value + sum(gradient)) {
+// walker follows the profile of one element of θ. It is far cheaper than a profiler, which needs a map: the coefficients
+// stay in place, and the other scales follow roughly.
+type walker struct {
+	*problem
+	mode      *mode
+	top       float64 // the bound at the mode
+	axis      int
+	free      []int
+	curvature []float64 // of each element of θ, given the others
+}
+
+// walk returns the points on one side of the mode.
+func (w *walker) walk(sign float64) (points []point) {
+	k := len(w.mode.theta)
+	precision := inverse(k, w.mode.covariance)
+	w.curvature = make([]float64, k)
+	for j := range k {
+		w.curvature[j] = precision[j*k+j]
+	}
+	last := point{normal: w.mode.normal}
+	for step := 1.0; last.distance < scanRange && -last.value < hopelessDrop+float64(hopelessPerLocal*float64(len(w.z))); {
+		next := w.follow(w.evaluate(last.normal, moved(last.theta, w.axis, sign*step)))
+		if !finite(next.value) {
 			break
 		}
-		for _, j := range scales {
-			if gradient[j]*moves[j] < 0 {
-				trust[j] /= 2
-			}
-			if j != axis {
-				moves[j] = clamp(gradient[j]/precision[j*k+j], -trust[j], trust[j])
-				value += float64(gradient[j]*moves[j]) / 2
-			}
+		next.distance, next.slope = last.distance+step, sign*next.gradient[w.axis]
+		debugf("    axis %d %v: %.1f slope %.1f count %d", w.axis, sign*next.distance, next.value, next.slope, w.count) // DEBUG
+		if step = max(1, next.distance/2); next.value > -nearTop && math.Abs(next.slope-last.slope) > 1 {
+			step = fineStep
 		}
-		debugf("    axis %d %v: %.1f slope %.1f count %d", axis, sign*distance, value-top, sign*gradient[axis], p.count) // DEBUG
-		guess, points = *g, append(points, point{g, distance, value - top, sign * gradient[axis]})
-		if top-value > hopelessDrop+float64(hopelessPerLocal*n) {
-			break
-		}
+		last, points = next, append(points, next)
 	}
 	return points
 }
 
+// evaluate returns the point at θ, with the value −Inf if x can't be fitted there from a guess.
+func (w *walker) evaluate(guess *normal, theta []float64) point {
+	from := *guess
+	from.theta = theta
+	g := w.conditional(&from, roughTolerance+float64(scanTolerance*float64(len(w.z))))
+	value, gradient := w.boundWithGradient(g)
+	return point{normal: g, value: value - w.top, gradient: gradient}
+}
+
+// follow moves the other scales while that promises to regain a good part of the fall. Each takes a Newton step of its
+// own, with the curvature of the secant method.
+func (w *walker) follow(at point) point {
+	for i, trust := 0, firstTrust; i < maxFollow && finite(at.value); i++ {
+		theta, gain := slices.Clone(at.theta), 0.0
+		for _, j := range w.free {
+			theta[j] += clamp(at.gradient[j]/w.curvature[j], -trust, trust)
+			gain += square(at.gradient[j]) / (2 * w.curvature[j])
+		}
+		if !(gain > max(0.25, -at.value/8)) {
+			break
+		}
+		next := w.evaluate(at.normal, theta)
+		if !finite(next.value) {
+			break
+		}
+		for _, j := range w.free {
+			if secant := (at.gradient[j] - next.gradient[j]) / (theta[j] - at.theta[j]); secant > 0 && finite(secant) {
+				w.curvature[j] = clamp(secant, w.curvature[j]/2, 10*w.curvature[j])
+			}
+		}
+		if next.value > at.value {
+			at, trust = next, min(1, 2*trust)
+		} else if trust /= 2; trust < firstTrust/2 {
+			break
+		}
+	}
+	return at
+}
+
 // peaks returns the points from which a search may reach another mode. A profile peaks at a point that is higher than its
-// neighbours, or between a rising point and the next. The points are far apart and the other scales lag, so a peak counts
+// neighbours, or between a rising point and the next. The points are far apart and not fully optimised, so a peak counts
 // if its tangent regains half of the valley before it, or comes near the mode's height.
-func peaks(points []point) (out []*normal) {
+func peaks(points []point) (out []point) {
 	before, valley := point{}, 0.0
 	for i, at := range points {
 		next := point{distance: at.distance, value: math.Inf(-1)}
@@ -101,7 +147,7 @@ func peaks(points []point) (out []*normal) {
 		higher := at.value > valley+minRise && at.value > before.value
 		turns := at.slope > minRise && next.slope < 0
 		if (higher || turns) && next.value < at.value && height > min(valley/2, log(store.NegligibleMass)) {
-			out = append(out, at.normal)
+			out = append(out, at)
 		}
 		before, valley = at, min(valley, at.value)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file looks for further modes by a multistart search, and weighs them by their Laplace mass. A map describes one
@@ -31,9 +32,11 @@ var errUnchecked = errors.New("the searches for other modes did not converge")
 // optimum is a mode that the census has found.
 type optimum struct {
 	*mode
-	logMass float64
-	hits    int         // searches that ended here, without those from a profile
-	local   []localMode // the other modes of single elements of x
+	height, logMass float64     // the bound at the mode, and Laplace's approximation of its integral
+	hits            int         // searches that ended here, without those from a profile
+	local           []localMode // the other modes of single elements of x
+	// mirrored and scanned say that a search has started from the opposite signs, and that the scales were profiled.
+	mirrored, scanned bool
 }
 
 // census is the list of a posterior's modes.
@@ -51,20 +54,20 @@ func (p *problem) explore(first *mode, o Options) *census {
 	p.quadratic = p.quadratic && (!p.needsLocalMap() || p.staysQuadratic(first.normal))
 	c.limited(func() { c.add(first) })
 	if len(c.found) == 0 { // its local parameters had better modes, from which the search failed
-		c.found = []*optimum{{mode: first, logMass: p.logMass(first)}}
+		c.limited(func() { c.found = []*optimum{p.weigh(first)} })
 	}
 	c.found[0].hits++
 	debugf("first %d after scan %d colours %d quadratic %v", began, p.count, p.layout.Colours, p.quadratic) // DEBUG
-	wanted, scanned := c.searches(o.Chains), map[*optimum]bool{}
+	wanted := c.searches(o.Chains)
 	for i := 0; p.err == nil; {
 		lacking := len(c.ends) < wanted && c.failed < wanted
 		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && i < maxSearches
-		if best := c.found[0]; (lacking || unseen) && p.count-began < censusGradients {
-			c.limited(func() { c.search(i) })
+		if best := c.found[0]; (lacking || unseen || !best.mirrored) && p.count-began < censusGradients {
+			c.limited(func() { c.restart(i) })
 			i++
-		} else if !scanned[best] {
-			scanned[best] = true
-			c.scanScales(best.mode)
+		} else if !best.scanned {
+			best.scanned = true
+			c.scanScales(best)
 		} else {
 			break
 		}
@@ -119,11 +122,11 @@ func (c *census) stream(i int, draw uint32) random {
 	return random{rng.NewStream(c.seed, uint32(i), draw, rng.PurposeInit, 0)}
 }
 
-// search makes search number i. Modes often differ only in a sign, so the first start has the signs opposite to the mode's.
-func (c *census) search(i int) {
+// restart makes search number i. Modes often differ only in a sign, so one start has the opposite signs of the heaviest.
+func (c *census) restart(i int) {
 	var avoid *normal
-	if i == 0 {
-		avoid = c.found[0].normal
+	if best := c.found[0]; !best.mirrored {
+		avoid, best.mirrored = best.normal, true
 	}
 	end, o := c.descend(c.dispersed(c.stream(i, 0), avoid))
 	debugf("search %d count %d ok %v found %d", i, c.count, o != nil, len(c.found)) // DEBUG
@@ -139,16 +142,10 @@ func (c *census) search(i int) {
 func (c *census) descend(guess *normal) (*normal, *optimum) {
 	var m *mode
 	if c.standard == nil {
-		m = c.climb(guess, c.isKnown)
-	}
-	if m == nil && len(c.z) > 0 {
-		nearer, converged := c.meanField(guess)
-		if c.standard == nil {
-			m = c.climb(nearer, c.isKnown)
-		} else if converged { // climb would not move x
-			m = new(*c.found[0].mode)
-			m.normal = nearer
-		}
+		m = c.search(guess, c.isKnown)
+	} else if nearer, converged := c.meanField(guess); converged { // climb would not move x
+		m = new(*c.found[0].mode)
+		m.normal = nearer
 	}
 	if m == nil {
 		return nil, nil
@@ -168,7 +165,8 @@ func (c *census) add(m *mode) (*normal, *optimum) {
 			m = c.climb(better, c.isKnown)
 			continue
 		}
-		o := &optimum{mode: m, logMass: c.logMass(m), local: local}
+		o := c.weigh(m)
+		o.local = local
 		debugf("  optimum %.1f %.2f local %d", o.logMass, m.theta[:min(8, len(m.theta))], len(local)) // DEBUG
 		if !finite(o.logMass) {
 			break
@@ -190,7 +188,11 @@ func (c *census) basin(g *normal) *optimum {
 	return nil
 }
 
-func (c *census) isKnown(g *normal) bool { return c.basin(g) != nil }
+// isKnown reports whether a search may stop at g. Searches pass near saddle points and light modes on their way elsewhere.
+func (c *census) isKnown(g *normal) bool {
+	o := c.basin(g)
+	return o != nil && !o.saddle && o.logMass > c.found[0].logMass+log(store.NegligibleMass)
+}
 
 // near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes
 // of one effect only in one element.
@@ -228,11 +230,12 @@ func (m *mode) root() [][]float64 {
 	return rootOf(inverse(k, m.covariance), indices(k), k)
 }
 
-// logMass is Laplace's approximation of the logarithm of a mode's mass, up to a constant.
-func (p *problem) logMass(m *mode) float64 {
-	mass := p.bound(m.normal)
+// weigh returns a mode with its mass, up to a constant.
+func (p *problem) weigh(m *mode) *optimum {
+	o := &optimum{mode: m, height: p.bound(m.normal)}
+	o.logMass = o.height
 	for k, column := range m.root() {
-		mass += log(math.Abs(column[k]))
+		o.logMass += log(math.Abs(column[k]))
 	}
-	return mass
+	return o
 }

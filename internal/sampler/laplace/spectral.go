@@ -137,7 +137,7 @@ func (p *problem) newSpectral(s *structure.Structure) *spectral {
 	return &spectral{components: components, problem: &problem{
 		density: p.density, random: p.random, order: slices.Concat(scales, p.order[len(s.Global):], coefficients),
 		layout: sparse.Analyse(sparse.NewBuilder(n).Graph(), make([]int32, n)), groups: groups,
-		transformed: slices.Repeat([]bool{true}, len(scales)), z: p.signs(n), noise: p.normals(n),
+		transformed: slices.Repeat([]bool{true}, len(scales)), z: p.signs(n), noise: p.normals(n), tighten: 1,
 	}}
 }
 
