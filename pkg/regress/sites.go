@@ -43,6 +43,26 @@ func SampleRescaled(c *model.Context, name string, prior dist.Distribution, unit
 	return c.SampleAs(model.ExplicitReparam{Transform: dist.AffineTransform(0.0, 1/unit)}, name, prior)
 }
 
+// SmoothWeights returns the coefficients of a penalised spline, which are normal with mean 0 and the standard deviations
+// scales. The site holds them divided by scales. information is roughly the precision of each coefficient's likelihood;
+// it affects only the efficiency of sampling.
+//
+// What is sampled is each coefficient divided by its conditional posterior standard deviation,
+// (scales⁻² + information)^-½. That is the non-centred parameterisation where the prior determines a coefficient, and the
+// centred one where the data do, so neither small nor large scales form a funnel. It is the rescaling of Kleppe (2019),
+// "Dynamically rescaled Hamiltonian Monte Carlo for Bayesian hierarchical models".
+func SmoothWeights(c *model.Context, name string, scales tensor.Value, information any) tensor.Value {
+	width := scales.Square().Mul(information).Add(1.0).Sqrt()
+	return c.SampleAs(widened{width}, name, dist.Normal(0, 1)).Mul(scales)
+}
+
+// widened samples a standard normal site x as x·width.
+type widened struct{ width tensor.Value }
+
+func (r widened) Reparam(s *model.Site) tensor.Value {
+	return s.Auxiliary(s.Name+"_base", dist.Normal(0, r.width), func(x tensor.Value) tensor.Value { return x.Mul(r.width) }).Div(r.width)
+}
+
 // Monotonic returns the covariate of a monotonic effect (Bürkner & Charpentier 2020), brms's mo(). It rises from 0 at
 // the first level of x to the number of levels minus 1 at the last. The site is the simplex of step sizes, each
 // labelled with the level that it leads to.

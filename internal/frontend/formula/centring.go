@@ -56,14 +56,14 @@ func cellsOf(rows int, columns ...*column) (cells []int, n int) {
 	return cells, n
 }
 
-// residualsOf returns the residuals of the current response after the fixed effects, or nil unless p predicts its
-// location.
-func (b *builder) residualsOf(p *linearPredictor) residuals {
+// workingResponse returns the current response minus its offsets, or nil unless p predicts its location. Counts are
+// divided by their trials. logged says that the logarithm was taken.
+func (b *builder) workingResponse(p *linearPredictor) (r residuals, logged bool) {
 	o := b.current
 	if p != o.mean || o.column.partial() || o.number != "" {
-		return nil
+		return nil, false
 	}
-	r := residuals(slices.Clone(o.column.numbers))
+	r = residuals(slices.Clone(o.column.numbers))
 	if n := o.additions["trials"]; n != nil {
 		for i, trials := range b.compute(b.number(n.soleArgument()), n) {
 			r[i] /= max(1, trials)
@@ -73,34 +73,44 @@ func (b *builder) residualsOf(p *linearPredictor) residuals {
 		for i := range r {
 			r[i] = max(r[i], 0) + least
 		}
-		r = logarithms(r...)
+		r, logged = logarithms(r...), true
 	}
 	for _, n := range p.offsets {
 		for i, v := range b.compute(b.number(n), n) {
 			r[i] -= v
 		}
 	}
-	r.sweep(make([]int, b.rows), 1, nil)
+	return r, logged
+}
+
+// sweepFixed removes the mean and the fixed effects of a linear predictor.
+func (r residuals) sweepFixed(p *linearPredictor) {
+	r.sweep(make([]int, len(r)), 1, nil)
 	for _, e := range p.fixedEffects {
-		var columns []*column
-		for _, c := range e.factors {
-			columns = append(columns, c.column)
-		}
-		cells, n := cellsOf(b.rows, columns...)
+		cells, n := e.cells(len(r))
 		r.sweep(cells, n, nil)
 		if e.covariates != nil {
-			r.sweep(cells, n, e.product(b.rows))
+			r.sweep(cells, n, e.product(len(r)))
 		}
 	}
-	return r
+}
+
+// cells is cellsOf for the factors of a term.
+func (e *codedTerm) cells(rows int) (cells []int, n int) {
+	var columns []*column
+	for _, c := range e.factors {
+		columns = append(columns, c.column)
+	}
+	return cellsOf(rows, columns...)
 }
 
 // preferCentred reports whether the data show clearly that the groups differ in every one of their random effects.
 func (b *builder) preferCentred(p *linearPredictor, by *column, effects []*codedTerm) bool {
-	r := b.residualsOf(p)
+	r, _ := b.workingResponse(p)
 	if r == nil || by.field.Index != "" {
 		return false
 	}
+	r.sweepFixed(p)
 	cells, n := cellsOf(b.rows, by)
 	free := float64(b.rows)
 	for _, g := range p.random {

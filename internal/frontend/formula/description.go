@@ -77,7 +77,7 @@ func (d Description) ParameterLinks(text string) (out []ParameterLink) {
 func AsWritten(stored string) string {
 	var out strings.Builder
 	for line := range strings.Lines(stored) {
-		if !strings.HasPrefix(line, graphPrefix+`"`) && strings.TrimSpace(line) != "prior "+autoscaledPriors {
+		if !strings.HasPrefix(line, graphPrefix+`"`) && !slices.Contains([]string{"prior " + autoscaledPriors, rescaledLine}, strings.TrimSpace(line)) {
 			out.WriteString(line)
 		}
 	}

@@ -26,6 +26,9 @@ type Formula struct {
 	// is always a factor.
 	unversioned bool
 	stored      bool // it is the formula of a stored run
+	// rescaledSmooths is set if the text has the line rescaledLine. A stored run without it sampled the weights of its
+	// smooths non-centred, and keeps doing so.
+	rescaledSmooths bool
 
 	rescor  residualCorrelation
 	objects int // calls of bf() so far
@@ -37,6 +40,9 @@ const (
 	autoscaledPriors = "autoscale"
 	bambiPriors      = "bambi"
 )
+
+// rescaledLine ends the stored formula of a run whose smooths use regress.SmoothWeights.
+const rescaledLine = "rescaled smooths"
 
 // statement is a line with a ~: a response or a parameter on the left, its terms on the right.
 type statement struct {
@@ -95,12 +101,15 @@ func ReadStored(text string) (*Formula, error) {
 	return f, err
 }
 
-// Stored returns the text to store with a run. It names the rule for default priors, so that the run keeps its priors
-// if the default changes, and includes the graphs.
+// Stored returns the text to store with a run. It names the rule for default priors and the parameterisation of
+// smooths, so that the run keeps them if the defaults change, and includes the graphs.
 func (f *Formula) Stored() string {
 	text := f.Text
 	if f.defaults == "" {
 		text += "\nprior " + autoscaledPriors
+	}
+	if !f.stored && !f.rescaledSmooths && slices.ContainsFunc(f.statements, func(s statement) bool { return hasSpline(s.right) }) {
+		text += "\n" + rescaledLine
 	}
 	for _, g := range f.graphs {
 		text += "\n" + g.line()
@@ -163,6 +172,8 @@ func (f *Formula) line(p *parser) {
 	case slices.Contains([]string{"centred", "noncentred"},
 		strings.NewReplacer("-", "", "centered", "centred").Replace(line)):
 		f.centring = strings.NewReplacer("-", "", "centered", "centred").Replace(line)
+	case line == rescaledLine:
+		f.rescaledSmooths = true
 	case word == "family":
 		p.at += len(word)
 		f.families = readFamilies(p)

@@ -79,6 +79,7 @@ func newLibrary() map[string]any {
 		"regress.Polynomial": regress.Polynomial, "regress.TensorSmooth": regress.TensorSmooth,
 		"regress.CubicMargin": regress.CubicMargin, "regress.CyclicMargin": regress.CyclicMargin,
 		"regress.Penalised.Basis": regress.Penalised.Basis, "regress.Penalised.Scales": regress.Penalised.Scales,
+		"regress.SmoothWeights": regress.SmoothWeights,
 
 		"gmrf.Areas": gmrf.Areas, "gmrf.Levels": gmrf.Levels, "gmrf.Times": gmrf.Times, "gmrf.Periods": gmrf.Periods,
 		"gmrf.BYM2": gmrf.BYM2, "gmrf.ICAR": gmrf.ICAR, "gmrf.CAR": gmrf.CAR, "gmrf.IID": gmrf.IID,

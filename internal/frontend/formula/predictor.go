@@ -178,6 +178,7 @@ func (b *builder) completePredictor(p *linearPredictor) expr {
 			b.declarePenalisedPart(p, n)
 		}
 	}
+	b.estimateInformation(p)
 	for _, factors := range p.fields {
 		b.declareField(p, factors)
 	}

@@ -178,8 +178,7 @@ func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 			name: "sd_" + name, aliases: []string{"sds"}, prior: halfT(4, b.rounded(priorWidth*unit)),
 			description: "wiggliness of the smooth", support: positive, unit: unit,
 		})
-		weights := b.define(name+" weights", method(e.plates(), "Sample", name, call("dist.Normal", 0, 1)))
-		p.summands = append(p.summands, e.contribution(method(weights, "Mul", sd)))
+		b.declareWeights(p, e, sd)
 	}
 }
 

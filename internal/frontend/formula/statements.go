@@ -49,12 +49,13 @@ type linearPredictor struct {
 
 	prefix        string // of its coefficients' names
 	scale         priorScale
-	value         expr         // the complete sum, once it is emitted
-	fixedEffects  []*codedTerm // once they are declared
-	summands      []expr       // the contributions of the terms so far
-	centre        []expr       // the same with all predictors at their means
-	slopeVariance float64      // the prior variance of the sum of those
-	done          bool         // the fixed effects are declared
+	value         expr            // the complete sum, once it is emitted
+	fixedEffects  []*codedTerm    // once they are declared
+	penalised     []penalisedTerm // the smooths so far
+	summands      []expr          // the contributions of the terms so far
+	centre        []expr          // the same with all predictors at their means
+	slopeVariance float64         // the prior variance of the sum of those
+	done          bool            // the fixed effects are declared
 }
 
 // responses groups the formula's statements by response. A statement models a parameter of the preceding response if

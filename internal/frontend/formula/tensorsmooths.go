@@ -141,6 +141,5 @@ func (b *builder) declareTensorSmooth(p *linearPredictor, s smooth, n *node) {
 		}
 		sds = append(sds, b.declare(sd))
 	}
-	weights := b.define(name+" weights", method(e.plates(), "Sample", name, call("dist.Normal", 0, 1)))
-	p.summands = append(p.summands, e.contribution(method(weights, "Mul", method(penalised, "Scales", sds))))
+	b.declareWeights(p, e, method(penalised, "Scales", sds))
 }
