@@ -6,10 +6,11 @@ import (
 	"slices"
 )
 
-// Mode is a posterior mode and the chains confined to it.
+// Mode is a posterior mode and the chains that visit it.
 type Mode struct {
-	Chains []int   // ascending
-	Median float64 // of their draws
+	Chains  []int   // ascending
+	Median  float64 // of the draws in it
+	Entries int     // how often a chain moved into it from another mode; 0 in the result of Modes
 }
 
 const (

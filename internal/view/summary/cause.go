@@ -22,7 +22,8 @@ type Data struct {
 }
 
 // Explain looks in the data for the cause of bad diagnostics and stores it in s.Cause, so that Warnings reports it
-// instead of suggesting more draws or smaller steps. It calls data only if needed.
+// instead of suggesting more draws or smaller steps. It calls data only if needed. It also sets the Modes between which
+// the chains switch rarely.
 func Explain(s *results.Summary, d results.Draws, data func() Data) error {
 	if !diagnosable(s) || !failsDiagnostics(s) && !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return halfNormalShaped(p) && hasPrior(s, &p) }) {
 		return nil
@@ -31,18 +32,31 @@ func Explain(s *results.Summary, d results.Draws, data func() Data) error {
 	if s.Cause = warn(message.Separation, separationWarning(s, &given)); s.Cause.Text != "" || !failsDiagnostics(s) {
 		return nil
 	}
+	if err := s.FindSwitching(context.Background(), d); err != nil {
+		return err
+	}
 	if s.Tempering != nil { // jumps between modes correlate parameters that are well identified
 		return nil
 	}
 	ties, err := s.CorrelatedPairs(context.Background(), d)
-	ties = slices.DeleteFunc(ties, func(t results.CorrelatedPair) bool { // a centred effect follows its location by construction
-		return s.Run.Schema.Site(t.A.Site).Centred || s.Run.Schema.Site(t.B.Site).Centred
+	ties = slices.DeleteFunc(ties, func(t results.CorrelatedPair) bool {
+		// A centred effect follows its location by construction, and parameters that switch modes do so together.
+		return s.Run.Schema.Site(t.A.Site).Centred || s.Run.Schema.Site(t.B.Site).Centred || results.Switches(t.A.Modes) > 0
 	})
-	if err != nil || len(ties) == 0 {
+	if err != nil || len(ties) == 0 || multimodalBeyond(s, ties) {
 		return err
 	}
 	s.Cause = warn(message.Collinearity, collinearityWarning(s, ties, predictorsOf(&given)))
 	return nil
+}
+
+// multimodalBeyond reports whether a latent site has several modes and is in none of the pairs, so that they can't
+// explain its R-hat. Chains at different points of a ridge may look like modes of the sites that are.
+func multimodalBeyond(s *results.Summary, ties []results.CorrelatedPair) bool {
+	return slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool {
+		return p.Kind == store.Latent && p.Modes != nil &&
+			!slices.ContainsFunc(ties, func(t results.CorrelatedPair) bool { return t.A.Site == p.Site || t.B.Site == p.Site })
+	})
 }
 
 // diagnosable reports whether s is an MCMC run with enough draws to look for a cause.
@@ -84,6 +98,9 @@ func collinearityWarning(s *results.Summary, ties []results.CorrelatedPair, x []
 			return fmt.Sprintf("The data identify only the sums of %s and %s (%s): %s.", level, effects, names(t), identifyRemedy(s, level, effects))
 		}
 	}
+	if t := crossedEffects(ties); t != nil {
+		return fmt.Sprintf("The data identify only the sums of %s and %s (%s): %s.", t.A.Site, t.B.Site, names(t), identifyRemedy(s, "", t.B.Site))
+	}
 	for _, d := range linearDependences(x) {
 		if i := slices.IndexFunc(ties, func(t results.CorrelatedPair) bool { return d.explains(&t) }); i >= 0 {
 			return fmt.Sprintf("%s is collinear with %s, so their effects are not identified (%s): remove one of them.", d.name, list(d.from), names(&ties[i]))
@@ -105,4 +122,17 @@ func interceptAndEffects(s *results.Summary, t *results.CorrelatedPair) (level, 
 		return b.Name, a.Name
 	}
 	return "", ""
+}
+
+// crossedEffects returns a pair from two sets of effects that are added, as in a two-way table, or nil. A constant can
+// move from all elements of one site to all elements of the other, so several elements of each have the slope -1.
+func crossedEffects(ties []results.CorrelatedPair) *results.CorrelatedPair {
+	added := slices.DeleteFunc(slices.Clone(ties), func(t results.CorrelatedPair) bool { return t.A.Site == t.B.Site || !near(t.Slope, -1) })
+	for _, t := range added {
+		if slices.ContainsFunc(added, func(u results.CorrelatedPair) bool { return u.A == t.A && u.B != t.B && u.B.Site == t.B.Site }) &&
+			slices.ContainsFunc(added, func(u results.CorrelatedPair) bool { return u.B == t.B && u.A != t.A && u.A.Site == t.A.Site }) {
+			return &t
+		}
+	}
+	return nil
 }

@@ -2,8 +2,10 @@ package summary
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // halvingWarning warns where step halving marks a region that the chains cannot enter. It yields to divergences, which
@@ -30,6 +32,16 @@ func neckRemedy(s *results.Summary) string {
 	n := s.Halving.Neck
 	if do := nonCentringRemedy(s); do != "" {
 		return do
+	}
+	if languageOf(s) == model.Formula { // which can change priors, but not the parameterisation
+		site, _, _ := strings.Cut(n.Parameter, "[")
+		switch scale := scaleOf(s, site); {
+		case scale != "":
+			return fmt.Sprintf("give %s a narrower prior, as in %s", scale, priorOf(s, scale, "Gamma", "4, …"))
+		case n.Scale:
+			return fmt.Sprintf("give %s a prior that keeps it away from 0, as in %s", site, priorOf(s, site, "Gamma", "4, …"))
+		}
+		return "use narrower priors, or fewer terms"
 	}
 	if n.Scale {
 		return fmt.Sprintf("give %s a prior that keeps it away from 0, or non-centre the parameters that it scales", n.Label)

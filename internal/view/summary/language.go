@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -78,10 +79,7 @@ func constrain(s *results.Summary) string {
 func priorOf(s *results.Summary, site, family, args string) string {
 	switch languageOf(s) {
 	case model.Formula:
-		if group, ok := strings.CutPrefix(site, "r_"); ok && s.Run.Schema.Site("sd_"+group) != nil {
-			site = "sd_" + group // group effects have no prior but that of their standard deviation
-		}
-		return fmt.Sprintf(`"; prior %s ~ %s(%s)"`, site, family, args)
+		return fmt.Sprintf(`"; prior %s ~ %s(%s)"`, cmp.Or(scaleOf(s, site), site), family, args)
 	case model.Stan:
 		family = map[string]string{"Normal": "normal", "StudentT": "student_t"}[family]
 	case model.NumPyro:
@@ -93,6 +91,22 @@ func priorOf(s *results.Summary, site, family, args string) string {
 		return fmt.Sprintf("pm.%s(%q, %s)", family, site, args)
 	}
 	return family + "(" + args + ")"
+}
+
+// scaleOf returns the standard deviation of a formula's group effects, basis weights or latent field, which have no
+// prior but that one's. It returns "" for other sites.
+func scaleOf(s *results.Summary, site string) string {
+	name := "sd_" + strings.TrimSuffix(strings.TrimPrefix(site, "r_"), "_weights")
+	if !strings.HasPrefix(site, "r_") && !strings.Contains(site, "(") {
+		return ""
+	}
+	for _, other := range s.Run.Schema.Sites {
+		// The name of a te() is also that of all its standard deviations, one for each margin.
+		if other.Name == name || strings.HasSuffix(name, ")") && strings.HasPrefix(other.Name, name+"_") {
+			return name
+		}
+	}
+	return ""
 }
 
 // Arguments of the priors that advice suggests: a Student t with a variance, and a normal for logits (as rstanarm's).
@@ -112,7 +126,8 @@ func centre(s *results.Summary, column string) string {
 	return "subtract its mean"
 }
 
-// identifyRemedy says how to identify an intercept that is added to a free effect for each group.
+// identifyRemedy says how to identify an intercept that is added to a free effect for each group. Without an
+// intercept, they are added to other such effects.
 func identifyRemedy(s *results.Summary, intercept, effects string) string {
 	how := "ZeroSumNormal"
 	switch languageOf(s) {
@@ -125,5 +140,9 @@ func identifyRemedy(s *results.Summary, intercept, effects string) string {
 	case model.PyMC:
 		how = "pm.ZeroSumNormal"
 	}
-	return fmt.Sprintf("remove %s, or constrain %s to sum to 0 (%s)", intercept, effects, how)
+	how = fmt.Sprintf("constrain %s to sum to 0 (%s)", effects, how)
+	if intercept == "" {
+		return how
+	}
+	return "remove " + intercept + ", or " + how
 }

@@ -1,0 +1,134 @@
+package results
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Multimodal draws between whose modes the chains switch, but rarely. diag.Modes finds only chains that never do.
+
+const (
+	// SwitchesPerChain is the number of switches from which R-hat stays below 1.01. A switch is worth about one
+	// independent draw of the mode, and split R-hat exceeds 1 by 1/ESS of a chain on average, and seldom by twice that.
+	SwitchesPerChain = 250
+
+	// Densities are estimated from the spacings of windows of 2 % of the draws, and at least 40. A valley is a window
+	// that is 4 times as wide as one on each side of it. In a flat density, chance gives ratios up to about 2.5.
+	windowPart, fewestInWindow, valleyDepth = 50, 40, 4
+	// A slow random walk has a lumpy histogram too. Unlike it, the draws within a mode are not highly autocorrelated.
+	maxAutocorrelation = 0.9
+)
+
+// FindSwitching sets Modes for those parameters with the highest R-hat whose draws have several modes, between which
+// the chains switch less than SwitchesPerChain times each.
+func (s *Summary) FindSwitching(ctx context.Context, d Draws) error {
+	type candidate struct {
+		p  *Parameter
+		at store.Element
+	}
+	var all []candidate
+	index := map[string]int{}
+	for i := range s.Parameters {
+		p := &s.Parameters[i]
+		if p.RHat > diag.MaxRHat && p.Modes == nil && p.Kind != store.Discrete && s.Superchains == 0 {
+			all = append(all, candidate{p, store.Element{Site: p.Site, Index: index[p.Site]}})
+		}
+		index[p.Site]++
+	}
+	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(b.p.RHat, a.p.RHat) })
+	var elements []store.Element
+	for _, c := range all[:min(len(all), maxCompared)] {
+		elements = append(elements, c.at)
+	}
+	if elements == nil {
+		return nil
+	}
+	draws, err := d.Elements(ctx, store.Sampling, s.Draws, elements)
+	if err != nil {
+		return err
+	}
+	for i, x := range draws {
+		if modes := visitedModes(x); Switches(modes) < SwitchesPerChain*len(x) {
+			all[i].p.Modes = modes
+		}
+	}
+	return nil
+}
+
+// Switches returns how often the chains moved from one mode to another.
+func Switches(modes []diag.Mode) (n int) {
+	for _, m := range modes {
+		n += m.Entries
+	}
+	return n
+}
+
+// visitedModes returns the modes of draws [chain][draw] in ascending order, or nil unless there are several.
+func visitedModes(draws [][]float64) []diag.Mode {
+	sorted := slices.Concat(draws...)
+	slices.Sort(sorted)
+	cuts := valleys(sorted, max(fewestInWindow, len(sorted)/windowPart))
+	if cuts == nil {
+		return nil
+	}
+	modes, jumps := make([]diag.Mode, len(cuts)+1), make([]float64, len(cuts)+1) // the sums of squared steps within each
+	for c, chain := range draws {
+		last := -1
+		for i, x := range chain {
+			k := sort.SearchFloat64s(cuts, x)
+			switch m := &modes[k]; {
+			case k == last:
+				jumps[k] += (x - chain[i-1]) * (x - chain[i-1])
+			case !slices.Contains(m.Chains, c):
+				m.Chains = append(m.Chains, c)
+			}
+			if k != last && last >= 0 {
+				modes[k].Entries++
+			}
+			last = k
+		}
+	}
+	for k := range modes {
+		n := sort.Search(len(sorted), func(i int) bool { return k < len(cuts) && sorted[i] > cuts[k] })
+		_, variance := meanAndVariance(sorted[:n])
+		if !(jumps[k]/float64(n) > 2*(1-maxAutocorrelation)*variance) {
+			return nil
+		}
+		modes[k].Median, sorted = sorted[n/2], sorted[n:]
+	}
+	return modes
+}
+
+// valleys returns the points between the modes of sorted values, ascending. Tied values, as of a stuck chain or an
+// integer, are no mode.
+func valleys(sorted []float64, window int) []float64 {
+	n := len(sorted) - window
+	if n <= 2*window {
+		return nil
+	}
+	width := func(i int) float64 { return sorted[i+window] - sorted[i] }
+	right := make([]float64, n) // the narrowest window from each on
+	for i, least := n-1, math.Inf(1); i >= 0; i-- {
+		least = min(least, width(i))
+		right[i] = least
+	}
+	at, deepest, left := -1, float64(valleyDepth), math.Inf(1)
+	for i := window; i+window < n; i++ {
+		left = min(left, width(i-window))
+		if depth := width(i) / max(left, right[i+window]); depth > deepest && right[0] > 0 {
+			at, deepest = i, depth
+		}
+	}
+	if at < 0 {
+		return nil
+	}
+	cut := sorted[at] + width(at)/2
+	below := sort.SearchFloat64s(sorted, cut)
+	return slices.Concat(valleys(sorted[:below], window), []float64{cut}, valleys(sorted[below:], window))
+}

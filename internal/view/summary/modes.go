@@ -1,0 +1,120 @@
+package summary
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// The warning about chains that never or rarely move between modes.
+
+// maxLonger is the largest factor by which a run is worth lengthening, rather than changing its kernel or model.
+const maxLonger = 20
+
+// multimodalityWarning names the parameter whose chains switch least often and are in the most modes, and counts the
+// other multimodal ones.
+func multimodalityWarning(s *results.Summary) string {
+	var worst *results.Parameter
+	switches, others := 0, -1
+	for i := range s.Parameters {
+		p := &s.Parameters[i]
+		if p.Kind == store.Auxiliary || p.Modes == nil {
+			continue
+		}
+		others++
+		if n := results.Switches(p.Modes); worst == nil || n < switches || n == switches && len(p.Modes) > len(worst.Modes) {
+			worst, switches = p, n
+		}
+	}
+	if worst == nil {
+		return ""
+	}
+	var where []string
+	for _, m := range worst.Modes {
+		if where = append(where, fmt.Sprintf("near %.3g", m.Median)); switches == 0 {
+			where[len(where)-1] = listChains(m) + " " + where[len(where)-1]
+		}
+	}
+	name := fmt.Sprintf("%s (%s)", worst.Label, list(where))
+	if others > 0 {
+		name += " and of " + Count(others, "other parameter")
+	}
+	if switches == 0 {
+		return fmt.Sprintf("The chains are in different modes of %s: more draws will not help, because the initial values decide "+
+			"the weight of each mode; %s.", name, modesRemedy(s, worst))
+	}
+	longer := float64(results.SwitchesPerChain*s.Run.Settings.Chains) / float64(switches)
+	remedy := modesRemedy(s, worst)
+	if longer <= maxLonger {
+		remedy = moreDrawsRemedy(s, roundUp(max(1, longer-1)*float64(s.Draws)))
+	}
+	return fmt.Sprintf("The chains switch between the modes of %s only %s in all, too rarely to estimate the weight of each mode; %s.",
+		name, Count(switches, "time"), remedy)
+}
+
+// modesRemedy says how to remove the modes of a parameter, or else how to sample them.
+func modesRemedy(s *results.Summary, p *results.Parameter) string {
+	remove := "if the modes differ only by label switching or a sign, constrain the order or the sign"
+	if languageOf(s) == model.Formula {
+		remove = "if the modes differ only by a sign, give one coefficient a prior that excludes the other sign"
+		if scaleOf(s, p.Site) != "" {
+			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", p.Label)
+		}
+	}
+	if do := temperingRemedy(s); do != "" {
+		return remove + "; otherwise " + do
+	}
+	return remove
+}
+
+// temperingRemedy suggests a kernel or settings that move between modes, or returns "" if there are none.
+func temperingRemedy(s *results.Summary) string {
+	switch {
+	case s.Tempering == nil:
+	case settings.TraitsOf(s.Run.Settings.Kernel).Tempering == settings.SequentialTempering:
+		return s.Style.Sprintf("widen the search (--reference wide --reach %g, and a larger --population)", 10*s.Run.Settings.Reach)
+	default:
+		return s.Style.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
+	}
+	all, multimodal, sites := 0, 0, []string(nil)
+	for _, site := range s.Run.Schema.Sites {
+		if site.Kind != store.Latent && site.Kind != store.Auxiliary {
+			continue
+		}
+		if all += site.Size(); multimodalElements(s, &site) != nil {
+			multimodal, sites = multimodal+site.Size(), append(sites, site.Name)
+		}
+	}
+	switch {
+	case all > maxTempered && multimodal > 0 && multimodal <= maxTempered:
+		return s.Style.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(sites, " "))
+	case all <= 2*maxTempered:
+		return s.Style.Sprintf("use --kernel tempering or smc, which weight the modes that they find")
+	}
+	return ""
+}
+
+// maxTempered is about the largest number of parameters for which parallel tempering works well. It fails with
+// hundreds.
+const maxTempered = 50
+
+// multimodalElements returns the flat indices of the multimodal elements of a sampled site. Those of an auxiliary site
+// are taken from the site that it stands for.
+func multimodalElements(s *results.Summary, site *store.Site) (indices []int) {
+	name := site.Name
+	if site.Kind == store.Auxiliary {
+		name = strings.TrimSuffix(name, "_base")
+	}
+	first := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == name })
+	for i := first; first >= 0 && i < len(s.Parameters) && s.Parameters[i].Site == name; i++ {
+		if s.Parameters[i].Modes != nil {
+			indices = append(indices, i-first)
+		}
+	}
+	return indices
+}
