@@ -47,21 +47,30 @@ func SampleRescaled(c *model.Context, name string, prior dist.Distribution, unit
 // scales. The site holds them divided by scales. information is roughly the precision of each coefficient's likelihood;
 // it affects only the efficiency of sampling.
 //
-// What is sampled is each coefficient divided by its conditional posterior standard deviation,
-// (scales⁻² + information)^-½. That is the non-centred parameterisation where the prior determines a coefficient, and the
-// centred one where the data do, so neither small nor large scales form a funnel. It is the rescaling of Kleppe (2019),
-// "Dynamically rescaled Hamiltonian Monte Carlo for Bayesian hierarchical models".
+// As with model.Context.Vary, the sampler moves each coefficient in units of its conditional standard deviation,
+// 1/√(1/scales² + information). That is the non-centred parameterisation where the prior determines a coefficient, and
+// the centred one where the data do, so neither small nor large scales form a funnel.
 func SmoothWeights(c *model.Context, name string, scales tensor.Value, information any) tensor.Value {
-	width := scales.Square().Mul(information).Add(1.0).Sqrt()
-	return c.SampleAs(widened{width}, name, dist.Normal(0, 1)).Mul(scales)
+	unit := scales.Square().Mul(information).Add(1.0).Rsqrt()
+	return c.Sample(name, rescaledNormal{dist.Normal(0, 1), rescaledReals{dist.Real, unit}}).Mul(scales)
 }
 
-// widened samples a standard normal site x as x·width.
-type widened struct{ width tensor.Value }
-
-func (r widened) Reparam(s *model.Site) tensor.Value {
-	return s.Auxiliary(s.Name+"_base", dist.Normal(0, r.width), func(x tensor.Value) tensor.Value { return x.Mul(r.width) }).Div(r.width)
+// rescaledNormal is a normal distribution whose support has its own unconstrained coordinates.
+type rescaledNormal struct {
+	dist.Distribution
+	support rescaledReals
 }
+
+func (d rescaledNormal) Support() dist.Constraint { return d.support }
+func (rescaledNormal) Name() string               { return "Normal" }
+
+// rescaledReals is the real line in multiples of unit, as with Stan's multiplier.
+type rescaledReals struct {
+	dist.Constraint
+	unit tensor.Value
+}
+
+func (r rescaledReals) Bijector() dist.Bijector { return dist.AffineTransform(0.0, r.unit) }
 
 // Monotonic returns the covariate of a monotonic effect (Bürkner & Charpentier 2020), brms's mo(). It rises from 0 at
 // the first level of x to the number of levels minus 1 at the last. The site is the simplex of step sizes, each

@@ -30,8 +30,9 @@ func TestSmoothsOfMgcv(t *testing.T) {
 		if n := strings.Count(strings.Join(b.describePriors(), "\n"), "\nline_"); n != want.Unpenalised {
 			t.Errorf("%s has %d unpenalised terms, want %d", want.Term, n, want.Unpenalised)
 		}
-		product := asCall(b.body[len(b.body)-2].value, "Add").args[0].(*callExpr) // eta = eta.Add(basis.Dot(weights.Mul(scales)))
-		scales := product.args[0].(*callExpr).args[0].(*callExpr)
+		product := asCall(b.body[len(b.body)-2].value, "Add").args[0].(*callExpr) // eta = eta.Add(basis.Dot(weights))
+		weights := slices.IndexFunc(b.body, func(s stmt) bool { return s.target == product.args[0].String() })
+		scales := asCall(b.body[weights].value, "regress.SmoothWeights").args[2].(*callExpr)
 		n := b.rows + len(r.Other["x"].([]any))
 		root, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value {
 			s := scope{variables: map[string]any{}, column: func(c *column) any { return continued(c, r.Other, n, trace) }}
