@@ -151,9 +151,15 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := plan.Model{Model: bound}
 	cfg := localtest.Config(1)
 	cfg.Metric, cfg.Chains = metric, chains
+	return summary.Advice(explained(t, cfg, bound))
+}
+
+// explained samples a model, and returns its summary with the cause of any problem.
+func explained(t *testing.T, cfg plan.Config, bound *model.Model) *results.Summary {
+	t.Helper()
+	m := plan.Model{Model: bound}
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -175,5 +181,5 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 	if err != nil {
 		t.Fatal(err)
 	}
-	return summary.Advice(s)
+	return s
 }

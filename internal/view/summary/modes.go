@@ -59,9 +59,10 @@ func multimodalityWarning(s *results.Summary) string {
 
 // modesRemedy says how to remove the modes of a parameter, or else how to sample them.
 func modesRemedy(s *results.Summary, p *results.Parameter) string {
-	remove := "if the modes differ only by label switching or a sign, constrain the order or the sign"
+	// A bound on one of many elements that change sign together leaves a minor mode at that bound.
+	remove := s.Style.Sprintf("if the modes differ only by label switching or a sign, constrain the order or the sign, or start all chains at one draw (--init FILE)")
 	if languageOf(s) == model.Formula {
-		remove = "if the modes differ only by a sign, give one coefficient a prior that excludes the other sign"
+		remove = s.Style.Sprintf("if the modes differ only by label switching or a sign, set priors that exclude all but one, or start all chains at one draw (--init FILE)")
 		if scaleOf(s, p.Site) != "" {
 			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", p.Label)
 		}
