@@ -109,7 +109,22 @@ func ParseBlocks(text string) (blocks []Block, err error) {
 			b.Sites, seen[site] = append(b.Sites, site), true
 		}
 	}
+	for _, b := range blocks {
+		for _, element := range b.Sites {
+			if site := SiteOfElement(element); site != element && seen[site] {
+				return nil, fmt.Errorf("%s is named twice, also as part of %s: a site has one kernel", element, site)
+			}
+		}
+	}
 	return blocks, nil
+}
+
+// SiteOfElement returns x for x[3], and other names as they are.
+func SiteOfElement(name string) string {
+	if i := strings.LastIndexByte(name, '['); i > 0 && strings.HasSuffix(name, "]") {
+		return name[:i]
+	}
+	return name
 }
 
 // Drawn returns the sites that their blocks sample rather than marginalise.

@@ -3,6 +3,7 @@ package chain
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/settings"
@@ -168,7 +169,11 @@ func spansOf(m *bundle.Manifest, b settings.Block) (spans []kernels.Span, err er
 			latent = append(latent, s.Name)
 		}
 	}
-	for _, name := range b.Sites {
+	for _, given := range b.Sites {
+		name := given
+		if m.Site(given) == nil {
+			name = settings.SiteOfElement(given)
+		}
 		switch s := m.Site(name); {
 		case !slices.Contains(latent, name):
 			return nil, fmt.Errorf("%q is not a latent site (latent: %s)", name, strings.Join(latent, ", "))
@@ -176,11 +181,37 @@ func spansOf(m *bundle.Manifest, b settings.Block) (spans []kernels.Span, err er
 			return nil, fmt.Errorf("site %q is not an integer that chains can sample: give it a kernel other than %s, or remove it", name, b.Kernel)
 		case !b.Traits().SamplesDiscrete && (s.Drawn || s.Kind == bundle.Discrete):
 			return nil, fmt.Errorf("site %q is discrete, but %s updates continuous sites: write '%s: %[1]s', or remove it", name, b.Kernel, settings.Discrete)
+		case name != given:
+			span, err := elementSpan(s, given, b)
+			if err != nil {
+				return nil, err
+			}
+			spans = append(spans, span)
 		case s.UnconstrainedSize > 0:
 			spans = append(spans, kernels.Span{Offset: s.Offset, Size: s.UnconstrainedSize})
 		}
 	}
 	return spans, nil
+}
+
+// elementSpan returns the span of one element of a site, as in x[3]. A matrix is counted row by row.
+func elementSpan(s *bundle.SiteInfo, element string, b settings.Block) (kernels.Span, error) {
+	first, size := 0, 1
+	if s.FromOne {
+		first = 1
+	}
+	for _, n := range s.Shape {
+		size *= n
+	}
+	text := strings.TrimSuffix(element[len(s.Name)+1:], "]")
+	switch i, err := strconv.Atoi(text); {
+	case b.Traits().SamplesDiscrete || b.Traits().ExactConditional || size != s.UnconstrainedSize:
+		return kernels.Span{}, fmt.Errorf("%s cannot update %s without the rest of its site: name %s", b.Kernel, element, s.Name)
+	case err != nil || text != strconv.Itoa(i) || i < first || i >= first+size:
+		return kernels.Span{}, fmt.Errorf("%s: want an index from %d to %d", element, first, first+size-1)
+	default:
+		return kernels.Span{Offset: s.Offset + i - first, Size: 1}, nil
+	}
 }
 
 // siteLengths returns the unconstrained size of each site, in position order, or nil if the sites do not tile the

@@ -43,10 +43,8 @@ func (c Config) addBlockStats(g *kernels.Gibbs, m *bundle.Manifest, each func(s 
 // kernelAt returns the traits of the block that updates a site's span.
 func kernelAt(blocks []settings.Block, m *bundle.Manifest, part kernels.Span) settings.KernelTraits {
 	for _, b := range blocks {
-		for _, name := range b.Sites {
-			if s := m.Site(name); (kernels.Span{Offset: s.Offset, Size: s.UnconstrainedSize}) == part {
-				return b.Traits()
-			}
+		if spans, _ := spansOf(m, b); slices.Contains(spans, part) { // GibbsBlocks has reported any error
+			return b.Traits()
 		}
 	}
 	return settings.Block{Kernel: settings.Discrete}.Traits()

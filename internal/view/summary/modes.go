@@ -82,18 +82,27 @@ func temperingRemedy(s *results.Summary) string {
 	default:
 		return s.Style.Sprintf("widen the search and use more temperatures (--reach %g, and more --replicas)", 10*s.Run.Settings.Reach)
 	}
-	all, multimodal, sites := 0, 0, []string(nil)
+	all, multimodal := 0, 0
+	var blocks []string
 	for _, site := range s.Run.Schema.Sites {
 		if site.Kind != store.Latent && site.Kind != store.Auxiliary {
 			continue
 		}
-		if all += site.Size(); multimodalElements(s, &site) != nil {
-			multimodal, sites = multimodal+site.Size(), append(sites, site.Name)
+		all += site.Size()
+		switch indices := multimodalElements(s, &site); {
+		case indices == nil:
+		case site.Size() <= maxTempered || len(indices) > maxElements:
+			multimodal, blocks = multimodal+site.Size(), append(blocks, site.Name)
+		default:
+			names := store.FlatNames(store.Site{Name: site.Name, Shape: []int{site.Size()}, FromOne: site.FromOne})
+			for _, i := range indices {
+				multimodal, blocks = multimodal+1, append(blocks, names[i])
+			}
 		}
 	}
 	switch {
 	case all > maxTempered && multimodal > 0 && multimodal <= maxTempered:
-		return s.Style.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(sites, " "))
+		return s.Style.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(blocks, " "))
 	case all <= 2*maxTempered:
 		return s.Style.Sprintf("use --kernel tempering or smc, which weight the modes that they find")
 	}
@@ -103,6 +112,9 @@ func temperingRemedy(s *results.Summary) string {
 // maxTempered is about the largest number of parameters for which parallel tempering works well. It fails with
 // hundreds.
 const maxTempered = 50
+
+// maxElements is the largest number of single elements that advice lists.
+const maxElements = 10
 
 // multimodalElements returns the flat indices of the multimodal elements of a sampled site. Those of an auxiliary site
 // are taken from the site that it stands for.

@@ -75,3 +75,12 @@ func TestSignBesideRidge(t *testing.T) {
 	followed(t, explained(t, cfg, table(dist.Normal(0, 1))), `(different modes of k .* constrain the order or the sign)`)
 	followed(t, explained(t, cfg, table(dist.HalfNormal(1))), `(only the sums of a and b .*: constrain b to sum to 0)`)
 }
+
+// TestTemperedElement: one bimodal element of a large site is tempered alone.
+func TestTemperedElement(t *testing.T) {
+	m, cfg := twinPeaks(t, 120, 4), localtest.Config(1)
+	if err := cfg.SetKernel(followed(t, explained(t, cfg, m), `--kernel '(gibbs\(tempering: x\[0\]\))'`)); err != nil {
+		t.Fatal(err)
+	}
+	requireBothPeaks(t, explained(t, cfg, m))
+}
