@@ -30,6 +30,4 @@ type ModeParameter struct {
 	Label   string `json:"label"`
 	Main    Float  `json:"main"`  // its value in the heaviest mode
 	Value   Float  `json:"value"` // in the other one
-	// Boundary lies between the two values, equally many standard deviations from each.
-	Boundary Float `json:"boundary"`
 }

@@ -5,18 +5,16 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/text/phrase"
-	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // OtherMode is a mode of store.ModeSearch, compared with the draws.
 type OtherMode struct {
 	store.OtherMode
-	// Mass is its estimated share of itself and the heaviest mode together. Share is that of the draws, in which its first
-	// parameter is on this mode's side of the boundary.
+	// Mass is its estimated share of itself and the heaviest mode together, and Share the same for the draws.
 	Mass  store.Float `json:"mass"`
 	Share store.Float `json:"share_of_draws"`
-	// Mixed says that the chains agree on Share, because they move between the two modes or all stay in one.
+	// Mixed says that the chains often move between the two modes, or all stay in one.
 	Mixed bool `json:"mixed"`
 }
 
@@ -51,19 +49,9 @@ func ModesOf(d Draws) (modes []OtherMode, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		inside := repeated(0, draws)
-		for c, chain := range draws {
-			for i, x := range chain {
-				if (x > float64(p.Boundary)) == (p.Value > p.Main) {
-					inside[c][i] = 1
-				}
-			}
-		}
-		share := shareOf(inside)
-		modes = append(modes, OtherMode{
-			OtherMode: found, Mass: store.Float(max(math.SmallestNonzeroFloat64, 1/(1+math.Exp(-float64(found.LogMassRatio))))), Share: store.Float(share),
-			Mixed: share == 0 || share == 1 || diag.ESSMean(inside) >= minModeESS,
-		})
+		mass := max(math.SmallestNonzeroFloat64, 1/(1+math.Exp(-float64(found.LogMassRatio))))
+		share, mixed := visits(draws, float64(p.Main), float64(p.Value))
+		modes = append(modes, OtherMode{found, store.Float(mass), store.Float(share), mixed})
 	}
 	return modes, nil
 }
@@ -93,12 +81,31 @@ func roughPercent(share float64) string {
 	return fmt.Sprintf("about %.0f %%", min(100*share, 99))
 }
 
-// minModeESS effective draws of a mode's indicator give its mass to 0.05.
-const minModeESS = 100
+// minSwitches between two modes give their shares to about 0.05.
+const minSwitches = 100
 
-// shareOf returns the mean of an indicator.
-func shareOf(chains [][]float64) float64 {
-	return float64(total(chains)) / float64(len(chains)*len(chains[0]))
+// visits returns Share and Mixed, given the centres of two modes. It counts the draws beyond each centre, on the side away
+// from the other. That is half of a mode's draws, and excludes the other's tail.
+func visits(draws [][]float64, main, other float64) (share float64, mixed bool) {
+	var counts [2]int
+	switches := 0
+	for _, chain := range draws {
+		last := -1
+		for _, x := range chain {
+			at := (x - main) / (other - main)
+			if !(at <= 0 || at >= 1) {
+				continue
+			}
+			mode := int(min(max(at, 0), 1))
+			if counts[mode]++; last == 1-mode {
+				switches++
+			}
+			last = mode
+		}
+	}
+	// The few draws of a light mode can't bring many switches.
+	needed := min(minSwitches, min(counts[0], counts[1])/2)
+	return float64(counts[1]) / float64(max(1, counts[0]+counts[1])), switches >= needed
 }
 
 // modeSearchObject returns the value of "mode_search" in the JSON, or nil.

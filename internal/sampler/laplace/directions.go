@@ -17,12 +17,9 @@ const (
 	minEigenvalue, maxEigenvalue = 0.6, 1.6
 )
 
-// findDirections returns orthonormal directions in z, and the stretch along each.
-func (p *problem) findDirections(g *normal) (directions [][]float64, stretches []float64) {
-	if p.exact() {
-		return nil, nil
-	}
-	basis, pairs := p.lanczos(g, p.signs(len(p.z)))
+// findDirections returns orthonormal directions in z, and the stretch along each. It overwrites start, a vector of signs.
+func (p *problem) findDirections(g *normal, start []float64) (directions [][]float64, stretches []float64) {
+	basis, pairs := p.lanczos(g, start)
 	for _, pair := range pairs {
 		d := make([]float64, len(p.z))
 		for i, b := range basis {

@@ -221,8 +221,8 @@ func (c *pilot) refit(us [][]float64) error {
 	last := c.local
 	if c.local = c.fitLocal(c.mode, c.global, c.points); last != nil {
 		c.local.directions, c.local.stretches = last.directions, last.stretches
-	} else {
-		c.local.directions, c.local.stretches = c.findDirections(c.local.at(c.global.centre))
+	} else if !c.exact() {
+		c.local.directions, c.local.stretches = c.findDirections(c.local.at(c.global.centre), c.signs(len(c.z)))
 	}
 	return nil
 }

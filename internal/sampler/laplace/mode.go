@@ -57,7 +57,7 @@ func (p *problem) findMode() (*mode, error) {
 // of eigenvalue λ, is an error of r/√λ standard deviations, so two searches would end at different points.
 func (p *problem) polish(m *mode) *mode {
 	least := p.leastEigenvalue(m.normal)
-	if least >= wellConditioned {
+	if least >= min(wellConditioned, square(p.tighten)/2) {
 		return m
 	}
 	p.tighten = math.Sqrt(least)

@@ -169,10 +169,9 @@ func (v *values) differences(main, other moments) []store.ModeParameter {
 	slices.SortStableFunc(shown, func(a, b candidate) int { return cmp.Compare(b.distance, a.distance) })
 	var out []store.ModeParameter
 	for _, c := range shown[:min(len(shown), maxDifferences)] {
-		a, b, share := main.centre[c.at], other.centre[c.at], main.sd[c.at]/(main.sd[c.at]+other.sd[c.at])
 		out = append(out, store.ModeParameter{
 			Site: c.site.Name, Element: c.element, Label: store.Labels(c.site)[c.element],
-			Main: store.Float(a), Value: store.Float(b), Boundary: store.Float(a + float64(share*(b-a))),
+			Main: store.Float(main.centre[c.at]), Value: store.Float(other.centre[c.at]),
 		})
 	}
 	return out

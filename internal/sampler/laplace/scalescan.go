@@ -146,7 +146,7 @@ func peaks(points []point) (out []point) {
 		height := at.value + max(float64(at.slope*(next.distance-at.distance)), float64(at.slope*(before.distance-at.distance)))/2
 		higher := at.value > valley+minRise && at.value > before.value
 		turns := at.slope > minRise && next.slope < 0
-		if (higher || turns) && next.value < at.value && height > min(valley/2, log(store.NegligibleMass)) {
+		if (higher || turns) && next.value < at.value && height > min(valley/2, -nearTop) {
 			out = append(out, at)
 		}
 		before, valley = at, min(valley, at.value)

@@ -22,8 +22,8 @@ const (
 	// maxFlipRounds bounds how often a search moves local parameters to their better modes.
 	maxFlipRounds = 3
 	// The share of searches that end in a mode that no other search found estimates the probability that one more would
-	// find a new one (Good 1953). Searches go on while it exceeds maxUnseen. If minSingletons such modes remain, the
-	// heaviest is trusted only if it attracts at least the share minAttraction of the starts.
+	// find a new one (Good 1953). Searches go on while it exceeds maxUnseen, unless most end in the heaviest mode. If
+	// minSingletons such modes remain, the heaviest is trusted only if it attracts the share minAttraction of the starts.
 	maxUnseen, minSingletons, minAttraction = 0.1, 3, 0.25
 )
 
@@ -60,9 +60,9 @@ func (p *problem) explore(first *mode, o Options) *census {
 	debugf("first %d after scan %d colours %d quadratic %v", began, p.count, p.layout.Colours, p.quadratic) // DEBUG
 	wanted := c.searches(o.Chains)
 	for i := 0; p.err == nil; {
-		lacking := len(c.ends) < wanted && c.failed < wanted
-		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && i < maxSearches
-		if best := c.found[0]; (lacking || unseen || !best.mirrored) && p.count-began < censusGradients {
+		best, lacking := c.found[0], len(c.ends) < wanted && c.failed < wanted
+		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && 2*best.hits <= len(c.ends)+1 && i < maxSearches
+		if (lacking || unseen || !best.mirrored) && p.count-began < censusGradients {
 			c.limited(func() { c.restart(i) })
 			i++
 		} else if !best.scanned {
@@ -80,7 +80,7 @@ func (p *problem) explore(first *mode, o Options) *census {
 // searches returns the number of searches that must converge.
 func (c *census) searches(chains int) int {
 	least := minSearches
-	if 0 < len(c.z) && len(c.z) < cheapLocals {
+	if 0 < len(c.z) && len(c.z) < cheapLocals && c.layout.Colours <= costlyColours {
 		least = minCheapSearches
 	}
 	return min(max(least, chains), maxSearches)
@@ -165,6 +165,11 @@ func (c *census) add(m *mode) (*normal, *optimum) {
 			m = c.climb(better, c.isKnown)
 			continue
 		}
+		if len(c.found) > 0 { // findMode has polished the first
+			if m = c.polish(m); c.basin(m.normal) != nil {
+				continue
+			}
+		}
 		o := c.weigh(m)
 		o.local = local
 		debugf("  optimum %.1f %.2f local %d", o.logMass, m.theta[:min(8, len(m.theta))], len(local)) // DEBUG
@@ -234,6 +239,13 @@ func (m *mode) root() [][]float64 {
 func (p *problem) weigh(m *mode) *optimum {
 	o := &optimum{mode: m, height: p.bound(m.normal)}
 	o.logMass = o.height
+	if !p.exact() && p.needsLocalMap() { // the factor's few large errors would cost the bound several units
+		directions, stretches := p.findDirections(m.normal, slices.Clone(p.z))
+		for i, d := range directions {
+			sd := 1 + stretches[i]
+			o.logMass += log(sd) - float64(square(dot(d, p.noise))*(1-1/square(sd)))/2
+		}
+	}
 	for k, column := range m.root() {
 		o.logMass += log(math.Abs(column[k]))
 	}

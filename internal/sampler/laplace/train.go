@@ -3,7 +3,6 @@ package laplace
 import (
 	"errors"
 	"math"
-	"os"
 	"slices"
 )
 
@@ -98,7 +97,7 @@ func (p *problem) fitLocal(m *mode, global *globalMap, points []*normal) *localM
 		t.features = append(t.features, wideFeatures(path.axis, quantiles)...)
 	}
 	for _, k := range m.narrow {
-		if p.transformed[k] && (len(m.wide) > 0 || os.Getenv("EXPF") != "") { // the neck of a funnel needs exact ratios of the other scales
+		if p.transformed[k] && len(m.wide) > 0 { // the neck of a funnel needs exact ratios of the other scales
 			t.features = append(t.features, feature{exponential, k, global.centre[k], 1}, feature{exponential, k, global.centre[k], -1})
 		}
 	}

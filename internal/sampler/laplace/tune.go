@@ -39,7 +39,16 @@ func (c *pilot) tune() (report, error) {
 			return report{}, errPoorMap
 		}
 		r := c.run(draws, 0.7)
+		debugf("pilot %d step %.2f div %d troubles %.1f mean %.2f var %.2f wide %v dev %.3f str %.3f", refits, c.step, r.divergences, r.troubles[:min(4, len(r.troubles))], r.mean, r.variance, c.mode.wide, c.mode.deviation, c.local.stretches) // DEBUG
 		if refits == maxRefits {
+			// A direction that is stretched a hundredfold magnifies small errors of the factor, which makes the density
+			// stiff. Unlike other errors of a map, that one yields to a shorter step.
+			if r.divergences > 0 && len(c.local.stretches) > 0 && quarterPeriod/c.step <= maxSteps/2 {
+				c.step /= 2
+				if shorter := c.run(2*draws, 0); len(shorter.troubles) == 0 {
+					r = shorter
+				}
+			}
 			return c.finish(r)
 		}
 		if len(r.troubles) > 0 && c.needsLocalMap() {

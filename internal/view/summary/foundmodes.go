@@ -5,16 +5,18 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file reports the modes that the search before sampling found: see store.ModeSearch.
 
-// ModeWarning returns the warning that the draws misrepresent the modes that were found, or that a heavier one may exist.
+// foundModesWarning returns the warning that the draws misrepresent the modes that were found, or that a heavier one may exist.
 // It is "" if neither holds.
-func ModeWarning(s *results.Summary) string {
+func foundModesWarning(s *results.Summary) string {
 	missed := slices.DeleteFunc(slices.Clone(s.Modes), func(m results.OtherMode) bool { return !m.Missed() })
 	search := s.Run.ModeSearch
 	var text string
+	var named store.ModeParameter
 	switch {
 	case len(missed) > 0:
 		// Draws that are all in a light mode are on its side of several others too: name the one that has most of them.
@@ -24,7 +26,7 @@ func ModeWarning(s *results.Summary) string {
 				m = other
 			}
 		}
-		text = fmt.Sprintf("The posterior has %s", m)
+		text, named = fmt.Sprintf("The posterior has %s", m), m.Parameters[0]
 		if !m.Mixed {
 			text += ", between which the chains rarely move"
 		}
@@ -32,23 +34,29 @@ func ModeWarning(s *results.Summary) string {
 			text += "; further modes differ in " + list(others)
 		}
 	case search != nil && search.Incomplete && len(s.Modes) > 0:
+		named = s.Modes[0].Parameters[0]
 		text = fmt.Sprintf("The posterior has many modes, which differ in %s: %d searches ended in %d, and a heavier one may exist",
-			s.Modes[0].Parameters[0].Label, search.Searches, search.Optima)
+			named.Label, search.Searches, search.Optima)
 	default:
 		return ""
 	}
-	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help: if the modes differ only by label "+
-		"switching or a sign, constrain the order or the sign; otherwise exclude implausible modes by priors or bounds, or %s.",
-		text, foundModesRemedy(s))
+	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help; %s.", text, modesRemedy(s, named.Site, named.Label))
 }
 
-// foundModesRemedy suggests a kernel that moves between the modes.
-func foundModesRemedy(s *results.Summary) string { return temperingRemedy(s) }
+// inFoundMode reports whether an element of a site distinguishes a mode that the draws misrepresent or that may not be the
+// last one.
+func inFoundMode(s *results.Summary, site string, element int) bool {
+	return slices.ContainsFunc(s.Modes, func(m results.OtherMode) bool {
+		return (m.Missed() || s.Run.ModeSearch.Incomplete) && slices.ContainsFunc(m.Parameters, func(p store.ModeParameter) bool {
+			return p.Site == site && p.Element == element
+		})
+	})
+}
 
 // modeNotes returns a note on the heaviest other mode, if it matters and the draws represent it.
 func modeNotes(s *results.Summary) []string {
 	i := slices.IndexFunc(s.Modes, results.OtherMode.Matters)
-	if i < 0 || ModeWarning(s) != "" {
+	if i < 0 || foundModesWarning(s) != "" {
 		return nil
 	}
 	return []string{fmt.Sprintf("Note: the posterior has %s; the chains move between them.", s.Modes[i])}

@@ -46,10 +46,10 @@ func multimodalityWarning(s *results.Summary) string {
 	}
 	if switches == 0 {
 		return fmt.Sprintf("The chains are in different modes of %s: more draws will not help, because the initial values decide "+
-			"the weight of each mode; %s.", name, modesRemedy(s, worst))
+			"the weight of each mode; %s.", name, modesRemedy(s, worst.Site, worst.Label))
 	}
 	longer := float64(results.SwitchesPerChain*s.Run.Settings.Chains) / float64(switches)
-	remedy := modesRemedy(s, worst)
+	remedy := modesRemedy(s, worst.Site, worst.Label)
 	if longer <= maxLonger {
 		remedy = moreDrawsRemedy(s, roundUp(max(1, longer-1)*float64(s.Draws)))
 	}
@@ -58,13 +58,13 @@ func multimodalityWarning(s *results.Summary) string {
 }
 
 // modesRemedy says how to remove the modes of a parameter, or else how to sample them.
-func modesRemedy(s *results.Summary, p *results.Parameter) string {
+func modesRemedy(s *results.Summary, site, label string) string {
 	// A bound on one of many elements that change sign together leaves a minor mode at that bound.
 	remove := s.Style.Sprintf("if the modes differ only by label switching or a sign, constrain the order or the sign, or start all chains at one draw (--init FILE)")
 	if languageOf(s) == model.Formula {
 		remove = s.Style.Sprintf("if the modes differ only by label switching or a sign, set priors that exclude all but one, or start all chains at one draw (--init FILE)")
-		if scaleOf(s, p.Site) != "" {
-			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", p.Label)
+		if scaleOf(s, site) != "" {
+			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", label)
 		}
 	}
 	if do := temperingRemedy(s); do != "" {
@@ -125,7 +125,7 @@ func multimodalElements(s *results.Summary, site *store.Site) (indices []int) {
 	}
 	first := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == name })
 	for i := first; first >= 0 && i < len(s.Parameters) && s.Parameters[i].Site == name; i++ {
-		if s.Parameters[i].Modes != nil {
+		if s.Parameters[i].Modes != nil || inFoundMode(s, name, i-first) {
 			indices = append(indices, i-first)
 		}
 	}

@@ -28,7 +28,7 @@ func Verdict(s *results.Summary) string {
 		return NotConverged
 	case s.Fit != nil:
 		return Approximate
-	case s.Stuck != nil || ModeWarning(s) != "" || !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.SD != 0 }):
+	case s.Stuck != nil || foundModesWarning(s) != "" || !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.SD != 0 }):
 		return NotConverged
 	case slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.Kind != store.Auxiliary && p.RHat > maxRHat }):
 		return NotConverged

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -57,7 +58,7 @@ func Warnings(s *results.Summary) []message.Warning {
 	default:
 		all = append(all, samplerWarnings(s)...)
 	}
-	if modes := ModeWarning(s); modes != "" { // they explain poor mixing
+	if modes := foundModesWarning(s); modes != "" { // they explain poor mixing
 		all = append(slices.DeleteFunc(all, func(w message.Warning) bool {
 			return w.Kind == message.Multimodality || w.Kind == message.RHat || w.Kind == message.ESS
 		}), warn(message.Multimodality, modes))
@@ -294,8 +295,11 @@ func ebfmiWarning(s *results.Summary) string {
 	if len(low) == 0 || tooFewDraws(s) {
 		return ""
 	}
-	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), mapRemedy(s),
-		s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup"))
+	general := s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup")
+	if languageOf(s) == model.Formula { // which has no say in its parameterisation
+		general = s.Style.Sprintf("give the scales narrower priors, or run with a longer --warmup")
+	}
+	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), mapRemedy(s), general)
 	return fmt.Sprintf("E-BFMI is below %g in chain %s: the sampler may explore the tails poorly; %s.", minEBFMI, list(low), do)
 }
 
