@@ -46,17 +46,27 @@ func (p *problem) leastEigenvalue(g *normal) float64 {
 func (p *problem) lanczos(g *normal, v []float64) (basis [][]float64, found []ritzPair) {
 	a := p.average(g.theta, g.mean, p.offset(g))
 	var diagonal, beside []float64
-	for len(basis) < min(maxLanczos, len(v)) {
-		length := norm(v)
-		if !(length > 1e-4) { // the space is exhausted
-			break
-		}
-		basis, beside = append(basis, scale(v, 1/length)), append(beside, length)
-		v = p.product(a, g, v)
-		diagonal = append(diagonal, dot(v, basis[len(basis)-1]))
+	orthogonal := func(v []float64) []float64 {
 		for _, b := range slices.Backward(basis) {
 			addScaled(v, -dot(b, v), b)
 		}
+		return v
+	}
+	for known := 0; len(basis) < min(maxLanczos, len(v)); {
+		length := norm(v)
+		// One start shows only one direction of a repeated eigenvalue, such as that of the level and the slope of a
+		// second-order random walk. So when its space is exhausted another start follows, until one adds nothing.
+		if !(length > 1e-4) {
+			count := len(outliers(diagonal, beside))
+			if count <= known {
+				break
+			}
+			v, length, known = orthogonal(slices.Concat(p.noise[count:], p.noise[:count])), 0, count
+		}
+		basis, beside = append(basis, scale(v, 1/norm(v))), append(beside, length)
+		v = p.product(a, g, v)
+		diagonal = append(diagonal, dot(v, basis[len(basis)-1]))
+		v = orthogonal(v)
 		if len(basis)%lanczosRound == 0 {
 			before := len(found)
 			if found = outliers(diagonal, beside); len(found) <= before || 4*len(found) <= len(basis) {

@@ -241,6 +241,7 @@ func (p *problem) weigh(m *mode) *optimum {
 	o.logMass = o.height
 	if !p.exact() && p.needsLocalMap() { // the factor's few large errors would cost the bound several units
 		directions, stretches := p.findDirections(m.normal, slices.Clone(p.z))
+		debugf("  optimum stretches %.2f", stretches) // DEBUG
 		for i, d := range directions {
 			sd := 1 + stretches[i]
 			o.logMass += log(sd) - float64(square(dot(d, p.noise))*(1-1/square(sd)))/2

@@ -33,6 +33,9 @@ func foundModesWarning(s *results.Summary) string {
 		if others := otherParameters(missed, m); len(others) > 0 {
 			text += "; further modes differ in " + list(others)
 		}
+		if search.Incomplete {
+			text += "; a heavier one may exist"
+		}
 	case search != nil && search.Incomplete && len(s.Modes) > 0:
 		named = s.Modes[0].Parameters[0]
 		text = fmt.Sprintf("The posterior has many modes, which differ in %s: %d searches ended in %d, and a heavier one may exist",
