@@ -23,6 +23,7 @@ const (
 	globalMode   kind = "global mode"
 	symmetry     kind = "symmetry"
 	scaleMode    kind = "mode of a scale"
+	heldOut      kind = "held out"
 	healthyLarge kind = "healthy, large"
 	smooth       kind = "healthy smooth"
 )
@@ -53,7 +54,8 @@ func ofKind(k kind, targets ...target) []target {
 func allTargets() ([]target, error) {
 	known, err := exactTargets()
 	return slices.Concat(necks(), spikes(), walls(), tails(), healthyTargets(), known,
-		localModes(), globalModes(), symmetricModes(), scaleModes(), multilevelTargets(), fieldTargets(), smooths()), err
+		localModes(), globalModes(), symmetricModes(), scaleModes(), multilevelTargets(), fieldTargets(), smooths(),
+		heldOutTargets()), err
 }
 
 // hiddenNeckData make tau look well identified: its density dips before the neck, which holds 2 % of the mass.
