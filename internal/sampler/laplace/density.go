@@ -64,6 +64,8 @@ type standardisation struct {
 	model       *problem          // in the model's coordinates
 	// toModel takes x from these coordinates to the model's, and fromModel back.
 	toModel, fromModel func(theta, x []float64) []float64
+	// expandAt returns the problem in the coordinates that suit another mode, and that mode in them.
+	expandAt func(*normal) (*problem, *mode, error)
 }
 
 // change compiles the model in other coordinates. Closing d frees the result.

@@ -81,7 +81,6 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 	}()
 	j := &job{Options: o, run: run, structure: s}
 	c, r, refusal := j.fit(d)
-	debugf("total %d", d.count) // DEBUG
 	if d.err != nil && !errors.Is(d.err, errTooLong) {
 		return nil, nil, d.err
 	}

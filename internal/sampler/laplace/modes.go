@@ -138,7 +138,7 @@ func (v *values) summarise(m *mode) moments {
 	return moments{centre, each(squares, math.Sqrt)}
 }
 
-// differences returns the element of each site that differs most between two modes, the largest differences first. Auxiliary
+// differences returns the element of each site that differs most between two modes, the most telling first. Auxiliary
 // sites, which summaries leave out, count only if no other differs.
 func (v *values) differences(main, other moments) []store.ModeParameter {
 	type candidate struct {
@@ -166,7 +166,10 @@ func (v *values) differences(main, other moments) []store.ModeParameter {
 	if len(shown) == 0 {
 		shown = auxiliary
 	}
-	slices.SortStableFunc(shown, func(a, b candidate) int { return cmp.Compare(b.distance, a.distance) })
+	rank := func(c candidate) float64 { // the largest of many elements stands out by chance, and explains less
+		return c.distance / math.Sqrt(float64(c.site.Size()))
+	}
+	slices.SortStableFunc(shown, func(a, b candidate) int { return cmp.Compare(rank(b), rank(a)) })
 	var out []store.ModeParameter
 	for _, c := range shown[:min(len(shown), maxDifferences)] {
 		out = append(out, store.ModeParameter{

@@ -85,7 +85,6 @@ func (w *walker) walk(sign float64) (points []point) {
 			break
 		}
 		next.distance, next.slope = last.distance+step, sign*next.gradient[w.axis]
-		debugf("    axis %d %v: %.1f slope %.1f count %d", w.axis, sign*next.distance, next.value, next.slope, w.count) // DEBUG
 		if step = max(1, next.distance/2); next.value > -nearTop && math.Abs(next.slope-last.slope) > 1 {
 			step = fineStep
 		}

@@ -57,7 +57,6 @@ func (p *problem) explore(first *mode, o Options) *census {
 		c.limited(func() { c.found = []*optimum{p.weigh(first)} })
 	}
 	c.found[0].hits++
-	debugf("first %d after scan %d colours %d quadratic %v", began, p.count, p.layout.Colours, p.quadratic) // DEBUG
 	wanted := c.searches(o.Chains)
 	for i := 0; p.err == nil; {
 		best, lacking := c.found[0], len(c.ends) < wanted && c.failed < wanted
@@ -72,7 +71,6 @@ func (p *problem) explore(first *mode, o Options) *census {
 			break
 		}
 	}
-	debugf("census ends %d", p.count) // DEBUG
 	p.limit = limit + p.count - began
 	return c
 }
@@ -129,7 +127,6 @@ func (c *census) restart(i int) {
 		avoid, best.mirrored = best.normal, true
 	}
 	end, o := c.descend(c.dispersed(c.stream(i, 0), avoid))
-	debugf("search %d count %d ok %v found %d", i, c.count, o != nil, len(c.found)) // DEBUG
 	if o == nil {
 		c.failed++
 		return
@@ -171,8 +168,12 @@ func (c *census) add(m *mode) (*normal, *optimum) {
 			}
 		}
 		o := c.weigh(m)
-		o.local = local
-		debugf("  optimum %.1f %.2f local %d", o.logMass, m.theta[:min(8, len(m.theta))], len(local)) // DEBUG
+		if o.local = local; c.standard != nil && len(c.found) > 0 { // these coordinates suit only the first mode
+			o.logMass = c.found[0].logMass // a mode that can't be weighed may matter
+			if q, own, err := c.standard.expandAt(m.normal); err == nil {
+				o.logMass = q.weigh(own).logMass
+			}
+		}
 		if !finite(o.logMass) {
 			break
 		}
@@ -241,7 +242,6 @@ func (p *problem) weigh(m *mode) *optimum {
 	o.logMass = o.height
 	if !p.exact() && p.needsLocalMap() { // the factor's few large errors would cost the bound several units
 		directions, stretches := p.findDirections(m.normal, slices.Clone(p.z))
-		debugf("  optimum stretches %.2f", stretches) // DEBUG
 		for i, d := range directions {
 			sd := 1 + stretches[i]
 			o.logMass += log(sd) - float64(square(dot(d, p.noise))*(1-1/square(sd)))/2

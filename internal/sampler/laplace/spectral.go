@@ -69,8 +69,7 @@ func (j *job) fitSpectral(p *problem) (*pilot, report, error) {
 	}
 	best, err := j.explore(q, m)
 	if err == nil && best != m {
-		f.theta, f.effects = best.theta, f.draw(best.theta, best.mean)
-		q, m, err = f.settle(j.run)
+		q, m, err = q.standard.expandAt(best.normal)
 	}
 	if err != nil {
 		return nil, report{}, err
@@ -260,6 +259,10 @@ func (f *spectral) standardised(run *bundle.Reduced) (*problem, error) {
 	}
 	q.standard, err = f.change(run, coordinates, columns)
 	q.standard.model = f.problem
+	q.standard.expandAt = func(g *normal) (*problem, *mode, error) {
+		other := &spectral{problem: f.problem, components: f.components, theta: g.theta, effects: f.draw(g.theta, g.mean), sd: slices.Clone(f.sd)}
+		return other.settle(run)
+	}
 	q.standard.toModel = func(theta, z []float64) []float64 { return multiply(f.draw(theta, z), units(f.components, theta)) }
 	q.standard.fromModel = func(theta, x []float64) []float64 {
 		return f.innovationsOf(theta, multiply(each(units(f.components, theta), func(u float64) float64 { return 1 / u }), x))

@@ -39,7 +39,6 @@ func (c *pilot) tune() (report, error) {
 			return report{}, errPoorMap
 		}
 		r := c.run(draws, 0.7)
-		debugf("pilot %d step %.2f div %d troubles %.1f mean %.2f var %.2f wide %v dev %.3f str %.3f", refits, c.step, r.divergences, r.troubles[:min(4, len(r.troubles))], r.mean, r.variance, c.mode.wide, c.mode.deviation, c.local.stretches) // DEBUG
 		if refits == maxRefits {
 			// A direction that is stretched a hundredfold magnifies small errors of the factor, which makes the density
 			// stiff. Unlike other errors of a map, that one yields to a shorter step.

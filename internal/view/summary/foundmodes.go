@@ -46,13 +46,16 @@ func foundModesWarning(s *results.Summary) string {
 	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help; %s.", text, modesRemedy(s, named.Site, named.Label))
 }
 
-// inFoundMode reports whether an element of a site distinguishes a mode that the draws misrepresent or that may not be the
-// last one.
-func inFoundMode(s *results.Summary, site string, element int) bool {
+// inLocalMode reports whether an element of a site has a missed mode of its own. If small sites differ between the modes
+// too, the effects depend on those, and no Gibbs block can move between the modes.
+func inLocalMode(s *results.Summary, site string, element int) bool {
+	global := func(p store.ModeParameter) bool {
+		of := s.Run.Schema.Site(p.Site)
+		return of == nil || of.Size() <= maxTempered
+	}
 	return slices.ContainsFunc(s.Modes, func(m results.OtherMode) bool {
-		return (m.Missed() || s.Run.ModeSearch.Incomplete) && slices.ContainsFunc(m.Parameters, func(p store.ModeParameter) bool {
-			return p.Site == site && p.Element == element
-		})
+		return m.Missed() && !slices.ContainsFunc(m.Parameters, global) &&
+			slices.ContainsFunc(m.Parameters, func(p store.ModeParameter) bool { return p.Site == site && p.Element == element })
 	})
 }
 

@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -67,10 +68,8 @@ func modesRemedy(s *results.Summary, site, label string) string {
 			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", label)
 		}
 	}
-	if do := temperingRemedy(s); do != "" {
-		return remove + "; otherwise " + do
-	}
-	return remove
+	return remove + "; otherwise " + cmp.Or(temperingRemedy(s),
+		fmt.Sprintf("fit each plausible mode on its own, with bounds or a prior that keep %s near it", label))
 }
 
 // temperingRemedy suggests a kernel or settings that move between modes, or returns "" if there are none.
@@ -101,7 +100,8 @@ func temperingRemedy(s *results.Summary) string {
 		}
 	}
 	switch {
-	case all > maxTempered && multimodal > 0 && multimodal <= maxTempered:
+	// A block that was tempered in vain is tied to its mode by the other parameters.
+	case all > maxTempered && multimodal > 0 && multimodal <= maxTempered && !strings.Contains(s.Run.Settings.Gibbs, "tempering"):
 		return s.Style.Sprintf("use --kernel 'gibbs(tempering: %s)', which moves between modes", strings.Join(blocks, " "))
 	case all <= 2*maxTempered:
 		return s.Style.Sprintf("use --kernel tempering or smc, which weight the modes that they find")
@@ -125,7 +125,7 @@ func multimodalElements(s *results.Summary, site *store.Site) (indices []int) {
 	}
 	first := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == name })
 	for i := first; first >= 0 && i < len(s.Parameters) && s.Parameters[i].Site == name; i++ {
-		if s.Parameters[i].Modes != nil || inFoundMode(s, name, i-first) {
+		if s.Parameters[i].Modes != nil || inLocalMode(s, name, i-first) {
 			indices = append(indices, i-first)
 		}
 	}

@@ -1,0 +1,45 @@
+package results
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// TestMissedModes compares draws with a main mode at 0 and another at 4, both with an sd of 1.
+func TestMissedModes(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	sometimes := func(share float64) func(int, int) bool {
+		return func(int, int) bool { return random.Float64() < share }
+	}
+	for _, c := range []struct {
+		name    string
+		mass    store.Float
+		inOther func(chain, draw int) bool
+		missed  bool
+	}{
+		{"negligible and never visited", 1e-9, sometimes(0), false},
+		{"light, and reached only by the main mode's tail", 0.01, sometimes(0), true},
+		{"light and visited", 0.01, sometimes(0.01), false},
+		{"heavier than estimated, and visited often", 0.05, sometimes(0.4), false},
+		{"negligible, with all draws", 1e-9, sometimes(1), true},
+		{"half of the chains in each", 0.5, func(chain, _ int) bool { return chain < 2 }, true},
+		{"one switch in each chain", 0.5, func(_, draw int) bool { return draw < 500 }, true},
+	} {
+		draws := make([][]float64, 4)
+		for chain := range draws {
+			for draw := range 1000 {
+				x := random.NormFloat64()
+				if c.inOther(chain, draw) {
+					x += 4
+				}
+				draws[chain] = append(draws[chain], x)
+			}
+		}
+		share, mixed := visits(draws, 0, 4)
+		if m := (OtherMode{Mass: c.mass, Share: store.Float(share), Mixed: mixed}); m.Missed() != c.missed {
+			t.Errorf("%s: missed is %v, with the share %v; mixed: %v", c.name, m.Missed(), share, mixed)
+		}
+	}
+}
