@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -67,7 +68,7 @@ func (r *run) configure(c chain) (cfg plan.Config, err error) {
 	given := map[string]any{}
 	for _, v := range r.instance.Of(stan.Parameters) {
 		if cfg.Save = append(cfg.Save, v.Name); s.has(v.Name) {
-			given[v.Name] = plan.Nested(s.given[v.Name], v.Shape)
+			given[v.Name] = warmstart.Nested(s.given[v.Name], v.Shape)
 		}
 	}
 	if len(given) > 0 {

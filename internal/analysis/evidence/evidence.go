@@ -1,5 +1,5 @@
 // Package evidence estimates a run's log evidence (the log marginal likelihood, from which Bayes factors follow) by bridge
-// sampling (Meng & Wong 1996). It prepares the stored draws for plan.Bridge, and describes the modes that were found.
+// sampling (Meng & Wong 1996). It prepares the stored draws for bridge.Estimate, and describes the modes that were found.
 package evidence
 
 import (
@@ -8,9 +8,11 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -65,16 +67,16 @@ func Estimate(p *plan.Plan, d results.Draws) *store.Evidence {
 			e.Improper = append(e.Improper, s.Name)
 		}
 	}
-	if err := chain.Guard(func() error { return bridge(p, d, e) }); err != nil {
+	if err := chain.Guard(func() error { return integrate(p, d, e) }); err != nil {
 		e.Unavailable, e.LogEvidence, e.Error = err.Error(), store.Float(math.NaN()), store.Float(math.NaN())
 	}
 	return e
 }
 
-// bridge sets the estimate and the modes of e.
-func bridge(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
-	if p.Bundle.Manifest.Dimension > plan.MaxBridgeDim {
-		return fmt.Errorf("the model has more than %d parameters", plan.MaxBridgeDim)
+// integrate sets the estimate and the modes of e.
+func integrate(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
+	if p.Bundle.Manifest.Dimension > bridge.MaxDim {
+		return fmt.Errorf("the model has more than %d parameters", bridge.MaxDim)
 	}
 	for _, s := range p.Bundle.Manifest.Sites {
 		if s.IsLatent() && s.UnconstrainedSize > 0 && !slices.ContainsFunc(d.Run().Schema.Sites, func(t store.Site) bool { return t.Name == s.Name }) {
@@ -90,7 +92,7 @@ func bridge(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
 	if err != nil {
 		return err
 	}
-	estimate, err := plan.Bridge(density, chains, p.Modes(density), d.Run().Seed)
+	estimate, err := bridge.Estimate(density, chains, p.Modes(density), d.Run().Seed)
 	if err != nil {
 		return err
 	}
@@ -104,7 +106,7 @@ func bridge(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
 }
 
 // unconstrainedDraws returns the positions of the stored draws, by chain.
-func unconstrainedDraws(p *plan.Plan, d results.Draws, density *plan.Density) (_ [][]plan.Draw, err error) {
+func unconstrainedDraws(p *plan.Plan, d results.Draws, density *modesearch.Density) (_ [][]bridge.Draw, err error) {
 	if p.Bundle.Unconstrain == nil {
 		return nil, errors.New("the program file can't map draws to unconstrained space")
 	}
@@ -117,7 +119,7 @@ func unconstrainedDraws(p *plan.Plan, d results.Draws, density *plan.Density) (_
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, at.Close()) }()
-	chains, draws := make([][]plan.Draw, d.Run().Settings.Chains), d.Len(store.Sampling)
+	chains, draws := make([][]bridge.Draw, d.Run().Settings.Chains), d.Len(store.Sampling)
 	thin := max(1, min(len(chains)*draws/bridgeDraws, draws/2))
 	var offsets []float64
 	for c := range chains {
@@ -130,7 +132,7 @@ func unconstrainedDraws(p *plan.Plan, d results.Draws, density *plan.Density) (_
 			if math.IsInf(point.LogDensity, 0) {
 				return nil, errors.New("some draws lie on a bound of their parameter, or where the density is 0")
 			}
-			chains[c] = append(chains[c], plan.Draw{Position: x, Gradient: point.Gradient, LogDensity: point.LogDensity})
+			chains[c] = append(chains[c], bridge.Draw{Position: x, Gradient: point.Gradient, LogDensity: point.LogDensity})
 			offsets = append(offsets, point.LogDensity-lp.At(c, i))
 		}
 	}

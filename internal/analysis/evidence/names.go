@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -52,7 +53,7 @@ func (e element) format(withSD bool) string {
 }
 
 // describeModes returns the modes of an estimate with their names.
-func describeModes(p *plan.Plan, estimate plan.Evidence) (out []store.ModeMass, err error) {
+func describeModes(p *plan.Plan, estimate bridge.Evidence) (out []store.ModeMass, err error) {
 	if len(estimate.Modes) == 0 {
 		return nil, nil
 	}
@@ -80,7 +81,7 @@ func describeModes(p *plan.Plan, estimate plan.Evidence) (out []store.ModeMass, 
 }
 
 // elementsOf returns the elements of the latent sites at a mode. Standard deviations come from the delta method.
-func elementsOf(p *plan.Plan, constrain *chain.Evaluator, m plan.ModeShare) (out []element, _ error) {
+func elementsOf(p *plan.Plan, constrain *chain.Evaluator, m bridge.ModeShare) (out []element, _ error) {
 	const step = 0.01 // standard deviations
 	manifest, in := &p.Bundle.Manifest, p.Bundle.Constrain.In[0]
 	for _, site := range manifest.Kept() {

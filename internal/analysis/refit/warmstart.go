@@ -3,6 +3,7 @@ package refit
 import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -17,5 +18,5 @@ func WarmStart(cfg plan.Config, m plan.Model, earlier results.Draws) (plan.Confi
 		}
 		return sites[site].Draw(dst, chain, draw)
 	}
-	return cfg.WarmStart(m, plan.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
+	return cfg.WarmStart(m, warmstart.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
 }

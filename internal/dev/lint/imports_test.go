@@ -65,7 +65,7 @@ var below = map[string][]string{
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/sampler/sparse", "internal/version", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "pkg/model"},
 	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},
@@ -74,11 +74,17 @@ var below = map[string][]string{
 	"internal/sampler/chain":     {"internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
 
+	// The plan decides when these algorithms run. They do not depend on it.
+	"internal/sampler/mvnormal":   {"pkg/bundle"},
+	"internal/sampler/modesearch": {"internal/sampler/mvnormal", "internal/sampler/compiled", "pkg/lbfgs"},
+	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
+	"internal/analysis/bridge":    {"internal/sampler/modesearch", "pkg/diag"},
+
 	"internal/cluster":        {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
 	"internal/cluster/image":  {},
 	"internal/cluster/worker": {"internal/sampler/job"},
 
-	"internal/analysis": {"internal/sampler", "internal/frontend"},
+	"internal/analysis": {"internal/analysis/bridge", "internal/sampler", "internal/frontend"},
 
 	"internal/local":  {"internal/analysis", "internal/cluster"},
 	"internal/remote": {"internal/analysis", "internal/cluster"},

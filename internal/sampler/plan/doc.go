@@ -4,6 +4,5 @@
 // (reduce.go). A [Plan] then selects the engine by a short benchmark (engine.go), and divides the chains into packs and
 // their draws into blocks, for this machine (manifest.go) or a cluster (submit.go).
 //
-// For the tempering kernels the package also finds the posterior's modes by multi-start L-BFGS (modesearch.go), and
-// estimates the marginal likelihood by bridge sampling (Meng & Wong 1996; bridge.go).
+// For the tempering kernels it also sets the budget of the mode search, and chooses the modes to jump to (modes.go).
 package plan

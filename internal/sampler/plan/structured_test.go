@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -80,7 +81,7 @@ func TestAfterRunWithMap(t *testing.T) {
 	if _, err := New(stored, localLevel(t, 10)); err == nil || !strings.Contains(err.Error(), "the model has changed") {
 		t.Errorf("resuming another model gives %v", err)
 	}
-	earlier := PreviousRun{Run: &run, Draws: minWarmStartDraws, Read: func(_ string, _, draw int, dst []float64) error {
+	earlier := warmstart.PreviousRun{Run: &run, Draws: warmstart.MinDraws, Read: func(_ string, _, draw int, dst []float64) error {
 		for i := range dst {
 			dst[i] = 2 + math.Sin(float64(draw*(i+1)))
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -94,7 +95,7 @@ func unreliableEvidence(s *results.Summary) string {
 	case t.Bridge.Inconsistent:
 		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss part of the " +
 			"posterior, such as the neck of a funnel, and the log evidence is biased. Non-centre hierarchical parameters, or compare tempering with smc."
-	case !(t.Error <= plan.MaxBridgeError):
+	case !(t.Error <= bridge.MaxError):
 		return s.Style.Sprintf("The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
 			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.")
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):

@@ -1,10 +1,13 @@
-package plan
+// Package bridge estimates the log marginal likelihood, and the masses of the posterior's modes, by bridge sampling.
+package bridge
 
 import (
 	"errors"
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/modesearch"
+	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -16,7 +19,7 @@ type Draw struct {
 	LogDensity         float64
 }
 
-// Evidence is the result of Bridge.
+// Evidence is the result of Estimate.
 type Evidence struct {
 	LogEvidence, Error float64     // Error is the Monte Carlo standard error
 	Modes              []ModeShare // empty unless there are several modes, and their masses can be estimated
@@ -27,13 +30,13 @@ type Evidence struct {
 	Inconsistent bool
 }
 
-// Limits of Bridge. Fitting a proposal's covariance costs D² per draw.
+// Limits of Estimate. Fitting a proposal's covariance costs D² per draw.
 const (
-	MaxBridgeDim   = 500
-	minBridgeDraws = 100 // over all chains
+	MaxDim   = 500
+	minDraws = 100 // over all chains
 	// The error of bridge sampling is a first-order one. It levels off near 1 however little the proposal overlaps the
-	// posterior, and is not trusted beyond MaxBridgeError.
-	MaxBridgeError = 0.2
+	// posterior, and is not trusted beyond MaxError.
+	MaxError = 0.2
 )
 
 const (
@@ -45,7 +48,7 @@ const (
 	minProposals = 1000
 )
 
-// Bridge estimates the log marginal likelihood by bridge sampling, from chains of equal length. It divides the space
+// Estimate returns the log marginal likelihood by bridge sampling, from chains of equal length. It divides the space
 // into one region per mode and estimates each region's mass separately. The result therefore does not depend on how the
 // chains weight the modes, and includes modes that they never visited. The first half of each chain fits a normal
 // proposal, and the second half enters the estimate.
@@ -53,12 +56,16 @@ const (
 // Sources: Meng & Wong (1996), "Simulating ratios of normalizing constants via a simple identity"; Meng & Schilling
 // (2002), "Warp bridge sampling", for Warp-III; Frühwirth-Schnatter (2004), "Estimating marginal likelihoods for
 // mixture and Markov switching models using bridge sampling techniques", for the error.
-func Bridge(d *Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evidence, error) {
-	if len(chains) == 0 || len(chains[0]) < 2 || len(chains)*len(chains[0]) < minBridgeDraws {
+func Estimate(d *modesearch.Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evidence, error) {
+	if len(chains) == 0 || len(chains[0]) < 2 || len(chains)*len(chains[0]) < minDraws {
 		return Evidence{}, errors.New("the run has too few draws")
 	}
 	b := &bridge{density: d, chains: chains, half: len(chains[0]) / 2, random: rng.NewStream(seed, 0, 0, rng.PurposeSimulate, 2)}
-	b.modes, b.partial = b.withVisited(modes)
+	starts := make([][]float64, startsFromDraws)
+	for i := range starts {
+		starts[i] = chains[i%len(chains)][i*b.half/startsFromDraws].Position
+	}
+	b.modes, b.partial = modesearch.Extend(d, modes, starts)
 	e, err := b.run()
 	if err != nil {
 		return e, err
@@ -99,7 +106,7 @@ func (b *bridge) run() (Evidence, error) {
 }
 
 type bridge struct {
-	density *Density
+	density *modesearch.Density
 	chains  [][]Draw
 	half    int // draws per chain used to fit proposals
 	modes   []bundle.Mode
@@ -116,18 +123,6 @@ type region struct {
 	influence []float64
 }
 
-// withVisited adds the modes that optimisation from draws finds, and reports whether they are too many to keep.
-func (b *bridge) withVisited(modes []bundle.Mode) (_ []bundle.Mode, partial bool) {
-	if len(b.chains[0][0].Position) > maxSearchDim {
-		return nil, false
-	}
-	f := &modeFinder{density: b.density, modes: slices.Clone(modes)}
-	for i := range startsFromDraws {
-		f.optimise(b.chains[i%len(b.chains)][i*b.half/startsFromDraws].Position)
-	}
-	return f.heaviest(), len(f.ranked()) > maxModes
-}
-
 // regionOf returns the mode whose Laplace approximation is highest at x. If the modes are partial, a point far from
 // that mode belongs to the remainder: no normal proposal would fit a region with several modes.
 func (b *bridge) regionOf(x []float64) (k int) {
@@ -136,11 +131,11 @@ func (b *bridge) regionOf(x []float64) (k int) {
 	}
 	best := math.Inf(-1)
 	for i, m := range b.modes {
-		if height := m.LogDensity - laplaceMode(m).squaredDistance(x)/2; height > best {
+		if height := m.LogDensity - mvnormal.Laplace(m).SquaredDistance(x)/2; height > best {
 			k, best = i, height
 		}
 	}
-	if b.partial && 2*(b.modes[k].LogDensity-best) > outlierDistance(len(x)) {
+	if b.partial && 2*(b.modes[k].LogDensity-best) > mvnormal.OutlierDistance(len(x)) {
 		return len(b.modes)
 	}
 	return k
@@ -160,20 +155,20 @@ func (b *bridge) drawsIn(k, from, to int) (out []Draw) {
 
 // proposal returns a normal approximation of a region, fitted to its draws if there are enough, and otherwise the
 // Laplace approximation.
-func (b *bridge) proposal(k int) (normal, bool) {
+func (b *bridge) proposal(k int) (mvnormal.Normal, bool) {
 	var points [][]float64
 	for _, x := range b.drawsIn(k, 0, b.half) {
 		points = append(points, x.Position)
 	}
 	if len(points) >= minFitDraws+drawsPerDim*len(b.chains[0][0].Position) {
-		if q, ok := fitTrimmed(points); ok {
+		if q, ok := mvnormal.FitTrimmed(points); ok {
 			return q, true
 		}
 	}
 	if len(b.modes) > 0 {
-		return laplaceMode(b.modes[k]), true
+		return mvnormal.Laplace(b.modes[k]), true
 	}
-	return fitNormal(points, false)
+	return mvnormal.Fit(points, false)
 }
 
 // logDensityIn returns the log density restricted to a region.
@@ -186,23 +181,23 @@ func (b *bridge) logDensityIn(k int, x []float64) float64 {
 
 // estimate bridges between a region and its proposal. Warp-III averages the density with its reflection through the
 // proposal's mean, which preserves the integral and removes skewness.
-func (b *bridge) estimate(k int, q normal) region {
-	logVolume := q.logVolume()
+func (b *bridge) estimate(k int, q mvnormal.Normal) region {
+	LogVolume := q.LogVolume()
 	logRatio := func(x Draw) float64 {
-		both := logSumExp([]float64{x.LogDensity, b.logDensityIn(k, mirror(x.Position, q.mean))})
-		return both - math.Ln2 + q.squaredDistance(x.Position)/2 + logVolume
+		both := logSumExp([]float64{x.LogDensity, b.logDensityIn(k, mirror(x.Position, q.Mean))})
+		return both - math.Ln2 + q.SquaredDistance(x.Position)/2 + LogVolume
 	}
 	var atDraws []float64
 	for _, x := range b.drawsIn(k, b.half, len(b.chains[0])) {
 		atDraws = append(atDraws, logRatio(x))
 	}
 	// Use twice as many proposals as draws: they are independent, and cost only two evaluations each.
-	atProposals, z := make([]float64, max(minProposals, 2*len(atDraws))), make([]float64, len(q.mean))
+	atProposals, z := make([]float64, max(minProposals, 2*len(atDraws))), make([]float64, len(q.Mean))
 	for i := range atProposals {
 		for j := range z {
 			z[j] = math.Sqrt2 * math.Erfinv(2*b.random.Float64()-1)
 		}
-		x := q.transform(z)
+		x := q.Transform(z)
 		atProposals[i] = logRatio(Draw{Position: x, LogDensity: b.logDensityIn(k, x)})
 	}
 	return solveBridge(atDraws, atProposals)
@@ -256,7 +251,7 @@ func (b *bridge) combine(regions []region) (e Evidence) {
 		logMasses = append(logMasses, r.logMass)
 	}
 	e.LogEvidence = logSumExp(logMasses)
-	rounding := 4 * b.density.epsilon() * max(1, math.Abs(e.LogEvidence)) // rounding error of a long sum
+	rounding := 4 * b.density.Epsilon() * max(1, math.Abs(e.LogEvidence)) // rounding error of a long sum
 	variance, masses := rounding*rounding, make([]float64, len(regions))
 	for k, r := range regions {
 		masses[k] = math.Exp(r.logMass - e.LogEvidence)
@@ -273,7 +268,7 @@ func (b *bridge) combine(regions []region) (e Evidence) {
 	e.Error, e.Inconsistent, e.Partial = math.Sqrt(variance+fromDraws*fromDraws), failsScoreTest(b.chains), b.partial
 	if len(b.modes) > 1 {
 		var worst float64
-		if e.Modes, worst = b.shares(regions, masses); worst > MaxBridgeError {
+		if e.Modes, worst = b.shares(regions, masses); worst > MaxError {
 			e.Modes, e.Error = nil, max(e.Error, worst)
 		}
 	}
@@ -282,7 +277,7 @@ func (b *bridge) combine(regions []region) (e Evidence) {
 
 // failsScoreTest checks the score identity: under a continuous density, the gradient of the log density has mean 0.
 // Chains that agree with each other but all miss the neck of a funnel violate it. An element fails if its mean exceeds
-// both 5 standard errors (a false alarm in 1 of 3,000 runs with MaxBridgeDim parameters) and 0.05 standard deviations
+// both 5 standard errors (a false alarm in 1 of 3,000 runs with MaxDim parameters) and 0.05 standard deviations
 // (which spares long runs).
 func failsScoreTest(chains [][]Draw) bool {
 	series := make([][]float64, len(chains))
@@ -318,6 +313,15 @@ func (b *bridge) average(from int, f func(region int) float64) (average, standar
 		}
 	}
 	return mean(means), standardError
+}
+
+// mirror reflects x through a point.
+func mirror(x, centre []float64) []float64 {
+	out := make([]float64, len(x))
+	for i := range x {
+		out[i] = centre[i] + (centre[i] - x[i])
+	}
+	return out
 }
 
 func mean(x []float64) (sum float64) {

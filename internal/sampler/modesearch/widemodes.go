@@ -1,4 +1,4 @@
-package plan
+package modesearch
 
 // This file finds wide components of a posterior that have no maximum of their own, such as the slab of a
 // spike-and-slab mixture. Tempering passes between a spike and its slab only at the very end of its path, so it can
@@ -8,13 +8,14 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 const (
 	// An axis is probed from nearestProbe standard deviations on, at axisProbes doubling distances. A component that is
-	// 10⁶ times as wide in maxSearchDim coordinates dominates from 53 on, which leaves the three probes that it needs.
+	// 10⁶ times as wide in MaxDim coordinates dominates from 53 on, which leaves the three probes that it needs.
 	nearestProbe, axisProbes = 4, 7
 	// A wide component has at most 1/flatter of the mode's curvature: twice the standard deviation.
 	flatter = 4
@@ -25,7 +26,7 @@ const (
 
 // addWideComponents searches the tails of each mode, and of each component that it adds, until the finder has made the
 // given number of evaluations.
-func (f *modeFinder) addWideComponents(evaluations int) {
+func (f *finder) addWideComponents(evaluations int) {
 	f.modes = f.heaviest()
 	for k := 0; k < min(len(f.modes), maxModes); k++ {
 		for axis := range f.modes[k].Position {
@@ -40,9 +41,9 @@ func (f *modeFinder) addWideComponents(evaluations int) {
 // searchTail adds a component for each flat, normal stretch of the density along an axis that no known mode explains.
 // One side is enough, since a wide component dominates both. The line passes through a typical point of the mode,
 // because the centre of a wide component lies within the narrow one.
-func (f *modeFinder) searchTail(m bundle.Mode, axis int) {
+func (f *finder) searchTail(m bundle.Mode, axis int) {
 	row := m.Factor[axis*len(m.Position):][:axis+1]
-	precision, typical := lanes.Dot(row, row), laplaceMode(m).transform(slices.Repeat([]float64{1}, len(m.Position)))
+	precision, typical := lanes.Dot(row, row), mvnormal.Laplace(m).Transform(slices.Repeat([]float64{1}, len(m.Position)))
 	var last Optimum
 	before := 0.0 // the curvature between the two previous probes
 	for i := range axisProbes {
@@ -71,9 +72,9 @@ func steady(a, b float64) bool { return a < steadyCurvature*b && b < steadyCurva
 
 // explains reports whether a known mode's approximation has about the density at a point. The tolerance grows with the
 // distance, as the effect of an error in the curvature does.
-func (f *modeFinder) explains(at Optimum) bool {
+func (f *finder) explains(at Optimum) bool {
 	return slices.ContainsFunc(f.modes, func(m bundle.Mode) bool {
-		fall := laplaceMode(m).squaredDistance(at.Position) / 2
+		fall := mvnormal.Laplace(m).SquaredDistance(at.Position) / 2
 		return math.Abs(m.LogDensity-fall-at.LogDensity) < 1+float64(fall*(steadyCurvature-1))
 	})
 }
@@ -82,45 +83,17 @@ func (f *modeFinder) explains(at Optimum) bool {
 // did. That is exact where one component of a normal mixture dominates. A component lies below the posterior
 // everywhere; the tail of a prior that the likelihood cuts off on the other side does not.
 // It overwrites factor, the result of hessian.
-func (f *modeFinder) addComponent(at Optimum, factor []float64) bool {
+func (f *finder) addComponent(at Optimum, factor []float64) bool {
 	if !lanes.Factor(factor, len(at.Position)) {
 		return false
 	}
 	// A Newton step leads to the centre: with the negative Hessian LLᵀ, it is L⁻ᵀw for w = L⁻¹ gradient.
-	w := normal{mean: make([]float64, len(at.Position)), factor: factor}.whiten(at.Gradient)
-	m := bundle.Mode{Position: normal{at.Position, factor, true}.transform(w), Factor: factor, LogDensity: at.LogDensity + float64(lanes.Dot(w, w)/2)}
+	w := mvnormal.Normal{Mean: make([]float64, len(at.Position)), Factor: factor}.Whiten(at.Gradient)
+	centre := mvnormal.Normal{Mean: at.Position, Factor: factor, OfPrecision: true}.Transform(w)
+	m := bundle.Mode{Position: centre, Factor: factor, LogDensity: at.LogDensity + float64(lanes.Dot(w, w)/2)}
 	if !(m.LogDensity < min(f.at(m.Position).LogDensity+sameMode, f.probe(m))) {
 		return false
 	}
 	f.modes = append(f.modes, m)
 	return true
-}
-
-// slabOfLostSpike returns a normal fit to the draws outside all modes, if they are the majority and a mode has under
-// half of the draws that its Laplace mass predicts. They may then lie in a wide component that the search did not find.
-// Without a region of its own, that component would pass for the mode, and bridge sampling would miss the mode's mass.
-func (b *bridge) slabOfLostSpike(logEvidence float64) (slab bundle.Mode, ok bool) {
-	const leastShare = 0.01 // that the summary reports
-	var outside [][]float64
-	dim, n := len(b.chains[0][0].Position), len(b.chains)*b.half
-	for k, m := range b.modes {
-		inside := 0
-		for _, x := range b.drawsIn(k, 0, b.half) {
-			if laplaceMode(m).squaredDistance(x.Position) > outlierDistance(dim) {
-				outside = append(outside, x.Position)
-			} else {
-				inside++
-			}
-		}
-		ok = ok || math.Exp(laplaceMass(m)-logEvidence) > leastShare+2*float64(inside)/float64(n)
-	}
-	if !ok || 2*len(outside) < n {
-		return slab, false
-	}
-	q, ok := fitNormal(outside, false)
-	slab = bundle.Mode{Position: q.mean, Factor: make([]float64, dim*dim), LogDensity: logEvidence - q.logVolume()}
-	for i := range dim {
-		slab.Factor[i*dim+i] = 1 / q.factor[i*dim+i]
-	}
-	return slab, ok
 }

@@ -1,34 +1,28 @@
-package plan
+// Package modesearch finds the modes of a posterior by multi-start L-BFGS, each with its Laplace approximation.
+package modesearch
 
 import (
 	"cmp"
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
 	"github.com/drey-sampler/drey/pkg/rng"
 )
 
-// Optimum is the last iterate of an optimiser.
-type Optimum struct {
-	Position, Gradient []float64
-	LogDensity         float64 // -Inf if it or the gradient is not finite at the start
-	Evaluations        int
-	Converged          bool
-}
-
-// modeSearch configures searchModes.
-type modeSearch struct {
+// Config configures Search.
+type Config struct {
 	Centre, Scale []float64 // of the region that starting points come from
 	Evaluations   int       // gradient budget, after which no further optimisation starts; wide components get half as much
 	Seed          uint64
 }
 
 const (
-	// maxSearchDim bounds the dimension of a search. Each mode costs a Hessian, and random starts find little in more
+	// MaxDim bounds the dimension of a search. Each mode costs a Hessian, and random starts find little in more
 	// dimensions.
-	maxSearchDim = 100
+	MaxDim = 100
 	// maxModes accommodates the 24 labellings of a four-component mixture. maxCandidates bounds memory during a search.
 	maxModes, maxCandidates = 32, 256
 	// negligible is the log ratio of Laplace masses beyond which a mode is dropped: a thousandth, with a margin of e⁵ for
@@ -39,13 +33,13 @@ const (
 	sameMode = 0.1
 )
 
-// searchModes returns the modes that multi-start optimisation finds and the wide components around them, by decreasing
+// Search returns the modes that multi-start optimisation finds and the wide components around them, by decreasing
 // Laplace mass. It misses a mode if no start falls in its basin of attraction. The result is bitwise reproducible.
-func searchModes(d *Density, s modeSearch) []bundle.Mode {
-	if len(s.Centre) > maxSearchDim {
+func Search(d *Density, s Config) []bundle.Mode {
+	if len(s.Centre) > MaxDim {
 		return nil
 	}
-	f, random := &modeFinder{density: d}, rng.NewStream(s.Seed, 0, 0, rng.PurposeSimulate, 0)
+	f, random := &finder{density: d}, rng.NewStream(s.Seed, 0, 0, rng.PurposeSimulate, 0)
 	f.optimise(s.Centre)
 	for i := 0; f.evaluations < s.Evaluations; i++ {
 		z := make([]float64, len(s.Centre))
@@ -57,7 +51,7 @@ func searchModes(d *Density, s modeSearch) []bundle.Mode {
 		case n > 0:
 			start, f.mirrors = f.mirrors[n-1], f.mirrors[:n-1]
 		case i%4 == 3 && len(f.modes) > 0: // near a known mode, which may be far narrower than the search's scale
-			start = laplaceMode(f.modes[random.Intn(len(f.modes))]).transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
+			start = mvnormal.Laplace(f.modes[random.Intn(len(f.modes))]).Transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
 		default: // 1/16 to 2 times the scale: in high dimensions each scale covers only a thin shell
 			start = scaled(z, math.Ldexp(1+random.Float64(), -random.Intn(5)))
 			for j := range start {
@@ -68,6 +62,19 @@ func searchModes(d *Density, s modeSearch) []bundle.Mode {
 	}
 	f.addWideComponents(f.evaluations + s.Evaluations/2)
 	return f.heaviest()
+}
+
+// Extend returns some known modes and those that optimisation from the starts adds, by decreasing Laplace mass. partial
+// reports that they were too many to keep.
+func Extend(d *Density, known []bundle.Mode, starts [][]float64) (modes []bundle.Mode, partial bool) {
+	if len(starts[0]) > MaxDim {
+		return nil, false
+	}
+	f := &finder{density: d, modes: slices.Clone(known)}
+	for _, start := range starts {
+		f.optimise(start)
+	}
+	return f.heaviest(), len(f.ranked()) > maxModes
 }
 
 // nearlyNormal returns an approximately standard normal number. An exact one needs math.Log, whose bits differ between
@@ -84,29 +91,29 @@ func scaled(x []float64, by float64) []float64 {
 	return out
 }
 
-// laplaceMass returns the log of the Laplace approximation of the integral over a mode.
-func laplaceMass(m bundle.Mode) float64 { return m.LogDensity + laplaceMode(m).logVolume() }
+// LaplaceMass returns the log of the Laplace approximation of the integral over a mode.
+func LaplaceMass(m bundle.Mode) float64 { return m.LogDensity + mvnormal.Laplace(m).LogVolume() }
 
-// modeFinder collects distinct modes.
-type modeFinder struct {
+// finder collects distinct modes.
+type finder struct {
 	density     *Density
 	modes       []bundle.Mode
 	mirrors     [][]float64 // starts to try next: many models are nearly symmetric under a change of sign
 	evaluations int
 }
 
-func (f *modeFinder) at(x []float64) Optimum {
+func (f *finder) at(x []float64) Optimum {
 	f.evaluations++
 	return f.density.Maximise(x, 1)
 }
 
 // optimise adds the mode that a start leads to, if it is new.
-func (f *modeFinder) optimise(start []float64) {
+func (f *finder) optimise(start []float64) {
 	// L-BFGS needs a few iterations per dimension on ill-conditioned targets, and in a funnel it would never stop.
 	end := f.density.Maximise(start, 200+20*len(start))
 	f.evaluations += max(1, end.Evaluations)
 	known := func(m bundle.Mode) bool { // a spike on top of a known mode counts as a new one
-		return laplaceMode(m).squaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
+		return mvnormal.Laplace(m).SquaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
 	}
 	if !end.Converged || slices.ContainsFunc(f.modes, known) {
 		return
@@ -126,9 +133,9 @@ func (f *modeFinder) optimise(start []float64) {
 
 // hessian returns the lower triangle of the negative Hessian at a point, by central differences of the gradient.
 // Each step is a fixed fraction of the conditional standard deviation, which it finds iteratively.
-func (f *modeFinder) hessian(at Optimum) []float64 {
+func (f *finder) hessian(at Optimum) []float64 {
 	dim, share := len(at.Position), 0.01
-	if f.density.epsilon() > 1e-10 {
+	if f.density.Epsilon() > 1e-10 {
 		share = 0.1
 	}
 	h, x := make([]float64, dim*dim), slices.Clone(at.Position)
@@ -163,7 +170,7 @@ func (f *modeFinder) hessian(at Optimum) []float64 {
 
 // probe bounds the height of a mode's Laplace approximation from above, using the density at a few of its draws. On a
 // curved ridge the Hessian is nearly singular, and the Laplace mass would otherwise outweigh all real modes.
-func (f *modeFinder) probe(m bundle.Mode) float64 {
+func (f *finder) probe(m bundle.Mode) float64 {
 	const draws, margin = 8, 2
 	random, best := rng.NewStream(0, 0, 0, rng.PurposeSimulate, 1), math.Inf(-1) // common random numbers, so that similar modes are treated alike
 	z := make([]float64, len(m.Position))
@@ -171,25 +178,25 @@ func (f *modeFinder) probe(m bundle.Mode) float64 {
 		for j := range z {
 			z[j] = nearlyNormal(random)
 		}
-		best = max(best, f.at(laplaceMode(m).transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
+		best = max(best, f.at(mvnormal.Laplace(m).Transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
 	}
 	return best + margin
 }
 
 // heaviest returns the first maxModes of ranked.
-func (f *modeFinder) heaviest() []bundle.Mode {
+func (f *finder) heaviest() []bundle.Mode {
 	modes := f.ranked()
 	return modes[:min(len(modes), maxModes)]
 }
 
 // ranked returns the non-negligible modes, by decreasing Laplace mass.
-func (f *modeFinder) ranked() []bundle.Mode {
+func (f *finder) ranked() []bundle.Mode {
 	// Round the masses, so that the last bits of math.Log do not decide the order of symmetric modes.
-	rank := func(m bundle.Mode) float64 { return math.Round(laplaceMass(m) * 64) }
+	rank := func(m bundle.Mode) float64 { return math.Round(LaplaceMass(m) * 64) }
 	modes := slices.Clone(f.modes)
 	slices.SortStableFunc(modes, func(a, b bundle.Mode) int { return cmp.Compare(rank(b), rank(a)) })
 	n := len(modes)
-	for n > 1 && laplaceMass(modes[n-1]) < laplaceMass(modes[0])-negligible {
+	for n > 1 && LaplaceMass(modes[n-1]) < LaplaceMass(modes[0])-negligible {
 		n--
 	}
 	return modes[:n]

@@ -1,18 +1,24 @@
-package plan
+package bridge
 
 // This file compares the masses that bridge sampling finds at the modes with their shares of the draws.
 
-import "math"
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/internal/sampler/modesearch"
+	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/pkg/bundle"
+)
 
 // ModeShare compares the posterior mass of a mode with its share of the draws.
 type ModeShare struct {
 	Mass, Draws float64
 	Error       float64 // standard error of their difference
-	laplace     normal
+	laplace     mvnormal.Normal
 }
 
 // At maps standard normal numbers to a position in the mode's Laplace approximation. Zeros give the mode itself.
-func (m ModeShare) At(z []float64) []float64 { return m.laplace.transform(z) }
+func (m ModeShare) At(z []float64) []float64 { return m.laplace.Transform(z) }
 
 // shares returns the comparison for each mode. masses are those of the regions, and sum to 1. worst is the largest
 // error that a visited region can add to the log evidence. It counts a region by its draws if they suggest more mass,
@@ -38,7 +44,7 @@ func (b *bridge) shares(regions []region, masses []float64) (out []ModeShare, wo
 			relative += mass * mass * variances[j]
 		}
 		binomial := masses[k] * (1 - masses[k]) / float64(len(b.chains)*len(b.chains[0]))
-		out = append(out, ModeShare{masses[k], draws, math.Sqrt(max(mcse*mcse, binomial) + masses[k]*masses[k]*relative), laplaceMode(m)})
+		out = append(out, ModeShare{masses[k], draws, math.Sqrt(max(mcse*mcse, binomial) + masses[k]*masses[k]*relative), mvnormal.Laplace(m)})
 	}
 	return out, worst
 }
@@ -79,4 +85,33 @@ func (b *bridge) remainder(regions []region) (region, bool) {
 		return region{logMass: math.Inf(-1)}, true
 	}
 	return region{logMass: logSumExp(logMasses) + math.Log(outside/(1-outside)), variance: math.Pow(mcse/(outside*(1-outside)), 2)}, true
+}
+
+// slabOfLostSpike returns a normal fit to the draws outside all modes, if they are the majority and a mode has under
+// half of the draws that its Laplace mass predicts. They may then lie in a wide component that the search did not find.
+// Without a region of its own, that component would pass for the mode, and bridge sampling would miss the mode's mass.
+func (b *bridge) slabOfLostSpike(logEvidence float64) (slab bundle.Mode, ok bool) {
+	const leastShare = 0.01 // that the summary reports
+	var outside [][]float64
+	dim, n := len(b.chains[0][0].Position), len(b.chains)*b.half
+	for k, m := range b.modes {
+		inside := 0
+		for _, x := range b.drawsIn(k, 0, b.half) {
+			if mvnormal.Laplace(m).SquaredDistance(x.Position) > mvnormal.OutlierDistance(dim) {
+				outside = append(outside, x.Position)
+			} else {
+				inside++
+			}
+		}
+		ok = ok || math.Exp(modesearch.LaplaceMass(m)-logEvidence) > leastShare+2*float64(inside)/float64(n)
+	}
+	if !ok || 2*len(outside) < n {
+		return slab, false
+	}
+	q, ok := mvnormal.Fit(outside, false)
+	slab = bundle.Mode{Position: q.Mean, Factor: make([]float64, dim*dim), LogDensity: logEvidence - q.LogVolume()}
+	for i := range dim {
+		slab.Factor[i*dim+i] = 1 / q.Factor[i*dim+i]
+	}
+	return slab, ok
 }
