@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -21,7 +22,7 @@ type loadedModel struct {
 	instance *stan.Instance
 	// bind and rows are guarded by tracing.
 	bind func() (*model.Model, error) // the model to sample
-	rows *program                     // computes outputs from constrained values; set by outputRunner
+	rows *compiled.Func               // computes outputs from constrained values; set by outputRunner
 
 	repeater local.Repeater
 }
@@ -67,17 +68,15 @@ func (l *loadedModel) outputRunner(given func(string) bool) (*runner, error) {
 		if !all {
 			return compile(f, nil)
 		}
-		if l.rows, err = compileProgram(f); err != nil {
+		if l.rows, err = compiled.Bind(untimed(), f, nil); err != nil {
 			return nil, err
 		}
 	}
-	session, err := l.rows.executable.NewSession()
-	return &runner{program: l.rows, session: session}, err
+	session, err := l.rows.Share()
+	return &runner{session}, err
 }
 
 // close frees memory. Errors are ignored, since the process is about to exit.
 func (l *loadedModel) close() {
-	if _ = l.repeater.Close(); l.rows != nil {
-		_ = l.rows.executable.Close()
-	}
+	_, _ = l.repeater.Close(), l.rows.Close()
 }

@@ -1,97 +1,53 @@
 package cmdstan
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// program is a compiled tensor function.
-type program struct {
-	f          *tensor.Func
-	executable engine.Executable
-}
-
-func compileProgram(f *tensor.Func) (*program, error) {
-	eng, err := engines.Open(engines.Wasm, 0)
-	if err != nil {
-		return nil, err
-	}
-	p := &program{f: simplify.Run(f)}
-	if p.executable, err = eng.Compile(p.f, engine.Options{}); err != nil {
-		return nil, err
-	}
-	if err := compiled.CheckMemory(eng, p.executable); err != nil {
-		return nil, errors.Join(err, p.executable.Close())
-	}
-	return p, nil
+// untimed returns the wasm engine without a time limit for loops, which CmdStan does not have either.
+func untimed() engine.Engine {
+	w := new(watchdog.Watchdog)
+	w.Hold()
+	return w.Engine(wasm.Engine{})
 }
 
 // runner runs a program repeatedly on one thread.
-type runner struct {
-	*program
-	session engine.Session
-	own     bool // the program is not shared, so close frees it
-}
+type runner struct{ session *compiled.Session }
 
 // compile compiles a function and binds its last parameters to the given data columns.
 func compile(f *tensor.Func, columns []dataset.Column) (*runner, error) {
-	p, err := compileProgram(f)
-	if err != nil {
-		return nil, err
-	}
-	c := &runner{program: p, own: true}
-	if c.session, err = p.executable.NewSession(); err != nil {
-		return nil, errors.Join(err, p.executable.Close())
-	}
-	for i, column := range columns {
-		if err := c.session.Put(len(f.In)-len(columns)+i, column.Bytes); err != nil {
-			c.close()
-			return nil, err
-		}
-	}
-	return c, nil
+	session, err := compiled.Open(untimed(), f, columns)
+	return &runner{session}, err
 }
 
 // close frees memory. Errors are ignored, since the process is about to exit.
-func (c *runner) close() {
-	if _ = c.session.Close(); c.own {
-		_ = c.executable.Close()
-	}
-}
+func (c *runner) close() { _ = c.session.Close() }
 
 // run sets the first parameters, leaving those that are nil unchanged, and returns the elements of all results.
 func (c *runner) run(in ...[]float64) (out [][]float64, err error) {
+	args := make([]*tensor.Array, len(in))
 	for i, x := range in {
-		if p := c.f.In[i]; x != nil {
-			err = errors.Join(err, c.session.Put(i, engine.Bytes(tensor.ArrayOf(p.DType, p.Shape, x))))
+		if p := c.session.Param(i); x != nil {
+			args[i] = tensor.ArrayOf(p.DType, p.Shape, x)
 		}
 	}
-	if err != nil {
-		return nil, err
+	results, err := c.session.Call(args...)
+	for _, a := range results {
+		out = append(out, a.Float64s())
 	}
-	if err := c.session.Run(); err != nil {
-		return nil, err
-	}
-	for i, p := range c.f.Out {
-		raw := make([]byte, engine.SizeOf(p))
-		if err := c.session.Get(i, raw); err != nil {
-			return nil, err
-		}
-		out = append(out, engine.ArrayOf(p.DType, p.Shape, raw).Float64s())
-	}
-	return out, nil
+	return out, err
 }
 
 // outputs computes the rows of a chain's CSV file.

@@ -31,17 +31,14 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	if len(points) == 0 || err != nil {
 		return "", err
 	}
-	ends, err := chain.NewEvaluator(p.Engine, watch)
+	ends, err := chain.NewEvaluator(p.Engine, watch, p.Model.Columns...)
 	if err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, ends.Close()) }()
-	for i, c := range p.Model.Columns {
-		err = errors.Join(err, ends.Put(1+i, c.Bytes))
-	}
 	for _, x := range points {
 		position := tensor.ArrayOf(watch.In[0].DType, watch.In[0].Shape, x)
-		if err = errors.Join(err, ends.Put(0, engine.Bytes(position)), ends.Run()); err != nil {
+		if err := errors.Join(ends.Put(0, engine.Bytes(position)), ends.Run()); err != nil {
 			return "", err
 		}
 		if why := model.SolverGaveUp(watch, ends.Results()); why != "" {

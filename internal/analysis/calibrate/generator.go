@@ -14,10 +14,10 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -85,7 +85,7 @@ func isDirect(b *model.Bundle) bool {
 func newGenerator(ctx context.Context, pool refit.Pool, m plan.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
 	g = &generator{model: m, bundle: b, seed: seed}
 	if isDirect(b) {
-		g.draw, err = evaluator(b.Prior, m.Columns)
+		g.draw, err = chain.NewEvaluator(wasm.Engine{}, b.Prior, m.Columns...)
 		return g, err
 	}
 	if err := g.checkSampleable(); err != nil {
@@ -94,10 +94,10 @@ func newGenerator(ctx context.Context, pool refit.Pool, m plan.Model, b *model.B
 	if err := g.samplePrior(ctx, pool, n); err != nil {
 		return nil, err
 	}
-	if g.draw, err = evaluator(b.Predictive, m.Columns); err != nil {
+	if g.draw, err = chain.NewEvaluator(wasm.Engine{}, b.Predictive, m.Columns...); err != nil {
 		return nil, err
 	}
-	if g.unconstrain, err = evaluator(b.Unconstrain, m.Columns); err != nil {
+	if g.unconstrain, err = chain.NewEvaluator(wasm.Engine{}, b.Unconstrain, m.Columns...); err != nil {
 		return nil, errors.Join(err, g.draw.Close())
 	}
 	return g, nil
@@ -108,24 +108,6 @@ func (g *generator) close() error {
 		return g.draw.Close()
 	}
 	return errors.Join(g.draw.Close(), g.unconstrain.Close())
-}
-
-// evaluator compiles a program, and loads the columns into its last parameters.
-func evaluator(f *tensor.Func, columns []model.Column) (*chain.Evaluator, error) {
-	eng, err := engines.Open(engines.Wasm, 0)
-	if err != nil {
-		return nil, err
-	}
-	e, err := chain.NewEvaluator(eng, f)
-	if err != nil {
-		return nil, err
-	}
-	for i, c := range columns {
-		if err := e.Put(len(f.In)-len(columns)+i, c.Bytes); err != nil {
-			return nil, errors.Join(err, e.Close())
-		}
-	}
-	return e, nil
 }
 
 // encode returns values as a parameter takes them.

@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -45,7 +46,7 @@ func newLikelihood(m plan.Model, b *model.Bundle, g *generator) (*likelihood, er
 	if err != nil {
 		return nil, err
 	}
-	program, err := evaluator(f, m.Columns)
+	program, err := chain.NewEvaluator(wasm.Engine{}, f, m.Columns...)
 	if err != nil {
 		return nil, err
 	}

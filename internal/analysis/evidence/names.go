@@ -57,16 +57,11 @@ func describeModes(p *plan.Plan, estimate bridge.Evidence) (out []store.ModeMass
 	if len(estimate.Modes) == 0 {
 		return nil, nil
 	}
-	constrain, err := chain.NewEvaluator(p.Engine, p.Bundle.Constrain)
+	constrain, err := chain.NewEvaluator(p.Engine, p.Bundle.Constrain, p.Model.Columns...)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, constrain.Close()) }()
-	for i, c := range p.Model.Columns {
-		if err := constrain.Put(1+i, c.Bytes); err != nil {
-			return nil, err
-		}
-	}
 	modes := make([][]element, len(estimate.Modes))
 	for k, m := range estimate.Modes {
 		if modes[k], err = elementsOf(p, constrain, m); err != nil {

@@ -1,7 +1,6 @@
 package fitted
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -32,13 +31,8 @@ func NewPositions(p *plan.Plan, d results.Draws) (*Positions, error) {
 		x.sites = append(x.sites, site)
 	}
 	var err error
-	if x.unconstrain, err = chain.NewEvaluator(p.Engine, program); err != nil {
+	if x.unconstrain, err = chain.NewEvaluator(p.Engine, program, p.Model.Columns...); err != nil {
 		return nil, err
-	}
-	for i, c := range p.Model.Columns {
-		if err := x.unconstrain.Put(len(x.in)+i, c.Bytes); err != nil {
-			return nil, errors.Join(err, x.Close())
-		}
 	}
 	return x, nil
 }

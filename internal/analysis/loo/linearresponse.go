@@ -64,13 +64,13 @@ func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if d.unconstrain, err = evaluatorWithData(b.Unconstrain, columns); err != nil {
+	if d.unconstrain, err = chain.NewEvaluator(wasm.Engine{}, b.Unconstrain, columns...); err != nil {
 		return nil, err
 	}
-	if d.constrain, err = evaluatorWithData(b.Constrain, columns); err != nil {
+	if d.constrain, err = chain.NewEvaluator(wasm.Engine{}, b.Constrain, columns...); err != nil {
 		return nil, err
 	}
-	density, err := evaluatorWithData(b.LogDensity, columns)
+	density, err := chain.NewEvaluator(wasm.Engine{}, b.LogDensity, columns...)
 	if err != nil {
 		return nil, err
 	}
@@ -91,20 +91,6 @@ func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 		return nil, errors.New("the expected Hessian is not negative definite")
 	}
 	return d, nil
-}
-
-// evaluatorWithData compiles a program whose last parameters are the columns, and sets those.
-func evaluatorWithData(f *tensor.Func, columns []model.Column) (*chain.Evaluator, error) {
-	e, err := chain.NewEvaluator(wasm.Engine{}, f)
-	if err != nil {
-		return nil, err
-	}
-	for i, c := range columns {
-		if err := e.Put(len(f.In)-len(columns)+i, c.Bytes); err != nil {
-			return nil, errors.Join(err, e.Close())
-		}
-	}
-	return e, nil
 }
 
 func putFloats(e *chain.Evaluator, i int, p tensor.Param, values []float64) error {

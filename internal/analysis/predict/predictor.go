@@ -251,23 +251,15 @@ type predictThread struct {
 func (p *predictor) newThread() (*predictThread, error) {
 	t := &predictThread{p: p}
 	var err error
-	if t.draw, err = chain.NewEvaluator(p.engine, p.program); err != nil {
+	if t.draw, err = chain.NewEvaluator(p.engine, p.program, p.columns...); err != nil {
 		return nil, err
 	}
-	put := func(e *chain.Evaluator, first int) {
-		for i, c := range p.columns {
-			err = errors.Join(err, e.Put(first+i, c.Bytes))
-		}
-	}
-	put(t.draw, len(p.program.In)-len(p.columns))
 	if p.posterior != nil && p.bundle.Unconstrain == nil {
 		t.allocate(p.program.In)
 	} else if p.posterior != nil {
-		var compileErr error
-		if t.unconstrain, compileErr = chain.NewEvaluator(p.engine, p.bundle.Unconstrain); compileErr != nil {
-			return nil, errors.Join(compileErr, t.close())
+		if t.unconstrain, err = chain.NewEvaluator(p.engine, p.bundle.Unconstrain, p.columns...); err != nil {
+			return nil, errors.Join(err, t.close())
 		}
-		put(t.unconstrain, len(p.posterior))
 		t.allocate(p.bundle.Unconstrain.In)
 	}
 	row := 1
@@ -277,9 +269,6 @@ func (p *predictor) newThread() (*predictThread, error) {
 	t.capacity = min(max(maxBatchBytes/row, 1), maxBatchDraws)
 	for i := range p.sites {
 		t.batch.Values = append(t.batch.Values, make([]byte, 0, t.capacity*p.sites[i].Size()*p.sites[i].DType.Size()))
-	}
-	if err != nil {
-		return nil, errors.Join(err, t.close())
 	}
 	return t, nil
 }

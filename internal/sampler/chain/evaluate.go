@@ -5,10 +5,9 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Evaluate runs a program once on an engine. in holds each parameter's elements, little-endian.
@@ -32,27 +31,17 @@ func Evaluate(eng engine.Engine, f *tensor.Func, in [][]byte) ([]*tensor.Array, 
 // Evaluator runs a program repeatedly. It is not safe for concurrent use.
 type Evaluator struct {
 	f       *tensor.Func
-	exe     engine.Executable
-	session engine.Session
+	session *compiled.Session
 	raw     [][]byte
 }
 
-// NewEvaluator compiles a program.
-func NewEvaluator(eng engine.Engine, f *tensor.Func) (*Evaluator, error) {
-	exe, err := watchdog.Compile(eng, simplify.Run(f), engine.Options{})
+// NewEvaluator compiles a program, and binds its last parameters to the columns.
+func NewEvaluator(eng engine.Engine, f *tensor.Func, columns ...dataset.Column) (*Evaluator, error) {
+	s, err := compiled.Open(eng, f, columns)
 	if err != nil {
 		return nil, err
 	}
-	if err := compiled.CheckMemory(eng, exe); err != nil {
-		exe.Close()
-		return nil, err
-	}
-	s, err := exe.NewSession()
-	if err != nil {
-		exe.Close()
-		return nil, err
-	}
-	e := &Evaluator{f: f, exe: exe, session: s}
+	e := &Evaluator{f: f, session: s}
 	for _, p := range f.Out {
 		e.raw = append(e.raw, make([]byte, engine.SizeOf(p)))
 	}
@@ -99,10 +88,4 @@ func (e *Evaluator) Results() []*tensor.Array {
 func (e *Evaluator) Raw(result int) []byte { return e.raw[result] }
 
 // Close frees the program.
-func (e *Evaluator) Close() error {
-	err := e.session.Close()
-	if e2 := e.exe.Close(); err == nil {
-		err = e2
-	}
-	return err
-}
+func (e *Evaluator) Close() error { return e.session.Close() }

@@ -46,14 +46,10 @@ func NewReplayer(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, 
 		return nil, err
 	}
 	r := &Replayer{p: &Program{cfg: cfg, bundle: b, layout: k.layout, windows: k.windows}}
-	if r.run, err = NewEvaluator(eng, f); err != nil {
+	if r.run, err = NewEvaluator(eng, f, columns...); err != nil {
 		return nil, err
 	}
-	err = r.run.Put(replaySeed, u64Bytes(cfg.Seed))
-	for i, c := range columns {
-		err = errors.Join(err, r.run.Put(len(f.In)-len(columns)+i, c.Bytes))
-	}
-	if err != nil {
+	if err := r.run.Put(replaySeed, u64Bytes(cfg.Seed)); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil

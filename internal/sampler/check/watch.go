@@ -73,7 +73,7 @@ func countRejections(all []output, points string) (lines []string) {
 // initialPoints passes the initial points that a chain tries to visit, in order, until it returns false. If all sites
 // are given, there is only one.
 func initialPoints(p *plan.Plan, start chain.Start, seed uint64, index int, visit func([]float64) bool) error {
-	e, err := chain.NewEvaluator(p.Engine, start.Init)
+	e, err := chain.NewEvaluator(p.Engine, start.Init, p.Model.Columns...)
 	if err != nil {
 		return err
 	}
@@ -82,9 +82,6 @@ func initialPoints(p *plan.Plan, start chain.Start, seed uint64, index int, visi
 	err = errors.Join(e.Put(0, binary.LittleEndian.AppendUint64(nil, seed)), e.Put(1, u32(index)))
 	for i, given := range start.Given {
 		err = errors.Join(err, e.Put(3+i, given))
-	}
-	for i, c := range p.Model.Columns {
-		err = errors.Join(err, e.Put(3+len(start.Given)+i, c.Bytes))
 	}
 	var last []float64
 	for attempt := range checkStarts {

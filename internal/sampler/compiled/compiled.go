@@ -17,11 +17,12 @@ import (
 // Func is an executable together with its data. NewSession is safe for concurrent use.
 type Func struct {
 	exe      engine.Executable
-	first    int      // index of the first data parameter
-	used     []int    // indices of the columns that the program reads
-	data     [][]byte // the elements of those columns
-	bytes    int64    // of a session
-	borrowed bool     // another Func owns exe and closes it
+	in, out  []tensor.Param // of the program as it was given
+	first    int            // index of the first data parameter
+	used     []int          // indices of the columns that the program reads
+	data     [][]byte       // the elements of those columns
+	bytes    int64          // of a session
+	borrowed bool           // another Func owns exe and closes it
 }
 
 // Rewrite transforms a program after its unused columns have been dropped. It must keep the parameters in their order.
@@ -30,7 +31,7 @@ type Rewrite func(*tensor.Func) (*tensor.Func, error)
 // Compile simplifies and compiles f, whose last len(data) parameters are data columns. The other parameters keep their
 // indices. rewrite may be nil. The result aliases the columns of data.
 func Compile(eng engine.Engine, f *tensor.Func, data [][]byte, opt engine.Options, rewrite Rewrite) (*Func, error) {
-	c := &Func{first: len(f.In) - len(data)}
+	c := &Func{in: f.In, out: f.Out, first: len(f.In) - len(data)}
 	f, kept := simplify.Used(f, c.first)
 	for _, param := range kept {
 		c.used, c.data = append(c.used, param-c.first), append(c.data, data[param-c.first])
@@ -54,7 +55,7 @@ func (c *Func) WithData(data [][]byte) *Func {
 	if c == nil {
 		return nil
 	}
-	out := &Func{exe: c.exe, first: c.first, used: c.used, bytes: c.bytes, borrowed: true}
+	out := &Func{exe: c.exe, in: c.in, out: c.out, first: c.first, used: c.used, bytes: c.bytes, borrowed: true}
 	for _, i := range c.used {
 		out.data = append(out.data, data[i])
 	}

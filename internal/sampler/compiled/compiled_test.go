@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/reference"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -54,5 +55,37 @@ func TestUnusedColumns(t *testing.T) {
 	}
 	if got := evaluate(t, c, 2); got != 6 {
 		t.Errorf("after closing the copy: got %v, want 6", got)
+	}
+}
+
+// TestSharedSessions checks that Put finds a column after an unused one, and affects only its own session, and that
+// closing a session leaves the program to the others.
+func TestSharedSessions(t *testing.T) {
+	in := []tensor.Param{
+		{Name: "x", DType: tensor.F64}, {Name: "unused", DType: tensor.F64}, {Name: "scale", DType: tensor.F64},
+	}
+	f, err := tensor.Trace("scale", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
+		return []tensor.Value{v[0].Mul(v[2])}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := compiled.Bind(reference.New(), f, []dataset.Column{{Bytes: scalar(7)}, {Bytes: scalar(3)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	s, err := c.Share()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(s.Put(0, scalar(2)), s.Put(2, scalar(5)), s.Put(1, scalar(11))); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := s.Call(nil); errors.Join(err, s.Close()) != nil || out[0].Float64s()[0] != 10 {
+		t.Errorf("with another scale: got %v, %v, want 10", out, err)
+	}
+	if got := evaluate(t, c, 2); got != 6 {
+		t.Errorf("in another session: got %v, want 6", got)
 	}
 }

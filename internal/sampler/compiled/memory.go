@@ -25,9 +25,9 @@ var freeMemory = freemem.For
 // smallSession is the size in bytes below which a session is not worth asking the system for its free memory.
 const smallSession = 16 << 20
 
-// CheckMemory returns an error if a session of exe, which eng has compiled, does not fit in free memory. Sessions on
+// checkMemory returns an error if a session of exe, which eng has compiled, does not fit in free memory. Sessions on
 // a GPU or TPU always pass.
-func CheckMemory(eng engine.Engine, exe engine.Executable) error {
+func checkMemory(eng engine.Engine, exe engine.Executable) error {
 	s, ok := exe.(engine.Sized)
 	if !ok || s.SessionBytes() < smallSession || engine.DevicesOf(eng).Count > 0 {
 		return nil

@@ -2,21 +2,22 @@ package compiled
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Session is the only session of a program, and owns it. It is not safe for concurrent use.
+// Session is a session of a program, with its data loaded. It is not safe for concurrent use.
 type Session struct {
 	engine.Session
 	program *Func
-	out     []tensor.Param
 }
 
-// Open compiles f, whose last parameters are the columns, and loads those that it reads. The caller closes the result.
-func Open(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Session, error) {
+// Bind compiles f, whose last parameters are the columns, and checks that a session fits in memory. The caller closes
+// the result.
+func Bind(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Func, error) {
 	data := make([][]byte, len(columns))
 	for i, c := range columns {
 		data[i] = c.Bytes
@@ -25,19 +26,55 @@ func Open(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Session
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckMemory(eng, program.exe); err != nil {
+	if err := checkMemory(eng, program.exe); err != nil {
 		return nil, errors.Join(err, program.Close())
+	}
+	return program, nil
+}
+
+// Open binds f and returns its only session, which owns the program. The caller closes it.
+func Open(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Session, error) {
+	program, err := Bind(eng, f, columns)
+	if err != nil {
+		return nil, err
 	}
 	session, err := program.NewSession()
 	if err != nil {
 		return nil, errors.Join(err, program.Close())
 	}
-	return &Session{session, program, f.Out}, nil
+	return &Session{session, program}, nil
 }
 
-// Call runs the program on the parameters before its columns, and returns its results.
+// Share returns one of several sessions of c. It is valid until c is closed.
+func (c *Func) Share() (*Session, error) {
+	session, err := c.NewSession()
+	shared := *c
+	shared.borrowed = true
+	return &Session{session, &shared}, err
+}
+
+// Param describes a parameter.
+func (s *Session) Param(i int) tensor.Param { return s.program.in[i] }
+
+// Put sets a parameter, numbered as before unused columns were dropped. It ignores those.
+func (s *Session) Put(param int, data []byte) error {
+	if first := s.program.first; param >= first {
+		i := slices.Index(s.program.used, param-first)
+		if i < 0 {
+			return nil
+		}
+		param = first + i
+	}
+	return s.Session.Put(param, data)
+}
+
+// Call runs the program on the parameters before its columns, and returns its results. A nil argument keeps its
+// last value.
 func (s *Session) Call(args ...*tensor.Array) ([]*tensor.Array, error) {
 	for i, a := range args {
+		if a == nil {
+			continue
+		}
 		if err := s.Put(i, engine.Bytes(a)); err != nil {
 			return nil, err
 		}
@@ -45,8 +82,8 @@ func (s *Session) Call(args ...*tensor.Array) ([]*tensor.Array, error) {
 	if err := s.Run(); err != nil {
 		return nil, err
 	}
-	results := make([]*tensor.Array, len(s.out))
-	for i, p := range s.out {
+	results := make([]*tensor.Array, len(s.program.out))
+	for i, p := range s.program.out {
 		raw := make([]byte, engine.SizeOf(p))
 		if err := s.Get(i, raw); err != nil {
 			return nil, err
@@ -56,7 +93,7 @@ func (s *Session) Call(args ...*tensor.Array) ([]*tensor.Array, error) {
 	return results, nil
 }
 
-// Close frees the session and the program. It does nothing for nil.
+// Close frees the session, and the program unless it is shared. It does nothing for nil.
 func (s *Session) Close() error {
 	if s == nil {
 		return nil

@@ -15,7 +15,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // MaxValues bounds the number of values through which the parameters enter the rows. A chain's step costs its square,
@@ -166,28 +165,13 @@ func newPriorTerms(eng engine.Engine, c *reduce.Cut, columns []dataset.Column) (
 		return nil, err
 	}
 	o := &priorTerms{cut: c, engine: eng, columns: columns, float: f.Float}
-	o.eval, err = o.evaluator(f)
+	o.eval, err = chain.NewEvaluator(eng, f, columns...)
 	return o, err
-}
-
-// evaluator compiles a program whose parameters after the first are data columns, and loads those.
-func (o *priorTerms) evaluator(f *tensor.Func) (*chain.Evaluator, error) {
-	f, kept := simplify.Used(f, 1)
-	e, err := chain.NewEvaluator(o.engine, f)
-	if err != nil {
-		return nil, err
-	}
-	for i, k := range kept {
-		if err := e.Put(1+i, o.columns[k-1].Bytes); err != nil {
-			return nil, errors.Join(err, e.Close())
-		}
-	}
-	return e, nil
 }
 
 // start returns the values at the origin of unconstrained space.
 func (o *priorTerms) start() ([]float64, error) {
-	e, err := o.evaluator(o.cut.Values)
+	e, err := chain.NewEvaluator(o.engine, o.cut.Values, o.columns...)
 	if err != nil {
 		return nil, err
 	}
