@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -171,12 +172,12 @@ func (d *dataFile) downloadDataSet(ctx context.Context, f *clusterFlags) error {
 	if !ok {
 		return nil
 	}
-	cache, err := os.UserCacheDir()
+	cache, err := cachedir.Path("data")
 	if err != nil {
 		return fmt.Errorf("cache directory for the data set %s: %w", name, err)
 	}
 	return f.connect(ctx, func(conn *client.Client) error {
-		dir, err := conn.GetData(ctx, name, filepath.Join(cache, "drey", "data"))
+		dir, err := conn.GetData(ctx, name, cache)
 		if err != nil {
 			return clusterError(err)
 		}

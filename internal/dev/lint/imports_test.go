@@ -36,7 +36,7 @@ var below = map[string][]string{
 	"pkg/lbfgs":   {"pkg/tensor"},
 	"pkg/svi":     {"pkg/kernels", "pkg/lbfgs"},
 	"pkg/adapt":   {"pkg/tensor", "pkg/diag"},
-	"pkg/engine":  {"pkg/engine/wasm/internal/module"},
+	"pkg/engine":  {"pkg/engine/wasm/internal/module", "internal/cachedir"},
 	"pkg/diag":    {"pkg/fields"},
 	"pkg/fields":  {},
 	"pkg/records": {"pkg/store"},
@@ -50,6 +50,7 @@ var below = map[string][]string{
 
 	"internal/text":             {},
 	"internal/settings":         {},
+	"internal/cachedir":         {},
 	"internal/freemem":          {},
 	"internal/version":          {"internal/version/build", "pkg/engine", "pkg/store"},
 	"internal/version/build":    {"pkg", "internal"},
@@ -57,7 +58,7 @@ var below = map[string][]string{
 	"internal":                  {},
 	"pkg/transport":             {"internal/settings", "pkg/fields", "pkg/scalar"},
 
-	"internal/format":         {"internal/freemem", "pkg/dataset", "pkg/store"},
+	"internal/format":         {"internal/cachedir", "internal/freemem", "pkg/dataset", "pkg/store"},
 	"internal/format/arrow":   {},
 	"internal/format/parquet": {},
 

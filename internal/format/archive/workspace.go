@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -33,10 +34,8 @@ type workspace struct {
 // add creates the directory of a workspace. It is in the user's cache if possible, since the system's temporary directory
 // is often in memory.
 func (ws *Workspaces) add(w *workspace) (err error) {
-	if cache, err := os.UserCacheDir(); err == nil {
-		if parent := filepath.Join(cache, "drey", "uploads"); os.MkdirAll(parent, 0o700) == nil {
-			w.dir, _ = os.MkdirTemp(parent, "run-") // "" if it is read-only
-		}
+	if parent, err := cachedir.Path("uploads"); err == nil && os.MkdirAll(parent, 0o700) == nil {
+		w.dir, _ = os.MkdirTemp(parent, "run-") // "" if it is read-only
 	}
 	if w.dir == "" {
 		if w.dir, err = os.MkdirTemp("", "drey-run-"); err != nil {

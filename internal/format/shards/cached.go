@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -70,11 +70,10 @@ func newCached(rows int, dir string) (*Cached, error) {
 // Scratch returns the directory for temporary files. The system's is often in memory, so it is used only if there is no
 // usable home directory: in a container that may be /, which is read-only.
 func Scratch() (string, error) {
-	cache, err := os.UserCacheDir()
+	dir, err := cachedir.Path("rows")
 	if err != nil {
 		return os.TempDir(), nil
 	}
-	dir := filepath.Join(cache, "drey", "rows")
 	if err = os.MkdirAll(dir, 0o700); err != nil && os.Getenv("XDG_CACHE_HOME") == "" {
 		return os.TempDir(), nil
 	}

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 
@@ -95,17 +96,17 @@ func writeTree(dir string, files map[string][]byte) error {
 // cacheDir returns a subdirectory of drey's cache, which it creates. Without a user cache it falls back to GOCACHE, as
 // the go command needs no other.
 func cacheDir(name string) (string, error) {
-	cache, err := os.UserCacheDir()
+	cache, err := cachedir.Path()
 	if err == nil {
-		err = os.MkdirAll(filepath.Join(cache, "drey"), 0o700)
+		err = os.MkdirAll(cache, 0o700)
 	}
 	if goCache := os.Getenv("GOCACHE"); err != nil && filepath.IsAbs(goCache) {
-		cache, err = goCache, nil
+		cache, err = filepath.Join(goCache, "drey"), nil
 	}
 	if err != nil {
 		return "", fmt.Errorf("no cache directory to build the model in: %w", err)
 	}
-	dir := filepath.Join(cache, "drey", name)
+	dir := filepath.Join(cache, name)
 	return dir, os.MkdirAll(dir, 0o700)
 }
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -28,13 +29,13 @@ type record struct {
 
 // cacheFile returns the file for the diagnostics of some draws, or "" if they are not cached.
 func cacheFile(d results.Draws) string {
-	dir, err := os.UserCacheDir()
+	dir, err := cachedir.Path("convergence")
 	if err != nil || Numbers(d) < minCachedNumbers {
 		return ""
 	}
 	run := d.Run()
 	key := sha256.Sum256(fmt.Appendln(nil, cacheFormat, run.ID, d.Len(store.Sampling), run.Counts.Divergences))
-	return filepath.Join(dir, "drey", "convergence", fmt.Sprintf("%x.json", key[:16]))
+	return filepath.Join(dir, fmt.Sprintf("%x.json", key[:16]))
 }
 
 func load(file string) (_ transport.RunConvergence, ok bool) {

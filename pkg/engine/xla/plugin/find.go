@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/cachedir"
 )
 
 // Platforms are the platforms that plugins are known for, the fastest first.
@@ -32,11 +34,11 @@ func (e *MissingError) Error() string {
 
 // Dir is the directory that plugins are installed in: drey/xla in the user's cache directory.
 func Dir() (string, error) {
-	dir, err := os.UserCacheDir()
+	dir, err := cachedir.Path("xla")
 	if err != nil {
 		return "", fmt.Errorf("there is no place for plugins: %w; %s=PATH names a plugin", err, Variable)
 	}
-	return filepath.Join(dir, "drey", "xla"), nil
+	return dir, nil
 }
 
 // Find returns the path of the plugin for a platform: that of Variable, one in the directories of DirVariable, or the
