@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -223,10 +224,21 @@ func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 		return err
 	}
 	if why != "" {
-		return fmt.Errorf("chain %d: the log density or its gradient is not finite at %s %s (position %s)", c.index, tried, why, p.describePosition(position))
+		return fmt.Errorf(noStart+" at %s %s (position %s)", c.index, tried, why, p.describePosition(position))
 	}
-	return message.Errorf("chain %d: the log density or its gradient is not finite at %s %s (position %s): check the data and the priors there, or start elsewhere: --init feasible, --init prior, or a file of values",
+	return message.Errorf(noStart+" at %s %s (position %s): check the data and the priors there, or start elsewhere: --init feasible, --init prior, or a file of values",
 		c.index, tried, where, p.describePosition(position))
+}
+
+// noStart begins the error of a chain that finds no initial point. Even in a local run it crosses the transport as text.
+const noStart = "chain %d: the log density or its gradient is not finite"
+
+var noStartPattern = regexp.MustCompile(strings.Replace(regexp.QuoteMeta(noStart), "%d", `\d+`, 1))
+
+// FailedStart returns the chain that found no initial point, if that is what err says. err may be nil.
+func FailedStart(err error) (index int, ok bool) {
+	_, err = fmt.Sscanf(noStartPattern.FindString(fmt.Sprint(err)), noStart, &index)
+	return index, err == nil
 }
 
 // SolverFailure describes the ODE solver in f that fails on the given inputs, with a remedy. It returns "" if none

@@ -4,9 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -97,21 +95,11 @@ func initialPoints(p *plan.Plan, start chain.Start, seed uint64, index int, visi
 	return nil
 }
 
-// startFailure matches the error of a chain that finds no initial point. It may have crossed the transport as text.
-var startFailure = regexp.MustCompile(`chain (\d+): the log density or its gradient is not finite`)
-
 // ExplainStart adds the texts of reject statements to the error of a chain that found no initial point. It returns
 // other errors unchanged. starts has an element for each chain.
 func ExplainStart(p *plan.Plan, starts []chain.Start, seed uint64, cause error) error {
-	if cause == nil || p.Model.Debugger == nil {
-		return cause
-	}
-	match := startFailure.FindStringSubmatch(cause.Error())
-	if match == nil {
-		return cause
-	}
-	index, err := strconv.Atoi(match[1])
-	if err != nil || index >= len(starts) {
+	index, ok := chain.FailedStart(cause)
+	if !ok || p.Model.Debugger == nil || index >= len(starts) {
 		return cause
 	}
 	var points [][]float64
