@@ -1,5 +1,7 @@
 package model
 
+// This file warns of latent variables that can take a distribution's parameter out of its domain.
+
 import (
 	"errors"
 

@@ -1,5 +1,7 @@
 package model
 
+// This file traces model functions that live in another process.
+
 import (
 	"encoding/json"
 	"errors"

@@ -1,5 +1,7 @@
 package model
 
+// This file builds the estimator of the evidence lower bound (ELBO) for a custom guide.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package model
 
+// This file splits the log density into the log prior and the log likelihood.
+
 import (
 	"errors"
 	"fmt"

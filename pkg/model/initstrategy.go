@@ -1,5 +1,7 @@
 package model
 
+// This file defines the strategies for choosing the initial values of chains.
+
 import (
 	"fmt"
 	"math"

@@ -1,5 +1,7 @@
 package model
 
+// This file has the reparametrisations for angles, directions, series, quantiles and explicit transforms.
+
 import (
 	"cmp"
 	"math"

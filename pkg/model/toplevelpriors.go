@@ -1,5 +1,7 @@
 package model
 
+// This file finds the priors that have no latent hyperparameters.
+
 import (
 	"math"
 	"slices"

@@ -1,5 +1,7 @@
 package model
 
+// This file turns a model's Params into latent sites with point estimates.
+
 import (
 	"slices"
 

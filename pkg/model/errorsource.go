@@ -1,5 +1,7 @@
 package model
 
+// This file traces an invalid parameter or a NaN log density back to the site or the missing data that caused it.
+
 import (
 	"fmt"
 	"slices"

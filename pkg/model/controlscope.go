@@ -1,5 +1,7 @@
 package model
 
+// This file handles the sites that are declared inside a Scan step or a Cond branch.
+
 import (
 	"slices"
 

@@ -1,5 +1,7 @@
 package model
 
+// This file samples marginalised discrete sites from their conditional posterior, for predictions of new rows.
+
 import (
 	"maps"
 	"slices"

@@ -1,5 +1,7 @@
 package model
 
+// This file predicts new rows jointly with the training rows that they depend on.
+
 import (
 	"maps"
 	"math"

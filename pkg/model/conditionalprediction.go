@@ -1,5 +1,7 @@
 package model
 
+// This file conditions predictions at new inputs on the fitted values and the observed series.
+
 import (
 	"cmp"
 

@@ -1,5 +1,7 @@
 package model
 
+// This file configures sites from outside the model, and gives a model the mask and random key of its handlers.
+
 import (
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -1,5 +1,7 @@
 package model
 
+// This file handles discrete latent sites that are sampled instead of marginalised.
+
 import (
 	"fmt"
 	"math"

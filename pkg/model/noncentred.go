@@ -1,5 +1,7 @@
 package model
 
+// This file applies the non-centred parametrisation, and finds the sites that it could apply to.
+
 import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"

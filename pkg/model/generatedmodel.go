@@ -1,5 +1,7 @@
 package model
 
+// This file binds model functions that are generated for each data set, such as formulas and Stan programs.
+
 import (
 	"fmt"
 	"strings"

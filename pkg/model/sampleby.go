@@ -1,5 +1,7 @@
 package model
 
+// This file declares random variables for the levels of a grouping factor.
+
 import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -1,5 +1,7 @@
 package model
 
+// This file detects whether a per-row latent variable affects other rows.
+
 import (
 	"slices"
 

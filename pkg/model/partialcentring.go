@@ -1,5 +1,7 @@
 package model
 
+// This file chooses the partially centred parametrisation of random effects.
+
 import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
