@@ -82,14 +82,10 @@ func outliers(diagonal, beside []float64) (pairs []ritzPair) {
 			t[i*n+i-1], t[(i-1)*n+i] = beside[i], beside[i]
 		}
 	}
-	vectors := dense.Eigen(n, t)
-	for k := range n {
-		if value := max(math.Abs(t[k*n+k]), 1e-8); value < minEigenvalue || value > maxEigenvalue {
-			pair := ritzPair{value, make([]float64, n)}
-			for i := range n {
-				pair.vector[i] = vectors[i*n+k]
-			}
-			pairs = append(pairs, pair)
+	values, vectors := dense.Eigen(n, t)
+	for k, vector := range vectors {
+		if value := max(math.Abs(values[k]), 1e-8); value < minEigenvalue || value > maxEigenvalue {
+			pairs = append(pairs, ritzPair{value, vector})
 		}
 	}
 	ratio := func(p ritzPair) float64 { return max(p.value, 1/p.value) }

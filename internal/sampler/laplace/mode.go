@@ -208,11 +208,14 @@ func absolute(n int, h []float64) []float64 {
 	for i := range h {
 		h[i] /= unit[i/n] * unit[i%n]
 	}
-	vectors, out := dense.Eigen(n, h), make([]float64, n*n)
-	for i := range out {
-		for k := range n {
-			out[i] += float64(max(math.Abs(h[k*n+k]), 1e-8) * vectors[i/n*n+k] * vectors[i%n*n+k])
+	values, vectors := dense.Eigen(n, h)
+	out := make([]float64, n*n)
+	for k, v := range vectors {
+		for i := range n {
+			addScaled(out[i*n:], max(math.Abs(values[k]), 1e-8)*v[i], v)
 		}
+	}
+	for i := range out {
 		out[i] *= unit[i/n] * unit[i%n]
 	}
 	return out

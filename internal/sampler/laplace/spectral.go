@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -199,7 +200,7 @@ func (f *spectral) eliminate(linear []float64) {
 		for _, row := range rows[earlier:] {
 			own = append(own, row[earlier:len(rows)])
 		}
-		s.values, s.vectors = eigen(own)
+		s.values, s.vectors = dense.Eigen(len(own), slices.Concat(own...))
 		for i, v := range s.vectors {
 			coupling := make([]float64, earlier)
 			for j, row := range rows[earlier:] {

@@ -4,10 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"slices"
 	"testing"
-
-	"gonum.org/v1/gonum/mat"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -15,28 +12,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
-
-// TestEigen includes singular matrices, as the information about an interaction is.
-func TestEigen(t *testing.T) {
-	g := generator{rand.New(rand.NewPCG(1, 2))}
-	for _, size := range [][2]int{{1, 1}, {2, 2}, {3, 1}, {40, 40}, {40, 5}} {
-		n := size[0]
-		a := mat.NewSymDense(n, nil)
-		a.SymOuterK(1, mat.NewDense(n, size[1], g.normals(n*size[1], 1)))
-		var rows [][]float64
-		for i := range n {
-			rows = append(rows, mat.Row(nil, i, a))
-		}
-		values, vectors := eigen(rows)
-		v := mat.NewDense(n, n, slices.Concat(vectors...))
-		var rebuilt, gram mat.Dense
-		rebuilt.Product(v.T(), mat.NewDiagDense(n, values), v)
-		gram.Mul(v, v.T())
-		if !mat.EqualApprox(&rebuilt, a, 1e-11) || !mat.EqualApprox(&gram, mat.NewDiagDense(n, slices.Repeat([]float64{1}, n)), 1e-12) {
-			t.Errorf("%d rows of rank %d: no orthogonal decomposition", n, size[1])
-		}
-	}
-}
 
 // factorSizes are those of five crossed factors. The last level of each has no rows.
 var factorSizes = []int{4, 5, 6, 8, 13}

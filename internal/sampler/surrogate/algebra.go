@@ -18,13 +18,13 @@ func absCurvature(n int, hessian []float64) []float64 {
 	if n > maxEigenDim || lanes.Factor(slices.Clone(a), n) {
 		return a
 	}
-	vectors := dense.Eigen(n, a)
+	values, vectors := dense.Eigen(n, a)
 	out := make([]float64, n*n)
-	for k := range n {
-		by := math.Abs(a[k*n+k])
+	for k, v := range vectors {
+		by := math.Abs(values[k])
 		for i := range n {
 			for j := range n {
-				out[i*n+j] += float64(by * float64(vectors[i*n+k]*vectors[j*n+k]))
+				out[i*n+j] += float64(by * float64(v[i]*v[j]))
 			}
 		}
 	}
@@ -45,16 +45,15 @@ func makeConcave(n int, rows, all []float64) {
 	if lanes.Factor(negative(all), n) {
 		return
 	}
-	a := slices.Clone(all)
-	vectors := dense.Eigen(n, a)
-	for k := range n {
-		up := a[k*n+k]
+	values, vectors := dense.Eigen(n, slices.Clone(all))
+	for k, v := range vectors {
+		up := values[k]
 		if up <= 0 {
 			continue
 		}
 		for i := range n {
 			for j := range n {
-				rows[i*n+j] -= float64(up * float64(vectors[i*n+k]*vectors[j*n+k]))
+				rows[i*n+j] -= float64(up * float64(v[i]*v[j]))
 			}
 		}
 	}

@@ -1,23 +1,24 @@
-package laplace
+package dense
 
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
-// This file diagonalises symmetric matrices with hundreds of rows, for which Jacobi's method in dense.Eigen takes
-// seconds. Source: Golub & Van Loan (2013), Matrix Computations, section 8.3.
-
-// eigen returns the eigenvalues of a symmetric matrix, which it overwrites, and the eigenvectors as rows.
-func eigen(a [][]float64) (values []float64, vectors [][]float64) {
-	n := len(a)
+// Eigen returns the eigenvalues of a symmetric n × n matrix, in no particular order, and an eigenvector for each. It
+// overwrites the matrix. Source: Golub & Van Loan (2013), Matrix Computations, section 8.3.
+func Eigen(n int, a []float64) (values []float64, vectors [][]float64) {
 	values, beside := make([]float64, n), make([]float64, n)
+	rows, vectors := make([][]float64, n), make([][]float64, n)
 	for i := range n {
-		vectors = append(vectors, moved(make([]float64, n), i, 1))
+		rows[i], vectors[i] = a[i*n:i*n+n], make([]float64, n)
+		vectors[i][i] = 1
 	}
-	for k := range n {
-		if values[k] = a[k][k]; k+1 < n {
-			beside[k] = reflect(a[k][k+1:], a[k+1:], vectors[k+1:])
+	for k, row := range rows {
+		if values[k] = row[k]; k+1 < n {
+			beside[k] = reflect(row[k+1:], rows[k+1:], vectors[k+1:])
 		}
 	}
 	for first := range n {
@@ -36,21 +37,22 @@ func eigen(a [][]float64) (values []float64, vectors [][]float64) {
 }
 
 // reflect applies the Householder reflection that maps x to a multiple of the first unit vector to both sides of the
-// trailing square of rows, and to vectors. It returns that multiple.
+// trailing square of rows, and to vectors. It returns that multiple, and overwrites x.
 func reflect(x []float64, rows, vectors [][]float64) float64 {
-	length := -math.Copysign(norm(x), x[0])
+	length := -math.Copysign(math.Sqrt(lanes.Dot(x, x)), x[0])
 	if length == 0 {
 		return 0
 	}
-	v := moved(x, 0, -length)
-	scale(v, math.Sqrt2/norm(v))
+	x[0] -= length
+	v := make([]float64, len(x))
+	addScaled(v, math.Sqrt2/math.Sqrt(lanes.Dot(x, x)), x)
 	from := len(rows[0]) - len(v)
 	w, combined := make([]float64, len(v)), make([]float64, len(vectors[0]))
 	for i, row := range rows {
-		w[i] = dot(row[from:], v)
+		w[i] = lanes.Dot(row[from:], v)
 		addScaled(combined, v[i], vectors[i])
 	}
-	addScaled(w, -dot(w, v)/2, v)
+	addScaled(w, -lanes.Dot(w, v)/2, v)
 	for i, row := range rows {
 		addScaled(row[from:], -v[i], w)
 		addScaled(row[from:], -w[i], v)
@@ -59,16 +61,24 @@ func reflect(x []float64, rows, vectors [][]float64) float64 {
 	return length
 }
 
+// addScaled adds a·x to y.
+func addScaled(y []float64, a float64, x []float64) {
+	y = y[:len(x)]
+	for i, v := range x {
+		y[i] += float64(a * v)
+	}
+}
+
 // shiftedQL makes one implicit QL step with Wilkinson's shift on the tridiagonal matrix with diagonal d, in which e[i]
 // lies between d[i] and d[i+1].
 func shiftedQL(d, e []float64, vectors [][]float64) {
 	last := len(d) - 1
 	g := (d[1] - d[0]) / (2 * e[0])
-	g = d[last] - d[0] + e[0]/(g+math.Copysign(math.Sqrt(square(g)+1), g))
+	g = d[last] - d[0] + e[0]/(g+math.Copysign(math.Sqrt(float64(g*g)+1), g))
 	sine, cosine, shift := 1.0, 1.0, 0.0
 	for i := range slices.Backward(d[:last]) {
 		f, b := float64(sine*e[i]), float64(cosine*e[i])
-		r := math.Sqrt(square(f) + square(g))
+		r := math.Sqrt(float64(f*f) + float64(g*g))
 		if e[i+1] = r; r == 0 { // the matrix has split
 			d[i+1], e[last] = d[i+1]-shift, 0
 			return
