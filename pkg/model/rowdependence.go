@@ -3,9 +3,8 @@ package model
 // This file detects whether a per-row latent variable affects other rows.
 
 import (
-	"slices"
-
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // mixes reports whether an element of a per-row latent site affects other rows, as the increments of a random walk do.
@@ -87,52 +86,21 @@ func (f *follower) along(v tensor.Value) int {
 
 // moved maps axis a of operand i to an axis of the node's result, or returns tangled.
 func moved(n *tensor.Node, i, a int) int {
-	in := n.In[i].Shape()
-	switch {
-	case n.Op.IsElementwise():
-		return a
-	case n.Op == tensor.OpTranspose:
-		return slices.Index(n.Attr.Axes, a)
-	case n.Op == tensor.OpBroadcast:
+	switch n.Op {
+	case tensor.OpBroadcast: // this and the next case also follow a single row, whose axis has length 1
 		return n.Attr.Axes[a]
-	case n.Op == tensor.OpReshape:
-		before := tensor.NumElements(in[:a])
-		for j, length := range n.Shape {
-			if length == in[a] && tensor.NumElements(n.Shape[:j]) == before {
-				return j
+	case tensor.OpReshape:
+		if to, ok := reduce.SameAxis(n.In[0].Shape(), a, n.Shape); ok {
+			return to
+		}
+	case tensor.OpTake, tensor.OpScatterAdd, tensor.OpPad, tensor.OpSort, tensor.OpArgsort, tensor.OpArgMin, tensor.OpArgMax:
+		// These count as mixing the rows along any axis.
+	default:
+		for to := range n.Shape {
+			if of, ok := reduce.OperandAxes(n, to); ok && of[i] == a {
+				return to
 			}
 		}
-	case n.Op >= tensor.OpReduceSum && n.Op <= tensor.OpReduceAll:
-		if a < n.Attr.Axis {
-			return a
-		} else if a >= n.Attr.Axis2 {
-			return a - n.Attr.Axis2 + n.Attr.Axis
-		}
-	case n.Op == tensor.OpSlice && n.Shape[a] == in[a], n.Op == tensor.OpConcat && n.Attr.Axis != a, n.Op == tensor.OpCumsum && n.Attr.Axis != a:
-		return a
-	case n.Op == tensor.OpDot:
-		return movedByDot(n, i, a)
 	}
 	return tangled
-}
-
-// movedByDot is moved for products, whose results have the batch axes, the free axes of the first operand and those of the second.
-func movedByDot(n *tensor.Node, i, a int) int {
-	d, first := n.Attr.Dot, len(n.In[0].Shape())
-	batch, contract, before := d.BatchA, d.ContractA, len(d.BatchA)
-	if i == 1 {
-		batch, contract, before = d.BatchB, d.ContractB, first-len(d.ContractA)
-	}
-	if at := slices.Index(batch, a); at >= 0 {
-		return at
-	}
-	if slices.Contains(contract, a) {
-		return tangled
-	}
-	for axis := range a {
-		if !slices.Contains(batch, axis) && !slices.Contains(contract, axis) {
-			before++
-		}
-	}
-	return before
 }

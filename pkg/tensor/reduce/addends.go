@@ -24,7 +24,7 @@ func (r *rowwise) addends(v tensor.Value, at int, factor term) []addend {
 	if r.groupingOf(v).grouped {
 		return []addend{{factor: factor.times(r.rows, constant(1), leaf{v: v, at: at})}}
 	}
-	if _, ok := byRow(v.Node(), r.rows); ok && r.step() {
+	if _, ok := byRow(v.Node()); ok && r.step() {
 		if all := r.split(v, at, factor); all != nil {
 			return all
 		}

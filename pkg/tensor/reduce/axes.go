@@ -6,12 +6,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// shared marks an operand that is the same for all indices along an axis.
-const shared = -1
+// Shared marks an operand that is the same for all indices along an axis.
+const Shared = -1
 
-// axesOf returns, for each operand of n, the axis that corresponds to the given axis of n, or shared. ok is false if a
-// slice of n along that axis depends on more than one slice of an operand.
-func axesOf(n *tensor.Node, axis int) (of []int, ok bool) {
+// OperandAxes returns, for each operand of n, the axis that corresponds to the given axis of n, or Shared. ok is false
+// if a slice of n along that axis depends on more than one slice of an operand, or if the operation has no rule.
+func OperandAxes(n *tensor.Node, axis int) (of []int, ok bool) {
 	switch {
 	case n.Op.IsElementwise():
 		return slices.Repeat([]int{axis}, len(n.In)), true
@@ -27,12 +27,12 @@ func axesOf(n *tensor.Node, axis int) (of []int, ok bool) {
 	case tensor.OpBroadcast:
 		from := slices.Index(n.Attr.Axes, axis)
 		if from >= 0 && n.In[0].Dim(from) < n.Shape[axis] {
-			from = shared
+			from = Shared
 		}
 		return []int{from}, true
 	case tensor.OpReshape:
-		from, inner := reshaped(n, axis)
-		return []int{from}, from >= 0 && inner == 1
+		from, ok := SameAxis(n.Shape, axis, n.In[0].Shape())
+		return []int{from}, ok
 	case tensor.OpSlice:
 		return []int{axis}, n.Shape[axis] == n.In[0].Dim(axis)
 	case tensor.OpCumsum, tensor.OpSort, tensor.OpArgsort:
@@ -40,26 +40,26 @@ func axesOf(n *tensor.Node, axis int) (of []int, ok bool) {
 	case tensor.OpConcat:
 		return slices.Repeat([]int{axis}, len(n.In)), axis != n.Attr.Axis
 	case tensor.OpPad:
-		return []int{axis, shared}, n.Shape[axis] == n.In[0].Dim(axis)
+		return []int{axis, Shared}, n.Shape[axis] == n.In[0].Dim(axis)
 	case tensor.OpTake:
 		a, indexed := n.Attr.Axis, n.In[1].Rank()
 		switch {
 		case axis < a:
-			return []int{axis, shared}, true
+			return []int{axis, Shared}, true
 		case axis >= a+indexed:
-			return []int{axis - indexed + 1, shared}, true
+			return []int{axis - indexed + 1, Shared}, true
 		}
-		return []int{shared, axis - a}, true
+		return []int{Shared, axis - a}, true
 	case tensor.OpScatterAdd:
-		return []int{axis, shared, axis}, axis != n.Attr.Axis
+		return []int{axis, Shared, axis}, axis != n.Attr.Axis
 	case tensor.OpDot:
-		return axesOfDot(n, axis)
+		return dotAxes(n, axis)
 	}
 	return nil, false
 }
 
-// axesOfDot is axesOf for a dot product, whose result has the batch axes followed by each operand's free axes.
-func axesOfDot(n *tensor.Node, axis int) (of []int, ok bool) {
+// dotAxes is OperandAxes for a dot product, whose result has the batch axes followed by each operand's free axes.
+func dotAxes(n *tensor.Node, axis int) (of []int, ok bool) {
 	d := n.Attr.Dot
 	if axis < len(d.BatchA) {
 		return []int{d.BatchA[axis], d.BatchB[axis]}, true
@@ -75,9 +75,21 @@ func axesOfDot(n *tensor.Node, axis int) (of []int, ok bool) {
 	}
 	a := free(n.In[0], d.BatchA, d.ContractA)
 	if axis < len(a) {
-		return []int{a[axis], shared}, true
+		return []int{a[axis], Shared}, true
 	}
-	return []int{shared, free(n.In[1], d.BatchB, d.ContractB)[axis-len(a)]}, true
+	return []int{Shared, free(n.In[1], d.BatchB, d.ContractB)[axis-len(a)]}, true
+}
+
+// SameAxis returns the first axis of the shape to that indexes the same elements as the given axis of the shape from.
+// ok is false if reshaping splits that axis or merges it with another.
+func SameAxis(from []int, axis int, to []int) (at int, ok bool) {
+	before := tensor.NumElements(from[:axis])
+	for at, length := range to {
+		if length == from[axis] && tensor.NumElements(to[:at]) == before {
+			return at, true
+		}
+	}
+	return 0, false
 }
 
 // reshaped returns the axis of a reshape's operand that starts where the given result axis starts, and the number of

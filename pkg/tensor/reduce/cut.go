@@ -192,7 +192,7 @@ func (c *cut) byRow(v tensor.Value) error {
 	if c.inside[n] {
 		return nil
 	}
-	by, ok := byRow(n, c.rows)
+	by, ok := byRow(n)
 	if !ok {
 		return c.obstacle(v)
 	}
@@ -215,7 +215,7 @@ func (c *cut) byRow(v tensor.Value) error {
 // leaf records a fixed per-row Value as a column, unless it is the same for all rows.
 func (c *cut) leaf(v tensor.Value) {
 	n := v.Node()
-	if by, ok := byRow(n, c.rows); ok && n.Op == tensor.OpBroadcast && !by[0] {
+	if by, ok := byRow(n); ok && n.Op == tensor.OpBroadcast && !by[0] {
 		return
 	}
 	c.leaves = union(c.leaves, v)

@@ -146,7 +146,7 @@ func (c *cut) checkRowwise(v tensor.Value) error {
 	if n.Op == tensor.OpParam {
 		return nil
 	}
-	by, ok := byRow(n, c.rows)
+	by, ok := byRow(n)
 	if !ok {
 		return notRowwise(n)
 	}

@@ -185,7 +185,7 @@ func (c *cut) findShared() {
 		}
 		by := make([]bool, len(n.In))
 		if c.inside[n] {
-			by, _ = byRow(n, c.rows)
+			by, _ = byRow(n)
 		}
 		for i, x := range n.In {
 			if c.inside[n] && !by[i] || c.holds[n] && (n.Op == tensor.OpMul || n.Op == tensor.OpDiv) && !c.holds[x.Node()] {

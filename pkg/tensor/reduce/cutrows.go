@@ -124,7 +124,7 @@ func (e *rowEmission) row(v tensor.Value) tensor.Value {
 		return x
 	}
 	n := v.Node()
-	by, _ := byRow(n, e.rows)
+	by, _ := byRow(n)
 	in := make([]tensor.Value, len(n.In))
 	for i, x := range n.In {
 		if by[i] {

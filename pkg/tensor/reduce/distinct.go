@@ -159,7 +159,7 @@ func (r *rowwise) costly(v tensor.Value) bool {
 	n := v.Node()
 	if !r.isFixed(v) && !r.groupingOf(v).grouped {
 		c = isCostly(n.Op)
-		by, _ := byRow(n, r.rows)
+		by, _ := byRow(n)
 		for i, in := range n.In {
 			c = c || by[i] && r.costly(in)
 		}

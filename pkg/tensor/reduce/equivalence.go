@@ -37,9 +37,9 @@ func (s *equivalence) find(v tensor.Value, axis int) *groups {
 	}
 	g := &groups{count: 1}
 	apart := func(key func(place int) uint64) bool { return g.refine(size, key, size-1) }
-	of, ok := axesOf(n, axis)
+	of, ok := OperandAxes(n, axis)
 	switch {
-	case n.Op == tensor.OpBroadcast && of[0] == shared:
+	case n.Op == tensor.OpBroadcast && of[0] == Shared:
 		return g
 	case s.isFixed(v):
 		return s.ofData(v, axis)
@@ -53,7 +53,7 @@ func (s *equivalence) find(v tensor.Value, axis int) *groups {
 			return nil
 		}
 		return g
-	case n.Op == tensor.OpTake && ok && of[1] != shared:
+	case n.Op == tensor.OpTake && ok && of[1] != Shared:
 		if !s.isFixed(n.In[1]) {
 			return nil
 		}
@@ -64,7 +64,7 @@ func (s *equivalence) find(v tensor.Value, axis int) *groups {
 		return nil
 	}
 	for i, a := range of {
-		if a == shared {
+		if a == Shared {
 			continue
 		}
 		part := s.groupsOf(n.In[i], a)

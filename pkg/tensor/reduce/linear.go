@@ -55,7 +55,7 @@ func (r *rowwise) linear(v tensor.Value, at int) ([]term, bool) {
 		return []term{one.times(r.rows, constant(1), leaf{v: v, at: at})}, true
 	}
 	n := v.Node()
-	by, ok := byRow(n, r.rows)
+	by, ok := byRow(n)
 	if !ok || !r.step() {
 		return nil, false
 	}

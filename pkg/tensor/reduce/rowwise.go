@@ -8,50 +8,21 @@ import (
 
 // byRow reports for each operand of n, whose first axis indexes rows, whether the operand's first axis does too. The
 // other operands are shared by all rows. ok is false if an element of the result depends on several rows.
-func byRow(n *tensor.Node, rows int) (by []bool, ok bool) {
-	leads := func(v tensor.Value) bool { return v.Rank() > 0 && v.Shape()[0] == rows }
-	switch {
-	case n.Op.IsElementwise():
-		by = make([]bool, len(n.In))
-		for i := range by {
-			by[i] = true
-		}
-		return by, true
-	case n.Op.IsReduction():
-		return []bool{true}, n.Attr.Axis > 0
+func byRow(n *tensor.Node) (by []bool, ok bool) {
+	if !n.Op.IsElementwise() && !n.Op.IsReduction() && !slices.Contains(rowOps, n.Op) ||
+		n.Op == tensor.OpDot && len(n.Attr.Dot.BatchA) > 0 {
+		return nil, false
 	}
-	switch n.Op {
-	case tensor.OpBroadcast:
-		at := slices.Index(n.Attr.Axes, 0)
-		return []bool{at == 0 && leads(n.In[0]) && rows > 1}, at <= 0
-	case tensor.OpReshape:
-		return []bool{true}, leads(n.In[0]) && rows > 1
-	case tensor.OpSlice:
-		return []bool{true}, leads(n.In[0]) && n.Attr.Start[0] == 0 && n.Attr.Limit[0] == rows && n.Attr.Step[0] == 1
-	case tensor.OpTake:
-		if n.Attr.Axis == 0 {
-			return []bool{false, true}, n.In[1].Rank() > 0
-		}
-		return []bool{true, false}, true
-	case tensor.OpConcat:
-		by = slices.Repeat([]bool{true}, len(n.In))
-		return by, n.Attr.Axis > 0
-	case tensor.OpDot:
-		return dotByRow(n.In[0], n.In[1], n.Attr.Dot)
+	of, ok := OperandAxes(n, 0)
+	by = make([]bool, len(of))
+	for i, axis := range of {
+		by[i], ok = axis != Shared, ok && axis <= 0
 	}
-	return nil, false
+	return by, ok
 }
 
-// dotByRow is byRow for dot products without batch axes, where the result's first axis is the first free axis.
-func dotByRow(a, b tensor.Value, d *tensor.DotDims) ([]bool, bool) {
-	switch {
-	case len(d.BatchA) > 0:
-		return nil, false
-	case a.Rank() > len(d.ContractA):
-		return []bool{true, false}, !slices.Contains(d.ContractA, 0)
-	}
-	return []bool{false, true}, !slices.Contains(d.ContractB, 0)
-}
+// rowOps are the operations that this package can emit for other rows, besides elementwise ones and reductions.
+var rowOps = []tensor.Op{tensor.OpBroadcast, tensor.OpReshape, tensor.OpSlice, tensor.OpTake, tensor.OpConcat, tensor.OpDot}
 
 // rowwise analyzes the per-row Values of a program for one set of rows.
 type rowwise struct {
@@ -111,7 +82,7 @@ func (r *rowwise) groupingOf(v tensor.Value) grouping {
 func (r *rowwise) group(v tensor.Value) grouping {
 	r.work += visitWork
 	n := v.Node()
-	by, ok := byRow(n, r.rows)
+	by, ok := byRow(n)
 	if r.isColumn(v, by, ok) {
 		return grouping{rowwise: true}
 	}
@@ -166,7 +137,7 @@ func (r *rowwise) inputsOf(v tensor.Value) rowInputs {
 		seen[v] = true
 		r.work += visitWork
 		n := v.Node()
-		by, ok := byRow(n, r.rows)
+		by, ok := byRow(n)
 		if r.isColumn(v, by, ok) {
 			out.data = append(out.data, v)
 			return
@@ -220,7 +191,7 @@ func (p *rowSubset) value(v tensor.Value) tensor.Value {
 }
 
 func (p *rowSubset) make(n *tensor.Node) tensor.Value {
-	by, _ := byRow(n, p.rows.rows)
+	by, _ := byRow(n)
 	if n.Op == tensor.OpTake && n.Attr.Axis == 0 && p.whole && n.In[0].Dim(0) == p.size {
 		return p.shared[n.In[0]]
 	}

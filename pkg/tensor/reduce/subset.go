@@ -52,8 +52,8 @@ func (p *subsetter) make(v tensor.Value, axis int, list []int32) emitter {
 	if isWhole(list, v.Dim(axis)) {
 		return p.whole(v)
 	}
-	of, ok := axesOf(n, axis)
-	if p.isFixed(v) && !(n.Op == tensor.OpBroadcast && of[0] == shared) {
+	of, ok := OperandAxes(n, axis)
+	if p.isFixed(v) && !(n.Op == tensor.OpBroadcast && of[0] == Shared) {
 		return p.known(selected(p.array(v), axis, list), len(p.paramsOf(v)) > 0)
 	}
 	if first, to := p.representatives(v, axis, list); first != nil {
@@ -165,7 +165,7 @@ func (p *subsetter) fromOperands(n *tensor.Node, axis int, list []int32, of []in
 	switch {
 	case n.Op == tensor.OpReshape && !ok:
 		return p.fromReshape(n, axis, list)
-	case n.Op == tensor.OpTake && of[1] != shared:
+	case n.Op == tensor.OpTake && of[1] != Shared:
 		return p.fromGather(n, of[1], list)
 	case n.Op == tensor.OpScatterAdd && axis == n.Attr.Axis:
 		return p.fromScatter(n, list)
@@ -174,7 +174,7 @@ func (p *subsetter) fromOperands(n *tensor.Node, axis int, list []int32, of []in
 	}
 	in := make([]emitter, len(n.In))
 	for i, v := range n.In {
-		if of[i] == shared {
+		if of[i] == Shared {
 			in[i] = p.whole(v)
 		} else {
 			in[i] = p.at(v, of[i], list)
