@@ -38,7 +38,12 @@ type Result struct {
 }
 
 // A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
-type Refusal struct{ Reason error }
+type Refusal struct {
+	Reason error
+	// Starts are set if the posterior has several optima, of which only one matters. Chains from dispersed starts might end
+	// in another. Each has the values of the latent sites, row-major, in a draw from that mode.
+	Starts []map[string][]float64
+}
 
 func (r *Refusal) Error() string { return r.Reason.Error() }
 
@@ -68,7 +73,7 @@ type job struct {
 // learnt about the modes, even with a Refusal; nil if it found none.
 func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Options) (_ *Result, modes *store.ModeSearch, err error) {
 	if len(s.Global) > MaxGlobal {
-		return nil, nil, &Refusal{fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
+		return nil, nil, &Refusal{Reason: fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
 	}
 	d, err := openDensity(ctx, run, s)
 	if err != nil {
@@ -89,11 +94,15 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 			return nil, nil, err
 		}
 	}
+	multimodal := modes != nil && (modes.Incomplete || len(modes.Others) > 0 && float64(modes.Others[0].LogMassRatio) > log(store.NegligibleMass))
 	if d.err != nil || refusal != nil {
-		return nil, modes, &Refusal{cmp.Or(d.err, refusal)}
+		refused := &Refusal{Reason: cmp.Or(d.err, refusal)}
+		if modes != nil && modes.Optima > 1 && !multimodal && j.census.verdict() == nil {
+			refused.Starts, err = j.census.initialValues(run, s.Coordinates, o.Chains)
+		}
+		return nil, modes, cmp.Or(err, error(refused))
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	multimodal := modes.Incomplete || len(modes.Others) > 0 && float64(modes.Others[0].LogMassRatio) > log(store.NegligibleMass)
 	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal}, modes, err
 }
 

@@ -120,18 +120,52 @@ func (v *values) at(theta, x []float64) (all []float64) {
 	return all
 }
 
+// draw returns θ and x from the Laplace approximation of a mode. root is the mode's.
+func (p *problem) draw(m *mode, root [][]float64, r random) (theta, x []float64) {
+	theta = slices.Clone(m.theta)
+	for k, u := range r.normals(len(theta)) {
+		addScaled(theta, u, root[k])
+	}
+	return theta, plus(m.meanAt(theta), 1, p.spread(m.normal, r.normals(len(p.z))))
+}
+
+// initialValues returns Refusal.Starts, for at most maxSearches chains.
+func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, chains int) (starts []map[string][]float64, err error) {
+	var latent []store.Site
+	for _, s := range run.Manifest.Kept() {
+		if s.IsLatent() {
+			latent = append(latent, store.Site{Name: s.Name, Shape: s.Shape})
+		}
+	}
+	v, err := c.openValues(run, coordinates, latent)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
+	best := c.found[0].mode
+	c.err, c.limit = nil, c.count+maxSearches // the fit may have used up its budget
+	for i := range min(max(1, chains), maxSearches) {
+		theta, x := c.draw(best, best.root(), c.stream(i, 1))
+		if !finite(c.at(theta, x).value) {
+			theta, x = best.theta, best.mean
+		}
+		start, rest := map[string][]float64{}, v.at(theta, x)
+		for _, site := range v.sites {
+			start[site.Name], rest = rest[:site.Size()], rest[site.Size():]
+		}
+		starts = append(starts, start)
+	}
+	return starts, nil
+}
+
 // moments are the values at a mode, and their standard deviations under its Laplace approximation.
 type moments struct{ centre, sd []float64 }
 
 func (v *values) summarise(m *mode) moments {
-	centre, r, root := v.at(m.theta, m.mean), v.stream(0, 2), m.root()
-	squares := make([]float64, len(centre))
+	centre, r := v.at(m.theta, m.mean), v.stream(0, 2)
+	squares, root := make([]float64, len(centre)), m.root()
 	for range spreadDraws {
-		theta := slices.Clone(m.theta)
-		for k, u := range r.normals(len(theta)) {
-			addScaled(theta, u, root[k])
-		}
-		for i, value := range v.at(theta, plus(m.meanAt(theta), 1, v.spread(m.normal, r.normals(len(v.z))))) {
+		for i, value := range v.at(v.draw(m, root, r)) {
 			squares[i] += square(value-centre[i]) / spreadDraws
 		}
 	}

@@ -54,7 +54,10 @@ func (p *problem) explore(first *mode, o Options) *census {
 	p.quadratic = p.quadratic && (!p.needsLocalMap() || p.staysQuadratic(first.normal))
 	c.limited(func() { c.add(first) })
 	if len(c.found) == 0 { // its local parameters had better modes, from which the search failed
-		c.limited(func() { c.found = []*optimum{p.weigh(first)} })
+		c.limited(func() {
+			c.found = []*optimum{p.weigh(first)}
+			c.found[0].local = p.scanLocals(first.normal)
+		})
 	}
 	c.found[0].hits++
 	wanted := c.searches(o.Chains)

@@ -33,12 +33,13 @@ type Plan struct {
 	Began  time.Time
 	Trace  store.Float // seconds spent tracing
 
-	given        settings.Settings // before defaults were resolved
-	reasons      map[string]string // for the defaults that were chosen, by key in run.json
-	arranged     bool              // arrangeRows changed Run
-	hasBlockSums bool              // what tryBlockSums found
-	modes        []bundle.Mode     // what findModes found
-	modeSearch   *store.ModeSearch // what the fit of a transport map found
+	given        settings.Settings      // before defaults were resolved
+	reasons      map[string]string      // for the defaults that were chosen, by key in run.json
+	arranged     bool                   // arrangeRows changed Run
+	hasBlockSums bool                   // what tryBlockSums found
+	modes        []bundle.Mode          // what findModes found
+	modeSearch   *store.ModeSearch      // what the fit of a transport map found
+	modeStarts   []map[string][]float64 // see laplace.Refusal
 }
 
 // New traces the model and checks data and configuration against it.
@@ -106,6 +107,9 @@ func New(cfg Config, m Model) (*Plan, error) {
 		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows()) {
 			m.Notice(line)
 		}
+	}
+	if p.modeStarts != nil {
+		return p.inHeaviestMode(cfg), nil
 	}
 	return p, nil
 }

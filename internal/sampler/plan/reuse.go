@@ -26,6 +26,9 @@ func (p *Plan) DependsOnSeed() bool { return p.modeSearch != nil }
 
 // StartOf returns the initial point for another configuration with the same CacheKey, given its Init.
 func (p *Plan) StartOf(init Document) (chain.Start, error) {
+	if p.DependsOnSeed() { // it was made without initial values, and may have chosen its own
+		return p.Starts[0], nil
+	}
 	cfg := p.Config
 	cfg.Init = init
 	values, err := parseStarts(init, 1)

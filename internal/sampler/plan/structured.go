@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -57,8 +59,12 @@ func (p *Plan) chooseMap(arranged func() (*model.Reduced, error)) (*laplace.Map,
 	if err == nil && fit != nil && !asked {
 		err = p.mapPays(fit, s)
 	}
+	var refusal *laplace.Refusal
+	if errors.As(err, &refusal) {
+		p.modeStarts = refusal.Starts
+	}
 	switch {
-	case errors.As(err, new(*laplace.Refusal)) && asked:
+	case refusal != nil && asked:
 		p.announce(fmt.Sprintf("no transport map, because %v", err))
 		return nil, nil
 	case err != nil && c.Context != nil && c.Context.Err() != nil:
@@ -72,6 +78,33 @@ func (p *Plan) chooseMap(arranged func() (*model.Reduced, error)) (*laplace.Map,
 	p.useMap(fit, s)
 	c.Map.Text, err = fit.Map.Encode()
 	return fit.Map, err
+}
+
+// inHeaviestMode returns the plan of cfg whose chains start in the only mode that matters, after its map was refused. If
+// the model takes no initial values, it returns p, whose summary will warn if the chains end elsewhere.
+func (p *Plan) inHeaviestMode(cfg Config) *Plan {
+	starts := make([]map[string]any, cfg.Chains)
+	for i := range starts {
+		starts[i] = map[string]any{}
+		for name, x := range p.modeStarts[i%len(p.modeStarts)] {
+			if len(x) > 0 {
+				starts[i][name] = warmstart.Nested(x, p.Bundle.Manifest.Site(name).Shape)
+			}
+		}
+	}
+	var err error
+	if cfg.Init.Text, err = json.Marshal(starts); err != nil {
+		return p
+	}
+	quiet := p.Model
+	cfg.Seed, cfg.Began, quiet.Notice = p.Config.Seed, p.Began, nil
+	q, err := New(cfg, quiet)
+	if err != nil {
+		return p
+	}
+	q.Model.Notice, q.modeSearch, q.reasons["kernel"] = p.Model.Notice, p.modeSearch, p.reasons["kernel"]
+	q.reasons["init"] = "the chains start in the only mode that has appreciable mass"
+	return q
 }
 
 // announce records and reports the choice of kernel.

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"encoding/json"
 	"math"
 	"strings"
 	"testing"
@@ -103,6 +104,31 @@ func TestMapFitIsAnnounced(t *testing.T) {
 		cfg.OnMapFit = func() { calls++ }
 		if mustPlan(t, cfg, localLevel(t, size)); calls != want {
 			t.Errorf("%d local parameters: %d calls, want %d", size, calls, want)
+		}
+	}
+}
+
+// TestRefusedMapStartsInHeaviestMode has a scale whose heavy mode is far from all starts, beside a wall that no map follows.
+func TestRefusedMapStartsInHeaviestMode(t *testing.T) {
+	m, err := model.New("far", tensor.F64, func(c *model.Context, _ struct{}) {
+		u := c.Sample("scale", dist.LogNormal(0, 100)).Log()
+		c.Factor("prior", dist.Normal(0, 1).LogProb(u).LogAddExp(dist.Normal(7, 0.5).LogProb(u).Add(20.0)))
+		c.Factor("wall", u.Sub(7.3).Max(0.0).Square().Mul(-1e6))
+		c.Plate("i", minLocal).Sample("x", dist.Normal(0, 1))
+	}, model.Data{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := DefaultConfig()
+	cfg.Seed = new(uint64(1))
+	p := mustPlan(t, cfg, Model{Model: m})
+	var starts []struct{ Scale float64 }
+	if err := json.Unmarshal(p.Config.Init.Text, &starts); err != nil || p.hasMap() || len(starts) != cfg.Chains || p.modeSearch == nil {
+		t.Fatalf("%d starts (%v): %s; %+v", len(starts), err, p.reasons["kernel"], p.modeSearch)
+	}
+	for _, start := range starts {
+		if !(math.Abs(math.Log(start.Scale)-7) < 2) {
+			t.Errorf("the chains start at %v", starts)
 		}
 	}
 }
