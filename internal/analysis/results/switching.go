@@ -77,14 +77,19 @@ func visitedModes(draws [][]float64) []diag.Mode {
 	if cuts == nil {
 		return nil
 	}
-	modes, jumps := make([]diag.Mode, len(cuts)+1), make([]float64, len(cuts)+1) // the sums of squared steps within each
+	modes := make([]diag.Mode, len(cuts)+1)
+	within := make([][]steps, len(modes)) // by mode and chain
+	for k := range within {
+		within[k] = make([]steps, len(draws))
+	}
 	for c, chain := range draws {
 		last := -1
 		for i, x := range chain {
 			k := sort.SearchFloat64s(cuts, x)
+			within[k][c].draws++
 			switch m := &modes[k]; {
 			case k == last:
-				jumps[k] += (x - chain[i-1]) * (x - chain[i-1])
+				within[k][c].squares += (x - chain[i-1]) * (x - chain[i-1])
 			case !slices.Contains(m.Chains, c):
 				m.Chains = append(m.Chains, c)
 			}
@@ -96,13 +101,32 @@ func visitedModes(draws [][]float64) []diag.Mode {
 	}
 	for k := range modes {
 		n := sort.Search(len(sorted), func(i int) bool { return k < len(cuts) && sorted[i] > cuts[k] })
-		_, variance := meanAndVariance(sorted[:n])
-		if !(jumps[k]/float64(n) > 2*(1-maxAutocorrelation)*variance) {
+		if _, variance := meanAndVariance(sorted[:n]); !mixWithin(within[k], variance) {
 			return nil
 		}
 		modes[k].Median, sorted = sorted[n/2], sorted[n:]
 	}
 	return modes
+}
+
+// steps has the number of a chain's draws in a mode, and the sum of its squared steps within that mode.
+type steps struct {
+	draws   int
+	squares float64
+}
+
+// mixWithin reports whether the chains mix within a mode of some variance: together, and each that has enough draws
+// there to make a peak. One slow chain piles up its draws, and the long steps of others that pass by would hide that.
+func mixWithin(chains []steps, variance float64) bool {
+	mixes := func(s steps) bool { return s.squares/float64(s.draws) > 2*(1-maxAutocorrelation)*variance }
+	var all steps
+	for _, s := range chains {
+		if s.draws >= fewestInWindow && !mixes(s) {
+			return false
+		}
+		all = steps{all.draws + s.draws, all.squares + s.squares}
+	}
+	return mixes(all)
 }
 
 // valleys returns the points between the modes of sorted values, ascending. Tied values, as of a stuck chain or an

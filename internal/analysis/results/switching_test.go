@@ -53,3 +53,25 @@ func TestNoVisitedModes(t *testing.T) {
 		}
 	}
 }
+
+// TestSlowChainIsNoMode: every chain has a standard normal target, but one takes tiny steps in its tail, where the
+// others pass by.
+func TestSlowChainIsNoMode(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	for _, slow := range []float64{0.001, 0.003, 0.01} {
+		for range 20 {
+			modes := visitedModes(simulate(func(c, i int, x float64) float64 {
+				step := 0.7
+				if c == 0 {
+					if step = slow; i == 0 {
+						x = -2.5
+					}
+				}
+				return math.Sqrt(1-step*step)*x + step*r.NormFloat64()
+			}))
+			if modes != nil {
+				t.Errorf("steps of %g: %v", slow, modes)
+			}
+		}
+	}
+}
