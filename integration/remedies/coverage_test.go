@@ -29,7 +29,7 @@ var notFollowedHere = map[string]string{
 
 var (
 	// remedy finds where a message begins to say what to do: at an imperative, or at a flag.
-	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\botherwise )(add|assign|check|compare|constrain|declare|draw more|give|increase|non-centre|omit|raise|remove|reparameterise|rescale|run|sample|set|subtract|truncate|try|use|widen|write)\b|--[a-z]`)
+	remedy = regexp.MustCompile(`(?i)(^|[:;,.] |\botherwise )(add|assign|check|compare|constrain|declare|draw more|fit each|give|increase|non-centre|omit|raise|remove|reparameterise|rescale|run|sample|set|subtract|truncate|try|use|widen|write)\b|--[a-z]`)
 	verb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[a-z]`)
 )
 

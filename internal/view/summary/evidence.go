@@ -71,9 +71,9 @@ func modeWeightRemedy(s *results.Summary) string {
 	case s.Transient:
 		return "Chains don't jump between modes when many data sets are fitted at once: fit this one on its own"
 	case settings.TraitsOf(s.Run.Settings.Kernel).Tempering == settings.SequentialTempering:
-		return s.Style.Sprintf("Run again with a longer --warmup, which extends the search for modes, and a larger --population")
+		return s.Style.Sprintf("Run again with --kernel tempering, and check that this mode gets its share")
 	}
-	return s.Style.Sprintf("Run again with a longer --warmup, which extends the search for modes, and more --replicas")
+	return "Tempering does not weight these modes: " + separateFitsRemedy("the parameters")
 }
 
 // unreliableEvidence says why the log evidence may be further off than its error.

@@ -46,13 +46,13 @@ func TestSmoothsDoNotWarn(t *testing.T) {
 	}
 }
 
-// TestNeckOfFormula: the remedy for a neck names a parameter whose prior a formula can set.
+// TestNeckOfFormula: the remedy for a neck names a parameter only if a formula can set its prior.
 func TestNeckOfFormula(t *testing.T) {
 	for parameter, want := range map[string]string{
-		"s(x)[1]":          `give sd_s(x) a narrower prior, as in "; prior sd_s(x) ~ Gamma(`,
-		"te(x:z)[1]":       `"; prior sd_te(x:z) ~ `,
-		"gp(x)_weights[0]": `"; prior sd_gp(x) ~ `,
-		"r_shop[3]":        `"; prior sd_shop ~ `,
+		"s(x)[1]":          "use narrower priors, or fewer terms",
+		"te(x:z)[1]":       "fewer terms",
+		"gp(x)_weights[0]": "fewer terms",
+		"r_shop[3]":        "fewer terms",
 		"sd_s(x)":          `give sd_s(x) a prior that keeps it away from 0, as in "; prior sd_s(x) ~ Gamma(`,
 	} {
 		s := good()

@@ -35,11 +35,8 @@ func neckRemedy(s *results.Summary) string {
 	}
 	if languageOf(s) == model.Formula { // which can change priors, but not the parameterisation
 		site, _, _ := strings.Cut(n.Parameter, "[")
-		switch scale := scaleOf(s, site); {
-		case scale != "":
-			return fmt.Sprintf("give %s a narrower prior, as in %s", scale, priorOf(s, scale, "Gamma", "4, …"))
-		case n.Scale:
-			return fmt.Sprintf("give %s a prior that keeps it away from 0, as in %s", site, priorOf(s, site, "Gamma", "4, …"))
+		if n.Scale && scaleOf(s, site) == "" { // an effect has no prior of its own
+			return fmt.Sprintf("give %s a prior that keeps it away from 0, as in %s", site, priorOf(s, site, "Gamma", "20, …"))
 		}
 		return "use narrower priors, or fewer terms"
 	}

@@ -68,8 +68,12 @@ func modesRemedy(s *results.Summary, site, label string) string {
 			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", label)
 		}
 	}
-	return remove + "; otherwise " + cmp.Or(temperingRemedy(s),
-		fmt.Sprintf("fit each plausible mode on its own, with bounds or a prior that keep %s near it", label))
+	return remove + "; otherwise " + cmp.Or(temperingRemedy(s), separateFitsRemedy(label))
+}
+
+// separateFitsRemedy is the remedy for modes that no kernel weights.
+func separateFitsRemedy(parameters string) string {
+	return fmt.Sprintf("fit each plausible mode on its own, with bounds or a prior that keep %s near it", parameters)
 }
 
 // temperingRemedy suggests a kernel or settings that move between modes, or returns "" if there are none.
