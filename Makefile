@@ -202,7 +202,7 @@ pooling: ## compare pooled with per-chain warmup: half an hour
 efficiency: ## effective draws per gradient, of the default warmup and of a diagonal baseline: 20 minutes
 	$(RECORDER) go run ./integration/efficiency
 
-traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 2 CPU minutes
+traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes
 	$(RECORDER) go run ./integration/traps
 
 kernels: ## compare the kernels on the reference posteriors; MODELS=kidiq selects some
