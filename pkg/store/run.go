@@ -99,6 +99,8 @@ type Run struct {
 	PriorCheck *PriorCheck `json:"prior_data_conflict,omitempty"`
 	// TailCheck is nil if the check was not made. It is valid while the chains have the number of draws that it records.
 	TailCheck *TailCheck `json:"tail_check,omitempty"`
+	// Plan is nil in runs from before it was recorded.
+	Plan *Plan `json:"plan,omitempty"`
 	// ModeSearch is nil if no transport map was tried, or if no mode was found for one.
 	ModeSearch *ModeSearch `json:"mode_search,omitempty"`
 	// Language is what the model was written in; "" for Go, and in runs from before it was recorded.

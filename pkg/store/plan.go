@@ -1,0 +1,36 @@
+package store
+
+// Plan says how a run samples, and why.
+type Plan struct {
+	// Summary is the line that the run prints when it starts, after "plan: ".
+	Summary string    `json:"summary"`
+	Facts   PlanFacts `json:"facts"`
+	// Choices are those of the likelihood, map, kernel, metric, warmup and thinning, in that order.
+	Choices []PlanChoice `json:"choices"`
+	// WithoutEffect lists the settings that were given, and that the chosen kernel does not use.
+	WithoutEffect []PlanAlternative `json:"without_effect,omitempty"`
+}
+
+// PlanFacts are the properties of a model and its data that a plan was made from.
+type PlanFacts struct {
+	Parameters int `json:"parameters"`      // on the unconstrained space
+	Local      int `json:"local,omitempty"` // random effects and latent states among them; 0 if there are none, or if unknown
+	Rows       int `json:"rows,omitempty"`  // read by each gradient, if they can be separated from the rest of the model
+	// GradientSeconds is an upper bound from the program's operations, not a measurement. It is 0 if a loop has no known length.
+	GradientSeconds Float `json:"gradient_seconds,omitempty"`
+	DataBytes       int64 `json:"data_bytes,omitempty"` // in memory
+}
+
+// PlanChoice is one decision of a plan.
+type PlanChoice struct {
+	Topic    string            `json:"topic"`
+	Value    string            `json:"value"`
+	Reason   string            `json:"reason"`
+	Rejected []PlanAlternative `json:"rejected,omitempty"`
+}
+
+// PlanAlternative is a value or a setting that a plan does not use.
+type PlanAlternative struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
