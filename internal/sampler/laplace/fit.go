@@ -35,14 +35,20 @@ type Result struct {
 	Correlation float64
 	// Multimodal says that the map's mode is not the only one that matters, or may not be.
 	Multimodal bool
+	// Gradients is the number that the fit took.
+	Gradients int
 }
 
 // A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
 type Refusal struct {
 	Reason error
-	// Starts are set if the posterior has several optima, of which only one matters. Chains from dispersed starts might end
-	// in another. Each has the values of the latent sites, row-major, in a draw from that mode.
+	// Starts are set if the search for modes ran to its end and found only one that matters. Each has the values of the
+	// latent sites, row-major, in a draw from that mode. There is one for each chain, up to a limit.
 	Starts []map[string][]float64
+	// Variances are those of the position's elements under the Laplace approximation; nil if no mode was found.
+	Variances []float64
+	// Gradients is the number that the attempt took.
+	Gradients int
 }
 
 func (r *Refusal) Error() string { return r.Reason.Error() }
@@ -59,6 +65,10 @@ type Options struct {
 	Chains int
 	// Sites are those that the run stores. Modes are described by them.
 	Sites []store.Site
+	// Budget is the most gradients that Fit may take, searches for modes included. With 0, only the limits of its parts apply.
+	Budget int
+	// Starts are the user's initial positions, unconstrained: one for each chain, or one for all; nil if there are none.
+	Starts [][]float64
 }
 
 // job is one call of Fit.
@@ -96,14 +106,14 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 	}
 	multimodal := modes != nil && (modes.Incomplete || len(modes.Others) > 0 && float64(modes.Others[0].LogMassRatio) > log(store.NegligibleMass))
 	if d.err != nil || refusal != nil {
-		refused := &Refusal{Reason: cmp.Or(d.err, refusal)}
+		refused := &Refusal{Reason: cmp.Or(d.err, refusal), Gradients: d.count}
 		if modes != nil && modes.Optima > 1 && !multimodal && j.census.verdict() == nil {
 			refused.Starts, err = j.census.initialValues(run, s.Coordinates, o.Chains)
 		}
 		return nil, modes, cmp.Or(err, error(refused))
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal}, modes, err
+	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, d.count}, modes, err
 }
 
 // fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.
