@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -73,7 +74,7 @@ func (s *settings) sampleEach(ctx context.Context, bind binder, sets map[string]
 	}
 	fits, err := refit.Each(ctx, fitter, refit.DataSets{
 		Names: slices.Sorted(maps.Keys(sets)),
-		Bind:  func(name string) (plan.Model, error) { return bind(sets[name]) },
+		Bind:  func(name string) (prepared.Model, error) { return bind(sets[name]) },
 	}, defaultProb)
 	out := &Each{source: summary.Each{Model: s.name, Seed: *fitter.Config().Seed, Fits: fits, Took: time.Since(began)}}
 	for _, f := range fits {
@@ -102,7 +103,7 @@ func (s *settings) fitter() (_ *local.Fitter, err error) {
 		return nil, err
 	}
 	if cfg.Seed == nil {
-		if cfg.Seed, err = plan.DrawSeed(); err != nil {
+		if cfg.Seed, err = prepared.DrawSeed(); err != nil {
 			return nil, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // Formula is [Sample] for a regression formula in the syntax of brms, lme4 and Bambi (docs/models/formulas.md). The
@@ -37,9 +38,9 @@ func prepareFormula(text string, options []Option) (*settings, binder, error) {
 		return nil, nil, err
 	}
 	s.funnel = f.TargetAccept() != 0
-	file := plan.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
-	return s, func(data Data) (plan.Model, error) {
+	file := prepared.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
+	return s, func(data Data) (prepared.Model, error) {
 		m, err := f.New(s.precision, cmp.Or(s.name, f.Name()), data)
-		return plan.Model{Model: m, DataSource: s.source(), File: file}, err
+		return prepared.Model{Model: m, DataSource: s.source(), File: file}, err
 	}, nil
 }

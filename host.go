@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -41,12 +42,12 @@ func (p *Posterior) asRun() *fitted.Run {
 }
 
 // derive returns draws that were made from p, with their role in it: see fitted.Run.Role.
-func (p *Posterior) derive(d results.Draws, m plan.Model, role string) *Posterior {
+func (p *Posterior) derive(d results.Draws, m prepared.Model, role string) *Posterior {
 	return &Posterior{draws: d, model: m, parent: p, role: role}
 }
 
 // loadModel rebuilds the model of a run that Open has opened, from the copies in its directory.
-func loadModel(in *fitted.Inputs) (m plan.Model, err error) {
+func loadModel(in *fitted.Inputs) (m prepared.Model, err error) {
 	var data Data
 	if fitted.Keeps(in.Info, store.DataFile) {
 		if data, err = ReadData(filepath.Join(in.Dir, store.DataFile)); err != nil {
@@ -82,7 +83,7 @@ func loadModel(in *fitted.Inputs) (m plan.Model, err error) {
 			if err != nil {
 				return m, err
 			}
-			m.File = plan.File{Document: plan.Document{Text: text, Source: kept.Source}, Name: kept.Name}
+			m.File = prepared.File{Document: plan.Document{Text: text, Source: kept.Source}, Name: kept.Name}
 			m.Model, err = f.New(model.Precision(in.Info.Settings.Precision), in.Info.Model, data)
 			return m, err
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -20,7 +20,7 @@ import (
 // Posterior holds posterior or predictive draws. Its methods are safe for concurrent use.
 type Posterior struct {
 	draws results.Draws
-	model plan.Model // its Model is nil if the draws were opened from a directory
+	model prepared.Model // its Model is nil if the draws were opened from a directory
 
 	parent *Posterior // that the draws were derived from, or nil
 	role   string     // in parent, such as store.PosteriorPredictive
@@ -29,7 +29,9 @@ type Posterior struct {
 	err error
 }
 
-func newPosterior(d results.Draws, m plan.Model) *Posterior { return &Posterior{draws: d, model: m} }
+func newPosterior(d results.Draws, m prepared.Model) *Posterior {
+	return &Posterior{draws: d, model: m}
+}
 
 // Open opens the draws of a run directory. Methods that need the model rebuild it from the directory's copy of a formula, a
 // Stan program or a program file; for a model written in Go they fail.
@@ -38,7 +40,7 @@ func Open(dir string) (*Posterior, error) {
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return newPosterior(d, plan.Model{}), nil
+	return newPosterior(d, prepared.Model{}), nil
 }
 
 // Close releases the draws, after which their Arrays must not be used. It is optional for draws in memory.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -52,8 +52,8 @@ func (p *ProgramFile) PriorPredictive(ctx context.Context, data Data, options ..
 }
 
 // prepare applies options and puts data into the model.
-func (p *ProgramFile) prepare(data Data, options []Option) (*settings, plan.Model, error) {
-	out := plan.Model{Model: p.file.Model, File: plan.ProgramFile(p.file.Content, p.source)}
+func (p *ProgramFile) prepare(data Data, options []Option) (*settings, prepared.Model, error) {
+	out := prepared.Model{Model: p.file.Model, File: prepared.ProgramFile(p.file.Content, p.source)}
 	s, err := newSettings(options)
 	if err != nil {
 		return nil, out, err

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -107,7 +108,7 @@ type CalibratedParameter struct {
 func (p *Posterior) Calibrate(ctx context.Context, o CalibrateOptions) (*Calibration, error) {
 	options := calibrate.Options{Simulations: o.Simulations, Sites: o.Sites}
 	if o.Generator != nil {
-		options.Generator = new(plan.Model)
+		options.Generator = new(prepared.Model)
 		if err := o.Generator.analyse(func(r *fitted.Run) (err error) {
 			*options.Generator, err = r.Traceable()
 			return err

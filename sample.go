@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -53,13 +54,13 @@ func Fit[D any](ctx context.Context, fn func(*model.Context, D), data Data, opti
 func Transport(dir string) Option {
 	return func(s *settings) {
 		var err error
-		s.config.Transport, err = plan.ReadTransport(dir)
+		s.config.Transport, err = prepared.ReadTransport(dir)
 		s.problems = append(s.problems, err)
 	}
 }
 
 // sample draws from the posterior.
-func (s *settings) sample(ctx context.Context, m plan.Model) (*Posterior, error) {
+func (s *settings) sample(ctx context.Context, m prepared.Model) (*Posterior, error) {
 	m.Notice = s.notice
 	r, err := local.Run(ctx, plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}, m, s.update())
 	if err != nil {
@@ -86,11 +87,11 @@ func PriorPredictive[D any](ctx context.Context, fn func(*model.Context, D), dat
 }
 
 // priorPredictive draws from the prior.
-func (s *settings) priorPredictive(ctx context.Context, m plan.Model) (*Posterior, error) {
+func (s *settings) priorPredictive(ctx context.Context, m prepared.Model) (*Posterior, error) {
 	seed := s.config.Seed
 	if seed == nil {
 		var err error
-		if seed, err = plan.DrawSeed(); err != nil {
+		if seed, err = prepared.DrawSeed(); err != nil {
 			return nil, fmt.Errorf("drey: %w", err)
 		}
 	}
@@ -103,7 +104,7 @@ func (s *settings) priorPredictive(ctx context.Context, m plan.Model) (*Posterio
 }
 
 // binder returns a model with the given data.
-type binder func(Data) (plan.Model, error)
+type binder func(Data) (prepared.Model, error)
 
 // prepare applies the options to a model function.
 func prepare[D any](fn func(*model.Context, D), options []Option) (*settings, binder, error) {
@@ -116,17 +117,17 @@ func prepare[D any](fn func(*model.Context, D), options []Option) (*settings, bi
 		name = "model" // only run directories need a name
 	}
 	f := model.FunctionOf(fn).WithGuide(s.guide)
-	return s, func(data Data) (plan.Model, error) {
+	return s, func(data Data) (prepared.Model, error) {
 		m, err := f.New(s.precision, name, data)
-		return plan.Model{Model: m, DataSource: s.source()}, err
+		return prepared.Model{Model: m, DataSource: s.source()}, err
 	}, nil
 }
 
 // bind returns the model with the given data, or with those of the options.
-func (s *settings) bind(bind binder, given Data) (plan.Model, error) {
+func (s *settings) bind(bind binder, given Data) (prepared.Model, error) {
 	data, err := s.data(given)
 	if err != nil {
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
 	return bind(data)
 }

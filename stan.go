@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -35,9 +36,9 @@ func prepareStan(text string, options []Option) (*settings, binder, error) {
 		return nil, nil, err
 	}
 	name := cmp.Or(s.name, "model")
-	file := plan.File{Document: plan.Document{Text: []byte(p.Text()), Source: name + ".stan"}, Name: stanFile}
-	return s, func(data Data) (plan.Model, error) {
+	file := prepared.File{Document: plan.Document{Text: []byte(p.Text()), Source: name + ".stan"}, Name: stanFile}
+	return s, func(data Data) (prepared.Model, error) {
 		m, debugger, err := p.New(s.precision, name, data)
-		return plan.Model{Model: m, DataSource: s.source(), File: file, Debugger: debugger}, err
+		return prepared.Model{Model: m, DataSource: s.source(), File: file, Debugger: debugger}, err
 	}, nil
 }

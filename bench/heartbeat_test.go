@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -50,7 +51,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 	var largest time.Duration
 	for b.Loop() {
 		largest = max(largest, heartbeat(func() {
-			r, err := local.Run(context.Background(), cfg, plan.Model{Model: m}, nil)
+			r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
 			if err != nil {
 				b.Error(err)
 				return

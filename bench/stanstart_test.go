@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -32,7 +33,7 @@ func BenchmarkStanStart(b *testing.B) {
 		b.Fatal(err)
 	}
 	cfg := plan.DefaultConfig()
-	cfg.KernelGiven = true
+	cfg.Kernel = "nuts"
 	for _, size := range [][2]int{{20, 100}, {200, 100}, {20, 1000}, {200, 1000}} {
 		data := learningData(size[0], size[1])
 		b.Run(fmt.Sprintf("subjects=%d/trials=%d", size[0], size[1]), func(b *testing.B) {
@@ -46,7 +47,7 @@ func BenchmarkStanStart(b *testing.B) {
 				must(err)
 				m, err := program.Function().New(model.F64, "learning", data)
 				must(err)
-				p, err := plan.New(cfg, plan.Model{Model: m})
+				p, err := prepared.New(cfg, prepared.Model{Model: m})
 				must(err)
 				sampler, err := chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 				must(err)

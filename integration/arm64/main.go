@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -86,7 +87,7 @@ func digests(w io.Writer, dir string) error {
 		c := plan.DefaultConfig()
 		c.Seed, c.Chains, c.Warmup, c.Draws, c.SaveWarmup = &seed, 2, 100, 50, true
 		c.Kernel, c.Metric, c.Dir = string(r.kernel), r.metric, filepath.Join(dir, r.name)
-		result, err := local.Run(context.Background(), c, plan.Model{Model: m}, nil)
+		result, err := local.Run(context.Background(), c, prepared.Model{Model: m}, nil)
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.name, err)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/survey"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
@@ -126,13 +127,13 @@ func sample(t survey.Target, w way, seed uint64) (figures, error) {
 	}
 	choices := plan.DefaultConfig()
 	choices.Seed = &seed
-	choices.KernelGiven = true // NUTS, since the gradients that fit a transport map would not be counted
+	choices.Kernel = "nuts" // since the gradients that fit a transport map would not be counted
 	if w == before {
 		choices.Metric, choices.Adapt, choices.ShortenSteps = string(adapt.MetricDraws), plan.AdaptPerChain, true
 		choices.HalveSteps = plan.No
 		choices.TargetAccept = chain.NUTS.DefaultTargetAccept()
 	}
-	p, err := plan.New(choices, plan.Model{Model: m})
+	p, err := prepared.New(choices, prepared.Model{Model: m})
 	if err != nil {
 		return figures{}, err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -46,7 +47,7 @@ func sample(t *testing.T, m *model.Model, kernel string, seed uint64, change ...
 	for _, f := range change {
 		f(&cfg)
 	}
-	r, err := local.Run(context.Background(), cfg, plan.Model{Model: m}, nil)
+	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +164,7 @@ func TestModeWithoutDraws(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer f.Close()
-		d, err := f.Fit(context.Background(), func() (plan.Model, error) { return plan.Model{Model: compile(t, program, nil)}, nil })
+		d, err := f.Fit(context.Background(), func() (prepared.Model, error) { return prepared.Model{Model: compile(t, program, nil)}, nil })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -27,11 +28,11 @@ import (
 func drawsUnder(t *testing.T, cfg plan.Config, m *model.Model, draws int, quantities []sampling.Quantity) [][][]float64 {
 	t.Helper()
 	cfg.Seed, cfg.Engine = new(uint64(seed)), engines.Wasm
-	p, err := plan.New(cfg, plan.Model{Model: m, Notice: func(line string) { t.Log(line) }})
+	p, err := prepared.New(cfg, prepared.Model{Model: m, Notice: func(line string) { t.Log(line) }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if mapped := len(p.Config.Map.Text) > 0; mapped == (cfg.KernelGiven && cfg.Kernel == "nuts") {
+	if mapped := len(p.Config.Map.Text) > 0; mapped == (cfg.Kernel == "nuts") {
 		t.Fatalf("the kernel is %s; with a map: %v", p.Config.Kernel, mapped)
 	}
 	c := sampling.DefaultConfig(seed)
@@ -161,7 +162,7 @@ func TestMapAgainstNUTS(t *testing.T) {
 			t.Parallel()
 			m, scales := withScales(t, text)
 			split, nuts := plan.DefaultConfig(), plan.DefaultConfig()
-			split.Kernel, nuts.KernelGiven, nuts.TargetAccept = "split", true, 0.95
+			split.Kernel, nuts.Kernel, nuts.TargetAccept = "split", "nuts", 0.95
 			got, want := drawsUnder(t, split, m, 10_000, scales), drawsUnder(t, nuts, m, 10_000, scales)
 			var estimates []compare.Estimate
 			for i, q := range scales {

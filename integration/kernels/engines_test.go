@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -47,7 +48,7 @@ func TestEngine(t *testing.T) {
 	for _, kernel := range kernels {
 		t.Run(kernel, func(t *testing.T) {
 			const seed, draws = 40, 600
-			cfg, m := localtest.Config(seed), plan.Model{Model: localtest.Bind(t, known, nil)}
+			cfg, m := localtest.Config(seed), prepared.Model{Model: localtest.Bind(t, known, nil)}
 			cfg.Engine, cfg.Batch, cfg.Warmup, cfg.Population, cfg.TrajectoryLength, cfg.TrajectoryJitter = cmp.Or(*engine, "wasm"), cfg.Chains, 200, 200, 2, 0.5
 			cfg.SpreadReplicas = kernel == spread
 			if err := cfg.SetKernel(strings.TrimSuffix(kernel, " spread")); err != nil {
@@ -65,7 +66,7 @@ func TestEngine(t *testing.T) {
 }
 
 // sampled returns the digest of a run that is extended by more draws, and what it makes of known's means.
-func sampled(t *testing.T, cfg plan.Config, m plan.Model, draws, more int) (digest string, estimates []compare.Estimate) {
+func sampled(t *testing.T, cfg plan.Config, m prepared.Model, draws, more int) (digest string, estimates []compare.Estimate) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()

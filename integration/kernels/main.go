@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/integration/posteriors"
 	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -102,8 +103,8 @@ func sample(t survey.Target, kernel string, seed uint64) (*sampling.Run, error) 
 		return nil, err
 	}
 	choices := plan.DefaultConfig()
-	choices.Seed, choices.Kernel, choices.KernelGiven, choices.Batch = &seed, kernel, true, 1
-	p, err := plan.New(choices, plan.Model{Model: m})
+	choices.Seed, choices.Kernel, choices.Batch = &seed, kernel, 1
+	p, err := prepared.New(choices, prepared.Model{Model: m})
 	if err != nil {
 		return nil, err
 	}

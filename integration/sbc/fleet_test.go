@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -150,7 +151,7 @@ func (f *fleet) path(run transport.RunID) string { return filepath.Join(f.dir, s
 // describe says what runs are: their draws are one block, and a pack is late after some time without a block.
 func (f *fleet) describe(cfg plan.Config, m *model.Model, late time.Duration) {
 	f.t.Helper()
-	j, manifest, err := plan.Manifest(cfg, plan.Model{Model: m}, plan.DefaultClusterOptions())
+	j, manifest, err := prepared.Manifest(cfg, prepared.Model{Model: m}, prepared.DefaultClusterOptions())
 	if err == nil {
 		err = j.Put(f.t.Context(), f.client.Objects(transport.Inputs), manifest)
 	}

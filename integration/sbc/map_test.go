@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -66,10 +67,10 @@ func centredFunnel(t *testing.T) *model.Model {
 }
 
 // planWithMap returns the plan of --kernel split, or nil if the map is refused.
-func planWithMap(m *model.Model) (*plan.Plan, error) {
+func planWithMap(m *model.Model) (*prepared.Sampler, error) {
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Kernel, cfg.Engine, cfg.Chains = new(uint64(chainSeed)), string(chain.Split), engines.Wasm, 1
-	p, err := plan.New(cfg, plan.Model{Model: m})
+	p, err := prepared.New(cfg, prepared.Model{Model: m})
 	if err != nil || len(p.Config.Map.Text) == 0 {
 		return nil, err
 	}
@@ -77,7 +78,7 @@ func planWithMap(m *model.Model) (*plan.Plan, error) {
 }
 
 // planWithWrongJacobian is planWithMap with a log determinant that is half as large again.
-func planWithWrongJacobian(m *model.Model) (*plan.Plan, error) {
+func planWithWrongJacobian(m *model.Model) (*prepared.Sampler, error) {
 	p, err := planWithMap(m)
 	if p == nil {
 		return nil, err
@@ -104,7 +105,7 @@ func planWithWrongJacobian(m *model.Model) (*plan.Plan, error) {
 	if p.Config.Map.Text, err = json.Marshal(stored); err != nil {
 		return nil, err
 	}
-	return plan.New(p.Config, p.Model)
+	return prepared.New(p.Config, p.Model)
 }
 
 // calibrateMap returns the smallest p-value. Most simulations must have had a map.

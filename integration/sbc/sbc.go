@@ -18,7 +18,7 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -55,7 +55,7 @@ type Case struct {
 	Bundle func(m *model.Model, b *model.Bundle) (*model.Reduced, error)
 	// Plan, which may be nil, returns the programs and settings for the data of one simulation, or nil to skip it. Skipping
 	// by the data alone leaves the ranks uniform.
-	Plan func(m *model.Model) (*plan.Plan, error)
+	Plan func(m *model.Model) (*prepared.Sampler, error)
 	// Replace, which may be nil, returns the program that runs in the place of one, or nil: a planted bug.
 	Replace func(f *tensor.Func) (*tensor.Func, error)
 }

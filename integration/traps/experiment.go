@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -31,7 +32,7 @@ const fixedSeeds, simulatedSeeds = 20, 12
 // --target-accept 0.8 --init uniform:2.
 func plainNUTS() plan.Config {
 	cfg := plan.DefaultConfig()
-	cfg.KernelGiven, cfg.Metric, cfg.Adapt, cfg.HalveSteps = true, plan.MetricDefault, plan.AdaptPerChain, plan.No
+	cfg.Kernel, cfg.Metric, cfg.Adapt, cfg.HalveSteps = "nuts", plan.MetricDefault, plan.AdaptPerChain, plan.No
 	cfg.Warmup, cfg.WarmupGiven, cfg.TargetAccept, cfg.InitStrategy = 1000, true, 0.8, string(model.InitWithin(2))
 	return cfg
 }
@@ -84,7 +85,7 @@ func (t target) sampleFixed(ctx context.Context, cfg plan.Config, seeds []uint64
 	if err != nil {
 		return err
 	}
-	return local.RunSeeds(ctx, cfg, plan.Model{Model: m}, seeds, func(d results.Draws) error {
+	return local.RunSeeds(ctx, cfg, prepared.Model{Model: m}, seeds, func(d results.Draws) error {
 		v, err := judge(d, t.truths())
 		use(v)
 		return err

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -41,7 +41,7 @@ func (t target) problem(seed uint64) problem {
 }
 
 // bind returns the model as drey run reads it. funnel is plan.Config.Funnel.
-func (p problem) bind() (m plan.Model, funnel bool, err error) {
+func (p problem) bind() (m prepared.Model, funnel bool, err error) {
 	if p.function != nil {
 		m.Model, err = model.New("model", tensor.F64, p.function, nil)
 		return m, false, err

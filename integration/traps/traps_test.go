@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
@@ -81,7 +82,7 @@ func sampled(t *testing.T, x target, cfg plan.Config) (results.Draws, *results.S
 		t.Fatal(err)
 	}
 	cfg.Dir = t.TempDir()
-	r, err := local.Run(t.Context(), cfg, plan.Model{Model: m}, nil)
+	r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +126,7 @@ func TestHiddenNeck(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = local.RunSeeds(t.Context(), plan.DefaultConfig(), plan.Model{Model: m}, []uint64{seed}, func(d results.Draws) error {
+	err = local.RunSeeds(t.Context(), plan.DefaultConfig(), prepared.Model{Model: m}, []uint64{seed}, func(d results.Draws) error {
 		again, err := judge(d, nil)
 		if !slices.Equal(again.warnings, v.warnings) {
 			t.Errorf("the harness sees %q, a run %q", again.warnings, v.warnings)

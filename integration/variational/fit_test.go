@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -34,7 +35,7 @@ func fitting(f settings.Fit) plan.Config {
 
 func run(t *testing.T, cfg plan.Config, m *model.Model) *results.Summary {
 	t.Helper()
-	r, err := local.Run(context.Background(), cfg, plan.Model{Model: m}, nil)
+	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,7 +194,7 @@ func TestManyRows(t *testing.T) {
 		t.Errorf("%.5f ± %.5f, want %.5f ± %.5f", p.Mean, p.SD, sum/n, sd)
 	}
 	notes := ""
-	if _, err := plan.New(fitting(settings.Fit{Steps: 200}), plan.Model{Model: m, Notice: func(line string) { notes += line }}); err != nil || !strings.Contains(notes, "reads 4 % of the rows") {
+	if _, err := prepared.New(fitting(settings.Fit{Steps: 200}), prepared.Model{Model: m, Notice: func(line string) { notes += line }}); err != nil || !strings.Contains(notes, "reads 4 % of the rows") {
 		t.Errorf("notices %q: %v", notes, err)
 	}
 }
@@ -287,19 +288,19 @@ func TestTransport(t *testing.T) {
 		fit.Dir, cfg.Dir = filepath.Join(t.TempDir(), "fit"), filepath.Join(t.TempDir(), "run")
 		run(t, fit, c.m)
 		var err error
-		if cfg.Transport, err = plan.ReadTransport(fit.Dir); err != nil {
+		if cfg.Transport, err = prepared.ReadTransport(fit.Dir); err != nil {
 			t.Fatal(err)
 		}
 		s := run(t, cfg, c.m)
 		if expect(t, s, 0, c.mean, c.sd); s.Parameters[0].ESSBulk < 1000 {
 			t.Errorf("%s: %.0f effective draws", guide, s.Parameters[0].ESSBulk)
 		}
-		r, err := local.Extend(context.Background(), cfg.Dir, 10, plan.Model{Model: c.m}, nil)
+		r, err := local.Extend(context.Background(), cfg.Dir, 10, prepared.Model{Model: c.m}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		r.Draws.Close()
-		if _, err := plan.New(cfg, localtest.Schools(t)); err == nil || !strings.Contains(err.Error(), "with other parameters") {
+		if _, err := prepared.New(cfg, localtest.Schools(t)); err == nil || !strings.Contains(err.Error(), "with other parameters") {
 			t.Errorf("%s for another model: %v", guide, err)
 		}
 	}
@@ -336,8 +337,8 @@ func TestLatentRows(t *testing.T) {
 // TestNoFlow: a run that is to learn a flow takes none where a matrix fits.
 func TestNoFlow(t *testing.T) {
 	cfg, notes := localtest.Config(seed), ""
-	cfg.Transport, _ = plan.ReadTransport(plan.Learn)
-	cfg, err := local.LearnTransport(context.Background(), cfg, plan.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
+	cfg.Transport, _ = prepared.ReadTransport(plan.Learn)
+	cfg, err := local.LearnTransport(context.Background(), cfg, prepared.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
 	if err != nil || cfg.Transport.Text != nil || !strings.Contains(notes, "a mass matrix fits as well") {
 		t.Errorf("a transport of %d bytes after %q: %v", len(cfg.Transport.Text), notes, err)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
@@ -29,7 +30,7 @@ type groupedRows struct {
 }
 
 // groupedModel is a logistic regression with three intercepts. A row has 20 bytes at most.
-func groupedModel(t *testing.T, rows int) plan.Model {
+func groupedModel(t *testing.T, rows int) prepared.Model {
 	t.Helper()
 	random := rand.New(rand.NewPCG(5, 6))
 	x, g, y := make([]float64, rows), make([]int, rows), make([]int, rows)
@@ -46,7 +47,7 @@ func groupedModel(t *testing.T, rows int) plan.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return plan.Model{Model: m}
+	return prepared.Model{Model: m}
 }
 
 // onVirtual returns a configuration for virtual devices.
@@ -121,9 +122,9 @@ func (s meteredSession) Put(param int, data []byte) error {
 }
 
 // meteredPlan returns a plan and its engine, metered.
-func meteredPlan(t *testing.T, cfg plan.Config, rows int) (*plan.Plan, metered) {
+func meteredPlan(t *testing.T, cfg plan.Config, rows int) (*prepared.Sampler, metered) {
 	t.Helper()
-	p, err := plan.New(cfg, groupedModel(t, rows))
+	p, err := prepared.New(cfg, groupedModel(t, rows))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
@@ -120,7 +120,7 @@ func (s *firstSite) Append(b *chain.Batch) error {
 }
 
 // warmupDraws returns the first warmup draws of a plan's chains.
-func warmupDraws(t *testing.T, e engine.Engine, p *plan.Plan) [][]byte {
+func warmupDraws(t *testing.T, e engine.Engine, p *prepared.Sampler) [][]byte {
 	t.Helper()
 	program, err := chain.Compile(e, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {

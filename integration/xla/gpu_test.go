@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
@@ -104,7 +105,7 @@ func TestGPUManyRows(t *testing.T) {
 	target := openTarget(t, gpus[0].description)
 	cfg := localtest.Config(7)
 	cfg.Engine, cfg.Chains, cfg.Batch, cfg.HalveSteps, cfg.ShareRows = "wasm", 1000, 1000, plan.No, plan.No
-	p, err := plan.New(cfg, groupedModel(t, 1_000_000))
+	p, err := prepared.New(cfg, groupedModel(t, 1_000_000))
 	if err != nil {
 		t.Fatal(err)
 	}

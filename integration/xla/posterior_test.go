@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -64,7 +65,7 @@ func TestPosteriors(t *testing.T) {
 func sample(t *testing.T, s *subject, cfg plan.Config, seed uint64) results.Draws {
 	t.Helper()
 	cfg.Seed = &seed
-	r, err := local.Run(context.Background(), cfg, plan.Model{Model: s.Model}, nil)
+	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: s.Model}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine"
 	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
@@ -86,7 +87,7 @@ func deviceRuns() []deviceRun {
 }
 
 // plan returns the plan of one pack of chains, with the defaults of an XLA engine.
-func (r deviceRun) plan(t testing.TB, chains int) *plan.Plan {
+func (r deviceRun) plan(t testing.TB, chains int) *prepared.Sampler {
 	t.Helper()
 	m, err := examples[r.example]()
 	if err != nil {
@@ -100,7 +101,7 @@ func (r deviceRun) plan(t testing.TB, chains int) *plan.Plan {
 	if r.kernel == string(chain.NUTS) {
 		cfg.HalveSteps = settings.No
 	}
-	p, err := plan.New(cfg, plan.Model{Model: m})
+	p, err := prepared.New(cfg, prepared.Model{Model: m})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +155,7 @@ type notRun struct{ engine.Executable }
 func (notRun) Close() error { return nil }
 
 // programsFor returns the programs of a plan on a platform.
-func programsFor(t testing.TB, platform string, p *plan.Plan) []emitted {
+func programsFor(t testing.TB, platform string, p *prepared.Sampler) []emitted {
 	t.Helper()
 	r := &collector{platform: platform}
 	program, err := chain.Compile(r, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -31,7 +32,7 @@ func (c *command) check() *cobra.Command {
 		return c.checkModel(cmd.Context(), m, in, cfg)
 	}
 	cmd := &cobra.Command{
-		Use: c.useLine("check"), Short: "Check a model and its data: shapes, initial values, gradients", Args: arguments("MODEL"),
+		Use: c.useLine("check"), Short: "Check a model and its data: shapes, initial values, gradients, plan", Args: arguments("MODEL"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := c.find(args[0])
 			if err != nil {
@@ -88,6 +89,7 @@ func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg c
 	for _, s := range r.Sections {
 		fmt.Fprintln(&b, s)
 	}
+	fmt.Fprintf(&b, "Plan of a run with the defaults:\n  %s\n", strings.Join(plan.Explain(r.Plan), "\n  "))
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "Note: %s.\n", note)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -67,30 +67,30 @@ type modelFlags struct {
 }
 
 // bindModel is bind with a progress message.
-func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (plan.Model, error) {
+func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (prepared.Model, error) {
 	defer c.busy(o, "reading the data and the model")()
 	return c.bind(m, in)
 }
 
 // bind returns a model with the data of a file, or with its default data.
-func (p *Program) bind(m *Model, in modelFlags) (plan.Model, error) {
+func (p *Program) bind(m *Model, in modelFlags) (prepared.Model, error) {
 	out, err := m.source().bind(in)
 	out.Program = p.identity()
 	return out, err
 }
 
 // reopen returns the model of a run with the run's copy of the data, for resuming or predicting.
-func (p *Program) reopen(command string, at runLocation) (plan.Model, error) {
+func (p *Program) reopen(command string, at runLocation) (prepared.Model, error) {
 	run, err := store.ReadRun(at.dir)
 	if err != nil {
-		return plan.Model{}, asUsage(err)
+		return prepared.Model{}, asUsage(err)
 	}
 	if run.Program.BuiltIn != p.BuiltIn {
 		err := usage("%s is a run of %s, a model of %s: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 		if p.BuiltIn {
 			err = &otherProgram{err, run, at.dir}
 		}
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
 	if out, ok, err := p.reopenText(run, at.dir); ok || err != nil {
 		return out, err
@@ -102,15 +102,15 @@ func (p *Program) reopen(command string, at runLocation) (plan.Model, error) {
 		}
 	}
 	if m == nil && p.BuiltIn {
-		return plan.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: "+
+		return prepared.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: "+
 			"it comes from a cluster of an earlier version, or the copy was lost", at.run, run.Model, command)
 	}
 	if m == nil {
-		return plan.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
+		return prepared.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 	}
 	precision := model.Precision(run.Settings.Precision)
 	if err := precision.Validate(); err != nil {
-		return plan.Model{}, fmt.Errorf("%s: %w", at.run, err)
+		return prepared.Model{}, fmt.Errorf("%s: %w", at.run, err)
 	}
 	out, err := m.source().rebind(run, at.dir, precision)
 	out.Program = p.identity()
@@ -119,7 +119,7 @@ func (p *Program) reopen(command string, at runLocation) (plan.Model, error) {
 
 // modelOf is reopen for tasks that need only compiled programs. For those the run's copy of the model file is enough,
 // whichever program made the run.
-func (p *Program) modelOf(command string, at runLocation, run *store.Run) (plan.Model, error) {
+func (p *Program) modelOf(command string, at runLocation, run *store.Run) (prepared.Model, error) {
 	if out, ok, err := p.reopenText(run, at.dir); ok || err != nil {
 		return out, err
 	}
@@ -127,7 +127,7 @@ func (p *Program) modelOf(command string, at runLocation, run *store.Run) (plan.
 }
 
 // reopenText returns the model of a run that keeps a copy of its model file; ok is false for other runs.
-func (p *Program) reopenText(run *store.Run, dir string) (out plan.Model, ok bool, err error) {
+func (p *Program) reopenText(run *store.Run, dir string) (out prepared.Model, ok bool, err error) {
 	kind, kept, ok := p.storedFormat(run)
 	if !ok {
 		return out, false, nil

@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
@@ -81,12 +82,12 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 	if err != nil {
 		return err
 	}
-	bind := func(file string) (plan.Model, error) {
+	bind := func(file string) (prepared.Model, error) {
 		in := flags.inputs()
 		in.data.path = file
 		return c.bind(m, in)
 	}
-	cfg, err := c.eachConfig(ctx, m, flags, func() (plan.Model, error) { return bind(files[0]) })
+	cfg, err := c.eachConfig(ctx, m, flags, func() (prepared.Model, error) { return bind(files[0]) })
 	if err != nil {
 		return err
 	}
@@ -134,10 +135,10 @@ func (c *command) withFitter(
 }
 
 // eachConfig returns the configuration that all fits share. first returns the model of the first file, for --like.
-func (c *command) eachConfig(ctx context.Context, m *Model, flags *runFlags, first func() (plan.Model, error)) (cfg plan.Config, err error) {
+func (c *command) eachConfig(ctx context.Context, m *Model, flags *runFlags, first func() (prepared.Model, error)) (cfg plan.Config, err error) {
 	cfg = flags.configFor(m)
 	if cfg.Seed == nil {
-		if cfg.Seed, err = plan.DrawSeed(); err != nil {
+		if cfg.Seed, err = prepared.DrawSeed(); err != nil {
 			return cfg, err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -200,7 +201,7 @@ func (r *runFlags) fits() bool { return r.command == fitCommand }
 
 // settingValues are the legal values of the settings that have a fixed set.
 var settingValues = withFitValues(map[string][]string{
-	"engine": engines.Names(), "precision": model.Precisions(), "kernel": append(chain.Kernels(), plan.KernelAuto),
+	"engine": engines.Names(), "precision": model.Precisions(), "kernel": append([]string{plan.KernelAuto}, chain.Kernels()...),
 	"metric":            slices.Concat(metricValues, formerValues["metric"]),
 	"adapt":             {plan.AdaptAuto, plan.AdaptPooled, plan.AdaptPerChain},
 	"init-strategy":     initStrategies(),
@@ -239,15 +240,14 @@ func define(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings) {
 // the kernel of s or, if that lacks the setting, under the first kernel that has it.
 func describeDefault(d *settings.Definition, s *settings.Settings) string {
 	kernel := s.Kernel
-	if kernel == plan.KernelAuto {
-		kernel = settings.Default().Kernel
-	}
 	if !d.Belongs(kernel) {
 		kernel = d.Of[0]
 	}
 	switch text := plan.DescribeDefault(d, kernel); {
 	case d.Name == warmupFlag:
 		return fmt.Sprintf(" (default auto: up to %d, ending at convergence)", s.Warmup)
+	case d.Name == "kernel" && d.IsAuto(s):
+		return " (default auto: split or surrogate where they are faster, otherwise nuts)"
 	case text == "" || !d.IsAuto(s):
 		return ""
 	case d.Unset(s):
@@ -316,7 +316,6 @@ func (r *runFlags) resolve() error {
 	if r.flags.Changed("seed") {
 		c.Seed = &r.seed
 	}
-	c.KernelGiven = c.KernelGiven || r.flags.Changed("kernel") // a model's own program may have chosen it
 	c.WarmupGiven = !r.fits() && r.flags.Lookup(warmupFlag).Value.String() != plan.WarmupAuto
 	var problems []error
 	isStrategy, err := r.strategy()
@@ -340,7 +339,7 @@ func (r *runFlags) resolve() error {
 		*file.doc = plan.Document{Text: text, Source: filepath.Base(file.path)}
 	}
 	if r.transport != "" {
-		if c.Transport, err = plan.ReadTransport(r.transport); err != nil {
+		if c.Transport, err = prepared.ReadTransport(r.transport); err != nil {
 			problems = append(problems, usage("--transport: %w", err))
 		}
 	}
@@ -369,7 +368,7 @@ func (r *runFlags) ranges() error {
 		given, want := r.flags.Changed(d.Flag), d.Wrong(&c.Settings)
 		switch value := r.flags.Lookup(d.Flag).Value; {
 		case given && !c.Has(&d):
-			problems = append(problems, usage("%s: --%s %v: want --kernel %s with it: %s has no such setting", r.command, d.Name, value, strings.Join(d.Of, " or "), c.Kernel))
+			problems = append(problems, usage("%s: --%s %v: want --kernel %s with it: %s has no such setting", r.command, d.Name, value, strings.Join(d.Of, " or "), c.Traits().Name))
 		case given && c.Traits().Lacks(d.Name):
 			problems = append(problems, usage("%s: --%s %v: leave it out: %s has no such setting", r.command, d.Name, value, c.Kernel))
 		case want != "" && c.Has(&d) && (given || !d.Unset(&c.Settings)):

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -17,9 +17,9 @@ type goSource struct{ *Model }
 
 var _ modelSource = goSource{}
 
-func (f goSource) bind(in modelFlags) (plan.Model, error) {
+func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 	m := f.Model
-	var out plan.Model
+	var out prepared.Model
 	var data model.Data
 	var err error
 	switch {
@@ -57,7 +57,7 @@ func (f goSource) bind(in modelFlags) (plan.Model, error) {
 }
 
 // bindParts is bind for data that don't fit in memory.
-func (f goSource) bindParts(in modelFlags) (plan.Model, error) {
+func (f goSource) bindParts(in modelFlags) (prepared.Model, error) {
 	out, err := fitted.BindOutOfCore(f.ofParts(in.precision), in.data.path, in.data.how, in.data.memory)
 	out.DataSource = filepath.Base(in.data.path)
 	if schema := new(model.SchemaError); err != nil && !errors.As(err, &schema) {
@@ -70,9 +70,9 @@ func (f goSource) ofParts(precision model.Precision) fitted.PartsModel {
 	return func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(precision, f.Name, parts) }
 }
 
-func (f goSource) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
+func (f goSource) rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error) {
 	m := f.Model
-	var out plan.Model
+	var out prepared.Model
 	var data model.Data
 	for _, kept := range run.Files {
 		if kept.Name == store.DataFilesFile && m.NewOfParts != nil {

@@ -85,12 +85,17 @@ func writeWrapped(b *strings.Builder, words []string) {
 func isSampler(k settings.KernelTraits) bool { return !k.Variational }
 
 func listKernels(b *strings.Builder, program string) {
-	b.WriteString("Kernels:\n")
-	for _, k := range settings.KernelTable() {
-		if isSampler(k) {
-			fmt.Fprintf(b, "  %-10s  %s\n", k.Name, k.Summary)
+	list := func(title string, common bool) {
+		b.WriteString(title)
+		for _, k := range settings.KernelTable() {
+			if isSampler(k) && k.Common == common {
+				fmt.Fprintf(b, "  %-10s  %s\n", k.Name, k.Summary)
+			}
 		}
 	}
+	fmt.Fprintf(b, "By default drey chooses the kernel: %s check shows how, and each run says why.\n\n", program)
+	list("Kernels for most models:\n", true)
+	list("\nKernels for special cases:\n", false)
 	fmt.Fprintf(b, "\n%s help kernel NAME shows the flags and defaults of a kernel.\n", program)
 }
 

@@ -6,17 +6,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // host returns the command line as the host of analyses. name is the command that was called, for messages.
 func (c *command) host(name string) *fitted.Host {
 	return &fitted.Host{
 		Command: c.call(), Notes: c.notef, Progress: c.busyContext, Scratch: c.tempDirs.directory,
-		Load: func(in *fitted.Inputs) (plan.Model, error) {
+		Load: func(in *fitted.Inputs) (prepared.Model, error) {
 			return c.modelOf(name, runLocation{dir: in.Dir, run: in.Name}, in.Info)
 		},
-		LoadTraceable: func(in *fitted.Inputs) (plan.Model, error) {
+		LoadTraceable: func(in *fitted.Inputs) (prepared.Model, error) {
 			return c.reopen(name, runLocation{dir: in.Dir, run: in.Name})
 		},
 		Delegates: func(err error) bool {

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -43,7 +44,7 @@ func (r *runFlags) strategy() (bool, error) {
 }
 
 // warmStart applies --like to the configuration of a run of a model.
-func (c *command) warmStart(ctx context.Context, r *runFlags, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
+func (c *command) warmStart(ctx context.Context, r *runFlags, cfg plan.Config, m prepared.Model) (_ plan.Config, err error) {
 	if r.like == "" {
 		return cfg, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -47,7 +48,7 @@ type Text struct {
 	Source Writer // translates it into Go; may be nil
 	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
 	// Debug is New for a language that has a debugger; otherwise nil.
-	Debug func(p model.Precision, name string, data model.Data) (*model.Model, plan.Debugger, error)
+	Debug func(p model.Precision, name string, data model.Data) (*model.Model, prepared.Debugger, error)
 	// NamesMissingData says that the errors of New ask for --data where it is needed, so other errors get no such hint.
 	NamesMissingData bool
 	// Pedantic returns warnings about likely mistakes in the text. It may be nil.
@@ -59,7 +60,7 @@ func (l Language) format() modelFormat {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
 		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel, namesMissingData: text.NamesMissingData}
-		m.from = languageSource{goSource{m}, plan.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
+		m.from = languageSource{goSource{m}, prepared.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
 		return m
 	}
 	opener := func(read func(path string) (*Text, error)) func(path, source string) (*Model, error) {
@@ -132,24 +133,24 @@ func (f formulaFlags) appendTo(formula string) string {
 // languageSource is the source of a model in a Language.
 type languageSource struct {
 	goSource
-	file plan.File
+	file prepared.File
 	text *Text
 }
 
 var _ modelSource = languageSource{}
 
-func (w languageSource) bind(in modelFlags) (plan.Model, error) {
-	return w.complete(func(s goSource) (plan.Model, error) { return s.bind(in) })
+func (w languageSource) bind(in modelFlags) (prepared.Model, error) {
+	return w.complete(func(s goSource) (prepared.Model, error) { return s.bind(in) })
 }
 
-func (w languageSource) rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error) {
-	return w.complete(func(s goSource) (plan.Model, error) { return s.rebind(run, dir, precision) })
+func (w languageSource) rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error) {
+	return w.complete(func(s goSource) (prepared.Model, error) { return s.rebind(run, dir, precision) })
 }
 
 // complete returns the model that bind makes, with its file and its debugger.
-func (w languageSource) complete(bind func(goSource) (plan.Model, error)) (plan.Model, error) {
+func (w languageSource) complete(bind func(goSource) (prepared.Model, error)) (prepared.Model, error) {
 	m := *w.Model
-	var debugger plan.Debugger
+	var debugger prepared.Debugger
 	if w.text.Debug != nil {
 		m.New = func(p model.Precision, name string, data model.Data) (bound *model.Model, err error) {
 			bound, debugger, err = w.text.Debug(p, name, data)

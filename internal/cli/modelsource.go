@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -14,9 +14,9 @@ import (
 // modelSource is the source of a model. It binds the model to data from the command line or from a run directory.
 type modelSource interface {
 	// bind returns the model with the data that a command names, or else with its default data.
-	bind(in modelFlags) (plan.Model, error)
+	bind(in modelFlags) (prepared.Model, error)
 	// rebind returns the model of a run, with the data that the run's directory keeps.
-	rebind(run *store.Run, dir string, precision model.Precision) (plan.Model, error)
+	rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error)
 }
 
 // modelFormat is a file format for models. Runs keep a copy of the file, so they can be resumed anywhere.

@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -147,7 +147,7 @@ type summaryOptions struct {
 // report prints the summary of a run.
 func (c *command) report(d results.Draws, dir string, how summaryOptions) error {
 	end := c.busy(how.outputFlags, "summarising the draws")
-	run := c.host("summary").Wrap(d, plan.Model{})
+	run := c.host("summary").Wrap(d, prepared.Model{})
 	run.Dir = cmp.Or(run.Dir, dir)
 	summarise := run.Summarise
 	if how.json {

@@ -19,7 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -219,7 +219,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 	}
 	seed := &f.seed
 	if !f.flags.Changed("seed") {
-		if seed, err = plan.DrawSeed(); err != nil {
+		if seed, err = prepared.DrawSeed(); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -28,8 +28,8 @@ func openProgram(path, source string) (*Model, error) {
 
 // bind returns the model with the file's data, some of which --data may replace. Asking for a precision other than the
 // file's is an error.
-func (f *programFile) bind(in modelFlags) (plan.Model, error) {
-	out := plan.Model{Model: f.Model, File: plan.ProgramFile(f.Content, f.source)}
+func (f *programFile) bind(in modelFlags) (prepared.Model, error) {
+	out := prepared.Model{Model: f.Model, File: prepared.ProgramFile(f.Content, f.source)}
 	if in.precisionGiven && in.precision != f.Model.Precision() {
 		return out, usage("--precision %s: the programs in %s compute in %s: export the model again in that precision", in.precision, f.source, f.Model.Precision())
 	}
@@ -46,7 +46,7 @@ func (f *programFile) bind(in modelFlags) (plan.Model, error) {
 }
 
 // rebind returns the model with the run's copy of any replacement data.
-func (f *programFile) rebind(run *store.Run, dir string, _ model.Precision) (plan.Model, error) {
+func (f *programFile) rebind(run *store.Run, dir string, _ model.Precision) (prepared.Model, error) {
 	in, source := modelFlags{}, ""
 	for _, kept := range run.Files {
 		if kept.Name == store.DataFile {

@@ -33,15 +33,18 @@ func (c *command) rerunCommand(run *store.Run, dir string) string {
 	if i := slices.IndexFunc(run.Files, func(f store.Input) bool { return f.Name == store.DataFile && f.Source != "" }); i >= 0 {
 		line = append(line, "--data", shellQuote(run.Files[i].Source))
 	}
+	planned := run.Plan != nil // the same plan will make the same choices again
 	for _, f := range run.Files {
-		if flag := map[string]string{store.InitFile: "--init", store.InverseMassMatrixFile: "--inverse-mass-matrix", store.TransportFile: "--transport"}[f.Name]; flag != "" && f.Role != plan.MapRole {
+		if flag := map[string]string{store.InitFile: "--init", store.InverseMassMatrixFile: "--inverse-mass-matrix", store.TransportFile: "--transport"}[f.Name]; flag != "" && f.Role != plan.MapRole && !(planned && run.Defaults[f.Role] != "") {
 			line = append(line, flag, shellQuote(cmp.Or(f.Source, f.Name)))
 		}
 	}
 	line = append(line, "--seed", fmt.Sprint(run.Seed))
 	texts, standard := plan.FlagValues(run.Settings), defaults.Texts()
 	for _, d := range settings.All() {
-		if !run.Settings.Has(&d) || !d.Offered(fit) || !neededToRerun(&d, &run.Settings, texts[d.Name] != standard[d.Name]) {
+		differs := texts[d.Name] != standard[d.Name]
+		needed := neededToRerun(&d, &run.Settings, differs) || planned && differs && d.Name == "target-accept"
+		if !needed || planned && run.Defaults[d.Key] != "" || !run.Settings.Has(&d) || !d.Offered(fit) {
 			continue
 		}
 		switch value := d.Field(&run.Settings).(type) {

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -101,7 +102,7 @@ func (c *command) continueRun(ctx context.Context, name, verb string, o outputFl
 	show := c.display(o)
 	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, name))
 	if stored, err := store.ReadRun(dir); err == nil {
-		if notice := plan.VersionNotice(stored, verb == "extend"); notice != "" {
+		if notice := prepared.VersionNotice(stored, verb == "extend"); notice != "" {
 			c.note(notice)
 		}
 	}

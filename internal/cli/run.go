@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -29,7 +30,7 @@ func (c *command) run() *cobra.Command {
 
 // runCommand returns a command that starts a run, follows it and prints its summary.
 func (c *command) runCommand(name, short string) *cobra.Command {
-	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), plan.DefaultClusterOptions(), &dashboardFlag{}
+	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), prepared.DefaultClusterOptions(), &dashboardFlag{}
 	notify := &notifyFlag{}
 	sample := func(ctx context.Context, m *Model) error {
 		return notify.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, runTarget{cluster, &terms, shown}) })
@@ -67,7 +68,7 @@ func (c *command) runCommand(name, short string) *cobra.Command {
 // runTarget holds the flags of drey run that say where to run and what to show.
 type runTarget struct {
 	cluster *clusterFlags
-	terms   *plan.ClusterOptions
+	terms   *prepared.ClusterOptions
 	page    *dashboardFlag
 }
 
@@ -115,7 +116,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	}
 	cfg.Began = c.began
 	if cfg.Seed == nil {
-		if cfg.Seed, err = plan.DrawSeed(); err != nil {
+		if cfg.Seed, err = prepared.DrawSeed(); err != nil {
 			return err
 		}
 	}
@@ -136,7 +137,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 }
 
 // sampleLocally runs a model on this machine.
-func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model plan.Model, o outputFlags, page *dashboardFlag) (err error) {
+func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model prepared.Model, o outputFlags, page *dashboardFlag) (err error) {
 	show := c.display(o)
 	show.begin(runTitle(model.Name, &cfg))
 	cfg.Notice, cfg.Stage, cfg.LiveDiagnostics = show.note, show.stage, show.figures
@@ -154,8 +155,8 @@ func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model plan
 // clusterRun is a run to make on a cluster, with its output flags.
 type clusterRun struct {
 	cfg   plan.Config
-	model plan.Model
-	terms plan.ClusterOptions
+	model prepared.Model
+	terms prepared.ClusterOptions
 	outputFlags
 }
 
@@ -173,7 +174,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 		return err
 	}
 	return cluster.connect(ctx, func(conn *client.Client) (err error) {
-		id, planned, err := submitRun(ctx, conn, cfg, o.model, plan.ClusterOptions{Lease: plan.DefaultClusterOptions().Lease, Deadline: o.terms.Deadline}, o.model.Name)
+		id, planned, err := submitRun(ctx, conn, cfg, o.model, prepared.ClusterOptions{Lease: prepared.DefaultClusterOptions().Lease, Deadline: o.terms.Deadline}, o.model.Name)
 		if err != nil {
 			return clusterError(err)
 		}

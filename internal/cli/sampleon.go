@@ -5,18 +5,19 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
 // SampleOn samples a model on a cluster, given by URL or name, and moves the run into cfg.Dir. An empty certs selects
 // the default credentials. done receives the completed fraction. An interrupted run is stopped, since nobody would
 // download it.
-func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cfg plan.Config, m plan.Model, done func(share float64)) error {
+func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cfg plan.Config, m prepared.Model, done func(share float64)) error {
 	c := &command{Program: p, Streams: s}
 	cluster := c.cluster()
 	cluster.url, cluster.certs, cluster.output.quiet = url, certs, true
 	return cluster.connect(ctx, func(conn *client.Client) error {
-		id, _, err := submitRun(ctx, conn, cfg, m, plan.DefaultClusterOptions(), m.Name)
+		id, _, err := submitRun(ctx, conn, cfg, m, prepared.DefaultClusterOptions(), m.Name)
 		if err != nil {
 			return clusterError(err)
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -61,7 +62,7 @@ func another(t *testing.T, d *settings.Definition) string {
 }
 
 // flagged returns the configuration that the flags produce, and a model in its precision.
-func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
+func flagged(t *testing.T, args ...string) (plan.Config, prepared.Model) {
 	t.Helper()
 	r, f := &runFlags{command: "run"}, pflag.NewFlagSet("run", pflag.ContinueOnError)
 	r.addModel(f, &Program{Config: plan.DefaultConfig(), Precision: model.F64})
@@ -84,7 +85,7 @@ func flagged(t *testing.T, args ...string) (plan.Config, plan.Model) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.config, plan.Model{Model: m}
+	return r.config, prepared.Model{Model: m}
 }
 
 // travelled holds a run's configuration at each destination of its settings.
@@ -97,12 +98,12 @@ type travelled struct {
 	manifest map[string]any // what the worker got, without About
 }
 
-func travel(t *testing.T, cfg plan.Config, m plan.Model) travelled {
+func travel(t *testing.T, cfg plan.Config, m prepared.Model) travelled {
 	t.Helper()
 	ctx := context.Background()
 	var out travelled
-	planned := func(cfg plan.Config) *plan.Plan {
-		p, err := plan.New(cfg, m)
+	planned := func(cfg plan.Config) *prepared.Sampler {
+		p, err := prepared.New(cfg, m)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -122,7 +123,7 @@ func travel(t *testing.T, cfg plan.Config, m plan.Model) travelled {
 	}
 	out.local, out.again = p.Chain, planned(plan.ConfigOf(&out.run)).Chain
 
-	j, sent, err := plan.Manifest(cfg, m, plan.DefaultClusterOptions())
+	j, sent, err := prepared.Manifest(cfg, m, prepared.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

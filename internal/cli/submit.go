@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -26,11 +27,11 @@ type submitFlags struct {
 	cluster clusterFlags
 	run     *runFlags
 	name    string
-	terms   plan.ClusterOptions
+	terms   prepared.ClusterOptions
 }
 
 func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
-	s.terms = plan.DefaultClusterOptions()
+	s.terms = prepared.DefaultClusterOptions()
 	s.cluster.add(f)
 	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
 	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` without a heartbeat after which a worker's packs are reassigned")
@@ -54,12 +55,12 @@ func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 // deadlineFlag names the flag that limits how long pooled warmup waits.
 const deadlineFlag = "warmup-deadline"
 
-func addDeadline(f *pflag.FlagSet, t *plan.ClusterOptions) {
+func addDeadline(f *pflag.FlagSet, t *prepared.ClusterOptions) {
 	f.DurationVar(&t.Deadline, deadlineFlag, 0, "maximum `time` that pooled warmup waits for slow packs, except in its last windows; the run is then not bitwise reproducible (default: no limit)")
 }
 
 // deadlineRange validates --warmup-deadline.
-func deadlineRange(r *runFlags, t plan.ClusterOptions) error {
+func deadlineRange(r *runFlags, t prepared.ClusterOptions) error {
 	if least, most := time.Second, 24*time.Hour; r.flags.Changed(deadlineFlag) && (t.Deadline < least || t.Deadline > most) {
 		return usage("%s: --%s %v: want %v to %v", r.command, deadlineFlag, t.Deadline, least, most)
 	}
@@ -121,7 +122,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		}
 	}
 	if flags.run.config.Seed == nil {
-		if flags.run.config.Seed, err = plan.DrawSeed(); err != nil {
+		if flags.run.config.Seed, err = prepared.DrawSeed(); err != nil {
 			return err
 		}
 	}
@@ -132,7 +133,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		return err
 	}
 	flags.run.leaveRowsToWorkers(m)
-	return c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model plan.Model) error {
+	return c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model prepared.Model) error {
 		return flags.cluster.connect(ctx, func(conn *client.Client) error {
 			defer c.busy(flags.run.output, "submitting the run")()
 			id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name))
@@ -151,7 +152,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 }
 
 // withBoundModel calls f with the configuration and the model that the flags describe.
-func (c *command) withBoundModel(ctx context.Context, m *Model, flags *runFlags, f func(plan.Config, plan.Model) error) (err error) {
+func (c *command) withBoundModel(ctx context.Context, m *Model, flags *runFlags, f func(plan.Config, prepared.Model) error) (err error) {
 	model, err := c.bindModel(m, flags.inputs(), flags.output)
 	if err != nil {
 		return err
@@ -178,7 +179,7 @@ func (c *command) submitEach(ctx context.Context, m *Model, flags *submitFlags) 
 		var problems []error
 		for _, file := range files {
 			flags.run.data.path = file
-			err := c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model plan.Model) error {
+			err := c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model prepared.Model) error {
 				id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name)+"-"+dataSetName(file))
 				if err == nil {
 					_, err = fmt.Fprintf(c.Out, "%s\t%s\n", id, file)
@@ -197,10 +198,10 @@ func (c *command) submitEach(ctx context.Context, m *Model, flags *submitFlags) 
 
 // submitRun is remote.Submit, with errors that name the flags.
 func submitRun(
-	ctx context.Context, conn *client.Client, cfg plan.Config, m plan.Model, terms plan.ClusterOptions, name string,
-) (transport.RunID, *plan.Plan, error) {
+	ctx context.Context, conn *client.Client, cfg plan.Config, m prepared.Model, terms prepared.ClusterOptions, name string,
+) (transport.RunID, *prepared.Sampler, error) {
 	id, p, err := remote.Submit(ctx, conn, remote.Submission{Name: name, Config: cfg, Model: m, Terms: terms})
-	if errors.Is(err, plan.ErrNoBarrier) {
+	if errors.Is(err, prepared.ErrNoBarrier) {
 		err = usage("--%s %v: %w", deadlineFlag, terms.Deadline, err)
 	}
 	return id, p, err

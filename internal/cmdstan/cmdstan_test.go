@@ -18,6 +18,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -405,7 +406,7 @@ func TestSharedProgram(t *testing.T) {
 		}
 		var said bytes.Buffer
 		args := strings.Fields(strings.ReplaceAll(words+"@there.csv", "@", f.dir+string(filepath.Separator)))
-		status := Main(t.Context(), f.path("m"+exeSuffix()), args, io.Discard, &said, func(ctx context.Context, _, _ string, cfg plan.Config, m plan.Model, _ func(float64)) error {
+		status := Main(t.Context(), f.path("m"+exeSuffix()), args, io.Discard, &said, func(ctx context.Context, _, _ string, cfg plan.Config, m prepared.Model, _ func(float64)) error {
 			tracing.Lock()
 			defer tracing.Unlock()
 			out, err := local.Run(ctx, cfg, m, nil)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -85,7 +85,7 @@ func (c *invocation) model(words []string) error {
 // prepare prints the configuration and loads the data.
 func (r *run) prepare() (err error) {
 	if seed := r.args.at("random.seed"); seed.int() < 0 {
-		drawn, err := plan.DrawSeed()
+		drawn, err := prepared.DrawSeed()
 		if err != nil {
 			return err
 		}

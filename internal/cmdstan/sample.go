@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -57,7 +58,7 @@ func (r *run) sample() error {
 // configure returns the configuration of a single-chain run, as far as it is common to all methods.
 func (r *run) configure(c chain) (cfg plan.Config, err error) {
 	cfg = plan.DefaultConfig()
-	cfg.Chains, cfg.Seed, cfg.Workers, cfg.KernelGiven = 1, &c.seed, 1, true
+	cfg.Chains, cfg.Seed, cfg.Workers, cfg.Kernel = 1, &c.seed, 1, "nuts"
 	s, err := r.readInit(c)
 	if err != nil {
 		return cfg, err
@@ -95,7 +96,7 @@ func (r *run) configureSampling(cfg *plan.Config) (every int) {
 		cfg.TargetAccept = a.at("adapt.delta").float()
 	}
 	if own && engaged && !a.at("algorithm.metric").changed() && !a.at("algorithm.metric_file").changed() && !cfg.SaveWarmup {
-		cfg.WarmupGiven, cfg.KernelGiven = a.at("num_warmup").changed(), false
+		cfg.WarmupGiven, cfg.Kernel = a.at("num_warmup").changed(), plan.KernelAuto
 		if cfg.InitStrategy == string(model.InitWithin(2)) { // the default under its own name, which allows a transport map
 			cfg.InitStrategy = plan.DefaultConfig().InitStrategy
 		}
@@ -138,7 +139,7 @@ func (r *run) sampleChain(c chain) (err error) {
 	}
 	shown := r.newProgress(c, cfg.Warmup)
 	shown.advance(0)
-	d, err := r.execute(cfg, plan.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
+	d, err := r.execute(cfg, prepared.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
 	if err != nil {
 		return err
 	}
@@ -161,7 +162,7 @@ func (r *run) sampleChain(c chain) (err error) {
 }
 
 // execute samples a run and returns its draws. If cfg has a directory, the run goes to the cluster.
-func (r *run) execute(cfg plan.Config, m plan.Model, done func(share float64)) (results.Draws, error) {
+func (r *run) execute(cfg plan.Config, m prepared.Model, done func(share float64)) (results.Draws, error) {
 	if cfg.Dir != "" {
 		if err := r.remote(r.ctx, r.Cluster, r.Certs, cfg, m, done); err != nil {
 			return nil, err

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // Options are the settings of an installation. Each model keeps a copy.
@@ -46,7 +47,7 @@ type tool struct {
 }
 
 // Remote samples a model on a cluster and downloads the run into cfg.Dir. It reports the completed fraction to done.
-type Remote func(ctx context.Context, cluster, certs string, cfg plan.Config, m plan.Model, done func(share float64)) error
+type Remote func(ctx context.Context, cluster, certs string, cfg plan.Config, m prepared.Model, done func(share float64)) error
 
 // invocation is one execution of a tool or model.
 type invocation struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -37,7 +38,7 @@ func (r *run) fit(c chain, draws int, choose func(*plan.Config)) (all []approxim
 	if err != nil {
 		return nil, nil, err
 	}
-	out, err := local.Run(r.ctx, cfg, plan.Model{Model: m}, nil)
+	out, err := local.Run(r.ctx, cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
 		return nil, nil, err
 	}

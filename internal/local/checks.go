@@ -8,14 +8,14 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // recordChecks checks the draws in a run directory for prior-data conflict and unexplored tails, and records the results
 // in run.json. The plan has the model's programs, which a later reader may be unable to trace. before is the run as this
 // process found it: one that was already complete stays untouched. It also reports rejections.
-func recordChecks(ctx context.Context, p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
+func recordChecks(ctx context.Context, p *prepared.Sampler, w *store.BlockWriter, before *store.Run) error {
 	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
 	}
@@ -33,7 +33,7 @@ func recordChecks(ctx context.Context, p *plan.Plan, w *store.BlockWriter, befor
 
 // recordEvidence adds the bridge sampling estimate to the description of a finished run. See recordChecks for
 // before.
-func recordEvidence(p *plan.Plan, w *store.BlockWriter, before *store.Run) error {
+func recordEvidence(p *prepared.Sampler, w *store.BlockWriter, before *store.Run) error {
 	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
 	}

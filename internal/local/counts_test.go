@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -34,7 +34,7 @@ func TestSubsampleIsAllRows(t *testing.T) {
 		y[i] = float64(i%7) - 1
 		sum += y[i]
 	}
-	m := plan.Model{Model: localtest.Bind(t, subsampled, model.Data{"y": y})}
+	m := prepared.Model{Model: localtest.Bind(t, subsampled, model.Data{"y": y})}
 	const note = `plate "row": nuts uses all 100 elements, not a subsample of 10`
 	cfg, notices := localtest.Short(1), []string(nil)
 	m.Notice = func(line string) { notices = append(notices, line) }

@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -25,7 +25,7 @@ import (
 // TestDamagedRun flips a bit in a run's files many times, truncates each file by a byte, and removes each once. Whatever
 // is readable must be what was drawn, and resuming must end with an error or with all draws.
 func TestDamagedRun(t *testing.T) {
-	run := damaged{dir: filepath.Join(t.TempDir(), "run"), model: plan.Model{Model: localtest.Bind(t, plain, nil)}, random: rand.New(rand.NewPCG(1, 2))}
+	run := damaged{dir: filepath.Join(t.TempDir(), "run"), model: prepared.Model{Model: localtest.Bind(t, plain, nil)}, random: rand.New(rand.NewPCG(1, 2))}
 	cfg := localtest.Short(3)
 	cfg.Dir, cfg.Chains, cfg.Draws = run.dir, 3, 400
 	r, err := local.Run(context.Background(), cfg, run.model, nil)
@@ -71,7 +71,7 @@ func plain(c *model.Context, _ struct{}) { c.Plate("n", 2).Sample("x", dist.Norm
 // damaged is a run whose files are damaged, one at a time.
 type damaged struct {
 	dir    string
-	model  plan.Model
+	model  prepared.Model
 	random *rand.Rand
 	files  map[string][]byte
 	want   []string

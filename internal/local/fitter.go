@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -27,8 +28,8 @@ type Fitter struct {
 	memory memoryBudget
 
 	mu       sync.Mutex // guards the fields below, and tracing
-	series   *plan.Series
-	compiled map[string]*lazyProgram // by plan.Member.Code
+	series   *prepared.Series
+	compiled map[string]*lazyProgram // by prepared.Member.Code
 }
 
 // lazyProgram is a program that is compiled on first use, with the chain starts that it was compiled for.
@@ -37,16 +38,13 @@ type lazyProgram struct {
 	starts  []chain.Start
 }
 
-// NewFitter returns a Fitter for a configuration, which must have a seed. plan.Series describes the draws.
+// NewFitter returns a Fitter for a configuration, which must have a seed. prepared.Series describes the draws.
 func NewFitter(cfg plan.Config) (*Fitter, error) {
 	if cfg.Traits().Likelihood != settings.FullLikelihood {
 		return nil, message.Errorf("--kernel %s is for a single large data set", cfg.Kernel)
 	}
-	if cfg.Kernel == plan.KernelAuto {
-		cfg.Kernel = settings.Default().Kernel
-	}
 	cfg.Batch, cfg.ShareRows, cfg.SaveWarmup = max(1, cfg.Batch), plan.No, false
-	f := &Fitter{cfg: cfg, series: plan.NewSeries(cfg), compiled: map[string]*lazyProgram{}}
+	f := &Fitter{cfg: cfg, series: prepared.NewSeries(cfg), compiled: map[string]*lazyProgram{}}
 	f.checks.Tracing = &f.mu
 	return f, nil
 }
@@ -68,14 +66,14 @@ func (f *Fitter) Close() (err error) {
 }
 
 // Fit implements refit.Fitter.
-func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ results.Draws, err error) {
+func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (_ results.Draws, err error) {
 	p, s, err := f.prepare(bind)
 	if err != nil {
 		return nil, err
 	}
 	own := s == nil
 	if own {
-		s = compileLazily(p.Plan)
+		s = compileLazily(p.Sampler)
 	}
 	program, err := s.program()
 	if err != nil {
@@ -84,7 +82,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	if own {
 		defer func(first *chain.Program) { err = errors.Join(err, first.Close()) }(program)
 	}
-	release, err := f.memory.reserve(ctx, p.Plan, program)
+	release, err := f.memory.reserve(ctx, p.Sampler, program)
 	if err != nil {
 		return nil, err
 	}
@@ -101,14 +99,14 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (_ re
 	return d, nil
 }
 
-func compileLazily(p *plan.Plan) *lazyProgram {
+func compileLazily(p *prepared.Sampler) *lazyProgram {
 	return &lazyProgram{sync.OnceValues(func() (*chain.Program, error) {
 		return chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 	}), p.Starts}
 }
 
 // prepare returns the plan of a model, and its cached program; nil if the cache is full.
-func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *lazyProgram, _ error) {
+func (f *Fitter) prepare(bind func() (prepared.Model, error)) (p prepared.Member, _ *lazyProgram, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()
@@ -118,14 +116,14 @@ func (f *Fitter) prepare(bind func() (plan.Model, error)) (p plan.Member, _ *laz
 	if p, err = f.series.Plan(m); err != nil {
 		return p, nil, err
 	}
-	if f.compiled[p.Code] == nil && len(f.compiled) < plan.MaxCached {
-		f.compiled[p.Code] = compileLazily(p.Plan)
+	if f.compiled[p.Code] == nil && len(f.compiled) < prepared.MaxCached {
+		f.compiled[p.Code] = compileLazily(p.Sampler)
 	}
 	return p, f.compiled[p.Code], nil
 }
 
 // sample runs all chains of a plan to completion, on a program that was compiled for equivalent starts.
-func sample(ctx context.Context, p plan.Member, program *chain.Program, starts []chain.Start) (_ results.Draws, err error) {
+func sample(ctx context.Context, p prepared.Member, program *chain.Program, starts []chain.Start) (_ results.Draws, err error) {
 	w, err := program.NewWorker()
 	if err != nil {
 		return nil, err
@@ -162,7 +160,7 @@ func sample(ctx context.Context, p plan.Member, program *chain.Program, starts [
 		warmup := int(chains[0].Totals().Transitions) - p.Config.Draws*p.Config.Thin
 		run.Warmup = &store.Warmed{Transitions: warmup, Suspects: d.Suspects}
 	}
-	run.Evidence = evidence.Estimate(p.Plan, mem)
+	run.Evidence = evidence.Estimate(p.Sampler, mem)
 	return mem, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -23,7 +24,7 @@ const (
 var freeMemory = freemem.For
 
 // checkMemory returns an error if a gradient, the chains, or the draws of a run without a directory, don't fit in memory.
-func checkMemory(p *plan.Plan, run *store.Run) error {
+func checkMemory(p *prepared.Sampler, run *store.Run) error {
 	free := float64(freeMemory(0))
 	chains := float64(p.Config.Chains)
 	if need := chains * (chainBytes + parameterBytes*float64(p.Bundle.Manifest.Dimension)); need > free {
@@ -58,7 +59,7 @@ type memoryBudget struct {
 
 // reserve waits until other fits leave enough memory for a program. It returns an error if the program does not fit
 // even alone.
-func (b *memoryBudget) reserve(ctx context.Context, p *plan.Plan, program *chain.Program) (release func(), _ error) {
+func (b *memoryBudget) reserve(ctx context.Context, p *prepared.Sampler, program *chain.Program) (release func(), _ error) {
 	need := check.SamplerBytes(p, program, 1)
 	b.mu.Lock()
 	for b.reserved > 0 && b.reserved+need > b.free {

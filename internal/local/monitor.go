@@ -10,13 +10,13 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // monitor observes and times the chains while the worker advances them.
 type monitor struct {
-	plan    *plan.Plan
+	plan    *prepared.Sampler
 	before  store.Seconds                 // timings of earlier sessions
 	started chan struct{}                 // closed once the program is compiled
 	chains  []atomic.Pointer[chain.Chain] // nil until the worker loads the chain
@@ -31,7 +31,7 @@ type monitor struct {
 
 var _ worker.Watcher = (*monitor)(nil)
 
-func newMonitor(p *plan.Plan, before store.Seconds) *monitor {
+func newMonitor(p *prepared.Sampler, before store.Seconds) *monitor {
 	return &monitor{plan: p, before: before, started: make(chan struct{}), chains: make([]atomic.Pointer[chain.Chain], p.Config.Chains), firsts: make([]atomic.Int64, p.Config.Chains)}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -76,7 +77,7 @@ func writeVisits(t *testing.T, path string, last int64, groups ...int) {
 }
 
 // inParts returns a model of a file that is read one part at a time.
-func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) plan.Model {
+func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) prepared.Model {
 	t.Helper()
 	table, err := datafile.Options{}.Open(path)
 	if err != nil {
@@ -87,7 +88,7 @@ func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) plan.
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := plan.OutOfCore(m, parts, 1<<20, plan.Document{Text: []byte("{}"), Source: "visits"})
+	out, err := prepared.OutOfCore(m, parts, 1<<20, plan.Document{Text: []byte("{}"), Source: "visits"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +131,7 @@ func TestRowsInParts(t *testing.T) {
 			cfg.ShareRows, cfg.Adapt = plan.Yes, plan.AdaptPooled
 		}
 		var drawn [2][2]string
-		for i, m := range []plan.Model{{Model: whole}, inParts(t, buying, path)} {
+		for i, m := range []prepared.Model{{Model: whole}, inParts(t, buying, path)} {
 			cfg.Dir = filepath.Join(t.TempDir(), "run")
 			r, err := local.Run(context.Background(), cfg, m, nil)
 			if err != nil {
@@ -179,7 +180,7 @@ func TestPartsAlone(t *testing.T) {
 			writeVisits(t, path, c.last, 9000, 11000)
 			cfg := localtest.Config(5)
 			cfg.Kernel, cfg.Reduce = c.kernel, true
-			if _, err := plan.New(cfg, inParts(t, c.model, path)); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := prepared.New(cfg, inParts(t, c.model, path)); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want %s", err, c.want)
 			}
 		})
@@ -192,7 +193,7 @@ func TestCategoriesInParts(t *testing.T) {
 	writeVisits(t, path, 1, 9000, 11000)
 	cfg := localtest.Config(5)
 	cfg.Kernel = string(chain.Surrogate)
-	_, err := plan.New(cfg, inParts(t, func(c *model.Context, d visits) {
+	_, err := prepared.New(cfg, inParts(t, func(c *model.Context, d visits) {
 		a, b := c.Sample("a", dist.Expand(dist.Normal(0, 1), 3)), c.Sample("b", dist.Expand(dist.Normal(0, 1), 3))
 		logits := a.Add(d.Price.ExpandDims(1).Mul(b))
 		c.Plate("visitor", d.Price.Dim(0)).Observe("buys", dist.CategoricalLogits(logits), d.Buys.Convert(tensor.I32))

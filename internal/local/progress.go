@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -43,7 +43,6 @@ type progressReporter struct {
 	began    time.Time
 	stopping atomic.Bool
 	warned   bool // of a straggler
-	advised  bool // the surrogate kernel has been considered
 
 	paces []pace.Warmup // by chain
 }
@@ -82,7 +81,7 @@ func (p *progressReporter) watch(r *session) (end func()) {
 				chains := r.chainProgress()
 				now := p.now(r, chains, false)
 				p.events(now)
-				p.warn(&now, chains, r.plan)
+				p.warn(chains, r.plan)
 			}
 		}
 	})
@@ -104,8 +103,8 @@ func (p *progressReporter) listen(ctx context.Context, r *session) {
 	}
 }
 
-// warn gives each of two notices at most once: of a straggling chain, and of a faster kernel.
-func (p *progressReporter) warn(now *Progress, chains []chainProgress, of *plan.Plan) {
+// warn gives the notice of a straggling chain, at most once.
+func (p *progressReporter) warn(chains []chainProgress, of *prepared.Sampler) {
 	cfg := &of.Config
 	if cfg.Notice == nil || cfg.IsVariational() {
 		return
@@ -113,12 +112,6 @@ func (p *progressReporter) warn(now *Progress, chains []chainProgress, of *plan.
 	if chain, times, ok := straggler(chains); ok && !p.warned {
 		p.warned = true
 		cfg.Notice(stragglerNote(chain, times, cfg.InitStrategy))
-	}
-	if !p.advised && slow(now) {
-		p.advised = true
-		if note := manyRowsNote(of); note != "" {
-			cfg.Notice(note)
-		}
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -26,7 +26,7 @@ const (
 )
 
 // diagnoseRejections passes rejectionNotes and generatedNotes to Config.Notice. A failure does not fail the run.
-func diagnoseRejections(ctx context.Context, p *plan.Plan, d results.Draws, blocks blockStore) {
+func diagnoseRejections(ctx context.Context, p *prepared.Sampler, d results.Draws, blocks blockStore) {
 	if p.Config.Notice == nil || p.Model.Debugger == nil || p.Bundle.Unconstrain == nil || !p.Model.Debugger.Rejects() {
 		return
 	}
@@ -42,7 +42,7 @@ func diagnoseRejections(ctx context.Context, p *plan.Plan, d results.Draws, bloc
 
 // rejectionNotes says how many divergent transitions each reject statement has ended, and with what text. Where they
 // cannot be replayed, it tries points near them.
-func rejectionNotes(ctx context.Context, p *plan.Plan, d results.Draws, blocks blockStore) ([]string, error) {
+func rejectionNotes(ctx context.Context, p *prepared.Sampler, d results.Draws, blocks blockStore) ([]string, error) {
 	diverging, err := d.Stat("diverging", store.Sampling)
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func examined(some, all int) string {
 
 // generatedNotes says which reject statements have made the stored generated quantities NaN. They come last among the
 // sites, and a rejection concerns all of them.
-func generatedNotes(p *plan.Plan, d results.Draws) (notes []string, err error) {
+func generatedNotes(p *prepared.Sampler, d results.Draws) (notes []string, err error) {
 	sites := p.Bundle.Manifest.Kept()
 	last, err := d.Site(sites[len(sites)-1].Name, store.Sampling)
 	if err != nil {
@@ -100,7 +100,7 @@ func generatedNotes(p *plan.Plan, d results.Draws) (notes []string, err error) {
 
 // chooseDraws counts the draws whose first element in a passes a test. It chooses evenly spaced ones among those from
 // the given index on, each as chain and index.
-func chooseDraws(p *plan.Plan, a results.Array, from int, test func(float64) bool) (chosen [][2]int, all int, err error) {
+func chooseDraws(p *prepared.Sampler, a results.Array, from int, test func(float64) bool) (chosen [][2]int, all int, err error) {
 	chains, err := a.Element(0)
 	var eligible [][2]int
 	for c, draws := range chains {
@@ -122,7 +122,7 @@ func chooseDraws(p *plan.Plan, a results.Array, from int, test func(float64) boo
 
 // replay returns the positions at which the transitions to some draws diverged. Draws are stored on the constrained
 // scale, so rounding can change a trajectory. One that no longer diverges is left out.
-func replay(ctx context.Context, p *plan.Plan, d results.Draws, blocks blockStore, draws [][2]int) (points [][]float64, err error) {
+func replay(ctx context.Context, p *prepared.Sampler, d results.Draws, blocks blockStore, draws [][2]int) (points [][]float64, err error) {
 	if len(p.Config.Transport.Text)+len(p.Config.Map.Text) > 0 || p.Run.Manifest.Dimension != p.Bundle.Manifest.Dimension {
 		return nil, nil // the chains move in other coordinates than the model's
 	}

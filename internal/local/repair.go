@@ -9,13 +9,13 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // openRepaired opens a run's files to resume it. If they are damaged or inconsistent, as in a copy taken during the
 // run, it rolls back to the last decisions whose blocks are intact. The lost draws are recomputed bit for bit.
-func openRepaired(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
+func openRepaired(p *prepared.Sampler, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
 	w, j, err := openIntact(p, dir)
 	if err == nil || !store.IsDamaged(err) || !store.HasBlocks(dir) {
 		return w, j, err
@@ -58,7 +58,7 @@ func holdDraws(j shell.Machine, w *store.BlockWriter) {
 }
 
 // openIntact opens a run's files if they are intact. If a crash truncated the log, the stored blocks are added to it.
-func openIntact(p *plan.Plan, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
+func openIntact(p *prepared.Sampler, dir string) (*store.BlockWriter, *coordinator.Journal, error) {
 	w, err := store.OpenBlocks(dir, p.Packs(), store.Options{})
 	if err != nil {
 		return nil, nil, err
@@ -169,7 +169,7 @@ func commitStored(j shell.Machine, w *store.BlockWriter, class string) error {
 	if _, err := ask(&coordinator.Register{Worker: workerName, Incarnation: now, Class: class}); err != nil {
 		return err
 	}
-	out, err := ask(&coordinator.Acquire{Worker: workerName, Incarnation: now, Number: 1, Want: plan.MaxPacks})
+	out, err := ask(&coordinator.Acquire{Worker: workerName, Incarnation: now, Number: 1, Want: prepared.MaxPacks})
 	if err != nil {
 		return err
 	}

@@ -11,13 +11,14 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Repeater makes single-chain runs of one model, in memory and on the calling thread. Runs that differ only in seed and
 // initial values share one compiled program, unless they try a transport map. It is safe for concurrent use.
 type Repeater struct {
-	Model   plan.Model
+	Model   prepared.Model
 	Tracing sync.Locker // held while the model is traced
 
 	made   map[string]*sharedPlan // by Config.Kind; Tracing guards it
@@ -26,7 +27,7 @@ type Repeater struct {
 
 // sharedPlan is what runs of the same kind share.
 type sharedPlan struct {
-	*plan.Plan
+	*prepared.Sampler
 	program func() (*chain.Program, error)
 }
 
@@ -39,7 +40,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 	}
 	run, err := first.Outline()
 	if err == nil {
-		err = checkMemory(first.Plan, &run)
+		err = checkMemory(first.Sampler, &run)
 	}
 	if err != nil {
 		return nil, err
@@ -48,7 +49,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 	if err != nil {
 		return nil, err
 	}
-	release, err := r.memory.reserve(ctx, first.Plan, program)
+	release, err := r.memory.reserve(ctx, first.Sampler, program)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("interrupted: %w", context.Cause(ctx))
 		} else if err != nil {
-			return nil, check.ExplainStart(p.Plan, []chain.Start{start}, *cfg.Seed, err)
+			return nil, check.ExplainStart(p.Sampler, []chain.Start{start}, *cfg.Seed, err)
 		}
 		*phase += store.Float(time.Since(began).Seconds())
 		done(float64(c.Totals().Transitions) / float64(max(1, cfg.Warmup+cfg.Draws*cfg.Thin)))
@@ -95,7 +96,7 @@ func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain
 func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	r.Tracing.Lock()
 	defer r.Tracing.Unlock()
-	kind, err := cfg.CacheKey()
+	kind, err := prepared.CacheKey(cfg)
 	if err != nil {
 		return nil, chain.Start{}, err
 	}
@@ -106,7 +107,7 @@ func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 		start, err := first.StartOf(cfg.Init)
 		return first, start, err
 	}
-	p, err := plan.New(cfg, r.Model)
+	p, err := prepared.New(cfg, r.Model)
 	if err != nil {
 		return nil, chain.Start{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -26,7 +27,7 @@ type Result struct {
 // Run samples a model. events, which may be nil, receives the progress a few times a second and at the end, from one
 // goroutine at a time. When ctx is cancelled, chains stop within milliseconds, their draws are kept, and the error
 // wraps context.Cause(ctx). The Result is nil only if nothing was kept; otherwise the caller must close its Draws.
-func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progress)) (*Result, error) {
+func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Progress)) (*Result, error) {
 	if err := cfg.CheckTrajectory(); err != nil {
 		return nil, &plan.InputError{Err: err}
 	}
@@ -83,24 +84,24 @@ func Run(ctx context.Context, cfg plan.Config, m plan.Model, events func(Progres
 }
 
 // trace returns the plan of a run, and reports the stage meanwhile.
-func trace(cfg plan.Config, m plan.Model) (*plan.Plan, error) {
+func trace(cfg plan.Config, m prepared.Model) (*prepared.Sampler, error) {
 	end := Stage(cfg.Stage, "tracing the model")
 	defer func() { end() }()
 	cfg.OnMapFit = func() {
 		end()
 		end = Stage(cfg.Stage, "fitting a transport map (--kernel nuts samples without one)")
 	}
-	return plan.New(cfg, m)
+	return prepared.New(cfg, m)
 }
 
 // Resume continues the run in dir, which must have the same model, data and program. The draws are those of an
 // uninterrupted run. In other respects it is like Run.
-func Resume(ctx context.Context, dir string, m plan.Model, events func(Progress)) (*Result, error) {
+func Resume(ctx context.Context, dir string, m prepared.Model, events func(Progress)) (*Result, error) {
 	return Continue(ctx, dir, ContinueOptions{}, m, events)
 }
 
 // Extend is Resume with additional draws per chain. The draws are those of a single longer run.
-func Extend(ctx context.Context, dir string, draws int, m plan.Model, events func(Progress)) (*Result, error) {
+func Extend(ctx context.Context, dir string, draws int, m prepared.Model, events func(Progress)) (*Result, error) {
 	if draws < 1 {
 		return nil, fmt.Errorf("extend by %d draws: want at least 1", draws)
 	}
@@ -116,7 +117,7 @@ type ContinueOptions struct {
 }
 
 // Continue implements Resume and Extend.
-func Continue(ctx context.Context, dir string, more ContinueOptions, m plan.Model, events func(Progress)) (*Result, error) {
+func Continue(ctx context.Context, dir string, more ContinueOptions, m prepared.Model, events func(Progress)) (*Result, error) {
 	run, err := store.ReadRun(dir)
 	if err == nil {
 		err = run.Changed(dir)
@@ -126,7 +127,7 @@ func Continue(ctx context.Context, dir string, more ContinueOptions, m plan.Mode
 	}
 	cfg := plan.ConfigOf(run)
 	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.LiveDiagnostics = dir, more.MaxTime, more.Stage, more.LiveDiagnostics
-	if err := cfg.ReadDocuments(dir, run); err != nil {
+	if err := prepared.ReadDocuments(&cfg, dir, run); err != nil {
 		return nil, err
 	}
 	p, err := trace(cfg, m)
@@ -160,7 +161,7 @@ type runFiles struct {
 }
 
 // runOnDisk runs the chains of a run directory from their current states, and opens its draws.
-func runOnDisk(ctx context.Context, p *plan.Plan, f runFiles, events func(Progress)) (*Result, error) {
+func runOnDisk(ctx context.Context, p *prepared.Sampler, f runFiles, events func(Progress)) (*Result, error) {
 	w := f.blocks
 	run := w.Run()
 	r := newSession(p, w, f.journal, events)

@@ -8,19 +8,18 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // RunSeeds samples a model once for each seed, in memory and on one thread, and passes each run's draws to use. The
 // draws and checks are those of Run with the same seed, for kernels such as nuts whose program has all rows. The model is
 // traced and compiled once, unless a transport map is tried: that makes the plan depend on the seed.
-func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) (err error) {
-	triesMap := false
-	cfg.OnMapFit = func() { triesMap = true }
-	p, err := plan.New(cfg, m)
+func RunSeeds(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []uint64, use func(results.Draws) error) (err error) {
+	p, err := prepared.New(cfg, m)
 	if err != nil {
 		return err
 	}
-	if triesMap {
+	if p.DependsOnSeed() {
 		return runEachSeed(ctx, cfg, m, seeds, use)
 	}
 	run, err := p.Outline()
@@ -34,7 +33,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 	defer func() { err = errors.Join(err, compiled.Close()) }()
 	for _, run.Seed = range seeds {
 		program := compiled.WithSeed(run.Seed)
-		d, err := sample(ctx, plan.Member{Plan: p, Outlined: run}, program, p.Starts)
+		d, err := sample(ctx, prepared.Member{Sampler: p, Outlined: run}, program, p.Starts)
 		if err == nil {
 			d.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, d)
 			d.Run().TailCheck = fitted.CheckTails(ctx, p, d)
@@ -48,7 +47,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64
 }
 
 // runEachSeed is RunSeeds with a plan for each seed.
-func runEachSeed(ctx context.Context, cfg plan.Config, m plan.Model, seeds []uint64, use func(results.Draws) error) error {
+func runEachSeed(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []uint64, use func(results.Draws) error) error {
 	cfg.Dir, cfg.Workers = "", 1
 	for _, seed := range seeds {
 		cfg.Seed = &seed

@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/sampler/job"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -46,7 +46,7 @@ const linger = time.Second
 
 // session is a local run in progress: a coordinator with its sink and one worker, connected by an in-memory transport.
 type session struct {
-	plan     *plan.Plan
+	plan     *prepared.Sampler
 	blocks   blockStore
 	cuts     *partialBlocks
 	machine  shell.Machine
@@ -63,7 +63,7 @@ type session struct {
 }
 
 // newSession returns a run that has not started yet.
-func newSession(p *plan.Plan, k blockStore, m shell.Machine, events func(Progress)) *session {
+func newSession(p *prepared.Sampler, k blockStore, m shell.Machine, events func(Progress)) *session {
 	run := k.Run()
 	w := newMonitor(p, earlierSeconds(&run, m))
 	return &session{
@@ -370,7 +370,7 @@ func next[M transport.Message](ctx context.Context, from transport.Subscription)
 }
 
 // slots returns how many packs are advanced at once.
-func slots(p *plan.Plan) int { return min(p.Slots(), maxSlots) }
+func slots(p *prepared.Sampler) int { return min(p.Slots(), maxSlots) }
 
 // pending returns how many uncommitted blocks each pack may have. Many packs share the threads, and then one block each
 // keeps the worker busy while others are stored.
@@ -395,7 +395,7 @@ func (r *session) worker() worker.Config {
 	packs := p.Packs()
 	state, _ := stateOf(r.machine)
 	return worker.Config{
-		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, plan.MaxPacks), Uncommitted: r.pending(&state.Spec),
+		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, prepared.MaxPacks), Uncommitted: r.pending(&state.Spec),
 		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
 		Own: true, Stored: r.objects != nil, Notice: p.Config.Notice, Admit: r.admit,
 		Log: slog.New(slog.DiscardHandler),

@@ -6,7 +6,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -22,7 +22,7 @@ const (
 
 // solverNote says which solver gives up near divergent transitions, and what to do. It is "" if none does, or if that
 // cannot be determined.
-func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
+func solverNote(p *prepared.Sampler, d results.Draws) (note string, err error) {
 	watch, err := model.WatchSolvers(p.Bundle.SiteLogDensity)
 	if watch == nil || err != nil || p.Bundle.Unconstrain == nil {
 		return "", err
@@ -49,7 +49,7 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 }
 
 // beyondDivergences returns positions that are extrapolated from regular draws through divergent ones.
-func beyondDivergences(p *plan.Plan, d results.Draws) (points [][]float64, err error) {
+func beyondDivergences(p *prepared.Sampler, d results.Draws) (points [][]float64, err error) {
 	divergent, regular, err := divergentAndRegular(d)
 	if len(divergent) == 0 || len(regular) == 0 || err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func divergentAndRegular(d results.Draws) (divergent, regular [][2]int, err erro
 }
 
 // diagnoseSolvers passes solverNote to Config.Notice. A failure of the diagnosis does not fail the run.
-func diagnoseSolvers(p *plan.Plan, r *Result) {
+func diagnoseSolvers(p *prepared.Sampler, r *Result) {
 	if p.Config.Notice == nil || r == nil {
 		return
 	}

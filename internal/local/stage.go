@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -53,7 +53,7 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 }
 
 // compiling describes the compilation, with a hint on a second line if the program is large.
-func compiling(p *plan.Plan) string {
+func compiling(p *prepared.Sampler) string {
 	n := operations(p.Run.LogDensity.Body)
 	text := fmt.Sprintf("compiling %d operations", n)
 	if hint := p.Model.Language.LoopHint(); n >= longProgram && hint != "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/svi"
@@ -37,7 +38,7 @@ const (
 
 // LearnTransport implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow,
 // or with none if a mass matrix does as well. Other configurations are returned unchanged.
-func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.Config, err error) {
+func LearnTransport(ctx context.Context, cfg plan.Config, m prepared.Model) (_ plan.Config, err error) {
 	if !cfg.Learns() {
 		return cfg, nil
 	}
@@ -46,7 +47,7 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.
 	}
 	defer Stage(cfg.Stage, "learning a flow")()
 	if cfg.Seed == nil {
-		if cfg.Seed, err = plan.DrawSeed(); err != nil {
+		if cfg.Seed, err = prepared.DrawSeed(); err != nil {
 			return cfg, err
 		}
 	}
@@ -63,13 +64,13 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m plan.Model) (_ plan.
 
 // trainFlow returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck
 // of a funnel, and then the autoregressive one, which suits curved posteriors.
-func trainFlow(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Document, note string, err error) {
+func trainFlow(ctx context.Context, cfg plan.Config, m prepared.Model) (flow plan.Document, note string, err error) {
 	if m.Rows != nil {
 		return flow, "", &plan.InputError{Err: errors.New("the rows don't fit in memory: leave it out")}
 	}
 	fit := plan.Config{Run: settings.Run{Settings: settings.Default().Fitting(), Seed: cfg.Seed}}
 	fit.Precision, fit.InitStrategy, fit.Reduce, fit.Engine, fit.Draws, fit.Params = cfg.Precision, cfg.InitStrategy, cfg.Reduce, engines.Wasm, learningDraws, svi.ParamsFixed
-	p, err := plan.New(fit, m)
+	p, err := prepared.New(fit, m)
 	if err != nil {
 		return flow, "", err
 	}
@@ -109,8 +110,8 @@ func trainFlow(ctx context.Context, cfg plan.Config, m plan.Model) (flow plan.Do
 
 // acceptFlow returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is
 // inaccurate and a trial shows no speed-up.
-func acceptFlow(ctx context.Context, fit plan.Config, m plan.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
-	if flow, err = plan.ReadTransport(fit.Dir); err != nil {
+func acceptFlow(ctx context.Context, fit plan.Config, m prepared.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
+	if flow, err = prepared.ReadTransport(fit.Dir); err != nil {
 		return flow, "", err
 	}
 	note = fmt.Sprintf("a flow (%s), which adds %.1f to the ELBO of the best normal distribution", f.Guide, gain)
@@ -121,7 +122,7 @@ func acceptFlow(ctx context.Context, fit plan.Config, m plan.Model, f *results.F
 	for i, transport := range []plan.Document{{}, flow} {
 		trial := plan.Config{Run: settings.Run{Settings: settings.Default(), Seed: new(^*fit.Seed)}} // independent of the run's own draws
 		trial.Precision, trial.InitStrategy, trial.Reduce, trial.Engine, trial.Draws = fit.Precision, fit.InitStrategy, fit.Reduce, fit.Engine, trialDraws
-		trial.Transport, trial.KernelGiven = transport, true
+		trial.Transport, trial.Kernel = transport, settings.BaseKernel
 		s, err := runAndRead(ctx, trial, m, func(d results.Draws) (*results.Summary, error) { return results.Summarise(d, 0.9) })
 		if err != nil {
 			return flow, "", err
@@ -135,7 +136,7 @@ func acceptFlow(ctx context.Context, fit plan.Config, m plan.Model, f *results.F
 }
 
 // runAndRead runs a configuration, and returns a function of its draws.
-func runAndRead[T any](ctx context.Context, cfg plan.Config, m plan.Model, of func(results.Draws) (*T, error)) (*T, error) {
+func runAndRead[T any](ctx context.Context, cfg plan.Config, m prepared.Model, of func(results.Draws) (*T, error)) (*T, error) {
 	r, err := Run(ctx, cfg, m, nil)
 	if r == nil {
 		return nil, err

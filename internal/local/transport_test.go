@@ -8,14 +8,14 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // TestTrial checks that among flows with uneven importance weights, a run keeps one that removes a funnel and rejects
 // one that does not help the chains.
 func TestTrial(t *testing.T) {
-	centred := plan.Model{Model: localtest.Bind(t, localtest.EightSchools, localtest.SchoolsData())}
-	for guide, m := range map[string]plan.Model{"coupling": centred, "normal": localtest.Schools(t)} {
+	centred := prepared.Model{Model: localtest.Bind(t, localtest.EightSchools, localtest.SchoolsData())}
+	for guide, m := range map[string]prepared.Model{"coupling": centred, "normal": localtest.Schools(t)} {
 		fit := localtest.Config(1)
 		fit.Settings = fit.Fitting()
 		fit.Guide, fit.Draws, fit.Dir = guide, 10, filepath.Join(t.TempDir(), "fit")

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -35,12 +36,12 @@ type Fitter struct {
 	engine string // as requested
 	width  int    // of packs
 	slots  int    // of all workers
-	terms  plan.ClusterOptions
+	terms  prepared.ClusterOptions
 	dir    string // holds the downloaded runs
 	checks loo.PriorChecks
 
 	mu     sync.Mutex // guards the fields below, and tracing
-	series *plan.Series
+	series *prepared.Series
 	runs   int
 }
 
@@ -60,7 +61,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if err := conn.Ready(ctx); err != nil {
 		return nil, err
 	}
-	f := &Fitter{conn: conn, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: plan.DefaultClusterOptions()}
+	f := &Fitter{conn: conn, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
 	for _, w := range workers {
 		f.slots += int(w.Slots)
 	}
@@ -68,7 +69,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if dataSets < f.slots || slices.ContainsFunc(workers, onXLA) { // on XLA a wider pack would change the draws
 		f.width = cfg.Batch
 	}
-	f.series, f.terms.By, f.checks.Tracing = plan.NewSeries(cfg.OnCluster(f.terms)), submitter(), &f.mu
+	f.series, f.terms.By, f.checks.Tracing = prepared.NewSeries(prepared.OnCluster(cfg, f.terms)), submitter(), &f.mu
 	if f.dir, err = os.MkdirTemp("", "drey-each-"); err != nil {
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func (f *Fitter) Concurrency() int { return min(max(2*f.slots, minConcurrency), 
 func (f *Fitter) Close() error { return errors.Join(f.checks.Close(), os.RemoveAll(f.dir)) }
 
 // Fit implements refit.Fitter.
-func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (results.Draws, error) {
+func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (results.Draws, error) {
 	p, dir, err := f.plan(bind)
 	if err != nil {
 		return nil, err
@@ -110,12 +111,12 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (plan.Model, error)) (resu
 }
 
 // plan returns the plan of a data set, and a directory to download its run into.
-func (f *Fitter) plan(bind func() (plan.Model, error)) (plan.Member, string, error) {
+func (f *Fitter) plan(bind func() (prepared.Model, error)) (prepared.Member, string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()
 	if err != nil {
-		return plan.Member{}, "", err
+		return prepared.Member{}, "", err
 	}
 	f.runs++
 	p, err := f.series.Plan(m)

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -20,12 +21,12 @@ import (
 type Submission struct {
 	Name   string // shown in lists
 	Config plan.Config
-	Model  plan.Model
-	Terms  plan.ClusterOptions
+	Model  prepared.Model
+	Terms  prepared.ClusterOptions
 }
 
 // Submit uploads what a run needs and submits it. It returns the run's ID and its plan.
-func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.RunID, *plan.Plan, error) {
+func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.RunID, *prepared.Sampler, error) {
 	cfg, terms := s.Config, s.Terms
 	if cfg.Engine != engines.Wasm && cfg.Batch == 0 || terms.MixEngines {
 		workers, err := conn.Workers(ctx)
@@ -37,7 +38,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 		}
 	}
 	terms.By, cfg.Context = submitter(), ctx
-	p, err := plan.New(cfg.OnCluster(terms), s.Model)
+	p, err := prepared.New(prepared.OnCluster(cfg, terms), s.Model)
 	if err != nil {
 		return "", nil, err
 	}

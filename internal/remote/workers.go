@@ -7,13 +7,14 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // suitWorkers returns the options with what the cluster's workers mean for a run: how its chains are packed and, if it
 // mixes engines, which replay classes it admits.
-func suitWorkers(terms plan.ClusterOptions, cfg plan.Config, workers []transport.WorkerSummary) (plan.ClusterOptions, error) {
+func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []transport.WorkerSummary) (prepared.ClusterOptions, error) {
 	if cfg.Engine == engines.Auto && cfg.Batch == 0 {
 		terms.Lanes = slices.ContainsFunc(workers, onXLA)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -27,12 +28,12 @@ func TestSuitWorkers(t *testing.T) {
 	} {
 		cfg := plan.DefaultConfig()
 		cfg.Engine = c.engine
-		got, err := suitWorkers(plan.ClusterOptions{MixEngines: c.mix}, cfg, c.workers)
+		got, err := suitWorkers(prepared.ClusterOptions{MixEngines: c.mix}, cfg, c.workers)
 		if err != nil || got.Devices != c.devices || !slices.Equal(got.Classes, c.classes) {
 			t.Errorf("%+v: %d devices, classes %q, %v", c, got.Devices, got.Classes, err)
 		}
 	}
-	if _, err := suitWorkers(plan.ClusterOptions{MixEngines: true}, plan.DefaultConfig(), []transport.WorkerSummary{gone}); err == nil {
+	if _, err := suitWorkers(prepared.ClusterOptions{MixEngines: true}, plan.DefaultConfig(), []transport.WorkerSummary{gone}); err == nil {
 		t.Error("engines were mixed without a live worker")
 	}
 }

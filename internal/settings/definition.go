@@ -78,7 +78,7 @@ func (d *Definition) MustParse(s *Settings, text string) {
 
 // Belongs reports whether the setting applies to a kernel.
 func (d *Definition) Belongs(kernel string) bool {
-	return len(d.Of) == 0 || slices.Contains(d.Of, kernel)
+	return len(d.Of) == 0 || slices.Contains(d.Of, TraitsOf(kernel).Name)
 }
 
 // Has reports whether the setting applies to the run's kernel or to one of its Gibbs blocks.

@@ -25,7 +25,7 @@ func (b Block) Traits() KernelTraits {
 	if k := rowOf(blockTable, b.Kernel); k.Name != "" {
 		return k
 	}
-	return TraitsOf(b.Kernel)
+	return rowOf(kernelTable, b.Kernel)
 }
 
 // TargetAccept returns the block's target acceptance rate and the reason for it, given the target of the main kernel.
@@ -73,7 +73,7 @@ func (s *Settings) SetKernel(text string) error {
 		return err
 	}
 	var others []string
-	s.Kernel = Default().Kernel
+	s.Kernel = BaseKernel
 	for _, b := range blocks {
 		switch {
 		case !slices.Contains(b.Sites, rest):

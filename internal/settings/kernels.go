@@ -6,15 +6,18 @@ const StandardTargetAccept = 0.9
 // stanTargetAccept is the default of Stan's adapt_delta.
 const stanTargetAccept = 0.8
 
+// BaseKernel runs unless another kernel is chosen. A run whose kernel is still Auto has its traits and settings.
+const BaseKernel = "nuts"
+
 // kernelTable has one row for each kernel, in the order of --help. Only this file knows how kernels differ: other
 // code asks for a trait, never for a name. Package chain has the implementation of each row.
 var kernelTable = []KernelTraits{
 	{
-		Name: "nuts", Summary: "No-U-Turn sampler",
+		Name: BaseKernel, Summary: "No-U-Turn sampler", Common: true,
 		Settings:     []string{"max-tree-depth", "shorten-steps", "halve-steps", "share-rows"},
 		TargetAccept: StandardTargetAccept, PooledMetricTarget: stanTargetAccept, UsesModelTarget: true,
 		ShortensSteps: true, Metric: CorrelatedMetric, Gibbs: true, GibbsPadding: 16,
-		Trajectory: TreeTrajectory, DivergesBelow: stanTargetAccept, SuggestsSurrogate: true,
+		Trajectory: TreeTrajectory, DivergesBelow: stanTargetAccept,
 	},
 	{
 		Name: "hmc", Summary: "Hamiltonian Monte Carlo with a fixed integration time",
@@ -23,7 +26,7 @@ var kernelTable = []KernelTraits{
 		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAccept,
 	},
 	{
-		Name: "split", Summary: "split HMC with a transport map, for large multilevel models",
+		Name: "split", Summary: "split HMC with a transport map, for multilevel and slow models", Common: true,
 		Settings:     []string{"share-rows"},
 		TargetAccept: stanTargetAccept, FitsMap: true, Metric: CorrelatedMetric, Gibbs: true,
 		Trajectory: AdaptedTrajectory, DivergesBelow: stanTargetAccept,
@@ -51,7 +54,7 @@ var kernelTable = []KernelTraits{
 		Likelihood:           SubsampledLikelihood, DivergesBelow: 1,
 	},
 	{
-		Name: "surrogate", Summary: "NUTS on a Taylor surrogate, corrected on all rows, for large data",
+		Name: "surrogate", Summary: "NUTS on a Taylor surrogate, corrected on all rows, for large data", Common: true,
 		Settings:     []string{"max-tree-depth", "shorten-steps", "transitions"},
 		TargetAccept: StandardTargetAccept, ShortensSteps: true,
 		Likelihood: SurrogateLikelihood, Trajectory: TreeTrajectory,
@@ -68,7 +71,7 @@ var kernelTable = []KernelTraits{
 		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
 	{
-		Name: "tempering", Summary: "parallel tempering, for multimodal posteriors",
+		Name: "tempering", Summary: "parallel tempering, for multimodal posteriors", Common: true,
 		Settings:     []string{"max-tree-depth", "replicas", "spread-replicas", "reach"},
 		TargetAccept: StandardTargetAccept, Metric: GradientMetric, Tempering: ParallelTempering,
 		Population: true, Gibbs: true, NoBlockSums: true, Trajectory: TreeTrajectory,

@@ -13,8 +13,6 @@ type Run struct {
 	Settings // except Precision, which belongs to the model
 	// WarmupGiven is true if the user chose Warmup. It decides the default of WholeWarmup.
 	WarmupGiven bool
-	// KernelGiven is true if the user chose Kernel. Otherwise a transport map and the split kernel may replace NUTS.
-	KernelGiven bool
 	// Seed is the random seed. If nil, one is drawn and recorded.
 	Seed *uint64
 	// Workers is the number of threads that run chains; 0 means one per core. It does not change the draws.
@@ -36,18 +34,6 @@ type Run struct {
 
 	Dir       string // the run directory; "" keeps the draws in memory
 	Overwrite bool   // replace a run that is already in Dir
-}
-
-// SetKernel is Settings.SetKernel for a kernel that the user chose.
-func (r *Run) SetKernel(text string) error {
-	r.KernelGiven = true
-	return r.Settings.SetKernel(text)
-}
-
-// Set is Settings.Set for a value that the user chose.
-func (r *Run) Set(name string, value any) error {
-	r.KernelGiven = r.KernelGiven || name == "kernel"
-	return r.Settings.Set(name, value)
 }
 
 // Document is a JSON text with the base name of its file, or "" if it came from code.

@@ -25,8 +25,8 @@ type Settings struct {
 	Warmup int `json:"warmup" default:"1000" in:"[0,)" help:"number of warmup iterations per chain"`
 	Draws  int `json:"draws" default:"1000" in:"[0,)" help:"number of draws per chain"`
 	Thin   int `json:"thin" default:"1" in:"[1,)" help:"thinning interval"`
-	// Kernel is NUTS by default because no other kernel fails as rarely on the posteriors of docs/inference/samplers.md.
-	Kernel    string `json:"kernel" default:"nuts" help:"sampler"`
+	// Kernel is never Auto in a stored run.
+	Kernel    string `json:"kernel" default:"auto" help:"sampler"`
 	Precision string `json:"precision" help:"floating-point precision; mixed uses f32 for the rows of data only"`
 	Engine    string `json:"engine" default:"auto" help:"compute backend"`
 	// Reduce replaces rows by sufficient statistics. It is on by default because the density is the same up to rounding.

@@ -11,6 +11,8 @@ type KernelTraits struct {
 	Name string
 	// Summary describes the kernel in one line of drey help kernel.
 	Summary string
+	// Common marks the few kernels that a newcomer needs, which the help lists first.
+	Common bool
 	// Settings names the fields of Kernels that the kernel reads, by their flags. Has adds those that traits imply.
 	Settings []string
 	// Variational marks an approximation that is fitted during warmup and then drawn from. It has the settings of Fit.
@@ -65,8 +67,6 @@ type KernelTraits struct {
 	DivergesBelow float64
 	// NoDivergenceCheck omits divergences from the checks that a report lists: the kernel has no trajectories.
 	NoDivergenceCheck bool
-	// SuggestsSurrogate makes a slow run on many rows recommend the surrogate kernel.
-	SuggestsSurrogate bool
 }
 
 // MetricTrait says which inverse mass matrix --metric auto gives a kernel.
@@ -115,7 +115,12 @@ const (
 func KernelTable() []KernelTraits { return kernelTable }
 
 // TraitsOf returns the row of a kernel, or the zero row if there is no such kernel.
-func TraitsOf(kernel string) KernelTraits { return rowOf(kernelTable, kernel) }
+func TraitsOf(kernel string) KernelTraits {
+	if kernel == Auto {
+		kernel = BaseKernel
+	}
+	return rowOf(kernelTable, kernel)
+}
 
 func rowOf(table []KernelTraits, kernel string) KernelTraits {
 	for _, k := range table {

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/bench"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
@@ -66,7 +67,7 @@ func putProgram(ctx context.Context, inputs transport.Objects, m *transport.Mani
 	}
 	cfg, seed := plan.DefaultConfig(), m.Seed
 	cfg.Seed = &seed
-	j, _, err := plan.Manifest(cfg, plan.Model{Model: schools}, plan.DefaultClusterOptions())
+	j, _, err := prepared.Manifest(cfg, prepared.Model{Model: schools}, prepared.DefaultClusterOptions())
 	if err != nil {
 		return err
 	}

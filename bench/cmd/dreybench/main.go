@@ -53,7 +53,6 @@ type settings struct {
 	rows           int // of the logistic regression; 0: as many as the example has
 	columns        int // of those rows
 	kernel         string
-	kernelGiven    bool   // otherwise drey may choose a transport map, as for any run
 	subsample      string // of hmcecs
 	blocks         int    // of hmcecs
 	draws          int    // of the one run, where lengths are not given
@@ -76,13 +75,12 @@ func parse(args []string) (*settings, error) {
 	flags.IntVar(&s.batch, "batch", 0, "chains that a call of the engine advances")
 	flags.IntVar(&s.rows, "rows", 0, "rows of the data of logistic-regression")
 	flags.IntVar(&s.columns, "columns", recipe.Columns, "of these rows")
-	flags.StringVar(&s.kernel, "kernel", string(chain.NUTS), "how chains move")
+	flags.StringVar(&s.kernel, "kernel", "auto", "how chains move")
 	flags.StringVar(&s.subsample, "subsample", "", "PLATE=M, of hmcecs")
 	flags.IntVar(&s.blocks, "blocks", plan.DefaultConfig().Blocks, "of hmcecs")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
-	flags.Visit(func(f *flag.Flag) { s.kernelGiven = s.kernelGiven || f.Name == "kernel" })
 	if flags.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -98,8 +99,8 @@ func (s *settings) sample(ctx context.Context, m *model.Model, draws int, last b
 	cfg := plan.DefaultConfig()
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Seed = s.chains, s.warmup, draws, &s.seed
 	cfg.Engine, cfg.Batch = s.engine, s.batch
-	cfg.Kernel, cfg.KernelGiven, cfg.Subsample, cfg.Blocks = s.kernel, s.kernelGiven, s.subsample, s.blocks
-	out, err := local.Run(ctx, cfg, plan.Model{Model: m}, nil)
+	cfg.Kernel, cfg.Subsample, cfg.Blocks = s.kernel, s.subsample, s.blocks
+	out, err := local.Run(ctx, cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
 		if out != nil {
 			err = errors.Join(err, out.Draws.Close())

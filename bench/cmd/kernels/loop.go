@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -53,7 +54,7 @@ func quickest(cfg plan.Config, m *model.Model) (least float64, err error) {
 	for range 1 + trials {
 		var before, after syscall.Rusage
 		began := syscall.Getrusage(syscall.RUSAGE_SELF, &before)
-		draws, err := fitter.Fit(context.Background(), func() (plan.Model, error) { return plan.Model{Model: m}, nil })
+		draws, err := fitter.Fit(context.Background(), func() (prepared.Model, error) { return prepared.Model{Model: m}, nil })
 		if err != nil {
 			return 0, err
 		}

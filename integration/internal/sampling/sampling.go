@@ -12,6 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -45,7 +46,7 @@ type Config struct {
 }
 
 // UsePlan gives the chains the settings of a plan, and its transport map if it has one. The map has its own initial values.
-func (c *Config) UsePlan(p *plan.Plan) {
+func (c *Config) UsePlan(p *prepared.Sampler) {
 	c.Chain = p.Chain
 	c.Chain.Batch = 0
 	if len(p.Config.Map.Text) > 0 {
@@ -148,7 +149,7 @@ func Options(c chain.Config) model.Options { return model.Options{Drawn: c.Drawn
 // Refer gives a model's bundle the reference that a configuration asks for.
 func Refer(m *model.Model, b *model.Bundle, c chain.Config) (err error) {
 	if c.Reference == plan.FromPrior {
-		b.Manifest.Reference, err = plan.ReferenceOf(m, b, c.Reach)
+		b.Manifest.Reference, err = prepared.ReferenceOf(m, b, c.Reach)
 	}
 	return err
 }

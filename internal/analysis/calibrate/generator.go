@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -27,7 +28,7 @@ import (
 // where that describes the model. A Stan program has none, and the program ignores factors, so the priors of such
 // models are sampled by MCMC with all observations held out, as by brms's sample_prior = "only".
 type generator struct {
-	model  plan.Model
+	model  prepared.Model
 	bundle *model.Bundle
 	seed   uint64
 	prior  [][][]float64 // from MCMC: [simulation][latent site][element]; otherwise nil
@@ -54,7 +55,7 @@ func returns(f *tensor.Func, site string) bool {
 }
 
 // checkGenerative returns an error unless a model's likelihood describes how its data come about.
-func checkGenerative(m plan.Model, b *model.Bundle) error {
+func checkGenerative(m prepared.Model, b *model.Bundle) error {
 	sites := observedSites(b)
 	if len(sites) == 0 {
 		return fitted.Invalidf("%s has no observed sites, so there are no data to simulate: state its likelihood with a built-in "+
@@ -82,7 +83,7 @@ func isDirect(b *model.Bundle) bool {
 }
 
 // newGenerator returns the generator of a model with its bundle, which the caller closes.
-func newGenerator(ctx context.Context, pool refit.Pool, m plan.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
+func newGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
 	g = &generator{model: m, bundle: b, seed: seed}
 	if isDirect(b) {
 		g.draw, err = chain.NewEvaluator(wasm.Engine{}, b.Prior, m.Columns...)

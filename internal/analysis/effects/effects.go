@@ -20,7 +20,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -52,12 +52,12 @@ func Compute(ctx context.Context, run *fitted.Run, o Options) (*Result, error) {
 }
 
 // formulaOf returns the model of a posterior sample, which must be a formula. command and remedy are for the error.
-func formulaOf(run *fitted.Run, command, remedy string) (plan.Model, error) {
+func formulaOf(run *fitted.Run, command, remedy string) (prepared.Model, error) {
 	if err := run.RequirePosterior(); err != nil {
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
 	if !run.IsFormula() {
-		return plan.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
+		return prepared.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
 	}
 	return run.Model()
 }

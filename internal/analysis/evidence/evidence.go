@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/version"
@@ -40,13 +41,13 @@ func Ensure(r *fitted.Run) {
 }
 
 // replan rebuilds the plan of the run in dir, which was sampled from m, and returns its estimate.
-func replan(dir string, d results.Draws, m plan.Model) (*store.Evidence, error) {
+func replan(dir string, d results.Draws, m prepared.Model) (*store.Evidence, error) {
 	cfg := plan.ConfigOf(d.Run())
 	cfg.Engine, m.Notice = "wasm", nil
-	if err := cfg.ReadDocuments(dir, d.Run()); err != nil {
+	if err := prepared.ReadDocuments(&cfg, dir, d.Run()); err != nil {
 		return nil, err
 	}
-	p, err := plan.New(cfg, m)
+	p, err := prepared.New(cfg, m)
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +58,7 @@ func replan(dir string, d results.Draws, m plan.Model) (*store.Evidence, error) 
 }
 
 // Estimate returns the bridge sampling estimate, or why there is none; nil if the kernel does not estimate evidence.
-func Estimate(p *plan.Plan, d results.Draws) *store.Evidence {
+func Estimate(p *prepared.Sampler, d results.Draws) *store.Evidence {
 	if !p.HasEvidence() {
 		return nil
 	}
@@ -74,7 +75,7 @@ func Estimate(p *plan.Plan, d results.Draws) *store.Evidence {
 }
 
 // integrate sets the estimate and the modes of e.
-func integrate(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
+func integrate(p *prepared.Sampler, d results.Draws, e *store.Evidence) (err error) {
 	if p.Bundle.Manifest.Dimension > bridge.MaxDim {
 		return fmt.Errorf("the model has more than %d parameters", bridge.MaxDim)
 	}
@@ -106,7 +107,7 @@ func integrate(p *plan.Plan, d results.Draws, e *store.Evidence) (err error) {
 }
 
 // unconstrainedDraws returns the positions of the stored draws, by chain.
-func unconstrainedDraws(p *plan.Plan, d results.Draws, density *modesearch.Density) (_ [][]bridge.Draw, err error) {
+func unconstrainedDraws(p *prepared.Sampler, d results.Draws, density *modesearch.Density) (_ [][]bridge.Draw, err error) {
 	if p.Bundle.Unconstrain == nil {
 		return nil, errors.New("the program file can't map draws to unconstrained space")
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -53,7 +53,7 @@ func (e element) format(withSD bool) string {
 }
 
 // describeModes returns the modes of an estimate with their names.
-func describeModes(p *plan.Plan, estimate bridge.Evidence) (out []store.ModeMass, err error) {
+func describeModes(p *prepared.Sampler, estimate bridge.Evidence) (out []store.ModeMass, err error) {
 	if len(estimate.Modes) == 0 {
 		return nil, nil
 	}
@@ -76,12 +76,12 @@ func describeModes(p *plan.Plan, estimate bridge.Evidence) (out []store.ModeMass
 }
 
 // elementsOf returns the elements of the latent sites at a mode. Standard deviations come from the delta method.
-func elementsOf(p *plan.Plan, constrain *chain.Evaluator, m bridge.ModeShare) (out []element, _ error) {
+func elementsOf(p *prepared.Sampler, constrain *chain.Evaluator, m bridge.ModeShare) (out []element, _ error) {
 	const step = 0.01 // standard deviations
 	manifest, in := &p.Bundle.Manifest, p.Bundle.Constrain.In[0]
 	for _, site := range manifest.Kept() {
 		if site.IsLatent() {
-			for _, label := range store.Labels(plan.SiteOf(manifest, site, store.Latent)) {
+			for _, label := range store.Labels(prepared.SiteOf(manifest, site, store.Latent)) {
 				out = append(out, element{label: label})
 			}
 		}

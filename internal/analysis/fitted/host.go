@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
 
@@ -12,10 +13,10 @@ import (
 type Host struct {
 	Command string // how messages say to call the program, such as "drey"
 	// Load rebuilds the model of a run from its directory.
-	Load func(*Inputs) (plan.Model, error)
+	Load func(*Inputs) (prepared.Model, error)
 	// LoadTraceable is Load for tasks that trace the model again, for which its compiled programs may not be enough.
 	// If it is nil, Load is used.
-	LoadTraceable func(*Inputs) (plan.Model, error)
+	LoadTraceable func(*Inputs) (prepared.Model, error)
 	// Delegates reports whether an error of Load means that the front end will hand the whole task to the program
 	// that has the model. Such an error is returned even by tasks that could do without the model.
 	Delegates func(error) bool

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -29,20 +30,20 @@ const naturalOrder = "natural"
 
 // BindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
 // the free memory.
-func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64) (plan.Model, error) {
+func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64) (prepared.Model, error) {
 	return dataReference{path, how.Sheet, how.Decimal, naturalOrder}.bind(build, memory)
 }
 
 // ReopenOutOfCore returns the model of the run in dir, with the data at the path that the run recorded.
-func ReopenOutOfCore(build PartsModel, dir string) (plan.Model, error) {
+func ReopenOutOfCore(build PartsModel, dir string) (prepared.Model, error) {
 	name := filepath.Join(dir, store.DataFilesFile)
 	text, err := os.ReadFile(name)
 	if err != nil {
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
 	var ref dataReference
 	if err := json.Unmarshal(text, &ref); err != nil {
-		return plan.Model{}, fmt.Errorf("%s: %w", name, err)
+		return prepared.Model{}, fmt.Errorf("%s: %w", name, err)
 	}
 	m, err := ref.bind(build, 0)
 	if err != nil {
@@ -51,14 +52,14 @@ func ReopenOutOfCore(build PartsModel, dir string) (plan.Model, error) {
 	return m, nil
 }
 
-func (ref dataReference) bind(build PartsModel, memory int64) (plan.Model, error) {
+func (ref dataReference) bind(build PartsModel, memory int64) (prepared.Model, error) {
 	defer shards.Frugal()()
 	table, err := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal}.Open(ref.Path)
 	if errors.Is(err, datafile.ErrWhole) {
 		err = fmt.Errorf("%s: does not fit in memory, and its format cannot be read in parts: convert it to Parquet", ref.Path)
 	}
 	if err != nil {
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
 	parts := shards.PartsOf(table)
 	if ref.Order == "" {
@@ -66,19 +67,19 @@ func (ref dataReference) bind(build PartsModel, memory int64) (plan.Model, error
 	}
 	m, err := build(parts)
 	if err != nil {
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
 	source := filepath.Base(ref.Path)
 	if table.Objects() == nil {
 		if ref.Path, err = filepath.Abs(ref.Path); err != nil {
-			return plan.Model{}, err
+			return prepared.Model{}, err
 		}
 	}
 	text, err := json.MarshalIndent(ref, "", "  ")
 	if err != nil {
-		return plan.Model{}, err
+		return prepared.Model{}, err
 	}
-	out, err := plan.OutOfCore(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
+	out, err := prepared.OutOfCore(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
 	if err == nil {
 		out.Rows.InObjects(table.Objects())
 	}

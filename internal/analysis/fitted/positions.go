@@ -5,7 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -19,7 +19,7 @@ type Positions struct {
 }
 
 // NewPositions compiles the unconstraining program of a plan, which must have one, for the draws d.
-func NewPositions(p *plan.Plan, d results.Draws) (*Positions, error) {
+func NewPositions(p *prepared.Sampler, d results.Draws) (*Positions, error) {
 	program := p.Bundle.Unconstrain
 	x := &Positions{in: program.In[:len(program.In)-len(p.Model.Columns)]}
 	for _, in := range x.in {

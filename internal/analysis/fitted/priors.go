@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -43,7 +44,7 @@ func (r *Run) checkPriors(ctx context.Context) *store.PriorCheck {
 
 // RecordChecks checks the priors and tails of a run that was downloaded from a cluster, given the plan that it was
 // submitted with. The directory keeps the results, since the model may not be available when it is read again.
-func (r *Run) RecordChecks(ctx context.Context, p *plan.Plan) error {
+func (r *Run) RecordChecks(ctx context.Context, p *prepared.Sampler) error {
 	priors, tails := loo.CheckPriors(ctx, p.Model, p.Bundle, r.Draws), CheckTails(ctx, p, r.Draws)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -52,7 +52,7 @@ func (in *Inputs) readTable() (t *Table, err error) {
 	case t.Unknown == nil:
 		t.Columns = source.Data()
 	case in.Dir == "" || Keeps(in.Info, store.ProgramFile):
-		var m plan.Model
+		var m prepared.Model
 		if m, err = in.Model(); err != nil {
 			return nil, err
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/tails"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -27,7 +27,7 @@ const (
 
 // CheckTails looks for posterior mass beyond the draws d of a plan: see package tails. It returns nil if the check does
 // not apply or fails, since the run is worth having without it.
-func CheckTails(ctx context.Context, p *plan.Plan, d results.Draws) (check *store.TailCheck) {
+func CheckTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (check *store.TailCheck) {
 	if !canCheckTails(p, d) {
 		return nil
 	}
@@ -40,7 +40,7 @@ func CheckTails(ctx context.Context, p *plan.Plan, d results.Draws) (check *stor
 	return check
 }
 
-func canCheckTails(p *plan.Plan, d results.Draws) bool {
+func canCheckTails(p *prepared.Sampler, d results.Draws) bool {
 	run, dimension := d.Run(), p.Bundle.Manifest.Dimension
 	traits, gradients := settings.TraitsOf(run.Settings.Kernel), run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs
 	return !traits.Variational && p.Bundle.Unconstrain != nil &&
@@ -48,7 +48,7 @@ func canCheckTails(p *plan.Plan, d results.Draws) bool {
 		dimension > 0 && dimension <= mostTailDimension && int64(tails.Cost(dimension))*gradientsPerProbe <= gradients
 }
 
-func checkTails(ctx context.Context, p *plan.Plan, d results.Draws) (_ *store.TailCheck, err error) {
+func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *store.TailCheck, err error) {
 	positions, err := NewPositions(p, d)
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func coordinateLabel(m *model.Manifest, axis int) string {
 		if site.Kind == model.Auxiliary {
 			return strings.TrimSuffix(site.Name, "_base")
 		}
-		if labels := store.Labels(plan.SiteOf(m, site, store.Latent)); len(labels) == site.UnconstrainedSize {
+		if labels := store.Labels(prepared.SiteOf(m, site, store.Latent)); len(labels) == site.UnconstrainedSize {
 			return labels[at]
 		}
 		return site.Name

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -54,7 +55,7 @@ func NotChecked(d results.Draws, reason string) *store.PriorCheck {
 
 // CheckPriors checks the draws of a run for prior-data conflict. m made them, and b is its bundle. Whatever prevents the
 // check is the record's Reason and no error: the run is worth having without it.
-func CheckPriors(ctx context.Context, m plan.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
+func CheckPriors(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
 	return checkPriors(ctx, &priorChecker{tracing: new(sync.Mutex), model: m, bundle: b, draws: d})
 }
 
@@ -67,7 +68,7 @@ type PriorChecks struct {
 }
 
 // Check is CheckPriors.
-func (c *PriorChecks) Check(ctx context.Context, m plan.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
+func (c *PriorChecks) Check(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
 	return checkPriors(ctx, &priorChecker{tracing: c.Tracing, evaluators: &c.evaluators, traced: &c.traced, model: m, bundle: b, draws: d})
 }
 
@@ -90,7 +91,7 @@ type priorChecker struct {
 	evaluators *evaluatorPool // may be nil
 	traced     *termsCache    // may be nil
 
-	model  plan.Model
+	model  prepared.Model
 	bundle *model.Bundle
 	draws  results.Draws
 	total  int // draws of all chains

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -31,13 +32,13 @@ func normalScores(n int, mean, sd float64) []float64 {
 	return y
 }
 
-func modelOf(t *testing.T, fn func(*model.Context, outcomes), y []float64) plan.Model {
+func modelOf(t *testing.T, fn func(*model.Context, outcomes), y []float64) prepared.Model {
 	t.Helper()
 	m, err := model.New("m", tensor.F64, fn, model.Data{"y": y})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return plan.Model{Model: m}
+	return prepared.Model{Model: m}
 }
 
 func checkConfig() plan.Config {
@@ -46,7 +47,7 @@ func checkConfig() plan.Config {
 	return cfg
 }
 
-func priorCheck(t *testing.T, cfg plan.Config, m plan.Model) *store.PriorCheck {
+func priorCheck(t *testing.T, cfg plan.Config, m prepared.Model) *store.PriorCheck {
 	t.Helper()
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
@@ -149,7 +150,7 @@ func TestUnmixedChainsAreNoConflict(t *testing.T) {
 
 // BenchmarkCheckPriors measures the overhead that every run pays, on eight schools.
 func BenchmarkCheckPriors(b *testing.B) {
-	m, cfg := plan.Model{Model: readProgram(b, "../../../integration/imported/testdata/eight_schools.drey")}, checkConfig()
+	m, cfg := prepared.Model{Model: readProgram(b, "../../../integration/imported/testdata/eight_schools.drey")}, checkConfig()
 	cfg.Dir = filepath.Join(b.TempDir(), "run")
 	r, err := local.Run(b.Context(), cfg, m, nil)
 	if err != nil {
@@ -170,7 +171,7 @@ func BenchmarkCheckPriors(b *testing.B) {
 // TestPriorsOfNumPyro checks that effects that LocScaleReparam has made non-centred have no top-level prior.
 func TestPriorsOfNumPyro(t *testing.T) {
 	m := readProgram(t, "../../../integration/imported/testdata/eight_schools.drey")
-	got := priorCheck(t, checkConfig(), plan.Model{Model: m})
+	got := priorCheck(t, checkConfig(), prepared.Model{Model: m})
 	if !got.Checked || !slices.Equal(got.Priors, []string{"mu", "tau"}) || len(got.Conflicts) > 0 {
 		t.Errorf("%+v", got)
 	}

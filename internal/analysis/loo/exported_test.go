@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -21,7 +22,7 @@ func TestExported(t *testing.T) {
 	}
 	cfg, seed := plan.DefaultConfig(), uint64(1)
 	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Warmup, cfg.Draws = &seed, engines.Wasm, 2, 100, 30
-	m := plan.Model{Model: f.Model, File: plan.ProgramFile(f.Content, "")}
+	m := prepared.Model{Model: f.Model, File: prepared.ProgramFile(f.Content, "")}
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -55,7 +55,7 @@ func (p *evaluatorPool) put(f *tensor.Func, digest string, e *chain.Evaluator) e
 	digest = digestOf(f, digest)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.size >= plan.MaxCached {
+	if p.size >= prepared.MaxCached {
 		return e.Close()
 	}
 	if p.idle == nil {

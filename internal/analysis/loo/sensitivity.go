@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -48,7 +49,7 @@ func (s Sensitivity) Diagnosis() string {
 }
 
 // Sensitivities returns those of all parameters of a run, which m made. priors are the sites whose priors are scaled; none: all latent ones.
-func Sensitivities(ctx context.Context, m plan.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
+func Sensitivities(ctx context.Context, m prepared.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
 	if m.Model.BlackBox() != nil {
 		return nil, errors.New("a black-box function does not separate the prior from the likelihood: sample it again with another prior")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -38,12 +39,14 @@ type Source struct {
 const resultsPerSite = 3
 
 // FromModel returns the log likelihood of a model. If run is not nil, it checks that the model made that run.
-func FromModel(m plan.Model, run *store.Run) (*Source, error) { return fromModel(m, run, run != nil) }
+func FromModel(m prepared.Model, run *store.Run) (*Source, error) {
+	return fromModel(m, run, run != nil)
+}
 
 // FromSampled is FromModel without the check, for the model that has just made run.
-func FromSampled(m plan.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
+func FromSampled(m prepared.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
 
-func fromModel(m plan.Model, run *store.Run, check bool) (*Source, error) {
+func fromModel(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 	b, err := model.Compile(m.Model, plan.OptionsOf(run))
 	if err != nil {
 		return nil, err
@@ -84,7 +87,7 @@ func FromRun(dir string, run *store.Run) (*Source, error) {
 	if s.columns, err = readColumns(filepath.Join(dir, store.DataFile), s.manifest.Columns); err != nil {
 		return nil, err
 	}
-	m := plan.Model{Model: &model.Model{Columns: s.columns, Statics: s.manifest.Statics}}
+	m := prepared.Model{Model: &model.Model{Columns: s.columns, Statics: s.manifest.Statics}}
 	if err := m.SameData(run); err != nil {
 		return nil, damaged(dir, store.DataFile)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"weak"
 
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -37,7 +37,7 @@ type bundleKey struct {
 }
 
 // get returns the program of the sums of groups of results of b.SiteLogDensity.
-func (c *termsCache) get(m plan.Model, b *model.Bundle, groups [][]string) (t tracedTerms, err error) {
+func (c *termsCache) get(m prepared.Model, b *model.Bundle, groups [][]string) (t tracedTerms, err error) {
 	var key bundleKey
 	if c != nil {
 		key = bundleKey{weak.Make(b), fmt.Sprintf("%q", groups)}
@@ -82,7 +82,7 @@ func (c *termsCache) lifted(f *tensor.Func) (t tracedTerms, err error) {
 
 // remember adds an entry to a map, which may be nil. A full map is emptied first.
 func remember[K comparable](m *map[K]tracedTerms, key K, t tracedTerms) {
-	if *m == nil || len(*m) >= plan.MaxCached {
+	if *m == nil || len(*m) >= prepared.MaxCached {
 		*m = map[K]tracedTerms{}
 	}
 	(*m)[key] = t

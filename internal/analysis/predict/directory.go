@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -20,7 +21,7 @@ import (
 // Run makes a posterior or prior predictive draw for each draw of the run in dir. It stores them in the directory to,
 // or if that is "" in a subdirectory of dir, replacing earlier ones. The draws are reproducible, and those of an
 // extended run begin with those of the original.
-func Run(ctx context.Context, dir, to string, m plan.Model, prior bool) (results.Draws, error) {
+func Run(ctx context.Context, dir, to string, m prepared.Model, prior bool) (results.Draws, error) {
 	if prior {
 		return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PriorPredictive)), m, nil, fromPrior)
 	}
@@ -28,7 +29,7 @@ func Run(ctx context.Context, dir, to string, m plan.Model, prior bool) (results
 }
 
 // MostLikely is Run, but marginalised discrete sites take their most probable values given each draw.
-func MostLikely(ctx context.Context, dir, to string, m plan.Model) (results.Draws, error) {
+func MostLikely(ctx context.Context, dir, to string, m prepared.Model) (results.Draws, error) {
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PosteriorPredictive)), m, nil, mostLikely)
 }
 
@@ -42,20 +43,20 @@ const (
 )
 
 // Rows is Run for new rows of data. m is the run's model, and rows has the same model with the new data.
-func Rows(ctx context.Context, dir, to string, m plan.Model, rows NewRows) (results.Draws, error) {
+func Rows(ctx context.Context, dir, to string, m prepared.Model, rows NewRows) (results.Draws, error) {
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.Predictions)), m, &rows, fromPosterior)
 }
 
 // NewRows is a run's model bound to new rows of data.
 type NewRows struct {
-	plan.Model
+	prepared.Model
 	Draw     bool     // draw the latent values of unseen rows and groups from the model
 	Complete Complete // which rows of the user's table these are
 
 	variant *Variant
 }
 
-func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRows, from source) (results.Draws, error) {
+func inDirectory(ctx context.Context, dir, to string, m prepared.Model, rows *NewRows, from source) (results.Draws, error) {
 	posterior, err := results.Open(dir)
 	if err != nil {
 		return nil, err
@@ -92,7 +93,7 @@ func inDirectory(ctx context.Context, dir, to string, m plan.Model, rows *NewRow
 }
 
 // PriorIn stores draws of all sites from a model's prior in the directory to. It needs no run.
-func PriorIn(ctx context.Context, to string, m plan.Model, chains, draws int, seed uint64) (results.Draws, error) {
+func PriorIn(ctx context.Context, to string, m prepared.Model, chains, draws int, seed uint64) (results.Draws, error) {
 	p, err := newPrior(m, engines.Auto, chains, draws, seed)
 	if err != nil {
 		return nil, err
@@ -114,7 +115,7 @@ type directory struct {
 }
 
 // keep adds copies of the data and of the log likelihood program, with which plots find predictors and responses.
-func (d *directory) keep(m plan.Model, p *predictor) error {
+func (d *directory) keep(m prepared.Model, p *predictor) error {
 	if len(m.DataColumns()) == 0 {
 		return nil
 	}
@@ -136,7 +137,7 @@ func (d *directory) keep(m plan.Model, p *predictor) error {
 
 // keepSource adds a copy of the model's formula or Stan program, from which a predictive check learns the weights and
 // the censoring. A program file is not copied: it contains all the data again.
-func (d *directory) keepSource(m plan.Model) {
+func (d *directory) keepSource(m prepared.Model) {
 	if len(m.File.Text) == 0 || m.File.Whole {
 		return
 	}

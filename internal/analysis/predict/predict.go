@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -35,9 +35,9 @@ type NewData struct {
 // Predictions are predictive draws with the rows that they are for. The caller closes Draws.
 type Predictions struct {
 	Draws     results.Draws
-	Role      string     // store.PosteriorPredictive, store.PriorPredictive or store.Predictions
-	Fitted    plan.Model // the model with the run's data
-	Predicted plan.Model // the model with the predicted rows
+	Role      string         // store.PosteriorPredictive, store.PriorPredictive or store.Predictions
+	Fitted    prepared.Model // the model with the run's data
+	Predicted prepared.Model // the model with the predicted rows
 
 	columns  func() (datafile.Columns, error) // the rows as the user gave them
 	complete Complete
@@ -103,7 +103,7 @@ func (p *Predictions) bind(run *fitted.Run, o Options) (*NewRows, error) {
 		}
 	}
 	p.Role, p.columns = store.Predictions, func() (datafile.Columns, error) { return columns, nil }
-	p.Predicted = plan.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
+	p.Predicted = prepared.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
 	if p.Predicted.Model, err = m.WithRows(data, o.NewGroups); err != nil {
 		return nil, fitted.Invalid(err)
 	}

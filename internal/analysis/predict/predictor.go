@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -22,7 +23,7 @@ import (
 
 // Posterior returns, in memory, a predictive draw for each draw of d, which was sampled from m. They are for m's own
 // data, or for rows if that is not nil.
-func Posterior(ctx context.Context, d results.Draws, m plan.Model, rows *NewRows) (results.Draws, error) {
+func Posterior(ctx context.Context, d results.Draws, m prepared.Model, rows *NewRows) (results.Draws, error) {
 	p, err := newPosterior(d, m, rows, false)
 	if err != nil {
 		return nil, err
@@ -34,7 +35,7 @@ func Posterior(ctx context.Context, d results.Draws, m plan.Model, rows *NewRows
 }
 
 // Prior returns draws of all sites of a model from its prior, in memory.
-func Prior(ctx context.Context, m plan.Model, chains, draws int, seed uint64) (results.Draws, error) {
+func Prior(ctx context.Context, m prepared.Model, chains, draws int, seed uint64) (results.Draws, error) {
 	p, err := newPrior(m, engines.Auto, chains, draws, seed)
 	if err != nil {
 		return nil, err
@@ -52,7 +53,7 @@ type Bound struct {
 }
 
 // Bind compiles a model, and checks that it is the one that made the draws.
-func Bind(d results.Draws, m plan.Model) (*Bound, error) {
+func Bind(d results.Draws, m prepared.Model) (*Bound, error) {
 	p, err := newPosterior(d, m, nil, false)
 	if err != nil {
 		return nil, err
@@ -60,7 +61,7 @@ func Bind(d results.Draws, m plan.Model) (*Bound, error) {
 	return &Bound{p.engine, p.bundle, p.posterior, p.from.Chains, p.from.Draws, p.seed}, nil
 }
 
-func (p *predictor) inMemory(ctx context.Context, m plan.Model) (results.Draws, error) {
+func (p *predictor) inMemory(ctx context.Context, m prepared.Model) (results.Draws, error) {
 	mem := results.NewMemory(p.describe(m))
 	if err := p.run(ctx, func() chain.Sink { return mem }); err != nil {
 		return nil, err
@@ -85,7 +86,7 @@ type predictor struct {
 	*validator
 }
 
-func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*predictor, error) {
+func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool) (*predictor, error) {
 	run := d.Run()
 	eng, err := engines.Open(run.Settings.Engine, 0)
 	if err != nil {
@@ -136,7 +137,7 @@ func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*p
 }
 
 // reportNotes passes on the compiler's notes about the predictions.
-func reportNotes(m plan.Model, b *model.Bundle) {
+func reportNotes(m prepared.Model, b *model.Bundle) {
 	for _, note := range b.Notes {
 		if m.Notice != nil {
 			m.Notice(note)
@@ -158,7 +159,7 @@ func storedSites(run *store.Run, m *model.Manifest) map[string]model.SiteInfo {
 	return out
 }
 
-func newPrior(m plan.Model, engineName string, chains, draws int, seed uint64) (*predictor, error) {
+func newPrior(m prepared.Model, engineName string, chains, draws int, seed uint64) (*predictor, error) {
 	if chains < 1 || draws < 0 {
 		return nil, fmt.Errorf("%d chains of %d prior draws", chains, draws)
 	}
@@ -182,11 +183,11 @@ func (p *predictor) describeSites() error {
 		site := p.bundle.Manifest.Site(out.Name)
 		kind := store.Predictive
 		if site.Kind != model.Observed && !site.Generated {
-			kind = plan.KindOf(site.Kind)
+			kind = prepared.KindOf(site.Kind)
 		}
 		info := *site
 		info.Shape, info.DType = out.Shape, out.DType.String()
-		p.sites = append(p.sites, plan.SiteOf(&p.bundle.Manifest, info, kind))
+		p.sites = append(p.sites, prepared.SiteOf(&p.bundle.Manifest, info, kind))
 	}
 	if len(p.sites) == 0 {
 		return errors.New("the model observes nothing: there is nothing to predict")
@@ -195,7 +196,7 @@ func (p *predictor) describeSites() error {
 }
 
 // describe returns the description of the predictive draws as a run.
-func (p *predictor) describe(m plan.Model) store.Run {
+func (p *predictor) describe(m prepared.Model) store.Run {
 	return store.Run{
 		Format: store.FormatVersion, Model: m.Name, Program: m.Program, Seed: p.seed, Versions: version.Of(p.engine), Digest: p.program.Digest(),
 		Settings: store.Settings{

@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -146,7 +146,7 @@ func RowSites(run *store.Run, candidates []string) (rows int, sites []store.Site
 func DataColumns(data datafile.Columns, rows int) (out []Column) {
 	for i := range data {
 		col := cmp.Or(data[i].Partial, &data[i])
-		if len(col.Shape) != 1 || col.Shape[0] != rows || col.Err != nil || plan.Unnamed(col.Name) {
+		if len(col.Shape) != 1 || col.Shape[0] != rows || col.Err != nil || prepared.Unnamed(col.Name) {
 			continue
 		}
 		transform := fitted.TransformOf(col)

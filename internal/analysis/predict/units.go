@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -16,7 +16,7 @@ import (
 // A model may observe a transformed response, such as a standardised one. Its predictions are shown untransformed.
 
 // responseCoding returns, by observed site, the transform or the factor levels of the column that the site observes.
-func responseCoding(m plan.Model) (transforms map[string]*model.Transform, levels map[string][]string, err error) {
+func responseCoding(m prepared.Model) (transforms map[string]*model.Transform, levels map[string][]string, err error) {
 	if m, err = m.First(); err != nil { // out of core, the first rows are enough
 		return nil, nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -100,7 +101,7 @@ type crossValidation struct {
 	pool     Pool
 	site     string
 	config   plan.Config
-	model    plan.Model
+	model    prepared.Model
 	variant  model.Variant
 	source   *loo.Source
 	estimate *loo.Estimate

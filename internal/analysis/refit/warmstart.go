@@ -3,12 +3,13 @@ package refit
 import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // WarmStart returns cfg with the initial values and the mass matrix of an earlier run of the model m.
-func WarmStart(cfg plan.Config, m plan.Model, earlier results.Draws) (plan.Config, error) {
+func WarmStart(cfg plan.Config, m prepared.Model, earlier results.Draws) (plan.Config, error) {
 	sites := map[string]results.Array{}
 	read := func(site string, chain, draw int, dst []float64) (err error) {
 		if sites[site] == nil {
@@ -18,5 +19,5 @@ func WarmStart(cfg plan.Config, m plan.Model, earlier results.Draws) (plan.Confi
 		}
 		return sites[site].Draw(dst, chain, draw)
 	}
-	return cfg.WarmStart(m, warmstart.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
+	return prepared.WarmStart(cfg, m, warmstart.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
 }

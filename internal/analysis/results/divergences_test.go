@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -22,7 +23,7 @@ func TestDivergencesGather(t *testing.T) {
 	cfg.Chains, cfg.Warmup = 18, 450
 	cfg.Metric = plan.MetricDefault // puts the divergences in the neck for any seed; a dense metric also has some at the wide end
 	cfg.Dir, cfg.Draws, cfg.HalveSteps = t.TempDir(), 400, plan.No
-	m := plan.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
+	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		scale := c.Sample("log_scale", dist.Normal(0, 3))
 		c.Plate("i", 6).Sample("x", dist.Normal(0, scale.Mul(0.5).Exp()))
 	}, nil)}

@@ -37,7 +37,10 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if s.Superchains > 0 {
 		superchains = s.Superchains
 	}
-	var priorCheck, dropped, emptyCells any
+	var priorCheck, dropped, emptyCells, plan any
+	if run.Plan != nil {
+		plan = run.Plan
+	}
 	if c := s.PriorCheck(); c != nil {
 		priorCheck = c
 	}
@@ -66,6 +69,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped}, {"empty_cells", emptyCells},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()},
+		{"kernel", run.Settings.Kernel}, {"thin", run.Settings.Thin}, {"plan", plan},
 	} {
 		if f.value == nil { // does not apply to this run
 			continue

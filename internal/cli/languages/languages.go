@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -85,7 +85,7 @@ func readStan(path string) (*cli.Text, error) {
 	if err != nil {
 		return nil, err
 	}
-	debug := func(precision model.Precision, name string, data model.Data) (*model.Model, plan.Debugger, error) {
+	debug := func(precision model.Precision, name string, data model.Data) (*model.Model, prepared.Debugger, error) {
 		return p.New(precision, name, data)
 	}
 	return &cli.Text{Whole: p.Text(), New: p.Function().New, Debug: debug, Pedantic: p.Pedantic, NamesMissingData: true}, nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/reference"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -20,7 +21,7 @@ func TestAlike(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, manifest, err := plan.Manifest(plan.DefaultConfig(), plan.Model{Model: m}, plan.DefaultClusterOptions())
+	j, manifest, err := prepared.Manifest(plan.DefaultConfig(), prepared.Model{Model: m}, prepared.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -58,10 +59,10 @@ func (r *real) coordinate(ctx context.Context) error {
 func (r *real) path(run transport.RunID) string { return filepath.Join(r.dir, string(run)) }
 
 // submit submits a run and returns its name.
-func (r *real) submit(cfg plan.Config, m plan.Model) transport.RunID {
+func (r *real) submit(cfg plan.Config, m prepared.Model) transport.RunID {
 	r.t.Helper()
 	ctx := r.t.Context()
-	j, manifest, err := plan.Manifest(cfg, m, plan.ClusterOptions{Lease: 2 * time.Second})
+	j, manifest, err := prepared.Manifest(cfg, m, prepared.ClusterOptions{Lease: 2 * time.Second})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -152,7 +153,7 @@ func TestCluster(t *testing.T) {
 	seed := uint64(9)
 	cfg := plan.DefaultConfig()
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Batch, cfg.Seed, cfg.Thin, cfg.Engine = 5, 120, 70, 2, &seed, 2, engines.Wasm
-	alone, err := local.Run(t.Context(), cfg, plan.Model{Model: m}, nil)
+	alone, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +177,7 @@ func TestCluster(t *testing.T) {
 				done := make(chan error, 1)
 				go func() { done <- r.coordinate(ctx) }()
 				synctest.Wait()
-				run := r.submit(cfg, plan.Model{Model: m})
+				run := r.submit(cfg, prepared.Model{Model: m})
 				life, finish := context.WithCancel(ctx)
 				var waits []chan error
 				for i := range c.workers {

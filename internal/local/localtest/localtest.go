@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -44,13 +45,13 @@ func SchoolsData() model.Data {
 }
 
 // Schools is NonCentred with its data.
-func Schools(t testing.TB) plan.Model {
+func Schools(t testing.TB) prepared.Model {
 	t.Helper()
 	m, err := model.New("eight-schools", tensor.F64, NonCentred(), SchoolsData())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return plan.Model{Model: m}
+	return prepared.Model{Model: m}
 }
 
 // Config is the default one on wasm: engines.Auto measures before each run, and may choose by what else the machine does.

@@ -58,7 +58,7 @@ type Config struct {
 // DefaultConfig returns the constant defaults of package settings, with seed 0.
 func DefaultConfig() Config {
 	d := settings.Default()
-	return Config{Kernel: Kernel(d.Kernel), Kernels: d.Kernels, Metric: adapt.MetricDraws, Warmup: d.Warmup, Thin: d.Thin}
+	return Config{Kernel: NUTS, Kernels: d.Kernels, Metric: adapt.MetricDraws, Warmup: d.Warmup, Thin: d.Thin}
 }
 
 // Validate reports all problems with the configuration, joined in one error.

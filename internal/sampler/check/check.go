@@ -16,9 +16,11 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -28,8 +30,9 @@ type Report struct {
 	Dimension  int     // of unconstrained space
 	LogDensity float64 // at the initial point
 	Sites      []Site
-	Notes      []string  // how a run deviates from the model as written, and what predict cannot do
-	Sections   []Section // from the model's Debugger
+	Notes      []string    // how a run deviates from the model as written, and what predict cannot do
+	Sections   []Section   // from the model's Debugger
+	Plan       *store.Plan // of a run with the defaults
 }
 
 // Site is the result for one site.
@@ -114,11 +117,11 @@ type Config struct {
 // Model does once what a default run and its predictive draws would do. It binds and checks the data, compiles the
 // programs, finds an initial point with a finite density and gradient, and compares that gradient with finite
 // differences. It returns an error only if the model cannot run; a gradient mismatch goes in the report.
-func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
+func Model(ctx context.Context, m prepared.Model, c Config) (*Report, error) {
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Engine, cfg.Reduce, cfg.Predictions = &c.Seed, engines.Wasm, !c.AllRows, true
-	cfg.KernelGiven = true // fitting a transport map is sampling, not checking
-	p, err := plan.New(cfg, m)
+	cfg.DryRun = true
+	p, err := prepared.New(cfg, m)
 	if err != nil {
 		return nil, err
 	}
@@ -128,11 +131,7 @@ func Model(ctx context.Context, m plan.Model, c Config) (*Report, error) {
 	if err := compileAll(p); err != nil {
 		return nil, err
 	}
-	many, err := largeDataAdvice(ctx, p)
-	if err != nil {
-		return nil, err
-	}
-	k := &checker{ctx: ctx, plan: p, model: m, reductions: append(p.Reductions(), many...), bundle: p.Bundle, engine: p.Engine, narrow: m.Precision() != model.F64}
+	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engine, narrow: m.Precision() != model.F64}
 	if k.density, err = chain.NewEvaluator(k.engine, k.bundle.LogDensity); err != nil {
 		return nil, err
 	}
@@ -169,7 +168,7 @@ func (k *checker) run(seed uint64) (*Report, error) {
 }
 
 // compileAll verifies that the engine can compile the sampler and the predictive program, and that each fits in memory.
-func compileAll(p *plan.Plan) error {
+func compileAll(p *prepared.Sampler) error {
 	program, err := chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {
 		return err
@@ -187,18 +186,16 @@ func compileAll(p *plan.Plan) error {
 
 // checker holds the state of a check.
 type checker struct {
-	ctx     context.Context
-	plan    *plan.Plan
-	model   plan.Model
-	bundle  *model.Bundle
-	engine  engine.Engine
-	density *chain.Evaluator
-	// reductions describes what the chains read instead of the rows.
-	reductions []string
-	narrow     bool // the terms of the density are f32
-	position   []float64
-	value      float64
-	gradient   []float64
+	ctx      context.Context
+	plan     *prepared.Sampler
+	model    prepared.Model
+	bundle   *model.Bundle
+	engine   engine.Engine
+	density  *chain.Evaluator
+	narrow   bool // the terms of the density are f32
+	position []float64
+	value    float64
+	gradient []float64
 }
 
 // at evaluates the density.
@@ -278,9 +275,9 @@ func (k *checker) inputs() [][]byte {
 
 func (k *checker) report() (*Report, error) {
 	manifest := &k.bundle.Manifest
-	r := &Report{Model: manifest.Model, Dimension: manifest.Dimension, LogDensity: k.value, Notes: slices.Concat(k.model.Notes, k.bundle.Notes)}
-	r.Notes = append(r.Notes, plan.SubsampleNotes(settings.Default().Kernel, manifest)...)
-	r.Notes = append(r.Notes, k.reductions...)
+	r := &Report{Model: manifest.Model, Dimension: manifest.Dimension, LogDensity: k.value, Plan: k.plan.Record(), Notes: slices.Concat(k.model.Notes, k.bundle.Notes)}
+	r.Notes = append(r.Notes, prepared.SubsampleNotes(settings.BaseKernel, manifest)...)
+	r.Notes = append(r.Notes, k.plan.Reductions()...)
 	for _, program := range slices.Sorted(maps.Keys(manifest.Unavailable)) {
 		if program == "prior" && k.model.Language == model.Stan { // true of every Stan program
 			continue

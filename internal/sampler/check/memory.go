@@ -7,13 +7,14 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // Memory returns an error if one gradient of a plan needs more than the given bytes of free memory. It allocates none
 // of them. A plan for a GPU or TPU always passes, because its arrays are on the device.
-func Memory(p *plan.Plan, free int64) error {
+func Memory(p *prepared.Sampler, free int64) error {
 	if platform, xla := engines.XLAPlatform(p.Engine.Name()); xla && platform != "cpu" {
 		return nil
 	}
@@ -27,7 +28,7 @@ func Memory(p *plan.Plan, free int64) error {
 
 // SamplerBytes returns the memory that the default engine has planned for a compiled sampler on so many threads. It is
 // 0 for other engines.
-func SamplerBytes(p *plan.Plan, program *chain.Program, threads int) int64 {
+func SamplerBytes(p *prepared.Sampler, program *chain.Program, threads int) int64 {
 	if p.Engine.Name() != engines.Wasm {
 		return 0
 	}
@@ -40,7 +41,7 @@ func SamplerBytes(p *plan.Plan, program *chain.Program, threads int) int64 {
 }
 
 // SamplerMemory returns an error if SamplerBytes exceeds the free memory, which available reports as freemem.For does.
-func SamplerMemory(p *plan.Plan, program *chain.Program, threads int, available func(need int64) int64) error {
+func SamplerMemory(p *prepared.Sampler, program *chain.Program, threads int, available func(need int64) int64) error {
 	need := SamplerBytes(p, program, threads)
 	free := available(need)
 	if need <= free {

@@ -11,11 +11,12 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-func stanModel(t *testing.T, text string) plan.Model {
+func stanModel(t *testing.T, text string) prepared.Model {
 	t.Helper()
 	p, err := stan.Read(text, nil)
 	if err != nil {
@@ -25,7 +26,7 @@ func stanModel(t *testing.T, text string) plan.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return plan.Model{Model: m, Debugger: d}
+	return prepared.Model{Model: m, Debugger: d}
 }
 
 // limited rejects x above a limit. Initial points are uniform on (-2, 2).
@@ -141,7 +142,7 @@ func TestStartFailureInStansTerms(t *testing.T) {
 }
 
 func TestMemory(t *testing.T) {
-	p, err := plan.New(plan.DefaultConfig(), stanModel(t, `parameters { real<lower=0> a; }
+	p, err := prepared.New(plan.DefaultConfig(), stanModel(t, `parameters { real<lower=0> a; }
 model { target += cholesky_decompose(add_diag(rep_matrix(a, 100, 100), 1)); }`))
 	if err != nil {
 		t.Fatal(err)

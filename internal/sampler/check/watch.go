@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -24,7 +24,7 @@ type output struct {
 }
 
 // outputsAt returns the output at each position, or nil if the model neither prints nor rejects.
-func outputsAt(p *plan.Plan, positions [][]float64, generated bool) (out []output, err error) {
+func outputsAt(p *prepared.Sampler, positions [][]float64, generated bool) (out []output, err error) {
 	if p.Model.Debugger == nil {
 		return nil, nil
 	}
@@ -49,7 +49,7 @@ func outputsAt(p *plan.Plan, positions [][]float64, generated bool) (out []outpu
 
 // Rejections returns a line for each reject statement that rejects some of the positions, with their number and the
 // text at the first. points describes the positions: "initial points". generated includes the generated quantities.
-func Rejections(p *plan.Plan, positions [][]float64, points string, generated bool) ([]string, error) {
+func Rejections(p *prepared.Sampler, positions [][]float64, points string, generated bool) ([]string, error) {
 	all, err := outputsAt(p, positions, generated)
 	return countRejections(all, points), err
 }
@@ -70,7 +70,7 @@ func countRejections(all []output, points string) (lines []string) {
 
 // initialPoints passes the initial points that a chain tries to visit, in order, until it returns false. If all sites
 // are given, there is only one.
-func initialPoints(p *plan.Plan, start chain.Start, seed uint64, index int, visit func([]float64) bool) error {
+func initialPoints(p *prepared.Sampler, start chain.Start, seed uint64, index int, visit func([]float64) bool) error {
 	e, err := chain.NewEvaluator(p.Engine, start.Init, p.Model.Columns...)
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func initialPoints(p *plan.Plan, start chain.Start, seed uint64, index int, visi
 
 // ExplainStart adds the texts of reject statements to the error of a chain that found no initial point. It returns
 // other errors unchanged. starts has an element for each chain.
-func ExplainStart(p *plan.Plan, starts []chain.Start, seed uint64, cause error) error {
+func ExplainStart(p *prepared.Sampler, starts []chain.Start, seed uint64, cause error) error {
 	index, ok := chain.FailedStart(cause)
 	if !ok || p.Model.Debugger == nil || index >= len(starts) {
 		return cause

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -25,7 +26,7 @@ func TestWideComponents(t *testing.T) {
 			}
 			cfg := plan.DefaultConfig()
 			cfg.Engine, cfg.Kernel, cfg.Seed, cfg.Warmup, cfg.Reference = "wasm", "smc", &seed, 0, plan.FromWide
-			p, err := plan.New(cfg, plan.Model{Model: mixture})
+			p, err := prepared.New(cfg, prepared.Model{Model: mixture})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -1,12 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"reflect"
 	"runtime"
 	"slices"
@@ -38,6 +36,12 @@ const (
 
 // WarmupAuto requests a warmup that ends once the chains have converged.
 const WarmupAuto = "auto"
+
+// Values of the setting Reference.
+const (
+	FromPrior = settings.FromPrior
+	FromWide  = settings.FromWide
+)
 
 // Values of Config.Metric that are not kinds of package adapt.
 const (
@@ -73,26 +77,26 @@ type Config struct {
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
 	// preparation has taken a second. text may have two lines, and is empty when preparation ends.
 	Stage func(text string, took time.Duration)
-	// OnMapFit, if not nil, is called when New has traced the model and begins to fit a transport map.
+	// OnMapFit, if not nil, is called when the fit of a transport map begins.
 	OnMapFit func()
 	// LiveDiagnostics adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.
 	LiveDiagnostics bool
-	// Notice, if not nil, receives one-line notes: which engine engines.Auto chose and why, a chain that may stall the
-	// others, or a faster kernel for large data.
+	// Notice, if not nil, receives one-line notes: which engine engines.Auto chose and why, or a chain that may stall the
+	// others.
 	Notice func(line string)
 
 	Files store.Options // for the run directory; tests inject failures here
 
-	lanes    bool   // XLA workers will run it, regardless of Engine
-	stored   bool   // the settings come from a stored run, whose defaults are already resolved
-	storedIn string // the directory that ReadDocuments has read
-	devices  int    // GPUs or TPU cores of the engine
-	// workersRead says that a cluster's workers will read rows in object storage themselves, so planning keeps no copy.
-	workersRead bool
+	DryRun bool // plan without sampling or optimising, so that the choices which need that stay open
+	Series bool // the plan serves many data sets, so its programs must not depend on the modes of any one
 
-	like string // ID of the run passed to WarmStart
-	// series says that the plan serves many data sets, so its programs must not depend on the modes of any one.
-	series bool
+	Stored   bool   // the settings come from a stored run, whose defaults are already resolved
+	StoredIn string // the directory from which its documents were read
+	Like     string // ID of the run that a warm start comes from
+
+	Lanes bool // XLA workers will run it, regardless of Engine
+	// WorkersRead says that a cluster's workers will read rows in object storage themselves, so planning keeps no copy.
+	WorkersRead bool
 }
 
 // Document is a JSON text and where it came from.
@@ -112,9 +116,6 @@ func DefaultConfig() Config { return Config{Run: settings.Run{Settings: settings
 
 // Validate reports all problems that can be found without the model, joined in one error.
 func (c Config) Validate() error {
-	if c.Kernel == KernelAuto {
-		c.Kernel = settings.Default().Kernel
-	}
 	var problems []error
 	problem := func(format string, args ...any) { problems = append(problems, message.Errorf(format, args...)) }
 	for _, d := range settings.All() {
@@ -163,26 +164,26 @@ func (c Config) Validate() error {
 	} else if start != model.InitValue {
 		problems = append(problems, model.Options{Init: start}.Validate())
 	}
-	problems = append(problems, c.chain(0).Validate(), c.checkTransport())
+	problems = append(problems, c.Chain(0).Validate(), c.checkTransport())
 	return errors.Join(problems...)
 }
 
 // CheckTrajectory returns an error if HMC trajectories would be truncated. It is separate from Validate so that such a
 // run can still be resumed.
-func (c Config) CheckTrajectory() error { return c.chain(0).CheckTrajectory() }
+func (c Config) CheckTrajectory() error { return c.Chain(0).CheckTrajectory() }
 
-// chain returns the part of the configuration that chains need.
-func (c Config) chain(seed uint64) chain.Config {
+// Chain returns the part of the configuration that chains need.
+func (c Config) Chain(seed uint64) chain.Config {
 	metric := c.metric()
 	superchain := 1
-	if c.pooled() && len(c.Init.Text) == 0 { // otherwise each chain has its given initial point
+	if c.Pooled() && len(c.Init.Text) == 0 { // otherwise each chain has its given initial point
 		superchain = adapt.SuperchainSize(c.Chains)
 	}
 	kernels := c.Kernels
 	kernels.ShareRows = "" // already reflected in the programs
 	return chain.Config{
-		Seed: seed, Kernel: chain.Kernel(c.Kernel), Kernels: kernels, TargetAccept: c.TargetAccept, Metric: metric, StepSize: c.StepSize, Warmup: c.Warmup, Thin: c.Thin, SaveWarmup: c.SaveWarmup,
-		Pooled: c.pooled(), Superchain: superchain, Keep: c.keeps,
+		Seed: seed, Kernel: chain.Kernel(cmp.Or(c.Traits().Name, c.Kernel)), Kernels: kernels, TargetAccept: c.TargetAccept, Metric: metric, StepSize: c.StepSize, Warmup: c.Warmup, Thin: c.Thin, SaveWarmup: c.SaveWarmup,
+		Pooled: c.Pooled(), Superchain: superchain, Keep: c.Keeps,
 	}
 }
 
@@ -204,42 +205,12 @@ func Millis(d time.Duration) uint64 {
 	return uint64(max(1, d.Milliseconds()))
 }
 
-// pooled reports whether warmup is pooled across chains, once defaults are resolved.
-func (c Config) pooled() bool { return c.Adapt == AdaptPooled }
+// Pooled reports whether warmup is pooled across chains, once defaults are resolved.
+func (c Config) Pooled() bool { return c.Adapt == AdaptPooled }
 
-// keeps reports whether a site is stored.
-func (c Config) keeps(site string) bool {
+// Keeps reports whether a site is stored.
+func (c Config) Keeps(site string) bool {
 	return (len(c.Save) == 0 || slices.Contains(c.Save, site)) && !slices.Contains(c.Exclude, site)
-}
-
-// checkSites returns an error for names in Save or Exclude that are not stored sites.
-func (c Config) checkSites(kept []model.SiteInfo) error {
-	var names []string
-	for _, s := range kept {
-		names = append(names, s.Name)
-	}
-	var problems []error
-	for _, name := range slices.Concat(c.Save, c.Exclude) {
-		if !slices.Contains(names, name) {
-			problems = append(problems, fmt.Errorf("the model stores no site %q (sites: %s)", name, strings.Join(names, ", ")))
-		}
-	}
-	return errors.Join(problems...)
-}
-
-// batch returns the number of chains per pack on an engine.
-func (c Config) batch(engineName string, columns []model.Column) int {
-	if c.Batch > 0 {
-		return min(c.Batch, c.Chains)
-	}
-	chains, _ := c.defaultBatch(engineName, columns)
-	return chains
-}
-
-// usesPasses reports whether chains request passes over rows outside their programs. It is valid once ShareRows is
-// resolved.
-func (c Config) usesPasses() bool {
-	return c.Traits().Likelihood == settings.SurrogateLikelihood || c.ShareRows == Yes
 }
 
 // Threads returns the number of threads that run chains.
@@ -250,45 +221,8 @@ func (c Config) Threads() int {
 	return runtime.GOMAXPROCS(0)
 }
 
-// recorded returns the settings for run.json, including the engine and the batch size that were chosen.
-func (c Config) recorded(engineName, precision string, batch int) settings.Settings {
-	s := c.Settings
-	s.Engine, s.Precision, s.Batch = engineName, precision, batch
-	return s
-}
-
 // ConfigOf returns the configuration of a stored run.
 func ConfigOf(r *store.Run) Config {
 	seed := r.Seed
-	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, stored: true, DropConstants: !r.Normalised}
-}
-
-// ReadDocuments reads the stored copies of a run's other inputs, and verifies their digests.
-func (c *Config) ReadDocuments(dir string, run *store.Run) error {
-	c.storedIn = dir
-	for _, f := range run.Files {
-		doc := &c.Init
-		switch f.Name {
-		case store.InitFile:
-		case store.InverseMassMatrixFile:
-			doc = &c.InverseMassMatrix
-		case store.TransportFile:
-			if doc = &c.Transport; f.Role == MapRole {
-				doc = &c.Map
-			}
-		case store.ExpansionFile:
-			doc = &c.Expansion
-		default:
-			continue
-		}
-		text, err := os.ReadFile(filepath.Join(dir, f.Name))
-		if err != nil {
-			return err
-		}
-		if digestOf(text) != f.SHA256 {
-			return fmt.Errorf("%s: %s was changed", dir, f.Name)
-		}
-		*doc = Document{Text: text, Source: f.Source}
-	}
-	return nil
+	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, Stored: true, DropConstants: !r.Normalised}
 }

@@ -1,78 +1,35 @@
 package plan
 
-import (
-	"slices"
+import "math"
 
-	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
-)
-
-// Upper bounds on the time of an elementary operation on wasm, in seconds. They are several times the measured values
+// This file is the static cost model. Its times are upper bounds on wasm, several times the measured values
 // (docs/benchmarks.md), to allow for slower CPUs and for programs that exceed the caches.
+
 const (
-	plainSeconds  = 2e-9
-	expandSeconds = 40e-9 // for those that pkg/tensor/expand turns into polynomials: exp, log, lgamma
+	// PlainSeconds is the time of an elementary operation, and OverheadSeconds that of a leapfrog step apart from the
+	// gradient, per parameter.
+	PlainSeconds, OverheadSeconds = 2e-9, 0.01e-6
+	// UnknownSeconds is assumed for a gradient whose loops have no known length, such as that of an ODE solver.
+	UnknownSeconds = 1e-4
+	// TypicalSteps is the length of a NUTS trajectory of depth 3; the built-in models average 3 to 10. With local
+	// parameters it has a depth of 4 or more.
+	TypicalSteps, hierarchicalSteps = 7, 15
 )
 
-// work holds upper bounds on the time of one run of a program on wasm, in seconds.
-type work struct {
-	all     float64
-	algebra float64 // the part spent on matrices too small for XLA to be faster on a CPU
-}
-
-// smallMatrix is the largest matrix order for which XLA factorises no faster than wasm.
-const smallMatrix = 256
-
-// workOf statically bounds the time of one run of a program on wasm. ok is false if a loop has an unknown trip count.
-func workOf(r *tensor.Region) (w work, ok bool) {
-	for _, n := range r.Nodes {
-		each := 1.0
-		switch {
-		case n.Op == tensor.OpWhile:
-			return work{}, false
-		case n.Op == tensor.OpScan:
-			each = float64(n.Attr.Length)
-		case isAlgebra(n.Op):
-			seconds := plainSeconds * cost.Of(n)
-			if w.all += seconds; n.In[0].Shape()[len(n.In[0].Shape())-1] <= smallMatrix {
-				w.algebra += seconds
-			}
-		case n.Op >= tensor.OpExp && n.Op <= tensor.OpSoftplus || n.Op == tensor.OpPow || n.Op == tensor.OpAtan2 || n.Op == tensor.OpLogAddExp:
-			w.all += expandSeconds * cost.Of(n)
-		default:
-			w.all += plainSeconds * cost.Of(n)
-		}
-		for _, region := range n.Regions {
-			inner, ok := workOf(region)
-			if !ok {
-				return work{}, false
-			}
-			w.all, w.algebra = w.all+each*inner.all, w.algebra+each*inner.algebra
-		}
+// gradientSeconds is Facts.GradientSeconds, but finite.
+func (p *Plan) gradientSeconds() float64 {
+	if math.IsInf(p.Facts.GradientSeconds, 1) {
+		return UnknownSeconds
 	}
-	return w, true
+	return p.Facts.GradientSeconds
 }
 
-// isFineGrained reports whether a program has a long loop or very many instructions, and no large matrix operation. On
-// a CPU, XLA's gradient then took 3 to 11 times as long as wasm's, for four chains of six models.
-func isFineGrained(r *tensor.Region) bool {
-	const shortLoop, shortProgram = 8, 1000
-	loop := func(n *tensor.Node) bool {
-		return n.Op == tensor.OpWhile || n.Op == tensor.OpScan && n.Attr.Length > shortLoop
-	}
-	large := func(n *tensor.Node) bool {
-		return (isAlgebra(n.Op) || n.Op == tensor.OpDot) && cost.Of(n) > smallMatrix*smallMatrix*smallMatrix
-	}
-	return (len(r.Nodes) > shortProgram || anyNode(r, loop)) && !anyNode(r, large)
+// stepSeconds returns the time of a leapfrog step, given that of a gradient.
+func (p *Plan) stepSeconds(gradient float64) float64 {
+	return gradient + OverheadSeconds*float64(p.Facts.Dimension)
 }
 
-// anyNode reports whether f holds for an instruction of a region, or of those inside it.
-func anyNode(r *tensor.Region, f func(*tensor.Node) bool) bool {
-	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
-		return f(n) || slices.ContainsFunc(n.Regions, func(inner *tensor.Region) bool { return anyNode(inner, f) })
-	})
-}
-
-func isAlgebra(op tensor.Op) bool {
-	return op == tensor.OpCholesky || op == tensor.OpCholeskyVJP || op == tensor.OpTriangularSolve
+// nutsSeconds returns the CPU time of the run under NUTS, given its steps per transition.
+func (p *Plan) nutsSeconds(steps float64) float64 {
+	return p.given.transitions() * steps * p.stepSeconds(p.gradientSeconds())
 }

@@ -3,15 +3,10 @@ package plan
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // This file has the defaults that depend on the model, the kernel or other settings. The same rules choose the value,
@@ -39,7 +34,7 @@ var defaults = []struct {
 	setting string
 	rules   []rule
 }{
-	// Building the programs has already tried these three (share, chooseReference, tryBlockSums).
+	// chooseForm and chooseReference have set these two.
 	{"share-rows", []rule{
 		{value: is(Yes), applies: func(p *Plan) bool { return p.Config.ShareRows == Yes },
 			when: "for large data", why: "the rows do not fit in memory, or dominate a slow gradient"},
@@ -51,18 +46,18 @@ var defaults = []struct {
 		{value: ifHas("reference", FromWide), why: "the prior cannot be sampled in the coordinates of the chains"},
 	}},
 	{"block-sums", []rule{
-		{value: is(Yes), applies: func(p *Plan) bool { return p.hasBlockSums },
+		{value: is(Yes), applies: func(p *Plan) bool { return p.Facts.BlockSums },
 			when: "if a block has any, in f64", why: "a Gibbs block has sufficient statistics, which give the same gradient"},
 	}},
-	{"own-elements", []rule{{value: is(true), applies: (*Plan).usesGibbs}}},
+	{"own-elements", []rule{{value: is(true), applies: func(p *Plan) bool { return p.Facts.Gibbs }}}},
 	{"transitions", []rule{
 		{value: ifHas("transitions", "5, or fewer if the surrogate has more than 200 dimensions"),
-			compute: func(p *Plan) any { return surrogate.Transitions(p.Run) },
+			compute: func(p *Plan) any { return p.expansion().Transitions },
 			why:     "transitions on the surrogate are cheap next to a pass over the data, unless it has many dimensions"},
 	}},
 	{"metric", []rule{
 		{value: ifMetric(settings.NoMetric, adapt.MetricUnit), why: "the kernel has no mass matrix"},
-		{value: ifKernel(func(k traits) bool { return k.FitsMap }, adapt.MetricUnit), applies: (*Plan).hasMap,
+		{value: ifKernel(func(k traits) bool { return k.FitsMap }, adapt.MetricUnit), applies: func(p *Plan) bool { return p.UsesMap },
 			when: "with a transport map", why: "the transport map has made the posterior nearly standard normal"},
 		{value: ifMetric(settings.GradientMetric, adapt.MetricGradients),
 			why: "the variance of multimodal draws measures the distance between the modes, not their width"},
@@ -103,7 +98,7 @@ var defaults = []struct {
 			when:    fmt.Sprintf("for multilevel or smooth formulas with fewer than %d groups and some built-in models", manyGroups),
 			why:     "a scale near 0 makes a funnel, in which larger steps diverge"},
 		{value: rate(func(k traits) float64 { return k.LargeSubsampleTarget }),
-			applies: func(p *Plan) bool { return p.subsampleOf() >= gaussianRows*p.Bundle.Manifest.Dimension },
+			applies: func(p *Plan) bool { return p.expansion().Rows >= gaussianRows*p.Facts.Dimension },
 			when:    fmt.Sprintf("with %d or more rows per parameter", gaussianRows),
 			why:     "the posterior is nearly Gaussian, so larger steps do not diverge"},
 		{value: rate(func(k traits) float64 { return k.PooledMetricTarget }),
@@ -112,15 +107,15 @@ var defaults = []struct {
 		{value: rate(func(k traits) float64 { return k.TargetAccept }), why: "the kernel's own default"},
 	}},
 	{"halve-steps", []rule{
-		{value: ifHas("halve-steps", No), applies: (*Plan).onXLA, when: "on XLA",
+		{value: ifHas("halve-steps", No), applies: func(p *Plan) bool { return p.Facts.XLA }, when: "on XLA",
 			why: "XLA evaluates every branch for every chain: halving made eight schools eight times as slow"},
 		{value: ifHas("halve-steps", Yes), why: "halving lets chains enter the neck of a funnel, and costs little elsewhere"},
 	}},
 
-	// ChooseEngine measures the engines, and resolves these two again if XLA wins.
-	{"engine", []rule{{value: is("wasm, or XLA if it is installed and measures faster"), explain: explainEngine}}},
-	{"batch", []rule{{value: is("1; a few for large data; many on XLA"), explain: explainBatch}}},
-	{"subsample", []rule{{value: is("the model's own, or 1,000 rows of the largest plate"), explain: explainSubsample}}},
+	// Package prepared chooses these from the machine, and from the rows that it finds, and records why.
+	{"engine", described("wasm, or XLA if it is installed and measures faster")},
+	{"batch", described("1; a few for large data; many on XLA")},
+	{"subsample", described("the model's own, or 1,000 rows of the largest plate")},
 
 	// These stay 0, for which package kernels derives the size from the elements of each Gibbs block.
 	{"walkers", ofKernel("4 per parameter, at least 16",
@@ -130,7 +125,7 @@ var defaults = []struct {
 		"the number of temperatures that keeps swaps likely grows as the square root of the dimension")},
 	{"discrete-updates", ofKernel("one per element", "each trajectory then updates every discrete element")},
 
-	// resolveFit has taken these from package svi.
+	// Package svi has set these in Facts.Fit.
 	{"guide", ofFit("normal", "a mean-field normal guide is the cheapest, as in Stan's ADVI")},
 	{"steps", ofFit("until the loss converges; 1,500 or more for coupling",
 		"the guide's usual limit; a fit that can detect convergence stops earlier")},
@@ -163,92 +158,6 @@ const gaussianRows = 1000
 var withHostMetric = fmt.Sprintf("with --metric %s, %s or %s",
 	adapt.MetricDenseGradients.Name(), adapt.MetricLowRankDiagonal.Name(), adapt.MetricWindows.Name())
 
-func explainEngine(p *Plan, _ *settings.Definition) string {
-	if p.onXLA() {
-		return "XLA is installed, and measured faster than wasm or can run a model that wasm cannot"
-	}
-	return "wasm needs no installation and compiles quickly, and no XLA engine was measured to be faster"
-}
-
-// The reasons for a cluster run's engine and batch size, which submission chooses instead.
-const (
-	clusterEngineReason = "the run is not restricted to the workers of one engine"
-	clusterBatchReason  = "the chains are divided evenly into packs, which the workers lease"
-)
-
-// Pack widths on XLA. On a CPU, 64 chains fill the vectors; wider packs overflow the caches on large data, and more
-// chains wait for each other. For a regression with 434 rows, 1,024 chains take a fifth of the time that packs of 512
-// take. On accelerators the time per chain stops falling at 1,024.
-const (
-	cpuPack         = 64
-	acceleratorPack = 1024
-)
-
-// maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
-// longest trajectory.
-const maxChainsPerPass = 8
-
-// defaultBatch returns the number of chains per pack and the reason, balancing the packs of a run. On wasm, a pack has
-// several chains only if they can share reads of the data and every worker still gets some.
-func (c Config) defaultBatch(engineName string, columns []model.Column) (chains int, why string) {
-	balanced := func(most int) int {
-		if c.usesPasses() { // a pass already uses all devices
-			return balancedWidth(c.Chains, most, 1)
-		}
-		return balancedWidth(c.Chains, most, max(1, c.devices))
-	}
-	switch platform, xla := engines.XLAPlatform(engineName); {
-	case c.usesPasses():
-		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
-	case xla && platform == "cpu":
-		return balanced(cpuPack), "XLA fills the CPU's vectors with chains, and wider packs overflow its caches"
-	case xla:
-		return balanced(acceleratorPack), "an accelerator's time per chain falls with the width of a pack"
-	}
-	if n := chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()); n > 1 {
-		return n, "the data exceed the CPU's caches, so chains share their reads"
-	}
-	return 1, "the data fit in the CPU's caches or are grouped rows, or each chain has its own thread"
-}
-
-// balancedWidth returns the largest number of chains per pack, up to most, that gives each device as many equal packs.
-func balancedWidth(chains, most, devices int) int {
-	packs := (chains + devices*most - 1) / (devices * most) * devices
-	return (chains + packs - 1) / packs
-}
-
-func explainBatch(p *Plan, _ *settings.Definition) string {
-	_, why := p.Config.defaultBatch(p.Engine.Name(), p.Run.Read)
-	return why
-}
-
-// defaultSubsample returns the plate to subsample, the size and the reason. "" and 0 stand for the largest plate and
-// surrogate.DefaultRows, which package surrogate limits to half of the rows once it has found them.
-func (p *Plan) defaultSubsample() (plate string, size int, why string) {
-	for _, x := range p.Bundle.Manifest.Plates {
-		if x.Rows < x.Size {
-			return x.Name, x.Rows, "the model requests this subsample"
-		}
-	}
-	return "", 0, "the model requests no subsample, and the largest plate costs the most"
-}
-
-func explainSubsample(p *Plan, _ *settings.Definition) string {
-	_, _, why := p.defaultSubsample()
-	return why
-}
-
-// resolveFit sets the defaults of variational inference. It runs before resolveDefaults, since they decide which density
-// is compiled. subsamples says whether that is estimated from minibatches.
-func (p *Plan) resolveFit(subsamples bool) (svi.Config, error) {
-	c, err := svi.Config(p.Config.Fit).Complete(&p.Bundle.Manifest, subsamples)
-	if err != nil {
-		return c, &InputError{err}
-	}
-	p.Config.Fit = settings.Fit(c)
-	return c, nil
-}
-
 // manyGroups is the number of groups from which a model with a possible funnel gets the general defaults, under which
 // warmup shortens the steps if the posterior is far from normal or diverges. Trajectories are long there, so that a
 // fixed high target is costly, and the scales are often well determined. docs/adr/0063-grouped-rows.md has the evidence.
@@ -256,15 +165,15 @@ const manyGroups = 200
 
 // hasFunnel reports whether the run assumes a funnel, whatever warmup finds.
 func (p *Plan) hasFunnel() bool {
-	large := func(s model.SiteInfo) bool {
-		return s.IsLatent() && slices.ContainsFunc(s.Shape, func(n int) bool { return n >= manyGroups })
-	}
-	return p.Config.Funnel && p.Config.Traits().UsesModelTarget && !slices.ContainsFunc(p.Bundle.Manifest.Sites, large)
+	return p.Config.Funnel && p.Config.Traits().UsesModelTarget && p.Facts.LongestAxis < manyGroups
 }
 
-func (p *Plan) onXLA() bool {
-	_, xla := engines.XLAPlatform(p.Engine.Name())
-	return xla || p.Config.lanes
+// expansion returns the expansion or the subsample that the chains run on; zero if there is none.
+func (p *Plan) expansion() Expansion {
+	if p.Form != Taylor && p.Form != Subsample {
+		return Expansion{}
+	}
+	return *p.Facts.Expansion
 }
 
 func pools(k traits) bool { return chain.Kernel(k.Name).Pools() }
@@ -282,12 +191,17 @@ func ifKernel(condition func(traits) bool, value any) func(traits) string {
 	}
 }
 
+// described is the rule of a setting that is only described here.
+func described(description string) []rule {
+	return []rule{{value: is(description), explain: func(*Plan, *settings.Definition) string { return "" }}}
+}
+
 // ofKernel is the rule of a setting whose zero value package kernels interprets.
 func ofKernel(description, why string) []rule {
 	return []rule{{value: is(description), explain: func(*Plan, *settings.Definition) string { return description + ": " + why }}}
 }
 
-// ofFit is the rule of a setting that resolveFit sets if the guide uses it.
+// ofFit is the rule of a setting that package svi sets if the guide uses it.
 func ofFit(description, why string) []rule {
 	return []rule{{value: is(description), explain: func(p *Plan, d *settings.Definition) string {
 		if d.Unset(&p.Config.Settings) {

@@ -1,8 +1,10 @@
-// Package plan decides everything about a run before any chain starts. [New] traces the model, checks the data and the
-// settings against it, and resolves the defaults (defaults.go). It also chooses how the likelihood is evaluated: on all
-// rows, from sufficient statistics, by map-reduce over shards, through a Taylor surrogate, or on a subsample
-// (reduce.go). A [Plan] then selects the engine by a short benchmark (engine.go), and divides the chains into packs and
-// their draws into blocks, for this machine (manifest.go) or a cluster (submit.go).
+// Package plan decides how a model is sampled, as a database plans a query. [Facts] describe the model, its data and the
+// machine, and [Decide] is a pure function from them and the user's [Config] to a [Plan]: the form of the likelihood, the
+// transport map, the kernel, the metric and the warmup, with a reason for each choice and each rejected alternative.
 //
-// For the tempering kernels it also sets the budget of the mode search, and chooses the modes to jump to (modes.go).
+// Some facts are costly, such as whether a map passes its checks. A plan that depends on one names it in Plan.Next. Package
+// prepared then measures it and asks again, and finally builds the programs that the plan describes.
+//
+// A new way to sample is one more row of candidates (kernel.go), and a new default one more rule (defaults.go).
+// docs/adr/0076-one-planner.md has the reasons and the measurements.
 package plan

@@ -1,132 +1,151 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"slices"
+	"reflect"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
-// KernelAuto lets drey choose the kernel.
+// KernelAuto, the default, leaves the kernel to the plan.
 const KernelAuto = settings.Auto
 
-// surrogateRows is the number of rows per gradient from which the surrogate kernel is chosen. With fewer, NUTS finishes
-// in about the time it takes to find the expansion.
-const surrogateRows = 100_000
+const (
+	// surrogateRows is the number of rows per gradient from which the surrogate kernel is chosen. With fewer, NUTS finishes
+	// in about the time it takes to find the expansion.
+	surrogateRows = 100_000
+	// With at least manyChains chains of fewer than fewDraws draws each, warmup is most of the work.
+	manyChains, fewDraws = 256, 100
+	// CPUPack is the number of chains that fill a CPU's vectors on XLA. Wider packs overflow the caches on large data.
+	CPUPack = 64
+)
 
-// With at least manyChains chains of fewer than fewDraws draws each, warmup is most of the work.
-const manyChains, fewDraws = 256, 100
+// candidates are the kernels that a plan chooses from, the most specialised first. Each returns the reason to choose it, or
+// an error that rejects it. NUTS remains, since no kernel fails less often on the posteriors of docs/inference/samplers.md.
+var candidates = []struct {
+	kernel chain.Kernel
+	suits  func(*Plan) (why string, _ error)
+}{
+	{chain.Split, func(p *Plan) (string, error) { return p.mapping.Reason, p.noMap }},
+	{chain.Surrogate, (*Plan).suitsSurrogate},
+	{chain.HMCECS, func(*Plan) (string, error) {
+		return "", errors.New("its draws are approximate, so it runs only on request")
+	}},
+	{chain.LAPS, func(p *Plan) (string, error) {
+		c := &p.given
+		return fmt.Sprintf("warmup is most of the work of %d short chains", c.Chains), first(
+			unless(c.Chains >= manyChains && c.Draws*c.Thin < fewDraws, "it needs %d chains or more, of fewer than %d draws", manyChains, fewDraws),
+			p.poolsInLockstep())
+	}},
+	{chain.ChEES, func(p *Plan) (string, error) {
+		return fmt.Sprintf("XLA would compute all branches of nuts for each of %d chains", p.given.Chains), first(
+			unless(p.Facts.XLA && p.given.Chains >= CPUPack, "it needs %d chains or more on XLA", CPUPack),
+			p.poolsInLockstep())
+	}},
+	{chain.NUTS, func(p *Plan) (string, error) { return p.mapping.Reason, nil }},
+}
 
-// chooseKernel returns the plan for KernelAuto, and reports the reason. A few chains get NUTS, since no kernel fails
-// less often on the posteriors of docs/inference/samplers.md.
-func chooseKernel(cfg Config, m Model) (*Plan, error) {
-	cfg.Kernel, cfg.KernelGiven, cfg.Funnel = string(chain.NUTS), false, false // the candidates are compared with their general defaults
-	p, err := New(cfg, m)
-	if err != nil {
-		return nil, err
+// chooseKernel resolves KernelAuto.
+func (p *Plan) chooseKernel() {
+	p.core = store.PlanChoice{Topic: "kernel", Value: p.given.Kernel, Reason: "the kernel was given"}
+	if !p.auto() {
+		if p.Config.Traits().FitsMap {
+			p.core.Reason = p.mapping.Reason
+		}
+		return
 	}
-	if p.hasMap() {
-		return p, nil
-	}
-	kernel, why := p.suitedKernel()
-	if string(kernel) != cfg.Kernel {
-		other, quiet := cfg, m
-		other.Kernel, quiet.Notice = string(kernel), nil
-		if q, err := New(other, quiet); err == nil {
-			q.Model, p = m, q
+	open := ""
+	for _, c := range candidates {
+		why, err := c.suits(p)
+		if err == nil {
+			p.Config.Kernel, p.core.Value, p.core.Reason, p.Reasons["kernel"] = string(c.kernel), string(c.kernel), why, why
+			if open != "" {
+				p.core.Value, p.core.Reason = open+p.core.Value, "the first that passes its checks when the run starts"
+			}
+			return
+		}
+		if errors.As(err, new(pending)) {
+			open += string(c.kernel) + " or "
 		} else {
-			why = fmt.Sprintf("%s, but %s cannot be used (%v)", why, kernel, err)
+			p.core.Rejected = append(p.core.Rejected, store.PlanAlternative{Name: string(c.kernel), Reason: err.Error()})
 		}
 	}
-	p.reasons["kernel"] = why
-	if m.Notice != nil {
-		m.Notice(fmt.Sprintf("kernel auto: %s: %s", p.Config.Kernel, why))
-	}
-	return p, nil
 }
 
-// suitedKernel returns the best kernel and the reason, given a plan made for NUTS.
-func (p *Plan) suitedKernel() (chain.Kernel, string) {
-	c := &p.Config
-	_, lanes := engines.XLAPlatform(p.Engine.Name())
-	switch rows := p.ExpandableRows(); {
-	case p.usesGibbs():
-		return chain.NUTS, "it alternates with Gibbs updates of the discrete sites that are not marginalised"
-	case rows >= surrogateRows:
-		return chain.Surrogate, fmt.Sprintf("each step of nuts would read %d rows", rows)
-	case c.ShareRows == Yes || !c.pooled() || c.StepSize > 0: // the other kernels gain only through pooled warmup
-	case c.Chains >= manyChains && c.Draws*c.Thin < fewDraws:
-		return chain.LAPS, fmt.Sprintf("warmup is most of the work of %d short chains", c.Chains)
-	case (lanes || c.lanes) && c.Chains >= cpuPack:
-		return chain.ChEES, fmt.Sprintf("XLA would compute all branches of nuts for each of %d chains", c.Chains)
+func (p *Plan) suitsSurrogate() (string, error) {
+	c, f := &p.given, &p.Facts
+	if err := first(
+		unless(f.Rows >= surrogateRows, "a gradient reads fewer than %d rows", surrogateRows),
+		unless(!f.Gibbs && !f.BlackBox && !c.Series && len(c.Transport.Text) == 0, "the rows stay in the chains"),
+		unless(c.ShareRows == "", "share_rows was given"),
+		unless(c.Warmup >= burnIn && c.StepSize == 0, "it needs a warmup on the surrogate"),
+		unless(f.Map == nil || !f.Map.Multimodal, "it describes one mode, and the posterior has several"),
+	); err != nil {
+		return "", err
 	}
-	return chain.NUTS, "all sampled parameters are continuous, and a step reads few rows"
+	switch s := f.Separation; {
+	case s == nil:
+		return "", p.measure(SeparateRows, "the rows are unknown")
+	case s.Obstacle != nil:
+		return "", s.Obstacle
+	case s.Rows < surrogateRows || s.Inputs*s.Inputs > s.Rows: // a step on the surrogate costs the square of its inputs
+		return "", fmt.Errorf("%d rows are too few for the %d values that they depend on", s.Rows, s.Inputs)
+	case f.Expansion == nil:
+		return "", p.measure(ExpandRows, "the rows are not expanded yet")
+	}
+	return fmt.Sprintf("each step of nuts would read %d rows", f.Separation.Rows), f.Expansion.Failure
 }
 
-// ExpandableRows returns the number of rows per gradient that a surrogate would speed up, or 0 if there are none.
-func (p *Plan) ExpandableRows() int {
-	rows, reach := 0, 0 // reach: values that the rows depend on; a surrogate step costs its square
-	if s := p.Run.Surrogate; s != nil {
-		rows, reach = s.Rows, s.Values.Out[0].Shape[0]
-	} else if cut, err := p.Run.Cut(""); err == nil {
-		rows, reach = cut.Rows, cut.Values.Out[0].Shape[0]
-	}
-	if reach*reach > rows || p.usesGibbs() {
-		return 0
-	}
-	return rows
+// poolsInLockstep returns why the kernels for many chains would gain nothing. They gain only through pooled warmup.
+func (p *Plan) poolsInLockstep() error {
+	c, f := &p.given, &p.Facts
+	return first(
+		unless(!f.Gibbs && !f.BlackBox, "the run alternates with other updates"),
+		unless(c.Adapt != AdaptPerChain && c.StepSize == 0, "the chains don't adapt together"),
+		unless(c.ShareRows != Yes && !f.OutOfCore && !p.sharingPays(), "the chains share their passes over the rows"),
+	)
 }
 
-// checkKernel checks the kernel and its Gibbs blocks against the model.
-func (p *Plan) checkKernel() error {
-	c := &p.Config
-	switch {
-	case c.IsVariational() && c.Guide == svi.GuideOwn && c.Gibbs == "": // a custom guide draws discrete sites itself
+// dropUnused records the settings that were given and have no effect on the chosen kernel, so that tuning for one kernel
+// never rules out a better one. Those that the plan has made void return to their defaults.
+func (p *Plan) dropUnused() {
+	c, standard := &p.Config, settings.Default()
+	if c.IsVariational() {
+		return
+	}
+	for _, d := range settings.All() {
+		given, unset := reflect.ValueOf(d.Field(&c.Settings)).Elem(), reflect.ValueOf(d.Field(&standard)).Elem()
+		if c.Stored || given.Kind() == reflect.Slice || given.Equal(unset) {
+			continue
+		}
+		var why string
+		switch {
+		case !c.Has(&d) || c.Traits().Lacks(d.Name):
+			why = c.Kernel + " has no such setting"
+		case d.Name == "metric" && p.auto() && p.UsesMap:
+			why = "the transport map replaces the mass matrix"
+		case d.Name == "target-accept" && p.given.StepSize > 0 && c.Gibbs == "":
+			why = "the step size was given"
+		default:
+			continue
+		}
+		if p.ignored = append(p.ignored, store.PlanAlternative{Name: d.Key, Reason: why}); p.auto() && d.Name != "target-accept" {
+			given.Set(unset)
+			reflect.ValueOf(d.Field(&p.given.Settings)).Elem().Set(unset)
+		}
+	}
+}
+
+// unless returns an error with the given text if ok is false.
+func unless(ok bool, format string, args ...any) error {
+	if ok {
 		return nil
-	case p.usesGibbs() && c.IsVariational():
-		return &InputError{errors.New("the model has discrete sites that can't be marginalised, which only a custom guide supports: write one, or sample them with drey run")}
-	case p.usesGibbs() && len(c.Transport.Text) > 0:
-		return &InputError{message.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}
 	}
-	if err := c.chain(0).CheckModel(p.Bundle); err != nil {
-		return &InputError{err}
-	}
-	if c.Traits().MovesDiscrete && !p.usesGibbs() && p.Model.Notice != nil {
-		p.Model.Notice(fmt.Sprintf("no discrete site is sampled, so %s updates only continuous ones: "+
-			"--gibbs 'discrete: NAME' samples one instead of marginalising it", c.Kernel))
-	}
-	return nil
+	return fmt.Errorf(format, args...)
 }
 
-// usesGibbs reports whether the run composes several kernels.
-func (p *Plan) usesGibbs() bool {
-	return p.Config.Gibbs != "" || slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.Drawn })
-}
-
-// whyNotShared explains why the run's kernels cannot have the rows summed outside the chains; "" if they can.
-func (p *Plan) whyNotShared() string {
-	switch {
-	case !p.Config.Traits().Has("share-rows"):
-		return fmt.Sprintf("--kernel %s keeps its rows in the chains", p.Config.Kernel)
-	case p.usesGibbs():
-		return "a Gibbs composition keeps its rows in the chains"
-	}
-	return ""
-}
-
-// OptionsOf returns the compile options that reproduce the sites of a run, which may be nil.
-func OptionsOf(run *store.Run) model.Options {
-	var c Config
-	if run != nil {
-		c.Gibbs, c.Kernel, c.Fit = run.Settings.Gibbs, run.Settings.Kernel, run.Settings.Fit
-		c.DropConstants = !run.Normalised
-	}
-	return c.ModelOptions(nil)
-}
+func first(errs ...error) error { return cmp.Or(errs...) }

@@ -40,7 +40,7 @@ func (p *Plan) normaliseMetric() {
 	case c.Traits().Lacks("metric"):
 		c.Metric = string(adapt.MetricUnit)
 	case kind == adapt.MetricDenseGradients:
-		c.Metric = string(adapt.CorrelationMetric(p.Bundle.Manifest.Dimension))
+		c.Metric = string(adapt.CorrelationMetric(p.Facts.Dimension))
 	default:
 		c.Metric = string(kind)
 	}
@@ -48,7 +48,7 @@ func (p *Plan) normaliseMetric() {
 
 // reportsCovariances reports whether all chains can send full covariance matrices at the end of a window.
 func (p *Plan) reportsCovariances() bool {
-	n := p.Bundle.Manifest.Dimension
+	n := p.Facts.Dimension
 	return n <= maxDenseDim && p.Config.Chains*n*n <= maxReported
 }
 
@@ -57,19 +57,22 @@ func (p *Plan) affordsDense() bool {
 	if !p.reportsCovariances() {
 		return false
 	}
-	n := p.Bundle.Manifest.Dimension
-	gradient, ok := workOf(p.Run.LogDensity.Body)
-	return !ok || 2*plainSeconds*float64(n*n) <= maxDenseCost*(gradient.all+wasmOverheadSeconds*float64(n))
+	n := p.Facts.Dimension
+	gradient := p.Facts.GradientSeconds
+	if p.Form == SharedRows {
+		gradient = p.Facts.Separation.RestSeconds
+	}
+	return 2*PlainSeconds*float64(n*n) <= maxDenseCost*p.stepSeconds(gradient)
 }
 
 // affordsLowRank reports whether the draws that a low-rank metric is estimated from fit in memory.
 func (p *Plan) affordsLowRank() bool {
-	n := p.Bundle.Manifest.Dimension
+	n := p.Facts.Dimension
 	return p.reportsCovariances() || n > maxDenseDim && p.Config.Chains*n <= maxBuffered
 }
 
 // affordsDenseOnSurrogate reports whether the chains warm up on a surrogate, long enough for a sample covariance.
 func (p *Plan) affordsDenseOnSurrogate() bool {
-	c, s, n := &p.Config, p.Run.Surrogate, p.Bundle.Manifest.Dimension
-	return s != nil && s.Expansion != nil && n <= maxDenseDim && warmupPerDim*n <= c.Warmup && len(c.InverseMassMatrix.Text) == 0
+	c, n := &p.Config, p.Facts.Dimension
+	return p.expansion().HasTaylor && n <= maxDenseDim && warmupPerDim*n <= c.Warmup && len(c.InverseMassMatrix.Text) == 0
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/settings"
@@ -10,24 +11,31 @@ import (
 
 // This file applies the rules of defaults.go to a run, and describes them for the help.
 
-// resolveDefaults sets every setting that the user left to drey. It needs the programs that the chains will run.
-func (p *Plan) resolveDefaults() error {
-	if p.Config.stored {
-		return nil
+// resolveDefaults sets every setting that the user left to drey.
+func (p *Plan) resolveDefaults() {
+	if p.Config.IsVariational() {
+		p.Config.Fit = p.Facts.Fit
 	}
-	if err := p.tryBlockSums(); err != nil {
-		return err
+	if p.Config.Stored {
+		return
 	}
 	p.normaliseMetric()
 	for _, d := range defaults {
 		p.resolve(d.setting)
 	}
-	return p.explainBlockTargets()
+	p.explainBlockTargets()
+}
+
+// OnXLA returns the plan for an XLA engine that has measured faster than wasm, with the same kernel.
+func (p Plan) OnXLA() Plan {
+	p.Facts.XLA, p.Reasons = true, maps.Clone(p.Reasons)
+	p.resolve("halve-steps")
+	return p
 }
 
 // explainBlockTargets records the target acceptance rate of each Gibbs block that has a step size, with its reason.
-func (p *Plan) explainBlockTargets() error {
-	blocks, err := settings.ParseBlocks(p.Config.Gibbs)
+func (p *Plan) explainBlockTargets() {
+	blocks, _ := settings.ParseBlocks(p.Config.Gibbs) // validation reports the error
 	var reasons []string
 	for _, b := range blocks {
 		if rate, why := b.TargetAccept(p.Config.TargetAccept); rate < 1 && !b.Traits().NoStepSize {
@@ -35,15 +43,14 @@ func (p *Plan) explainBlockTargets() error {
 		}
 	}
 	if len(reasons) > 0 {
-		p.reasons["gibbs"] = strings.Join(reasons, "; ")
+		p.Reasons["gibbs"] = strings.Join(reasons, "; ")
 	}
-	return err
 }
 
 // resolve applies the first matching rule of a setting, unless the user gave a value.
 func (p *Plan) resolve(setting string) {
 	d, c, kernel := settings.Lookup(setting), &p.Config, p.Config.Traits()
-	if c.stored || !d.IsAuto(&p.given) {
+	if c.Stored || !d.IsAuto(&p.given.Settings) {
 		return
 	}
 	for _, r := range rulesOf(setting) {
@@ -61,7 +68,7 @@ func (p *Plan) resolve(setting string) {
 			d.MustParse(&c.Settings, value)
 		}
 		if why != "" && c.Has(d) && d.Offered(c.IsVariational()) && !kernel.Lacks(setting) {
-			p.reasons[d.Key] = why
+			p.Reasons[d.Key] = why
 		}
 		return
 	}
@@ -106,7 +113,7 @@ func DescribeDefault(d *settings.Definition, kernel string) string {
 
 // DefaultAdapt returns the value that the setting Adapt gets by default, given the other settings of a run.
 func DefaultAdapt(s settings.Settings) string {
-	p := &Plan{Config: Config{Run: settings.Run{Settings: s}}, given: settings.Default(), reasons: map[string]string{}}
+	p := &Plan{Config: Config{Run: settings.Run{Settings: s}}, given: DefaultConfig(), Reasons: map[string]string{}}
 	p.resolve("adapt")
 	return p.Config.Adapt
 }

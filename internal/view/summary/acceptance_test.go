@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -36,7 +36,7 @@ func TestRejectedTail(t *testing.T) {
 	sample := func(m *model.Model, seed uint64) (v results.Parameter, advice string) {
 		cfg := localtest.Config(seed)
 		cfg.Kernel, cfg.Chains, cfg.Draws = "mams", 1000, 10
-		r, err := local.Run(context.Background(), cfg, plan.Model{Model: m}, nil)
+		r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

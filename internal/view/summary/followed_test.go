@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -159,7 +160,7 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 // explained samples a model, and returns its summary with the cause of any problem.
 func explained(t *testing.T, cfg plan.Config, bound *model.Model) *results.Summary {
 	t.Helper()
-	m := plan.Model{Model: bound}
+	m := prepared.Model{Model: bound}
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
@@ -17,7 +18,7 @@ func TestAdviceWithMap(t *testing.T) {
 	cfg := localtest.Config(1)
 	cfg.Kernel = "split"
 	m := localtest.Bind(t, localtest.EightSchools, localtest.SchoolsData())
-	r, err := local.Run(t.Context(), cfg, plan.Model{Model: m, Notice: func(line string) { t.Log(line) }}, nil)
+	r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m, Notice: func(line string) { t.Log(line) }}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

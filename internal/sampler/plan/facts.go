@@ -1,0 +1,95 @@
+package plan
+
+import "github.com/drey-sampler/drey/internal/settings"
+
+// Facts are what Decide knows besides the settings. They describe the model after sufficient statistics have replaced
+// what rows they can, and before its rows are split, shared or expanded.
+type Facts struct {
+	Dimension   int // of the unconstrained space
+	LongestAxis int // of a latent site
+	// GradientSeconds is an upper bound on the time of a gradient on wasm, from the operations of its program. It is
+	// infinite if a loop has no known length.
+	GradientSeconds float64
+
+	Rows                 int   // length of the longest array that a gradient reads
+	DataBytes            int64 // that it reads from memory
+	OutOfCore            bool  // the rows do not fit in memory
+	SufficientStatistics bool  // they have replaced some rows
+
+	F64            bool
+	Gibbs          bool  // the run composes several kernels
+	BlockSums      bool  // one of them has sufficient statistics
+	BlackBox       bool  // another process evaluates a term of the density
+	Minibatches    bool  // a variational fit reads the subsamples that the model's plates request
+	CustomGradient bool  // the gradient has rules of its own, so that the density cannot be cut into parts
+	Unsearchable   error // why the density cannot be optimised outside the chains; nil if it can
+	NoPriorDraws   error // why the prior cannot be the reference distribution of SMC; nil if it can
+
+	Fit settings.Fit // of a variational fit, completed by package svi
+
+	// XLA says that the chains will run on XLA, and Accelerator that they may, if it measures faster. The number of cores
+	// is no fact: it only sets the width of packs, so that a seed gives the same draws on every machine.
+	XLA, Accelerator bool
+
+	// The rest are nil until a plan has asked for them.
+	Structure  *Structure
+	Pilot      *Pilot
+	Map        *MapFit
+	Separation *Separation
+	Expansion  *Expansion
+}
+
+// A Measurement is the work that yields one of the costly facts.
+type Measurement int
+
+// The values of Measurement.
+const (
+	Nothing Measurement = iota
+	AnalyseStructure
+	RunPilot
+	FitMap
+	SeparateRows
+	ExpandRows
+)
+
+// Structure is the division of the parameters into global ones, such as coefficients and scales, and local ones, such as
+// random effects. If the Hessian is dense, all are global.
+type Structure struct{ Local, Global int }
+
+// Pilot describes a short NUTS chain after its warmup.
+type Pilot struct {
+	Steps       float64 // leapfrog steps per transition
+	Divergences float64 // share of the transitions
+	BFMI        float64 // E-BFMI (Betancourt 2016)
+}
+
+// MapFit is the outcome of an attempt to fit a transport map.
+type MapFit struct {
+	Refusal error // nil if the map passed its checks
+	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
+	StepSize, Steps, Correlation float64
+	Numbers                      int // that a leapfrog step reads from the map
+
+	Multimodal bool // another mode matters, or may
+	// Starts and Variances say that the attempt has left initial values in the only mode that matters, and the diagonal of
+	// its covariance matrix.
+	Starts, Variances bool
+}
+
+// Separation describes the sum over the rows, apart from the rest of the log density.
+type Separation struct {
+	Obstacle    error // nil if the two can be separated
+	Rows        int
+	Inputs      int     // values through which the rows depend on the parameters
+	RestSeconds float64 // GradientSeconds of the rest
+}
+
+// Expansion is the outcome of an attempt to replace the rows by a Taylor expansion, or by a subsample.
+type Expansion struct {
+	Failure     error
+	HasTaylor   bool   // false for a subsample without a proxy
+	Transitions int    // on the surrogate, that cost about as much as one pass over the rows
+	Rows        int    // of the subsampled plate; 0 if there is none
+	Subsample   string // PLATE=M
+	Blocks      int
+}

@@ -1,0 +1,185 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file decides whether a run samples in the coordinates of a transport map from package laplace.
+
+const (
+	// A map is tried if NUTS would take minMapSeconds by the static cost model. A shorter run ends before a fit would.
+	// Without local parameters NUTS needs few steps and the gain is small, so the run must take minOrdinarySeconds.
+	minMapSeconds, minOrdinarySeconds = 0.3, 1
+	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
+	minMapTransitions = 1000
+	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or that share of its transitions diverge.
+	funnelBFMI, funnelDivergences = 0.5, 0.02
+	// NUTS needs about nutsStructured gradients per effective draw in a funnel or with manyLocals local parameters, and
+	// otherwise nutsOrdinary. A map must beat that.
+	nutsStructured, nutsOrdinary, manyLocals = 100, 12, 30
+	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
+	burnIn = 50
+	// Chains are thinned until the autocorrelation of their draws is below maxCorrelation, but by at most maxThin. A
+	// transition costs about as much as storing and summarising its draw.
+	maxCorrelation, maxThin = 0.35, 4
+)
+
+// MapRole is the role of a run's input that holds its transport map.
+const MapRole = "map"
+
+// HasMap reports whether a stored run has a transport map.
+func HasMap(run *store.Run) bool {
+	return slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Role == MapRole })
+}
+
+// chooseMap sets UsesMap, and the settings that follow from the outcome of a fit.
+func (p *Plan) chooseMap() {
+	if p.given.Stored {
+		p.UsesMap = len(p.given.Map.Text) > 0
+		return
+	}
+	motive, err := p.mapVerdict()
+	p.UsesMap, p.noMap = err == nil, err
+	if err != nil {
+		p.mapping = store.PlanChoice{Topic: "map", Value: "none", Reason: err.Error()}
+		if errors.As(err, new(pending)) {
+			p.mapping.Value = undecided
+		}
+		return
+	}
+	p.adoptPilot(p.Facts.Map)
+	s := p.Facts.Structure
+	what := fmt.Sprintf("%d parameters", s.Global)
+	if s.Local > 0 {
+		what = fmt.Sprintf("%d local and %d global parameters", s.Local, s.Global)
+	}
+	p.mapping = store.PlanChoice{Topic: "map", Value: "transport map", Reason: fmt.Sprintf("%sa transport map for %s needs %.1f gradients per draw",
+		motive, what, p.Facts.Map.Steps*float64(p.Config.Thin))}
+}
+
+// mapVerdict returns why the run has no map, as a clause that can stand alone; nil if it has one. motive leads the reason.
+func (p *Plan) mapVerdict() (motive string, _ error) {
+	f := &p.Facts
+	if err := p.mapPossible(); err != nil {
+		return "", fmt.Errorf("no transport map is tried, because %w", err)
+	}
+	if f.Structure == nil {
+		return "", p.measure(AnalyseStructure, "the structure is unknown")
+	}
+	if n := f.Structure.Global; n > laplace.MaxGlobal {
+		return "", fmt.Errorf("no transport map is tried, because %d parameters affect all others, and the limit is %d", n, laplace.MaxGlobal)
+	}
+	if p.auto() {
+		if err := p.mapWorthTrying(); err != nil {
+			return "", err
+		}
+		p.MapBudget = mapBudget(p.given.transitions(), f.Dimension, p.gradientSeconds())
+	}
+	if f.Map == nil {
+		return "", p.measure(FitMap, "a transport map is fitted when the run starts, and used if it passes its checks")
+	}
+	if f.Pilot.showsFunnel() {
+		motive = "the warmup of NUTS showed a funnel, and "
+	}
+	if err := cmp.Or(f.Map.Refusal, p.mapPays()); err != nil {
+		return "", fmt.Errorf("%sa transport map was tried and rejected, because %w", motive, err)
+	}
+	return motive, nil
+}
+
+// mapPossible returns what rules a map out. Tuning does not: see dropUnused.
+func (p *Plan) mapPossible() error {
+	c, f := &p.given, &p.Facts
+	return first(
+		unless(p.auto() || c.Traits().FitsMap, "the kernel is %s", c.Kernel),
+		unless(f.Dimension > 0, "the model has no continuous parameters"),
+		f.Unsearchable,
+		unless(!f.Gibbs, "the model is sampled in Gibbs blocks"),
+		unless(f.F64, "it needs the precision f64"),
+		unless(!c.Series, "each data set would need its own"),
+		unless(len(c.Transport.Text) == 0, "a fitted guide was given instead"),
+		unless(len(c.InverseMassMatrix.Text) == 0, "the given inverse mass matrix is in the model's coordinates"),
+		unless(!p.auto() || c.StepSize == 0, "the given step size is in the model's coordinates"),
+		unless(!p.auto() || !f.XLA, "its sparse solves don't suit XLA"),
+		unless(!p.auto() || c.Warmup >= burnIn, "the warmup has fewer than %d iterations", burnIn),
+		unless(!p.auto() || c.transitions() >= minMapTransitions, "the run has fewer than %d iterations", minMapTransitions),
+	)
+}
+
+// mapWorthTrying returns nil if NUTS would be slow, or would meet a funnel. If the cost model expects a quick run, a pilot
+// chain, which is then quick too, looks at the geometry.
+func (p *Plan) mapWorthTrying() error {
+	f, quick := &p.Facts, errors.New("NUTS ends sooner than the fit of a transport map would")
+	switch {
+	case p.nutsSeconds(TypicalSteps) >= minOrdinarySeconds:
+		return nil
+	case f.Structure.Local == 0:
+		return quick
+	case p.nutsSeconds(hierarchicalSteps) >= minMapSeconds:
+		return nil
+	case f.Pilot == nil:
+		return p.measure(RunPilot, "a transport map is tried if the warmup of NUTS shows a funnel or long trajectories")
+	case f.Pilot.showsFunnel() || p.nutsSeconds(f.Pilot.Steps) >= minMapSeconds:
+		return nil
+	}
+	return fmt.Errorf("%w, and its warmup shows no funnel", quick)
+}
+
+func (x *Pilot) showsFunnel() bool {
+	return x != nil && (x.BFMI < funnelBFMI || x.Divergences >= funnelDivergences)
+}
+
+// mapPays returns an error unless the map was asked for, or promises more effective draws per second than NUTS.
+func (p *Plan) mapPays() error {
+	f, fit := &p.Facts, p.Facts.Map
+	limit := float64(nutsOrdinary)
+	if f.Structure.Local >= manyLocals || f.Pilot.showsFunnel() {
+		limit = nutsStructured
+	}
+	step := p.stepSeconds(p.gradientSeconds())
+	cost := fit.Steps * (1 + PlainSeconds*float64(fit.Numbers)/step) * (1 + fit.Correlation) / (1 - fit.Correlation)
+	return first(
+		// Clients of CmdStan make a run of each chain. Only their own R-hat warns of modes, and it needs dispersed chains.
+		unless(!p.auto() || p.given.Chains > 1 || !fit.Multimodal, "the posterior has several modes"),
+		unless(!p.auto() || cost < limit, "its pilot chain was no faster"),
+	)
+}
+
+// adoptPilot takes the settings that the user left to drey from the pilot chain of a map.
+func (p *Plan) adoptPilot(fit *MapFit) {
+	c := &p.Config
+	if c.StepSize == 0 {
+		c.StepSize, p.Reasons["step_size"] = fit.StepSize, "the pilot chain adapted it, and checked it in the tails"
+	}
+	if !c.WarmupGiven && c.Warmup == settings.Default().Warmup {
+		c.Warmup, p.Reasons["warmup"] = burnIn, "the chains start where their searches for the mode ended"
+	}
+	if c.Thin == 1 && !c.SaveWarmup && fit.Correlation > maxCorrelation && float64(c.Draws)*maxThin < math.MaxInt32 {
+		for correlation := fit.Correlation; correlation > maxCorrelation && c.Thin < maxThin; c.Thin++ {
+			correlation *= fit.Correlation
+		}
+		p.Reasons["thin"] = "the pilot chain's draws were autocorrelated, and its transitions are cheap"
+	}
+}
+
+// startFromMode lets the chains use what the attempt to fit a map has found, unless the user has said where they start.
+func (p *Plan) startFromMode() {
+	fit := p.Facts.Map
+	if fit == nil || p.UsesMap || p.Config.Traits().Likelihood != settings.FullLikelihood {
+		return
+	}
+	if p.StartsAtMode = fit.Starts && !p.given.HasStart(); p.StartsAtMode {
+		p.Reasons["init"] = "the chains start in the only mode that has appreciable mass"
+	}
+	if p.MetricFromMode = fit.Variances && p.StartsAtMode && p.given.Metric == MetricAuto; p.MetricFromMode {
+		p.Reasons["inverse_mass_matrix"] = "warmup starts from the Hessian at the mode"
+	}
+}

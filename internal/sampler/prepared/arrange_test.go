@@ -1,0 +1,55 @@
+package prepared
+
+import (
+	"math"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// TestArrangedRows checks that a run's arranged rows give the gradient of the plain ones, with the same bits on any
+// number of threads.
+func TestArrangedRows(t *testing.T) {
+	const rows, levels = 120_000, 300
+	x, y, group := make([]float64, rows), make([]float64, rows), make([]float64, rows)
+	position := make([]float64, levels+1)
+	for i := range x {
+		x[i], y[i], group[i] = math.Sin(float64(i)), float64(i%3/2), float64(i*i%1009%levels)
+		position[i%len(position)] = x[i]
+	}
+	m, err := model.NewIn(model.F64, "m", func(k *model.Context, d struct{ X, Y, Group tensor.Value }) {
+		b := k.Sample("b", dist.Expand(dist.Normal(0, 1), levels+1))
+		k.Plate("row", rows).Observe("y", dist.BernoulliLogits(b.At(d.Group.Convert(tensor.I32)).Add(d.X.Mul(b.At(levels)))), d.Y)
+	}, model.Data{"x": x, "y": y, "group": group})
+	if err != nil {
+		t.Fatal(err)
+	}
+	gradient := func(reduce bool, workers int) []float64 {
+		cfg := plan.DefaultConfig()
+		cfg.Engine, cfg.Reduce, cfg.Workers, cfg.KernelGiven = "wasm", reduce, workers, true
+		p, err := New(cfg, Model{Model: m})
+		if err != nil || p.arranged != reduce {
+			t.Fatalf("reduce %t: the rows are not arranged accordingly; error %v", reduce, err)
+		}
+		in := [][]byte{engine.Bytes(tensor.ArrayOf(tensor.F64, []int{len(position)}, position))}
+		for _, c := range p.Run.Columns {
+			in = append(in, c.Bytes)
+		}
+		out, err := chain.Evaluate(p.Engine, p.Run.LogDensity, in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return append(out[0].Float64s(), out[1].Float64s()...)
+	}
+	plain, one, four := gradient(false, 1), gradient(true, 1), gradient(true, 4)
+	for i, want := range plain {
+		if one[i] != four[i] || !(math.Abs(one[i]-want) <= 1e-11*math.Max(1, math.Abs(want))) {
+			t.Fatalf("element %d is %v on one thread and %v on four, want %v", i, one[i], four[i], want)
+		}
+	}
+}

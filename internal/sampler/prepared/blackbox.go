@@ -1,0 +1,39 @@
+package prepared
+
+// This file plans runs of a model whose log density has a term that another process evaluates.
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// errBlackBoxHere refuses to send a black box to a cluster.
+var errBlackBoxHere = errors.New("a black-box function runs only in the Python process that has it, not on a cluster: sample it on this machine")
+
+func takesBlackBox(k settings.KernelTraits) bool { return k.BlackBox }
+
+// withBlackBox returns the density of such a model.
+func (b *builder) withBlackBox() (*model.Reduced, error) {
+	c := &b.Config
+	switch {
+	case c.IsVariational():
+		return nil, &plan.InputError{Err: errors.New("a fit needs gradients, which a black-box function lacks: sample it, or write it in JAX as a drey.LogDensity")}
+	case !mapreduce.OffersBlackBox():
+		return nil, &plan.InputError{Err: mapreduce.ErrNoBlackBox}
+	case !takesBlackBox(c.Traits()):
+		return nil, &plan.InputError{Err: message.Errorf("--kernel %s cannot sample a black-box function: use %s", c.Kernel, strings.Join(settings.KernelsWhere(takesBlackBox), " or "))}
+	case b.usesGibbs() || len(c.Transport.Text) > 0:
+		return nil, &plan.InputError{Err: message.New("a black-box function cannot be combined with --gibbs or --transport")}
+	}
+	bundle, err := b.Bundle.WithBlackBox(b.Model.BlackBox())
+	if err != nil {
+		return nil, err
+	}
+	return b.Model.Whole(bundle), nil
+}

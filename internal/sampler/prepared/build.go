@@ -1,0 +1,91 @@
+package prepared
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// build sets Run and Starts to what the plan describes.
+func (b *builder) build() (err error) {
+	if b.Run, err = b.likelihood(); err != nil {
+		return err
+	}
+	if b.StartsAtMode {
+		b.Config.Init, b.Starts = b.fromMode.init, b.fromMode.starts
+	}
+	if b.MetricFromMode {
+		b.Config.InverseMassMatrix = b.fromMode.inverseMass
+	}
+	if b.UsesMap {
+		return b.applyMap()
+	}
+	inits := map[*tensor.Func]*tensor.Func{b.Bundle.Init: b.Run.Init}
+	for i, start := range b.Starts {
+		if inits[start.Init] == nil {
+			if inits[start.Init], err = b.Run.Take(start.Init); err != nil {
+				return err
+			}
+		}
+		b.Starts[i].Init = inits[start.Init]
+	}
+	return nil
+}
+
+// likelihood returns the model in the form of the plan.
+func (b *builder) likelihood() (*model.Reduced, error) {
+	switch {
+	case b.Form == plan.InChains:
+		return b.inChains()
+	case b.Form == plan.SharedRows:
+		return b.separated, nil
+	case b.Form == plan.Taylor:
+		return b.expanded, nil
+	case b.Form == plan.Subsample:
+		if b.given.Subsample == "" && !b.given.Stored {
+			_, _, b.Reasons["subsample"] = b.defaultSubsample()
+		}
+		return b.expanded, nil
+	case b.Form == plan.Minibatches && b.Facts.OutOfCore:
+		return b.fetching()
+	}
+	return b.base, nil
+}
+
+// arrangeRows sorts and splits the rows that the chains read themselves. Gibbs blocks are left alone, because their own
+// sufficient statistics need each sum in one piece.
+func (b *builder) arrangeRows() (run *model.Reduced, err error) {
+	if !b.given.Reduce || b.Model.Rows != nil || b.usesGibbs() {
+		return b.base, nil
+	}
+	if err := chain.Guard(func() (err error) {
+		run, err = b.base.Arrange()
+		return err
+	}); err != nil {
+		return nil, message.Errorf("%w; --no-reduce leaves the rows as they are", err)
+	}
+	b.arranged = run != b.base
+	return run, nil
+}
+
+// applyMap moves Run into the coordinates of the transport map. That has the chains' starts, and ignores given values.
+func (b *builder) applyMap() (err error) {
+	if b.Config.Stored {
+		b.fitted, err = b.storedMap()
+	} else {
+		b.Config.Map.Text, err = b.fitted.Encode()
+	}
+	if err != nil {
+		return err
+	}
+	if b.Run, err = b.fitted.Apply(b.Run); err != nil {
+		return fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
+	}
+	b.Starts = slices.Repeat([]chain.Start{{Init: b.Run.Init, Given: b.Starts[0].Given}}, len(b.Starts))
+	return nil
+}

@@ -1,0 +1,24 @@
+package prepared
+
+import (
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Debugger describes a model in terms of its source text. Stan programs have one.
+type Debugger interface {
+	// Loops returns a line for each loop that says how it runs.
+	Loops() []string
+	// Files returns the names of the source files, indexed as in cost.SourceLimit. The main file's is "".
+	Files() []string
+	// Profiles returns the log density as a function of the position, f64[dimension], or nil if the model has no profile
+	// block. shares returns the fraction of an instruction of its body that belongs to each of the labelled blocks.
+	Profiles(m *model.Manifest) (f *tensor.Func, labels []string, shares func(*tensor.Node) []float64, err error)
+	// Rejects reports whether the model has a reject statement.
+	Rejects() bool
+	// Watch returns a function of the position, f64[dimension], or nil if the model neither prints nor rejects. read
+	// turns its results into the lines printed up to the first rejection, and the place and text of that rejection, which
+	// are empty if there is none. generated says whether the generated quantities run too.
+	Watch(m *model.Manifest, generated bool) (
+		f *tensor.Func, read func([]*tensor.Array) (printed []string, place, text string), err error)
+}

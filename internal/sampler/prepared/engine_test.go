@@ -1,0 +1,235 @@
+package prepared
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// TestWinner checks which runs get a trial of XLA's sampler, on realistic times of gradients.
+func TestWinner(t *testing.T) {
+	leapfrogs := func(chains, transitions float64) float64 { return plan.TypicalSteps * chains * transitions }
+	for name, w := range map[string]struct {
+		engineChoice
+		width int
+		says  string
+	}{
+		"a short run":                  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.2e-6}, 0, "auto: wasm: a gradient takes 200 ns per chain on wasm and the run about 11.2 ms"},
+		"many chains of a small model": {engineChoice{leapfrogs: leapfrogs(10_000, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.1e-6}, 0, "not finish sooner"},
+		"64 chains of a large dense one": {
+			engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
+			64, "",
+		},
+		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "auto: wasm: a gradient"},
+		"a small Gaussian process": {
+			engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 1e-6, wasm: 200e-6, minRatio: 0.85}, 0, "and the run about 11.2 s: XLA would not finish sooner",
+		},
+		"a warmup in which chains wait for each other": {
+			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "auto: wasm",
+		},
+		"nearly a tie":             {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "auto: wasm"},
+		"what compiling costs":     {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "auto: wasm"},
+		"a GPU":                    {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, ""},
+		"a GPU, and a run of 17 s": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cuda", wasm: 300e-6}, 0, "not finish sooner"},
+		"a GPU and a short run":    {engineChoice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "not finish sooner"},
+	} {
+		width, why := w.pack.width, ""
+		if w.hopeless() || !w.xlaFaster(w.pack.seconds) {
+			width, why = 0, w.whyWasm()
+		}
+		if width != w.width || !strings.Contains(why, w.says) {
+			t.Errorf("%s: packs of %d, %q; want %d, %q", name, width, why, w.width, w.says)
+		}
+	}
+}
+
+// TestWork checks that the bound on a gradient counts the dominant costs, including scan iterations, and that loops of
+// unknown length have none. Only small matrices count as linear algebra.
+func TestWork(t *testing.T) {
+	matrix, vector := tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{200, 50}}, tensor.Param{Name: "b", DType: tensor.F64, Shape: []int{50}}
+	var algebra float64 // of the last bound
+	bound := func(f func(v []tensor.Value) tensor.Value) (float64, bool) {
+		g, err := tensor.Trace("f", tensor.F64, []tensor.Param{matrix, vector}, func(v []tensor.Value) []tensor.Value { return []tensor.Value{f(v)} })
+		if err != nil {
+			t.Fatal(err)
+		}
+		w, ok := workOf(g.Body)
+		algebra = w.algebra
+		return w.all, ok
+	}
+	product, _ := bound(func(v []tensor.Value) tensor.Value {
+		return tensor.DotGeneral(v[0], v[1], nil, []int{1}, nil, []int{0})
+	})
+	if least := 200 * 50 * plan.PlainSeconds; product < least || product > 2*least {
+		t.Errorf("a product: %g s, want %g or a little more", product, least)
+	}
+	for _, n := range []int{smallMatrix, smallMatrix + 1} {
+		all, _ := bound(func(v []tensor.Value) tensor.Value {
+			return v[1].Sum().BroadcastTo(n, n).Cholesky().Sum()
+		})
+		want := 0.0
+		if n == smallMatrix {
+			want = plan.PlainSeconds * float64(n*n*n)
+		}
+		if algebra != want || all <= plan.PlainSeconds*float64(n*n*n) {
+			t.Errorf("a factor of %d rows: %g s, of it linear algebra %g, want %g", n, all, algebra, want)
+		}
+	}
+	if exp, _ := bound(func(v []tensor.Value) tensor.Value { return v[1].Exp() }); exp != 50*expandSeconds {
+		t.Errorf("50 exponentials: %g s", exp)
+	}
+	turns := func(n int) float64 {
+		s, ok := bound(func(v []tensor.Value) tensor.Value {
+			c, _ := tensor.ScanN([]tensor.Value{v[1]}, nil, n, false, func(c, _ []tensor.Value) (carry, y []tensor.Value) {
+				return []tensor.Value{c[0].Exp()}, nil
+			})
+			return c[0]
+		})
+		if !ok {
+			t.Error("a scan has no bound")
+		}
+		return s
+	}
+	if s := turns(7) - turns(1); math.Abs(s-6*50*expandSeconds) > 1e-12 {
+		t.Errorf("six turns more take %g s", s)
+	}
+	if _, ok := bound(func(v []tensor.Value) tensor.Value {
+		return tensor.WhileN([]tensor.Value{v[1]}, func(c []tensor.Value) tensor.Value { return c[0].Sum().Lt(1) }, func(c []tensor.Value) []tensor.Value {
+			return []tensor.Value{c[0].Exp()}
+		})[0]
+	}); ok {
+		t.Error("a loop of unknown length has a bound")
+	}
+}
+
+// TestIsFineGrained checks which loops rule out a trial of XLA on a CPU.
+func TestIsFineGrained(t *testing.T) {
+	for size, want := range map[[2]int]bool{{100, 3}: true, {2, 3}: false, {100, smallMatrix + 1}: false} {
+		steps, matrix := size[0], tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{size[1], size[1]}}
+		f, err := tensor.Trace("f", tensor.F64, []tensor.Param{matrix}, func(v []tensor.Value) []tensor.Value {
+			last, _ := tensor.ScanN(v, nil, steps, false, func(c, _ []tensor.Value) (carry, y []tensor.Value) {
+				return []tensor.Value{c[0].Cholesky()}, nil
+			})
+			return last
+		})
+		if err != nil || isFineGrained(f.Body) != want {
+			t.Errorf("%d steps with matrices of order %d: want %v (%v)", steps, size[1], want, err)
+		}
+	}
+}
+
+func pair(c *model.Context, _ struct{}) {
+	c.Plate("n", 2).Sample("x", dist.Normal(0, 1))
+}
+
+func pairModel(t *testing.T) Model {
+	t.Helper()
+	m, err := model.New("pair", model.F64.Float(), pair, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Model{Model: m}
+}
+
+// auto plans a run of a small model with engines.Auto and returns the notices.
+func auto(t *testing.T) (engine string, notices []string) {
+	t.Helper()
+	cfg := plan.DefaultConfig()
+	cfg.Warmup, cfg.Draws = 50, 50
+	cfg.Notice = func(line string) { notices = append(notices, line) }
+	p, err := New(cfg, pairModel(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.ChooseEngine(); err != nil {
+		t.Fatal(err)
+	}
+	run, _, err := p.Describe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run.Settings.Engine, notices
+}
+
+// TestWidths checks that packs are balanced and follow the device's or the user's width.
+func TestWidths(t *testing.T) {
+	large := []model.Column{{Bytes: make([]byte, 8<<20)}}
+	if got := (plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: 4}, Workers: 2}}).batch("wasm", large); got != 2 {
+		t.Errorf("4 chains of large data on two cores: packs of %d, want 2", got)
+	}
+	for _, c := range []struct {
+		engine              string
+		chains, asked, want int
+	}{
+		{"wasm", 1000, 0, 1}, {"wasm", 5, 9, 5}, {"xla:cpu", 40, 0, 40}, {"xla:cpu", 100, 0, 50}, {"xla:cpu", 10_000, 0, 64},
+		{"xla:cpu", 10_000, 256, 256}, {"xla:cuda", 1000, 0, 1000}, {"xla:cuda", 1500, 0, 750},
+	} {
+		if got := (plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: c.chains, Batch: c.asked}}}).batch(c.engine, nil); got != c.want {
+			t.Errorf("%d chains on %s, %d asked for: packs of %d, want %d", c.chains, c.engine, c.asked, got, c.want)
+		}
+	}
+}
+
+// TestAutoWithoutPlugin checks that nothing is measured or reported if there is no choice.
+func TestAutoWithoutPlugin(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv(plugin.Variable, "")
+	t.Setenv(plugin.DirVariable, "")
+	if engine, notices := auto(t); engine != engines.Wasm || len(notices) > 0 {
+		t.Errorf("%s, told %q", engine, notices)
+	}
+}
+
+// TestAutoWithPlugin checks that a run that would finish before XLA compiles uses wasm, that one line says so, and that
+// run.json names the chosen engine.
+func TestAutoWithPlugin(t *testing.T) {
+	if _, ok := accelerator(); !ok {
+		require.Skip(t, "xla", "no plugin")
+	}
+	if engine, notices := auto(t); engine != engines.Wasm || len(notices) != 0 {
+		t.Errorf("%s, told %q", engine, notices)
+	}
+	cfg := plan.DefaultConfig()
+	cfg.Chains = 7
+	p, err := New(cfg, pairModel(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := engineChoice{platform: "cpu", wasm: 1}
+	eng, err := engines.Open(xla.Prefix+"cpu", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.measure(eng, &c); err != nil {
+		t.Fatal(err)
+	}
+	if c.pack.width != 7 || !(c.pack.seconds > 0) {
+		t.Errorf("measured %+v", c.pack)
+	}
+	p.Config.Batch = 3
+	if err := p.use("cpu", ""); err != nil {
+		t.Fatal(err)
+	}
+	run, _, err := p.Describe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := run.Settings; s.Engine != xla.Prefix+"cpu" || s.Batch != 3 || p.Chain.Batch != 3 || run.Versions.CodeGenerator != version.Of(p.Engine).CodeGenerator {
+		t.Errorf("recorded: %+v", s)
+	}
+	if again := plan.ConfigOf(&run); again.Engine != xla.Prefix+"cpu" || again.Batch != 3 {
+		t.Errorf("gone on with: %s in packs of %d", again.Engine, again.Batch)
+	}
+}

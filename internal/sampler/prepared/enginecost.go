@@ -1,0 +1,108 @@
+package prepared
+
+import (
+	"fmt"
+
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+)
+
+// Constants of the cost model that chooses an engine.
+const (
+	// barrierSlowdown is the factor by which pooled warmup slows a pack, whose lanes wait for the longest trajectories
+	// at the end of each window. It is the geometric mean of 1.6, 2.1 and 8.3, measured on radon, linear-regression and
+	// mixture with 64 chains.
+	barrierSlowdown = 3
+	// minTimeRatio is a lower bound on XLA's gradient time relative to wasm's on a CPU, whose vectors are up to four
+	// times as wide as WebAssembly's.
+	minTimeRatio = 0.25
+	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler for a CPU
+	// (docs/benchmarks.md), and deviceCompileSeconds the time to compile one for an A100.
+	compileSeconds       = 3.0
+	deviceCompileSeconds = 20.0
+	// deviceStepSeconds is a lower bound on a pack's leapfrog step on a GPU or TPU: 25 kernels of 2 µs each. It is an
+	// estimate, and only decides whether the sampler is timed.
+	deviceStepSeconds = 50e-6
+	// xlaOverheadSeconds is plan.OverheadSeconds for XLA, per chain and CPU core: 0.2 µs for the 10 dimensions of eight
+	// schools (docs/inference/gpus-and-tpus.md).
+	xlaOverheadSeconds = 0.02e-6
+	// advantage is the ratio of predicted run times below which XLA is chosen. The margin matches the model's error.
+	advantage = 0.9
+)
+
+// engineChoice holds the estimates that decide between wasm and an XLA platform.
+type engineChoice struct {
+	leapfrogs                 float64 // estimated total over all chains
+	waits                     float64 // waiting time of XLA's lanes, in leapfrog steps
+	platform                  string
+	xlaOverhead, wasmOverhead float64   // leapfrog overhead per chain on XLA and on wasm, in seconds
+	wasm                      float64   // seconds per chain and gradient, with all threads busy
+	minRatio                  float64   // lower bound on XLA's time, as a fraction of that
+	pack                      packSpeed // of XLA's gradient
+	wasmStep                  float64   // seconds per chain and step of the whole sampler
+	step                      packSpeed // the same on XLA
+}
+
+// packSpeed is the measured time per chain at a pack width.
+type packSpeed struct {
+	width   int
+	seconds float64
+}
+
+// onWasm returns the predicted run time on wasm, in seconds.
+func (c *engineChoice) onWasm() float64 { return c.leapfrogs * (c.wasm + c.wasmOverhead) }
+
+// xlaFaster reports whether XLA wins if its gradient takes the given seconds per chain.
+func (c *engineChoice) xlaFaster(gradient float64) bool {
+	compile := deviceCompileSeconds
+	if c.platform == "cpu" {
+		compile = compileSeconds
+	}
+	return compile+(c.leapfrogs+c.waits)*(gradient+c.xlaOverhead) < advantage*c.onWasm()
+}
+
+// hopeless reports whether XLA loses even with its fastest possible gradient.
+func (c *engineChoice) hopeless() bool { return !c.xlaFaster(c.minRatio * c.wasm) }
+
+// whyWasm is the notice for a run that stays on wasm without a trial of XLA's sampler.
+func (c *engineChoice) whyWasm() string {
+	wasm := fmt.Sprintf("engine auto: wasm: a gradient takes %s per chain on wasm", duration(c.wasm))
+	if c.hopeless() {
+		return fmt.Sprintf("%s and the run about %s: XLA would not finish sooner", wasm, duration(c.onWasm()))
+	}
+	return fmt.Sprintf("%s, %s%s in packs of %d %s", wasm, xla.Prefix, c.platform, c.pack.width, duration(c.pack.seconds))
+}
+
+// verdict reports whether XLA wins, given the times of both samplers, and the notice. Compilation no longer counts,
+// since the trial has paid for it.
+func (c *engineChoice) verdict() (xlaWins bool, why string) {
+	name := xla.Prefix + c.platform
+	measured := fmt.Sprintf("a step of the sampler takes %s per chain on wasm, and %s on %s in packs of %d",
+		duration(c.wasmStep), duration(c.step.seconds), name, c.step.width)
+	if (c.leapfrogs+c.waits)*c.step.seconds < advantage*c.leapfrogs*c.wasmStep {
+		return true, fmt.Sprintf("engine auto: %s: %s", name, measured)
+	}
+	return false, "engine auto: wasm: " + measured
+}
+
+// duration formats seconds with three significant digits.
+func duration(seconds float64) string {
+	for _, u := range []struct {
+		of   float64
+		name string
+	}{{1, "s"}, {1e-3, "ms"}, {1e-6, "µs"}} {
+		if seconds >= u.of {
+			return fmt.Sprintf("%.3g %s", seconds/u.of, u.name)
+		}
+	}
+	return fmt.Sprintf("%.3g ns", seconds*1e9)
+}
+
+// accelerator returns the best available XLA platform, if this build supports XLA and a plugin is installed.
+func accelerator() (platform string, ok bool) {
+	if xla.Built() != nil {
+		return "", false
+	}
+	platform, _, err := plugin.Best()
+	return platform, err == nil
+}

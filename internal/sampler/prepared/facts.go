@@ -1,0 +1,123 @@
+package prepared
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/svi"
+)
+
+// deriveFacts sets base, and the facts that cost little.
+func (b *builder) deriveFacts() (err error) {
+	c, m, f := &b.given, b.Model, &b.facts
+	f.NoPriorDraws = b.findReference()
+	if b.base, err = b.target(); err != nil {
+		return err
+	}
+	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (*surrogate.Rows, error) { return m.Rows.prepare(m, *c) })
+	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
+		if b.base, err = b.withFlow(); err != nil {
+			return err
+		}
+		b.inChains = func() (*model.Reduced, error) { return b.base, nil }
+	}
+	f.Dimension, f.GradientSeconds = b.Bundle.Manifest.Dimension, gradientBound(b.base)
+	for _, s := range b.Bundle.Manifest.Sites {
+		if s.IsLatent() && len(s.Shape) > 0 {
+			f.LongestAxis = max(f.LongestAxis, slices.Max(s.Shape))
+		}
+	}
+	for _, column := range b.base.Read {
+		if len(column.Shape) > 0 {
+			f.Rows = max(f.Rows, column.Shape[0])
+		}
+	}
+	if f.OutOfCore = m.Rows != nil; f.OutOfCore {
+		f.Rows = m.Rows.Len()
+	}
+	f.DataBytes, f.SufficientStatistics = int64(bytesOf(b.base.Read)), len(b.base.Sums) > 0
+	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
+	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.densityUnavailable(), b.Config.Fit
+	_, installed := accelerator()
+	f.XLA, f.Accelerator = b.onXLA() || c.Lanes, b.onXLA() || installed && c.Engine == engines.Auto
+	f.BlockSums, err = b.hasBlockSums()
+	return err
+}
+
+// target returns the density that the chains evaluate, with sufficient statistics if it has any.
+func (b *builder) target() (run *model.Reduced, err error) {
+	if b.Model.BlackBox() != nil {
+		return b.withBlackBox()
+	}
+	bundle, err := b.targetBundle()
+	if err != nil {
+		return nil, err
+	}
+	subsamples := len(chain.Subsampled(bundle)) > 0 || b.given.Traits().Likelihood == settings.SubsampledLikelihood
+	if !b.given.Reduce || b.Model.Rows != nil || subsamples { // subsampling needs the original rows
+		return b.Model.Whole(bundle), nil
+	}
+	if err := chain.Guard(func() (err error) {
+		run, err = b.Model.Reduce(bundle)
+		return err
+	}); err != nil {
+		return nil, message.Errorf("%w; --no-reduce disables sufficient statistics", err)
+	}
+	return run, nil
+}
+
+// hasBlockSums reports whether Gibbs blocks have sufficient statistics, if that is left to drey. They are accumulated in
+// the model's precision, so only f64 is accurate enough.
+func (b *builder) hasBlockSums() (has bool, err error) {
+	c := &b.given
+	if c.Stored || c.BlockSums != "" || !c.Reduce || c.IsVariational() || !b.facts.Gibbs || !b.facts.F64 {
+		return false, nil
+	}
+	if err := chain.Guard(func() (err error) {
+		has, err = c.Chain(0).HasBlockSums(b.base)
+		return err
+	}); err != nil {
+		return false, message.Errorf("%w; --block-sums no disables sufficient statistics for Gibbs blocks", err)
+	}
+	return has, nil
+}
+
+func (p *Sampler) onXLA() bool {
+	_, xla := engines.XLAPlatform(p.Engine.Name())
+	return xla
+}
+
+// checkKernel checks the kernel and its Gibbs blocks against the model.
+func (p *Sampler) checkKernel() error {
+	c := &p.Config
+	switch {
+	case c.IsVariational() && c.Guide == svi.GuideOwn && c.Gibbs == "": // a custom guide draws discrete sites itself
+		return nil
+	case p.usesGibbs() && c.IsVariational():
+		return &plan.InputError{Err: errors.New("the model has discrete sites that can't be marginalised, which only a custom guide supports: write one, or sample them with drey run")}
+	case p.usesGibbs() && len(c.Transport.Text) > 0:
+		return &plan.InputError{Err: message.New("--transport mixes all sites, so they cannot be split into Gibbs blocks: remove it")}
+	}
+	if err := c.Chain(0).CheckModel(p.Bundle); err != nil {
+		return &plan.InputError{Err: err}
+	}
+	if c.Traits().MovesDiscrete && !p.usesGibbs() && p.Model.Notice != nil {
+		p.Model.Notice(fmt.Sprintf("no discrete site is sampled, so %s updates only continuous ones: "+
+			"--gibbs 'discrete: NAME' samples one instead of marginalising it", c.Kernel))
+	}
+	return nil
+}
+
+// usesGibbs reports whether the run composes several kernels.
+func (p *Sampler) usesGibbs() bool {
+	return p.Config.Gibbs != "" || slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.Drawn })
+}

@@ -1,0 +1,54 @@
+package prepared
+
+import (
+	"errors"
+	"io"
+
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// KeepLikelihood adds the model's log likelihood program to the files in a run's directory. Runs can then be compared
+// even if their models have changed or live in different programs. It does nothing for a program file, which already
+// has one, or for a model without one, where the error appears on use. b is the model's bundle.
+func (m Model) KeepLikelihood(b *model.Bundle, inputs []store.Input, copies []store.Copy) ([]store.Input, []store.Copy) {
+	if m.File.Whole || m.Rows != nil {
+		return inputs, copies
+	}
+	f, err := b.LogLikelihood(m.Model)
+	if err != nil {
+		return inputs, copies
+	}
+	text, err := job.EncodeLikelihood(&b.Manifest, f)
+	if err != nil {
+		return inputs, copies
+	}
+	write := func(w io.Writer) error {
+		_, err := w.Write(text)
+		return err
+	}
+	return append(inputs, store.Input{Role: "log_likelihood", Name: store.LikelihoodFile, SHA256: digestOf(text)}),
+		append(copies, store.Copy{Name: store.LikelihoodFile, Write: write})
+}
+
+// SameData returns an error unless the model has the same data as a run.
+func (m Model) SameData(run *store.Run) error {
+	for _, f := range run.Files {
+		if f.Role != "data" {
+			continue
+		}
+		digest := ""
+		if m.Rows == nil {
+			digest = m.digest()
+		} else if sum, err := m.Rows.sum(); err != nil {
+			return err
+		} else {
+			digest = sum
+		}
+		if f.SHA256 != digest {
+			return errors.New("the data differ")
+		}
+	}
+	return nil
+}

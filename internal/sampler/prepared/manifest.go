@@ -1,0 +1,134 @@
+package prepared
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// How a local run is divided into packs and blocks. None of this changes the draws.
+const (
+	minLocalPacks = 32      // minimum number of packs, given enough chains
+	maxLocalWidth = 64      // maximum chains per unbatched pack, within MaxPacks
+	blockSeconds  = 0.5     // rough maximum duration of a block
+	ruleBlocks    = 8       // blocks, and so checks, of a run with a stop rule; 20 cost a short run a sixth of its time
+	ruleDraws     = 200     // minimum draws per chain in such a block
+	blockBytes    = 2 << 20 // target size of a block, which makes per-block costs negligible
+	minBlockRows  = 128     // minimum draws per chain and block, within maxRowBytes; a state is about 20 draws long
+	maxRowBytes   = 16 << 20
+	largeRow      = 4 << 10   // above this draw size blocks get longer, since each carries a state
+	hugeRow       = 256 << 10 // above this one they have a minimum length, however long a draw takes
+	minHugeRows   = 4         // draws, even beyond maxRowBytes; after warmup a state is about as long
+	minHugeWarmup = 32        // transitions; in warmup a state is about 20 draws long
+	MaxPacks      = 1024      // packs that a worker holds at once
+	leaseMillis   = 3_600_000 // the worker never outlives its coordinator
+)
+
+// Blocks of batched packs are longer, because the chains wait for each other at the end of each block.
+const (
+	packSeconds  = 4.0
+	packRows     = 1024
+	maxPackBytes = 16 << 20
+)
+
+// Width returns the number of chains per pack: the batch size, or a few chains that run one after another.
+func (p *Sampler) Width() int {
+	if p.Chain.Batch > 0 {
+		return p.Batch
+	}
+	atLeast := (p.Config.Chains + MaxPacks - 1) / MaxPacks
+	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+minLocalPacks-1)/minLocalPacks))
+}
+
+// Packs returns the number of packs.
+func (p *Sampler) Packs() int { return (p.Config.Chains + p.Width() - 1) / p.Width() }
+
+// Job returns the run's job.
+func (p *Sampler) Job() *job.Job {
+	j := &job.Job{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Config: p.Chain, Starts: p.Starts}
+	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
+		j.Starts = p.Starts[:1]
+	}
+	if d := p.Model.Debugger; d != nil {
+		j.Sources = d.Files()
+		j.Sources[0] = p.Model.File.Source
+	}
+	return j
+}
+
+// Manifest returns the manifest for a run whose worker is in this process and already has the job.
+func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
+	width := p.Width()
+	row := max(1, width*run.Schema.RowBytes())
+	rows, seconds := max(blockBytes/row, min(minBlockRows, maxRowBytes/row)), blockSeconds
+	seconds *= min(max(1, float64(row)/largeRow), packSeconds/blockSeconds)
+	if p.Chain.Batch > 0 {
+		rows, seconds = max(rows, min(packRows, maxPackBytes/row)), packSeconds
+	}
+	transition := plan.TypicalSteps * p.gradientSeconds() * float64(width)
+	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
+	if p.Config.IsVariational() { // each of its warmup transitions has many steps
+		warm = int(min(seconds/transition*plan.TypicalSteps*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))
+		warm = max(warm, fitRounds)
+	} else if p.Config.ShareRows == plan.Yes { // chains that wait for each other underfill the passes
+		warm, draws = max(warm, minBlock), max(draws, minBlock)
+	}
+	if run.Schema.RowBytes() >= hugeRow && p.Chain.Batch == 0 {
+		warm, draws, rows = max(warm, minHugeWarmup), max(draws, minHugeRows), max(rows, minHugeRows)
+	}
+	if draws = min(draws, rows); p.Config.SaveWarmup {
+		warm = min(warm, rows)
+	}
+	rule := p.Config.StopRule()
+	if rule.Every > 0 {
+		draws = min(draws, max(p.Config.Draws/ruleBlocks, ruleDraws))
+	}
+	m := &transport.Manifest{
+		Chains: uint32(p.Config.Chains), Width: uint32(width), Warmup: job.Warmup(p.Chain, blockDraws(p.Config.Warmup, warm)),
+		Block: uint32(blockDraws(p.Config.Draws, draws)), Draws: uint64(p.Config.Draws), Stop: rule, Lease: leaseMillis,
+	}
+	p.Job().Describe(m)
+	about := *run
+	about.Files, about.State, about.Error, about.Warmup = nil, store.Running, "", nil // so that a run whose log is lost is resubmitted unchanged
+	about.Seconds, about.Counts, about.Evidence = store.Seconds{}, store.RunCounts{}, nil
+	about.Schema.Sites = nil // the store's own description lists them
+	var err error
+	if m.About, err = json.Marshal(about); err != nil {
+		return nil, fmt.Errorf("describe the run: %w", err)
+	}
+	return m, nil
+}
+
+// gradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
+// rows.
+func (p *Sampler) gradientSeconds() float64 {
+	w, ok := workOf(p.Run.LogDensity.Body)
+	if !ok {
+		return plan.UnknownSeconds
+	}
+	if s := p.Run.Surrogate; s != nil && s.Whole != nil && s.Sum != nil {
+		height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
+		if rows, ok := workOf(s.Sum.Body); ok {
+			w.all += 2 * rows.all * float64(s.Rows) / float64(height) / float64(p.Config.Threads())
+		}
+	}
+	return w.all
+}
+
+// blockDraws returns the block size for a phase with the given number of draws. It is between 1 and most, and if
+// possible a nearby divisor, so that no extra draws are made.
+func blockDraws(draws, most int) int {
+	most = max(1, min(draws, most))
+	best, beyond := most, draws
+	for b := most; 2*b >= most && b > 0; b-- {
+		if over := (draws+b-1)/b*b - draws; over < beyond {
+			best, beyond = b, over
+		}
+	}
+	return best
+}

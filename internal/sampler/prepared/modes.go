@@ -1,0 +1,108 @@
+package prepared
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/modesearch"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+const (
+	// The mode search gets searchPerWarmup gradients per warmup transition, about a tenth of what four default chains
+	// use. The budget is at most searchSeconds by the plan's static estimate, and at least minSearchGradients.
+	searchPerWarmup, searchSeconds, minSearchGradients = 50, 10, 2000
+	// Chains jump to modes whose Laplace mass is at least e^-jumpRange (a thousandth) of the largest. Their Cholesky
+	// factors may have at most jumpNumbers elements in total, since each proposal reads them all.
+	jumpRange, jumpNumbers = 7, 1 << 16
+)
+
+// HasEvidence reports whether the run estimates the log evidence.
+func (p *Sampler) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.usesGibbs() }
+
+// findModes searches for the posterior's modes, and enables mode jumps if there are several.
+func (p *Sampler) findModes() error {
+	if !p.HasEvidence() || p.searchesLater() || p.Bundle.Manifest.Dimension > modesearch.MaxDim || p.densityUnavailable() != nil {
+		return nil
+	}
+	d, err := p.OpenDensity()
+	if err != nil {
+		return err
+	}
+	p.modes = p.search(d)
+	dim := p.Bundle.Manifest.Dimension
+	n := min(len(p.modes), jumpNumbers/(dim*dim))
+	for n > 1 && modesearch.LaplaceMass(p.modes[n-1]) < modesearch.LaplaceMass(p.modes[0])-jumpRange {
+		n--
+	}
+	if n > 1 {
+		p.Run.Manifest.Modes = p.modes[:n]
+	}
+	return d.Close()
+}
+
+// searchesLater reports whether the chains cannot use modes, so that the search is deferred to Modes.
+func (p *Sampler) searchesLater() bool { return p.Config.Series || len(p.Config.Transport.Text) > 0 }
+
+// Modes returns the modes that multi-start optimisation finds, heaviest first. d is from OpenDensity.
+func (p *Sampler) Modes(d *modesearch.Density) []bundle.Mode {
+	if p.searchesLater() {
+		return p.search(d)
+	}
+	return p.modes
+}
+
+// search draws its starting points from the kernel's reference distribution.
+func (p *Sampler) search(d *modesearch.Density) []bundle.Mode {
+	dim := p.Bundle.Manifest.Dimension
+	s := modesearch.Config{Centre: make([]float64, dim), Scale: slices.Repeat([]float64{p.Config.Reach}, dim), Seed: *p.Config.Seed}
+	if r := p.Bundle.Manifest.Reference; r != nil {
+		s.Centre, s.Scale = r.Mean, r.SD
+	}
+	s.Evaluations = int(max(minSearchGradients, min(searchPerWarmup*float64(p.Config.Warmup), searchSeconds/p.gradientSeconds())))
+	return modesearch.Search(d, s)
+}
+
+// densityUnavailable explains why the model's density cannot be optimised and integrated outside the chains; nil if it
+// can.
+func (p *Sampler) densityUnavailable() error {
+	switch {
+	case p.Model.BlackBox() != nil:
+		return errors.New("the density is a black-box function")
+	case p.Model.Rows != nil:
+		return errors.New("the data do not fit in memory")
+	case slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == "in [-π, π]" }):
+		return errors.New("the density is periodic in a circular parameter") // as in PyMC's transform
+	}
+	return nil
+}
+
+// OpenDensity compiles the model's density on unconstrained space. The caller closes it.
+func (p *Sampler) OpenDensity() (*modesearch.Density, error) {
+	if err := p.densityUnavailable(); err != nil {
+		return nil, err
+	}
+	run, err := p.normalisedRun()
+	if err != nil {
+		return nil, err
+	}
+	return modesearch.Open(run.Bundle, run.Columns)
+}
+
+// normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually
+// the one that the chains run.
+func (p *Sampler) normalisedRun() (*model.Reduced, error) {
+	switch options := p.Config.ModelOptions(nil); {
+	case p.Model.DropsConstants() && !options.Normalised: // the chains dropped them: see Config.DropConstants
+		options.Normalised, options.Chains = true, true
+		b, err := model.Compile(p.Model.Model, options)
+		if err != nil {
+			return nil, err
+		}
+		return p.Model.Whole(b), nil
+	case len(p.Config.Transport.Text) > 0:
+		return p.Model.Whole(p.Bundle), nil
+	}
+	return p.Run, nil
+}

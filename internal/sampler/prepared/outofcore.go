@@ -1,0 +1,209 @@
+package prepared
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+)
+
+// Rows is the data of an out-of-core model, whose own columns are empty because the rows do not fit in memory.
+type Rows struct {
+	table  shards.Table  // with the model's columns
+	room   int64         // memory budget in bytes
+	files  plan.Document // origin of the rows, for the run's directory
+	kept   shards.Table  // the prepared rows that passes read
+	digest string
+
+	objects *datafile.Objects // the files, if they are in object storage
+}
+
+// OutOfCore returns an out-of-core model, whose data come in parts with a memory budget of room bytes. files describes
+// their origin.
+func OutOfCore(m *model.Model, parts model.Parts, room int64, files plan.Document) (Model, error) {
+	table, err := shards.OfParts(m.Columns, parts.Rows(), m.PartColumns)
+	if err != nil {
+		return Model{}, err
+	}
+	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files}}, nil
+}
+
+// InObjects records that the rows come from files in object storage, if objects is not nil. A cluster's workers then read
+// them there.
+func (r *Rows) InObjects(objects *datafile.Objects) { r.objects = objects }
+
+// Len returns the number of rows.
+func (r *Rows) Len() int { return shards.Rows(r.table) }
+
+// First returns the model restricted to the first shard of rows, in memory. An in-memory model is returned unchanged.
+func (m Model) First() (Model, error) {
+	if m.Rows == nil {
+		return m, nil
+	}
+	first, err := m.Rows.table.Read(context.Background(), 0)
+	if err != nil {
+		return m, err
+	}
+	m.Model, m.Rows = m.Over(first.Columns), nil
+	return m, nil
+}
+
+// Close deletes the prepared copy of the rows.
+func (r *Rows) Close() error {
+	if r == nil || r.kept == nil {
+		return nil
+	}
+	kept := r.kept
+	r.kept = nil
+	if file, ok := kept.(io.Closer); ok {
+		return file.Close()
+	}
+	return nil
+}
+
+// prepare checks all rows of a model's data, and stores the columns that the sum over rows needs where passes can read
+// them. It returns nil for a model whose rows are in memory.
+func (r *Rows) prepare(m Model, cfg plan.Config) (*surrogate.Rows, error) {
+	if r == nil {
+		return nil, nil
+	}
+	defer shards.Frugal()()
+	first, err := r.table.Read(context.Background(), 0)
+	if err != nil {
+		return nil, err
+	}
+	some, err := newShardModel(m, cfg, first)
+	if err != nil {
+		return nil, err
+	}
+	models := func(x *shards.Shard) (*shardModel, error) {
+		if x.Rows != first.Rows { // the last shard
+			return newShardModel(m, cfg, x)
+		}
+		return some, nil
+	}
+	digests, totals := make([]shards.Digest, shards.Count(r.table)), make([][]float64, shards.Count(r.table))
+	convert := func(x *shards.Shard) ([]model.Column, error) {
+		of, err := models(x)
+		if err != nil {
+			return nil, err
+		}
+		i := x.First / shards.Size
+		digests[i] = shards.DigestOf(x.Columns)
+		columns, sums, err := of.part(x)
+		totals[i] = sums
+		return columns, err
+	}
+	var prepared shards.Table
+	if r.objects != nil && cfg.WorkersRead {
+		prepared, err = r.stream(m, convert, models)
+	} else {
+		prepared, err = r.cache(convert)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.digest, r.kept = digestOfShards(digests), prepared
+	out := &surrogate.Rows{Table: prepared, Totals: make([]float64, len(totals[0]))}
+	for _, sums := range totals {
+		for i, x := range sums {
+			out.Totals[i] += x
+		}
+	}
+	return out, nil
+}
+
+// cache writes the converted rows to a temporary file.
+func (r *Rows) cache(convert func(*shards.Shard) ([]model.Column, error)) (*shards.Cached, error) {
+	dir, err := shards.Scratch()
+	if err != nil {
+		return nil, err
+	}
+	kept, err := shards.Cache(context.Background(), r.table, dir, convert)
+	if err == nil {
+		kept.Hold(r.room / 2)
+	}
+	return kept, err
+}
+
+// shardModel is the model compiled for one shard's number of rows.
+type shardModel struct {
+	*model.Model
+	check *dataCheck
+	cut   *reduce.Cut
+}
+
+func newShardModel(m Model, cfg plan.Config, x *shards.Shard) (*shardModel, error) {
+	s := &shardModel{Model: m.Over(shards.Padded(x.Columns))}
+	b, err := model.Compile(s.Model, cfg.ModelOptions(nil))
+	if err != nil {
+		return nil, err
+	}
+	if s.check, err = newDataCheck(b); err != nil {
+		return nil, err
+	}
+	if s.cut, err = s.Whole(b).CutPart(); err != nil {
+		return nil, err
+	}
+	return s, s.cut.InParts()
+}
+
+// part checks a shard. It returns the columns that the sum over rows needs, and the terms of the sum that depend only
+// on data.
+func (s *shardModel) part(x *shards.Shard) (columns []model.Column, totals []float64, err error) {
+	full := s.Over(shards.Padded(x.Columns))
+	if err := s.check.run(full); err != nil {
+		return nil, nil, fmt.Errorf("in the rows from %d on: %w", x.First, err)
+	}
+	part := s.cut.Of(func(param int) *tensor.Array { return full.Columns[param-1].Array() })
+	for i := range part.Totals {
+		part.Totals[i] *= float64(x.Rows) / float64(full.Columns[0].Shape[0])
+	}
+	computed := slices.DeleteFunc(part.Columns, func(a *tensor.Array) bool { return a == nil })
+	return shards.Projected(x, s.origins(), computed), part.Totals, nil
+}
+
+// origins returns the index of the model's column that each of the cut's columns is, or -1 if it is computed.
+func (s *shardModel) origins() []int {
+	out := make([]int, len(s.cut.Columns))
+	for i := range out {
+		out[i] = s.cut.ColumnParam(i) - 1
+	}
+	return out
+}
+
+// sum returns the digest of all rows.
+func (r *Rows) sum() (string, error) {
+	if r.digest != "" {
+		return r.digest, nil
+	}
+	digests := make([]shards.Digest, shards.Count(r.table))
+	for i := range digests {
+		x, err := r.table.Read(context.Background(), i)
+		if err != nil {
+			return "", err
+		}
+		digests[i] = shards.DigestOf(x.Columns)
+		x.Release()
+	}
+	r.digest = digestOfShards(digests)
+	return r.digest, nil
+}
+
+func digestOfShards(digests []shards.Digest) string {
+	h := sha256.New()
+	for _, d := range digests {
+		h.Write(d[:])
+	}
+	return hex.EncodeToString(h.Sum(nil))
+}

@@ -1,0 +1,86 @@
+package prepared
+
+import (
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// This file chooses how many chains are vectorised together, which does not change the draws.
+
+// The reasons for a cluster run's engine and batch size, which submission chooses instead.
+const (
+	clusterEngineReason = "the run is not restricted to the workers of one engine"
+	clusterBatchReason  = "the chains are divided evenly into packs, which the workers lease"
+)
+
+// acceleratorPack is the pack width at which an accelerator's time per chain stops falling.
+const acceleratorPack = 1024
+
+// maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
+// longest trajectory.
+const maxChainsPerPass = 8
+
+// defaultBatch returns the number of chains per pack and the reason, balancing the packs of a run. On wasm, a pack has
+// several chains only if they can share reads of the data and every worker still gets some.
+func defaultBatch(c plan.Config, eng engine.Engine, columns []model.Column) (chains int, why string) {
+	balanced := func(most int) int {
+		if usesPasses(c) { // a pass already uses all devices
+			return balancedWidth(c.Chains, most, 1)
+		}
+		return balancedWidth(c.Chains, most, max(1, engines.Devices(eng)))
+	}
+	switch platform, xla := engines.XLAPlatform(eng.Name()); {
+	case usesPasses(c):
+		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
+	case xla && platform == "cpu":
+		return balanced(plan.CPUPack), "XLA fills the CPU's vectors with chains, and wider packs overflow its caches"
+	case xla:
+		return balanced(acceleratorPack), "an accelerator's time per chain falls with the width of a pack"
+	}
+	if n := chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()); n > 1 {
+		return n, "the data exceed the CPU's caches, so chains share their reads"
+	}
+	return 1, "the data fit in the CPU's caches or are grouped rows, or each chain has its own thread"
+}
+
+// balancedWidth returns the largest number of chains per pack, up to most, that gives each device as many equal packs.
+func balancedWidth(chains, most, devices int) int {
+	packs := (chains + devices*most - 1) / (devices * most) * devices
+	return (chains + packs - 1) / packs
+}
+
+// batchOn returns the number of chains per pack on an engine, and the reason unless the user gave it.
+func (p *Sampler) batchOn(eng engine.Engine) (chains int, why string) {
+	if c := p.Config; c.Batch > 0 {
+		return min(c.Batch, c.Chains), ""
+	}
+	return defaultBatch(p.Config, eng, p.Run.Read)
+}
+
+// setBatch sets the pack width once the engine is known, and records the reasons for both.
+func (p *Sampler) setBatch() {
+	var why string
+	if p.Batch, why = p.batchOn(p.Engine); why != "" && !p.Config.Stored {
+		p.Reasons["batch"] = why
+	}
+	if p.Chain.Batch = 0; p.Batch > 1 {
+		p.Chain.Batch = p.Batch
+	}
+	switch {
+	case p.Config.Engine != engines.Auto:
+	case p.onXLA():
+		p.Reasons["engine"] = "XLA is installed, and measured faster than wasm or can run a model that wasm cannot"
+	default:
+		p.Reasons["engine"] = "wasm needs no installation and compiles quickly, and no XLA engine was measured to be faster"
+	}
+}
+
+// usesPasses reports whether chains request passes over rows outside their programs. It is valid once ShareRows is
+// resolved.
+func usesPasses(c plan.Config) bool {
+	return c.Traits().Likelihood == settings.SurrogateLikelihood || c.ShareRows == plan.Yes
+}

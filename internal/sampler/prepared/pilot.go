@@ -1,0 +1,75 @@
+package prepared
+
+import (
+	"errors"
+	"math"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// The pilot chain has Stan's warmup and target, without step halving, so that a funnel shows as it does there. Its seed is
+// fixed, so that runs which differ only in theirs get the same plan.
+const pilotWarmup, pilotDraws, pilotDepth, pilotTarget = 150, 350, 7, 0.8
+
+// runPilot runs a short chain of NUTS. If that fails, so will the run, with a better message.
+func (b *builder) runPilot() error {
+	b.facts.Pilot = &plan.Pilot{BFMI: math.NaN()}
+	run, err := b.inChains()
+	if err != nil {
+		return err
+	}
+	if stats, err := b.pilotChain(run.Bundle, run.Columns, run.Init); err == nil {
+		b.facts.Pilot = &plan.Pilot{Steps: mean(stats.steps), Divergences: mean(stats.diverging), BFMI: diag.EBFMI([][]float64{stats.energy})[0]}
+	}
+	return nil
+}
+
+func (b *builder) pilotChain(bundle *model.Bundle, columns []model.Column, init *tensor.Func) (stats *pilotStats, err error) {
+	cfg := chain.DefaultConfig()
+	cfg.Warmup, cfg.MaxTreeDepth, cfg.TargetAccept, cfg.HalveSteps = pilotWarmup, pilotDepth, pilotTarget, plan.No
+	cfg.Keep = func(string) bool { return false }
+	start := chain.Start{Init: init, Given: b.Starts[0].Given}
+	program, err := chain.Compile(wasm.Engine{}, bundle, columns, cfg, []chain.Start{start})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, program.Close()) }()
+	w, err := program.NewWorker()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, w.Close()) }()
+	alone, stats := []*chain.Chain{program.NewChain(0, start)}, &pilotStats{}
+	for err == nil && !alone[0].Done(pilotDraws) {
+		err = w.Advance(alone, chain.Goal{Draws: pilotDraws, Slice: time.Hour}, stats)
+	}
+	return stats, err
+}
+
+// pilotStats is a chain sink that keeps the statistics of a pilot chain.
+type pilotStats struct{ energy, steps, diverging []float64 }
+
+func (s *pilotStats) Append(b *chain.Batch) error {
+	read := func(statistic int, t tensor.DType) []float64 {
+		return engine.ArrayOf(t, []int{b.Len}, b.Stats[statistic][:b.Len*t.Size()]).Float64s()
+	}
+	s.energy = append(s.energy, read(scalar.Energy, tensor.F64)...)
+	s.steps = append(s.steps, read(scalar.Steps, tensor.I32)...)
+	s.diverging = append(s.diverging, read(scalar.Diverging, tensor.Bool)...)
+	return nil
+}
+
+func mean(x []float64) (m float64) {
+	for _, v := range x {
+		m += v / float64(len(x))
+	}
+	return m
+}

@@ -1,0 +1,42 @@
+package prepared
+
+import (
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+)
+
+// CacheKey returns a cache key for single-chain configurations. Two have the same key if they differ only in the seed
+// and the initial values, and can then share a plan unless it DependsOnSeed.
+func CacheKey(c plan.Config) (string, error) {
+	values, err := parseStarts(c.Init, 1)
+	if err != nil {
+		return "", &plan.InputError{Err: err}
+	}
+	c.Seed, c.Init, c.InverseMassMatrix.Source = nil, plan.Document{}, ""
+	return fmt.Sprintf("%#v %q", c.Run, values.given(0)), nil
+}
+
+// DependsOnSeed reports whether another seed or other initial values need another sampler, because a measurement used them.
+func (p *Sampler) DependsOnSeed() bool {
+	return p.Facts.Map != nil || p.Facts.Pilot != nil && len(p.given.Init.Text) > 0
+}
+
+// StartOf returns the initial point for another configuration with the same CacheKey, given its Init.
+func (p *Sampler) StartOf(init plan.Document) (chain.Start, error) {
+	if p.DependsOnSeed() {
+		return p.Starts[0], nil
+	}
+	cfg := p.Config
+	cfg.Init = init
+	values, err := parseStarts(init, 1)
+	if err != nil {
+		return chain.Start{}, &plan.InputError{Err: err}
+	}
+	starts, err := chainStarts(p.Model, p.Bundle, cfg, values)
+	if err != nil {
+		return chain.Start{}, &plan.InputError{Err: err}
+	}
+	return chain.Start{Init: p.Starts[0].Init, Given: starts[0].Given}, nil
+}

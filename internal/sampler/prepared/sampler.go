@@ -1,0 +1,186 @@
+// Package prepared executes plans. [New] traces a model, checks the data and the settings against it, derives the facts
+// that package plan decides from, makes the measurements that it asks for, and builds the programs of the final plan. A
+// [Sampler] then selects the engine by a short benchmark (engine.go), and divides the chains into packs and their draws
+// into blocks, for this machine (manifest.go) or a cluster (submit.go).
+package prepared
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Sampler is a run before its chains exist: its plan, and the programs that execute it.
+type Sampler struct {
+	plan.Plan
+	Model  Model
+	Engine engine.Engine
+	Bundle *model.Bundle
+	Run    *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
+	Starts []chain.Start
+	Chain  chain.Config
+	Batch  int // chains per pack
+	Began  time.Time
+	Trace  store.Float // seconds spent tracing
+
+	given      plan.Config       // before defaults were resolved
+	arranged   bool              // Run has sorted and split rows
+	modes      []bundle.Mode     // what findModes found
+	modeSearch *store.ModeSearch // what the fit of a transport map found
+}
+
+// builder holds the forms of the model that measurements have made, of which the final plan takes one.
+type builder struct {
+	*Sampler
+	facts plan.Facts
+	base  *model.Reduced // that the facts describe
+
+	inChains  func() (*model.Reduced, error)  // base with its rows arranged, made on first use
+	rows      func() (*surrogate.Rows, error) // out-of-core rows, read on first use; nil if they fit in memory
+	structure *structure.Structure
+	fitted    *laplace.Map
+	fromMode  modeStart
+	separated *model.Reduced
+	expanded  *model.Reduced
+}
+
+// New traces the model, checks data and configuration against it, and executes its plan.
+func New(cfg plan.Config, m Model) (*Sampler, error) {
+	traced := time.Now()
+	p, err := compile(cfg, m)
+	if err != nil {
+		return nil, err
+	}
+	b := &builder{Sampler: p}
+	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, p.findModes, p.configureChains} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	p.Began, p.Trace = cmp.Or(cfg.Began, traced), store.Float(time.Since(traced).Seconds())
+	if m.Notice != nil {
+		for _, line := range p.notes() {
+			m.Notice(line)
+		}
+	}
+	return p, nil
+}
+
+// compile returns a sampler with its engine, seed, bundle and starts.
+func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
+	if err := cfg.Validate(); err != nil {
+		return nil, err
+	}
+	if cfg.Context == nil {
+		cfg.Context = context.Background()
+	}
+	if cfg.Seed == nil {
+		if cfg.Seed, err = DrawSeed(); err != nil {
+			return nil, err
+		}
+	}
+	p := &Sampler{Plan: plan.Plan{Config: cfg}, Model: m, given: cfg}
+	if p.Engine, err = engines.Open(cfg.Engine, cfg.GPUMemory); err != nil {
+		return nil, err
+	}
+	p.Engine = engines.WithThreads(p.Engine, cfg.Threads())
+	values, err := parseStarts(cfg.Init, cfg.Chains)
+	if err != nil {
+		return nil, &plan.InputError{Err: err}
+	}
+	if p.Bundle, err = compileWith(m.Model, cfg, values.given(0)); err != nil {
+		return nil, err
+	}
+	if err := checkData(p.Bundle, m); err != nil {
+		return nil, err
+	}
+	m.freeText()
+	if p.Starts, err = chainStarts(m, p.Bundle, cfg, values); err != nil {
+		return nil, &plan.InputError{Err: err}
+	}
+	return p, p.checkKernel()
+}
+
+// decide sets the plan, after the measurements that it asks for.
+func (b *builder) decide() (err error) {
+	measurements := map[plan.Measurement]func() error{
+		plan.AnalyseStructure: b.analyseStructure, plan.RunPilot: b.runPilot, plan.FitMap: b.fitMap,
+		plan.SeparateRows: b.separateRows, plan.ExpandRows: b.expandRows,
+	}
+	for {
+		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil || b.Next == plan.Nothing {
+			return err
+		}
+		err := chain.Guard(measurements[b.Next])
+		if cause := context.Cause(b.given.Context); cause != nil {
+			return fmt.Errorf("interrupted: %w", cause)
+		} else if err != nil {
+			return err
+		}
+	}
+}
+
+// configureChains sets Chain and Batch.
+func (p *Sampler) configureChains() (err error) {
+	p.Chain = p.Config.Chain(*p.Config.Seed)
+	if r := p.Model.Rows; r != nil && r.kept != nil {
+		p.Chain.Rows = r.kept
+	}
+	p.setBatch()
+	if p.Chain.InverseMass, err = parseInverseMass(p.Config.InverseMassMatrix, &p.Bundle.Manifest, p.Chain.Metric); err == nil {
+		err = checkSites(p.Config, p.Bundle.Manifest.Kept())
+	}
+	if err != nil {
+		return &plan.InputError{Err: err}
+	}
+	return nil
+}
+
+// notes returns what the user should know before the chains start, and last the plan.
+func (p *Sampler) notes() []string {
+	m := p.Model
+	lines := slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows())
+	if r := p.Record(); r != nil && !p.Config.DryRun && !p.Config.Series {
+		lines = append(lines, "plan: "+r.Summary)
+	}
+	return lines
+}
+
+// compileWith compiles a model whose Init takes the given sites. If it compiles only without them, the error is in
+// their names and becomes an InputError.
+func compileWith(m *model.Model, cfg plan.Config, given []string) (*model.Bundle, error) {
+	options := cfg.ModelOptions(given)
+	options.Chains = !cfg.Predictions
+	b, err := model.Compile(m, options)
+	if err != nil && len(given) > 0 {
+		if _, e := model.Compile(m, cfg.ModelOptions(nil)); e == nil {
+			err = &plan.InputError{Err: err}
+		}
+	}
+	return b, err
+}
+
+// DrawSeed returns a random 32-bit seed, which is short to type and enough to tell runs apart.
+func DrawSeed() (*uint64, error) {
+	var b [4]byte
+	if _, err := rand.Read(b[:]); err != nil {
+		return nil, fmt.Errorf("seed: %w", err)
+	}
+	seed := uint64(binary.LittleEndian.Uint32(b[:]))
+	return &seed, nil
+}

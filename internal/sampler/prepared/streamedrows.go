@@ -1,0 +1,66 @@
+package prepared
+
+import (
+	"context"
+	"encoding/hex"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
+)
+
+// stream passes once over rows that workers will read from object storage, and returns a table that keeps few of them.
+// convert checks and projects a shard, and models returns the model for its height.
+func (r *Rows) stream(
+	m Model, convert func(*shards.Shard) ([]model.Column, error), models func(*shards.Shard) (*shardModel, error),
+) (*shards.Streamed, error) {
+	count := shards.Count(r.table)
+	source := &shards.Source{Objects: r.objects, Encoding: m.PartEncoding(), Projection: shards.Projection{}, Digests: make([]string, count)}
+	var columns []model.Column
+	var mu sync.Mutex // guards source.Projection
+	err := shards.Scan(context.Background(), r.table, 0, func(x *shards.Shard) error {
+		converted, err := convert(x)
+		if err != nil {
+			return err
+		}
+		i, digest := x.First/shards.Size, shards.DigestOf(converted)
+		source.Digests[i] = hex.EncodeToString(digest[:])
+		if i == 0 {
+			columns = converted
+		} else if i < count-1 {
+			return nil
+		}
+		of, err := models(x)
+		if err != nil {
+			return err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		source.Projection[x.Rows], err = of.projection()
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	table, err := source.Stream(columns, r.table)
+	if err == nil { // the search for the mode starts with many passes over a subset, which touches nearly every row group
+		table.Hold(r.room/2, surrogate.SubsetShards(count))
+	}
+	return table, err
+}
+
+// projection returns the columns of part as a program for workers.
+func (s *shardModel) projection() (shards.ShardProjection, error) {
+	out := shards.ShardProjection{From: s.origins()}
+	f, params, err := s.cut.Computed()
+	if f == nil || err != nil {
+		return out, err
+	}
+	for _, p := range params {
+		out.Inputs = append(out.Inputs, p-1)
+	}
+	out.Program, err = stablehlo.Print(f)
+	return out, err
+}

@@ -1,0 +1,187 @@
+package prepared
+
+import (
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// How a cluster run is divided into packs and blocks, and how it is leased.
+const (
+	packChains   = 8  // chains per batched pack, given enough chains
+	clusterPacks = 16 // default maximum number of batched packs
+	singlePacks  = 64 // maximum number of unbatched packs, which spread over all cores
+	minBlock     = 10 // draws per block; with fewer, messages cost more than draws
+	maxBlock     = 100
+	blocksOfRun  = 20         // approximate number of blocks in warmup, and in sampling
+	lateMillis   = 60 * 1_000 // time without a block after which an idle worker duplicates the pack
+)
+
+// ClusterOptions are the cluster-specific options of a run.
+type ClusterOptions struct {
+	Lease time.Duration // how long a worker may be silent before its packs are reassigned
+	// Deadline is how long half of the packs wait at a barrier of pooled warmup before the decision is made without the
+	// late ones. 0 means no limit; any other value marks the run as TimingDependent.
+	Deadline time.Duration
+	// Lanes says that XLA workers are available for a run that names no engine. They advance all chains of a pack at
+	// once.
+	Lanes bool
+	// Devices is the number of GPUs and TPU cores that the run can use, if no CPU worker can take it; otherwise 0.
+	Devices int
+	// MixEngines lets workers of all the replay classes in Classes share the run, which marks it as TimingDependent.
+	// Otherwise it stays with the class of its first worker.
+	MixEngines bool
+	Classes    []string
+	// Folder is as in job.Job.
+	Folder   string
+	By       string         // the submitter, for display
+	Priority store.Priority // relative to other runs that compete for the workers
+}
+
+// ErrNoBarrier means that a run has no barrier to which a deadline could apply. Its chains adapt separately, or its
+// warmup is so short that every decision needs all of them.
+var ErrNoBarrier = message.New("a warmup deadline needs chains that wait for each other: --adapt pooled, and at least 40 warmup iterations")
+
+// DefaultClusterOptions returns the defaults.
+func DefaultClusterOptions() ClusterOptions {
+	return ClusterOptions{Lease: 15 * time.Second, Priority: store.Normal}
+}
+
+// Manifest returns a run's job and manifest for a cluster. The manifest lacks only the fields that Job.Put sets.
+// Workers with this drey version and engine produce the same draws as a local run of the configuration.
+func Manifest(cfg plan.Config, m Model, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+	p, err := New(OnCluster(cfg, opts), m)
+	if err != nil {
+		return nil, nil, err
+	}
+	return p.ForCluster(cfg, opts)
+}
+
+// ForCluster is Manifest for the plan of OnCluster(cfg, opts).
+func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+	if p.Run.HasBlackBox() {
+		return nil, nil, &plan.InputError{Err: errBlackBoxHere}
+	}
+	run, copies, err := p.Describe()
+	if err != nil {
+		return nil, nil, err
+	}
+	width := packWidth(cfg.Chains, cfg.Batch, p.Config.Lanes)
+	if opts.Devices > 0 && cfg.Batch == 0 {
+		width = max(width, balancedWidth(cfg.Chains, acceleratorPack, opts.Devices))
+	}
+	if p.Config.ShareRows == plan.Yes { // one request serves all chains of a pack
+		width = p.Batch
+	}
+	size := func(draws int) int { return min(max(draws/blocksOfRun, minBlock), maxBlock) }
+	c := partition{width: width,
+		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
+		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
+	}
+	j, manifest, err := p.submission(run, cfg.Engine, c, opts)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, c := range copies {
+		j.Files = append(j.Files, job.File(c))
+	}
+	return j, manifest, nil
+}
+
+// OnCluster returns the configuration with which to plan a cluster run.
+func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
+	_, lanes := engines.XLAPlatform(c.Engine)
+	if lanes || c.Engine == engines.Auto {
+		lanes = lanes || opts.Lanes
+		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
+	}
+	c.Lanes, c.WorkersRead = c.Lanes || lanes, opts.Folder == ""
+	return c
+}
+
+// Submission is Manifest for one data set of a Series configured by OnCluster. engine is the originally requested
+// engine, and width the maximum chains per pack. Such runs are only summarised, so they keep no inputs and use the
+// longest possible blocks, since each block costs messages and a disk write.
+func (p Member) Submission(engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
+	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
+	return p.submission(p.Outlined, engine, c, opts)
+}
+
+// partition holds the chains per pack, and the maximum block sizes in warmup and in sampling.
+type partition struct{ width, warm, drawn int }
+
+// submission returns a run's job, without files, and its manifest. wanted is the requested engine.
+func (p *Sampler) submission(run store.Run, wanted string, c partition, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+	cfg := p.Config
+	run.Defaults = clusterReasons(run.Defaults, wanted)
+	if wanted == engines.Auto {
+		wanted = ""
+	} else {
+		run.Settings.Engine = wanted
+	}
+	run.Settings.Batch = c.width
+	run.TimingDependent, run.SubmittedBy, run.Priority = opts.Deadline > 0 || len(opts.Classes) > 1, opts.By, opts.Priority
+	if run.Priority == store.Normal {
+		run.Priority = "" // the default is not stored
+	}
+	open := 0
+	if opts.Deadline > 0 {
+		if open = job.OpenWindows(p.Chain); open == 0 {
+			return nil, nil, ErrNoBarrier
+		}
+	}
+	about, err := run.Description()
+	if err != nil {
+		return nil, nil, fmt.Errorf("describe the run: %w", err)
+	}
+	if most := transport.MaxMessage / 10 * 9; len(about) > most {
+		return nil, nil, fmt.Errorf("the names of groups take %s, packed, and a cluster has room for %s: give the groups numbers from 0, with index=", phrase.Bytes(len(about)), phrase.Bytes(most))
+	}
+	j := p.Job()
+	j.Precision, j.Folder = p.Model.Precision(), opts.Folder
+	if cfg.IsVariational() {
+		c.warm = fitRounds
+	}
+	if cfg.Draws > 0 {
+		c.drawn = blockDraws(cfg.Draws, c.drawn)
+	}
+	return j, &transport.Manifest{
+		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),
+		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(opts.Lease.Milliseconds()), Late: lateMillis, About: about,
+		Deadline: uint32(opts.Deadline.Milliseconds()), Open: uint32(open), Classes: opts.Classes,
+	}, nil
+}
+
+// clusterReasons returns a copy of the reasons for a run's defaults, with those that differ on a cluster replaced.
+func clusterReasons(local map[string]string, engine string) map[string]string {
+	reasons := map[string]string{}
+	maps.Copy(reasons, local)
+	if engine == engines.Auto {
+		reasons["engine"] = clusterEngineReason
+	}
+	if reasons["batch"] != "" {
+		reasons["batch"] = clusterBatchReason
+	}
+	return reasons
+}
+
+// packWidth returns the number of chains per pack, balancing the packs.
+func packWidth(chains, batch int, lanes bool) int {
+	if batch > 0 {
+		return min(batch, chains)
+	}
+	packs := min(singlePacks, chains)
+	if lanes {
+		packs = max(1, min(clusterPacks, chains/packChains))
+	}
+	return (chains + packs - 1) / packs
+}

@@ -1,0 +1,54 @@
+package prepared
+
+import (
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// TestManifest checks that a cluster's manifest has the run's stop rule, blocks that make no extra draws, and no extra
+// warmup blocks for a short run.
+func TestManifest(t *testing.T) {
+	for draws, block := range map[int]uint32{0: 10, 1: 1, 7: 7, 15: 5, 100: 10, 1000: 50, 100_000: 100} {
+		cfg := plan.DefaultConfig()
+		cfg.Draws, cfg.Warmup, cfg.StopRHat, cfg.StopESS = draws, 1000, 1.01, 400
+		_, m, err := Manifest(cfg, pairModel(t), DefaultClusterOptions())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m.Block != block || uint32(draws)%m.Block != 0 {
+			t.Errorf("%d draws in blocks of %d, want %d", draws, m.Block, block)
+		}
+		if want := (transport.StopRule{RHat: 1.01, ESS: 400, Every: 1}); m.Stop != want {
+			t.Errorf("the rule is %+v, want %+v", m.Stop, want)
+		}
+		if len(m.Warmup) > 25 { // its windows are cut, too
+			t.Errorf("%d draws: warmup has %d blocks", draws, len(m.Warmup))
+		}
+	}
+}
+
+// TestPacksOfACluster checks that unbatched chains get their own packs where possible, to occupy all cores, and that
+// batched ones stay together.
+func TestPacksOfACluster(t *testing.T) {
+	for _, x := range []struct {
+		chains, batch int
+		engine        string
+		lanes         bool // of the workers that are there
+		width         uint32
+	}{
+		{1, 0, "auto", false, 1}, {4, 0, "auto", false, 1}, {4, 0, "wasm", true, 1}, {4, 0, "auto", true, 4}, {4, 0, "xla", false, 4}, {4, 3, "auto", false, 3},
+		{64, 0, "auto", false, 1}, {65, 0, "wasm", false, 2}, {64, 0, "xla:cuda", false, 8}, {1000, 0, "auto", false, 16}, {1000, 0, "xla", false, 63},
+	} {
+		cfg, opts := plan.DefaultConfig(), DefaultClusterOptions()
+		cfg.Chains, cfg.Batch, cfg.Engine, opts.Lanes = x.chains, x.batch, x.engine, x.lanes
+		_, m, err := Manifest(cfg, pairModel(t), opts)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m.Width != x.width {
+			t.Errorf("%+v: packs of %d chains", x, m.Width)
+		}
+	}
+}

@@ -1,0 +1,159 @@
+package prepared
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+)
+
+// separateRows moves the sum over the rows out of the model.
+func (b *builder) separateRows() error {
+	rows, err := b.rows()
+	var cut *reduce.Cut
+	if err == nil {
+		cut, _, err = surrogate.CutOf(b.base, rows, "")
+	}
+	if err == nil {
+		b.separated, err = b.base.Outside(cut, min(cut.Rows, chain.ShardRows))
+	}
+	if b.facts.Separation = (&plan.Separation{Obstacle: err}); err == nil {
+		b.facts.Separation = &plan.Separation{Rows: cut.Rows, Inputs: cut.Values.Out[0].Shape[0], RestSeconds: gradientBound(b.separated)}
+	} else if b.facts.OutOfCore && !errors.As(err, new(*reduce.Obstacle)) {
+		return err // the rows could not be read, or are invalid
+	}
+	return nil
+}
+
+// expandRows replaces the rows by a Taylor expansion, or by a subsample.
+func (b *builder) expandRows() error {
+	known, err := b.expansion()
+	if err != nil {
+		return err
+	}
+	rows, err := b.rows()
+	if err != nil {
+		return b.kernelError(err)
+	}
+	x, c := &plan.Expansion{}, &b.Config
+	if b.facts.Expansion = x; c.Traits().Likelihood == settings.SubsampledLikelihood {
+		sub := &surrogate.Subsample{Blocks: c.Blocks, Proxy: model.Proxy(c.Proxy)}
+		if sub.Plate, sub.Size, err = b.subsample(); err != nil {
+			return &plan.InputError{Err: message.Errorf("--kernel %s: %w", c.Kernel, err)}
+		}
+		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, sub)
+		x.Subsample, x.Blocks = fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
+	} else if rows != nil {
+		b.expanded, x.Failure = surrogate.OfOutOfCore(c.Context, b.Engine, b.base, rows, c.Threads(), known)
+	} else {
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), c.Threads(), known)
+	}
+	switch {
+	case x.Failure == nil:
+		s := b.expanded.Surrogate
+		if x.HasTaylor = s.Expansion != nil; s.Estimate != nil {
+			x.Rows = s.Rows
+		} else {
+			x.Transitions = surrogate.Transitions(b.expanded)
+		}
+	case b.given.Kernel != plan.KernelAuto:
+		return b.kernelError(x.Failure)
+	}
+	return nil
+}
+
+// forShards returns base, unless none of its reductions pays when rows are summed in shards, each of which recomputes the
+// lookup table of distinct rows.
+func (b *builder) forShards() *model.Reduced {
+	if slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left || s.Kinds <= chain.ShardRows/16 }) {
+		return b.base
+	}
+	return b.Model.Whole(b.Bundle)
+}
+
+// subsampleOf returns the size of the plate whose likelihood is estimated from a subsample, or 0 if there is none.
+func (p *Sampler) subsampleOf() int {
+	if s := p.Run.Surrogate; s != nil && s.Estimate != nil && !p.Config.IsVariational() {
+		return s.Rows
+	}
+	return 0
+}
+
+// kernelError returns the error for a kernel that cannot separate a model's rows.
+func (b *builder) kernelError(err error) error {
+	if errors.Is(err, model.ErrSummed) {
+		return message.Errorf("--kernel %s: %w (%s): use nuts, which needs no pass over them either",
+			b.Config.Kernel, err, strings.Join(b.reductions(b.base), "; "))
+	}
+	if errors.As(err, new(*reduce.Obstacle)) {
+		remedy := "use nuts"
+		if b.Model.Rows != nil {
+			remedy += ", which needs all rows in memory: use fewer rows, or a larger --memory"
+		}
+		return message.Errorf("--kernel %s: %w: %s", b.Config.Kernel, err, remedy)
+	}
+	return message.Errorf("--kernel %s: %w", b.Config.Kernel, err)
+}
+
+// subsample returns the plate and subsample size from the settings, or else their defaults.
+func (p *Sampler) subsample() (plate string, size int, err error) {
+	text := p.Config.Subsample
+	if text == "" {
+		plate, size, _ = p.defaultSubsample()
+		return plate, size, nil
+	}
+	plate, number, ok := strings.Cut(text, "=")
+	if size, err = strconv.Atoi(number); !ok || err != nil || size < 2 {
+		return "", 0, message.Errorf("--subsample %s: want PLATE=M, a plate and at least 2 of its rows", text)
+	}
+	return plate, size, nil
+}
+
+// defaultSubsample returns the plate to subsample, the size and the reason. "" and 0 stand for the largest plate and
+// surrogate.DefaultRows, which package surrogate limits to half of the rows once it has found them.
+func (p *Sampler) defaultSubsample() (plate string, size int, why string) {
+	for _, x := range p.Bundle.Manifest.Plates {
+		if x.Rows < x.Size {
+			return x.Name, x.Rows, "the model requests this subsample"
+		}
+	}
+	return "", 0, "the model requests no subsample, and the largest plate costs the most"
+}
+
+// expansion returns the stored expansion of a resumed run, or nil for a new run.
+func (p *Sampler) expansion() (*model.Expansion, error) {
+	if len(p.Config.Expansion.Text) == 0 {
+		return nil, nil
+	}
+	x := &model.Expansion{}
+	if err := json.Unmarshal(p.Config.Expansion.Text, x); err != nil {
+		return nil, fmt.Errorf("%s: %w", store.ExpansionFile, err)
+	}
+	return x, nil
+}
+
+// keepExpansion adds the run's expansion, if it has one, to the files in its directory, so that a resumed run uses the
+// same one.
+func (p *Sampler) keepExpansion(inputs []store.Input, copies []store.Copy) ([]store.Input, []store.Copy, error) {
+	s := p.Run.Surrogate
+	if s == nil || p.Form == plan.Minibatches {
+		return inputs, copies, nil
+	}
+	text, err := json.Marshal(s.At)
+	if err != nil {
+		return nil, nil, fmt.Errorf("the expansion of the rows: %w", err)
+	}
+	return append(inputs, store.Input{Role: "expansion", Name: store.ExpansionFile, SHA256: digestOf(text)}),
+		append(copies, store.Copy{Name: store.ExpansionFile, Write: plan.Document{Text: text}.Write}), nil
+}

@@ -1,0 +1,118 @@
+package prepared
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/warmstart"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// This file makes the measurements that decide whether a run has a transport map.
+
+// analyseStructure divides the parameters into local and global ones.
+func (b *builder) analyseStructure() (err error) {
+	if b.structure, err = structure.Analyse(b.Bundle, b.Model.Columns); err != nil { // the Hessian is dense, or unknown
+		b.structure = &structure.Structure{}
+		for i := range b.facts.Dimension {
+			b.structure.Global = append(b.structure.Global, int32(i))
+		}
+	}
+	b.facts.Structure = &plan.Structure{Local: len(b.structure.Local), Global: len(b.structure.Global)}
+	return nil
+}
+
+// fitMap fits a transport map. Unless one was asked for, any failure is a refusal: NUTS may well work where the fit could
+// not even be compiled.
+func (b *builder) fitMap() error {
+	c := &b.given
+	run, err := b.inChains()
+	if err != nil {
+		return err
+	}
+	if c.OnMapFit != nil {
+		c.OnMapFit()
+	}
+	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
+	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: c.Chains, Sites: schema.Sites, Budget: b.MapBudget}
+	var fit *laplace.Result
+	err = chain.Guard(func() (err error) {
+		if o.Starts, err = b.givenPositions(); err == nil {
+			fit, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
+		}
+		return err
+	})
+	b.facts.Map = &plan.MapFit{Refusal: err, Multimodal: laplace.Multimodal(b.modeSearch)}
+	var refusal *laplace.Refusal
+	switch f := b.facts.Map; {
+	case err == nil:
+		b.fitted, f.StepSize, f.Steps, f.Correlation, f.Numbers = fit.Map, fit.StepSize, fit.Steps, fit.Correlation, fit.Map.Numbers()
+	case !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto:
+		return err
+	case refusal != nil && refusal.Starts != nil && !c.HasStart():
+		b.fromMode = b.startAt(refusal)
+		f.Starts, f.Variances = b.fromMode.starts != nil, b.fromMode.inverseMass.Text != nil
+	}
+	return nil
+}
+
+// givenPositions returns the initial positions that the user has asked for, if any.
+func (b *builder) givenPositions() (positions [][]float64, err error) {
+	if !b.given.HasStart() {
+		return nil, nil
+	}
+	for i, start := range b.Starts[:min(len(b.Starts), laplace.MaxSearches)] {
+		key := [][]byte{binary.LittleEndian.AppendUint64(nil, *b.given.Seed), binary.LittleEndian.AppendUint32(nil, uint32(i)), make([]byte, 4)}
+		in, init := slices.Concat(key, start.Given), newHostProgram(start.Init, len(key)+len(start.Given))
+		for _, k := range init.columns {
+			in = append(in, b.Model.Columns[k].Bytes)
+		}
+		out, err := chain.Evaluate(wasm.Engine{}, init.f, in)
+		if err != nil {
+			return nil, err
+		}
+		positions = append(positions, out[0].Float64s())
+	}
+	return positions, nil
+}
+
+// modeStart is what a refused map leaves to the chains. It has the form of the user's own inputs, so that the run stores it.
+type modeStart struct {
+	init, inverseMass plan.Document
+	starts            []chain.Start // nil if the model takes no initial values
+}
+
+func (b *builder) startAt(r *laplace.Refusal) (s modeStart) {
+	values := make([]map[string]any, b.given.Chains)
+	for i := range values {
+		values[i] = map[string]any{}
+		for name, x := range r.Starts[i%len(r.Starts)] {
+			if len(x) > 0 {
+				values[i][name] = warmstart.Nested(x, b.Bundle.Manifest.Site(name).Shape)
+			}
+		}
+	}
+	s.init.Text, _ = json.Marshal(values) // nil if a value is not finite
+	if parsed, err := parseStarts(s.init, len(values)); err == nil && parsed != nil {
+		if bundle, err := model.Compile(b.Model.Model, b.given.ModelOptions(parsed.given(0))); err == nil {
+			s.starts, _ = chainStarts(b.Model, bundle, b.given, parsed)
+		}
+	}
+	if r.Variances != nil && slices.Min(r.Variances) > 0 {
+		variances := map[string][]float64{}
+		for _, site := range b.Bundle.Manifest.Sites {
+			if site.IsLatent() && site.UnconstrainedSize > 0 {
+				variances[site.Name] = r.Variances[site.Offset:][:site.UnconstrainedSize]
+			}
+		}
+		s.inverseMass.Text, _ = json.Marshal(variances)
+	}
+	return s
+}
