@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/tails"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -43,6 +44,9 @@ func CheckTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (chec
 func canCheckTails(p *prepared.Sampler, d results.Draws) bool {
 	run, dimension := d.Run(), p.Bundle.Manifest.Dimension
 	traits, gradients := settings.TraitsOf(run.Settings.Kernel), run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs
+	if p.UsesMap { // a faster sampler must not lose the check that NUTS would have had
+		gradients = max(gradients, int64(2*plan.TypicalSteps*run.Settings.Chains*d.Len(store.Sampling)))
+	}
 	return !traits.Variational && p.Bundle.Unconstrain != nil &&
 		run.Settings.Engine == engines.Wasm && run.Settings.Chains*d.Len(store.Sampling) >= fewestTailDraws &&
 		dimension > 0 && dimension <= mostTailDimension && int64(tails.Cost(dimension))*gradientsPerProbe <= gradients

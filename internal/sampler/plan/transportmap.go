@@ -22,9 +22,9 @@ const (
 	minMapTransitions = 1000
 	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or that share of its transitions diverge.
 	funnelBFMI, funnelDivergences = 0.5, 0.02
-	// NUTS needs about nutsStructured gradients per effective draw in a funnel or with manyLocals local parameters, and
-	// otherwise nutsOrdinary. A map must beat that.
-	nutsStructured, nutsOrdinary, manyLocals = 100, 12, 30
+	// A map must beat the gradients that NUTS needs per effective draw: about nutsPerParameter for each parameter, from
+	// nutsLeast to nutsMost, and the most in a funnel.
+	nutsPerParameter, nutsLeast, nutsMost = 3, 12, 100
 	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
 	burnIn = 50
 	// Chains are thinned until the autocorrelation of their draws is below maxCorrelation, but by at most maxThin. A
@@ -140,9 +140,9 @@ func (x *Pilot) showsFunnel() bool {
 // mapPays returns an error unless the map was asked for, or promises more effective draws per second than NUTS.
 func (p *Plan) mapPays() error {
 	f, fit := &p.Facts, p.Facts.Map
-	limit := float64(nutsOrdinary)
-	if f.Structure.Local >= manyLocals || f.Pilot.showsFunnel() {
-		limit = nutsStructured
+	limit := float64(min(max(nutsLeast, nutsPerParameter*f.Dimension), nutsMost))
+	if f.Pilot.showsFunnel() {
+		limit = nutsMost
 	}
 	step := p.stepSeconds(p.gradientSeconds())
 	cost := fit.Steps * (1 + PlainSeconds*float64(fit.Numbers)/step) * (1 + fit.Correlation) / (1 - fit.Correlation)

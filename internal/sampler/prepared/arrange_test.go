@@ -31,7 +31,7 @@ func TestArrangedRows(t *testing.T) {
 	}
 	gradient := func(reduce bool, workers int) []float64 {
 		cfg := plan.DefaultConfig()
-		cfg.Engine, cfg.Reduce, cfg.Workers, cfg.KernelGiven = "wasm", reduce, workers, true
+		cfg.Engine, cfg.Reduce, cfg.Workers, cfg.Kernel = "wasm", reduce, workers, "nuts"
 		p, err := New(cfg, Model{Model: m})
 		if err != nil || p.arranged != reduce {
 			t.Fatalf("reduce %t: the rows are not arranged accordingly; error %v", reduce, err)

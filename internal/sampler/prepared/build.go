@@ -16,6 +16,7 @@ func (b *builder) build() (err error) {
 	if b.Run, err = b.likelihood(); err != nil {
 		return err
 	}
+	b.unmapped = b.Run
 	if b.StartsAtMode {
 		b.Config.Init, b.Starts = b.fromMode.init, b.fromMode.starts
 	}

@@ -165,7 +165,7 @@ func auto(t *testing.T) (engine string, notices []string) {
 // TestWidths checks that packs are balanced and follow the device's or the user's width.
 func TestWidths(t *testing.T) {
 	large := []model.Column{{Bytes: make([]byte, 8<<20)}}
-	if got := (plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: 4}, Workers: 2}}).batch("wasm", large); got != 2 {
+	if got, _ := batchWidth(plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: 4}, Workers: 2}}, "wasm", 0, large); got != 2 {
 		t.Errorf("4 chains of large data on two cores: packs of %d, want 2", got)
 	}
 	for _, c := range []struct {
@@ -175,7 +175,7 @@ func TestWidths(t *testing.T) {
 		{"wasm", 1000, 0, 1}, {"wasm", 5, 9, 5}, {"xla:cpu", 40, 0, 40}, {"xla:cpu", 100, 0, 50}, {"xla:cpu", 10_000, 0, 64},
 		{"xla:cpu", 10_000, 256, 256}, {"xla:cuda", 1000, 0, 1000}, {"xla:cuda", 1500, 0, 750},
 	} {
-		if got := (plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: c.chains, Batch: c.asked}}}).batch(c.engine, nil); got != c.want {
+		if got, _ := batchWidth(plan.Config{Run: settings.Run{Settings: settings.Settings{Chains: c.chains, Batch: c.asked}}}, c.engine, 0, nil); got != c.want {
 			t.Errorf("%d chains on %s, %d asked for: packs of %d, want %d", c.chains, c.engine, c.asked, got, c.want)
 		}
 	}

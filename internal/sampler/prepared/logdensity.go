@@ -4,10 +4,8 @@ import (
 	"errors"
 	"math"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -25,10 +23,8 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 	if err := p.densityUnavailable(); err != nil {
 		return nil, err
 	}
-	b := p.Run.Bundle
-	if p.Config.Traits().Likelihood != settings.FullLikelihood || p.Config.ShareRows != plan.No || p.usesGibbs() ||
-		len(chain.Subsampled(b)) > 0 || len(p.Config.Transport.Text) > 0 || p.UsesMap ||
-		len(b.LogDensity.In) != 1+len(p.Run.Columns) {
+	b := p.unmapped
+	if p.Form != plan.InChains || p.Facts.Gibbs || len(p.Config.Transport.Text) > 0 || len(b.LogDensity.In) != 1+len(b.Columns) {
 		return nil, errors.New("the chains evaluate the density in parts or in other coordinates")
 	}
 	f, err := tensor.Trace("log_density", b.LogDensity.Float, b.LogDensity.In, func(in []tensor.Value) []tensor.Value {
@@ -37,7 +33,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 	if err != nil {
 		return nil, err
 	}
-	program, err := compiled.Open(wasm.Engine{}, f, p.Run.Columns)
+	program, err := compiled.Open(wasm.Engine{}, f, b.Columns)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func TestChooseMetric(t *testing.T) {
 func TestMetricOfCheapModel(t *testing.T) {
 	for chains, want := range map[int]string{4: "directions", 1000: "diag-windows"} {
 		cfg := plan.DefaultConfig()
-		cfg.Chains = chains
+		cfg.Chains, cfg.Kernel = chains, "nuts"
 		if p := ofLevels(t, cfg, 10, 90); p.Config.Metric != want {
 			t.Errorf("%d chains: %s, want %s", chains, p.Config.Metric, want)
 		}

@@ -24,16 +24,19 @@ const acceleratorPack = 1024
 // longest trajectory.
 const maxChainsPerPass = 8
 
-// defaultBatch returns the number of chains per pack and the reason, balancing the packs of a run. On wasm, a pack has
+// batchWidth returns the number of chains per pack and the reason, balancing the packs of a run. On wasm, a pack has
 // several chains only if they can share reads of the data and every worker still gets some.
-func defaultBatch(c plan.Config, eng engine.Engine, columns []model.Column) (chains int, why string) {
+func batchWidth(c plan.Config, engineName string, devices int, columns []model.Column) (chains int, why string) {
+	if c.Batch > 0 {
+		return min(c.Batch, c.Chains), ""
+	}
 	balanced := func(most int) int {
 		if usesPasses(c) { // a pass already uses all devices
 			return balancedWidth(c.Chains, most, 1)
 		}
-		return balancedWidth(c.Chains, most, max(1, engines.Devices(eng)))
+		return balancedWidth(c.Chains, most, max(1, devices))
 	}
-	switch platform, xla := engines.XLAPlatform(eng.Name()); {
+	switch platform, xla := engines.XLAPlatform(engineName); {
 	case usesPasses(c):
 		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
 	case xla && platform == "cpu":
@@ -55,10 +58,7 @@ func balancedWidth(chains, most, devices int) int {
 
 // batchOn returns the number of chains per pack on an engine, and the reason unless the user gave it.
 func (p *Sampler) batchOn(eng engine.Engine) (chains int, why string) {
-	if c := p.Config; c.Batch > 0 {
-		return min(c.Batch, c.Chains), ""
-	}
-	return defaultBatch(p.Config, eng, p.Run.Read)
+	return batchWidth(p.Config, eng.Name(), engines.Devices(eng), p.Run.Read)
 }
 
 // setBatch sets the pack width once the engine is known, and records the reasons for both.

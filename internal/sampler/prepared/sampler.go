@@ -39,6 +39,7 @@ type Sampler struct {
 	Trace  store.Float // seconds spent tracing
 
 	given      plan.Config       // before defaults were resolved
+	unmapped   *model.Reduced    // Run without its transport map
 	arranged   bool              // Run has sorted and split rows
 	modes      []bundle.Mode     // what findModes found
 	modeSearch *store.ModeSearch // what the fit of a transport map found

@@ -68,6 +68,7 @@ func (s *Series) Plan(m Model) (Member, error) {
 	out, p := t.Member, *t.Sampler
 	if out.Sampler = &p; p.Model.Model != m.Model {
 		p.Model, p.Run = m, m.Whole(p.Run.Bundle)
+		p.unmapped = p.Run
 	}
 	if m.Seed != nil {
 		p.Config.Seed, p.Chain.Seed, out.Outlined.Seed = m.Seed, *m.Seed, *m.Seed

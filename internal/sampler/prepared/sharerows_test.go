@@ -53,7 +53,7 @@ func TestShareRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		cfg := plan.DefaultConfig()
-		cfg.Engine, cfg.ShareRows, cfg.Reduce, cfg.KernelGiven = "wasm", c.say, false, true
+		cfg.Engine, cfg.ShareRows, cfg.Reduce, cfg.Kernel = "wasm", c.say, false, "nuts"
 		p, err := New(cfg, Model{Model: m})
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)

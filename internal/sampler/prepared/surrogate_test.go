@@ -8,7 +8,7 @@ import (
 
 // TestKernelError checks that the advice does not offer NUTS alone if the rows do not fit in memory.
 func TestKernelError(t *testing.T) {
-	p := &Plan{}
+	p := &builder{Sampler: &Sampler{}}
 	p.Config.Kernel = "surrogate"
 	obstacle := &reduce.Obstacle{Reason: "rows depend on each other", Latent: -1}
 	if got, want := p.kernelError(obstacle).Error(), "--kernel surrogate: rows depend on each other: use nuts"; got != want {

@@ -2,6 +2,7 @@ package prepared
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -42,34 +43,57 @@ func mustPlan(t *testing.T, cfg plan.Config, m Model) *Sampler {
 	return p
 }
 
-// TestWhatTurnsTheMapOff checks that settings which were meant for NUTS still get NUTS, on the model's own density.
-func TestWhatTurnsTheMapOff(t *testing.T) {
-	m := localLevel(t, 2*minCoupledLocal)
-	if p := mustPlan(t, plan.DefaultConfig(), m); !p.UsesMap || p.Config.Kernel != "split" {
-		t.Fatalf("the default is %s: %s", p.Config.Kernel, p.Reasons["kernel"])
+// TestInitialValuesStartTheSearch checks that a run with initial values gets a map, and resumes with the same programs.
+func TestInitialValuesStartTheSearch(t *testing.T) {
+	m, cfg := localLevel(t, 60), plan.DefaultConfig()
+	cfg.Chains, cfg.Draws, cfg.Init.Text = 2, 10_000, []byte(`[{"scale": 0.5}, {"scale": 2, "x": `+strings.Replace(fmt.Sprint(make([]int, 60)), " ", ",", 59)+`}]`)
+	p := mustPlan(t, cfg, m)
+	positions, err := (&builder{Sampler: mustCompile(t, cfg, m)}).givenPositions()
+	if err != nil || !p.UsesMap || math.Abs(positions[0][0]-math.Log(0.5)) > 1e-12 || positions[1][60] != 0 {
+		t.Fatalf("%s; the searches start at %.2f: %v", p.Record().Summary, positions, err)
 	}
-	if mustPlan(t, plan.DefaultConfig(), localLevel(t, 10)).UsesMap {
-		t.Error("a small model has a map")
+	run, _, _ := p.Describe()
+	stored := plan.ConfigOf(&run)
+	stored.Map, stored.Init = p.Config.Map, p.Config.Init
+	if again := mustPlan(t, stored, m); again.Starts[1].Init.Digest() != p.Starts[1].Init.Digest() {
+		t.Error("the run resumes with other starts")
 	}
-	for name, change := range map[string]func(*plan.Config){
-		"kernel":         func(c *plan.Config) { _ = c.SetKernel("nuts") },
-		"target-accept":  func(c *plan.Config) { c.TargetAccept = 0.9 },
-		"step-size":      func(c *plan.Config) { c.StepSize = 0.1 },
-		"max-tree-depth": func(c *plan.Config) { c.MaxTreeDepth = 8 },
-		"metric":         func(c *plan.Config) { c.Metric = plan.MetricDefault },
-		"init":           func(c *plan.Config) { c.Init.Text = []byte(`{"scale": 1}`) },
-	} {
+}
+
+func mustCompile(t *testing.T, cfg plan.Config, m Model) *Sampler {
+	t.Helper()
+	p, err := compile(cfg, m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// TestPilotFindsFunnel checks both parameterisations of a hierarchical model with weak data, which NUTS samples quickly.
+func TestPilotFindsFunnel(t *testing.T) {
+	for _, centred := range []bool{false, true} {
+		m, err := model.New("schools", tensor.F64, func(c *model.Context, d struct{ Y tensor.Value }) {
+			mu, tau, school := c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.HalfCauchy(5)), c.Plate("school", 8)
+			if centred {
+				school.Observe("y", dist.Normal(school.Sample("theta", dist.Normal(mu, tau)), 12), d.Y)
+			} else {
+				school.Observe("y", dist.Normal(school.Sample("z", dist.Normal(0, 1)).Mul(tau).Add(mu), 12), d.Y)
+			}
+		}, model.Data{"y": []float64{28, 8, -3, 7, -1, 1, 18, 12}})
+		if err != nil {
+			t.Fatal(err)
+		}
 		cfg := plan.DefaultConfig()
-		change(&cfg)
-		if p := mustPlan(t, cfg, m); p.UsesMap || p.Config.Kernel != "nuts" || p.Run.LogDensity != p.Bundle.LogDensity {
-			t.Errorf("%s: the kernel is %s, with a map: %v", name, p.Config.Kernel, p.UsesMap)
+		cfg.Seed = new(uint64(1))
+		if p := mustPlan(t, cfg, Model{Model: m}); p.Facts.Pilot == nil || p.UsesMap != centred {
+			t.Errorf("centred %v: pilot %+v: %s", centred, p.Facts.Pilot, p.Record().Summary)
 		}
 	}
 }
 
 // TestAfterRunWithMap checks what a stored map means for later runs.
 func TestAfterRunWithMap(t *testing.T) {
-	m := localLevel(t, 2*minCoupledLocal)
+	m := localLevel(t, 60)
 	p := mustPlan(t, plan.DefaultConfig(), m)
 	run, _, err := p.Describe()
 	if err != nil || !plan.HasMap(&run) {
@@ -89,10 +113,10 @@ func TestAfterRunWithMap(t *testing.T) {
 		}
 		return nil
 	}}
-	for _, nuts := range []bool{false, true} {
+	for kernel, nuts := range map[string]bool{plan.KernelAuto: false, "nuts": true} {
 		cfg := plan.DefaultConfig()
-		cfg.KernelGiven = nuts
-		if cfg, err = cfg.WarmStart(m, earlier); err != nil || (len(cfg.Init.Text) > 0) != nuts {
+		cfg.Kernel = kernel
+		if cfg, err = WarmStart(cfg, m, earlier); err != nil || (len(cfg.Init.Text) > 0) != nuts {
 			t.Errorf("with NUTS %v, the warm start has %d bytes of initial values: %v", nuts, len(cfg.Init.Text), err)
 		}
 	}
@@ -100,7 +124,7 @@ func TestAfterRunWithMap(t *testing.T) {
 
 // TestMapFitIsAnnounced checks that the display hears of a fit, and only of one that takes place.
 func TestMapFitIsAnnounced(t *testing.T) {
-	for size, want := range map[int]int{10: 0, 2 * minCoupledLocal: 1} {
+	for size, want := range map[int]int{1: 0, 60: 1} {
 		cfg, calls := plan.DefaultConfig(), 0
 		cfg.OnMapFit = func() { calls++ }
 		if mustPlan(t, cfg, localLevel(t, size)); calls != want {
@@ -115,7 +139,7 @@ func TestRefusedMapStartsInHeaviestMode(t *testing.T) {
 		u := c.Sample("scale", dist.LogNormal(0, 100)).Log()
 		c.Factor("prior", dist.Normal(0, 1).LogProb(u).LogAddExp(dist.Normal(7, 0.5).LogProb(u).Add(20.0)))
 		c.Factor("wall", u.Sub(7.3).Max(0.0).Square().Mul(-1e6))
-		c.Plate("i", minLocal).Sample("x", dist.Normal(0, 1))
+		c.Plate("i", 200).Sample("x", dist.Normal(0, 1))
 	}, model.Data{})
 	if err != nil {
 		t.Fatal(err)
@@ -126,6 +150,9 @@ func TestRefusedMapStartsInHeaviestMode(t *testing.T) {
 	var starts []struct{ Scale float64 }
 	if err := json.Unmarshal(p.Config.Init.Text, &starts); err != nil || p.UsesMap || len(starts) != cfg.Chains || p.modeSearch == nil {
 		t.Fatalf("%d starts (%v): %s; %+v", len(starts), err, p.Reasons["kernel"], p.modeSearch)
+	}
+	if len(p.Chain.InverseMass) != 201 || math.Abs(p.Chain.InverseMass[1]-1) > 0.5 {
+		t.Errorf("the initial inverse mass matrix is %v, want about 1 for x", p.Chain.InverseMass)
 	}
 	for _, start := range starts {
 		if !(math.Abs(math.Log(start.Scale)-7) < 2) {

@@ -1,0 +1,264 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// An edit changes the facts or the settings of a case.
+type edit func(*Facts, *Config)
+
+// The rows of a model. Each sets the cost of a gradient, and what a look at the rows would find.
+func rows(n int) edit {
+	return func(f *Facts, _ *Config) {
+		f.Rows, f.GradientSeconds = n, 1e-7*float64(n)
+		f.Separation = &Separation{Rows: n, Inputs: f.Dimension, RestSeconds: 1e-6}
+		f.Expansion = &Expansion{HasTaylor: true, Transitions: 5, Rows: n, Subsample: "row=1000", Blocks: 20}
+	}
+}
+
+func outOfCore(f *Facts, _ *Config) {
+	f.OutOfCore, f.Unsearchable = true, errors.New("the data do not fit in memory")
+}
+func summed(f *Facts, _ *Config)      { f.SufficientStatistics = true }
+func inseparable(f *Facts, _ *Config) { f.Separation = &Separation{Obstacle: errors.New("rows meet")} }
+func solver(f *Facts, _ *Config)      { f.GradientSeconds = math.Inf(1) }
+
+// The structure of a model, and what a pilot chain and the fit of a map would find.
+func parameters(local, global int) edit {
+	return func(f *Facts, _ *Config) {
+		f.Dimension, f.LongestAxis, f.Structure = local+global, local, &Structure{local, global}
+	}
+}
+
+func pilot(x Pilot) edit { return func(f *Facts, _ *Config) { f.Pilot = &x } }
+func fit(x MapFit) edit  { return func(f *Facts, _ *Config) { f.Map = &x } }
+
+var (
+	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
+
+	funnel   = pilot(Pilot{Steps: 15, BFMI: 0.3})
+	refused  = fit(MapFit{Refusal: errors.New("poor tails"), Starts: true, Variances: true})
+	twoModes = fit(MapFit{Refusal: errors.New("poor tails"), Multimodal: true, Variances: true})
+)
+
+func set(name string, value any) edit {
+	return func(_ *Facts, c *Config) {
+		if err := c.Set(name, value); err != nil {
+			panic(err)
+		}
+		c.WarmupGiven = c.WarmupGiven || name == "warmup"
+	}
+}
+
+func all(edits ...edit) edit {
+	return func(f *Facts, c *Config) {
+		for _, e := range edits {
+			e(f, c)
+		}
+	}
+}
+
+func initialValues(_ *Facts, c *Config) { c.Init.Text = []byte(`{"a": 1}`) }
+func onXLA(f *Facts, _ *Config)         { f.XLA, f.Accelerator = true, true }
+
+// cases states every decision. want has the kernel, the form of the likelihood, the metric and the warmup, and then whatever
+// is unusual. measured lists the costly facts that the plan needs, in order.
+var cases = []struct {
+	name           string
+	model          edit
+	want, measured string
+}{
+	// Cost and geometry, with the defaults.
+	{"small regression", all(regression, rows(10)), "nuts, all rows, dense-grad, 1000", "structure"},
+	{"summed regression", all(regression, rows(10), summed), "nuts, sufficient statistics, dense-grad, 1000", "structure"},
+	{"slow regression", all(regression, rows(10_000)), "split, all rows, unit, 50, map", "structure map"},
+	{"solver", all(regression, rows(10), solver), "split, all rows, unit, 50, map", "structure map"},
+	{"no parameters", all(parameters(0, 0), rows(10_000)), "nuts, all rows, dense-grad, 1000", ""},
+	{"one parameter", all(parameters(0, 1), rows(10)), "nuts, all rows, dense-grad, 1000", "structure"},
+	{"small multilevel", all(schools, rows(8)), "nuts, all rows, dense-grad, 1000", "structure pilot"},
+	{"small funnel", all(schools, rows(8), funnel), "split, all rows, unit, 50, map", "structure pilot map"},
+	{"divergences", all(schools, rows(8), pilot(Pilot{Steps: 7, BFMI: 1, Divergences: 0.05})), "split, all rows, unit, 50, map", "structure pilot map"},
+	{"deep trees", all(schools, rows(8), pilot(Pilot{Steps: 100, BFMI: 1})), "split, all rows, unit, 50, map", "structure pilot map"},
+	{"failed pilot", all(schools, rows(8), pilot(Pilot{BFMI: math.NaN()})), "nuts, all rows, dense-grad, 1000", "structure pilot"},
+	{"197 levels", all(multilevel, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
+	{"dense", all(parameters(0, 500), rows(2000)), "nuts, all rows, low-rank-diag, 1000", "structure"},
+	{"autocorrelated map", all(multilevel, rows(2000), fit(MapFit{Steps: 2, StepSize: 1, Correlation: 0.5})), "split, all rows, unit, 50, map, thin 2", "structure map"},
+	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure map"},
+	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map"},
+	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+
+	// Many rows.
+	{"many rows", all(regression, rows(150_000)), "split, all rows, unit, 50, map", "structure map"},
+	{"very many rows", all(regression, rows(1e6)), "split, shared rows, unit, 50, map", "structure map separation"},
+	{"many rows, no map", all(regression, rows(150_000), refused), "surrogate, Taylor surrogate, dense, 1000", "structure map separation expansion"},
+	{"many rows, two modes", all(regression, rows(1e6), twoModes), "nuts, shared rows, dense-grad, 1000", "structure map separation"},
+	{"many rows and levels", all(parameters(5000, 3), rows(150_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"many inseparable rows", all(regression, rows(1e6), twoModes, inseparable), "nuts, all rows, dense-grad, 1000", "structure map separation"},
+	{"out of core", all(regression, rows(1e8), outOfCore), "surrogate, Taylor surrogate, dense, 1000", "separation expansion"},
+	{"out of core, no expansion", all(regression, rows(1e8), outOfCore, func(f *Facts, _ *Config) { f.Expansion.Failure = errors.New("flat") }),
+		"nuts, shared rows, dense-grad, 1000", "separation expansion"},
+	{"out of core, many levels", all(parameters(1e5, 3), rows(1e8), outOfCore), "nuts, shared rows, diag-windows, 1000", "separation"},
+	{"out of core, inseparable", all(regression, rows(1e8), outOfCore, inseparable), "error: the rows don't fit in memory", "separation"},
+	{"out of core, not shared", all(regression, rows(1e8), outOfCore, set("share-rows", No)), "error: --share-rows no", ""},
+	{"share-rows yes", all(regression, rows(150_000), twoModes, set("share-rows", Yes)), "nuts, shared rows, dense-grad, 1000", "structure map separation"},
+
+	// Tuning keeps the map, and the plan names what has no effect.
+	{"target", all(multilevel, rows(2000), set("target-accept", 0.99)), "split, all rows, unit, 50, map, target 0.99", "structure map"},
+	{"depth", all(multilevel, rows(2000), set("max-tree-depth", 12)), "split, all rows, unit, 50, map, no effect of max_tree_depth", "structure map"},
+	{"metric", all(multilevel, rows(2000), set("metric", "dense")), "split, all rows, unit, 50, map, no effect of metric", "structure map"},
+	{"halving", all(multilevel, rows(2000), set("halve-steps", No)), "split, all rows, unit, 50, map, no effect of halve_steps", "structure map"},
+	{"init", all(multilevel, rows(2000), initialValues), "split, all rows, unit, 50, map", "structure map"},
+	{"init strategy", all(multilevel, rows(2000), set("init-strategy", "feasible")), "split, all rows, unit, 50, map", "structure map"},
+	{"warmup", all(multilevel, rows(2000), set("warmup", 2000)), "split, all rows, unit, 2000, map", "structure map"},
+	{"tuning, refused map", all(multilevel, rows(2000), refused, initialValues, set("target-accept", 0.99), set("max-tree-depth", 12)),
+		"nuts, all rows, low-rank-diag, 1000, target 0.99, depth 12", "structure map"},
+
+	// What rules a map out.
+	{"step size", all(multilevel, rows(2000), set("step-size", 0.1), set("target-accept", 0.9)), "nuts, all rows, low-rank-diag, 1000, target 0.9, no effect of target_accept", ""},
+	{"mass matrix", all(multilevel, rows(2000), func(_ *Facts, c *Config) { c.InverseMassMatrix.Text = []byte("{}") }), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"no warmup", all(multilevel, rows(2000), set("warmup", 0)), "nuts, all rows, low-rank-diag, 0", ""},
+	{"short run", all(multilevel, rows(2000), set("warmup", 100), set("draws", 100)), "nuts, all rows, low-rank-diag, 100", ""},
+	{"f32", all(multilevel, rows(2000), func(f *Facts, _ *Config) { f.F64 = false }), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"gibbs", all(multilevel, rows(1e6), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"each", all(multilevel, rows(150_000), func(_ *Facts, c *Config) { c.Series = true }), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"xla", all(multilevel, rows(2000), onXLA), "nuts, all rows, low-rank-diag, 1000", ""},
+
+	// A kernel that was given.
+	{"nuts", all(multilevel, rows(150_000), set("kernel", "nuts")), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"nuts, very many rows", all(regression, rows(1e6), set("kernel", "nuts")), "nuts, shared rows, dense-grad, 1000", "separation"},
+	{"split", all(regression, rows(10), set("kernel", "split"), set("init-strategy", "prior")), "split, all rows, unit, 50, map", "structure map"},
+	{"split, refused map", all(regression, rows(10), set("kernel", "split"), twoModes), "split, all rows, dense-grad, 1000", "structure map"},
+	{"hmcecs", all(regression, rows(1e6), set("kernel", "hmcecs")), "hmcecs, subsample, dense, 1000", "expansion"},
+	{"surrogate, no warmup", all(regression, rows(1e6), set("kernel", "surrogate"), set("warmup", 0)), "error: --kernel surrogate: --warmup 0", ""},
+	{"aies, shared", all(regression, rows(10), set("kernel", "aies"), set("share-rows", Yes)), "error: --share-rows yes", ""},
+
+	// Many chains.
+	{"short chains", all(regression, rows(1), set("chains", 256), set("draws", 10)), "laps, all rows, dense-grad, 1000", "structure"},
+	{"short chains, per chain", all(regression, rows(1), set("chains", 256), set("draws", 10), set("adapt", AdaptPerChain)), "nuts, all rows, dense-grad, 1000", "structure"},
+	{"chains on xla", all(regression, rows(10), set("chains", 64), set("max-tree-depth", 8), onXLA), "chees, all rows, dense-grad, 1000, no effect of max_tree_depth", ""},
+}
+
+// frontEnds are the ways to start a run, each with what it sets apart from the user's settings. All get the same plan.
+var frontEnds = map[string]func(*Config){
+	"command line with or without --kernel auto, Go, Python": func(*Config) {},
+	"cluster": func(c *Config) { c.Engine, c.WorkersRead, c.Workers = "wasm", true, 128 },
+	"CmdStan folder": func(c *Config) {
+		if c.Workers = 1; c.InitStrategy == string(model.InitUniform) {
+			c.InitStrategy = string(model.InitWithin(2))
+		}
+	},
+}
+
+func TestDecisions(t *testing.T) {
+	for _, c := range cases {
+		for name, frontEnd := range frontEnds {
+			truth, cfg := world(c.model)
+			frontEnd(&cfg)
+			p, measured, err := decide(cfg, truth)
+			if got := describe(p, err); got != c.want && (err == nil || !strings.HasPrefix(got, c.want)) || measured != c.measured {
+				t.Errorf("%s, %s:\n got %s (%s)\nwant %s (%s)", c.name, name, got, measured, c.want, c.measured)
+			}
+		}
+	}
+}
+
+// TestPlansExplainThemselves checks that every choice and every alternative has a reason, and that planning has no effects.
+func TestPlansExplainThemselves(t *testing.T) {
+	for _, c := range cases {
+		truth, cfg := world(c.model)
+		p, _, err := decide(cfg, truth)
+		if err != nil {
+			continue
+		}
+		r := p.Record()
+		for _, line := range append(Explain(r), r.Summary) {
+			if strings.HasSuffix(line, ": ") || strings.Contains(line, ": :") || strings.Contains(line, undecided) {
+				t.Errorf("%s: %q", c.name, line)
+			}
+		}
+		if again, _, _ := decide(cfg, truth); !reflect.DeepEqual(again.Record(), r) {
+			t.Errorf("%s: the second plan differs", c.name)
+		}
+	}
+}
+
+// TestDryRun checks that drey check neither samples nor optimises, and names the kernels that remain.
+func TestDryRun(t *testing.T) {
+	truth, cfg := world(all(regression, rows(150_000)))
+	cfg.DryRun = true
+	p, measured, err := decide(cfg, truth)
+	if kernel := p.Record().Choices[2].Value; err != nil || measured != "structure separation" || kernel != "split or surrogate or nuts" {
+		t.Errorf("%s, after measuring %s: %v", kernel, measured, err)
+	}
+}
+
+// TestSingleChain checks a client of CmdStan, whose own R-hat needs dispersed chains if there are several modes.
+func TestSingleChain(t *testing.T) {
+	for multimodal, want := range map[bool]string{false: "split", true: "nuts"} {
+		truth, cfg := world(all(multilevel, rows(2000), set("chains", 1), fit(MapFit{Steps: 1, StepSize: 1, Multimodal: multimodal})))
+		if p, _, _ := decide(cfg, truth); p.Config.Kernel != want {
+			t.Errorf("multimodal %v: %s", multimodal, p.Record().Summary)
+		}
+	}
+}
+
+// world returns all facts of a case, with a healthy pilot chain and a good map unless it says otherwise.
+func world(e edit) (Facts, Config) {
+	f, c := Facts{F64: true, Pilot: &Pilot{Steps: 7, BFMI: 1}, Map: &MapFit{Steps: 2, StepSize: 0.8}}, DefaultConfig()
+	e(&f, &c)
+	return f, c
+}
+
+// decide plans as package prepared does, but looks the costly facts up instead of measuring them.
+func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
+	f := truth
+	f.Structure, f.Pilot, f.Map, f.Separation, f.Expansion = nil, nil, nil, nil, nil
+	for range 6 {
+		p, err := Decide(c, f)
+		switch p.Next {
+		case Nothing:
+			return p, strings.TrimSpace(measured), err
+		case AnalyseStructure:
+			f.Structure, measured = truth.Structure, measured+" structure"
+		case RunPilot:
+			f.Pilot, measured = truth.Pilot, measured+" pilot"
+		case FitMap:
+			f.Map, measured = truth.Map, measured+" map"
+		case SeparateRows:
+			f.Separation, measured = truth.Separation, measured+" separation"
+		case ExpandRows:
+			f.Expansion, measured = truth.Expansion, measured+" expansion"
+		}
+	}
+	return Plan{}, measured, errors.New("the plan asks for a fact twice")
+}
+
+func describe(p Plan, err error) string {
+	if err != nil {
+		return "error: " + err.Error()
+	}
+	c, r := p.Config, p.Record()
+	parts := []string{c.Kernel, r.Choices[0].Value, r.Choices[3].Value, fmt.Sprint(c.Warmup)}
+	add := func(applies bool, text string, values ...any) {
+		if applies {
+			parts = append(parts, fmt.Sprintf(text, values...))
+		}
+	}
+	add(p.UsesMap, "map")
+	add(c.Thin > 1, "thin %d", c.Thin)
+	add(p.Reasons["target_accept"] == "", "target %v", c.TargetAccept)
+	add(c.MaxTreeDepth != 10, "depth %d", c.MaxTreeDepth)
+	add(p.StartsAtMode, "from the mode")
+	add(p.MetricFromMode, "from its Hessian")
+	for _, s := range r.WithoutEffect {
+		add(true, "no effect of %s", s.Name)
+	}
+	return strings.Join(parts, ", ")
+}
