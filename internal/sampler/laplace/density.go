@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// maxGradients bounds the cost of a fit. It is about a tenth of what four default NUTS chains spend on these models.
+// maxGradients bounds the cost of the search for the first mode, and of each fit, whatever Options.Budget is.
 const maxGradients = 30_000
 
 var errTooLong = errors.New("fitting the map takes too many gradients")
@@ -31,18 +31,20 @@ type evaluation struct {
 // density evaluates a model on the host, by programs whose results are a log density and its gradient. After the
 // first failure, which err records, every value is NaN.
 type density struct {
-	ctx          context.Context
-	full         *compiled.Session
-	detached     *compiled.Session   // see structure.Structure.Detached; nil if there is none
-	changed      []*compiled.Session // the results of change
-	position     []byte
-	count, limit int // of gradients
-	err          error
+	ctx      context.Context
+	full     *compiled.Session
+	detached *compiled.Session   // see structure.Structure.Detached; nil if there is none
+	changed  []*compiled.Session // the results of change
+	position []byte
+	// count is that of the gradients so far. It may not exceed the limit of the current part, or the budget of all parts.
+	count, limit, budget int
+	given                [][]float64 // the user's distinct starts, in the coordinates of the structure
+	err                  error
 }
 
 // openDensity compiles a model.
 func openDensity(ctx context.Context, run *bundle.Reduced, s *structure.Structure) (*density, error) {
-	d := &density{ctx: ctx, limit: maxGradients, position: make([]byte, 8*run.Manifest.Dimension)}
+	d := &density{ctx: ctx, limit: maxGradients, budget: math.MaxInt, position: make([]byte, 8*run.Manifest.Dimension)}
 	f, err := inCoordinates(run, s.Coordinates, nil)
 	if err != nil {
 		return nil, err
@@ -110,6 +112,22 @@ func (d *density) close() (err error) {
 	return err
 }
 
+// left returns the number of gradients that the current part may still take.
+func (d *density) left() int { return min(d.limit, d.budget) - d.count }
+
+// limited runs a part that fails if it takes more than so many gradients, and then returns errTooLong. Later parts fail
+// too only if the budget is spent.
+func (d *density) limited(gradients int, part func()) error {
+	limit := d.limit
+	d.limit = d.count + gradients
+	part()
+	err := d.err
+	if d.limit = limit; errors.Is(err, errTooLong) && d.count < d.budget {
+		d.err = nil
+	}
+	return err
+}
+
 // at evaluates the model.
 func (p *problem) at(theta, x []float64) evaluation {
 	f := p.full
@@ -148,13 +166,14 @@ func (p *problem) put(f *compiled.Session, param int, theta, x []float64) {
 }
 
 func (p *problem) run(f *compiled.Session, globals int) evaluation {
-	if p.count++; p.err == nil && p.count > p.limit {
+	if p.err == nil && p.left() <= 0 {
 		p.err = errTooLong
 	}
 	if p.err == nil {
 		p.err = context.Cause(p.ctx)
 	}
 	if p.err == nil {
+		p.count++
 		p.err = f.Run()
 	}
 	var value [8]byte

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -39,23 +40,6 @@ type Result struct {
 	Gradients int
 }
 
-// A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
-type Refusal struct {
-	Reason error
-	// Starts are set if the search for modes ran to its end and found only one that matters. Each has the values of the
-	// latent sites, row-major, in a draw from that mode. There is one for each chain, up to a limit.
-	Starts []map[string][]float64
-	// Variances are those of the position's elements under the Laplace approximation; nil if no mode was found.
-	Variances []float64
-	// Gradients is the number that the attempt took.
-	Gradients int
-}
-
-func (r *Refusal) Error() string { return r.Reason.Error() }
-
-// Unwrap returns the reason.
-func (r *Refusal) Unwrap() error { return r.Reason }
-
 // Options are the settings of a fit.
 type Options struct {
 	// TargetAccept is the acceptance rate that the step size aims at; 0 for the most effective draws per second.
@@ -65,7 +49,8 @@ type Options struct {
 	Chains int
 	// Sites are those that the run stores. Modes are described by them.
 	Sites []store.Site
-	// Budget is the most gradients that Fit may take, searches for modes included. With 0, only the limits of its parts apply.
+	// Budget is the most gradients that Fit may take, searches for modes included, until a map has passed its checks. The
+	// searches that confirm that map's mode rarely refuse it, and have only their own limits. So have all parts if it is 0.
 	Budget int
 	// Starts are the user's initial positions, unconstrained: one for each chain, or one for all; nil if there are none.
 	Starts [][]float64
@@ -80,7 +65,7 @@ type job struct {
 }
 
 // Fit fits and checks the map of the heaviest mode of a run in f64, whose structure is s. It also returns what it has
-// learnt about the modes, even with a Refusal; nil if it found none.
+// learnt about the modes, even with a Refusal; nil if it did not search for them.
 func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Options) (_ *Result, modes *store.ModeSearch, err error) {
 	if len(s.Global) > MaxGlobal {
 		return nil, nil, &Refusal{Reason: fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
@@ -94,23 +79,25 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 			err = closed
 		}
 	}()
+	if err := d.setStarts(run, s.Coordinates, o.Starts); err != nil {
+		return nil, nil, err
+	}
+	if o.Budget > 0 {
+		d.budget = o.Budget - refusalGradients
+	}
 	j := &job{Options: o, run: run, structure: s}
 	c, r, refusal := j.fit(d)
 	if d.err != nil && !errors.Is(d.err, errTooLong) {
 		return nil, nil, d.err
 	}
-	if j.census != nil {
+	if j.census != nil && (len(j.census.ends)+j.census.failed > 0 || len(j.census.others()) > 0) {
 		if modes, err = j.census.describe(run, s.Coordinates, o.Sites); err != nil {
 			return nil, nil, err
 		}
 	}
 	multimodal := modes != nil && (modes.Incomplete || len(modes.Others) > 0 && float64(modes.Others[0].LogMassRatio) > log(store.NegligibleMass))
 	if d.err != nil || refusal != nil {
-		refused := &Refusal{Reason: cmp.Or(d.err, refusal), Gradients: d.count}
-		if modes != nil && modes.Optima > 1 && !multimodal && j.census.verdict() == nil {
-			refused.Starts, err = j.census.initialValues(run, s.Coordinates, o.Chains)
-		}
-		return nil, modes, cmp.Or(err, error(refused))
+		return nil, modes, j.refuse(d, cmp.Or(d.err, refusal), multimodal)
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
 	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, d.count}, modes, err
@@ -133,33 +120,62 @@ func (j *job) fit(d *density) (*pilot, report, error) {
 	if err != nil {
 		return nil, report{}, err
 	}
-	if p.classify(m); len(m.wide) <= maxWide {
-		if m, err = j.explore(p, m); err != nil {
-			return nil, report{}, err
-		}
+	if p.classify(m); len(m.wide) > maxWide {
+		j.census = &census{problem: p, found: []*optimum{{mode: m}}}
+		return j.fitSpectral(p)
+	}
+	return j.fitHeaviest(p, m, func(m *mode) (*pilot, report, error) {
 		if len(m.wide)+len(m.narrow) == 0 {
 			p.classify(m)
 		}
-	}
-	if len(m.wide) > maxWide {
-		return j.fitSpectral(p)
-	}
-	if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= maxWide {
-		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
-		if c, r, err := other.fitAround(itsMode, j.TargetAccept); err == nil {
-			return c, r, nil
+		if len(m.wide) > maxWide {
+			return j.fitSpectral(p)
 		}
-	}
-	return p.fitAround(m, j.TargetAccept)
+		if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= maxWide {
+			// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
+			if c, r, err := other.fitAround(itsMode, j.TargetAccept); err == nil {
+				return c, r, nil
+			}
+		}
+		return p.fitAround(m, j.TargetAccept)
+	})
 }
 
-// explore takes the census of the modes, and returns the heaviest.
-func (j *job) explore(p *problem, first *mode) (*mode, error) {
+// fitHeaviest takes the census of the modes, and returns the fit of the heaviest. The census usually costs more than a fit
+// and finds nothing, so the first mode is fitted before it.
+func (j *job) fitHeaviest(p *problem, first *mode, fit func(*mode) (*pilot, report, error)) (c *pilot, r report, refusal error) {
 	if p.err != nil {
-		return nil, p.err
+		return nil, report{}, p.err
 	}
-	j.census = p.explore(first, j.Options)
-	return j.census.found[0].mode, j.census.verdict()
+	searched, modes := p.count, p.newCensus(first, j.Seed)
+	j.census = modes
+	var fitted *optimum
+	fitBest := func() {
+		fitted = modes.found[0]
+		if err := p.limited(maxGradients, func() { c, r, refusal = fit(fitted.mode) }); err != nil {
+			refusal = err
+		}
+	}
+	if !modes.found[0].saddle { // which lies between modes
+		if fitBest(); j.census != modes { // the spectral map took its own
+			return c, r, refusal
+		}
+		if refusal == nil {
+			p.budget = math.MaxInt
+		} else if p.budget-p.count < modes.searches(j.Chains)*searched/2 { // the census could not finish: few searches cost less than half of the first
+			return nil, report{}, refusal
+		}
+	}
+	modes.explore(j.Chains)
+	switch err := modes.verdict(); {
+	case refusal != nil && modes.found[0] == fitted && errors.Is(err, errTooLong): // the fit's reason says more
+		p.err = nil
+	case err != nil:
+		return nil, report{}, err
+	case modes.found[0] != fitted:
+		fitBest()
+	}
+	return c, r, refusal
 }
 
 // affordable refuses a problem at once if its pattern shows that the fit would be wasted.
@@ -170,7 +186,7 @@ func (p *problem) affordable() error {
 	// A search takes about four iterations, each with a Hessian for every element of θ. A wide scale needs a second design.
 	wide := min(1, p.smallGroups())
 	hessians := 4*len(p.transformed) + 2*(1+wide)*p.designPairs(wide)
-	if !p.quadratic && 2*p.layout.Colours*hessians > maxGradients {
+	if !p.quadratic && 2*p.layout.Colours*hessians > p.left() {
 		return errTooLong
 	}
 	return nil

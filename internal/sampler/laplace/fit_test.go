@@ -183,7 +183,8 @@ func TestPreciseCrossedEffects(t *testing.T) {
 	if want := math.Sqrt(2.0 / levels); p.exact() || !(math.Abs(m.deviation[0]/want-1) < 0.03) {
 		t.Errorf("the intercept's sd is %v, want %v; complete factor: %v", m.deviation[0], want, p.exact())
 	}
-	if c := p.explore(m, options(run, 1)); len(c.found) != 1 || c.verdict() != nil {
+	c := p.newCensus(m, 1)
+	if c.explore(4); len(c.found) != 1 || c.verdict() != nil {
 		t.Errorf("%d modes, and %d searches failed", len(c.found), c.failed)
 	}
 }

@@ -38,12 +38,20 @@ type mode struct {
 	covariance []float64 // of θ
 	deviation  []float64 // the standard deviations of θ
 	saddle     bool      // the curvature had to be made positive definite
+	fromUser   bool      // the search began at the user's first start
 	// wide lists the elements of θ that need a path in the globalMap, and narrow the others.
 	wide, narrow []int
 }
 
-// findMode searches from near the origin, or failing that from a random point.
+// findMode searches from the user's first start, failing that from near the origin, and then from a random point.
 func (p *problem) findMode() (*mode, error) {
+	if len(p.given) > 0 {
+		if m := p.search(p.userStart(0), nil); m != nil {
+			m = p.polish(m)
+			m.fromUser = true
+			return m, nil
+		}
+	}
 	for _, spread := range []float64{1e-3, 1} {
 		if m := p.search(p.start(spread), nil); m != nil {
 			return p.polish(m), nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -80,35 +81,57 @@ type values struct {
 }
 
 func (c *census) openValues(run *bundle.Reduced, coordinates *tensor.Func, sites []store.Site) (*values, error) {
-	v, columns := &values{census: c}, run.Columns
-	if c.standard != nil {
-		coordinates, columns = c.standard.coordinates, slices.Concat(columns, c.standard.columns)
-	}
+	v := &values{census: c}
 	kept := run.Manifest.Kept()
 	for _, site := range sites {
 		if i := slices.IndexFunc(kept, func(s bundle.SiteInfo) bool { return s.Name == site.Name }); i >= 0 {
 			v.sites, v.results = append(v.sites, site), append(v.results, i)
 		}
 	}
-	f, err := tensor.Trace("values", tensor.F64, slices.Concat(run.LogDensity.In[:1], dataParams(columns)), func(args []tensor.Value) []tensor.Value {
+	coordinates, columns := c.toPosition(run, coordinates)
+	var err error
+	v.program, err = openPosition(run, coordinates, columns, run.Constrain)
+	return v, err
+}
+
+// toPosition returns the program from the problem's coordinates to the position, and the columns that it may read.
+// coordinates are those of the structure.
+func (p *problem) toPosition(run *bundle.Reduced, coordinates *tensor.Func) (*tensor.Func, []dataset.Column) {
+	if p.standard != nil {
+		return p.standard.coordinates, slices.Concat(run.Columns, p.standard.columns)
+	}
+	return coordinates, run.Columns
+}
+
+// openPosition compiles f as a function of some coordinates. Either may be nil, for the identity.
+func openPosition(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column, f *tensor.Func) (*compiled.Session, error) {
+	program, err := tensor.Trace("values", tensor.F64, slices.Concat(run.LogDensity.In[:1], dataParams(columns)), func(args []tensor.Value) []tensor.Value {
 		env, position := dataEnv(columns, args[1:]), args[0]
 		if coordinates != nil {
 			position = env.Apply(coordinates, position)[0]
 		}
-		return env.Apply(run.Constrain, position)
+		if f == nil {
+			return []tensor.Value{position}
+		}
+		return env.Apply(f, position)
 	})
-	if err == nil {
-		v.program, err = compiled.Open(wasm.Engine{}, f, columns)
+	if err != nil {
+		return nil, err
 	}
-	return v, err
+	return compiled.Open(wasm.Engine{}, program, columns)
+}
+
+// joined returns θ and x in the order of the position.
+func (p *problem) joined(theta, x []float64) []float64 {
+	all := make([]float64, len(p.order))
+	for i, value := range slices.Concat(theta, x) {
+		all[p.order[i]] = value
+	}
+	return all
 }
 
 func (v *values) at(theta, x []float64) (all []float64) {
-	position := make([]float64, len(v.order))
-	for i, value := range slices.Concat(theta, x) {
-		position[v.order[i]] = value
-	}
-	out, err := v.program.Call(vector(position))
+	out, err := v.program.Call(vector(v.joined(theta, x)))
 	v.err = cmp.Or(v.err, err)
 	for i, site := range v.sites {
 		if err != nil {
@@ -127,35 +150,6 @@ func (p *problem) draw(m *mode, root [][]float64, r random) (theta, x []float64)
 		addScaled(theta, u, root[k])
 	}
 	return theta, plus(m.meanAt(theta), 1, p.spread(m.normal, r.normals(len(p.z))))
-}
-
-// initialValues returns Refusal.Starts, for at most maxSearches chains.
-func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, chains int) (starts []map[string][]float64, err error) {
-	var latent []store.Site
-	for _, s := range run.Manifest.Kept() {
-		if s.IsLatent() {
-			latent = append(latent, store.Site{Name: s.Name, Shape: s.Shape})
-		}
-	}
-	v, err := c.openValues(run, coordinates, latent)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
-	best := c.found[0].mode
-	c.err, c.limit = nil, c.count+maxSearches // the fit may have used up its budget
-	for i := range min(max(1, chains), maxSearches) {
-		theta, x := c.draw(best, best.root(), c.stream(i, 1))
-		if !finite(c.at(theta, x).value) {
-			theta, x = best.theta, best.mean
-		}
-		start, rest := map[string][]float64{}, v.at(theta, x)
-		for _, site := range v.sites {
-			start[site.Name], rest = rest[:site.Size()], rest[site.Size():]
-		}
-		starts = append(starts, start)
-	}
-	return starts, nil
 }
 
 // moments are the values at a mode, and their standard deviations under its Laplace approximation.

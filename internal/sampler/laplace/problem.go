@@ -166,11 +166,7 @@ func (p *problem) absorb(manifest *bundle.Manifest, s *structure.Structure, m *m
 // translate returns a guess for p from the mode of another arrangement of the same model.
 func (p *problem) translate(other *problem, m *mode) *normal {
 	rearranged := func(values []float64) []float64 {
-		position := make([]float64, len(values))
-		for i, at := range other.order {
-			position[at] = values[i]
-		}
-		return permuted(position, p.order)
+		return permuted(other.joined(values, nil), p.order)
 	}
 	k := len(p.transformed)
 	values := rearranged(slices.Concat(m.theta, m.mean))

@@ -40,7 +40,7 @@ func (c *census) scanScales(o *optimum) {
 		free := slices.DeleteFunc(slices.Clone(scales), func(k int) bool { return k == axis })
 		w := &walker{problem: c.problem, mode: m, top: o.height, axis: axis, free: free}
 		for _, sign := range []float64{-1, 1} {
-			c.limited(func() {
+			c.limited(searchGradients, func() {
 				for _, peak := range peaks(w.walk(sign)) {
 					if _, found := c.descend(peak.normal); found == nil && peak.value > log(store.NegligibleMass) {
 						c.failed++

@@ -25,6 +25,9 @@ const (
 	// find a new one (Good 1953). Searches go on while it exceeds maxUnseen, unless most end in the heaviest mode. If
 	// minSingletons such modes remain, the heaviest is trusted only if it attracts the share minAttraction of the starts.
 	maxUnseen, minSingletons, minAttraction = 0.1, 3, 0.25
+	// A mode that the user's start leads to is kept unless another has four times its mass, which is about the error of
+	// Laplace's method for skewed modes.
+	userPreference = 2 * math.Ln2
 )
 
 var errUnchecked = errors.New("the searches for other modes did not converge")
@@ -33,6 +36,7 @@ var errUnchecked = errors.New("the searches for other modes did not converge")
 type optimum struct {
 	*mode
 	height, logMass float64     // the bound at the mode, and Laplace's approximation of its integral
+	preference      float64     // added to logMass in the ranking
 	hits            int         // searches that ended here, without those from a profile
 	local           []localMode // the other modes of single elements of x
 	// mirrored and scanned say that a search has started from the opposite signs, and that the scales were profiled.
@@ -46,36 +50,62 @@ type census struct {
 	found  []*optimum
 	ends   [][]float64 // θ at the end of each search that converged
 	failed int
+	// userEnds is ends for the searches from the user's starts, which say nothing about unseen modes.
+	userEnds [][]float64
+	checked  bool // explore ran to its end, and most dispersed searches converged
 }
 
-// explore returns the census that begins with one mode, with the heaviest mode first. It has its own budget of gradients.
-func (p *problem) explore(first *mode, o Options) *census {
-	c, began, limit := &census{problem: p, seed: o.Seed}, p.count, p.limit
-	p.quadratic = p.quadratic && (!p.needsLocalMap() || p.staysQuadratic(first.normal))
-	c.limited(func() { c.add(first) })
+// newCensus returns the census that has only the first mode, after its local parameters have moved to their heaviest modes.
+func (p *problem) newCensus(first *mode, seed uint64) *census {
+	c := &census{problem: p, seed: seed}
+	c.limited(searchGradients, func() {
+		p.quadratic = p.quadratic && (!p.needsLocalMap() || p.staysQuadratic(first.normal))
+		c.add(first)
+	})
 	if len(c.found) == 0 { // its local parameters had better modes, from which the search failed
-		c.limited(func() {
+		c.limited(searchGradients, func() {
 			c.found = []*optimum{p.weigh(first)}
 			c.found[0].local = p.scanLocals(first.normal)
 		})
 	}
-	c.found[0].hits++
-	wanted := c.searches(o.Chains)
-	for i := 0; p.err == nil; {
+	best := c.found[0]
+	if best.hits++; first.fromUser {
+		best.preference, c.userEnds = userPreference, [][]float64{best.theta}
+	}
+	return c
+}
+
+// explore searches for the other modes, and leaves the heaviest first.
+func (c *census) explore(chains int) {
+	began, wanted := c.count, c.searches(chains)
+	for i := 1; i < len(c.given) && c.count-began < censusGradients; i++ {
+		c.limited(searchGradients, func() {
+			if end, o := c.descend(c.userStart(i)); o != nil {
+				o.preference, c.userEnds = userPreference, append(c.userEnds, end.theta)
+				c.rank()
+			}
+		})
+	}
+	began = c.count
+	for i := 0; c.err == nil; {
 		best, lacking := c.found[0], len(c.ends) < wanted && c.failed < wanted
 		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && 2*best.hits <= len(c.ends)+1 && i < maxSearches
-		if (lacking || unseen || !best.mirrored) && p.count-began < censusGradients {
-			c.limited(func() { c.restart(i) })
+		if (lacking || unseen || !best.mirrored) && c.count-began < censusGradients {
+			c.limited(searchGradients, func() { c.restart(i) })
 			i++
 		} else if !best.scanned {
 			best.scanned = true
 			c.scanScales(best)
 		} else {
+			c.checked = len(c.ends) >= max(minSearches, c.failed)
 			break
 		}
 	}
-	p.limit = limit + p.count - began
-	return c
+}
+
+// rank sorts the modes by falling mass, with a preference for those that the user's starts lead to.
+func (c *census) rank() {
+	slices.SortStableFunc(c.found, func(a, b *optimum) int { return cmp.Compare(b.logMass+b.preference, a.logMass+a.preference) })
 }
 
 // searches returns the number of searches that must converge.
@@ -87,20 +117,13 @@ func (c *census) searches(chains int) int {
 	return min(max(least, chains), maxSearches)
 }
 
-// limited runs one part of the census, which fails if it takes too many gradients.
-func (c *census) limited(part func()) {
-	c.limit = c.count + searchGradients
-	if part(); errors.Is(c.err, errTooLong) {
-		c.err = nil
-	}
-}
-
-// verdict returns an error unless most searches converged. One that fails has checked nothing.
+// verdict returns an error unless most searches converged. One that fails has checked nothing. A model that needs the
+// user's starts, as many with differential equations do, would not have dispersed chains under NUTS either.
 func (c *census) verdict() error {
-	if len(c.ends) < max(minSearches, c.failed) {
-		return errUnchecked
+	if c.err != nil || c.checked || len(c.userEnds) > 0 {
+		return c.err
 	}
-	return nil
+	return errUnchecked
 }
 
 // singletons counts the modes that just one search ended in.
@@ -181,7 +204,7 @@ func (c *census) add(m *mode) (*normal, *optimum) {
 			break
 		}
 		c.found = append(c.found, o)
-		slices.SortStableFunc(c.found, func(a, b *optimum) int { return cmp.Compare(b.logMass, a.logMass) })
+		c.rank()
 		return m.normal, o
 	}
 	return nil, nil

@@ -61,22 +61,28 @@ func (j *job) fitSpectral(p *problem) (*pilot, report, error) {
 	if f == nil {
 		return nil, report{}, errTooWide
 	}
-	start, _ := f.meanField(f.start(1e-3))
+	start := f.start(1e-3)
+	if len(f.given) > 0 {
+		start = f.userStart(0)
+	}
+	start, _ = f.meanField(start)
 	unit := each(units(f.components, start.theta), func(u float64) float64 { return 1 / u })
 	f.theta, f.effects, f.sd = start.theta, multiply(slices.Clone(start.mean), unit), multiply(start.sd, unit)
 	q, m, err := f.settle(j.run)
 	if err != nil {
 		return nil, report{}, err
 	}
-	best, err := j.explore(q, m)
-	if err == nil && best != m {
-		q, m, err = q.standard.expandAt(best.normal)
-	}
-	if err != nil {
-		return nil, report{}, err
-	}
-	q.classify(m)
-	return q.fitAround(m, j.TargetAccept)
+	m.fromUser = len(f.given) > 0
+	return j.fitHeaviest(q, m, func(best *mode) (_ *pilot, _ report, err error) {
+		own := q
+		if best != m {
+			if own, best, err = q.standard.expandAt(best.normal); err != nil {
+				return nil, report{}, err
+			}
+		}
+		own.classify(best)
+		return own.fitAround(best, j.TargetAccept)
+	})
 }
 
 // settle expands the model until its mode stays in place, and returns the standardised problem with that mode.

@@ -1,11 +1,16 @@
 package laplace
 
 import (
+	"errors"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// This file leads from a dispersed start to the first state of a chain.
+// This file leads from a dispersed start, or the user's, to the first state of a chain.
 
 const (
 	// startRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
@@ -16,6 +21,52 @@ const (
 	startBisections = 8
 )
 
+// setStarts records the user's distinct positions. There is no inverse of the structure's coordinates, so the elements
+// that these change, such as the states of a series, start at 0. The search fits them given the others.
+func (d *density) setStarts(run *bundle.Reduced, coordinates *tensor.Func, positions [][]float64) error {
+	for _, position := range positions[:min(len(positions), maxSearches)] {
+		if !slices.ContainsFunc(d.given, func(known []float64) bool { return slices.Equal(known, position) }) {
+			d.given = append(d.given, slices.Clone(position))
+		}
+	}
+	if coordinates == nil || len(d.given) == 0 {
+		return nil
+	}
+	program, err := openPosition(run, coordinates, run.Columns, nil)
+	if err != nil {
+		return err
+	}
+	probe := random{rng.NewStream(0, 0, 0, rng.PurposeInit, 0)}.normals(len(d.given[0]))
+	out, err := program.Call(vector(probe))
+	if err == nil {
+		for i, changed := range out[0].Float64s() {
+			for _, start := range d.given {
+				if changed != probe[i] {
+					start[i] = 0
+				}
+			}
+		}
+	}
+	return errors.Join(err, program.Close())
+}
+
+// userStart returns a guess at the user's start number i. It is displaced a little, since 0 is often a saddle point.
+func (p *problem) userStart(i int) *normal {
+	if s := p.standard; s != nil {
+		return s.guess(s.model.userStart(i))
+	}
+	g, at := p.start(1e-3), permuted(p.given[i], p.order)
+	addScaled(g.theta, 1, at[:len(g.theta)])
+	addScaled(g.mean, 1, at[len(g.theta):])
+	return g
+}
+
+// guess changes a guess from the model's coordinates to the standardised ones.
+func (s *standardisation) guess(g *normal) *normal {
+	g.mean, g.sd = s.fromModel(g.theta, g.mean), slices.Repeat([]float64{1}, len(g.sd))
+	return g
+}
+
 // dispersed returns a guess that rprop has moved from a start that is uniformly distributed in the model's coordinates. If
 // avoid is not nil, the start has the opposite of its signs.
 func (p *problem) dispersed(r random, avoid *normal) *normal {
@@ -23,9 +74,7 @@ func (p *problem) dispersed(r random, avoid *normal) *normal {
 		if avoid != nil {
 			avoid = &normal{theta: avoid.theta, mean: s.toModel(avoid.theta, avoid.mean)}
 		}
-		g := s.model.dispersed(r, avoid)
-		g.mean, g.sd = s.fromModel(g.theta, g.mean), slices.Repeat([]float64{1}, len(g.sd))
-		return g
+		return s.guess(s.model.dispersed(r, avoid))
 	}
 	at := make([]float64, len(p.order))
 	for i := range at {
@@ -72,9 +121,10 @@ func (p *problem) rprop(at []float64) *normal {
 // starts returns the chains' first states in the coordinates of a pilot's map. Each is where one search ended, with x drawn
 // given θ. Searches that ended in a lighter mode give the nearest point of the map's mode.
 func (c *census) starts(of *pilot, chains int) (states [][]float64) {
+	ends := slices.Concat(c.userEnds, c.ends)
 	for i := range min(max(1, chains), maxSearches) {
 		position := make([]float64, len(c.order))
-		for k, t := range c.ends[i%len(c.ends)] {
+		for k, t := range ends[i%len(ends)] {
 			position[c.order[k]] = t
 		}
 		u := of.invert(permuted(position, of.order[:len(of.transformed)]))

@@ -17,6 +17,8 @@ const (
 	// A term must lower the mean divergence by termGain, and by that much more for each termSize coefficients, which every
 	// leapfrog step then has to read.
 	termGain, termSize = 0.003, 10_000
+	// The cost of the first sampledPoints of a design predicts that of the others.
+	sampledPoints = 12
 )
 
 var errConditional = errors.New("the local parameters are far from normal for some values of the global ones")
@@ -56,7 +58,11 @@ func (p *problem) around(spots [][]float64) (us [][]float64) {
 
 // conditionals returns the conditional distributions at some values of u. guide gives the starting points.
 func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [][]float64) (points []*normal, err error) {
+	began := p.count
 	for i, u := range us {
+		if i >= sampledPoints && (p.count-began)*(len(us)-i)/i > p.left() {
+			return nil, errTooLong
+		}
 		theta, _, _ := global.at(each(u, func(x float64) float64 { return clamp(x, -designLimit, designLimit) }))
 		guess := guide.at(theta)
 		if guide == m.tangent && len(m.wide) > 0 { // a tangent is no guide far from its point

@@ -1,0 +1,95 @@
+package laplace
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+func mustRefuse(t *testing.T, run *bundle.Reduced, s *structure.Structure, o Options) (r *Refusal) {
+	t.Helper()
+	if _, _, err := Fit(t.Context(), run, s, o); !errors.As(err, &r) {
+		t.Fatalf("got %v, want a refusal", err)
+	}
+	return r
+}
+
+// TestBudgetBoundsFailure ends the attempt in each of its parts. The census of a good map may exceed the budget.
+func TestBudgetBoundsFailure(t *testing.T) {
+	run, s := funnel()
+	o := options(run, 1)
+	whole := mustFit(t, run, s, 1).Gradients
+	for o.Budget = 1; o.Budget < whole/2; o.Budget = 2*o.Budget + 20 {
+		if r := mustRefuse(t, run, s, o); !errors.Is(r, errTooLong) || r.Gradients > o.Budget || r.Starts != nil {
+			t.Errorf("budget %d: %d gradients and %d starts: %v", o.Budget, r.Gradients, len(r.Starts), r)
+		}
+	}
+	o.Budget = whole - 100
+	if r, modes, err := Fit(t.Context(), run, s, o); err != nil || r.Gradients != whole || modes.Searches < minCheapSearches {
+		t.Errorf("budget %d: got %+v and %+v: %v", o.Budget, r, modes, err)
+	}
+}
+
+// TestRefusalDescribesMode has a scale with a flat tail, which no map follows and the Hessian hardly sees.
+func TestRefusalDescribesMode(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		u := c.Sample("scale", dist.LogNormal(1, 100)).Log()
+		c.Factor("peak", u.Sub(1.0).Square().Mul(-0.5).LogAddExp(-7.0))
+		c.Plate("i", 3).Sample("x", dist.Normal(u.Mul(4.0), 3))
+	})
+	r := mustRefuse(t, run, firstGlobal(1, 3), options(run, 1))
+	if !slices.EqualFunc(r.Variances, []float64{1, 25, 25, 25}, func(a, b float64) bool { return math.Abs(a/b-1) < 0.02 }) {
+		t.Errorf("the variances are %v", r.Variances)
+	}
+	if len(r.Starts) != 4 || slices.ContainsFunc(r.Starts, func(s map[string][]float64) bool { return math.Abs(math.Log(s["scale"][0])-1) > 4 }) {
+		t.Errorf("the starts are %v", r.Starts)
+	}
+}
+
+// TestVariancesAreThePositions: the map's coordinates are the states of a random walk, and the position has its steps.
+func TestVariancesAreThePositions(t *testing.T) {
+	run, s := randomWalk(t)
+	p := newProblem(open(t, run, s), &run.Manifest, s)
+	variances := must(p.variances(run, s.Coordinates, must(p.findMode())))
+	// Each is the mean of 32 squares, whose standard error is at most a quarter.
+	if mean := sum(variances[1:]) / walkSteps; !(math.Abs(mean-1) < 0.25 && math.Abs(variances[0]/4-1) < 0.01) {
+		t.Errorf("the variances are %v", variances)
+	}
+}
+
+const walkSteps = 60
+
+// randomWalk has a coefficient with sd 2, and standard normal steps about which the data say almost nothing.
+func randomWalk(t *testing.T) (*bundle.Reduced, *structure.Structure) {
+	run := runOf(func(c *model.Context) {
+		c.Sample("b", dist.Normal(0, 2))
+		c.Factor("y", dist.Normal(0, 1e3).LogProb(c.Plate("t", walkSteps).Sample("step", dist.Normal(0, 1)).Cumsum(0)).Sum())
+	})
+	s := must(structure.Analyse(run.Bundle, run.Columns))
+	if s.Coordinates == nil {
+		t.Fatal("the walk keeps its coordinates")
+	}
+	return run, s
+}
+
+// TestNeckGivesNoStarts takes the effects of a centred model as global, so that the mode has a scale of e⁻⁹.
+func TestNeckGivesNoStarts(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		c.Plate("i", 9).Sample("x", dist.Normal(0, c.Sample("scale", dist.LogNormal(0, 1))))
+	})
+	s := firstGlobal(10, 0)
+	d := open(t, run, s)
+	p := newProblem(d, &run.Manifest, s)
+	j := &job{Options: options(run, 1), run: run, structure: s, census: p.newCensus(must(p.findMode()), 1)}
+	j.census.checked = true
+	var r *Refusal
+	if err := j.refuse(d, errTail, false); !errors.As(err, &r) || r.Starts != nil || r.Variances != nil {
+		t.Errorf("got %+v: %v", r, err)
+	}
+}
