@@ -1,6 +1,7 @@
 package laplace
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -61,7 +62,8 @@ func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [
 	began := p.count
 	for i, u := range us {
 		if i >= sampledPoints && (p.count-began)*(len(us)-i)/i > p.left() {
-			return nil, errTooLong
+			p.err = cmp.Or(p.err, errTooLong)
+			return nil, p.err
 		}
 		theta, _, _ := global.at(each(u, func(x float64) float64 { return clamp(x, -designLimit, designLimit) }))
 		guess := guide.at(theta)
