@@ -162,8 +162,8 @@ func (j *job) fitHeaviest(p *problem, first *mode, fit func(*mode) (*pilot, repo
 		}
 		if refusal == nil {
 			p.budget = math.MaxInt
-		} else if p.budget-p.count < modes.searches(j.Chains)*searched/2 { // the census could not finish: few searches cost less than half of the first
-			return nil, report{}, refusal
+		} else if p.budget-p.count < modes.searches(j.Chains)*searched/2 {
+			return nil, report{}, refusal // the census could not finish: few searches cost less than half of the first
 		}
 	}
 	modes.explore(j.Chains)
