@@ -54,6 +54,8 @@ type Options struct {
 	Budget int
 	// Starts are the user's initial positions, unconstrained: one for each chain, or one for all; nil if there are none.
 	Starts [][]float64
+	// Accept, if not nil, may refuse a map that has passed its checks.
+	Accept func(*Result) error
 }
 
 // job is one call of Fit.
@@ -100,7 +102,13 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 		return nil, modes, j.refuse(d, cmp.Or(d.err, refusal), multimodal)
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	return &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, d.count}, modes, err
+	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, d.count}
+	if err == nil && o.Accept != nil {
+		if reason := o.Accept(result); reason != nil {
+			return nil, modes, j.refuse(d, reason, multimodal)
+		}
+	}
+	return result, modes, err
 }
 
 // fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.

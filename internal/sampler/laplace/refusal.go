@@ -16,7 +16,7 @@ const (
 	// typicalDraws test a mode's Laplace approximation, and varianceProbes estimate the variances of x within about 25 %.
 	typicalDraws, varianceProbes = 12, 32
 	// refusalGradients of the budget are reserved for this file.
-	refusalGradients = 2*typicalDraws + 2 + maxSearches
+	refusalGradients = 2*typicalDraws + 2 + MaxSearches
 )
 
 // A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
@@ -110,7 +110,7 @@ func (p *problem) variances(run *bundle.Reduced, coordinates *tensor.Func, m *mo
 	return out, nil
 }
 
-// initialValues returns Refusal.Starts, for at most maxSearches chains.
+// initialValues returns Refusal.Starts, for at most MaxSearches chains.
 func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, chains int) (starts []map[string][]float64, err error) {
 	var latent []store.Site
 	for _, s := range run.Manifest.Kept() {
@@ -124,7 +124,7 @@ func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, ch
 	}
 	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
 	best := c.found[0].mode
-	for i := range min(max(1, chains), maxSearches) {
+	for i := range min(max(1, chains), MaxSearches) {
 		theta, x := c.draw(best, best.root(), c.stream(i, 1))
 		if !finite(c.at(theta, x).value) {
 			theta, x = best.theta, best.mean

@@ -15,8 +15,8 @@ import (
 // that depends on the seed. scalescan.go and localscan.go look where such starts rarely lead.
 
 const (
-	// There is a search for each chain, within these limits. Small models can afford more than Stan's four starts.
-	minSearches, minCheapSearches, maxSearches = 2, 8, 32
+	// There is a search for each chain, up to MaxSearches. Small models can afford more than Stan's four starts.
+	minSearches, minCheapSearches, MaxSearches = 2, 8, 32
 	// A search gives up after searchGradients, and none starts after censusGradients.
 	searchGradients, censusGradients = maxGradients / 3, maxGradients
 	// maxFlipRounds bounds how often a search moves local parameters to their better modes.
@@ -89,7 +89,7 @@ func (c *census) explore(chains int) {
 	began = c.count
 	for i := 0; c.err == nil; {
 		best, lacking := c.found[0], len(c.ends) < wanted && c.failed < wanted
-		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && 2*best.hits <= len(c.ends)+1 && i < maxSearches
+		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && 2*best.hits <= len(c.ends)+1 && i < MaxSearches
 		if (lacking || unseen || !best.mirrored) && c.count-began < censusGradients {
 			c.limited(searchGradients, func() { c.restart(i) })
 			i++
@@ -114,7 +114,7 @@ func (c *census) searches(chains int) int {
 	if 0 < len(c.z) && len(c.z) < cheapLocals && c.layout.Colours <= costlyColours {
 		least = minCheapSearches
 	}
-	return min(max(least, chains), maxSearches)
+	return min(max(least, chains), MaxSearches)
 }
 
 // verdict returns an error unless most searches converged. One that fails has checked nothing. A model that needs the

@@ -24,7 +24,7 @@ const (
 // setStarts records the user's distinct positions. There is no inverse of the structure's coordinates, so the elements
 // that these change, such as the states of a series, start at 0. The search fits them given the others.
 func (d *density) setStarts(run *bundle.Reduced, coordinates *tensor.Func, positions [][]float64) error {
-	for _, position := range positions[:min(len(positions), maxSearches)] {
+	for _, position := range positions[:min(len(positions), MaxSearches)] {
 		if !slices.ContainsFunc(d.given, func(known []float64) bool { return slices.Equal(known, position) }) {
 			d.given = append(d.given, slices.Clone(position))
 		}
@@ -122,7 +122,7 @@ func (p *problem) rprop(at []float64) *normal {
 // given θ. Searches that ended in a lighter mode give the nearest point of the map's mode.
 func (c *census) starts(of *pilot, chains int) (states [][]float64) {
 	ends := slices.Concat(c.userEnds, c.ends)
-	for i := range min(max(1, chains), maxSearches) {
+	for i := range min(max(1, chains), MaxSearches) {
 		position := make([]float64, len(c.order))
 		for k, t := range ends[i%len(ends)] {
 			position[c.order[k]] = t

@@ -26,10 +26,28 @@ func (p *Plan) gradientSeconds() float64 {
 
 // stepSeconds returns the time of a leapfrog step, given that of a gradient.
 func (p *Plan) stepSeconds(gradient float64) float64 {
-	return gradient + OverheadSeconds*float64(p.Facts.Dimension)
+	return gradient + float64(OverheadSeconds*float64(p.Facts.Dimension))
 }
 
 // nutsSeconds returns the CPU time of the run under NUTS, given its steps per transition.
 func (p *Plan) nutsSeconds(steps float64) float64 {
 	return p.given.transitions() * steps * p.stepSeconds(p.gradientSeconds())
+}
+
+const (
+	// An attempt to fit a map that fails may take attemptShare of the gradients of the NUTS run that follows, or else
+	// negligibleSeconds. docs/adr/0062-laplace-transport.md has the measurements.
+	attemptShare, negligibleSeconds = 0.1, 1
+	// In such a model a transition of NUTS takes about nutsStepsFactor·∛D gradients in D dimensions, and at most nutsMaxSteps.
+	nutsStepsFactor, nutsMaxSteps = 4, 63
+	// A gradient takes about boundShare of its bound. The fit adds fitSeconds, and fitElementSeconds per parameter.
+	boundShare, fitSeconds, fitElementSeconds = 0.25, 15e-6, 5e-8
+)
+
+// mapBudget returns the most gradients that a failed attempt to fit a transport map may take.
+func (p *Plan) mapBudget() int {
+	d := float64(p.Facts.Dimension)
+	share := attemptShare * p.given.transitions() * min(math.Round(nutsStepsFactor*math.Cbrt(d)), nutsMaxSteps)
+	negligible := negligibleSeconds / (float64(boundShare*p.gradientSeconds()) + fitSeconds + float64(fitElementSeconds*d))
+	return int(min(max(share, negligible), math.MaxInt32))
 }

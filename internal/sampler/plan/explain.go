@@ -38,7 +38,8 @@ func (p *Plan) Record() *store.Plan {
 		r.Facts.Local = f.Structure.Local
 	}
 	if !math.IsInf(f.GradientSeconds, 1) {
-		r.Facts.GradientSeconds = store.Float(f.GradientSeconds)
+		rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.2g", f.GradientSeconds), 64)
+		r.Facts.GradientSeconds = store.Float(rounded)
 	}
 	return r
 }

@@ -65,14 +65,13 @@ type Pilot struct {
 
 // MapFit is the outcome of an attempt to fit a transport map.
 type MapFit struct {
-	Refusal error // nil if the map passed its checks
+	Refusal error // nil if the map passed its checks, and Plan.MapPays
 	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
 	StepSize, Steps, Correlation float64
 	Numbers                      int // that a leapfrog step reads from the map
 
-	Multimodal bool // another mode matters, or may
-	// Starts and Variances say that the attempt has left initial values in the only mode that matters, and the diagonal of
-	// its covariance matrix.
+	OneMode bool // the search for modes ran to its end, and found only one that matters
+	// Starts and Variances say that a refusal has left initial values in that mode, and the diagonal of its covariance matrix.
 	Starts, Variances bool
 }
 

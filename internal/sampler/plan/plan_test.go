@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -44,8 +45,8 @@ var (
 	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
 
 	funnel   = pilot(Pilot{Steps: 15, BFMI: 0.3})
-	refused  = fit(MapFit{Refusal: errors.New("poor tails"), Starts: true, Variances: true})
-	twoModes = fit(MapFit{Refusal: errors.New("poor tails"), Multimodal: true, Variances: true})
+	refused  = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
+	twoModes = fit(MapFit{Refusal: errors.New("poor tails")})
 )
 
 func set(name string, value any) edit {
@@ -199,10 +200,21 @@ func TestDryRun(t *testing.T) {
 	}
 }
 
+// TestMapBudget checks that a failed attempt takes a tenth of a slow run's gradients, and that a map which was asked for has
+// no budget.
+func TestMapBudget(t *testing.T) {
+	for kernel, want := range map[string]int{KernelAuto: 8000 * 40 / 10, "split": 0} {
+		truth, cfg := world(all(parameters(997, 3), rows(50_000), set("kernel", kernel)))
+		if p, _, _ := decide(cfg, truth); p.MapBudget != want {
+			t.Errorf("%s: %d gradients, want %d", kernel, p.MapBudget, want)
+		}
+	}
+}
+
 // TestSingleChain checks a client of CmdStan, whose own R-hat needs dispersed chains if there are several modes.
 func TestSingleChain(t *testing.T) {
 	for multimodal, want := range map[bool]string{false: "split", true: "nuts"} {
-		truth, cfg := world(all(multilevel, rows(2000), set("chains", 1), fit(MapFit{Steps: 1, StepSize: 1, Multimodal: multimodal})))
+		truth, cfg := world(all(multilevel, rows(2000), set("chains", 1), fit(MapFit{Steps: 1, StepSize: 1, OneMode: !multimodal})))
 		if p, _, _ := decide(cfg, truth); p.Config.Kernel != want {
 			t.Errorf("multimodal %v: %s", multimodal, p.Record().Summary)
 		}
@@ -211,7 +223,7 @@ func TestSingleChain(t *testing.T) {
 
 // world returns all facts of a case, with a healthy pilot chain and a good map unless it says otherwise.
 func world(e edit) (Facts, Config) {
-	f, c := Facts{F64: true, Pilot: &Pilot{Steps: 7, BFMI: 1}, Map: &MapFit{Steps: 2, StepSize: 0.8}}, DefaultConfig()
+	f, c := Facts{F64: true, Pilot: &Pilot{Steps: 7, BFMI: 1}, Map: &MapFit{Steps: 2, StepSize: 0.8, OneMode: true}}, DefaultConfig()
 	e(&f, &c)
 	return f, c
 }
@@ -230,7 +242,8 @@ func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 		case RunPilot:
 			f.Pilot, measured = truth.Pilot, measured+" pilot"
 		case FitMap:
-			f.Map, measured = truth.Map, measured+" map"
+			f.Map, measured = new(*truth.Map), measured+" map"
+			f.Map.Refusal = cmp.Or(f.Map.Refusal, p.MapPays(f.Map))
 		case SeparateRows:
 			f.Separation, measured = truth.Separation, measured+" separation"
 		case ExpandRows:

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -16,8 +15,7 @@ import (
 
 const (
 	// A map is tried if NUTS would take minMapSeconds by the static cost model. A shorter run ends before a fit would.
-	// Without local parameters NUTS needs few steps and the gain is small, so the run must take minOrdinarySeconds.
-	minMapSeconds, minOrdinarySeconds = 0.3, 1
+	minMapSeconds = 0.3
 	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
 	minMapTransitions = 1000
 	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or that share of its transitions diverge.
@@ -81,7 +79,7 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 		if err := p.mapWorthTrying(); err != nil {
 			return "", err
 		}
-		p.MapBudget = mapBudget(p.given.transitions(), f.Dimension, p.gradientSeconds())
+		p.MapBudget = p.mapBudget()
 	}
 	if f.Map == nil {
 		return "", p.measure(FitMap, "a transport map is fitted when the run starts, and used if it passes its checks")
@@ -89,7 +87,7 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 	if f.Pilot.showsFunnel() {
 		motive = "the warmup of NUTS showed a funnel, and "
 	}
-	if err := cmp.Or(f.Map.Refusal, p.mapPays()); err != nil {
+	if err := f.Map.Refusal; err != nil {
 		return "", fmt.Errorf("%sa transport map was tried and rejected, because %w", motive, err)
 	}
 	return motive, nil
@@ -119,7 +117,7 @@ func (p *Plan) mapPossible() error {
 func (p *Plan) mapWorthTrying() error {
 	f, quick := &p.Facts, errors.New("NUTS ends sooner than the fit of a transport map would")
 	switch {
-	case p.nutsSeconds(TypicalSteps) >= minOrdinarySeconds:
+	case p.nutsSeconds(TypicalSteps) >= minMapSeconds:
 		return nil
 	case f.Structure.Local == 0:
 		return quick
@@ -137,9 +135,9 @@ func (x *Pilot) showsFunnel() bool {
 	return x != nil && (x.BFMI < funnelBFMI || x.Divergences >= funnelDivergences)
 }
 
-// mapPays returns an error unless the map was asked for, or promises more effective draws per second than NUTS.
-func (p *Plan) mapPays() error {
-	f, fit := &p.Facts, p.Facts.Map
+// MapPays returns an error unless a map was asked for, or promises more effective draws per second than NUTS.
+func (p *Plan) MapPays(fit *MapFit) error {
+	f := &p.Facts
 	limit := float64(min(max(nutsLeast, nutsPerParameter*f.Dimension), nutsMost))
 	if f.Pilot.showsFunnel() {
 		limit = nutsMost
@@ -148,7 +146,7 @@ func (p *Plan) mapPays() error {
 	cost := fit.Steps * (1 + PlainSeconds*float64(fit.Numbers)/step) * (1 + fit.Correlation) / (1 - fit.Correlation)
 	return first(
 		// Clients of CmdStan make a run of each chain. Only their own R-hat warns of modes, and it needs dispersed chains.
-		unless(!p.auto() || p.given.Chains > 1 || !fit.Multimodal, "the posterior has several modes"),
+		unless(!p.auto() || p.given.Chains > 1 || fit.OneMode, "the posterior has several modes"),
 		unless(!p.auto() || cost < limit, "its pilot chain was no faster"),
 	)
 }

@@ -42,24 +42,26 @@ func (b *builder) fitMap() error {
 	}
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
 	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: c.Chains, Sites: schema.Sites, Budget: b.MapBudget}
-	var fit *laplace.Result
-	err = chain.Guard(func() (err error) {
+	o.Accept = func(r *laplace.Result) error {
+		b.fitted, b.facts.Map = r.Map, &plan.MapFit{StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Numbers: r.Map.Numbers(), OneMode: !r.Multimodal}
+		return b.MapPays(b.facts.Map)
+	}
+	if err = chain.Guard(func() (err error) {
 		if o.Starts, err = b.givenPositions(); err == nil {
-			fit, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
+			_, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
 		}
 		return err
-	})
-	b.facts.Map = &plan.MapFit{Refusal: err, Multimodal: laplace.Multimodal(b.modeSearch)}
-	var refusal *laplace.Refusal
-	switch f := b.facts.Map; {
-	case err == nil:
-		b.fitted, f.StepSize, f.Steps, f.Correlation, f.Numbers = fit.Map, fit.StepSize, fit.Steps, fit.Correlation, fit.Map.Numbers()
-	case !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto:
-		return err
-	case refusal != nil && refusal.Starts != nil && !c.HasStart():
-		b.fromMode = b.startAt(refusal)
-		f.Starts, f.Variances = b.fromMode.starts != nil, b.fromMode.inverseMass.Text != nil
+	}); err == nil {
+		return nil
 	}
+	refusal := &laplace.Refusal{}
+	if !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto {
+		return err
+	}
+	if refusal.Starts != nil && !c.HasStart() {
+		b.fromMode = b.startAt(refusal)
+	}
+	b.facts.Map = &plan.MapFit{Refusal: err, OneMode: refusal.Starts != nil, Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil}
 	return nil
 }
 
@@ -105,7 +107,7 @@ func (b *builder) startAt(r *laplace.Refusal) (s modeStart) {
 			s.starts, _ = chainStarts(b.Model, bundle, b.given, parsed)
 		}
 	}
-	if r.Variances != nil && slices.Min(r.Variances) > 0 {
+	if r.Variances != nil {
 		variances := map[string][]float64{}
 		for _, site := range b.Bundle.Manifest.Sites {
 			if site.IsLatent() && site.UnconstrainedSize > 0 {
