@@ -30,8 +30,8 @@ func ReadData(path string) (Data, error) {
 // the format.
 func ParseData(name string, content []byte) (Data, error) { return fitted.ParseData(name, content) }
 
-// Sample draws from the posterior of a model given data, by default with NUTS. The draws stay in memory unless the
-// option [Out] is given. When ctx is cancelled, chains stop within milliseconds, and Sample returns the draws so far
+// Sample draws from the posterior of a model given data, with a sampler that suits it (see [Kernel]). The draws stay in
+// memory unless the option [Out] is given. When ctx is cancelled, chains stop within milliseconds, and Sample returns the draws so far
 // together with an error that wraps the cause. The Posterior is nil only if nothing was drawn.
 func Sample[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
 	s, bind, err := prepare(fn, options)
