@@ -178,7 +178,7 @@ bench-structured: ## large multilevel, spatial and time-series models: several h
 	bench/.venv/bin/python -m unittest -q bench.structured.tests.test_harness && go build -o bin/drey ./cmd/drey
 	$(RECORDER) bench/.venv/bin/python -m bench.structured $(FLAGS)
 
-bench-regret: ## the default against the best kernel chosen by hand: 10 CPU minutes; FLAGS=--by-hand=OLD reruns only the default
+bench-regret: ## the default against the best kernel chosen by hand: 12 CPU minutes; FLAGS=--by-hand=OLD reruns only the default
 	sh bench/peers/setup.sh && sh bench/structured/setup.sh && go build -o bin/drey ./cmd/drey
 	test -d bench/out/posteriordb || git clone --depth 1 https://github.com/stan-dev/posteriordb bench/out/posteriordb
 	PYTHONPATH=bench/peers $(RECORDER) bench/.venv/bin/python -m bench.regret $(FLAGS)
