@@ -133,14 +133,7 @@ func (e *rowEmission) row(v tensor.Value) tensor.Value {
 			in[i] = e.env[x]
 		}
 	}
-	a := n.Attr.Clone()
-	switch n.Op {
-	case tensor.OpBroadcast, tensor.OpReshape:
-		a.Shape = append([]int{e.height}, n.Shape[1:]...)
-	case tensor.OpSlice:
-		a.Limit = append([]int{e.height}, a.Limit[1:]...)
-	}
-	x := tensor.Emit(n.Op, a, in...)
+	x := emitRows(n, in, e.height)
 	e.made[v] = x
 	return x
 }

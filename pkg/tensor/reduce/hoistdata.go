@@ -1,6 +1,8 @@
 package reduce
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -13,32 +15,16 @@ const minSavings = 500
 // elements. data returns the elements of each parameter after the first, which is the position. If there is little to
 // hoist, f is returned unchanged.
 func HoistData(f *tensor.Func, data func(param int) *tensor.Array) (*tensor.Func, []*tensor.Array, error) {
-	o := &hoister{source: newSource(f, data), costs: map[*tensor.Node]int{}, ofData: map[*tensor.Node]bool{}, chosen: map[*tensor.Node]int{}, seen: map[*tensor.Node]bool{}}
-	o.region(f.Body)
+	o := chooseHoisted(f, data, 0)
 	if o.saved < minSavings {
 		return f, nil, nil
 	}
-	params := append([]tensor.Param(nil), f.In...)
 	var arrays []*tensor.Array
 	for _, v := range o.all {
-		a := o.array(v)
-		params, arrays = append(params, tensor.Param{DType: a.DType, Shape: a.Shape}), append(arrays, a)
+		arrays = append(arrays, o.array(v))
 	}
-	g, err := tensor.Trace(f.Name, f.Float, params, func(args []tensor.Value) []tensor.Value {
-		rule := func(n *tensor.Node, _ []tensor.Value) ([]tensor.Value, bool) {
-			k, ok := o.chosen[n]
-			if !ok {
-				return nil, false
-			}
-			return []tensor.Value{args[len(f.In)+k]}, true
-		}
-		return f.ApplyWith(rule, args[:len(f.In)]...)
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	copy(g.Out, f.Out)
-	return g, arrays, nil
+	g, err := o.withParams(f, len(f.In))
+	return g, arrays, err
 }
 
 // hoister chooses the Values to hoist.
@@ -52,6 +38,42 @@ type hoister struct {
 	saved  int
 	// rows, if nonzero, restricts hoisting to Values with that many rows outside loops and branches.
 	rows int
+}
+
+// chooseHoisted chooses the Values of f to hoist. See HoistData for data, and hoister for rows.
+func chooseHoisted(f *tensor.Func, data func(param int) *tensor.Array, rows int) *hoister {
+	o := &hoister{
+		source: newSource(f, data), costs: map[*tensor.Node]int{}, ofData: map[*tensor.Node]bool{},
+		chosen: map[*tensor.Node]int{}, seen: map[*tensor.Node]bool{}, rows: rows,
+	}
+	o.region(f.Body)
+	return o
+}
+
+// params describes the chosen Values.
+func (o *hoister) params() (out []tensor.Param) {
+	for _, v := range o.all {
+		out = append(out, tensor.Param{DType: v.DType(), Shape: v.Shape()})
+	}
+	return out
+}
+
+// withParams returns f with the chosen Values as additional parameters, inserted at the given index.
+func (o *hoister) withParams(f *tensor.Func, at int) (*tensor.Func, error) {
+	g, err := tensor.Trace(f.Name, f.Float, slices.Concat(f.In[:at], o.params(), f.In[at:]), func(args []tensor.Value) []tensor.Value {
+		rule := func(n *tensor.Node, _ []tensor.Value) ([]tensor.Value, bool) {
+			k, ok := o.chosen[n]
+			if !ok {
+				return nil, false
+			}
+			return []tensor.Value{args[at+k]}, true
+		}
+		return f.ApplyWith(rule, slices.Concat(args[:at], args[at+len(o.all):])...)
+	})
+	if err == nil {
+		copy(g.Out, f.Out)
+	}
+	return g, err
 }
 
 // region visits the results of a region.

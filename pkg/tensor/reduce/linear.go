@@ -82,7 +82,7 @@ func (r *rowwise) linear(v tensor.Value, at int) ([]term, bool) {
 	case tensor.OpReshape:
 		return r.linear(n.In[0], at)
 	case tensor.OpBroadcast:
-		return r.linear(n.In[0], sourceOf(n, at))
+		return r.linear(n.In[0], broadcastIndex(n, at))
 	case tensor.OpReduceSum:
 		return r.sumWithin(n, at)
 	case tensor.OpDot:
@@ -138,18 +138,6 @@ func (r *rowwise) factor(v tensor.Value, at int, inverse bool) (term, bool) {
 		return term{}, false
 	}
 	return a.with(r.rows, b), true
-}
-
-// sourceOf maps element at of a row of a broadcast to the element of its operand, which must have the row axis.
-func sourceOf(n *tensor.Node, at int) int {
-	out, in := tensor.Strides(n.Shape), tensor.Strides(n.In[0].Shape())
-	from := 0
-	for i, axis := range n.Attr.Axes {
-		if i > 0 && n.In[0].Shape()[i] > 1 {
-			from += at / out[axis] % n.Shape[axis] * in[i]
-		}
-	}
-	return from
 }
 
 // sumWithin is linear for a sum within each row.

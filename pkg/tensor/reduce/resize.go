@@ -34,29 +34,23 @@ func Resize(f *tensor.Func, first, rows int) *tensor.Func {
 	return out
 }
 
-// resized is the rule by which Resize copies a node. It panics with a *tensor.Error if the node mixes rows.
+// resized is the rule by which Resize copies a node. It recognises the rows by their number, and panics with a
+// *tensor.Error if the node mixes them.
 func resized(n *tensor.Node, in []tensor.Value, was, rows int) ([]tensor.Value, bool) {
 	has := func(shape []int) bool { return len(shape) > 0 && shape[0] == was }
-	taken := slices.ContainsFunc(n.In, func(v tensor.Value) bool { return has(v.Shape()) })
-	if !has(n.Shape) && !taken && !n.Op.HasRegions() {
+	taken := make([]bool, len(n.In))
+	for i, v := range n.In {
+		taken[i] = has(v.Shape())
+	}
+	if !has(n.Shape) && !slices.Contains(taken, true) && !n.Op.HasRegions() {
 		return nil, false
 	}
-	at, ok := n.Attr.Clone(), has(n.Shape) && !slices.Contains(n.Shape[1:], was)
-	switch {
-	case n.Op.IsElementwise():
-	case n.Op == tensor.OpBroadcast, n.Op == tensor.OpReshape && has(n.In[0].Shape()):
-		at.Shape = append([]int{rows}, at.Shape[1:]...)
-	case n.Op == tensor.OpDot:
-		ok = ok && !has(n.In[1].Shape())
-	case n.Op.IsReduction():
-		ok = ok && at.Axis > 0
-	case n.Op == tensor.OpTake:
-		ok = ok && (at.Axis > 0 || !has(n.In[0].Shape()))
-	default:
-		ok = false
+	// Slices and concatenations are left out, so that the programs of stored runs stay the same.
+	if has(n.Shape) && !slices.Contains(n.Shape[1:], was) && n.Op != tensor.OpSlice && n.Op != tensor.OpConcat {
+		if by, ok := byRow(n); ok && slices.Equal(by, taken) {
+			return []tensor.Value{emitRows(n, in, rows)}, true
+		}
 	}
-	if !ok {
-		tensor.Fail("resize", "%s does not compute each row independently", n.Op)
-	}
-	return []tensor.Value{tensor.Emit(n.Op, at, in...)}, true
+	tensor.Fail("resize", "%s does not compute each row independently", n.Op)
+	return nil, false
 }

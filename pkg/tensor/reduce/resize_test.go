@@ -1,6 +1,7 @@
 package reduce
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -51,6 +52,58 @@ func TestResize(t *testing.T) {
 	} {
 		if Resize(program(fn), 1, 2) != nil {
 			t.Errorf("%s: there is a program of fewer rows", name)
+		}
+	}
+}
+
+// TestResizeRandomPrograms checks that whatever Resize accepts computes the first rows of the original program.
+func TestResizeRandomPrograms(t *testing.T) {
+	const rows, fewer, seed = 7, 4, 1
+	steps := []func(v, b, group tensor.Value) tensor.Value{
+		func(v, b, _ tensor.Value) tensor.Value { return v.Mul(b).Sigmoid() },
+		func(v, b, _ tensor.Value) tensor.Value { return v.Add(v.Dot(b).Reshape(rows, 1)) },
+		func(v, b, group tensor.Value) tensor.Value { return v.Mul(b.At(group).Reshape(rows, 1)) },
+		func(v, _, _ tensor.Value) tensor.Value { return v.Sub(v.Sum(1).Reshape(rows, 1)) },
+		func(v, b, _ tensor.Value) tensor.Value { return v.MatMul(b.BroadcastTo(3, 3)) },
+		func(v, b, _ tensor.Value) tensor.Value { return v.Take(b.Abs().Convert(tensor.I32), 1) },
+		func(v, _, _ tensor.Value) tensor.Value { return v.Reshape(rows, 3, 1).Sum(2) },
+		// The others mix rows.
+		func(v, _, _ tensor.Value) tensor.Value { return v.Sub(v.Sum(0)) },
+		func(v, _, group tensor.Value) tensor.Value { return v.At(group) },
+		func(v, _, _ tensor.Value) tensor.Value { return v.Reshape(3, rows).Transpose(1, 0) },
+	}
+	in := []tensor.Param{{Name: "b", DType: tensor.F64, Shape: []int{3}}, {Name: "group", DType: tensor.I32, Shape: []int{rows}}, {Name: "x", DType: tensor.F64, Shape: []int{rows, 3}}}
+	r, x := rand.New(rand.NewPCG(seed, 0)), make([]float64, 3*rows)
+	for i := range x {
+		x[i] = r.NormFloat64()
+	}
+	run := func(f *tensor.Func, n int) []float64 {
+		out, err := eval.Run(f, []*tensor.Array{
+			tensor.ArrayOf(tensor.F64, []int{3}, []float64{0.5, -1, 2}),
+			tensor.ArrayOf(tensor.I32, []int{n}, []float64{2, 0, 1, 1, 2, 0, 0}[:n]), tensor.ArrayOf(tensor.F64, []int{n, 3}, x[:3*n]),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return out[0].Float64s()
+	}
+	for range 200 {
+		chosen := []int{r.IntN(len(steps)), r.IntN(len(steps)), r.IntN(len(steps))}
+		f, err := tensor.Trace("f", tensor.F64, in, func(args []tensor.Value) []tensor.Value {
+			v := args[2]
+			for _, k := range chosen {
+				v = steps[k](v, args[0], args[1])
+			}
+			return []tensor.Value{v}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		g := Resize(f, 1, fewer)
+		if mixes := slices.Max(chosen) >= len(steps)-3; mixes != (g == nil) {
+			t.Errorf("seed %d, steps %v: resized is %v", seed, chosen, g != nil)
+		} else if !mixes && !slices.Equal(run(g, fewer), run(f, rows)[:3*fewer]) {
+			t.Errorf("seed %d, steps %v: other results for fewer rows", seed, chosen)
 		}
 	}
 }

@@ -24,6 +24,18 @@ func byRow(n *tensor.Node) (by []bool, ok bool) {
 // rowOps are the operations that this package can emit for other rows, besides elementwise ones and reductions.
 var rowOps = []tensor.Op{tensor.OpBroadcast, tensor.OpReshape, tensor.OpSlice, tensor.OpTake, tensor.OpConcat, tensor.OpDot}
 
+// emitRows emits n, which byRow accepts, for operands with another number of rows.
+func emitRows(n *tensor.Node, in []tensor.Value, rows int) tensor.Value {
+	a := n.Attr.Clone()
+	switch n.Op {
+	case tensor.OpBroadcast, tensor.OpReshape:
+		a.Shape = append([]int{rows}, n.Shape[1:]...)
+	case tensor.OpSlice:
+		a.Limit = append([]int{rows}, a.Limit[1:]...)
+	}
+	return tensor.Emit(n.Op, a, in...)
+}
+
 // rowwise analyzes the per-row Values of a program for one set of rows.
 type rowwise struct {
 	*source
@@ -203,12 +215,5 @@ func (p *rowSubset) make(n *tensor.Node) tensor.Value {
 			in[i] = p.shared[v]
 		}
 	}
-	a := n.Attr.Clone()
-	switch n.Op {
-	case tensor.OpBroadcast, tensor.OpReshape:
-		a.Shape = append([]int{p.size}, n.Shape[1:]...)
-	case tensor.OpSlice:
-		a.Limit = append([]int{p.size}, a.Limit[1:]...)
-	}
-	return tensor.Emit(n.Op, a, in...)
+	return emitRows(n, in, p.size)
 }
