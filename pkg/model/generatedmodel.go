@@ -30,7 +30,9 @@ type Bound struct {
 	// Derive adds to new rows the derived columns that Data has for the training rows; nil if there are none.
 	Derive func(rows Data) (Data, error)
 	Priors func() []string // for Model.Priors
-	Terms  []string        // for Model.Terms
+	// Describe sets Model.Describe, and Model.Priors to its lines.
+	Describe func() Description
+	Terms    []string // for Model.Terms
 
 	Language   Language          // for Model.Language
 	NonCentred map[string]string // for Model.NonCentred
@@ -42,6 +44,47 @@ type Bound struct {
 	EmptyCells []string     // for Model.EmptyCells
 
 	Responses map[string]Response // for Model.Responses
+}
+
+// Description lists the families, links and priors of a model that chose them from a formula and its data.
+type Description struct {
+	Families []FamilyDescription
+	Links    []ParameterLink
+	Priors   []PriorDescription
+}
+
+// FamilyDescription is the family of a response, or of a mixture component.
+type FamilyDescription struct {
+	Response, Family string
+	Link             string // "" for a compositional family
+	Note             string // ends the family's line, such as ", each column against a"
+}
+
+// ParameterLink is the link of a distributional parameter that has a linear predictor.
+type ParameterLink struct{ Parameter, Link string }
+
+// PriorDescription is the prior of a site.
+type PriorDescription struct {
+	Site, Distribution, Meaning string
+	Interval                    string // the central 90 %, as "-1 to 1"; "" if it is unknown
+	Centred                     bool   // the prior applies with the predictors at their means
+}
+
+// Lines returns one line for each family and one for each prior.
+func (d Description) Lines() (lines []string) {
+	labelled := func(label, text string) string {
+		if text == "" {
+			return ""
+		}
+		return label + text
+	}
+	for _, f := range d.Families {
+		lines = append(lines, f.Response+": family "+f.Family+labelled(", link ", f.Link)+f.Note)
+	}
+	for _, p := range d.Priors {
+		lines = append(lines, p.Site+" ~ "+p.Distribution+": "+p.Meaning+labelled("; 90 % from ", p.Interval))
+	}
+	return lines
 }
 
 // DroppedRows says how many rows of the data were left out because they have missing values.
@@ -77,6 +120,9 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	m.Notes = append(m.Notes, b.Notes...)
 	m.complete, m.likelihood = b.Complete, b.Likelihood
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
+	if m.Describe = b.Describe; b.Describe != nil {
+		m.Priors = func() []string { return b.Describe().Lines() }
+	}
 	m.Events, m.References = b.Events, b.References
 	m.Dropped, m.EmptyCells, m.Responses = b.Dropped, b.EmptyCells, b.Responses
 	m.Language, m.NonCentred = b.Language, b.NonCentred

@@ -21,8 +21,9 @@ type Model struct {
 	Statics map[string]int // the int fields of the data struct, part of the programs
 	Notes   []string       // notices for the user about how the data were read, such as unused columns
 	// Priors describes, one per line, the priors of a model that chose them from its data. It is nil for other models.
-	Priors func() []string
-	Terms  []string // the predictor columns of such a model
+	Priors   func() []string
+	Describe func() Description // the same in fields; nil unless the model comes from a formula
+	Terms    []string           // the predictor columns of such a model
 	// Events has, for each binary outcome of such a model, the value whose probability is modelled. References has the reference level of each factor with
 	// treatment contrasts, and of each categorical outcome. Both are by the column's name.
 	Events, References map[string]string

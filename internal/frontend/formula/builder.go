@@ -28,10 +28,10 @@ type builder struct {
 	times  map[string]bool    // the columns that latent series run over
 	steps  map[string]float64 // of the time axes so far, by name
 
-	current      *response
-	imputed      map[*column]expr // the variables of columns whose missing values are imputed
-	descriptions []string         // the family and link of each response
-	summaries    []priorSummary
+	current     *response
+	imputed     map[*column]expr  // the variables of columns whose missing values are imputed
+	description model.Description // without the priors, which are in summaries
+	summaries   []priorSummary
 
 	events, references map[string]string // for the fields of model.Model
 	emptyCells         []string          // a note for each term that has any
@@ -160,7 +160,7 @@ func (b *builder) withField(c *column) *column {
 
 // bound returns the model function, which evaluates the program, together with its data.
 func (b *builder) bound() *model.Bound {
-	out := &model.Bound{Data: b.data(), Derive: b.complete, Priors: b.describePriors, Events: b.events,
+	out := &model.Bound{Data: b.data(), Derive: b.complete, Describe: b.describe, Events: b.events,
 		References: b.references}
 	for _, c := range b.columns {
 		out.Fields = append(out.Fields, c.field)

@@ -73,8 +73,8 @@ func TestDeclaredCategories(t *testing.T) {
 		t.Errorf("the event is not Stata's 1: %q, %v", b.column("died").levels, b.column("died").numbers)
 	}
 	_, b := built(t, "size ~ gears", read("categories.feather"))
-	if got := b.column("gears").levels; !slices.Equal(got, []string{"8", "6", "4"}) || !strings.Contains(b.descriptions[0], "cumulative") {
-		t.Errorf("levels %q, outcome %q", got, b.descriptions)
+	if got := b.column("gears").levels; !slices.Equal(got, []string{"8", "6", "4"}) || !strings.Contains(b.describe().Lines()[0], "cumulative") {
+		t.Errorf("levels %q, outcome %q", got, b.describe().Lines())
 	}
 	age := dataset.Array{Shape: []int{12}, Categories: []string{}}
 	for i := range 12 {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // The families of compositional responses, whose columns sum to a total: cbind(a, b, c) ~ x. As in the categorical
@@ -57,8 +59,9 @@ func (b *builder) emitCompositional(all []*response) {
 	if last.statement != first.statement {
 		fail(last.node.at, "family %s cannot be combined with other responses", first.family.name())
 	}
-	b.descriptions = append(b.descriptions,
-		fmt.Sprintf("%s: family %s, each column against %s", first.statement, first.family.name(), first.node))
+	b.description.Families = append(b.description.Families, model.FamilyDescription{
+		Response: fmt.Sprint(first.statement), Family: first.family.name(), Note: ", each column against " + first.node.String(),
+	})
 	b.comment("Family %s. Each column has its own linear predictor, relative to %s.", first.family.name(), first.node)
 	columns := first.statement
 	if columns.op == "|" {

@@ -3,74 +3,19 @@ package formula
 import (
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// Description is the lines of model.Model.Priors in fields, for tables. See describePriors.
-type Description struct {
-	Families []FamilyDescription
-	Priors   []PriorDescription
-}
-
-// FamilyDescription is the family of a response, or of a mixture component.
-type FamilyDescription struct {
-	Response, Family string
-	Link             string // "" for a compositional family
-}
-
-// PriorDescription is the prior of a site.
-type PriorDescription struct {
-	Site, Distribution, Meaning string
-	Interval                    string // the central 90 %, as "-1 to 1"; "" if it is unknown
-}
-
-// DescriptionOf splits the lines that a formula's model has as its Priors.
-func DescriptionOf(lines []string) (d Description) {
-	for _, line := range lines {
-		if site, rest, ok := strings.Cut(line, " ~ "); ok {
-			p := PriorDescription{Site: site}
-			p.Distribution, rest, _ = strings.Cut(rest, ": ")
-			p.Meaning, p.Interval, _ = strings.Cut(rest, "; 90 % from ")
-			d.Priors = append(d.Priors, p)
-			continue
-		}
-		var f FamilyDescription
-		f.Response, line, _ = strings.Cut(line, ": family ")
-		f.Family, line, _ = strings.Cut(line, ", ")
-		if link, ok := strings.CutPrefix(line, "link "); ok {
-			f.Link, _, _ = strings.Cut(link, ",")
-		}
-		d.Families = append(d.Families, f)
+// describe returns the families, links and priors of the model.
+func (b *builder) describe() model.Description {
+	d := b.description
+	for _, s := range b.summaries {
+		d.Priors = append(d.Priors, model.PriorDescription{
+			Site: s.name, Distribution: s.prior, Meaning: s.description, Interval: centralInterval(s.distribution), Centred: s.centred,
+		})
 	}
 	return d
-}
-
-// ParameterLink is the link of a distributional parameter that has a linear predictor.
-type ParameterLink struct{ Parameter, Link string }
-
-// ParameterLinks returns those of the described formula, whose text is given. See predictDistParam.
-func (d Description) ParameterLinks(text string) (out []ParameterLink) {
-	var modelled []string // the left sides after the first, such as sigma or nu + sigma, also inside bf()
-	pieces := strings.Split(Equations(text), "~")
-	for i := 1; i < len(pieces)-1; i++ {
-		left := pieces[i][strings.LastIndexAny(pieces[i], ";,(")+1:]
-		modelled = append(modelled, strings.Fields(strings.ReplaceAll(left, "+", " "))...)
-	}
-	names := map[support]string{realLine: "identity", aboveOne: "logm1", proportion: "logit", positive: "log"}
-	for _, p := range distParams {
-		isNonlinear := func(q PriorDescription) bool {
-			return q.Meaning == "nonlinear parameter" && strings.HasSuffix(q.Site, p.name+"_Intercept")
-		}
-		if !slices.Contains(modelled, p.name) || slices.ContainsFunc(d.Priors, isNonlinear) {
-			continue
-		}
-		for _, f := range d.Families {
-			if override, ok := familyOverrides[f.Family+" "+p.name]; ok {
-				p = override
-			}
-		}
-		out = append(out, ParameterLink{p.name, names[p.support]})
-	}
-	return out
 }
 
 // AsWritten returns the text of a stored formula without the lines that Stored adds to it.

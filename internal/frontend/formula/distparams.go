@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -108,6 +109,10 @@ func (b *builder) predictDistParam(d distParam, p *linearPredictor, name string,
 	}
 	b.declareFixedEffects(p, true)
 	eta := b.completePredictor(p)
+	links := map[support]string{realLine: "identity", aboveOne: "logm1", proportion: "logit", positive: "log"}
+	if link := (model.ParameterLink{Parameter: d.name, Link: links[d.support]}); !slices.Contains(b.description.Links, link) {
+		b.description.Links = append(b.description.Links, link)
+	}
 	switch {
 	case slices.Contains(gates, d.name), d.support == realLine:
 		return eta

@@ -349,7 +349,7 @@ func (b *builder) monotonic(n *node, p *linearPredictor) covariate {
 	steps := call("regress.Monotonic", rootContext(), site, c.expr())
 	if b.defined[steps.String()] == nil {
 		b.summaries = append(b.summaries,
-			priorSummary{site, "Dirichlet(1, …)", "each step's share of the total effect", nil})
+			priorSummary{site, "Dirichlet(1, …)", "each step's share of the total effect", nil, false})
 	}
 	return covariate{name: name, expr: b.defineOnce(name+" steps", steps), values: c.numbers}
 }

@@ -133,7 +133,7 @@ func (b *builder) orderedIntercepts(o *response, names []string) {
 	scale, name, plate := o.components[0].mean.scale, o.prefix+"Intercept", o.prefix+"component"
 	prior, _ := b.priorOf(parameter{
 		name: name, aliases: []string{"b_" + name}, prior: b.interceptPrior(scale, width),
-		description: "ordered intercepts of the components, with centred predictors", plates: rootContext(),
+		description: "ordered intercepts of the components, with centred predictors", centred: true, plates: rootContext(),
 	})
 	requireLocationScale(name, prior)
 	b.emit(labelledPlate(rootContext(), plate, names))

@@ -51,16 +51,16 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 func (b *builder) declareIntercept(p *linearPredictor) {
 	level := parameter{
 		name: p.prefix + "Intercept", aliases: []string{"b_" + p.prefix + "Intercept"},
-		description: "intercept, with centred predictors", centre: p.centre, intercept: true,
+		description: "intercept, with centred predictors", centred: true, centre: p.centre, intercept: true,
 		prior: b.interceptPrior(p.scale, p.interceptWidth()),
 	}
 	if b.current.nonlinearParam(p.name) == p { // as in brms, a nonlinear parameter's prior is not centred
-		level.aliases, level.description, level.centre = append(level.aliases, strings.TrimSuffix(p.prefix, "_")),
-			"nonlinear parameter", nil
+		level.aliases = append(level.aliases, strings.TrimSuffix(p.prefix, "_"))
+		level.description, level.centred, level.centre = "nonlinear parameter", false, nil
 	}
 	if p.uncentred { // one of brms's class b
 		if level.aliases = append(level.aliases, p.prefix+"b"); b.userPrior(append(level.aliases, level.name)...) != nil {
-			level.description, level.centre = "intercept", nil
+			level.description, level.centred, level.centre = "intercept", false, nil
 		}
 	}
 	if level.centre == nil && p.scale.centre == 0 && b.userPrior(append(level.aliases, level.name)...) == nil {
@@ -110,7 +110,8 @@ func (b *builder) declareCellMeans(p *linearPredictor, e *codedTerm) {
 		level.aliases = append(level.aliases, p.prefix+"Intercept", strings.TrimSuffix(p.prefix, "_"))
 	}
 	if b.userPrior(append(level.aliases, level.name)...) == nil {
-		level.intercept, level.centre, level.description = true, p.centre, level.description+", with centred predictors"
+		level.intercept, level.centre = true, p.centre
+		level.description, level.centred = level.description+", with centred predictors", true
 	} else {
 		level.unit = p.scale.unit
 	}

@@ -46,6 +46,7 @@ type parameter struct {
 	options     []expr  // site options
 	unit        float64 // its order of magnitude; 0 means about 1
 
+	centred   bool   // the description says that the prior applies with centred predictors
 	intercept bool   // the prior applies with all predictors at their means
 	centre    []expr // what the other terms contribute there
 	threshold bool   // those contributions are subtracted, not added
@@ -56,6 +57,7 @@ type parameter struct {
 type priorSummary struct {
 	name, prior, description string
 	distribution             expr // nil if no interval is reported
+	centred                  bool // as in parameter
 }
 
 // userPrior returns the user's prior for the first of the names that has one, or nil. Among several priors for one
@@ -87,12 +89,12 @@ func (b *builder) priorOf(p parameter) (prior expr, fixed bool) {
 			fail(n.at, "%s can't be fixed at %v: it must be %s", p.name, x,
 				strings.TrimSpace("a scalar "+string(p.support)))
 		}
-		b.summaries = append(b.summaries, priorSummary{p.name, formatNumber(x), p.description, nil})
+		b.summaries = append(b.summaries, priorSummary{p.name, formatNumber(x), p.description, nil, p.centred})
 		return lifted(x), true
 	} else if n != nil {
 		prior = b.distribution(n, p.support)
 	}
-	b.summaries = append(b.summaries, priorSummary{p.name, priorText(prior), p.description, prior})
+	b.summaries = append(b.summaries, priorSummary{p.name, priorText(prior), p.description, prior, p.centred})
 	return prior, false
 }
 
@@ -168,7 +170,7 @@ func (b *builder) simplex(name, about string, n int, options ...expr) expr {
 		}
 		text = asked.String()
 	}
-	b.summaries = append(b.summaries, priorSummary{name, text, about, nil})
+	b.summaries = append(b.summaries, priorSummary{name, text, about, nil, false})
 	return b.define(name, method(rootContext(), "Sample", name, call("dist.Dirichlet", weights), options))
 }
 
@@ -204,7 +206,7 @@ func centralInterval(prior expr) string {
 	short := func(x float64) string {
 		return formatNumber(significantDigits(2).roundToWidth(x, min(math.Abs(x), q[1]-q[0])))
 	}
-	return fmt.Sprintf("; 90 %% from %s to %s", short(q[0]), short(q[1]))
+	return short(q[0]) + " to " + short(q[1])
 }
 
 // priorFamilies lists the distributions that a prior may name, with their parameters.
@@ -283,7 +285,7 @@ func (b *builder) lkjConcentration(name, about string) float64 {
 		}
 		x = n.soleArgument().constant()
 	}
-	b.summaries = append(b.summaries, priorSummary{name, "LKJ(" + formatNumber(x) + ")", about, nil})
+	b.summaries = append(b.summaries, priorSummary{name, "LKJ(" + formatNumber(x) + ")", about, nil, false})
 	return x
 }
 
@@ -302,15 +304,6 @@ func (b *builder) rejectUnusedPriors() {
 		}
 		fail(a.at, "the model has no parameter %s to set a prior for: it has %s", a.name, strings.Join(names, ", "))
 	}
-}
-
-// describePriors returns one line for each response's family and one for each prior.
-func (b *builder) describePriors() []string {
-	lines := slices.Clone(b.descriptions)
-	for _, t := range b.summaries {
-		lines = append(lines, fmt.Sprintf("%s ~ %s: %s%s", t.name, t.prior, t.description, centralInterval(t.distribution)))
-	}
-	return lines
 }
 
 // quantiles returns quantiles of a prior, or nil if it is not scalar or has no quantile function.

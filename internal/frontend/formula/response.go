@@ -202,8 +202,8 @@ func (b *builder) emitPredictors(o *response) familyInputs {
 	if o.number != "" {
 		what = "Component " + o.number + " of " + what
 	}
-	b.descriptions = append(b.descriptions,
-		fmt.Sprintf("%s: family %s, link %s%s", what, o.family.name(), o.link, o.eventNote()))
+	b.description.Families = append(b.description.Families,
+		model.FamilyDescription{Response: what, Family: o.family.name(), Link: fmt.Sprint(o.link), Note: o.eventNote()})
 	b.comment("%s: family %s, link %s. The default priors are scaled to the data.", what, o.family.name(), o.link)
 	predictors := b.locations(o)
 	in := familyInputs{}
@@ -313,11 +313,11 @@ func (b *builder) thresholds(o *response) expr {
 	labels := o.thresholdLabels()
 	p := parameter{
 		name: o.prefix + "threshold", prior: call("dist.Normal", 0, 2.5), centre: o.mean.centre,
-		description: "thresholds between categories, with centred predictors", intercept: true, threshold: true,
+		description: "thresholds between categories, with centred predictors", centred: true, intercept: true, threshold: true,
 		plates: labelledPlate(rootContext(), o.prefix+"between", labels),
 	}
 	if o.mean.uncentred && b.userPrior(p.name) != nil {
-		p.centre, p.description = nil, "thresholds between categories"
+		p.centre, p.description, p.centred = nil, "thresholds between categories", false
 	}
 	if s := o.mean.scale; !b.bambi {
 		// Twice an intercept's width: thresholds reach into both tails, and many ordered ones would pull each other in.

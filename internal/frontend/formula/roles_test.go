@@ -89,14 +89,15 @@ func TestRoles(t *testing.T) {
 	}
 }
 
-func TestDescriptionOf(t *testing.T) {
+func TestDescribe(t *testing.T) {
 	f, b := built(t, "g ~ x:price; prior x:price ~ Normal(0, 1)", few())
-	d := DescriptionOf(b.describePriors())
-	if want := []FamilyDescription{{"g", "bernoulli", "logit"}}; !slices.Equal(d.Families, want) {
+	d := b.describe()
+	if want := "g: family bernoulli, link logit"; len(d.Families) != 1 || !strings.HasPrefix(d.Lines()[0], want) {
 		t.Errorf("families %q, want %q", d.Families, want)
 	}
-	if want := (PriorDescription{"x:price", "Normal(0, 1)", "interaction", "-1.6 to 1.6"}); len(d.Priors) != 2 || d.Priors[0] != want {
-		t.Errorf("priors %q, want %q and an intercept's", d.Priors, want)
+	if want := "x:price ~ Normal(0, 1): interaction; 90 % from -1.6 to 1.6"; len(d.Priors) != 2 || d.Lines()[1] != want ||
+		d.Priors[0].Centred || !d.Priors[1].Centred {
+		t.Errorf("priors %v, want %q and a centred intercept's", d.Priors, want)
 	}
 	if got := AsWritten(f.Stored()); got != f.Text {
 		t.Errorf("the stored text is shown as %q, want %q", got, f.Text)
@@ -107,14 +108,14 @@ func TestDescriptionOf(t *testing.T) {
 }
 
 func TestParameterLinks(t *testing.T) {
-	for text, want := range map[string][]ParameterLink{
+	for text, want := range map[string][]model.ParameterLink{
 		"y ~ x + shape":                                     nil,
-		"y ~ x; nu + sigma ~ x; family student":             {{"sigma", "log"}, {"nu", "log"}},
-		"t ~ x\nzi ~ 0 + g\nfamily zero_inflated_poisson":   {{"zi", "logit"}},
+		"y ~ x; nu + sigma ~ x; family student":             {{Parameter: "sigma", Link: "log"}, {Parameter: "nu", Link: "log"}},
+		"t ~ x\nzi ~ 0 + g\nfamily zero_inflated_poisson":   {{Parameter: "zi", Link: "logit"}},
 		"y ~ beta * x; beta ~ 1; prior beta ~ Normal(0, 1)": nil,
 	} {
 		_, b := built(t, text, rolesData())
-		if got := DescriptionOf(b.describePriors()).ParameterLinks(text); !slices.Equal(got, want) {
+		if got := b.describe().Links; !slices.Equal(got, want) {
 			t.Errorf("%s: links %q, want %q", text, got, want)
 		}
 	}

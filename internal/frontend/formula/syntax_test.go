@@ -27,7 +27,7 @@ func TestSmoothsOfMgcv(t *testing.T) {
 	readJSON(t, "mgcv.json", &r)
 	for _, want := range r.Smooths {
 		_, b := built(t, "y ~ "+want.Term, r.Data)
-		if n := strings.Count(strings.Join(b.describePriors(), "\n"), "\nline_"); n != want.Unpenalised {
+		if n := strings.Count(strings.Join(b.describe().Lines(), "\n"), "\nline_"); n != want.Unpenalised {
 			t.Errorf("%s has %d unpenalised terms, want %d", want.Term, n, want.Unpenalised)
 		}
 		product := asCall(b.body[len(b.body)-2].value, "Add").args[0].(*callExpr) // eta = eta.Add(basis.Dot(weights))

@@ -94,7 +94,7 @@ const maxPriorText = 400
 func (b *builder) priorSentence() string {
 	var all, atMeans []string
 	for _, p := range b.spec.Priors {
-		if all = append(all, p.Site+" ~ "+p.Distribution); strings.HasSuffix(p.Meaning, "with centred predictors") {
+		if all = append(all, p.Site+" ~ "+p.Distribution); p.Centred {
 			atMeans = append(atMeans, p.Site)
 		}
 	}

@@ -109,7 +109,7 @@ func (b *builder) facts() (facts [][2]string) {
 
 // parameterLinks names the link of each distributional parameter that has a formula.
 func (b *builder) parameterLinks() (out []string) {
-	for _, p := range b.spec.ParameterLinks(b.source) {
+	for _, p := range b.spec.Links {
 		out = append(out, p.Link+" for "+p.Parameter)
 	}
 	return out
@@ -159,7 +159,7 @@ func (b *builder) priorTable() Block {
 	for _, p := range b.spec.Priors {
 		t.Rows = append(t.Rows, []string{p.Site, p.Distribution, p.Interval, p.Meaning})
 	}
-	if slices.ContainsFunc(b.spec.Priors, func(p formula.PriorDescription) bool { return strings.Contains(p.Distribution, "[") }) {
+	if slices.ContainsFunc(b.spec.Priors, func(p model.PriorDescription) bool { return strings.Contains(p.Distribution, "[") }) {
 		caption += " Numbers in brackets apply to a parameter's elements in order."
 	}
 	return Block{Table: t, Caption: caption}

@@ -17,7 +17,6 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -41,7 +40,7 @@ type builder struct {
 	data    *fitted.Table
 	model   *model.Model // nil if it is not available
 	source  string       // the formula or Stan program; "" for other models
-	spec    formula.Description
+	spec    model.Description
 }
 
 // Build returns the report of a posterior sample.
@@ -60,8 +59,8 @@ func Build(ctx context.Context, run *fitted.Run, o Options) (*Document, error) {
 	if b.source, err = sourceOf(run, m); err != nil {
 		return nil, err
 	}
-	if m.Model != nil && m.Priors != nil {
-		b.spec = formula.DescriptionOf(m.Priors())
+	if m.Model != nil && m.Describe != nil {
+		b.spec = m.Describe()
 	}
 	ctx, end := run.Busy(ctx, "making the report")
 	defer end()
