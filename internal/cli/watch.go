@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -75,10 +76,8 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 				rows = list
 				mu.Unlock()
 			}
-			select {
-			case <-asking.Done():
+			if concurrent.Sleep(asking, workerPollInterval) != nil {
 				return
-			case <-time.After(workerPollInterval):
 			}
 		}
 	})

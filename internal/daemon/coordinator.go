@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/metrics"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -260,9 +261,7 @@ func retryConnect(ctx context.Context, log *slog.Logger, f func(context.Context)
 		if reason := err.Error(); reasons.Allow(reason) {
 			log.Warn("waiting for NATS", "reason", reason)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pause) != nil {
 			return nil, nil
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -107,9 +108,7 @@ func (c *process) join(ctx context.Context, r *replica.Replica, t transport.Tran
 		case !slices.Contains(r.Members(), r.ID()):
 			log.Warn("not in the group yet", "reason", err.Error())
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pause) != nil {
 			return nil
 		}
 	}

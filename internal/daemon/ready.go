@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )
@@ -50,10 +51,8 @@ const readyPollInterval = 5 * time.Millisecond
 // announce calls Ready once the daemon is ready.
 func announce(ctx context.Context, c *config.Common, ready func() error, url string) {
 	for ready() != nil {
-		select {
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, readyPollInterval) != nil {
 			return
-		case <-time.After(readyPollInterval):
 		}
 	}
 	c.Log.Info("ready", "url", url)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -83,26 +84,30 @@ func (c *Cluster) Close() error {
 
 // listen records the statuses that the leader broadcasts, so that a run has a history before anyone opens it.
 func (c *Cluster) listen(ctx context.Context) {
+	receive(ctx, c.bus, transport.Progress, func() {}, func(s *transport.RunStatus) { c.record(ctx, s) })
+}
+
+// receive passes a channel's messages of type M to handle until ctx ends. It subscribes again after a failure, and calls
+// subscribed after each attempt.
+func receive[M any](ctx context.Context, bus transport.Transport, channel transport.Channel, subscribed func(), handle func(M)) {
 	for ctx.Err() == nil {
-		live, err := c.bus.Subscribe(ctx, transport.Filter{Channel: transport.Progress})
+		live, err := bus.Subscribe(ctx, transport.Filter{Channel: channel})
+		subscribed()
 		for err == nil {
 			var r transport.Received
 			if r, err = live.Next(ctx); err != nil {
 				break
 			}
-			if m, bad := transport.Open(r.Envelope()); bad == nil {
-				if s, ok := m.(*transport.RunStatus); ok {
-					c.record(ctx, s)
+			if opened, bad := transport.Open(r.Envelope()); bad == nil {
+				if m, ok := opened.(M); ok {
+					handle(m)
 				}
 			}
 		}
 		if live != nil {
 			_ = live.Close() // no longer needed
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(listenAgain):
-		}
+		concurrent.Sleep(ctx, listenAgain)
 	}
 }
 

@@ -56,31 +56,8 @@ func (j *eventLog) start() {
 	j.begin.Do(func() { j.work.Go(j.follow) })
 }
 
-// follow records log lines until the eventLog is closed.
-func (j *eventLog) follow() {
-	for j.ctx.Err() == nil {
-		lines, err := j.bus.Subscribe(j.ctx, transport.Filter{Channel: transport.Events})
-		j.forget() // each subscription replays from the oldest line
-		for err == nil {
-			var r transport.Received
-			if r, err = lines.Next(j.ctx); err != nil {
-				break
-			}
-			if m, bad := transport.Open(r.Envelope()); bad == nil {
-				if l, ok := m.(*transport.LogRecord); ok {
-					j.record(l)
-				}
-			}
-		}
-		if lines != nil {
-			_ = lines.Close() // no longer needed
-		}
-		select {
-		case <-j.ctx.Done():
-		case <-time.After(listenAgain):
-		}
-	}
-}
+// follow records log lines until the eventLog is closed. Each subscription replays from the oldest line.
+func (j *eventLog) follow() { receive(j.ctx, j.bus, transport.Events, j.forget, j.record) }
 
 func (j *eventLog) forget() {
 	j.mu.Lock()

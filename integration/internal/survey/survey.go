@@ -2,6 +2,7 @@
 package survey
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -10,9 +11,9 @@ import (
 	"os"
 	"os/signal"
 	"regexp"
-	"sync"
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -96,28 +97,13 @@ func Check(flags *flag.FlagSet, least map[string]int) (err error) {
 
 // Run runs jobs, so many at a time. It returns the error of the first that fails, after which the others are passed over, or why ctx ended.
 func Run(ctx context.Context, workers int, jobs []func() error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	next := make(chan func() error)
-	var wg sync.WaitGroup
-	for range workers {
-		wg.Go(func() {
-			for job := range next {
-				if err := job(); err != nil {
-					cancel(err)
-				}
-			}
-		})
-	}
-	for _, job := range jobs {
-		select {
-		case next <- job:
-		case <-ctx.Done():
+	err := concurrent.For(workers, len(jobs), func(_, i int) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
 		}
-	}
-	close(next)
-	wg.Wait()
-	return context.Cause(ctx)
+		return jobs[i]()
+	})
+	return cmp.Or(err, context.Cause(ctx))
 }
 
 // Position returns the elements of a model's latent and auxiliary sites, and the length of its position.

@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -184,7 +186,7 @@ func (a *averager) run(ctx context.Context) (*Averages, error) {
 			out.Outcomes = append(out.Outcomes, o)
 		}
 	}
-	return out, chain.Parallel(chains, func(_, c int) error { return a.chain(ctx, c, out.Outcomes) })
+	return out, concurrent.For(runtime.GOMAXPROCS(0), chains, func(_, c int) error { return a.chain(ctx, c, out.Outcomes) })
 }
 
 // averager runs the program of an intervention for each draw and change.

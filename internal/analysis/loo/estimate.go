@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -110,7 +111,7 @@ func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, shar
 	}
 	n := (len(elements) + batchSize - 1) / batchSize
 	loo, waic = make([]diag.Predictive, n), make([]diag.Predictive, n)
-	err = parallel(runtime.GOMAXPROCS(0), n, func(_, i int) error {
+	err = concurrent.For(runtime.GOMAXPROCS(0), n, func(_, i int) error {
 		if err := ctx.Err(); err != nil {
 			return context.Cause(ctx)
 		}
@@ -146,7 +147,7 @@ func relativeESS(ctx context.Context, d results.Draws) (float64, error) {
 			return 0, err
 		}
 		sizes := make([]float64, len(some))
-		if err := parallel(runtime.GOMAXPROCS(0), len(some), func(_, i int) error {
+		if err := concurrent.For(runtime.GOMAXPROCS(0), len(some), func(_, i int) error {
 			sizes[i] = diag.ESSMean(values[i])
 			return nil
 		}); err != nil {

@@ -8,9 +8,9 @@ import (
 	"math"
 	"runtime"
 	"slices"
-	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -85,7 +85,7 @@ func (e *evaluation) close() error {
 // of consecutive draws of a chain. share is this call's fraction of all the work.
 func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *chain.Evaluator) error) error {
 	parts := (e.draws + consecutive - 1) / consecutive
-	return parallel(len(e.threads), e.chains*parts, func(worker, i int) error {
+	return concurrent.For(len(e.threads), e.chains*parts, func(worker, i int) error {
 		c, from := i/parts, i%parts*consecutive
 		t := e.threads[worker]
 		for d := from; d < min(from+consecutive, e.draws); d++ {
@@ -103,32 +103,6 @@ func (e *evaluation) each(ctx context.Context, consecutive int, share float64, t
 		}
 		return nil
 	})
-}
-
-// parallel calls f for 0 … n-1 on several threads, passing the thread's number, and returns the first error.
-func parallel(threads, n int, f func(worker, i int) error) error {
-	var mu sync.Mutex // guards what follows
-	var first error
-	at := 0
-	next := func(err error) (int, bool) {
-		mu.Lock()
-		defer mu.Unlock()
-		if first == nil {
-			first = err
-		}
-		at++
-		return at - 1, first == nil && at <= n
-	}
-	var wg sync.WaitGroup
-	for worker := range threads {
-		wg.Go(func() {
-			for i, ok := next(nil); ok; {
-				i, ok = next(chain.Guard(func() error { return f(worker, i) }))
-			}
-		})
-	}
-	wg.Wait()
-	return first
 }
 
 // thread owns one compiled copy of the program.

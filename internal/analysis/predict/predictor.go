@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -222,7 +224,7 @@ func (p *predictor) labelMatrixColumns(data []model.Column) {
 
 // run makes the draws of all chains in parallel. Each chain appends to a sink from to.
 func (p *predictor) run(ctx context.Context, to func() chain.Sink) error {
-	return chain.Parallel(p.from.Chains, func(_, i int) error {
+	return concurrent.For(runtime.GOMAXPROCS(0), p.from.Chains, func(_, i int) error {
 		t, err := p.newThread()
 		if err != nil {
 			return err

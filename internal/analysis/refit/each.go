@@ -8,6 +8,7 @@ import (
 	"runtime"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
@@ -45,7 +46,7 @@ type Result struct {
 func Each(ctx context.Context, f Fitter, sets DataSets, prob float64) ([]Result, error) {
 	defer runtime.KeepAlive(make([]byte, ballast))
 	out := make([]Result, len(sets.Names))
-	return out, chain.ParallelOn(f.Concurrency(), len(out), func(_, i int) error {
+	return out, concurrent.For(f.Concurrency(), len(out), func(_, i int) error {
 		name := sets.Names[i]
 		if out[i].Name = name; ctx.Err() != nil {
 			return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -85,7 +86,7 @@ func (b Batch) Run(ctx context.Context, pool Pool) error {
 	return pool(ctx, cfg, b.Fits, func(f Fitter) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		err := chain.ParallelOn(f.Concurrency(), b.Fits, func(_, i int) error {
+		err := concurrent.For(f.Concurrency(), b.Fits, func(_, i int) error {
 			if ctx.Err() != nil {
 				return nil
 			}

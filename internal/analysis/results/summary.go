@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -161,7 +162,7 @@ func (s *Summary) describeAll(d Draws, diverged divergenceStarts, brief bool) er
 		discrete = make([][]Parameter, len(s.Parameters))
 	}
 	err := eachBatch(d, sites, s.Draws, func(first int, draws [][][]float64) error {
-		return chain.Parallel(len(draws), func(worker, i int) error {
+		return concurrent.For(runtime.GOMAXPROCS(0), len(draws), func(worker, i int) error {
 			p, w := &s.Parameters[first+i], &spaces[worker]
 			if p.Kind == store.Discrete {
 				if discrete[first+i] = p.probabilities(w, draws[i], s.Prob, diverged); len(discrete[first+i]) > 1 {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // Polling intervals.
@@ -64,10 +65,8 @@ func (s *Scaler) Run(ctx context.Context, work func() (work []Work, leads bool))
 			said = err.Error()
 			s.log.Warn("the number of workers is not set", "reason", said)
 		}
-		select {
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pollInterval) != nil {
 			return
-		case <-time.After(pollInterval):
 		}
 	}
 }

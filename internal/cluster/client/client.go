@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
@@ -148,9 +149,7 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 			told = true
 			c.Waiting(inner(err))
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pause) != nil {
 			return reply, fmt.Errorf("the cluster does not answer: %w; the last attempt: %w", context.Cause(ctx), err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -61,9 +62,7 @@ func retry(ctx context.Context, f func() error) error {
 		if time.Since(first) > outageTimeout {
 			return err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pause) != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/deploy/manifests"
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // Where selects a Kubernetes cluster and namespace. Empty fields come from the user's kubeconfig.
@@ -217,9 +218,7 @@ func (k *Kubernetes) pollUntil(ctx context.Context, app, text string, told func(
 			return fmt.Errorf("the nodes can't get the image: %s. --registry pushes one to a registry that they can reach, "+
 				"and --pull-secret names a Secret with their credentials for it", why)
 		}
-		select {
-		case <-time.After(kubePollInterval):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, kubePollInterval) != nil {
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return fmt.Errorf("the cluster is not ready after %v: %s", startTimeout, why)
 			}

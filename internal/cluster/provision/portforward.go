@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"sync"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // Forward connects to the coordinators of a Kubernetes cluster through kubectl port-forward. A port forward dies with
@@ -124,7 +126,7 @@ func (f *Forward) listen(ports string) (*kubectlProcess, string, error) {
 	watched := make(chan struct{})
 	go func() {
 		defer close(watched)
-		expired := sleep(waiting, openTimeout) && (!k.stderr.prompted() || sleep(waiting, loginTimeout))
+		expired := concurrent.Sleep(waiting, openTimeout) == nil && (!k.stderr.prompted() || concurrent.Sleep(waiting, loginTimeout) == nil)
 		if expired || f.ctx.Err() != nil {
 			k.kill()
 		}
@@ -167,14 +169,14 @@ func (f *Forward) Page(open func(address string)) error {
 				opened = true
 			}
 			for responds("http://" + net.JoinHostPort("127.0.0.1", port)) {
-				if !sleep(f.ctx, greetTimeout) {
+				if concurrent.Sleep(f.ctx, greetTimeout) != nil {
 					break
 				}
 			}
 			cmd.kill()
 			_ = cmd.wait()
 		}
-		sleep(f.ctx, time.Second)
+		concurrent.Sleep(f.ctx, time.Second)
 	}
 	return nil
 }
@@ -187,14 +189,4 @@ func responds(url string) bool {
 		return false
 	}
 	return answer.Body.Close() == nil
-}
-
-// sleep waits for d and reports whether ctx is still live.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

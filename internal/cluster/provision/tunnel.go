@@ -9,6 +9,8 @@ import (
 	"log/slog"
 	"strings"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 const (
@@ -83,10 +85,8 @@ func sendKeepAlives(ctx context.Context, to io.WriteCloser) {
 		if _, err := fmt.Fprintln(to, outputMarker); err != nil {
 			return
 		}
-		select {
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, keepAliveInterval) != nil {
 			return
-		case <-time.After(keepAliveInterval):
 		}
 	}
 }

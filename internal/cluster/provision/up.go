@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // Started lists what Up had to start.
@@ -256,10 +257,8 @@ func (c *Cluster) ready(ctx context.Context, name string, p Process) (url string
 		if !alive {
 			return "", fmt.Errorf("the %s has ended: %s (%s has more)", name, c.lastLogLine(name), c.log(name))
 		}
-		select {
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pollInterval) != nil {
 			return "", fmt.Errorf("%w while the %s starts: %s says what it does", context.Cause(ctx), name, c.log(name))
-		case <-time.After(pollInterval):
 		}
 	}
 }

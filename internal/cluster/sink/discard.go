@@ -5,6 +5,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -86,9 +87,7 @@ func (d *directory) close(ctx context.Context) error {
 			return d.blocks.Close()
 		}
 		d.mu.Unlock()
-		select {
-		case <-time.After(syncInterval / 10):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, syncInterval/10) != nil {
 			return ctx.Err()
 		}
 	}

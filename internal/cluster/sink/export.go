@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -70,10 +71,7 @@ func (s *Sink) startExport(l View, m *transport.Pull, objects transport.Objects)
 		h.files, h.err = s.exportFiles(x.life, l, m, objects, h)
 		close(h.done)
 		if h.err == nil { // a failure is not cached, so a retry starts afresh
-			select {
-			case <-time.After(exportTTL):
-			case <-x.life.Done():
-			}
+			concurrent.Sleep(x.life, exportTTL)
 		}
 		x.mu.Lock()
 		defer x.mu.Unlock()

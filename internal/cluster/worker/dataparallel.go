@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -151,7 +152,7 @@ func (s *sharing) Close() error {
 // participants up to date.
 func (s *sharing) serve(ctx context.Context) error {
 	all, last, pause := int64(0), time.Now(), time.Duration(0)
-	for sleep(ctx, pause) == nil {
+	for concurrent.Sleep(ctx, pause) == nil {
 		passes, took := s.work.Made()
 		made, now := passes+s.answered.Load(), time.Now()
 		held, of := s.held()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -26,7 +27,7 @@ func (w *worker) listen(channel transport.Channel) func(ctx context.Context) err
 				return nil
 			}
 			w.cfg.Log.Warn("notices are missed", "channel", channel.String(), "error", err)
-			if sleep(ctx, pause) != nil {
+			if concurrent.Sleep(ctx, pause) != nil {
 				return nil
 			}
 		}

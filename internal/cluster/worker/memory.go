@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -112,7 +113,7 @@ func (m *memory) reserveFor(ctx context.Context, r *run, bytes int64, packs int)
 			return err
 		}
 		m.evict(true)
-		if err := sleep(ctx, memoryPoll); err != nil {
+		if err := concurrent.Sleep(ctx, memoryPoll); err != nil {
 			return err
 		}
 	}
@@ -168,7 +169,7 @@ func (m *memory) take(ctx context.Context, bytes int64) error {
 	}()
 	for !m.tryTake(c) {
 		m.evict(false)
-		if err := sleep(ctx, memoryPoll); err != nil {
+		if err := concurrent.Sleep(ctx, memoryPoll); err != nil {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
@@ -61,7 +62,7 @@ func (g *peerServer) run(ctx context.Context) error {
 		if transport.KindOf(err) == transport.Refused && err != nil { // the servers' version does not support sharing
 			return nil
 		}
-		if ctx.Err() == nil && sleep(ctx, pause) != nil {
+		if ctx.Err() == nil && concurrent.Sleep(ctx, pause) != nil {
 			return nil
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"os"
 	"runtime/metrics"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // A worker that is killed for its memory leaves no message, so it reports its resident memory while that grows. The
@@ -18,7 +20,7 @@ const (
 // watchResident requests heartbeats while the process's memory grows beyond half of the limit.
 func (w *worker) watchResident(ctx context.Context) error {
 	limit, told := uint64(w.memory.limit), uint64(0)
-	for limit > 0 && sleep(ctx, residentPoll) == nil {
+	for limit > 0 && concurrent.Sleep(ctx, residentPoll) == nil {
 		if len(w.held()) == 0 {
 			told = 0
 			continue

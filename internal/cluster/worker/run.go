@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
@@ -222,7 +223,7 @@ func retry[T any](ctx context.Context, get func(context.Context) (T, error)) (T,
 		if err == nil || transport.KindOf(err) != transport.Unavailable || ctx.Err() != nil {
 			return out, err
 		}
-		if err := sleep(ctx, pause); err != nil {
+		if err := concurrent.Sleep(ctx, pause); err != nil {
 			return out, err
 		}
 	}
@@ -261,21 +262,9 @@ func fetchInput[T any](ctx context.Context, log *slog.Logger, get func(context.C
 		if tries == 0 {
 			log.Warn("the run's program or data are lost or damaged where NATS keeps them: they are asked for again for half a minute", "reason", err)
 		}
-		if err := sleep(ctx, maxBackoff); err != nil {
+		if err := concurrent.Sleep(ctx, maxBackoff); err != nil {
 			return out, err
 		}
-	}
-}
-
-// sleep waits for d, or returns ctx's cause if it ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }
 

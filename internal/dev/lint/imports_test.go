@@ -50,15 +50,17 @@ var below = map[string][]string{
 
 	"internal/text":             {},
 	"internal/settings":         {},
+	"internal/concurrent":       {},
+	"internal/numeric":          {},
 	"internal/cachedir":         {},
 	"internal/freemem":          {},
 	"internal/version":          {"internal/version/build", "pkg/engine", "pkg/store"},
 	"internal/version/build":    {"pkg", "internal"},
 	"internal/version/checksum": {},
 	"internal":                  {},
-	"pkg/transport":             {"internal/settings", "pkg/fields", "pkg/scalar"},
+	"pkg/transport":             {"internal/concurrent", "internal/settings", "pkg/fields", "pkg/scalar"},
 
-	"internal/format":         {"internal/cachedir", "internal/freemem", "pkg/dataset", "pkg/store"},
+	"internal/format":         {"internal/cachedir", "internal/concurrent", "internal/freemem", "pkg/dataset", "pkg/store"},
 	"internal/format/arrow":   {},
 	"internal/format/parquet": {},
 
@@ -66,7 +68,7 @@ var below = map[string][]string{
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/numeric", "pkg/model"},
 	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -56,19 +56,13 @@ func (f *Fetched) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 
 // pick prepares the shards of the rows, and then copies the rows concurrently.
 func pick(ctx context.Context, rows []int, ready func(shard int) error, one func(i int) error) error {
-	errs := make([]error, min(concurrentReads, len(rows)))
-	var all sync.WaitGroup
-	for w := range errs {
-		all.Go(func() {
-			for i := w; i < len(rows) && errs[w] == nil; i += len(errs) {
-				if errs[w] = ready(rows[i] / Size); errs[w] == nil {
-					errs[w] = one(i)
-				}
-			}
-		})
-	}
-	all.Wait()
-	return errors.Join(append(errs, context.Cause(ctx))...)
+	err := concurrent.For(concurrentReads, len(rows), func(_, i int) error {
+		if err := ready(rows[i] / Size); err != nil {
+			return err
+		}
+		return one(i)
+	})
+	return errors.Join(err, context.Cause(ctx))
 }
 
 // check verifies a shard, once.

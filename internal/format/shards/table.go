@@ -3,13 +3,11 @@ package shards
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"runtime"
 	"slices"
-	"sync"
-	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -67,24 +65,7 @@ func Room(t Table) int {
 
 // Scan calls f with the shards of a table from the given one on, concurrently and roughly in order.
 func Scan(ctx context.Context, t Table, from int, f func(*Shard) error) error {
-	var next atomic.Int64
-	var all sync.WaitGroup
-	count := Count(t)
-	errs := make([]error, min(runtime.GOMAXPROCS(0), count))
-	for w := range errs {
-		all.Go(func() {
-			for errs[w] == nil {
-				i := from + int(next.Add(1)) - 1
-				if i >= count {
-					return
-				}
-				errs[w] = visit(ctx, t, i, f)
-			}
-			next.Add(int64(count)) // stops the other goroutines
-		})
-	}
-	all.Wait()
-	return errors.Join(errs...)
+	return concurrent.For(runtime.GOMAXPROCS(0), Count(t)-from, func(_, i int) error { return visit(ctx, t, from+i, f) })
 }
 
 func visit(ctx context.Context, t Table, i int, f func(*Shard) error) error {

@@ -3,8 +3,8 @@ package chain
 import (
 	"errors"
 	"fmt"
-	"sync"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
@@ -180,19 +180,11 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 
 // concurrently runs all jobs at once and returns the first error in job order.
 func concurrently(jobs []func() error) error {
-	errs := make([]error, len(jobs))
-	var wg sync.WaitGroup
-	for i, job := range jobs {
-		wg.Go(func() { errs[i] = Guard(job) })
-	}
-	wg.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return concurrent.For(len(jobs), len(jobs), func(_, i int) error { return jobs[i]() })
 }
+
+// Guard calls f and converts a panic into an error. See concurrent.Guard.
+func Guard(f func() error) error { return concurrent.Guard(f) }
 
 // donateAll donates the n parameters from first onward to the n results.
 func donateAll(first, n int) []engine.Donation {

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -84,32 +84,26 @@ func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, 
 // timeCalls runs all sessions concurrently, and returns a quantile of the time per call divided by the number of
 // sessions.
 func timeCalls(sessions []engine.Session, quantile float64) (float64, error) {
-	var wg sync.WaitGroup
-	seconds, errs := make([]float64, len(sessions)), make([]error, len(sessions))
-	for i, s := range sessions {
-		wg.Go(func() {
-			errs[i] = Guard(func() error {
-				var trials []float64
-				begin := time.Now()
-				for len(trials) == 0 || time.Since(begin) < speedTime || len(trials) < speedTrials && time.Since(begin) < maxSpeedTime {
-					t, err := timeTrial(s)
-					if err != nil {
-						return err
-					}
-					trials = append(trials, t)
-				}
-				slices.Sort(trials)
-				seconds[i] = trials[int(quantile*float64(len(trials)))]
-				return nil
-			})
-		})
-	}
-	wg.Wait()
+	seconds := make([]float64, len(sessions))
+	err := concurrent.For(len(sessions), len(sessions), func(_, i int) error {
+		var trials []float64
+		begin := time.Now()
+		for len(trials) == 0 || time.Since(begin) < speedTime || len(trials) < speedTrials && time.Since(begin) < maxSpeedTime {
+			t, err := timeTrial(sessions[i])
+			if err != nil {
+				return err
+			}
+			trials = append(trials, t)
+		}
+		slices.Sort(trials)
+		seconds[i] = trials[int(quantile*float64(len(trials)))]
+		return nil
+	})
 	total := 0.0
 	for _, t := range seconds {
 		total += t
 	}
-	return total / float64(len(sessions)*len(sessions)), errors.Join(errs...)
+	return total / float64(len(sessions)*len(sessions)), err
 }
 
 // timeTrial returns the mean seconds per call in one trial.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -136,9 +137,7 @@ func fetchWithRetry(ctx context.Context, i int, fetch func(ctx context.Context, 
 		if err == nil || transport.KindOf(err) == transport.Invalid || time.Since(began) > retryTimeout {
 			return data, err
 		}
-		select {
-		case <-time.After(retryInterval):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, retryInterval) != nil {
 			return nil, context.Cause(ctx)
 		}
 	}

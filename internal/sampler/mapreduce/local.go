@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -156,7 +157,10 @@ func (l *Holder) sumShards(ctx context.Context, order Order, positions [][]float
 	l.passMu.Lock() // each pass uses all threads
 	defer l.passMu.Unlock()
 	scratch := make([]*Session, l.threads)
-	err = parallelFor(ctx, l.threads, len(list), func(thread, i int) (err error) {
+	err = concurrent.For(l.threads, len(list), func(thread, i int) (err error) {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		all[list[i]], err = l.sumShard(ctx, f, &scratch[thread], list[i], positions)
 		return err
 	})

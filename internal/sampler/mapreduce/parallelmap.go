@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -46,7 +47,10 @@ func NewRunner(eng engine.Engine, f *tensor.Func, data [][]byte, threads int) (*
 // Run implements ParallelMap.
 func (r *Runner) Run(ctx context.Context, arguments [][]float64) ([][]float64, error) {
 	out := make([][]float64, len(arguments))
-	err := parallelFor(ctx, cap(r.free), len(arguments), func(_, i int) (err error) {
+	err := concurrent.For(cap(r.free), len(arguments), func(_, i int) (err error) {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
 		s := <-r.free
 		defer func() { r.free <- s }()
 		if s == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -129,9 +130,7 @@ func (o *objects) look(ctx context.Context, name transport.Digest) (*about, erro
 		if !errors.Is(err, jetstream.ErrObjectNotFound) || pause > 400*time.Millisecond || transport.Glances(ctx) {
 			return info, err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pause) != nil {
 			return nil, err
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	client "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -58,11 +59,7 @@ func (c *connection) store(ctx context.Context, msg *client.Msg) error {
 		if !temporary(err) {
 			return fault("publish", err)
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if concurrent.Sleep(ctx, pause) != nil {
 			if cause := context.Cause(ctx); cause != ctx.Err() {
 				return cause
 			}

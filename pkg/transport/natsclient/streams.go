@@ -7,6 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -105,11 +106,7 @@ func insist(ctx context.Context, f func(context.Context) error) error {
 		if err == nil || !temporary(err) || ctx.Err() != nil {
 			return err
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
+		if concurrent.Sleep(ctx, pause) != nil {
 			return err
 		}
 		pause = min(2*pause, lastPause)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // PeerStatus is what a coordinator reports about itself to its peers.
@@ -93,9 +95,7 @@ func (r *Replica) Bootstrap(ctx context.Context) error {
 			said, when = v.wait, time.Now()
 			r.cfg.Log.Warn("waiting for other coordinators: this one's directory is empty", "reason", v.wait)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if concurrent.Sleep(ctx, pause) != nil {
 			return ctx.Err()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -87,7 +88,7 @@ func (d *leaseService) negotiateVersion(ctx context.Context) error {
 	for !d.useAssign.Load() {
 		if d.peersUpgraded(ctx) {
 			d.useAssign.Store(true)
-		} else if !sleep(ctx, retryInterval) {
+		} else if concurrent.Sleep(ctx, retryInterval) != nil {
 			break
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -46,7 +47,7 @@ func (d *storageService) dropReleased(ctx context.Context) error {
 
 // collectGarbage periodically deletes expired runs and unreferenced objects, until ctx ends.
 func (d *storageService) collectGarbage(ctx context.Context) error {
-	for n := 1; sleep(ctx, releasedTTL); n++ {
+	for n := 1; concurrent.Sleep(ctx, releasedTTL) == nil; n++ {
 		err := errors.Join(d.enforceRetention(ctx), d.dropReleased(ctx))
 		for _, b := range transport.Buckets() {
 			if err == nil && n%sweepEvery == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -239,7 +240,7 @@ func (d *leaseService) batchRenewals(ctx context.Context) error {
 		for _, x := range batch {
 			x.done <- err
 		}
-		if !sleep(ctx, min(time.Since(begin), maxBatchDelay)) {
+		if concurrent.Sleep(ctx, min(time.Since(begin), maxBatchDelay)) != nil {
 			return nil
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -123,7 +124,7 @@ func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 				break
 			}
 			r.cfg.Log.Error("how a run ended can't be written down yet", "run", string(run), "reason", err.Error())
-			if !sleep(ctx, restartDelay) {
+			if concurrent.Sleep(ctx, restartDelay) != nil {
 				return
 			}
 		}

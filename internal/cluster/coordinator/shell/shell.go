@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -169,7 +170,7 @@ func (s *Shell) follow(ctx context.Context, r Replica) {
 			if reason := err.Error(); reasons.Allow(reason) { // on a full disk every term ends immediately
 				s.cfg.Log.Warn("the coordinator does not lead any more", "reason", reason)
 			}
-			if !sleep(ctx, maxBatchDelay) {
+			if concurrent.Sleep(ctx, maxBatchDelay) != nil {
 				return
 			}
 			select {
@@ -177,18 +178,6 @@ func (s *Shell) follow(ctx context.Context, r Replica) {
 			default: // still the leader, or the leader again
 			}
 		}
-	}
-}
-
-// sleep waits for d and reports whether ctx is still live.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 
@@ -302,7 +291,7 @@ func (s *Shell) supervise(ctx context.Context, name string, part func(context.Co
 			return nil
 		}
 		s.cfg.Log.Warn("a part of the coordinator is begun again", "part", name, "reason", fmt.Sprint(err))
-		if !sleep(ctx, restartDelay) {
+		if concurrent.Sleep(ctx, restartDelay) != nil {
 			return nil
 		}
 	}

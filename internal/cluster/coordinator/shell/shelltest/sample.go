@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -24,7 +25,7 @@ func (w *Worker) make(ctx context.Context, l *lease) {
 		l.held = false
 	}()
 	if w.cfg.Fail != "" {
-		w.sleep(ctx, w.cfg.Block)
+		concurrent.Sleep(ctx, w.cfg.Block)
 		m := &transport.Release{Command: w.command(), Leases: []transport.LeaseRef{l.Lease}, Reason: w.cfg.Fail, Failed: true}
 		_, _ = ask[*transport.Done](ctx, w.t, m) // otherwise the lease expires
 		return
@@ -39,9 +40,9 @@ func (w *Worker) make(ctx context.Context, l *lease) {
 		if err := w.await(ctx, l, at, &sent); err != nil {
 			return
 		}
-		w.sleep(ctx, w.cfg.Block)
+		concurrent.Sleep(ctx, w.cfg.Block)
 		if w.cfg.More != nil {
-			w.sleep(ctx, w.cfg.More(at.index))
+			concurrent.Sleep(ctx, w.cfg.More(at.index))
 		}
 		b, err := w.block(ctx, l, at, previous)
 		if err != nil || w.dies(Computed, b) {
@@ -113,7 +114,7 @@ func (w *Worker) fetch(ctx context.Context, p *transport.Payload, from transport
 		if err == nil || transport.KindOf(err) != transport.Unavailable || ctx.Err() != nil {
 			return text, err
 		}
-		w.sleep(ctx, 100*time.Millisecond)
+		concurrent.Sleep(ctx, 100*time.Millisecond)
 	}
 }
 
@@ -179,7 +180,7 @@ func (w *Worker) block(ctx context.Context, l *lease, at *cursor, previous trans
 		if b.Content, err = transport.Pack(ctx, w.t.Objects(transport.Results), text); err == nil || ctx.Err() != nil {
 			break
 		}
-		w.sleep(ctx, 100*time.Millisecond)
+		concurrent.Sleep(ctx, 100*time.Millisecond)
 	}
 	b.Digest = transport.BlockDigest(l.Lease.Run, l.Lease.Pack, at.index, previous, b.Content.Digest)
 	return b, err
@@ -192,7 +193,7 @@ func (w *Worker) publish(ctx context.Context, m transport.Sealed) error {
 		if err == nil || ctx.Err() != nil || transport.KindOf(err) != transport.Unavailable {
 			return err
 		}
-		w.sleep(ctx, 100*time.Millisecond)
+		concurrent.Sleep(ctx, 100*time.Millisecond)
 	}
 }
 
@@ -224,7 +225,7 @@ func (w *Worker) decision(ctx context.Context, l *lease, version uint64) (*trans
 		if !held && !w.cfg.Zombie {
 			return nil, errGone
 		}
-		w.sleep(ctx, 100*time.Millisecond)
+		concurrent.Sleep(ctx, 100*time.Millisecond)
 	}
 	return nil, ctx.Err()
 }

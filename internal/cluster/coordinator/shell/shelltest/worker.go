@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -100,7 +101,7 @@ func (w *Worker) Run(ctx context.Context) {
 			w.register(ctx)
 		}
 		if err != nil {
-			w.sleep(ctx, 200*time.Millisecond)
+			concurrent.Sleep(ctx, 200*time.Millisecond)
 			continue
 		}
 		for _, g := range reply.Grants {
@@ -108,7 +109,7 @@ func (w *Worker) Run(ctx context.Context) {
 				parts.Go(func() { w.make(ctx, l) })
 			}
 		}
-		w.sleep(ctx, time.Duration(reply.RetryMillis)*time.Millisecond)
+		concurrent.Sleep(ctx, time.Duration(reply.RetryMillis)*time.Millisecond)
 	}
 }
 
@@ -126,19 +127,10 @@ func (w *Worker) command() transport.Command {
 	return transport.Command{Party: w.cfg.Name, Incarnation: w.cfg.Incarnation, Sequence: w.sequence}
 }
 
-func (w *Worker) sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
-}
-
 func (w *Worker) register(ctx context.Context) bool {
 	_, err := ask[*transport.Done](ctx, w.t, &transport.Register{Command: w.command(), Class: w.cfg.Class, Engine: "arithmetic", Slots: w.cfg.Slots})
 	if err != nil {
-		w.sleep(ctx, 200*time.Millisecond)
+		concurrent.Sleep(ctx, 200*time.Millisecond)
 	}
 	return err == nil
 }
@@ -193,7 +185,7 @@ func (w *Worker) hear(ctx context.Context) {
 	for ctx.Err() == nil {
 		sub, err := w.t.Subscribe(ctx, transport.Filter{Channel: transport.Notices, Party: w.cfg.Name})
 		if err != nil {
-			w.sleep(ctx, 100*time.Millisecond)
+			concurrent.Sleep(ctx, 100*time.Millisecond)
 			continue
 		}
 		for {
@@ -224,7 +216,7 @@ func (w *Worker) update(ref transport.LeaseRef, change func(*lease)) {
 // renew renews the leases that are held.
 func (w *Worker) renew(ctx context.Context) {
 	for ctx.Err() == nil {
-		w.sleep(ctx, w.cfg.Renew)
+		concurrent.Sleep(ctx, w.cfg.Renew)
 		m := &transport.Renew{Command: w.command()}
 		w.mu.Lock()
 		for ref, l := range w.leases {
@@ -248,7 +240,7 @@ func (w *Worker) renew(ctx context.Context) {
 // beat publishes heartbeats.
 func (w *Worker) beat(ctx context.Context) {
 	for m := (&transport.Heartbeat{Worker: w.cfg.Name, Slots: w.cfg.Slots}); ctx.Err() == nil; m.Sequence++ {
-		w.sleep(ctx, w.cfg.Beat)
+		concurrent.Sleep(ctx, w.cfg.Beat)
 		m.Packs = m.Packs[:0]
 		w.mu.Lock()
 		for ref, l := range w.leases {
