@@ -2,7 +2,6 @@ package bench
 
 import (
 	"encoding/binary"
-	"errors"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -34,12 +33,7 @@ type turn struct{ Left, Position tensor.Value }
 
 // NewGradient compiles the loop of what a model's chains run. It begins where chain 0 of seed 0 does.
 func NewGradient(eng engine.Engine, r *model.Reduced) (*Gradient, error) {
-	columns := make([][]byte, len(r.Columns))
-	for i, c := range r.Columns {
-		columns[i] = c.Bytes
-	}
-	zeros := [][]byte{make([]byte, 8), make([]byte, 4), make([]byte, 4)} // seed, chain, attempt
-	start, err := chain.Evaluate(eng, r.Init, append(zeros, columns...))
+	start, err := chain.EvaluateOnData(eng, r.Init, r.Columns)
 	if err != nil {
 		return nil, err
 	}
@@ -47,17 +41,11 @@ func NewGradient(eng engine.Engine, r *model.Reduced) (*Gradient, error) {
 	if err != nil {
 		return nil, err
 	}
-	loop, err := chain.NewEvaluator(eng, f)
+	loop, err := chain.NewEvaluator(eng, f, r.Columns...)
 	if err != nil {
 		return nil, err
 	}
-	g := &Gradient{loop, engine.Bytes(start[0])}
-	for i, c := range columns {
-		if err := loop.Put(inColumns+i, c); err != nil {
-			return nil, errors.Join(err, g.Close())
-		}
-	}
-	return g, nil
+	return &Gradient{loop, engine.Bytes(start[0])}, nil
 }
 
 // traceLoop traces (turns i32[], position f[D], columns…) → position f[D].

@@ -7,10 +7,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // Where an ODE solver gives up or the model rejects, trajectories diverge at any step size. To detect that, the model
@@ -37,11 +35,11 @@ func solverNote(p *plan.Plan, d results.Draws) (note string, err error) {
 	}
 	defer func() { err = errors.Join(err, ends.Close()) }()
 	for _, x := range points {
-		position := tensor.ArrayOf(watch.In[0].DType, watch.In[0].Shape, x)
-		if err := errors.Join(ends.Put(0, engine.Bytes(position)), ends.Run()); err != nil {
+		out, err := ends.At(x)
+		if err != nil {
 			return "", err
 		}
-		if why := model.SolverGaveUp(watch, ends.Results()); why != "" {
+		if why := model.SolverGaveUp(watch, out); why != "" {
 			return "Note: some transitions diverged where " + why + ".", nil
 		}
 	}

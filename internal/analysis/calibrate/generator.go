@@ -2,7 +2,6 @@ package calibrate
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -103,17 +102,7 @@ func newGenerator(ctx context.Context, pool refit.Pool, m plan.Model, b *model.B
 	return g, nil
 }
 
-func (g *generator) close() error {
-	if g.unconstrain == nil {
-		return g.draw.Close()
-	}
-	return errors.Join(g.draw.Close(), g.unconstrain.Close())
-}
-
-// encode returns values as a parameter takes them.
-func encode(p tensor.Param, values []float64) []byte {
-	return model.ColumnOf(p.Name, tensor.ArrayOf(p.DType, p.Shape, values)).Bytes
-}
+func (g *generator) close() error { return errors.Join(g.draw.Close(), g.unconstrain.Close()) }
 
 const useGenerator = "name a model that simulates the data with --generator"
 
@@ -247,16 +236,14 @@ func (g *generator) simulate(i int) (map[string][]float64, error) {
 		var err error
 		for k, s := range latentSites(g.bundle) {
 			values[s.Name] = g.prior[i][k]
-			err = errors.Join(err, g.unconstrain.Put(k, encode(g.bundle.Unconstrain.In[k], g.prior[i][k])))
+			err = errors.Join(err, g.unconstrain.PutFloats(k, g.prior[i][k]))
 		}
 		if err = errors.Join(err, g.unconstrain.Run(), g.draw.Put(0, g.unconstrain.Raw(0))); err != nil {
 			return nil, err
 		}
 		key = 1
 	}
-	order := binary.LittleEndian
-	if err := errors.Join(g.draw.Put(key, order.AppendUint64(nil, g.seed)), g.draw.Put(key+1, order.AppendUint32(nil, 0)),
-		g.draw.Put(key+2, order.AppendUint32(nil, uint32(i))), g.draw.Run()); err != nil {
+	if err := errors.Join(g.draw.PutKey(key, g.seed, 0, i), g.draw.Run()); err != nil {
 		return nil, err
 	}
 	sites, largest := g.bundle.Drawn(g.program())

@@ -74,11 +74,10 @@ func (l *likelihood) evaluate(d results.Draws, truth map[string][]float64, data 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, values := range data {
-		at := len(l.params) - len(data) + i
-		err = errors.Join(err, l.program.Put(at, encode(l.params[at], values)))
+		err = errors.Join(err, l.program.PutFloats(len(l.params)-len(data)+i, values))
 	}
 	for _, point := range append(points, last) {
-		if err = errors.Join(err, l.program.Put(0, encode(l.params[0], slices.Concat(point...))), l.program.Run()); err != nil {
+		if err = errors.Join(err, l.program.PutFloats(0, slices.Concat(point...)), l.program.Run()); err != nil {
 			return 0, nil, err
 		}
 		atDraws = append(atDraws, l.program.Results()[0].Float64s()[0])

@@ -2,10 +2,8 @@ package effects
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
 
@@ -214,10 +212,7 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 		return err
 	}
 	defer func() { err = errors.Join(err, e.Close()) }()
-	err = errors.Join(e.Put(seedParam, binary.LittleEndian.AppendUint64(nil, a.p.Seed)), e.Put(chainParam, word(c)))
-	for i, column := range a.in.m.Columns {
-		err = errors.Join(err, e.Put(firstColumn+i, column.Bytes))
-	}
+	err = e.PutColumns(firstColumn, a.in.m.Columns)
 	for t := 0; t < a.draws && err == nil; t++ {
 		draw := t * a.p.Draws / a.draws
 		err = a.putLatent(e, c, draw)
@@ -231,7 +226,7 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 			if a.encoded != nil {
 				err = e.Put(len(a.program.In)-1, a.encoded[i/a.repeats])
 			}
-			err = errors.Join(err, e.Put(drawParam, word(key)), e.Run())
+			err = errors.Join(err, e.PutKey(seedParam, a.p.Seed, c, key), e.Run())
 			rest := outcomes
 			for k := range a.program.Out {
 				for raw := e.Raw(k); len(raw) > 0; raw, rest = raw[8:], rest[1:] {
@@ -259,22 +254,7 @@ func (a *averager) putLatent(e *chain.Evaluator, c, draw int) error {
 		}
 		rest = rest[n:]
 	}
-	return e.Put(latentParam, encode(param.DType, values))
-}
-
-func word(n int) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
-
-// encode returns numbers as engines take them.
-func encode(dtype tensor.DType, values []float64) []byte {
-	out := make([]byte, 0, len(values)*dtype.Size())
-	for _, x := range values {
-		if dtype == tensor.F32 {
-			out = binary.LittleEndian.AppendUint32(out, math.Float32bits(float32(x)))
-		} else {
-			out = binary.LittleEndian.AppendUint64(out, math.Float64bits(x))
-		}
-	}
-	return out
+	return e.PutFloats(latentParam, values)
 }
 
 // program traces the averages after a change. Its last parameter has two numbers for each changed column: the value that

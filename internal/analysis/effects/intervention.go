@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -77,7 +78,7 @@ func (in *intervention) encode() (out [][]byte) {
 			}
 			values = append(values, in.set[column][i], step)
 		}
-		out = append(out, encode(tensor.F64, values))
+		out = append(out, engine.Bytes(tensor.ArrayOf(tensor.F64, []int{len(values)}, values)))
 	}
 	return out
 }

@@ -12,9 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 const (
@@ -78,7 +76,7 @@ func describeModes(p *plan.Plan, estimate bridge.Evidence) (out []store.ModeMass
 // elementsOf returns the elements of the latent sites at a mode. Standard deviations come from the delta method.
 func elementsOf(p *plan.Plan, constrain *chain.Evaluator, m bridge.ModeShare) (out []element, _ error) {
 	const step = 0.01 // standard deviations
-	manifest, in := &p.Bundle.Manifest, p.Bundle.Constrain.In[0]
+	manifest := &p.Bundle.Manifest
 	for _, site := range manifest.Kept() {
 		if site.IsLatent() {
 			for _, label := range store.Labels(plan.SiteOf(manifest, site, store.Latent)) {
@@ -91,11 +89,11 @@ func elementsOf(p *plan.Plan, constrain *chain.Evaluator, m bridge.ModeShare) (o
 		if axis >= 0 {
 			z[axis] = step
 		}
-		if err := errors.Join(constrain.Put(0, engine.Bytes(tensor.ArrayOf(in.DType, in.Shape, m.At(z)))), constrain.Run()); err != nil {
+		results, err := constrain.At(m.At(z))
+		if err != nil {
 			return nil, err
 		}
 		var values []float64
-		results := constrain.Results()
 		for i, site := range manifest.Kept() {
 			if site.IsLatent() {
 				values = append(values, results[i].Float64s()...)

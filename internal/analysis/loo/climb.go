@@ -78,9 +78,7 @@ func (k *priorChecker) openClimber(optional []model.TopLevelPrior) (*climber, er
 	if c.program, err = s.evaluators.get(wasm.Engine{}, s.program, s.digest); err != nil {
 		return nil, err
 	}
-	for i, column := range s.columns {
-		c.err = errors.Join(c.err, c.program.Put(climbInputs+i, column.Bytes))
-	}
+	c.err = c.program.PutColumns(climbInputs, s.columns)
 	return c, nil
 }
 
@@ -223,8 +221,8 @@ func (c *climber) run(start []float64, evaluations int, priors []int) optimum {
 		first[len(start)+j] = 1
 	}
 	if c.err == nil {
-		c.err = errors.Join(putFloats(c.program, 0, in[0], first), putFloats(c.program, 1, in[1], c.scales),
-			putFloats(c.program, 2, in[2], []float64{float64(evaluations)}), c.program.Run())
+		c.err = errors.Join(c.program.PutFloats(0, first), c.program.PutFloats(1, c.scales),
+			c.program.PutFloats(2, []float64{float64(evaluations)}), c.program.Run())
 	}
 	var out [][]float64
 	for _, a := range c.program.Results() {

@@ -12,8 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -24,7 +23,6 @@ const drawsPerTask = 64
 // evaluation computes the log densities of sites for the draws of a run.
 type evaluation struct {
 	source  *Source
-	engine  engine.Engine
 	latent  []results.Array
 	chains  int
 	draws   int // of each chain
@@ -57,9 +55,6 @@ func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluatio
 	}
 	var err error
 	if e.latent, err = s.latent(d); err != nil {
-		return nil, err
-	}
-	if e.engine, err = engines.Open(engines.Wasm, 0); err != nil {
 		return nil, err
 	}
 	n := min(threads, (e.chains*e.draws+drawsPerTask-1)/drawsPerTask)
@@ -110,22 +105,17 @@ type thread struct {
 	e       *evaluation
 	program *chain.Evaluator
 	values  []float64 // of all latent sites
-	bytes   []byte
 }
 
 func (e *evaluation) newThread() (*thread, error) {
-	program, err := e.source.evaluators.get(e.engine, e.density, e.source.digest)
+	program, err := e.source.evaluators.get(wasm.Engine{}, e.density, e.source.digest)
 	if err != nil {
 		return nil, err
 	}
-	for i, c := range e.source.columns {
-		err = errors.Join(err, program.Put(1+i, c.Bytes))
-	}
-	if err != nil {
+	if err := program.PutColumns(1, e.source.columns); err != nil {
 		return nil, errors.Join(err, program.Close())
 	}
-	in := e.density.In[0]
-	return &thread{e, program, make([]float64, tensor.NumElements(in.Shape)), make([]byte, engine.SizeOf(in))}, nil
+	return &thread{e, program, make([]float64, tensor.NumElements(e.density.In[0].Shape))}, nil
 }
 
 // run evaluates the program for a draw.
@@ -147,16 +137,7 @@ func (t *thread) put(c, d int) error {
 		}
 		at += n
 	}
-	if t.e.density.In[0].DType == tensor.F32 {
-		for i, x := range t.values {
-			binary.LittleEndian.PutUint32(t.bytes[4*i:], math.Float32bits(float32(x)))
-		}
-	} else {
-		for i, x := range t.values {
-			binary.LittleEndian.PutUint64(t.bytes[8*i:], math.Float64bits(x))
-		}
-	}
-	return t.program.Put(0, t.bytes)
+	return t.program.PutFloats(0, t.values)
 }
 
 // floatAt returns an element of a result, whose type is f32 or f64.
@@ -168,22 +149,18 @@ func floatAt(raw []byte, dtype tensor.DType, i int) float64 {
 }
 
 // constants evaluates results that don't depend on the draw.
-func (s *Source) constants(eng engine.Engine, places ...int) ([]*tensor.Array, error) {
+func (s *Source) constants(places ...int) ([]*tensor.Array, error) {
 	f, err := s.results(places...)
 	if err != nil {
 		return nil, err
 	}
-	in := [][]byte{make([]byte, engine.SizeOf(f.In[0]))} // any draw
-	for _, c := range s.columns {
-		in = append(in, c.Bytes)
-	}
-	return chain.Evaluate(eng, f, in)
+	return chain.EvaluateOnData(wasm.Engine{}, f, s.columns)
 }
 
 // observed returns the flat indices of a site's unmasked elements, and its observed values in row-major order, NaN
 // where unknown.
 func (e *evaluation) observed(site int) (elements []int, values []float64, err error) {
-	out, err := e.source.constants(e.engine, resultsPerSite*site+1, resultsPerSite*site+2)
+	out, err := e.source.constants(resultsPerSite*site+1, resultsPerSite*site+2)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -7,12 +7,10 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/svi"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // A mean-field approximation ignores correlations, and so understates how far a prior moves a parameter. The derivative
@@ -34,8 +32,7 @@ type responseDraws struct {
 	results.Draws
 	kept                   []model.SiteInfo // the results of constrain
 	unconstrain, constrain *chain.Evaluator
-	unconstrainIn          []tensor.Param // one for each site
-	position               tensor.Param
+	positions              *results.Positions // of the uncorrected draws
 	response               *linearResponse
 	cache                  map[[2]int][][]float64 // the values of kept, by chain and draw
 }
@@ -55,16 +52,16 @@ func (k *priorChecker) wantsResponse() bool {
 // openResponse returns the corrected draws, which the caller has to close.
 func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 	b, columns := k.bundle, k.model.Columns
-	d := &responseDraws{
-		Draws: k.draws, kept: b.Manifest.Kept(), position: b.Constrain.In[0], cache: map[[2]int][][]float64{},
-		unconstrainIn: b.Unconstrain.In[:len(b.Unconstrain.In)-len(columns)],
-	}
+	d := &responseDraws{Draws: k.draws, kept: b.Manifest.Kept(), cache: map[[2]int][][]float64{}}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, d.Close())
 		}
 	}()
 	if d.unconstrain, err = chain.NewEvaluator(wasm.Engine{}, b.Unconstrain, columns...); err != nil {
+		return nil, err
+	}
+	if d.positions, err = results.NewPositions(d.unconstrain, b.Unconstrain.In[:len(b.Unconstrain.In)-len(columns)], k.draws); err != nil {
 		return nil, err
 	}
 	if d.constrain, err = chain.NewEvaluator(wasm.Engine{}, b.Constrain, columns...); err != nil {
@@ -78,9 +75,9 @@ func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 	var positions, gradients [][]float64
 	length := k.draws.Len(store.Sampling)
 	for _, draw := range evenly(k.total, max(minResponseDraws, 4*b.Manifest.Dimension)) {
-		x, err := d.unconstrained(draw/length, draw%length)
+		x, err := d.positions.At(draw/length, draw%length)
 		if err == nil {
-			err = errors.Join(putFloats(density, 0, d.position, x), density.Run())
+			err = errors.Join(density.PutFloats(0, x), density.Run())
 		}
 		if err != nil {
 			return nil, err
@@ -93,23 +90,14 @@ func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 	return d, nil
 }
 
-func putFloats(e *chain.Evaluator, i int, p tensor.Param, values []float64) error {
-	return e.Put(i, engine.Bytes(tensor.ArrayOf(p.DType, p.Shape, values)))
-}
-
-// unconstrained returns the position of an uncorrected draw.
-func (d *responseDraws) unconstrained(chain, draw int) ([]float64, error) {
-	return unconstrained(d.unconstrain, d.unconstrainIn, d.Draws, chain, draw)
-}
-
 // corrected returns the values of the latent sites in a corrected draw, in the order of kept.
 func (d *responseDraws) corrected(chain, draw int) ([][]float64, error) {
 	if values := d.cache[[2]int{chain, draw}]; values != nil {
 		return values, nil
 	}
-	x, err := d.unconstrained(chain, draw)
+	x, err := d.positions.At(chain, draw)
 	if err == nil {
-		err = errors.Join(putFloats(d.constrain, 0, d.position, d.response.apply(x)), d.constrain.Run())
+		err = errors.Join(d.constrain.PutFloats(0, d.response.apply(x)), d.constrain.Run())
 	}
 	if err != nil {
 		return nil, err
@@ -135,14 +123,7 @@ func (d *responseDraws) Site(name string, phase store.Phase) (results.Array, err
 }
 
 // Close frees the programs, and leaves the fit's draws open.
-func (d *responseDraws) Close() (err error) {
-	for _, e := range []*chain.Evaluator{d.unconstrain, d.constrain} {
-		if e != nil {
-			err = errors.Join(err, e.Close())
-		}
-	}
-	return err
-}
+func (d *responseDraws) Close() error { return errors.Join(d.unconstrain.Close(), d.constrain.Close()) }
 
 type responseArray struct {
 	results.Array

@@ -3,9 +3,8 @@ package loo
 import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -18,17 +17,13 @@ type Observation struct {
 
 // Observed returns the observed values of each site.
 func (s *Source) Observed() ([]Observation, error) {
-	eng, err := engines.Open(engines.Wasm, 0)
-	if err != nil {
-		return nil, err
-	}
 	out := []Observation{}
 	for i := range s.Sites() {
 		if s.userComputed(i) {
 			continue
 		}
 		at := resultsPerSite*i + 2
-		values, err := s.constants(eng, at)
+		values, err := s.constants(at)
 		if err != nil {
 			return nil, err
 		}
@@ -46,15 +41,7 @@ func ObservedFromDataCheck(m plan.Model) ([]Observation, error) {
 	if err != nil || b.DataCheck == nil || len(b.DataCheck.Out) == 0 {
 		return nil, err
 	}
-	eng, err := engines.Open(engines.Wasm, 0)
-	if err != nil {
-		return nil, err
-	}
-	in := [][]byte{make([]byte, engine.SizeOf(b.DataCheck.In[0]))} // any position
-	for _, c := range m.Columns {
-		in = append(in, c.Bytes)
-	}
-	values, err := chain.Evaluate(eng, b.DataCheck, in)
+	values, err := chain.EvaluateOnData(wasm.Engine{}, b.DataCheck, m.Columns)
 	if err != nil {
 		return nil, err
 	}

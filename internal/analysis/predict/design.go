@@ -2,8 +2,7 @@ package predict
 
 import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -20,18 +19,7 @@ func DesignOf(m *model.Model, site string) (d Design, err error) {
 	if f == nil {
 		return d, err
 	}
-	eng, err := engines.Open(engines.Wasm, 0)
-	if err != nil {
-		return d, err
-	}
-	var in [][]byte
-	for _, p := range f.In[:len(f.In)-len(m.Columns)] {
-		in = append(in, make([]byte, engine.SizeOf(p)))
-	}
-	for _, c := range m.Columns {
-		in = append(in, c.Bytes)
-	}
-	out, err := chain.Evaluate(eng, f, in)
+	out, err := chain.EvaluateOnData(wasm.Engine{}, f, m.Columns)
 	for i, values := range out {
 		switch f.Out[i].Name {
 		case "weight:" + site:

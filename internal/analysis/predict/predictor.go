@@ -1,8 +1,8 @@
 package predict
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -245,7 +245,6 @@ type predictThread struct {
 	draw        *chain.Evaluator
 	unconstrain *chain.Evaluator // nil for the prior
 	values      [][]float64      // of the latent sites
-	bytes       [][]byte         // the same, as the program takes them
 	batch       chain.Batch
 	capacity    int // of the batch, in draws
 }
@@ -279,17 +278,10 @@ func (p *predictor) newThread() (*predictThread, error) {
 func (t *predictThread) allocate(in []tensor.Param) {
 	for i := range t.p.posterior {
 		t.values = append(t.values, make([]float64, tensor.NumElements(in[i].Shape)))
-		t.bytes = append(t.bytes, make([]byte, engine.SizeOf(in[i])))
 	}
 }
 
-func (t *predictThread) close() error {
-	err := t.draw.Close()
-	if t.unconstrain != nil {
-		err = errors.Join(err, t.unconstrain.Close())
-	}
-	return err
-}
+func (t *predictThread) close() error { return errors.Join(t.draw.Close(), t.unconstrain.Close()) }
 
 // chain makes the draws of chain c.
 func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
@@ -331,11 +323,7 @@ func (t *predictThread) predictDraw(c, d int) error {
 			key = len(t.p.posterior)
 		}
 	}
-	var words [16]byte
-	binary.LittleEndian.PutUint64(words[:], t.p.seed)
-	binary.LittleEndian.PutUint32(words[8:], uint32(c))
-	binary.LittleEndian.PutUint32(words[12:], uint32(t.p.first+d*t.p.step))
-	err := errors.Join(t.draw.Put(key, words[:8]), t.draw.Put(key+1, words[8:12]), t.draw.Put(key+2, words[12:]))
+	err := t.draw.PutKey(key, t.p.seed, c, t.p.first+d*t.p.step)
 	if err == nil {
 		err = t.draw.Run()
 	}
@@ -347,26 +335,9 @@ func (t *predictThread) predictDraw(c, d int) error {
 
 // putPosition gives the program a posterior draw: unconstrained for the run's own rows, and as it is for new ones.
 func (t *predictThread) putPosition(c, d int) error {
-	to, in := t.unconstrain, t.p.program.In
-	if to == nil {
-		to = t.draw
-	} else {
-		in = t.p.bundle.Unconstrain.In
-	}
+	to := cmp.Or(t.unconstrain, t.draw)
 	for i, a := range t.p.posterior {
-		if err := a.Draw(t.values[i], c, d); err != nil {
-			return err
-		}
-		size := in[i].DType.Size()
-		for k, x := range t.values[i] {
-			bits := tensor.EncodeFloat(in[i].DType, x)
-			if size == 4 {
-				binary.LittleEndian.PutUint32(t.bytes[i][4*k:], uint32(bits))
-			} else {
-				binary.LittleEndian.PutUint64(t.bytes[i][8*k:], bits)
-			}
-		}
-		if err := to.Put(i, t.bytes[i]); err != nil {
+		if err := errors.Join(a.Draw(t.values[i], c, d), to.PutFloats(i, t.values[i])); err != nil {
 			return err
 		}
 	}

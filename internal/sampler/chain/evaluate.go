@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -28,6 +29,16 @@ func Evaluate(eng engine.Engine, f *tensor.Func, in [][]byte) ([]*tensor.Array, 
 	return e.Results(), nil
 }
 
+// EvaluateOnData runs a program once, with its last parameters bound to the columns and the others zero.
+func EvaluateOnData(eng engine.Engine, f *tensor.Func, columns []dataset.Column) ([]*tensor.Array, error) {
+	s, err := compiled.Open(eng, f, columns)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	return s.Call()
+}
+
 // Evaluator runs a program repeatedly. It is not safe for concurrent use.
 type Evaluator struct {
 	f       *tensor.Func
@@ -50,6 +61,32 @@ func NewEvaluator(eng engine.Engine, f *tensor.Func, columns ...dataset.Column) 
 
 // Put sets a parameter's elements, little-endian. They persist across calls of Run.
 func (e *Evaluator) Put(param int, data []byte) error { return e.session.Put(param, data) }
+
+// PutFloats is Put for numbers, which it converts to the parameter's type.
+func (e *Evaluator) PutFloats(param int, values []float64) error {
+	return e.Put(param, engine.Bytes(tensor.ArrayOf(e.f.In[param].DType, []int{len(values)}, values)))
+}
+
+// PutColumns sets the parameters from first on.
+func (e *Evaluator) PutColumns(first int, columns []dataset.Column) (err error) {
+	for i, c := range columns {
+		err = errors.Join(err, e.Put(first+i, c.Bytes))
+	}
+	return err
+}
+
+// PutKey sets the three parameters, from first on, that determine a program's random numbers.
+func (e *Evaluator) PutKey(first int, seed uint64, chain, draw int) error {
+	return errors.Join(e.Put(first, u64Bytes(seed)), e.Put(first+1, u32Bytes(uint32(chain))), e.Put(first+2, u32Bytes(uint32(draw))))
+}
+
+// At runs the program with x as its first parameter, and returns the results.
+func (e *Evaluator) At(x []float64) ([]*tensor.Array, error) {
+	if err := errors.Join(e.PutFloats(0, x), e.Run()); err != nil {
+		return nil, err
+	}
+	return e.Results(), nil
+}
 
 // Run evaluates the program.
 func (e *Evaluator) Run() error {
@@ -87,5 +124,10 @@ func (e *Evaluator) Results() []*tensor.Array {
 // Raw returns the little-endian elements of a result. They are valid until the next Run.
 func (e *Evaluator) Raw(result int) []byte { return e.raw[result] }
 
-// Close frees the program.
-func (e *Evaluator) Close() error { return e.session.Close() }
+// Close frees the program. It does nothing for nil.
+func (e *Evaluator) Close() error {
+	if e == nil {
+		return nil
+	}
+	return e.session.Close()
+}

@@ -1,7 +1,6 @@
 package chain
 
 import (
-	"encoding/binary"
 	"errors"
 
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -62,7 +61,7 @@ func (r *Replayer) Load(index int, version uint32, checkpoint []byte) error {
 		return err
 	}
 	r.warmup = c.warmupEnd()
-	err := r.run.Put(replayChain, binary.LittleEndian.AppendUint32(nil, uint32(index)))
+	err := r.run.Put(replayChain, u32Bytes(uint32(index)))
 	for k, i := range r.p.layout.adapt {
 		if part := c.part(i); part != nil {
 			err = errors.Join(err, r.run.Put(replayAdapt+k, part))
@@ -74,9 +73,8 @@ func (r *Replayer) Load(index int, version uint32, checkpoint []byte) error {
 // Divergence repeats the transitions from the position of the previous draw to a kept draw. It returns the position at
 // which the last of them diverged, or nil if that did not diverge.
 func (r *Replayer) Divergence(draw int, previous []float64) ([]float64, error) {
-	index := binary.LittleEndian.AppendUint32(nil, r.warmup+uint32(draw*r.p.cfg.Thin))
-	position := engine.Bytes(tensor.ArrayOf(r.run.f.Float, []int{len(previous)}, previous))
-	if err := errors.Join(r.run.Put(replayDraw, index), r.run.Put(replayPosition, position), r.run.Run()); err != nil {
+	index := u32Bytes(r.warmup + uint32(draw*r.p.cfg.Thin))
+	if err := errors.Join(r.run.Put(replayDraw, index), r.run.PutFloats(replayPosition, previous), r.run.Run()); err != nil {
 		return nil, err
 	}
 	if out := r.run.Results(); out[0].Bits[0] != 0 {

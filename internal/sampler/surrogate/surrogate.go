@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -12,7 +11,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
@@ -156,7 +154,6 @@ type priorTerms struct {
 	engine  engine.Engine
 	columns []dataset.Column
 	eval    *chain.Evaluator
-	float   tensor.DType
 }
 
 func newPriorTerms(eng engine.Engine, c *reduce.Cut, columns []dataset.Column) (*priorTerms, error) {
@@ -164,31 +161,27 @@ func newPriorTerms(eng engine.Engine, c *reduce.Cut, columns []dataset.Column) (
 	if err != nil {
 		return nil, err
 	}
-	o := &priorTerms{cut: c, engine: eng, columns: columns, float: f.Float}
+	o := &priorTerms{cut: c, engine: eng, columns: columns}
 	o.eval, err = chain.NewEvaluator(eng, f, columns...)
 	return o, err
 }
 
 // start returns the values at the origin of unconstrained space.
 func (o *priorTerms) start() ([]float64, error) {
-	e, err := chain.NewEvaluator(o.engine, o.cut.Values, o.columns...)
+	out, err := chain.EvaluateOnData(o.engine, o.cut.Values, o.columns)
 	if err != nil {
 		return nil, err
 	}
-	defer e.Close()
-	if err := e.Run(); err != nil {
-		return nil, err
-	}
-	return e.Results()[0].Float64s(), nil
+	return out[0].Float64s(), nil
 }
 
 // at returns the terms with their gradient and Hessian.
 func (o *priorTerms) at(x []float64) (mapreduce.Sum, error) {
-	if err := errors.Join(o.eval.Put(0, engine.Bytes(tensor.ArrayOf(o.float, []int{len(x)}, x))), o.eval.Run()); err != nil {
+	r, err := o.eval.At(x)
+	if err != nil {
 		return mapreduce.Sum{}, err
 	}
-	r := o.eval.Results()
-	return mapreduce.Sum{Value: r[0].Float64s()[0], Gradient: r[1].Float64s(), Hessian: slices.Clone(r[2].Float64s())}, nil
+	return mapreduce.Sum{Value: r[0].Float64s()[0], Gradient: r[1].Float64s(), Hessian: r[2].Float64s()}, nil
 }
 
 func (o *priorTerms) close() { o.eval.Close() }
