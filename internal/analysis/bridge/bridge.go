@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -223,7 +224,7 @@ func solveBridge(atDraws, atProposals []float64) region {
 		low, high := slices.Min(atDraws)-margin, max(slices.Max(atDraws), slices.Max(atProposals))+margin
 		for range bisections {
 			r.logMass = (low + high) / 2
-			if terms(r.logMass); mean(f2) > mean(f1) {
+			if terms(r.logMass); numeric.Mean(f2) > numeric.Mean(f1) {
 				low = r.logMass
 			} else {
 				high = r.logMass
@@ -231,7 +232,7 @@ func solveBridge(atDraws, atProposals []float64) region {
 		}
 	}
 	terms(r.logMass)
-	mean1, mean2 := mean(f1), mean(f2)
+	mean1, mean2 := numeric.Mean(f1), numeric.Mean(f2)
 	for _, f := range f1 {
 		r.influence = append(r.influence, (f/mean1-1)/n1)
 	}
@@ -289,7 +290,7 @@ func failsScoreTest(chains [][]Draw) bool {
 			}
 		}
 		all := slices.Concat(series...)
-		off, iid := math.Abs(mean(all)), errorOfMean(all)
+		off, iid := math.Abs(numeric.Mean(all)), errorOfMean(all)
 		if off > 5*max(iid, diag.MCSEMean(series)) && off > 0.05*iid*math.Sqrt(float64(len(all))) {
 			return true
 		}
@@ -305,14 +306,14 @@ func (b *bridge) average(from int, f func(region int) float64) (average, standar
 		for _, k := range labels[from:] {
 			series[c] = append(series[c], f(k))
 		}
-		means[c] = mean(series[c])
+		means[c] = numeric.Mean(series[c])
 	}
 	for _, x := range []float64{diag.MCSEMean(series), errorOfMean(slices.Concat(series...)), errorOfMean(means)} {
 		if x > standardError { // not NaN
 			standardError = x
 		}
 	}
-	return mean(means), standardError
+	return numeric.Mean(means), standardError
 }
 
 // mirror reflects x through a point.
@@ -324,20 +325,10 @@ func mirror(x, centre []float64) []float64 {
 	return out
 }
 
-func mean(x []float64) (sum float64) {
-	for _, v := range x {
-		sum += v
-	}
-	return sum / float64(len(x))
-}
-
 // errorOfMean returns the standard error of the mean of independent values; NaN for a single value.
 func errorOfMean(x []float64) float64 {
-	centre, squares, n := mean(x), 0.0, float64(len(x))
-	for _, v := range x {
-		squares += (v - centre) * (v - centre)
-	}
-	return math.Sqrt(squares / (n - 1) / n)
+	n := float64(len(x))
+	return math.Sqrt(numeric.SumOfSquares(x) / (n - 1) / n)
 }
 
 func logSumExp(x []float64) float64 {

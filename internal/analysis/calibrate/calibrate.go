@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -201,7 +202,7 @@ func (c *calibration) fitOne(ctx context.Context, i int, fit func(...[]float64) 
 	}
 	var data [][]float64
 	for _, name := range c.observed {
-		if data = append(data, truth[name]); slices.ContainsFunc(truth[name], func(x float64) bool { return !isFinite(x) }) {
+		if data = append(data, truth[name]); slices.ContainsFunc(truth[name], func(x float64) bool { return !numeric.IsFinite(x) }) {
 			return fmt.Errorf("a simulated value of %q is not finite", name)
 		}
 	}
@@ -251,12 +252,5 @@ func estimateOf(truth float64, draws []float64, random uint64) estimate {
 
 // moments returns the mean and the standard deviation, with divisor n.
 func moments(x []float64) (mean, sd float64) {
-	for _, v := range x {
-		mean += v
-	}
-	mean /= float64(len(x))
-	for _, v := range x {
-		sd += (v - mean) * (v - mean)
-	}
-	return mean, math.Sqrt(sd / float64(len(x)))
+	return numeric.Mean(x), math.Sqrt(numeric.SumOfSquares(x) / float64(len(x)))
 }

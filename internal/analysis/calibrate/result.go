@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -148,7 +149,7 @@ func quantityOf(all []simulation, k, tail int) Quantity {
 func (q *Quantity) varies() bool {
 	const rounding = 1e-6 // covers f32
 	low, high := slices.Min(q.Truths), slices.Max(q.Truths)
-	return len(q.Truths) == 1 || !math.IsNaN(low) && !(high-low <= rounding*math.Abs(high) && isFinite(high))
+	return len(q.Truths) == 1 || !math.IsNaN(low) && !(high-low <= rounding*math.Abs(high) && numeric.IsFinite(high))
 }
 
 // problemOf interprets a histogram of ranks that is not uniform, by the larger of its first two components in Neyman's

@@ -14,6 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -65,7 +66,7 @@ func addRows(t *estimate.Table, text string, v value, length int) error {
 			name += " for " + v.labels[i]
 		}
 		if v.logical {
-			quantity, probability = nil, mean(draws)
+			quantity, probability = nil, numeric.Mean(draws)
 		}
 		if v.estimate != nil {
 			quantity = v.estimate[min(i, len(v.estimate)-1)]

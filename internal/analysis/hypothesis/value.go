@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // The values of expressions, and the functions of them.
@@ -106,26 +108,9 @@ var elementwise = map[string]func(float64) float64{
 
 // reductions are the functions of all elements of their arguments.
 var reductions = map[string]func([]float64) float64{
-	"sum": sum, "mean": mean, "sd": sd, "min": slices.Min[[]float64], "max": slices.Max[[]float64],
+	"sum": numeric.Sum, "mean": numeric.Mean, "sd": numeric.SD, "min": slices.Min[[]float64], "max": slices.Max[[]float64],
 }
 
 func functionNames() []string {
 	return append(slices.Sorted(maps.Keys(elementwise)), slices.Sorted(maps.Keys(reductions))...)
-}
-
-func sum(xs []float64) (total float64) {
-	for _, x := range xs {
-		total += x
-	}
-	return total
-}
-
-func mean(xs []float64) float64 { return sum(xs) / float64(len(xs)) }
-
-func sd(xs []float64) float64 {
-	centre, squares := mean(xs), 0.0
-	for _, x := range xs {
-		squares += (x - centre) * (x - centre)
-	}
-	return math.Sqrt(squares / float64(len(xs)-1))
 }

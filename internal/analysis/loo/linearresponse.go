@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -184,7 +185,7 @@ func (t *linearResponse) centre(x []float64) []float64 {
 func (t *linearResponse) apply(x []float64) []float64 {
 	u, out := t.r.solveTransposed(t.l.solve(t.centre(x))), slices.Clone(t.mean)
 	for i, row := range t.l {
-		out[i] += dot(row, u)
+		out[i] += numeric.Dot(row, u)
 	}
 	return out
 }

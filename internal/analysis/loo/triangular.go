@@ -3,6 +3,8 @@ package loo
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // lowerTriangular is a lower triangular matrix, or the lower half of a symmetric one: row i has i+1 elements.
@@ -14,14 +16,6 @@ func newLowerTriangular(d int) lowerTriangular {
 		a[i] = make([]float64, i+1)
 	}
 	return a
-}
-
-// dot returns the inner product of x with the first len(x) elements of y.
-func dot(x, y []float64) (sum float64) {
-	for i := range x {
-		sum += x[i] * y[i]
-	}
-	return sum
 }
 
 // addSymmetricProduct adds weight × (x yᵀ + y xᵀ) / 2.
@@ -37,9 +31,9 @@ func (a lowerTriangular) addSymmetricProduct(weight float64, x, y []float64) {
 func (a lowerTriangular) cholesky() lowerTriangular {
 	for i, row := range a {
 		for j := range i {
-			row[j] = (row[j] - dot(row[:j], a[j])) / a[j][j]
+			row[j] = (row[j] - numeric.Dot(row[:j], a[j])) / a[j][j]
 		}
-		if row[i] = math.Sqrt(row[i] - dot(row[:i], row)); !(row[i] > 0) {
+		if row[i] = math.Sqrt(row[i] - numeric.Dot(row[:i], row)); !(row[i] > 0) {
 			return nil
 		}
 	}
@@ -49,7 +43,7 @@ func (a lowerTriangular) cholesky() lowerTriangular {
 // solve overwrites x with a⁻¹ x and returns it.
 func (a lowerTriangular) solve(x []float64) []float64 {
 	for i, row := range a {
-		x[i] = (x[i] - dot(row[:i], x)) / row[i]
+		x[i] = (x[i] - numeric.Dot(row[:i], x)) / row[i]
 	}
 	return x
 }

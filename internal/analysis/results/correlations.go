@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -44,25 +45,18 @@ func (s *Summary) CorrelatedPairs(ctx context.Context, d Draws) ([]CorrelatedPai
 				away[i] = append(away[i], x-mean)
 			}
 		}
-		spread[i] = math.Sqrt(dot(away[i], away[i]))
+		spread[i] = math.Sqrt(numeric.Dot(away[i], away[i]))
 	}
 	var out []CorrelatedPair
 	for i, a := range some {
 		for k, b := range some[:i] {
-			if r := dot(away[i], away[k]) / (spread[i] * spread[k]); math.Abs(r) >= minCorrelation { // false for the NaN of a constant chain
+			if r := numeric.Dot(away[i], away[k]) / (spread[i] * spread[k]); math.Abs(r) >= minCorrelation { // false for the NaN of a constant chain
 				out = append(out, CorrelatedPair{A: b, B: a, Correlation: r, Slope: r * spread[k] / spread[i]})
 			}
 		}
 	}
 	slices.SortStableFunc(out, func(a, b CorrelatedPair) int { return cmp.Compare(math.Abs(b.Correlation), math.Abs(a.Correlation)) })
 	return out, nil
-}
-
-func dot(x, y []float64) (sum float64) {
-	for i := range x {
-		sum += x[i] * y[i]
-	}
-	return sum
 }
 
 // correlationCandidates returns the latent parameters to compare, in the model's order, and their elements in the

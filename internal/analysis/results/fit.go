@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -59,7 +60,7 @@ func FitOf(d Draws) (*Fit, error) {
 		f.Steps, f.Skipped, f.Converged = max(f.Steps, int(draws[1][c][0])), max(f.Skipped, int(draws[2][c][0])), f.Converged && draws[3][c][0] != 0
 		finite := slices.DeleteFunc(slices.Clone(losses), func(x float64) bool { return x-x != 0 })
 		f.Outside = max(f.Outside, 1-float64(len(finite))/float64(len(losses)))
-		mean, sd := moments(finite)
+		mean, sd := numeric.Mean(finite), numeric.SD(finite)
 		if !(store.Float(mean) <= f.Loss) {
 			f.Loss, f.LossError = store.Float(mean), store.Float(sd/math.Sqrt(float64(len(finite))))
 		}
@@ -125,15 +126,4 @@ func stats(d Draws, phase store.Phase, names ...string) (out [][][]float64, err 
 		out = append(out, chains)
 	}
 	return out, nil
-}
-
-func moments(x []float64) (mean, sd float64) {
-	for _, v := range x {
-		mean += v
-	}
-	mean /= float64(len(x))
-	for _, v := range x {
-		sd += (v - mean) * (v - mean)
-	}
-	return mean, math.Sqrt(sd / float64(len(x)-1))
 }

@@ -3,6 +3,8 @@ package results
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // Suspects returns the chains whose log density differed from the others' at the end of pooled warmup, and still does
@@ -26,14 +28,14 @@ func rejoined(suspects []int, logDensities [][]float64) []int {
 	means := make([]float64, len(logDensities))
 	var others []float64
 	for c, chain := range logDensities {
-		if means[c], _ = moments(chain); !slices.Contains(suspects, c) {
+		if means[c] = numeric.Mean(chain); !slices.Contains(suspects, c) {
 			others = append(others, means[c])
 		}
 	}
 	if len(others) < 3 {
 		return nil
 	}
-	centre, sd := moments(others)
+	centre, sd := numeric.Mean(others), numeric.SD(others)
 	return slices.DeleteFunc(slices.Clone(suspects), func(c int) bool {
 		return c >= len(means) || !(math.Abs(means[c]-centre) <= rejoinedWithin*sd)
 	})

@@ -81,7 +81,7 @@ var below = map[string][]string{
 	"internal/sampler/mvnormal":   {"pkg/bundle"},
 	"internal/sampler/modesearch": {"internal/sampler/mvnormal", "internal/sampler/compiled", "pkg/lbfgs"},
 	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
-	"internal/analysis/bridge":    {"internal/sampler/modesearch", "pkg/diag"},
+	"internal/analysis/bridge":    {"internal/numeric", "internal/sampler/modesearch", "pkg/diag"},
 
 	"internal/cluster":        {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
 	"internal/cluster/image":  {},

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
@@ -45,28 +46,20 @@ func reflect(x []float64, rows, vectors [][]float64) float64 {
 	}
 	x[0] -= length
 	v := make([]float64, len(x))
-	addScaled(v, math.Sqrt2/math.Sqrt(lanes.Dot(x, x)), x)
+	numeric.AddScaled(v, math.Sqrt2/math.Sqrt(lanes.Dot(x, x)), x)
 	from := len(rows[0]) - len(v)
 	w, combined := make([]float64, len(v)), make([]float64, len(vectors[0]))
 	for i, row := range rows {
 		w[i] = lanes.Dot(row[from:], v)
-		addScaled(combined, v[i], vectors[i])
+		numeric.AddScaled(combined, v[i], vectors[i])
 	}
-	addScaled(w, -lanes.Dot(w, v)/2, v)
+	numeric.AddScaled(w, -lanes.Dot(w, v)/2, v)
 	for i, row := range rows {
-		addScaled(row[from:], -v[i], w)
-		addScaled(row[from:], -w[i], v)
-		addScaled(vectors[i], -v[i], combined)
+		numeric.AddScaled(row[from:], -v[i], w)
+		numeric.AddScaled(row[from:], -w[i], v)
+		numeric.AddScaled(vectors[i], -v[i], combined)
 	}
 	return length
-}
-
-// addScaled adds a·x to y.
-func addScaled(y []float64, a float64, x []float64) {
-	y = y[:len(x)]
-	for i, v := range x {
-		y[i] += float64(a * v)
-	}
 }
 
 // shiftedQL makes one implicit QL step with Wilkinson's shift on the tridiagonal matrix with diagonal d, in which e[i]

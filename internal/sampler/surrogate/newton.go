@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -50,7 +51,7 @@ func (f *optimizer) find(x []float64) (*bundle.Expansion, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !finite(at.all.Value) {
+	if !numeric.IsFinite(at.all.Value) {
 		return nil, errors.New("the likelihood of the rows is not finite where all unconstrained parameters are 0")
 	}
 	if at, err = f.maximize(at, tolerance); err != nil {
@@ -78,7 +79,7 @@ func (f *optimizer) maximize(at *iterate, near float64) (*iterate, error) {
 		if next, err = f.newton(next, near); err != nil {
 			return nil, err
 		}
-		if !(next.all.Value > at.all.Value+0.5) || !finite(next.all.Value) {
+		if !(next.all.Value > at.all.Value+0.5) || !numeric.IsFinite(next.all.Value) {
 			break
 		}
 		at = next
@@ -179,5 +180,3 @@ func (f *optimizer) lineSearch(at *iterate, step []float64, slope float64) ([]fl
 	}
 	return nil, nil
 }
-
-func finite(x float64) bool { return x-x == 0 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
@@ -34,7 +35,7 @@ func (f *optimizer) warmStart(rows *mapreduce.Holder, all int, start []float64) 
 	some := *f
 	some.rows = newShardSubset(rows, all)
 	at, err := some.evaluate(start, mapreduce.Hessian)
-	if err != nil || !finite(at.all.Value) {
+	if err != nil || !numeric.IsFinite(at.all.Value) {
 		return start, nil, err
 	}
 	for i := range start {

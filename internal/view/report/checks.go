@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -76,7 +77,7 @@ func testStatistics(c plot.CheckData, prob float64) *Table {
 		name string
 		of   func([]float64) float64
 	}
-	all := []statistic{{"Mean", mean}, {"SD", standardDeviation}, {"Minimum", slices.Min[[]float64]}, {"Maximum", slices.Max[[]float64]}}
+	all := []statistic{{"Mean", numeric.Mean}, {"SD", numeric.SD}, {"Minimum", slices.Min[[]float64]}, {"Maximum", slices.Max[[]float64]}}
 	if !slices.ContainsFunc(c.Observed, func(y float64) bool { return y < 0 }) &&
 		slices.ContainsFunc(c.Predicted, func(set []float64) bool { return slices.Contains(set, 0) }) {
 		all = append(all, statistic{"Share of zeros", shareOfZeros})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -66,7 +67,7 @@ func describeColumn(col *datafile.Column, isDate bool) string {
 		return ""
 	}
 	var out string
-	switch low, high, m := slices.Min(known), slices.Max(known), mean(known); {
+	switch low, high, m := slices.Min(known), slices.Max(known), numeric.Mean(known); {
 	case isDate:
 		out = dates.Text(low) + " to " + dates.Text(high)
 	case low == high:
@@ -74,7 +75,7 @@ func describeColumn(col *datafile.Column, isDate bool) string {
 	case isBinary(known):
 		out = fmt.Sprintf("1 in %.0f (%.0f %%), otherwise 0", m*float64(len(known)), 100*m)
 	default:
-		spread := standardDeviation(known)
+		spread := numeric.SD(known)
 		out = fmt.Sprintf("mean %s, SD %s, from %s to %s", resolved(m, spread), resolved(spread, spread), resolved(low, spread), resolved(high, spread))
 	}
 	if missing := len(x) - len(known); missing > 0 {
@@ -105,22 +106,6 @@ func describeLevels(col *datafile.Column) string {
 
 func isBinary(x []float64) bool {
 	return !slices.ContainsFunc(x, func(v float64) bool { return v != 0 && v != 1 })
-}
-
-func mean(x []float64) (sum float64) {
-	for _, v := range x {
-		sum += v
-	}
-	return sum / float64(len(x))
-}
-
-// standardDeviation has the divisor n − 1.
-func standardDeviation(x []float64) float64 {
-	m, sum := mean(x), 0.0
-	for _, v := range x {
-		sum += (v - m) * (v - m)
-	}
-	return math.Sqrt(sum / float64(len(x)-1))
 }
 
 // resolved formats x to the third significant digit of spread, and with at least two digits of its own.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -129,11 +130,11 @@ func linearDependences(all []predictor) (out []dependence) {
 			rest[k] = (v - x.mean) / x.sd
 		}
 		for b, v := range basis {
-			along := dot(v, rest)
-			addScaled(rest, v, -along)
-			addScaled(parts, made[b], along)
+			along := numeric.Dot(v, rest)
+			numeric.AddScaled(rest, -along, v)
+			numeric.AddScaled(parts, along, made[b])
 		}
-		left := math.Sqrt(dot(rest, rest))
+		left := math.Sqrt(numeric.Dot(rest, rest))
 		if left < nothing*math.Sqrt(float64(len(rest))) {
 			d := dependence{name: x.name}
 			for k, part := range parts {
@@ -154,20 +155,6 @@ func linearDependences(all []predictor) (out []dependence) {
 		basis, made = append(basis, rest), append(made, parts)
 	}
 	return out
-}
-
-func dot(x, y []float64) (sum float64) {
-	for i := range x {
-		sum += x[i] * y[i]
-	}
-	return sum
-}
-
-// addScaled adds times·y to x.
-func addScaled(x, y []float64, times float64) {
-	for i := range x {
-		x[i] += times * y[i]
-	}
 }
 
 // uncentredPredictor returns the predictor whose mean explains the correlation of an intercept and a slope: raising the

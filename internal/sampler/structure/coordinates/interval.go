@@ -6,6 +6,7 @@ package coordinates
 import (
 	"math"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -27,7 +28,7 @@ var (
 	anything  = interval{realLine.lo, realLine.hi, true}
 )
 
-func point(x float64) interval { return interval{bound{x, true}, bound{x, true}, !isFinite(x)} }
+func point(x float64) interval { return interval{bound{x, true}, bound{x, true}, !numeric.IsFinite(x)} }
 
 func (x interval) positive() bool { return x.lo.at > 0 || x.lo.at == 0 && !x.lo.closed }
 

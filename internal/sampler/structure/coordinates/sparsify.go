@@ -14,6 +14,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
@@ -150,11 +151,11 @@ func (s *search) agrees(density *tensor.Func, c *change) bool {
 		logDet := mapped[1].Float64s()[0]
 		original := s.evaluate(density, mapped[0])[0].Float64s()[0]
 		got := s.evaluate(c.rewritten, v)[0].Float64s()[0]
-		if !isFinite(got) && !isFinite(original) && isFinite(logDet) {
+		if !numeric.IsFinite(got) && !numeric.IsFinite(original) && numeric.IsFinite(logDet) {
 			continue
 		}
 		scale := 1 + math.Abs(original) + math.Abs(logDet)
-		if !isFinite(scale) || !(math.Abs(got-original-logDet) <= tolerance*scale) {
+		if !numeric.IsFinite(scale) || !(math.Abs(got-original-logDet) <= tolerance*scale) {
 			return false
 		}
 		finite = true
@@ -183,5 +184,3 @@ func (s *search) evaluate(f *tensor.Func, position *tensor.Array) []*tensor.Arra
 	}
 	return out
 }
-
-func isFinite(x float64) bool { return !math.IsInf(x, 0) && !math.IsNaN(x) }
