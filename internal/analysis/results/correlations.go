@@ -62,22 +62,7 @@ func (s *Summary) CorrelatedPairs(ctx context.Context, d Draws) ([]CorrelatedPai
 // correlationCandidates returns the latent parameters to compare, in the model's order, and their elements in the
 // store.
 func (s *Summary) correlationCandidates() (some []*Parameter, elements []store.Element) {
-	type candidate struct {
-		place int
-		p     *Parameter
-		at    store.Element
-	}
-	var all []candidate
-	index := map[string]int{}
-	for i := range s.Parameters {
-		p := &s.Parameters[i]
-		at := store.Element{Site: p.Site, Index: index[p.Site]}
-		index[p.Site]++
-		if p.Kind == store.Latent && p.SD > 0 && !math.IsInf(p.SD, 0) {
-			all = append(all, candidate{i, p, at})
-		}
-	}
-	worst := slices.Clone(all)
+	worst := s.candidates(func(p *Parameter) bool { return p.Kind == store.Latent && p.SD > 0 && !math.IsInf(p.SD, 0) })
 	slices.SortStableFunc(worst, func(a, b candidate) int {
 		if a, b := a.at.Index < ofEachSite, b.at.Index < ofEachSite; a != b {
 			return map[bool]int{true: -1, false: 1}[a]
@@ -90,4 +75,24 @@ func (s *Summary) correlationCandidates() (some []*Parameter, elements []store.E
 		some, elements = append(some, c.p), append(elements, c.at)
 	}
 	return some, elements
+}
+
+// candidate is a parameter whose draws may be examined, with its index in the summary and its element in the store.
+type candidate struct {
+	place int
+	p     *Parameter
+	at    store.Element
+}
+
+// candidates returns the parameters that pass a test, in the model's order.
+func (s *Summary) candidates(test func(*Parameter) bool) (out []candidate) {
+	index := map[string]int{}
+	for i := range s.Parameters {
+		p := &s.Parameters[i]
+		if test(p) {
+			out = append(out, candidate{i, p, store.Element{Site: p.Site, Index: index[p.Site]}})
+		}
+		index[p.Site]++
+	}
+	return out
 }

@@ -28,19 +28,9 @@ const (
 // FindSwitching sets Modes for those parameters with the highest R-hat whose draws have several modes, between which
 // the chains switch less than SwitchesPerChain times each.
 func (s *Summary) FindSwitching(ctx context.Context, d Draws) error {
-	type candidate struct {
-		p  *Parameter
-		at store.Element
-	}
-	var all []candidate
-	index := map[string]int{}
-	for i := range s.Parameters {
-		p := &s.Parameters[i]
-		if p.RHat > diag.MaxRHat && p.Modes == nil && p.Kind != store.Discrete && s.Superchains == 0 {
-			all = append(all, candidate{p, store.Element{Site: p.Site, Index: index[p.Site]}})
-		}
-		index[p.Site]++
-	}
+	all := s.candidates(func(p *Parameter) bool {
+		return p.RHat > diag.MaxRHat && p.Modes == nil && p.Kind != store.Discrete && s.Superchains == 0
+	})
 	slices.SortStableFunc(all, func(a, b candidate) int { return cmp.Compare(b.p.RHat, a.p.RHat) })
 	var elements []store.Element
 	for _, c := range all[:min(len(all), maxCompared)] {
