@@ -115,7 +115,7 @@ func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 	if r.Density == nil && hasCall(r.LogDensity.Body) {
 		return r.LogDensity, nil // keep custom derivatives, which exist because they are faster
 	}
-	f, err := r.plainDensity()
+	f, err := r.PlainDensity()
 	if err != nil {
 		return nil, err
 	}
@@ -213,9 +213,9 @@ func (r *Reduced) wider(f *tensor.Func, known int) (*tensor.Func, error) {
 	return g, nil
 }
 
-// plainDensity returns the log density without its gradient: Density if there is one, else the first result of
+// PlainDensity returns the log density without its gradient: Density if there is one, else the first result of
 // LogDensity.
-func (b *Bundle) plainDensity() (*tensor.Func, error) {
+func (b *Bundle) PlainDensity() (*tensor.Func, error) {
 	if b.Density != nil {
 		return b.Density, nil
 	}

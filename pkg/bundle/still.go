@@ -26,7 +26,7 @@ func StillOf(own *tensor.Func, moves []bool) (*Still, error) {
 	if hasCall(own.Body) {
 		return nil, nil
 	}
-	f, err := (&Bundle{LogDensity: own}).plainDensity()
+	f, err := (&Bundle{LogDensity: own}).PlainDensity()
 	if err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, shar
 		at, raw := c*e.draws+draw, densities.Raw(0)
 		row := all[at*len(elements) : (at+1)*len(elements)]
 		for k, i := range elements {
-			row[k] = floatAt(raw, dtype, i)
+			row[k] = dtype.Float(raw[i*dtype.Size():])
 		}
 		rows[at] = row
 		return nil

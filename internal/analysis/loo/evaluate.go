@@ -2,10 +2,8 @@ package loo
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
 
@@ -138,14 +136,6 @@ func (t *thread) put(c, d int) error {
 		at += n
 	}
 	return t.program.PutFloats(0, t.values)
-}
-
-// floatAt returns an element of a result, whose type is f32 or f64.
-func floatAt(raw []byte, dtype tensor.DType, i int) float64 {
-	if dtype == tensor.F32 {
-		return float64(math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:])))
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(raw[8*i:]))
 }
 
 // constants evaluates results that don't depend on the draw.

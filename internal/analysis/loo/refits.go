@@ -101,7 +101,7 @@ func (s *Scorer) Score(ctx context.Context, d results.Draws, elements []int) ([]
 	err = e.each(ctx, e.draws, 0, func(_, _ int, densities *chain.Evaluator) error {
 		raw := densities.Raw(0)
 		for k, i := range elements {
-			switch x := floatAt(raw, dtype, i); {
+			switch x := dtype.Float(raw[i*dtype.Size():]); {
 			case x > largest[k]:
 				largest[k], sums[k] = x, sums[k]*math.Exp(largest[k]-x)+1
 			case !math.IsInf(x, -1):

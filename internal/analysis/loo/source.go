@@ -197,7 +197,7 @@ func (s *Source) results(places ...int) (*tensor.Func, error) {
 func (s *Source) latent(d results.Draws) ([]results.Array, error) {
 	var out []results.Array
 	for _, site := range s.manifest.Sites {
-		if site.Kind != model.Latent && site.Kind != model.Auxiliary {
+		if !site.IsLatent() {
 			continue
 		}
 		a, err := d.Site(site.Name, store.Sampling)

@@ -84,7 +84,7 @@ func (t *terms) evaluate(ctx context.Context, n int) ([][]float64, error) {
 			return nil, err
 		}
 		for i, p := range t.density.Out {
-			out[i] = append(out[i], floatAt(thread.program.Raw(i), p.DType, 0))
+			out[i] = append(out[i], p.DType.Float(thread.program.Raw(i)))
 		}
 	}
 	for _, logs := range out {

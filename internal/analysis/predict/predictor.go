@@ -120,7 +120,7 @@ func newPosterior(d results.Draws, m plan.Model, rows *NewRows, likely bool) (*p
 	p.from.Draws = d.Len(store.Sampling)
 	p.first, p.step = run.Settings.Warmup+run.Settings.Thin-1, run.Settings.Thin
 	for _, site := range b.Manifest.Sites {
-		if site.Kind != model.Latent && site.Kind != model.Auxiliary {
+		if !site.IsLatent() {
 			continue
 		}
 		a, err := d.Site(site.Name, store.Sampling)

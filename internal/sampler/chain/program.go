@@ -52,9 +52,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		return nil, err
 	}
 	p := &Program{cfg: cfg, bundle: b, engine: eng, starters: map[*tensor.Func]*starter{}, tuner: &tuner{}}
-	for _, c := range columns {
-		p.columns = append(p.columns, c.Bytes)
-	}
+	p.columns = compiled.Data(columns)
 	if p.pass = cfg.Pass; b.HasBlackBox() && p.pass == nil {
 		var err error
 		if p.pass, err = mapreduce.DialBlackBox(); err != nil {

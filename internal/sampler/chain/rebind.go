@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -9,11 +10,7 @@ import (
 // WithData returns the program for other data and a bundle with the same Code, without recompiling. The result must be
 // closed before p. It panics if p has external rows or concurrent replicas.
 func (p *Program) WithData(b *bundle.Bundle, columns []dataset.Column) *Program {
-	var data [][]byte
-	for _, c := range columns {
-		data = append(data, c.Bytes)
-	}
-	q := p.with(data)
+	q := p.with(compiled.Data(columns))
 	q.bundle = b
 	return q
 }

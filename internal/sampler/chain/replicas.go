@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -34,11 +35,7 @@ func NewReplicaRunner(eng engine.Engine, b *bundle.Bundle, columns []dataset.Col
 	if err != nil {
 		return nil, err
 	}
-	var data [][]byte
-	for _, c := range columns {
-		data = append(data, c.Bytes)
-	}
-	return mapreduce.NewRunner(eng, f, data, threads)
+	return mapreduce.NewRunner(eng, f, compiled.Data(columns), threads)
 }
 
 // moveReplicas computes the replica trajectories of the requesting lanes.

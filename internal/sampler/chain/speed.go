@@ -67,11 +67,7 @@ func newGradient(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, 
 	if len(b.LogDensity.In) != 1+len(columns) {
 		return nil, fmt.Errorf("model %s: %d data columns for a program that takes %d", b.Manifest.Model, len(columns), len(b.LogDensity.In)-1)
 	}
-	var data [][]byte
-	for _, c := range columns {
-		data = append(data, c.Bytes)
-	}
-	return compiled.Compile(eng, b.LogDensity, data, engine.Options{}, func(f *tensor.Func) (*tensor.Func, error) {
+	return compiled.Compile(eng, b.LogDensity, compiled.Data(columns), engine.Options{}, func(f *tensor.Func) (*tensor.Func, error) {
 		if lanes <= 1 {
 			return f, nil
 		}

@@ -15,14 +15,18 @@ type Session struct {
 	program *Func
 }
 
+// Data returns the elements of each column, as Compile takes them.
+func Data(columns []dataset.Column) (data [][]byte) {
+	for _, c := range columns {
+		data = append(data, c.Bytes)
+	}
+	return data
+}
+
 // Bind compiles f, whose last parameters are the columns, and checks that a session fits in memory. The caller closes
 // the result.
 func Bind(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Func, error) {
-	data := make([][]byte, len(columns))
-	for i, c := range columns {
-		data[i] = c.Bytes
-	}
-	program, err := Compile(eng, f, data, engine.Options{}, nil)
+	program, err := Compile(eng, f, Data(columns), engine.Options{}, nil)
 	if err != nil {
 		return nil, err
 	}

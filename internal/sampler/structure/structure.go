@@ -9,7 +9,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Structure describes the Hessian of a log density in coordinates v, which may differ from the position.
@@ -50,7 +49,7 @@ func Analyse(b *bundle.Bundle, columns []dataset.Column) (_ *Structure, err erro
 			return nil, fmt.Errorf("column %s is not in memory", c.Name)
 		}
 	}
-	density, err := densityOf(b)
+	density, err := b.PlainDensity()
 	if err != nil {
 		return nil, err
 	}
@@ -74,20 +73,6 @@ func sparsified(density *tensor.Func, columns []dataset.Column, m *bundle.Manife
 	}
 	s.Coordinates, s.Density = forward, rewritten
 	return s, nil
-}
-
-// densityOf returns the log density without its gradient.
-func densityOf(b *bundle.Bundle) (*tensor.Func, error) {
-	if b.Density != nil {
-		return b.Density, nil
-	}
-	f, err := tensor.TraceLike(b.LogDensity, func(args []tensor.Value) []tensor.Value {
-		return b.LogDensity.ApplyWith(nil, args...)[:1]
-	})
-	if err != nil {
-		return nil, err
-	}
-	return simplify.Run(f), nil
 }
 
 // analyse returns the structure of density: (v, columns…) → log density.
