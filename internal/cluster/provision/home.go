@@ -142,13 +142,10 @@ func (c *Cluster) save() error {
 	if err == nil {
 		err = os.WriteFile(c.path(clusterFile+".tmp"), append(text, '\n'), 0o600)
 	}
-	if err == nil {
-		err = os.Rename(c.path(clusterFile+".tmp"), c.path(clusterFile))
-	}
 	if err != nil {
 		return err
 	}
-	return nil
+	return os.Rename(c.path(clusterFile+".tmp"), c.path(clusterFile))
 }
 
 // Keep records that the given number of a run's draws have been downloaded.

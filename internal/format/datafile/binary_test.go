@@ -156,12 +156,7 @@ func TestCopy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		decoded, err := Decode(&b, "data.arrow")
-		if err != nil {
-			t.Fatal(err)
-		}
 		sameColumns(t, "Read", read, c)
-		sameColumns(t, "Decode", decoded, c)
 	}
 	if err := Encode(&bytes.Buffer{}, Columns{f64("y", []int{3}, 1)}); err == nil {
 		t.Error("a column with a wrong shape was encoded")

@@ -20,7 +20,7 @@ const (
 )
 
 // Encode writes columns as an Arrow IPC file with a single row. Each column is one LargeList of all its elements, so
-// the columns may have different shapes. NaNs are made canonical. Read and Decode return the same columns.
+// the columns may have different shapes. NaNs are made canonical. Read returns the same columns.
 func Encode(w io.Writer, cols Columns) error {
 	schema := &arrow.Schema{Meta: arrow.Metadata{{copyKey, copyVersion}}, Fields: make([]arrow.Field, len(cols))}
 	batch := &arrow.Batch{Rows: 1, Columns: make([]arrow.Array, len(cols))}
@@ -89,20 +89,4 @@ func (c *Column) arrow() arrow.Array {
 		}
 	}
 	return a
-}
-
-// Decode reads the output of Encode. name is the file's name in messages.
-func Decode(r io.Reader, name string) (Columns, error) {
-	data, err := io.ReadAll(r)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	cols, err := parseArrow(name, data)
-	if err != nil {
-		return nil, err
-	}
-	for i := range cols {
-		cols[i].File = name
-	}
-	return cols, nil
 }
