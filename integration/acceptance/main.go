@@ -40,10 +40,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	flags.IntVar(&s.draws, "draws", 1000, "draws of a chain")
 	flags.IntVar(&s.workers, "workers", runtime.GOMAXPROCS(0), "runs at a time")
 	flags.StringVar(&s.results, "results", "", "`file` to which runs are added; those that it has are not run again")
-	if err := flags.Parse(args); err != nil {
-		return s, nil, err
-	}
-	err := survey.Check(flags, map[string]int{"seeds": 1, "chains": 1, "warmup": 0, "draws": 4, "workers": 1})
+	err := survey.Parse(flags, args, map[string]int{"seeds": 1, "chains": 1, "warmup": 0, "draws": 4, "workers": 1})
 	if err != nil {
 		return s, nil, err
 	}

@@ -36,10 +36,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	flags.IntVar(&s.seeds, "seeds", 1, "runs of each model, with seeds 1, 2, …")
 	flags.IntVar(&s.again, "again", 12, "runs of a model that seems worse than before: one run of a funnel, or of several modes, is mostly noise")
 	flags.IntVar(&s.workers, "workers", runtime.GOMAXPROCS(0), "runs at a time")
-	if err := flags.Parse(args); err != nil {
-		return s, nil, err
-	}
-	if err := survey.Check(flags, map[string]int{"seeds": 1, "again": 0, "workers": 1}); err != nil {
+	if err := survey.Parse(flags, args, map[string]int{"seeds": 1, "again": 0, "workers": 1}); err != nil {
 		return s, nil, err
 	}
 	all := targets()

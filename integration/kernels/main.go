@@ -36,7 +36,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	pattern := flags.String("models", "", "regular expression of the names of models; all where empty")
 	kernels := flags.String("kernels", "nuts,hmc,mams,mala,barker,slice,elliptical,aies,ess,sa,tempering,smc,chees,laps", "kernels, separated by commas")
 	seed := flags.Uint64("seed", 1, "of all runs")
-	if err := flags.Parse(args); err != nil {
+	if err := survey.Parse(flags, args, nil); err != nil {
 		return settings{}, nil, err
 	}
 	var all []survey.Target
@@ -44,7 +44,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 		all = append(all, survey.Target{Name: p.Name, Config: p.Config, Model: p.Model})
 	}
 	chosen, err := survey.Matching(all, *pattern)
-	return settings{strings.Split(*kernels, ","), len(chosen), *seed}, chosen, errors.Join(err, survey.Check(flags, nil))
+	return settings{strings.Split(*kernels, ","), len(chosen), *seed}, chosen, err
 }
 
 // result is what a kernel made of all targets.

@@ -31,10 +31,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	flags.IntVar(&s.chains, "chains", 4, "chains of a run, at least 2")
 	flags.IntVar(&s.warmup, "warmup", 1000, "warmup transitions of a chain")
 	flags.IntVar(&s.draws, "draws", 1000, "draws of a chain")
-	if err := flags.Parse(args); err != nil {
-		return s, nil, err
-	}
-	if err := survey.Check(flags, map[string]int{"seeds": 1, "chains": 2, "warmup": 0, "draws": 4}); err != nil {
+	if err := survey.Parse(flags, args, map[string]int{"seeds": 1, "chains": 2, "warmup": 0, "draws": 4}); err != nil {
 		return s, nil, err
 	}
 	chosen, err := survey.Matching(targets(), *pattern)

@@ -33,10 +33,7 @@ func parse(args []string) (settings, []survey.Target, error) {
 	flags.IntVar(&s.seeds, "seeds", 10, "runs of each model, warmup and mode, with seeds 1, 2, …")
 	flags.IntVar(&s.chains, "chains", 64, "chains of a run, at least 16")
 	flags.IntVar(&s.draws, "draws", 200, "draws of a chain")
-	if err := flags.Parse(args); err != nil {
-		return s, nil, err
-	}
-	if err := survey.Check(flags, map[string]int{"seeds": 1, "chains": 16, "draws": 4}); err != nil {
+	if err := survey.Parse(flags, args, map[string]int{"seeds": 1, "chains": 16, "draws": 4}); err != nil {
 		return s, nil, err
 	}
 	chosen, err := survey.Matching(targets(), *pattern)

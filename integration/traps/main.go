@@ -38,10 +38,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.BoolVar(&e.baseline, "baseline", true, "compare with plain NUTS; if false, it counts as never silently wrong")
 	verbose := flags.Bool("v", false, "describe each run on standard error")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "targets at a time")
-	if err := flags.Parse(args); err != nil {
-		return err
-	}
-	if err := survey.Check(flags, map[string]int{"seeds": 0, "first": 0, "workers": 1}); err != nil {
+	if err := survey.Parse(flags, args, map[string]int{"seeds": 0, "first": 0, "workers": 1}); err != nil {
 		return err
 	}
 	targets, err := matching(*pattern)

@@ -82,8 +82,11 @@ func Matching(targets []Target, pattern string) ([]Target, error) {
 	return chosen, nil
 }
 
-// Check returns an error if arguments are left, or a flag of integers is less than the least value given for it.
-func Check(flags *flag.FlagSet, least map[string]int) (err error) {
+// Parse parses args. It returns an error if arguments are left, or a flag of integers is less than the least value given for it.
+func Parse(flags *flag.FlagSet, args []string, least map[string]int) (err error) {
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
 	if flags.NArg() > 0 {
 		return fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}
