@@ -123,7 +123,12 @@ func decode(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.
 		return f, nil
 	}
 	b := &bundle.Bundle{Manifest: o.Manifest}
-	for _, p := range programs(b) {
+	wanted := programs(b)
+	if o.Rows != nil {
+		b.Surrogate = &bundle.Surrogate{Shared: o.Rows.Shared, Columns: o.Rows.Columns, Rows: o.Rows.Rows}
+		wanted = append(wanted, surrogatePrograms(b.Surrogate)...)
+	}
+	for _, p := range wanted {
 		if _, ok := o.Programs[p.name]; !ok && p.optional {
 			continue
 		}
@@ -132,20 +137,8 @@ func decode(text []byte, specs []transport.InitSpec) (*bundle.Bundle, []*tensor.
 			return nil, nil, err
 		}
 	}
-	if o.Rows != nil {
-		b.Surrogate = &bundle.Surrogate{Shared: o.Rows.Shared, Columns: o.Rows.Columns, Rows: o.Rows.Rows}
-		for _, p := range surrogatePrograms(b.Surrogate) {
-			if _, ok := o.Programs[p.name]; !ok && p.optional {
-				continue
-			}
-			var err error
-			if *p.f, err = parse(p.name); err != nil {
-				return nil, nil, err
-			}
-		}
-		if s := b.Surrogate; (s.Expansion == nil) == (s.Whole == nil) && (s.Whole != nil || s.Estimate == nil) {
-			return nil, nil, errors.New("want exactly one of the programs expansion and whole, or only estimate")
-		}
+	if s := b.Surrogate; s != nil && (s.Expansion == nil) == (s.Whole == nil) && (s.Whole != nil || s.Estimate == nil) {
+		return nil, nil, errors.New("want exactly one of the programs expansion and whole, or only estimate")
 	}
 	var inits []*tensor.Func
 	for _, s := range specs {
