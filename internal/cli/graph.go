@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -23,21 +24,9 @@ func (c *command) model() *cobra.Command {
 
 func (c *command) graph() *cobra.Command {
 	in, format, file := modelFlags{precision: model.F64}, "svg", plotFile{}
-	draw := func(m *Model) error { return c.drawModel(m, in, format, file) }
-	cmd := &cobra.Command{
-		Use: c.useLine("graph"), Short: "Draw the model's graph of sites and dependencies", Args: arguments("MODEL"),
-		RunE: func(_ *cobra.Command, args []string) error {
-			m, err := c.find(args[0])
-			if err != nil {
-				return err
-			}
-			return draw(m)
-		},
-	}
-	if !c.BuiltIn {
-		cmd.Args = arguments()
-		cmd.RunE = func(*cobra.Command, []string) error { return draw(&c.Models[0]) }
-	}
+	cmd := c.modelCommand("graph", "Draw the model's graph of sites and dependencies", func(_ context.Context, m *Model) error {
+		return c.drawModel(m, in, format, file)
+	})
 	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
 	cmd.Flags().Var(&choiceFlag{&format, []string{"svg", "dot"}}, "format", "output format; dot is for Graphviz")
 	file.add(cmd.Flags())

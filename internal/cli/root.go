@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -123,6 +124,25 @@ func arguments(names ...string) cobra.PositionalArgs {
 		}
 		return nil
 	}
+}
+
+// modelCommand returns a command that calls run with the model that its argument names, or with a program's own model.
+func (c *command) modelCommand(name, short string, run func(context.Context, *Model) error) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: c.useLine(name), Short: short, Args: arguments("MODEL"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			m, err := c.find(args[0])
+			if err != nil {
+				return err
+			}
+			return run(cmd.Context(), m)
+		},
+	}
+	if !c.BuiltIn {
+		cmd.Args = arguments()
+		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return run(cmd.Context(), &c.Models[0]) }
+	}
+	return cmd
 }
 
 // optional returns a check that a command has the named argument, or none.

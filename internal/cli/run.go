@@ -31,23 +31,9 @@ func (c *command) run() *cobra.Command {
 func (c *command) runCommand(name, short string) *cobra.Command {
 	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), plan.DefaultClusterOptions(), &dashboardFlag{}
 	notify := &notifyFlag{}
-	sample := func(ctx context.Context, m *Model) error {
+	cmd := c.modelCommand(name, short, func(ctx context.Context, m *Model) error {
 		return notify.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, runTarget{cluster, &terms, shown}) })
-	}
-	cmd := &cobra.Command{
-		Use: c.useLine(name), Short: short, Args: arguments("MODEL"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := c.find(args[0])
-			if err != nil {
-				return err
-			}
-			return sample(cmd.Context(), m)
-		},
-	}
-	if !c.BuiltIn {
-		cmd.Args = arguments()
-		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return sample(cmd.Context(), &c.Models[0]) }
-	}
+	})
 	flags.add(cmd.Flags(), c.Program)
 	if flags.fits() {
 		addMaxTime(cmd.Flags(), &flags.config.MaxTime)

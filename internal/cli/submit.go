@@ -90,20 +90,7 @@ func (c *command) submit() *cobra.Command {
 
 func (c *command) submitAs(name, short string) *cobra.Command {
 	flags := &submitFlags{run: &runFlags{command: name}, cluster: *c.cluster()}
-	cmd := &cobra.Command{
-		Use: c.useLine(name), Short: short, Args: arguments("MODEL"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := c.find(args[0])
-			if err != nil {
-				return err
-			}
-			return c.submitModel(cmd.Context(), m, flags)
-		},
-	}
-	if !c.BuiltIn {
-		cmd.Args = arguments()
-		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return c.submitModel(cmd.Context(), &c.Models[0], flags) }
-	}
+	cmd := c.modelCommand(name, short, func(ctx context.Context, m *Model) error { return c.submitModel(ctx, m, flags) })
 	flags.add(cmd.Flags(), c.Program)
 	return cmd
 }
