@@ -2,14 +2,14 @@ package effects
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
+	"runtime"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -184,7 +184,7 @@ func (a *averager) run(ctx context.Context) (*Averages, error) {
 			out.Outcomes = append(out.Outcomes, o)
 		}
 	}
-	return out, chain.Parallel(chains, func(_, c int) error { return a.chain(ctx, c, out.Outcomes) })
+	return out, concurrent.For(runtime.GOMAXPROCS(0), chains, func(_, c int) error { return a.chain(ctx, c, out.Outcomes) })
 }
 
 // averager runs the program of an intervention for each draw and change.
@@ -212,10 +212,7 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 		return err
 	}
 	defer func() { err = errors.Join(err, e.Close()) }()
-	err = errors.Join(e.Put(seedParam, binary.LittleEndian.AppendUint64(nil, a.p.Seed)), e.Put(chainParam, word(c)))
-	for i, column := range a.in.m.Columns {
-		err = errors.Join(err, e.Put(firstColumn+i, column.Bytes))
-	}
+	err = e.PutColumns(firstColumn, a.in.m.Columns)
 	for t := 0; t < a.draws && err == nil; t++ {
 		draw := t * a.p.Draws / a.draws
 		err = a.putLatent(e, c, draw)
@@ -229,7 +226,7 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 			if a.encoded != nil {
 				err = e.Put(len(a.program.In)-1, a.encoded[i/a.repeats])
 			}
-			err = errors.Join(err, e.Put(drawParam, word(key)), e.Run())
+			err = errors.Join(err, e.PutKey(seedParam, a.p.Seed, c, key), e.Run())
 			rest := outcomes
 			for k := range a.program.Out {
 				for raw := e.Raw(k); len(raw) > 0; raw, rest = raw[8:], rest[1:] {
@@ -257,22 +254,7 @@ func (a *averager) putLatent(e *chain.Evaluator, c, draw int) error {
 		}
 		rest = rest[n:]
 	}
-	return e.Put(latentParam, encode(param.DType, values))
-}
-
-func word(n int) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(n)) }
-
-// encode returns numbers as engines take them.
-func encode(dtype tensor.DType, values []float64) []byte {
-	out := make([]byte, 0, len(values)*dtype.Size())
-	for _, x := range values {
-		if dtype == tensor.F32 {
-			out = binary.LittleEndian.AppendUint32(out, math.Float32bits(float32(x)))
-		} else {
-			out = binary.LittleEndian.AppendUint64(out, math.Float64bits(x))
-		}
-	}
-	return out
+	return e.PutFloats(latentParam, values)
 }
 
 // program traces the averages after a change. Its last parameter has two numbers for each changed column: the value that

@@ -2,18 +2,15 @@ package loo
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"slices"
-	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -24,7 +21,6 @@ const drawsPerTask = 64
 // evaluation computes the log densities of sites for the draws of a run.
 type evaluation struct {
 	source  *Source
-	engine  engine.Engine
 	latent  []results.Array
 	chains  int
 	draws   int // of each chain
@@ -59,9 +55,6 @@ func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluatio
 	if e.latent, err = s.latent(d); err != nil {
 		return nil, err
 	}
-	if e.engine, err = engines.Open(engines.Wasm, 0); err != nil {
-		return nil, err
-	}
 	n := min(threads, (e.chains*e.draws+drawsPerTask-1)/drawsPerTask)
 	for range n {
 		t, err := e.newThread()
@@ -85,7 +78,7 @@ func (e *evaluation) close() error {
 // of consecutive draws of a chain. share is this call's fraction of all the work.
 func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *chain.Evaluator) error) error {
 	parts := (e.draws + consecutive - 1) / consecutive
-	return parallel(len(e.threads), e.chains*parts, func(worker, i int) error {
+	return concurrent.For(len(e.threads), e.chains*parts, func(worker, i int) error {
 		c, from := i/parts, i%parts*consecutive
 		t := e.threads[worker]
 		for d := from; d < min(from+consecutive, e.draws); d++ {
@@ -105,53 +98,22 @@ func (e *evaluation) each(ctx context.Context, consecutive int, share float64, t
 	})
 }
 
-// parallel calls f for 0 … n-1 on several threads, passing the thread's number, and returns the first error.
-func parallel(threads, n int, f func(worker, i int) error) error {
-	var mu sync.Mutex // guards what follows
-	var first error
-	at := 0
-	next := func(err error) (int, bool) {
-		mu.Lock()
-		defer mu.Unlock()
-		if first == nil {
-			first = err
-		}
-		at++
-		return at - 1, first == nil && at <= n
-	}
-	var wg sync.WaitGroup
-	for worker := range threads {
-		wg.Go(func() {
-			for i, ok := next(nil); ok; {
-				i, ok = next(chain.Guard(func() error { return f(worker, i) }))
-			}
-		})
-	}
-	wg.Wait()
-	return first
-}
-
 // thread owns one compiled copy of the program.
 type thread struct {
 	e       *evaluation
 	program *chain.Evaluator
 	values  []float64 // of all latent sites
-	bytes   []byte
 }
 
 func (e *evaluation) newThread() (*thread, error) {
-	program, err := e.source.evaluators.get(e.engine, e.density, e.source.digest)
+	program, err := e.source.evaluators.get(wasm.Engine{}, e.density, e.source.digest)
 	if err != nil {
 		return nil, err
 	}
-	for i, c := range e.source.columns {
-		err = errors.Join(err, program.Put(1+i, c.Bytes))
-	}
-	if err != nil {
+	if err := program.PutColumns(1, e.source.columns); err != nil {
 		return nil, errors.Join(err, program.Close())
 	}
-	in := e.density.In[0]
-	return &thread{e, program, make([]float64, tensor.NumElements(in.Shape)), make([]byte, engine.SizeOf(in))}, nil
+	return &thread{e, program, make([]float64, tensor.NumElements(e.density.In[0].Shape))}, nil
 }
 
 // run evaluates the program for a draw.
@@ -173,43 +135,22 @@ func (t *thread) put(c, d int) error {
 		}
 		at += n
 	}
-	if t.e.density.In[0].DType == tensor.F32 {
-		for i, x := range t.values {
-			binary.LittleEndian.PutUint32(t.bytes[4*i:], math.Float32bits(float32(x)))
-		}
-	} else {
-		for i, x := range t.values {
-			binary.LittleEndian.PutUint64(t.bytes[8*i:], math.Float64bits(x))
-		}
-	}
-	return t.program.Put(0, t.bytes)
-}
-
-// floatAt returns an element of a result, whose type is f32 or f64.
-func floatAt(raw []byte, dtype tensor.DType, i int) float64 {
-	if dtype == tensor.F32 {
-		return float64(math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:])))
-	}
-	return math.Float64frombits(binary.LittleEndian.Uint64(raw[8*i:]))
+	return t.program.PutFloats(0, t.values)
 }
 
 // constants evaluates results that don't depend on the draw.
-func (s *Source) constants(eng engine.Engine, places ...int) ([]*tensor.Array, error) {
+func (s *Source) constants(places ...int) ([]*tensor.Array, error) {
 	f, err := s.results(places...)
 	if err != nil {
 		return nil, err
 	}
-	in := [][]byte{make([]byte, engine.SizeOf(f.In[0]))} // any draw
-	for _, c := range s.columns {
-		in = append(in, c.Bytes)
-	}
-	return chain.Evaluate(eng, f, in)
+	return chain.EvaluateOnData(wasm.Engine{}, f, s.columns)
 }
 
 // observed returns the flat indices of a site's unmasked elements, and its observed values in row-major order, NaN
 // where unknown.
 func (e *evaluation) observed(site int) (elements []int, values []float64, err error) {
-	out, err := e.source.constants(e.engine, resultsPerSite*site+1, resultsPerSite*site+2)
+	out, err := e.source.constants(resultsPerSite*site+1, resultsPerSite*site+2)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -1,15 +1,17 @@
 package predict
 
 import (
+	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -119,7 +121,7 @@ func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool)
 	p.from.Draws = d.Len(store.Sampling)
 	p.first, p.step = run.Settings.Warmup+run.Settings.Thin-1, run.Settings.Thin
 	for _, site := range b.Manifest.Sites {
-		if site.Kind != model.Latent && site.Kind != model.Auxiliary {
+		if !site.IsLatent() {
 			continue
 		}
 		a, err := d.Site(site.Name, store.Sampling)
@@ -223,7 +225,7 @@ func (p *predictor) labelMatrixColumns(data []model.Column) {
 
 // run makes the draws of all chains in parallel. Each chain appends to a sink from to.
 func (p *predictor) run(ctx context.Context, to func() chain.Sink) error {
-	return chain.Parallel(p.from.Chains, func(_, i int) error {
+	return concurrent.For(runtime.GOMAXPROCS(0), p.from.Chains, func(_, i int) error {
 		t, err := p.newThread()
 		if err != nil {
 			return err
@@ -244,7 +246,6 @@ type predictThread struct {
 	draw        *chain.Evaluator
 	unconstrain *chain.Evaluator // nil for the prior
 	values      [][]float64      // of the latent sites
-	bytes       [][]byte         // the same, as the program takes them
 	batch       chain.Batch
 	capacity    int // of the batch, in draws
 }
@@ -278,17 +279,10 @@ func (p *predictor) newThread() (*predictThread, error) {
 func (t *predictThread) allocate(in []tensor.Param) {
 	for i := range t.p.posterior {
 		t.values = append(t.values, make([]float64, tensor.NumElements(in[i].Shape)))
-		t.bytes = append(t.bytes, make([]byte, engine.SizeOf(in[i])))
 	}
 }
 
-func (t *predictThread) close() error {
-	err := t.draw.Close()
-	if t.unconstrain != nil {
-		err = errors.Join(err, t.unconstrain.Close())
-	}
-	return err
-}
+func (t *predictThread) close() error { return errors.Join(t.draw.Close(), t.unconstrain.Close()) }
 
 // chain makes the draws of chain c.
 func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
@@ -330,11 +324,7 @@ func (t *predictThread) predictDraw(c, d int) error {
 			key = len(t.p.posterior)
 		}
 	}
-	var words [16]byte
-	binary.LittleEndian.PutUint64(words[:], t.p.seed)
-	binary.LittleEndian.PutUint32(words[8:], uint32(c))
-	binary.LittleEndian.PutUint32(words[12:], uint32(t.p.first+d*t.p.step))
-	err := errors.Join(t.draw.Put(key, words[:8]), t.draw.Put(key+1, words[8:12]), t.draw.Put(key+2, words[12:]))
+	err := t.draw.PutKey(key, t.p.seed, c, t.p.first+d*t.p.step)
 	if err == nil {
 		err = t.draw.Run()
 	}
@@ -346,26 +336,9 @@ func (t *predictThread) predictDraw(c, d int) error {
 
 // putPosition gives the program a posterior draw: unconstrained for the run's own rows, and as it is for new ones.
 func (t *predictThread) putPosition(c, d int) error {
-	to, in := t.unconstrain, t.p.program.In
-	if to == nil {
-		to = t.draw
-	} else {
-		in = t.p.bundle.Unconstrain.In
-	}
+	to := cmp.Or(t.unconstrain, t.draw)
 	for i, a := range t.p.posterior {
-		if err := a.Draw(t.values[i], c, d); err != nil {
-			return err
-		}
-		size := in[i].DType.Size()
-		for k, x := range t.values[i] {
-			bits := tensor.EncodeFloat(in[i].DType, x)
-			if size == 4 {
-				binary.LittleEndian.PutUint32(t.bytes[i][4*k:], uint32(bits))
-			} else {
-				binary.LittleEndian.PutUint64(t.bytes[i][8*k:], bits)
-			}
-		}
-		if err := to.Put(i, t.bytes[i]); err != nil {
+		if err := errors.Join(a.Draw(t.values[i], c, d), to.PutFloats(i, t.values[i])); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -44,12 +45,12 @@ func (s *Summary) CorrelatedPairs(ctx context.Context, d Draws) ([]CorrelatedPai
 				away[i] = append(away[i], x-mean)
 			}
 		}
-		spread[i] = math.Sqrt(dot(away[i], away[i]))
+		spread[i] = math.Sqrt(numeric.Dot(away[i], away[i]))
 	}
 	var out []CorrelatedPair
 	for i, a := range some {
 		for k, b := range some[:i] {
-			if r := dot(away[i], away[k]) / (spread[i] * spread[k]); math.Abs(r) >= minCorrelation { // false for the NaN of a constant chain
+			if r := numeric.Dot(away[i], away[k]) / (spread[i] * spread[k]); math.Abs(r) >= minCorrelation { // false for the NaN of a constant chain
 				out = append(out, CorrelatedPair{A: b, B: a, Correlation: r, Slope: r * spread[k] / spread[i]})
 			}
 		}
@@ -58,32 +59,10 @@ func (s *Summary) CorrelatedPairs(ctx context.Context, d Draws) ([]CorrelatedPai
 	return out, nil
 }
 
-func dot(x, y []float64) (sum float64) {
-	for i := range x {
-		sum += x[i] * y[i]
-	}
-	return sum
-}
-
 // correlationCandidates returns the latent parameters to compare, in the model's order, and their elements in the
 // store.
 func (s *Summary) correlationCandidates() (some []*Parameter, elements []store.Element) {
-	type candidate struct {
-		place int
-		p     *Parameter
-		at    store.Element
-	}
-	var all []candidate
-	index := map[string]int{}
-	for i := range s.Parameters {
-		p := &s.Parameters[i]
-		at := store.Element{Site: p.Site, Index: index[p.Site]}
-		index[p.Site]++
-		if p.Kind == store.Latent && p.SD > 0 && !math.IsInf(p.SD, 0) {
-			all = append(all, candidate{i, p, at})
-		}
-	}
-	worst := slices.Clone(all)
+	worst := s.candidates(func(p *Parameter) bool { return p.Kind == store.Latent && p.SD > 0 && !math.IsInf(p.SD, 0) })
 	slices.SortStableFunc(worst, func(a, b candidate) int {
 		if a, b := a.at.Index < ofEachSite, b.at.Index < ofEachSite; a != b {
 			return map[bool]int{true: -1, false: 1}[a]
@@ -96,4 +75,24 @@ func (s *Summary) correlationCandidates() (some []*Parameter, elements []store.E
 		some, elements = append(some, c.p), append(elements, c.at)
 	}
 	return some, elements
+}
+
+// candidate is a parameter whose draws may be examined, with its index in the summary and its element in the store.
+type candidate struct {
+	place int
+	p     *Parameter
+	at    store.Element
+}
+
+// candidates returns the parameters that pass a test, in the model's order.
+func (s *Summary) candidates(test func(*Parameter) bool) (out []candidate) {
+	index := map[string]int{}
+	for i := range s.Parameters {
+		p := &s.Parameters[i]
+		if test(p) {
+			out = append(out, candidate{i, p, store.Element{Site: p.Site, Index: index[p.Site]}})
+		}
+		index[p.Site]++
+	}
+	return out
 }
