@@ -22,12 +22,8 @@ func SetFreeMemory(n int64) (undo func()) {
 }
 
 // ManyRows, ManyRowsNote and Slow decide whether a run suggests a faster kernel.
-const ManyRows = manyRows
 
-var (
-	ManyRowsNote = manyRowsNote
-	Slow         = slow
-)
+var ()
 
 // Keep decides whether a run uses the normalising flow that it has learnt.
 var Keep = acceptFlow
@@ -45,5 +41,5 @@ func (f *Fitter) Reserve(ctx context.Context, bind func() (prepared.Model, error
 	if err != nil {
 		return nil, err
 	}
-	return f.memory.reserve(ctx, p.Plan, program)
+	return f.memory.reserve(ctx, p.Sampler, program)
 }

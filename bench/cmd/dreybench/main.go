@@ -15,7 +15,6 @@ import (
 
 	"github.com/drey-sampler/drey/bench"
 	"github.com/drey-sampler/drey/bench/recipe"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
