@@ -26,6 +26,7 @@ func TestAttrByValueOrPointer(t *testing.T) {
 		}
 	}
 	for _, none := range []tensor.Attributes{tensor.Attr{}, (*tensor.Attr)(nil), nil} {
+		//lint:ignore SA1019 the deprecated name is under test
 		for _, fold := range []func(tensor.Op, tensor.Attributes, []*tensor.Array) (*tensor.Array, error){eval.Fold, eval.NewFolder().Fold} {
 			if out, err := fold(tensor.OpNeg, none, []*tensor.Array{x}); err != nil || out.Float64s()[5] != -6 {
 				t.Errorf("folding with %#v gives %v, %v", none, out, err)

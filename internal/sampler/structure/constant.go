@@ -65,7 +65,7 @@ func (in *interpreter) array(c *constant) *tensor.Array {
 		if in.loops > 0 {
 			in.steps += tensor.NumElements(c.node.Shape) / 64
 		}
-		c.array, c.operands = must(in.folder.Fold(c.node.Op, c.node.Attr, operands)), nil
+		c.array, c.operands = must(eval.Fold(c.node.Op, c.node.Attr, operands)), nil
 	}
 	return c.array
 }

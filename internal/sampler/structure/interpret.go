@@ -6,7 +6,6 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // value is what the analysis knows about an array. If both fields are nil, the array depends only on global parameters,
@@ -23,7 +22,6 @@ type interpreter struct {
 	values       map[*tensor.Node]value
 	captures     map[*tensor.Node][]tensor.Value
 	pairwise     map[*tensor.Node][][2]dependence // the interactions that wait for their weights
-	folder       *eval.Folder
 	sets         *sets
 	interactions interactions
 	loops        int // the loops around the current instruction
@@ -34,7 +32,7 @@ type interpreter struct {
 
 func newInterpreter(f *tensor.Func, p *parameters) *interpreter {
 	return &interpreter{
-		program: f, active: activeNodes(f), pairwise: pairwiseTerms(f), folder: eval.NewFolder(), sets: newSets(p),
+		program: f, active: activeNodes(f), pairwise: pairwiseTerms(f), sets: newSets(p),
 		values: map[*tensor.Node]value{}, captures: map[*tensor.Node][]tensor.Value{},
 	}
 }

@@ -143,7 +143,7 @@ func magnitudes(n *tensor.Node, in []*tensor.Array) []float64 {
 			sizes[i] = tensor.ArrayOf(a.DType, a.Shape, x)
 		}
 	}
-	out, err := eval.NewFolder().Fold(n.Op, n.Attr, sizes)
+	out, err := eval.Fold(n.Op, n.Attr, sizes)
 	if err != nil {
 		panic("enginetest: " + err.Error()) // the program has just done the same
 	}

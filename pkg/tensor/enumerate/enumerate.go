@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // Limit is the maximum number of elements in an array with enumeration axes: 256 MiB in f64.
@@ -61,7 +60,7 @@ func (o operand) largest() tensor.Value {
 
 // compute evaluates the Values of f listed in of at all values of its last parameters.
 func compute(f *tensor.Func, of []tensor.Value, vars []Variable, args []tensor.Value) (*pass, []factor) {
-	p := &pass{vars: slices.Clone(vars), anchor: args[0], env: tensor.Env{}, known: map[tensor.Value]lanes{}, folder: eval.NewFolder(), most: Limit,
+	p := &pass{vars: slices.Clone(vars), anchor: args[0], env: tensor.Env{}, known: map[tensor.Value]lanes{}, most: Limit,
 		declared: len(vars), shadows: map[int]shadow{}, joins: map[*tensor.Node]bool{}}
 	defer p.explain()
 	params := slices.Clone(args)

@@ -46,7 +46,6 @@ type pass struct {
 	anchor tensor.Value // any Value of the trace
 	env    tensor.Env
 	known  map[tensor.Value]lanes
-	folder *eval.Folder
 	most   int // maximum elements of an array: see Limit
 
 	declared int                   // number of the program's variables; the rest are shadows
@@ -157,7 +156,7 @@ func (p *pass) emit(op tensor.Op, attr *tensor.Attr, in ...tensor.Value) tensor.
 			return p.limited(tensor.Emit(op, attr, in...))
 		}
 	}
-	a, err := p.folder.Fold(op, attr, arrays)
+	a, err := eval.Fold(op, attr, arrays)
 	if err != nil || len(a.Bits) > foldable {
 		return p.limited(tensor.Emit(op, attr, in...))
 	}

@@ -13,9 +13,10 @@ type (
 	binaryFunc func(x, y uint64) uint64
 )
 
-func elementwise(n *tensor.Node, ex *expansions) (kernel, error) {
+func elementwise(n *tensor.Node) (kernel, error) {
 	if d := n.In[0].Node().DType; expand.IsExpanded(n.Op) {
-		return ex.kernel(n.Op, d)
+		p, err := expansion(expansionKey{n.Op, d})
+		return p.run, err
 	}
 	l, err := primitiveLoop(n)
 	if err != nil {

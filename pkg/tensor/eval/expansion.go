@@ -3,35 +3,19 @@ package eval
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/memo"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
-
-// expansions holds the scalar programs of the operations that tensor/expand defines, made on first use.
-type expansions struct {
-	programs map[expansionKey]*scalarProgram
-}
 
 type expansionKey struct {
 	op tensor.Op
 	d  tensor.DType
 }
 
-func newExpansions() *expansions { return &expansions{programs: map[expansionKey]*scalarProgram{}} }
-
-// kernel returns the evaluation of an expanded operation on operands of dtype d.
-func (ex *expansions) kernel(op tensor.Op, d tensor.DType) (kernel, error) {
-	key := expansionKey{op, d}
-	p, ok := ex.programs[key]
-	if !ok {
-		var err error
-		if p, err = newScalarProgram(op, d); err != nil {
-			return nil, err
-		}
-		ex.programs[key] = p
-	}
-	return p.run, nil
-}
+// expansion returns the scalar program of an operation that tensor/expand defines. Making one takes longer than running
+// a small program, and every compilation folds the same few operations.
+var expansion = memo.Func(newScalarProgram)
 
 // trace records the expansion of op on scalars of dtype d.
 func trace(op tensor.Op, d tensor.DType) (*tensor.Func, error) {
@@ -91,19 +75,19 @@ func (p *scalarProgram) run(out *tensor.Array, in []*tensor.Array) {
 }
 
 // newScalarProgram traces an expansion and lays it out on registers.
-func newScalarProgram(op tensor.Op, d tensor.DType) (*scalarProgram, error) {
-	f, err := trace(op, d)
+func newScalarProgram(key expansionKey) (*scalarProgram, error) {
+	f, err := trace(key.op, key.d)
 	if err != nil {
 		return nil, err
 	}
-	l := &linearizer{constOf: map[constKey]int{}, traced: map[expansionKey]*tensor.Func{{op, d}: f}}
+	l := &linearizer{constOf: map[constKey]int{}, traced: map[expansionKey]*tensor.Func{key: f}}
 	params := make([]int, len(f.In))
 	for i := range params {
 		params[i] = l.value()
 	}
 	res, err := l.region(f.Body, params)
 	if err != nil {
-		return nil, fmt.Errorf("expansion of %s: %w", op, err)
+		return nil, fmt.Errorf("expansion of %s: %w", key.op, err)
 	}
 	return l.allocate(params, res[0]), nil
 }

@@ -64,7 +64,7 @@ func probes(d tensor.DType, turn int) *tensor.Array {
 }
 
 func BenchmarkExp(b *testing.B) {
-	p, err := newScalarProgram(tensor.OpExp, tensor.F64)
+	p, err := newScalarProgram(expansionKey{tensor.OpExp, tensor.F64})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -74,4 +74,17 @@ func BenchmarkExp(b *testing.B) {
 		p.run(out, []*tensor.Array{x})
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(x.Bits)), "ns/element")
+}
+
+// TestFoldReusesExpansions: tracing lgamma's expansion takes thousands of allocations.
+func TestFoldReusesExpansions(t *testing.T) {
+	x := []*tensor.Array{tensor.ArrayOf(tensor.F64, nil, []float64{2.5})}
+	allocs := testing.AllocsPerRun(3, func() {
+		if _, err := Fold(tensor.OpLgamma, nil, x); err != nil {
+			t.Fatal(err)
+		}
+	})
+	if allocs > 50 {
+		t.Errorf("folding lgamma again takes %v allocations", allocs)
+	}
 }

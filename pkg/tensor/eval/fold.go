@@ -6,31 +6,29 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Folder evaluates single instructions on constants. It keeps the expansions it has made; it is for one goroutine.
-type Folder struct{ expansions *expansions }
+// Folder has the functions Run and Fold as methods.
+//
+// Deprecated: Call the functions, which are as fast.
+type Folder struct{}
 
 // NewFolder returns a Folder.
-func NewFolder() *Folder { return &Folder{newExpansions()} }
+//
+// Deprecated: Call Run and Fold, which are as fast.
+func NewFolder() *Folder { return &Folder{} }
 
-// Run is the function Run with the expansions kept, which take longer to make than a small program to run.
+// Run is the function Run.
 func (f *Folder) Run(program *tensor.Func, args []*tensor.Array) ([]*tensor.Array, error) {
-	c := newCompiler()
-	c.expansions = f.expansions
-	p, err := c.program(program)
-	if err != nil {
-		return nil, err
-	}
-	return p.Run(args)
+	return Run(program, args)
+}
+
+// Fold is the function Fold.
+func (f *Folder) Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (out *tensor.Array, err error) {
+	return Fold(op, attr, in)
 }
 
 // Fold evaluates one operation without regions. Operands are as for tensor.Emit: elementwise ones have one shape. An
 // operation that does not accept them gives an error.
-func Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (*tensor.Array, error) {
-	return NewFolder().Fold(op, attr, in)
-}
-
-// Fold is the function Fold with the expansions kept.
-func (f *Folder) Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (out *tensor.Array, err error) {
+func Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (out *tensor.Array, err error) {
 	if op.HasRegions() || op == tensor.OpParam || op == tensor.OpGet || op == tensor.OpInvalid {
 		return nil, fmt.Errorf("eval: fold: %s is not an operation on constants", op)
 	}
@@ -49,7 +47,7 @@ func (f *Folder) Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) 
 		vals[i], args[i] = tensor.Lift(a), canonical(a)
 	}
 	n := tensor.Emit(op, attr, vals...).Node() // infers the result and checks the operands
-	k, err := newKernel(n, f.expansions)
+	k, err := newKernel(n)
 	if err != nil {
 		return nil, fmt.Errorf("eval: fold: %w", err)
 	}

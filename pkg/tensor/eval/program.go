@@ -49,13 +49,12 @@ func (b *region) leave(fr *frame, dst []*tensor.Array) []*tensor.Array {
 }
 
 type compiler struct {
-	slots      map[*tensor.Node]int
-	expansions *expansions
-	observe    func(n *tensor.Node, out *tensor.Array, in []*tensor.Array) // nil: nobody does
+	slots   map[*tensor.Node]int
+	observe func(n *tensor.Node, out *tensor.Array, in []*tensor.Array) // nil: nobody does
 }
 
 func newCompiler() *compiler {
-	return &compiler{slots: map[*tensor.Node]int{}, expansions: newExpansions()}
+	return &compiler{slots: map[*tensor.Node]int{}}
 }
 
 func (c *compiler) slot(n *tensor.Node) int {
@@ -102,7 +101,7 @@ func (c *compiler) step(n *tensor.Node) (step, error) {
 	case tensor.OpCall:
 		return c.call(n)
 	}
-	k, err := newKernel(n, c.expansions)
+	k, err := newKernel(n)
 	if err != nil {
 		return nil, err
 	}
@@ -130,10 +129,10 @@ func (c *compiler) step(n *tensor.Node) (step, error) {
 }
 
 // newKernel returns the evaluation of one instruction without regions.
-func newKernel(n *tensor.Node, ex *expansions) (kernel, error) {
+func newKernel(n *tensor.Node) (kernel, error) {
 	switch op := n.Op; {
 	case op.IsElementwise():
-		return elementwise(n, ex)
+		return elementwise(n)
 	case op.IsReduction():
 		return reduction(n), nil
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // This file emits the instructions of a pass for Arrange, once per part and column.
@@ -174,7 +175,7 @@ func (p *rowPass) origin(n *tensor.Node, at int) (operand, element int) {
 	case tensor.OpSlice:
 		a.Limit = append([]int{1}, a.Limit[1:]...)
 	}
-	labels, err := p.folder.Fold(n.Op, a, in)
+	labels, err := eval.Fold(n.Op, a, in)
 	if err != nil {
 		panic("reduce: " + err.Error()) // tracing has checked the operands
 	}

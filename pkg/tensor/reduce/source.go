@@ -10,7 +10,6 @@ import (
 // source is the program being rewritten. Its first parameter is the position, and the others are data.
 type source struct {
 	data   func(param int) *tensor.Array
-	folder *eval.Folder
 	fixed  map[*tensor.Node]bool
 	arrays map[*tensor.Node]*tensor.Array
 	// position is valid only for HoistFixed and HoistSums, where the data are symbolic.
@@ -20,7 +19,7 @@ type source struct {
 }
 
 func newSource(f *tensor.Func, data func(param int) *tensor.Array) *source {
-	s := &source{data: data, folder: eval.NewFolder(), fixed: map[*tensor.Node]bool{}, arrays: map[*tensor.Node]*tensor.Array{}}
+	s := &source{data: data, fixed: map[*tensor.Node]bool{}, arrays: map[*tensor.Node]*tensor.Array{}}
 	for _, p := range f.Body.Params[1:] {
 		s.fixed[p.Node()] = true
 	}
@@ -56,7 +55,7 @@ func (s *source) array(v tensor.Value) *tensor.Array {
 		a = n.Attr.Array
 	default:
 		var err error
-		if a, err = s.folder.Fold(n.Op, n.Attr, in); err != nil {
+		if a, err = eval.Fold(n.Op, n.Attr, in); err != nil {
 			panic("reduce: " + err.Error()) // tracing has checked the operands
 		}
 	}

@@ -79,7 +79,7 @@ func (g *graph) control(n *tensor.Node, in []*node, regions ...*region) *node {
 	}
 	for i := range n.NumResults() {
 		d, shape := n.ResultSpec(i)
-		c.results = append(c.results, g.add(node{op: tensor.OpGet, attr: &tensor.Attr{Index: i}, dtype: d, shape: shape, in: []*node{c}, home: g.cur}))
+		c.results = append(c.results, g.add(node{op: tensor.OpGet, attr: g.indexed(i), dtype: d, shape: shape, in: []*node{c}, home: g.cur}))
 	}
 	return c
 }

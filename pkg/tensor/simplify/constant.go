@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // maxFold is the largest result, in elements, that constant folding stores in the program. maxFoldOperands limits the
@@ -31,9 +32,17 @@ func (g *graph) constant(a *tensor.Array) *node {
 	return g.intern(tensor.OpConst, &tensor.Attr{Array: a}, a.DType, a.Shape)
 }
 
+type scalarKey struct {
+	dtype tensor.DType
+	bits  uint64
+}
+
 func (g *graph) scalar(d tensor.DType, bits uint64) *node {
-	a := &tensor.Array{DType: d, Bits: []uint64{bits}}
-	return g.intern(tensor.OpConst, &tensor.Attr{Array: a}, d, nil)
+	k := scalarKey{d, bits}
+	if g.scalars[k] == nil {
+		g.scalars[k] = g.intern(tensor.OpConst, &tensor.Attr{Array: &tensor.Array{DType: d, Bits: []uint64{bits}}}, d, nil)
+	}
+	return g.scalars[k]
 }
 
 // splat returns the constant whose elements are all the same.
@@ -100,7 +109,7 @@ func (g *graph) fold(op tensor.Op, attr *tensor.Attr, shape []int, in []*node) *
 	for i, x := range in {
 		arrays[i] = x.array()
 	}
-	out, err := g.folder.Fold(op, attr, arrays)
+	out, err := eval.Fold(op, attr, arrays)
 	if err != nil { // an operation that cannot be evaluated here stays in the program
 		return nil
 	}

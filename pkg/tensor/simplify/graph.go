@@ -4,21 +4,21 @@ import (
 	"encoding/binary"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // graph is a program during rewriting. Its nodes are hash-consed, so equal nodes are shared across regions, and have no
 // fixed position until place assigns them to regions.
 type graph struct {
-	nodes  []*node // by seq: operands before their users, bodies before the instruction that has them
-	slab   []node  // preallocated nodes
-	places []*node // preallocated operands
-	table  map[key]*node
-	root   *region
-	cur    *region // the region that is being read, home of instructions with regions
-	env    []*node // by the ID of the original node
-	folder *eval.Folder
-	buf    []byte
+	nodes   []*node // by seq: operands before their users, bodies before the instruction that has them
+	slab    []node  // preallocated nodes
+	places  []*node // preallocated operands
+	table   map[key]*node
+	root    *region
+	cur     *region             // the region that is being read, home of instructions with regions
+	env     []*node             // by the ID of the original node
+	scalars map[scalarKey]*node // the scalar constants, which are found faster here than in table
+	indices []*tensor.Attr      // see indexed
+	buf     []byte
 
 	exact   bool // only rewrites that keep all bits
 	inexact int  // number of rewrites that may have changed bits
@@ -71,7 +71,7 @@ type key struct {
 
 func newGraph() *graph {
 	r := &region{}
-	return &graph{root: r, cur: r, folder: eval.NewFolder()}
+	return &graph{root: r, cur: r, scalars: map[scalarKey]*node{}}
 }
 
 // nodesAtOnce is the number of nodes in a slab. There are thousands, all freed when the program is emitted.
@@ -101,8 +101,16 @@ func (g *graph) operands(in []*node) []*node {
 	return out
 }
 
+// indexed returns the attributes of parameter or result i, which all regions share.
+func (g *graph) indexed(i int) *tensor.Attr {
+	for len(g.indices) <= i {
+		g.indices = append(g.indices, &tensor.Attr{Index: len(g.indices)})
+	}
+	return g.indices[i]
+}
+
 func (g *graph) param(r *region, i int, like *tensor.Node) *node {
-	return g.add(node{op: tensor.OpParam, attr: &tensor.Attr{Index: i}, dtype: like.DType, shape: like.Shape, home: r})
+	return g.add(node{op: tensor.OpParam, attr: g.indexed(i), dtype: like.DType, shape: like.Shape, home: r})
 }
 
 // intern returns the existing node with these contents, or a new one.

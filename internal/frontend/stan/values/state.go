@@ -3,15 +3,11 @@ package values
 import (
 	"math"
 	"slices"
-	"sync"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
-
-// folders reuses, across calls of Fold, what the evaluator builds for functions such as log.
-var folders = sync.Pool{New: func() any { return eval.NewFolder() }}
 
 // State is the context in which operations are evaluated.
 type State struct {
@@ -208,9 +204,7 @@ func (s *State) Fold(args []*Value, f func(t *State, args []*Value) *Value) *Val
 		panic(err)
 	}
 	Reserve(out.Lanes, out.Shape...)
-	folder := folders.Get().(*eval.Folder)
-	defer folders.Put(folder)
-	results, err := folder.Run(program, given)
+	results, err := eval.Run(program, given)
 	if err != nil {
 		panic(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 const (
@@ -28,7 +29,7 @@ type expander struct {
 }
 
 func (p *program) expander() *expander {
-	g := newGraph(p.f.In[0], p.folder)
+	g := newGraph(p.f.In[0])
 	return &expander{program: p, graph: g, values: map[tensor.Value][]id{p.f.Body.Params[0]: g.position},
 		layouts: map[*tensor.Node]*layout{}}
 }
@@ -187,7 +188,7 @@ func (e *expander) layoutOf(n *tensor.Node, in [][]id) *layout {
 			arrays[k].Bits[i] = uint64(k)<<32 | uint64(i)
 		}
 	}
-	moved, err := e.graph.folder.Fold(n.Op, n.Attr, arrays)
+	moved, err := eval.Fold(n.Op, n.Attr, arrays)
 	if err != nil {
 		return nil
 	}

@@ -46,12 +46,11 @@ type graph struct {
 	scalars   []scalar
 	position  []id
 	constants map[constantKey]id
-	folder    *eval.Folder
 }
 
-func newGraph(position tensor.Param, folder *eval.Folder) *graph {
+func newGraph(position tensor.Param) *graph {
 	g := &graph{scalars: make([]scalar, 1, 1+position.Shape[0]), position: make([]id, position.Shape[0]),
-		constants: map[constantKey]id{}, folder: folder}
+		constants: map[constantKey]id{}}
 	for i := range g.position {
 		g.position[i] = id(len(g.scalars))
 		g.scalars = append(g.scalars,
@@ -174,7 +173,7 @@ func (g *graph) fold(op tensor.Op, dtype tensor.DType, in []id) id {
 	for i, x := range in {
 		arrays[i] = g.array([]id{x}, g.scalars[x].dtype)
 	}
-	out, err := g.folder.Fold(op, attributes(op, dtype), arrays)
+	out, err := eval.Fold(op, attributes(op, dtype), arrays)
 	if err != nil {
 		return unknown
 	}

@@ -14,10 +14,10 @@ func TestImagesContainValues(t *testing.T) {
 		tensor.OpLog, tensor.OpLog1p, tensor.OpSigmoid, tensor.OpSoftplus, tensor.OpTanh, tensor.OpErf, tensor.OpCos,
 		tensor.OpAdd, tensor.OpSub, tensor.OpMul, tensor.OpMul, tensor.OpDiv, tensor.OpPow, tensor.OpMin, tensor.OpMax,
 		tensor.OpLogAddExp}
-	points, folder, r := []float64{-1, -0.5, 0, 0.5, 1}, eval.NewFolder(), rand.New(rand.NewPCG(1, 2))
+	points, r := []float64{-1, -0.5, 0, 0.5, 1}, rand.New(rand.NewPCG(1, 2))
 	nonZero := 0
 	for range 1000 {
-		g := newGraph(tensor.Param{DType: tensor.F64, Shape: []int{1}}, folder)
+		g := newGraph(tensor.Param{DType: tensor.F64, Shape: []int{1}})
 		c := []float64{-1, 0, 0.5, 1, 2}[r.IntN(5)]
 		pool := []id{g.number(tensor.F64, c), g.position[0]}
 		at := []*tensor.Array{tensor.ArrayOf(tensor.F64, []int{5}, []float64{c, c, c, c, c}),
@@ -28,7 +28,7 @@ func TestImagesContainValues(t *testing.T) {
 			if op.IsBinary() {
 				in, arrays = append(in, pool[other]), append(arrays, at[other])
 			}
-			got, err := folder.Fold(op, nil, arrays)
+			got, err := eval.Fold(op, nil, arrays)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // spans is a set of elements of the position, as sorted and disjoint ranges.
@@ -104,7 +105,7 @@ func (p *program) dataValue(n *tensor.Node) *tensor.Array {
 			in[i] = p.dataValue(v.Node())
 		}
 		if !slices.Contains(in, nil) {
-			out, _ = p.folder.Fold(n.Op, n.Attr, in) // nil after an error, which makes the value opaque
+			out, _ = eval.Fold(n.Op, n.Attr, in) // nil after an error, which makes the value opaque
 		}
 		p.arrays[n] = out
 	}

@@ -59,11 +59,10 @@ type search struct {
 	columns map[int]*tensor.Array // the results of data so far
 	sites   []bundle.SiteInfo
 	minimum minimum
-	folder  *eval.Folder
 }
 
 func newSearch(data func(int) *tensor.Array, m *bundle.Manifest, least minimum) *search {
-	return &search{data: data, columns: map[int]*tensor.Array{}, sites: m.Sites, minimum: least, folder: eval.NewFolder()}
+	return &search{data: data, columns: map[int]*tensor.Array{}, sites: m.Sites, minimum: least}
 }
 
 func (s *search) column(param int) *tensor.Array {
@@ -177,7 +176,7 @@ func (s *search) evaluate(f *tensor.Func, position *tensor.Array) []*tensor.Arra
 	for param := 1; param < len(f.In); param++ {
 		args = append(args, s.column(param))
 	}
-	out, err := s.folder.Run(f, args)
+	out, err := eval.Run(f, args)
 	if err != nil {
 		panic(err)
 	}
