@@ -77,7 +77,7 @@ func leastOverGroups(root string, groups []byte, f func(limit, used int64) int64
 		// A container may see its own cgroup as the root. The path then does not exist, and the root's files apply.
 		for path := filepath.Clean("/" + parts[2]); ; path = filepath.Dir(path) {
 			at := filepath.Join(root, dir, path)
-			if most, ok := number(filepath.Join(at, limit)); ok {
+			if most, ok := number(filepath.Join(at, limit)); ok && most < 1<<62 { // more is cgroup v1's "max"
 				used, _ := number(filepath.Join(at, usage))
 				least = min(least, f(most, max(0, used-cached(filepath.Join(at, "memory.stat")))))
 			}

@@ -16,6 +16,7 @@ import (
 // mapped is a memory-mapped segment, valid until release is called.
 type mapped struct {
 	path    string
+	number  int // set by the Reader that keeps it open
 	schema  *arrow.Schema
 	recs    []*arrow.Batch // their values lie in the mapped file
 	starts  []int          // number of each batch's first row in the segment

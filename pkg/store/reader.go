@@ -178,16 +178,16 @@ func (r *Reader) add(l *layout, phase Phase, b extent) error {
 
 // segment returns an open segment. The caller holds mu or has exclusive access.
 func (r *Reader) segment(n int) (*mapped, error) {
-	path := filepath.Join(r.dir, segmentName(n))
-	if i := slices.IndexFunc(r.open, func(m *mapped) bool { return m.path == path }); i >= 0 {
+	if i := slices.IndexFunc(r.open, func(m *mapped) bool { return m.number == n }); i >= 0 {
 		m := r.open[i]
 		r.open = append(slices.Delete(r.open, i, i+1), m)
 		return m, nil
 	}
-	m, err := openSegment(path, r.schema, r.damage != nil)
+	m, err := openSegment(filepath.Join(r.dir, segmentName(n)), r.schema, r.damage != nil)
 	if m == nil {
 		return nil, err
 	}
+	m.number = n
 	r.open, r.mapped = append(r.open, m), r.mapped+m.bytes
 	limit := maxMappedBytes
 	if r.run.Schema.RowBytes() >= wideRow {

@@ -6,17 +6,18 @@ import "encoding/binary"
 // program may become hundreds of them. So such a function has blocks of bounded length, which are packed into about
 // 20 bytes per instruction, and each pass unpacks one block at a time.
 
-// endBlock finishes the current block. In a long function it returns the block's buffer for the next one.
+// endBlock finishes the current block, and returns its buffer for the next one.
 func (r *reader) endBlock(falls bool) []instruction {
 	b := r.cur()
 	b.falls = falls
 	if n := len(b.code); n > 0 && (b.code[n-1].op == opJump || b.code[n-1].op == opJumpIf) {
 		b.jump = b.code[n-1].target
 	}
-	if r.f.MaxBlock == 0 {
-		return nil
-	}
 	code := b.code
+	if r.f.MaxBlock == 0 {
+		b.code = append([]instruction(nil), code...)
+		return code[:0]
+	}
 	r.packed = pack(r.packed[:0], code)
 	b.code, b.packed = nil, append([]byte(nil), r.packed...)
 	return code[:0]

@@ -117,12 +117,12 @@ type listener struct {
 	*ending
 	bus      *Bus
 	filter   transport.Filter
-	messages chan transport.Envelope
+	messages chan *transport.Envelope // pointers, because the whole backlog is allocated in advance
 }
 
 // listen adds a listener.
 func (b *Bus) listen(f transport.Filter, end *ending) *listener {
-	l := &listener{end, b, f, make(chan transport.Envelope, backlog)}
+	l := &listener{end, b, f, make(chan *transport.Envelope, backlog)}
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.listeners[l] = true
@@ -138,7 +138,7 @@ func (b *Bus) broadcast(e transport.Envelope) {
 			continue
 		}
 		select {
-		case l.messages <- copied(e):
+		case l.messages <- new(copied(e)):
 		default:
 		}
 	}
@@ -152,7 +152,7 @@ func (l *listener) Next(ctx context.Context) (transport.Received, error) {
 	}
 	select {
 	case e := <-l.messages:
-		return plain{e}, nil
+		return plain{*e}, nil
 	case <-l.done:
 		return nil, errClosed("next")
 	case <-ctx.Done():

@@ -78,12 +78,9 @@ func Best() (platform, path string, err error) { return best(os.DirFS("/")) }
 
 func best(machine fs.FS) (platform, path string, err error) {
 	for _, platform := range Platforms {
-		if os.Getenv(Variable) == "" && !present(machine, platform) {
-			continue
-		}
 		path, err := Find(platform)
 		var missing *MissingError
-		if !errors.As(err, &missing) {
+		if !errors.As(err, &missing) && (os.Getenv(Variable) != "" || present(machine, platform)) { // present reads many files
 			return platform, path, err
 		}
 	}
