@@ -12,7 +12,6 @@ import (
 	"io/fs"
 	"os"
 	"os/signal"
-	"runtime"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/format/archive"
+	"github.com/drey-sampler/drey/internal/heap"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -107,16 +107,10 @@ type Streams struct{ Out, Err io.Writer }
 // command by closing it. That works on Windows, which has no signals, and leaves no orphan if the parent is killed.
 const untilEOFVariable = "DREY_UNTIL_EOF"
 
-// ballast is the size of an allocation that is never touched, and so takes no physical memory. The garbage collector
-// runs when the heap doubles, starting at 4 MB: nine times during a compilation, which adds a fifth to its time. The
-// ballast delays the first collection by 32 MB.
-const ballast = 32 << 20
-
 // Main runs the process's command line and returns its exit status. The first interrupt or termination signal shuts the
 // command down gracefully, and the second kills it.
 func Main(p *Program, args []string) int {
-	defer runtime.KeepAlive(make([]byte, ballast))
-	paceCollector()
+	heap.Prepare()
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
 	signals := make(chan os.Signal, 1)

@@ -21,7 +21,7 @@ var below = map[string][]string{
 	"pkg":         {"internal/version/checksum"}, // digests of sources
 	"pkg/scalar":  {},
 	"pkg/lanes":   {},
-	"pkg/tensor":  {"pkg/scalar", "pkg/lanes"},
+	"pkg/tensor":  {"pkg/scalar", "pkg/lanes", "internal/memo"},
 	"pkg/rng":     {"pkg/tensor"},
 	"pkg/ode":     {"pkg/tensor"},
 	"pkg/dist":    {"pkg/tensor", "pkg/rng"},
@@ -52,6 +52,8 @@ var below = map[string][]string{
 	"internal/settings":         {},
 	"internal/cachedir":         {},
 	"internal/freemem":          {},
+	"internal/heap":             {},
+	"internal/memo":             {},
 	"internal/version":          {"internal/version/build", "pkg/engine", "pkg/store"},
 	"internal/version/build":    {"pkg", "internal"},
 	"internal/version/checksum": {},
@@ -96,7 +98,7 @@ var below = map[string][]string{
 	"internal/dashboard":     {"internal/view"},
 	"internal/daemon":        {"internal/dashboard", "internal/daemon/config"},
 	"internal/daemon/config": {"internal/cluster"},
-	"internal/cli":           {"internal/view", "internal/remote", "internal/daemon/config"},
+	"internal/cli":           {"internal/view", "internal/remote", "internal/daemon/config", "internal/heap"},
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
 	".":                      {"internal/cli"},
 

@@ -1,10 +1,12 @@
-package cli
+// Package heap tunes Go's allocator and garbage collector for a process that runs drey's command line.
+package heap
 
 import (
 	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+	"sync"
 )
 
 // By default the heap doubles between two garbage collections. A collection costs time only for memory that holds
@@ -20,12 +22,27 @@ func gcPercent(live, scanned uint64) int {
 	return int(min(max(100*max(scanned/2, minHeapGrowth)/max(live, 1), minGCPercent), 100))
 }
 
-// paceCollector applies gcPercent after every garbage collection, unless the user has set GOGC.
-func paceCollector() {
+// startBytes is about as much as it takes to compile and sample a small model.
+const startBytes = 32 << 20
+
+// ballast is never touched, and so takes no physical memory. The garbage collector runs when the heap doubles, starting
+// at 4 MB: nine times during a compilation, which adds a fifth to its time. The ballast delays it by startBytes.
+var ballast []byte
+
+// Prepare makes the first startBytes of allocations cheap, and applies gcPercent after every garbage collection unless
+// the user has set GOGC. Only the first call has an effect.
+//
+// Page faults on fresh memory would take a quarter of a small model's CPU time. So Prepare marks a block for huge pages
+// and drops it. Allocating the ballast starts a collection, which frees the block for the allocations that follow.
+var Prepare = sync.OnceFunc(func() {
+	percent := debug.SetGCPercent(-1) // the block would survive a collection that it started itself
+	adviseHugePages(make([]byte, startBytes))
+	debug.SetGCPercent(percent)
+	ballast = make([]byte, startBytes)
 	if os.Getenv("GOGC") == "" {
 		afterCollection(100)
 	}
-}
+})
 
 // afterCollection updates GOGC after the next collection, unless it is no longer current: other code may change it for a
 // while.
