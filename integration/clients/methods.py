@@ -13,6 +13,11 @@ parameters { real<lower=0, upper=1> p; }
 model { y ~ bernoulli(p); }
 generated quantities { array[2, 3] int tosses = rep_array(bernoulli_rng(p), 2, 3); }
 """
+GROUPS = """
+data { int N; int G; array[N] int g; array[N] int y; }
+parameters { real a; real<lower=0> s; vector[G] z; }
+model { a ~ normal(0, 5); s ~ normal(0, 2); z ~ std_normal(); y ~ poisson_log(a + s * z[g]); }
+"""
 DATA = {"N": 10, "y": [0, 1, 0, 0, 0, 0, 0, 0, 0, 1]}
 work = Path(sys.argv[1])
 cmdstanpy.utils.get_logger().setLevel(logging.WARNING)
@@ -46,4 +51,17 @@ near("variational", coin.variational(DATA, seed=1).stan_variable("p", mean=False
 near("log_prob", coin.log_prob({"p": 0.3}, DATA)["lp__"][0], 3 * np.log(0.3) + 9 * np.log(0.7), 1e-6)
 near("diagnose", coin.diagnose(data=DATA)["error"].abs().max(), 0, 1e-6)
 near("no parameters", model("here", "die", "generated quantities { int x = categorical_rng(rep_vector(1. / 6, 6)); }").sample(seed=1, show_progress=False).x.mean(), 3.5, 0.15)
+
+rng = np.random.default_rng(1)
+rows = {"N": 3000, "G": 300, "g": np.arange(3000) % 300 + 1}
+rows["y"] = rng.poisson(np.exp(1 + 0.7 * rng.normal(size=300)[rows["g"] - 1]))
+draws = []
+for folder in "here", "there":
+    fit = model(folder, f"groups_{folder}", GROUPS).sample(rows, seed=1, chains=2, adapt_delta=0.95, inits=0, thin=3, save_warmup=True, show_progress=False)
+    assert "\nplan: split" in Path(fit.runset.stdout_files[0]).read_text(), folder
+    assert fit.draws(inc_warmup=True).shape[:2] == (668, 2) and fit.inv_metric.shape == (2, 302) and (fit.step_size > 0).all()
+    assert not fit.divergences.any() and not fit.max_treedepths.any() and "E-BFMI satisfactory" in (fit.diagnose() or "")
+    near("with a transport map", fit.s.mean(), 0.7, 0.1)
+    draws.append(fit.draws())
+assert np.array_equal(*draws)
 print("cmdstanpy: all methods are right, and a cluster has the same draws")

@@ -21,6 +21,7 @@ export DREY_HOME="$work/home"
 trap '"$work/drey" down --yes >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 CGO_ENABLED=0 go build -o "$work/drey" ../../cmd/drey
 "$work/drey" stan install "$work/here" >/dev/null
+"$work/drey" stan install "$work/nuts" --defaults stan >/dev/null # for the timing and the clients' own tests
 "$work/drey" up local --workers 1 >/dev/null
 "$work/drey" stan install "$work/there" --cluster local >/dev/null
 "$env/python/bin/python" methods.py "$work"
@@ -32,11 +33,13 @@ mkdir "$work/bin"
 for program in sh bash sed uname rm which grep expr cat echo make; do
 	ln -s "$(which $program)" "$work/bin"
 done
+without_compiler() { PATH=$work/bin LD_PRELOAD=$env/tbb/lib/libtbb.so.2 "$env/r/bin/Rscript" "$@"; }
 [ -n "${ALONE:-}" ] || with_compiler reference.R "$env/reference"
-PATH=$work/bin LD_PRELOAD=$env/tbb/lib/libtbb.so.2 "$env/r/bin/Rscript" formulas.R "$work/here" "$env/reference"
-[ -n "${ALONE:-}" ] || with_compiler timing.R "$work/here" "$env/compiled" 200 1000
+without_compiler plan.R "$work/here"
+without_compiler formulas.R "$work/here" "$env/reference"
+[ -n "${ALONE:-}" ] || with_compiler timing.R "$work/nuts" "$env/compiled" 200 1000
 if [ -n "${SOURCES:-}" ]; then
-	sh suites.sh "$env" "$work/here" "$SOURCES"
+	sh suites.sh "$env" "$work/nuts" "$SOURCES"
 else
 	echo "skipped: the clients' own tests, which their packages don't have: SOURCES names them"
 fi

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -320,7 +319,7 @@ func TestErrors(t *testing.T) {
 			t.Errorf("%s: status %d, want %q in:\n%s", words, status, want, out[max(0, len(out)-300):])
 		}
 	}
-	if err := Install(f.dir, "drey", Options{}); err == nil || !strings.Contains(err.Error(), "choose a new directory") {
+	if _, err := Install(f.dir, "drey", Options{}); err == nil || !strings.Contains(err.Error(), "choose a new directory") {
 		t.Errorf("a folder with other files: %v", err)
 	}
 }
@@ -400,25 +399,35 @@ func TestSharedProgram(t *testing.T) {
 		f := newFolder(t, defaults, known)
 		const words = "data file=@data.json random seed=1 sample num_samples=20 thin=2 num_chains=2 output file="
 		f.must("m", strings.Fields(words+"@here.csv")...)
-		model, err := readTool(f.path("m" + exeSuffix()))
-		if model.Cluster = "one"; err != nil || model.write(f.path("m"+exeSuffix())) != nil {
-			t.Fatal(err)
-		}
-		var said bytes.Buffer
-		args := strings.Fields(strings.ReplaceAll(words+"@there.csv", "@", f.dir+string(filepath.Separator)))
-		status := Main(t.Context(), f.path("m"+exeSuffix()), args, io.Discard, &said, func(ctx context.Context, _, _ string, cfg plan.Config, m prepared.Model, _ func(float64)) error {
-			tracing.Lock()
-			defer tracing.Unlock()
-			out, err := local.Run(ctx, cfg, m, nil)
-			if err != nil {
-				return err
-			}
-			return out.Draws.Close()
-		})
-		if status != 0 || !reflect.DeepEqual(f.table("here_2.csv").rows, f.table("there_2.csv").rows) {
-			t.Errorf("defaults %s: status %d, or other draws: %s", defaults, status, &said)
+		f.onCluster(words + "@there.csv")
+		if !reflect.DeepEqual(f.table("here_2.csv").rows, f.table("there_2.csv").rows) {
+			t.Errorf("defaults %s: other draws", defaults)
 		}
 	}
+}
+
+// onCluster runs the model with a local run in the place of a cluster's, and returns its output.
+func (f folder) onCluster(words string) string {
+	f.Helper()
+	model, err := readTool(f.path("m" + exeSuffix()))
+	if model.Cluster = "one"; err != nil || model.write(f.path("remote"+exeSuffix())) != nil {
+		f.Fatal(err)
+	}
+	remote := func(ctx context.Context, _, _ string, cfg plan.Config, m prepared.Model, _ func(float64)) error {
+		tracing.Lock()
+		defer tracing.Unlock()
+		out, err := local.Run(ctx, cfg, m, nil)
+		if err != nil {
+			return err
+		}
+		return out.Draws.Close()
+	}
+	var said bytes.Buffer
+	args := strings.Fields(strings.ReplaceAll(words, "@", f.dir+string(filepath.Separator)))
+	if Main(f.Context(), f.path("remote"+exeSuffix()), args, &said, &said, remote) != 0 {
+		f.Fatal(&said)
+	}
+	return said.String()
 }
 
 // TestUnresponsiveTool checks that an interrupted invocation ends even if its tool ignores the interruption.

@@ -1,6 +1,7 @@
 package cmdstan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,9 +38,14 @@ build clean clean-all:
 `
 
 // Install creates or updates a directory that clients accept as a CmdStan installation. drey is the path of the
-// executable that its tools call.
-func Install(dir, drey string, o Options) error {
-	return install(dir, tool{Drey: drey, Options: o, Copies: runtime.GOOS == "windows"})
+// executable that its tools call. It returns whose defaults apply. If o names none, an existing installation keeps its
+// own, and a new one gets drey's.
+func Install(dir, drey string, o Options) (defaults string, err error) {
+	if old, err := readTool(filepath.Join(dir, "bin", "make"+exeSuffix())); err == nil {
+		o.Defaults = cmp.Or(o.Defaults, old.Defaults, StanDefaults)
+	}
+	o.Defaults = cmp.Or(o.Defaults, DreyDefaults)
+	return o.Defaults, install(dir, tool{Drey: drey, Options: o, Copies: runtime.GOOS == "windows"})
 }
 
 func install(dir string, t tool) error {

@@ -103,9 +103,7 @@ func (r *run) prepare() (err error) {
 		}
 	}
 	for _, path := range ignoredArguments {
-		if a := r.args.at("method." + path); a.changed() {
-			r.printf("drey has no use for %s=%s, and goes on without.\n", a.name, a.value)
-		}
+		r.ignore("method." + path)
 	}
 	get := (*run).load
 	if r.shared != nil {
@@ -123,6 +121,13 @@ func (r *run) prepare() (err error) {
 	about := object{{"stan_major_version", major}, {"stan_minor_version", minor}, {"stan_patch_version", patch}, {"model_name", r.Name}, {"start_datetime", r.startTime()}}
 	first, _, _ := strings.Cut(r.args.at("output.file").value, ",")
 	return os.WriteFile(withExtension(first, "_config.json"), append(about, r.args.object()...).text(), 0o644)
+}
+
+// ignore says that an argument has no effect, unless it has its default value.
+func (r *run) ignore(path string) {
+	if a := r.args.at(path); a.changed() {
+		r.printf("drey has no use for %s=%s, and goes on without.\n", a.name, a.value)
+	}
 }
 
 func (r *run) load() (*loadedModel, error) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// twoSigns is large enough for a transport map, and unchanged if lambda and z change sign.
+// twoSigns is worth a transport map in a run of 3,000 iterations, and unchanged if lambda and z change sign.
 const twoSigns = `
 transformed data { vector[200] y; for (i in 1:200) y[i] = 2 * inv_Phi((i - 0.5) / 200); }
 parameters { real lambda; vector[200] z; }
@@ -15,7 +15,7 @@ model { lambda ~ normal(0, 2); z ~ std_normal(); y ~ normal(lambda * z, 1); }`
 // TestModesReachClients: the chains start apart, so that a client's R-hat sees both signs, and each says what it misses.
 func TestModesReachClients(t *testing.T) {
 	f := newFolder(t, DreyDefaults, twoSigns)
-	console := f.must("m", strings.Fields("random seed=1 output file=@o.csv sample num_samples=100 num_chains=8")...)
+	console := f.must("m", strings.Fields("random seed=1 output file=@o.csv sample num_samples=2000 num_chains=8")...)
 	if got := strings.Count(console, "Warning: the posterior has a second mode, where lambda"); got != 8 {
 		t.Errorf("%d of 8 chains warn:\n%s", got, console)
 	}

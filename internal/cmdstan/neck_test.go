@@ -25,6 +25,9 @@ func TestNeckReachesClients(t *testing.T) {
 				divergent = divergent || slices.Max(chainFiles{f.table(name)}.named("divergent__")[0]) > 0
 				files[i] = "@" + name
 			}
+			if before := console[:strings.LastIndex(console, "[100%]")]; strings.Count(before, "Warning") != strings.Count(console, "Warning") {
+				t.Errorf("cmdstanr shows no warning after the last iteration:\n%s", console)
+			}
 			diagnosis := f.must("stan/bin/diagnose", files...)
 			if divergent != want || strings.Contains(console, "transitions with tau below") != want ||
 				strings.Contains(diagnosis, "They gather where tau is below") != want {

@@ -52,13 +52,20 @@ func (r *run) sample() error {
 	if r.args.at("method.adapt.engaged").bool() && r.args.at("method.num_warmup").int() == 0 {
 		return errors.New("num_warmup must be greater than zero if adaptation is engaged")
 	}
+	r.ignore("num_threads")
+	if r.args.at("method.adapt.engaged").bool() {
+		r.ignore("method.algorithm.stepsize")
+	}
+	if r.args.at("method.algorithm.metric").value == "unit_e" {
+		r.ignore("method.algorithm.metric_file")
+	}
 	return r.eachChain(r.sampleChain)
 }
 
 // configure returns the configuration of a single-chain run, as far as it is common to all methods.
 func (r *run) configure(c chain) (cfg plan.Config, err error) {
 	cfg = plan.DefaultConfig()
-	cfg.Chains, cfg.Seed, cfg.Workers, cfg.Kernel = 1, &c.seed, 1, "nuts"
+	cfg.Chains, cfg.Seed, cfg.Workers = 1, &c.seed, 1
 	s, err := r.readInit(c)
 	if err != nil {
 		return cfg, err
@@ -81,30 +88,30 @@ func (r *run) configure(c chain) (cfg plan.Config, err error) {
 
 var metrics = map[string]adapt.MetricKind{"unit_e": adapt.MetricUnit, "diag_e": adapt.MetricDraws, "dense_e": adapt.MetricDense}
 
-// configureSampling applies the arguments of the sample method to cfg. It returns the thinning interval that remains to
-// be applied when the file is written.
+// configureSampling translates the arguments of the sample method into cfg, and leaves all decisions to the plan. It
+// returns the thinning interval that remains to be applied when the file is written.
 func (r *run) configureSampling(cfg *plan.Config) (every int) {
-	a := r.args.at("method")
-	cfg.Warmup, cfg.WarmupGiven, cfg.SaveWarmup = a.at("num_warmup").int(), true, a.at("save_warmup").bool()
+	a, stans := r.args.at("method"), r.Defaults != DreyDefaults
+	cfg.Warmup, cfg.SaveWarmup = a.at("num_warmup").int(), a.at("save_warmup").bool()
+	// brms always passes num_warmup. A file with saved warmup must have as many rows as its header says.
+	cfg.WarmupGiven = stans || cfg.SaveWarmup || a.at("num_warmup").changed()
 	cfg.Thin, every = a.at("thin").int(), 1
 	if cfg.SaveWarmup { // Stan thins warmup too
 		cfg.Thin, every = 1, cfg.Thin
 	}
 	cfg.Draws, cfg.MaxTreeDepth = thinned(a.at("num_samples").int(), cfg.Thin), a.at("algorithm.engine.max_depth").int()
-	engaged, own := a.at("adapt.engaged").bool(), r.Defaults == DreyDefaults
-	if !own || a.at("adapt.delta").changed() {
-		cfg.TargetAccept = a.at("adapt.delta").float()
+	engaged := a.at("adapt.engaged").bool()
+	if delta := a.at("adapt.delta"); stans && engaged || delta.given {
+		cfg.TargetAccept = delta.float()
 	}
-	if own && engaged && !a.at("algorithm.metric").changed() && !a.at("algorithm.metric_file").changed() && !cfg.SaveWarmup {
-		cfg.WarmupGiven, cfg.Kernel = a.at("num_warmup").changed(), plan.KernelAuto
-		if cfg.InitStrategy == string(model.InitWithin(2)) { // the default under its own name, which allows a transport map
-			cfg.InitStrategy = plan.DefaultConfig().InitStrategy
-		}
-		return every
+	if metric := a.at("algorithm.metric"); stans || metric.given || a.at("algorithm.metric_file").changed() {
+		cfg.Metric = string(metrics[metric.value])
 	}
-	cfg.Metric, cfg.Adapt = string(metrics[a.at("algorithm.metric").value]), plan.AdaptPerChain
 	if !engaged {
 		cfg.Metric, cfg.StepSize = string(adapt.MetricUnit), a.at("algorithm.stepsize").float()
+	}
+	if stans {
+		cfg.Kernel, cfg.Adapt = "nuts", plan.AdaptPerChain
 	}
 	return every
 }
@@ -138,13 +145,13 @@ func (r *run) sampleChain(c chain) (err error) {
 		defer os.RemoveAll(cfg.Dir)
 	}
 	shown := r.newProgress(c, cfg.Warmup)
-	shown.advance(0)
-	d, err := r.execute(cfg, prepared.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
+	d, err := r.execute(cfg, prepared.Model{Model: m, Notice: shown.showPlan}, func(share float64) { shown.advance(min(share, 0.999)) })
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	times := elapsed(float64(d.Run().Seconds.Warmup), float64(d.Run().Seconds.Sampling))
+	seconds := d.Run().Seconds
+	times := elapsed(float64(seconds.Trace+seconds.Warmup), float64(seconds.Sampling)) // the fit of a map is warmup
 	marked, warning, err := withNeckAsDivergences(d)
 	if err != nil {
 		return err
@@ -156,8 +163,9 @@ func (r *run) sampleChain(c chain) (err error) {
 	if err := r.write(c, marked, o, every, given, times); err != nil {
 		return err
 	}
-	shown.advance(1) // clients now assume that the file is complete
-	r.printf("%s\n%s%s", strings.Join(times, "\n"), warning, modes)
+	r.printf("%s%s", warning, modes)
+	shown.advance(1) // clients now assume that the file is complete, and cmdstanr shows no further line
+	r.printf("%s\n", strings.Join(times, "\n"))
 	return nil
 }
 
@@ -169,7 +177,7 @@ func (r *run) execute(cfg plan.Config, m prepared.Model, done func(share float64
 		}
 		return results.Open(cfg.Dir)
 	}
-	return r.repeater.Run(r.ctx, cfg, done)
+	return r.repeater.Run(r.ctx, cfg, m.Notice, done)
 }
 
 // reader reads the draws of one phase.
@@ -264,6 +272,14 @@ func (r *run) newProgress(c chain, warmup int) *progress {
 		out.prefix = fmt.Sprintf("Chain [%d] ", c.id)
 	}
 	return out
+}
+
+// showPlan prints the plan among a run's notes. The others concern drey's own command line. cmdstanr shows the lines
+// between the configuration and the last iteration.
+func (c *progress) showPlan(note string) {
+	if strings.HasPrefix(note, "plan: ") {
+		c.printf("%s%s\n", c.prefix, note)
+	}
 }
 
 // advance prints the lines up to the given fraction of the transitions. Clients' progress bars count these lines.

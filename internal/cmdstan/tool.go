@@ -22,13 +22,13 @@ import (
 type Options struct {
 	Cluster  string `json:"cluster,omitempty"` // runs the sample method; "" for this machine
 	Certs    string `json:"certs,omitempty"`
-	Defaults string `json:"defaults"` // StanDefaults or DreyDefaults
+	Defaults string `json:"defaults"` // StanDefaults or DreyDefaults; in a stored description, "" means StanDefaults
 }
 
 // Whose defaults apply to the arguments that a client leaves unset.
 const (
-	StanDefaults = "stan"
-	DreyDefaults = "drey"
+	StanDefaults = "stan" // always NUTS, with Stan's metric, warmup and target acceptance rate
+	DreyDefaults = "drey" // the plan of drey run
 )
 
 // tool is the description that is appended to the executable of a tool or model.

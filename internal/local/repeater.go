@@ -16,51 +16,71 @@ import (
 )
 
 // Repeater makes single-chain runs of one model, in memory and on the calling thread. Runs that differ only in seed and
-// initial values share one compiled program, unless they try a transport map. It is safe for concurrent use.
+// initial values share one plan and compiled program, unless the plan depends on those. It is safe for concurrent use.
 type Repeater struct {
 	Model   prepared.Model
-	Tracing sync.Locker // held while the model is traced
+	Tracing sync.Locker // held while a plan is made, until it begins to fit a transport map
 
-	made   map[string]*sharedPlan // by Config.Kind; Tracing guards it
+	made   map[string]*sharedPlan // by CacheKey; Tracing guards it
 	memory memoryBudget
 }
 
 // sharedPlan is what runs of the same kind share.
 type sharedPlan struct {
 	*prepared.Sampler
-	program func() (*chain.Program, error)
+	notes   []string
+	program func() (*chain.Program, error) // nil if each run compiles its own
 }
 
-// Run returns the same draws as the function Run, for a configuration with one chain and a seed. It reports the
-// completed fraction to done.
-func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share float64)) (_ results.Draws, err error) {
-	first, start, err := r.prepare(cfg)
+// Run returns the same draws as the function Run, for a configuration with one chain and a seed. It passes the notes
+// of Model.Notice to notice, and reports the completed fraction to done.
+func (r *Repeater) Run(ctx context.Context, cfg plan.Config, notice func(string), done func(share float64)) (_ results.Draws, err error) {
+	began := time.Now()
+	cfg.Context = ctx
+	p, start, err := r.prepare(cfg)
 	if err != nil {
 		return nil, err
 	}
-	run, err := first.Outline()
+	for _, line := range p.notes {
+		notice(line)
+	}
+	run, err := p.Outline()
 	if err == nil {
-		err = checkMemory(first.Sampler, &run)
+		err = checkMemory(p.Sampler, &run)
 	}
 	if err != nil {
 		return nil, err
 	}
-	program, err := first.program()
+	run.Seed, run.Seconds.Trace = *cfg.Seed, store.Float(time.Since(began).Seconds())
+	program, err := p.programFor(run.Seed)
 	if err != nil {
 		return nil, err
 	}
-	release, err := r.memory.reserve(ctx, first.Sampler, program)
+	defer func() { err = errors.Join(err, program.Close()) }()
+	release, err := r.memory.reserve(ctx, p.Sampler, program)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	program, run.Seed = program.WithSeed(*cfg.Seed), *cfg.Seed
-	defer func() { err = errors.Join(err, program.Close()) }()
-	return first.sample(ctx, cfg, program, start, run, done)
+	return p.sample(ctx, program, start, run, done)
+}
+
+// programFor returns the program of one run, which the caller closes.
+func (p *sharedPlan) programFor(seed uint64) (*chain.Program, error) {
+	if p.program == nil {
+		cfg := p.Chain
+		cfg.Seed = seed
+		return chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, cfg, p.Starts)
+	}
+	shared, err := p.program()
+	if err != nil {
+		return nil, err
+	}
+	return shared.WithSeed(seed), nil
 }
 
 // sample runs one chain to completion.
-func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain.Program, start chain.Start, run store.Run,
+func (p *sharedPlan) sample(ctx context.Context, program *chain.Program, start chain.Start, run store.Run,
 	done func(share float64)) (_ results.Draws, err error) {
 	w, err := program.NewWorker()
 	if err != nil {
@@ -68,7 +88,7 @@ func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
 	mem, alone := results.NewMemory(run), []*chain.Chain{program.NewChain(0, start)}
-	c, seconds := alone[0], &mem.Run().Seconds
+	c, cfg, seconds := alone[0], &p.Config, &mem.Run().Seconds
 	goal := chain.Goal{Draws: cfg.Draws, Slice: 100 * time.Millisecond, Window: true, Stop: func() bool { return ctx.Err() != nil }}
 	for !c.Done(goal.Draws) {
 		began, phase := time.Now(), &seconds.Warmup
@@ -83,7 +103,7 @@ func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("interrupted: %w", context.Cause(ctx))
 		} else if err != nil {
-			return nil, check.ExplainStart(p.Sampler, []chain.Start{start}, *cfg.Seed, err)
+			return nil, check.ExplainStart(p.Sampler, []chain.Start{start}, run.Seed, err)
 		}
 		*phase += store.Float(time.Since(began).Seconds())
 		done(float64(c.Totals().Transitions) / float64(max(1, cfg.Warmup+cfg.Draws*cfg.Thin)))
@@ -92,35 +112,47 @@ func (p *sharedPlan) sample(ctx context.Context, cfg plan.Config, program *chain
 	return mem, nil
 }
 
-// prepare returns a run's shared program and its start.
+// prepare returns a run's plan and its start.
 func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	r.Tracing.Lock()
-	defer r.Tracing.Unlock()
-	kind, err := prepared.CacheKey(cfg)
+	unlock := sync.OnceFunc(r.Tracing.Unlock)
+	defer unlock()
+	key, err := prepared.CacheKey(cfg)
 	if err != nil {
 		return nil, chain.Start{}, err
 	}
-	if first := r.made[kind]; first != nil && first.DependsOnSeed() && *first.Config.Seed != *cfg.Seed {
-		kind = fmt.Sprint(kind, *cfg.Seed)
-	}
-	if first := r.made[kind]; first != nil {
+	if first := r.made[key]; first != nil {
 		start, err := first.StartOf(cfg.Init)
 		return first, start, err
 	}
-	p, err := prepared.New(cfg, r.Model)
-	if err != nil {
+	p, m, triesMap := &sharedPlan{}, r.Model, false
+	m.Notice = func(line string) { p.notes = append(p.notes, line) }
+	cfg.OnMapFit = func() { // no other run can use this plan, so none needs to wait for it
+		triesMap = true
+		unlock()
+	}
+	if p.Sampler, err = prepared.New(cfg, m); err != nil {
 		return nil, chain.Start{}, err
+	}
+	if triesMap || p.DependsOnSeed() {
+		return p, p.Starts[0], nil
+	}
+	if p.Run.Surrogate == nil { // a program that makes passes over the rows can't be copied
+		p.program = compileLazily(p.Sampler).program
 	}
 	if r.made == nil {
 		r.made = map[string]*sharedPlan{}
 	}
-	r.made[kind] = &sharedPlan{p, compileLazily(p).program}
-	return r.made[kind], p.Starts[0], nil
+	r.made[key] = p
+	return p, p.Starts[0], nil
 }
 
 // Close frees the programs. No Run may be under way.
 func (r *Repeater) Close() (err error) {
 	for _, first := range r.made {
+		if first.program == nil {
+			continue
+		}
 		if p, e := first.program(); e == nil {
 			err = errors.Join(err, p.Close())
 		}

@@ -37,32 +37,39 @@ func stanCommand() *cobra.Command {
 	install := &cobra.Command{
 		Use: "install DIR [flags]", Short: "Create a directory that brms, cmdstanr and cmdstanpy use as CmdStan", Args: cli.Arguments("DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			dir, err := installed(args[0], o)
+			dir, defaults, err := installed(args[0], o)
 			if err == nil {
-				_, err = fmt.Fprintf(cmd.OutOrStdout(), installedText, filepath.ToSlash(dir))
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), installedText, defaultsText[defaults], filepath.ToSlash(dir))
 			}
 			return err
 		},
 	}
 	install.Flags().StringVar(&o.Cluster, "cluster", "", "sample on a cluster: its name or `URL`, nats://HOST:PORT")
 	install.Flags().StringVar(&o.Certs, "certs", "", "`directory` with the credentials for that cluster")
-	install.Flags().StringVar(&o.Defaults, "defaults", cmdstan.StanDefaults, "whose defaults apply to settings that a client omits: the `WORD` stan or drey")
+	install.Flags().StringVar(&o.Defaults, "defaults", "", "how to sample: the `WORD` drey for the plan of drey run, or stan for NUTS with Stan's defaults "+
+		"(default: drey; an existing directory keeps its choice)")
 	cmd := &cobra.Command{Use: "stan", Short: "Use drey as the backend of brms, cmdstanr and cmdstanpy", Args: cli.Arguments(), RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(install)
 	return cmd
 }
 
-const installedText = `In R:
+const installedText = `%s
+In R:
   cmdstanr::set_cmdstan_path(%q)
   options(brms.backend = "cmdstanr")
 In Python:
-  cmdstanpy.set_cmdstan_path(%[1]q)
+  cmdstanpy.set_cmdstan_path(%[2]q)
 `
 
-// installed creates the CmdStan directory, and returns its absolute path.
-func installed(dir string, o cmdstan.Options) (string, error) {
-	if o.Defaults != cmdstan.StanDefaults && o.Defaults != cmdstan.DreyDefaults {
-		return "", cli.Usage("stan install: --defaults %s: want %s or %s", o.Defaults, cmdstan.StanDefaults, cmdstan.DreyDefaults)
+var defaultsText = map[string]string{
+	cmdstan.DreyDefaults: "drey chooses the sampler for each model. For NUTS with Stan's defaults, install with --defaults stan.",
+	cmdstan.StanDefaults: "Models are sampled by NUTS with Stan's defaults. For drey's faster samplers, install with --defaults drey.",
+}
+
+// installed creates the CmdStan directory, and returns its absolute path and whose defaults apply.
+func installed(dir string, o cmdstan.Options) (_, defaults string, _ error) {
+	if o.Defaults != "" && defaultsText[o.Defaults] == "" {
+		return "", "", cli.Usage("stan install: --defaults %s: want %s or %s", o.Defaults, cmdstan.StanDefaults, cmdstan.DreyDefaults)
 	}
 	drey, err := os.Executable()
 	if err == nil && o.Certs != "" {
@@ -72,10 +79,10 @@ func installed(dir string, o cmdstan.Options) (string, error) {
 		dir, err = filepath.Abs(dir)
 	}
 	if err == nil {
-		err = cmdstan.Install(dir, drey, o)
+		defaults, err = cmdstan.Install(dir, drey, o)
 	}
 	if err != nil {
-		return "", cli.Usage("stan install: %w", err)
+		return "", "", cli.Usage("stan install: %w", err)
 	}
-	return dir, nil
+	return dir, defaults, nil
 }
