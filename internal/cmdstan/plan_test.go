@@ -169,7 +169,7 @@ func TestFitOutsideLock(t *testing.T) {
 	l.repeater.Tracing = &cancellingLock{cancel: cancel}
 	cfg := plan.DefaultConfig()
 	cfg.Chains, cfg.Seed = 1, new(uint64(1))
-	if _, err := l.repeater.Run(ctx, cfg, func(note string) { t.Error(note) }, func(float64) {}); !errors.Is(err, context.Canceled) {
+	if _, err := l.repeater.Run(ctx, cfg, func(float64) {}); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 }

@@ -145,7 +145,8 @@ func (r *run) sampleChain(c chain) (err error) {
 		defer os.RemoveAll(cfg.Dir)
 	}
 	shown := r.newProgress(c, cfg.Warmup)
-	d, err := r.execute(cfg, prepared.Model{Model: m, Notice: shown.showPlan}, func(share float64) { shown.advance(min(share, 0.999)) })
+	cfg.OnPlan = func(p *store.Plan) { r.printf("%splan: %s\n", shown.prefix, p.Summary) } // cmdstanr shows the lines before the last iteration
+	d, err := r.execute(cfg, prepared.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
 	if err != nil {
 		return err
 	}
@@ -177,7 +178,7 @@ func (r *run) execute(cfg plan.Config, m prepared.Model, done func(share float64
 		}
 		return results.Open(cfg.Dir)
 	}
-	return r.repeater.Run(r.ctx, cfg, m.Notice, done)
+	return r.repeater.Run(r.ctx, cfg, done)
 }
 
 // reader reads the draws of one phase.
@@ -272,14 +273,6 @@ func (r *run) newProgress(c chain, warmup int) *progress {
 		out.prefix = fmt.Sprintf("Chain [%d] ", c.id)
 	}
 	return out
-}
-
-// showPlan prints the plan among a run's notes. The others concern drey's own command line. cmdstanr shows the lines
-// between the configuration and the last iteration.
-func (c *progress) showPlan(note string) {
-	if strings.HasPrefix(note, "plan: ") {
-		c.printf("%s%s\n", c.prefix, note)
-	}
 }
 
 // advance prints the lines up to the given fraction of the transitions. Clients' progress bars count these lines.

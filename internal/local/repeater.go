@@ -28,21 +28,18 @@ type Repeater struct {
 // sharedPlan is what runs of the same kind share.
 type sharedPlan struct {
 	*prepared.Sampler
-	notes   []string
 	program func() (*chain.Program, error) // nil if each run compiles its own
 }
 
-// Run returns the same draws as the function Run, for a configuration with one chain and a seed. It passes the notes
-// of Model.Notice to notice, and reports the completed fraction to done.
-func (r *Repeater) Run(ctx context.Context, cfg plan.Config, notice func(string), done func(share float64)) (_ results.Draws, err error) {
+// Run returns the same draws as the function Run, for a configuration with one chain and a seed. It reports the
+// completed fraction to done.
+func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share float64)) (_ results.Draws, err error) {
 	began := time.Now()
-	cfg.Context = ctx
+	announce := cfg.OnPlan // also for a plan that an earlier run has made
+	cfg.Context, cfg.OnPlan = ctx, nil
 	p, start, err := r.prepare(cfg)
 	if err != nil {
 		return nil, err
-	}
-	for _, line := range p.notes {
-		notice(line)
 	}
 	run, err := p.Outline()
 	if err == nil {
@@ -50,6 +47,9 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, notice func(string)
 	}
 	if err != nil {
 		return nil, err
+	}
+	if announce != nil {
+		announce(run.Plan)
 	}
 	run.Seed, run.Seconds.Trace = *cfg.Seed, store.Float(time.Since(began).Seconds())
 	program, err := p.programFor(run.Seed)
@@ -125,16 +125,12 @@ func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 		start, err := first.StartOf(cfg.Init)
 		return first, start, err
 	}
-	p, m, triesMap := &sharedPlan{}, r.Model, false
-	m.Notice = func(line string) { p.notes = append(p.notes, line) }
-	cfg.OnMapFit = func() { // no other run can use this plan, so none needs to wait for it
-		triesMap = true
-		unlock()
-	}
-	if p.Sampler, err = prepared.New(cfg, m); err != nil {
+	p := &sharedPlan{}
+	cfg.OnMapFit = unlock // no other run can use this plan, so none needs to wait for it
+	if p.Sampler, err = prepared.New(cfg, r.Model); err != nil {
 		return nil, chain.Start{}, err
 	}
-	if triesMap || p.DependsOnSeed() {
+	if p.DependsOnSeed() {
 		return p, p.Starts[0], nil
 	}
 	if p.Run.Surrogate == nil { // a program that makes passes over the rows can't be copied

@@ -77,6 +77,8 @@ type Config struct {
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
 	// preparation has taken a second. text may have two lines, and is empty when preparation ends.
 	Stage func(text string, took time.Duration)
+	// OnPlan, if not nil, receives the final plan, which Model.Notice otherwise gets in one line.
+	OnPlan func(*store.Plan)
 	// OnMapFit, if not nil, is called when the fit of a transport map begins.
 	OnMapFit func()
 	// LiveDiagnostics adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.

@@ -102,8 +102,10 @@ var defaults = []struct {
 			when:    fmt.Sprintf("with %d or more rows per parameter", gaussianRows),
 			why:     "the posterior is nearly Gaussian, so larger steps do not diverge"},
 		{value: rate(func(k traits) float64 { return k.PooledMetricTarget }),
-			applies: func(p *Plan) bool { return p.Config.metric().EstimatedOnHost() }, when: "with the metrics that auto chooses",
-			why: "Stan's target suffices, since this metric's warmup reduces the step size for a non-Gaussian posterior"},
+			// A single chain's step size is noisy. At Stan's target, 6 % of the chains of a Bernoulli model warned of a funnel.
+			applies: func(p *Plan) bool { return p.Config.metric().EstimatedOnHost() && (p.Config.Chains > 1 || !p.auto()) },
+			when:    "with the metrics that auto chooses, for several chains or with --kernel nuts",
+			why:     "Stan's target suffices, since this metric's warmup reduces the step size for a non-Gaussian posterior"},
 		{value: rate(func(k traits) float64 { return k.TargetAccept }), why: "the kernel's own default"},
 	}},
 	{"halve-steps", []rule{

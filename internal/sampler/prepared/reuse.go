@@ -23,11 +23,9 @@ func (p *Sampler) DependsOnSeed() bool {
 	return p.Facts.Map != nil || p.Facts.Pilot != nil && len(p.given.Init.Text) > 0
 }
 
-// StartOf returns the initial point for another configuration with the same CacheKey, given its Init.
+// StartOf returns the initial point for another configuration with the same CacheKey, given its Init. The
+// sampler must not depend on the seed.
 func (p *Sampler) StartOf(init plan.Document) (chain.Start, error) {
-	if p.DependsOnSeed() {
-		return p.Starts[0], nil
-	}
 	cfg := p.Config
 	cfg.Init = init
 	values, err := parseStarts(init, 1)

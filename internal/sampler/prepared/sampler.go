@@ -74,12 +74,23 @@ func New(cfg plan.Config, m Model) (*Sampler, error) {
 		}
 	}
 	p.Began, p.Trace = cmp.Or(cfg.Began, traced), store.Float(time.Since(traced).Seconds())
+	p.announce()
+	return p, nil
+}
+
+// announce reports what the user should know before the chains start, and last the plan.
+func (p *Sampler) announce() {
+	m, c := p.Model, &p.Config
 	if m.Notice != nil {
-		for _, line := range p.notes() {
+		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows()) {
 			m.Notice(line)
 		}
 	}
-	return p, nil
+	if r := p.Record(); r != nil && c.OnPlan != nil {
+		c.OnPlan(r)
+	} else if r != nil && m.Notice != nil && !c.DryRun && !c.Series {
+		m.Notice("plan: " + r.Summary)
+	}
 }
 
 // compile returns a sampler with its engine, seed, bundle and starts.
@@ -150,16 +161,6 @@ func (p *Sampler) configureChains() (err error) {
 		return &plan.InputError{Err: err}
 	}
 	return nil
-}
-
-// notes returns what the user should know before the chains start, and last the plan.
-func (p *Sampler) notes() []string {
-	m := p.Model
-	lines := slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows())
-	if r := p.Record(); r != nil && !p.Config.DryRun && !p.Config.Series {
-		lines = append(lines, "plan: "+r.Summary)
-	}
-	return lines
 }
 
 // compileWith compiles a model whose Init takes the given sites. If it compiles only without them, the error is in
