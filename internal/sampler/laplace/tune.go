@@ -15,6 +15,9 @@ const (
 	maxRefits = 2
 	// By default the pilot chain aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
 	pilotAcceptance, runRejection = 0.8, 0.08
+	// A posterior is as good as normal if less than normalRejection of the trajectories are rejected. Otherwise up to
+	// checkedLocals local parameters have their tails checked, at about eight gradients each.
+	normalRejection, checkedLocals = 0.02, 16
 )
 
 var (
@@ -104,16 +107,20 @@ func (c *pilot) recentre(r report, q []float64) bool {
 }
 
 // check returns an error if the pilot chain diverged. Otherwise it shortens the step until the chain reaches the tails of
-// every scale.
+// every scale. Unless the posterior is as good as normal, the same goes for the other parameters if there are few, since
+// the coefficient of a rare event has a steep tail too.
 func (c *pilot) check(r report) error {
 	if r.divergences > 0 {
 		return errDivergent
 	}
 	tails := indices(len(c.mode.wide))
 	for i, k := range c.mode.narrow {
-		if c.transformed[k] {
+		if c.transformed[k] || r.rejection > normalRejection {
 			tails = append(tails, len(c.mode.wide)+i)
 		}
+	}
+	if len(c.z) <= checkedLocals && r.rejection > normalRejection {
+		tails = append(tails, indices(len(c.now.q))[len(c.transformed):]...)
 	}
 	for ; quarterPeriod/c.step <= maxSteps && c.err == nil; c.step *= 0.7 {
 		if c.reachesTails(tails, r.states) {

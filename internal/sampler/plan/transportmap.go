@@ -18,8 +18,8 @@ const (
 	minMapSeconds = 0.3
 	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
 	minMapTransitions = 1000
-	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or that share of its transitions diverge.
-	funnelBFMI, funnelDivergences = 0.5, 0.02
+	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or if it diverges.
+	funnelBFMI = 0.5
 	// A map must beat the gradients that NUTS needs per effective draw: about nutsPerParameter for each parameter, from
 	// nutsLeast to nutsMost, and the most in a funnel.
 	nutsPerParameter, nutsLeast, nutsMost = 3, 12, 100
@@ -85,7 +85,7 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 		return "", p.measure(FitMap, "a transport map is fitted when the run starts, and used if it passes its checks")
 	}
 	if f.Pilot.showsFunnel() {
-		motive = "the warmup of NUTS showed a funnel, and "
+		motive = "a pilot chain of NUTS met a funnel or a wall, and "
 	}
 	if err := f.Map.Refusal; err != nil {
 		return "", fmt.Errorf("%sa transport map was tried and rejected, because %w", motive, err)
@@ -124,15 +124,15 @@ func (p *Plan) mapWorthTrying() error {
 	case p.nutsSeconds(hierarchicalSteps) >= minMapSeconds:
 		return nil
 	case f.Pilot == nil:
-		return p.measure(RunPilot, "a transport map is tried if the warmup of NUTS shows a funnel or long trajectories")
+		return p.measure(RunPilot, "a transport map is tried if a pilot chain of NUTS meets a funnel or long trajectories")
 	case f.Pilot.showsFunnel() || p.nutsSeconds(f.Pilot.Steps) >= minMapSeconds:
 		return nil
 	}
-	return fmt.Errorf("%w, and its warmup shows no funnel", quick)
+	return fmt.Errorf("%w, and a pilot chain met no funnel", quick)
 }
 
 func (x *Pilot) showsFunnel() bool {
-	return x != nil && (x.BFMI < funnelBFMI || x.Divergences >= funnelDivergences)
+	return x != nil && (x.BFMI < funnelBFMI || x.Divergences > 0)
 }
 
 // MapPays returns an error unless a map was asked for, or promises more effective draws per second than NUTS.

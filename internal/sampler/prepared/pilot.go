@@ -15,9 +15,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// The pilot chain has Stan's warmup and target, without step halving, so that a funnel shows as it does there. Its seed is
-// fixed, so that runs which differ only in theirs get the same plan.
-const pilotWarmup, pilotDraws, pilotDepth, pilotTarget = 150, 350, 7, 0.8
+// The pilot chain has Stan's warmup and no step halving. At this target a funnel still diverges, and healthy posteriors
+// don't. Its seed is fixed, so that runs which differ only in theirs get the same plan.
+const pilotWarmup, pilotDraws, pilotDepth, pilotTarget = 200, 1800, 7, 0.9
 
 // runPilot runs a short chain of NUTS. If that fails, so will the run, with a better message.
 func (b *builder) runPilot() error {
