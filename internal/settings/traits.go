@@ -11,6 +11,9 @@ type KernelTraits struct {
 	Name string
 	// Summary describes the kernel in one line of drey help kernel.
 	Summary string
+	// Method names the kernel in the methods paragraph of a report, after "using". CitesNUTS adds the citation of NUTS.
+	Method    string
+	CitesNUTS bool
 	// Common marks the few kernels that a newcomer needs, which the help lists first.
 	Common bool
 	// Settings names the fields of Kernels that the kernel reads, by their flags. Has adds those that traits imply.

@@ -266,11 +266,14 @@ func (s *Site) nameErrors() {
 	if r == nil {
 		return
 	}
-	if e, ok := r.(*tensor.Error); ok && !strings.HasPrefix(e.Op, "site ") && !strings.HasPrefix(e.Op, "plate ") {
+	if e, ok := r.(*tensor.Error); ok && e.Site == "" {
 		named := *e
 		named.Op = s.label()
 		if e.Op != "" {
 			named.Op += ": " + e.Op
+		}
+		if !e.Absent { // otherwise a missing column is at fault, not the site
+			named.Site = s.Name
 		}
 		named.File, named.Line = s.File, s.Line
 		r = &named

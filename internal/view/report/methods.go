@@ -120,14 +120,11 @@ func (b *builder) inferenceSentence() string {
 		return fmt.Sprintf("We did not sample the posterior, but fitted an approximation (%s) to it with %s, in %s of optimisation, and took %s from that.",
 			s.Fit.Guide, software, summary.Count(s.Fit.Steps, "step"), draws)
 	}
-	sampler, _, _ := strings.Cut(settings.TraitsOf(run.Settings.Kernel).Summary, ",")
-	if strings.HasSuffix(sampler, "sampler") || strings.HasSuffix(sampler, "algorithm") || strings.HasSuffix(sampler, "proposal") {
-		sampler = "the " + sampler
-	}
-	if strings.Contains(sampler, "No-U-Turn") || strings.Contains(sampler, "NUTS") {
+	kernel := settings.TraitsOf(run.Settings.Kernel)
+	sampler := kernel.Method
+	if kernel.CitesNUTS {
 		sampler += " " + nutsCitation
 	}
-	sampler = strings.Replace(sampler, "HMC", "Hamiltonian Monte Carlo", 1)
 	if run.Settings.Gibbs != "" {
 		sampler += " within a Gibbs composition (" + run.Settings.Gibbs + ")"
 	}
