@@ -289,10 +289,8 @@ func (s *simulator) posterior(i int, out *Calibration) ([][]float64, error) {
 	}
 	c := s.program.NewChain(i, s.start)
 	for n := ranked * s.c.Thin; ; n *= 2 {
-		for !c.Done(n) {
-			if err := s.worker.Advance([]*chain.Chain{c}, chain.Goal{Draws: n, Slice: time.Hour}, k); err != nil {
-				return nil, err
-			}
+		if err := s.worker.Complete([]*chain.Chain{c}, 1, s.c.Chain.Pooling(1), chain.Goal{Draws: n, Slice: time.Hour}, k); err != nil {
+			return nil, err
 		}
 		if n >= cmp.Or(s.c.MostThin, mostThin)*ranked || !slices.ContainsFunc(k.Draws, func(x []float64) bool { return diag.ESSBulk([][]float64{x}) < ranked }) {
 			out.count(c, n)

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 
@@ -134,21 +133,9 @@ func sample(ctx context.Context, p prepared.Member, program *chain.Program, star
 		chains[i] = program.NewChain(i, chain.Start{Init: starts[i].Init, Given: p.Starts[i].Given})
 	}
 	goal := chain.Goal{Draws: p.Config.Draws, Slice: time.Hour, Stop: func() bool { return ctx.Err() != nil }}
-	pooling := p.Chain.Pooling(len(chains))
-	for {
-		for pack := range slices.Chunk(chains, p.Batch) {
-			for slices.ContainsFunc(pack, func(c *chain.Chain) bool { return !c.Done(goal.Draws) && !c.Waiting() }) {
-				if err := errors.Join(w.Advance(pack, goal, memorySink{mem, program}), context.Cause(ctx)); err != nil {
-					return nil, err
-				}
-			}
-		}
-		if !chains[0].Waiting() {
-			break
-		}
-		if err := decide(program, chains, pooling); err != nil {
-			return nil, err
-		}
+	err = w.Complete(chains, p.Batch, p.Chain.Pooling(len(chains)), goal, memorySink{mem, program})
+	if err = errors.Join(err, context.Cause(ctx)); err != nil {
+		return nil, err
 	}
 	run := mem.Run()
 	run.State = store.Done
@@ -166,15 +153,7 @@ func sample(ctx context.Context, p prepared.Member, program *chain.Program, star
 
 // decide makes the pooled warmup decision that all chains are waiting for.
 func decide(program *chain.Program, chains []*chain.Chain, pooling adapt.Pooling) error {
-	reports := make([]adapt.Report, len(chains))
-	for i, c := range chains {
-		reports[i] = program.Report(c)
-	}
-	d, err := pooling.Decide(chains[0].Decision(), reports)
-	for i := 0; err == nil && i < len(chains); i++ {
-		err = program.Decide(chains[i:i+1], d)
-	}
-	return err
+	return program.DecideTogether(chains, pooling)
 }
 
 // memorySink is a chain sink that keeps draws in memory.

@@ -13,7 +13,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -140,7 +139,7 @@ type sampler struct {
 	program *chain.Program
 	worker  *chain.Worker
 	chains  []*chain.Chain
-	sinks   []*Sink
+	sinks   Sinks
 }
 
 // Options returns what a model is compiled with to have the sites and programs that the blocks of a configuration need.
@@ -205,7 +204,9 @@ func (s *sampler) close() error { return errors.Join(s.worker.Close(), s.program
 // extend runs all chains to the given number of kept draws.
 func (s *sampler) extend(draws int) (*Run, error) {
 	run := &Run{Draws: make([][][]float64, len(s.sinks[0].Draws))}
-	if err := s.advance(draws); err != nil {
+	pooling := s.cfg.Chain.Pooling(s.cfg.Chains)
+	pooling.Early = !s.cfg.WholeWarmup
+	if err := s.worker.Complete(s.chains, 1, pooling, chain.Goal{Draws: draws, Slice: time.Hour}, s.sinks); err != nil {
 		return nil, err
 	}
 	for i, c := range s.chains {
@@ -216,46 +217,6 @@ func (s *sampler) extend(draws int) (*Run, error) {
 		run.Leapfrogs, run.Warmup, run.Divergences = run.Leapfrogs+t.Leapfrogs, run.Warmup+t.WarmupLeapfrogs, run.Divergences+t.Divergences
 	}
 	return run, nil
-}
-
-// advance runs all chains to the given number of kept draws. In pooled warmup they wait for each other.
-func (s *sampler) advance(draws int) error {
-	pooling := s.cfg.Chain.Pooling(s.cfg.Chains)
-	pooling.Early = !s.cfg.WholeWarmup
-	for {
-		waiting := false
-		for i, c := range s.chains {
-			for !c.Done(draws) && !c.Waiting() {
-				if err := s.worker.Advance([]*chain.Chain{c}, chain.Goal{Draws: draws, Slice: time.Hour}, s.sinks[i]); err != nil {
-					return err
-				}
-			}
-			waiting = waiting || c.Waiting()
-		}
-		if !waiting {
-			return nil
-		}
-		if err := s.decide(pooling); err != nil {
-			return err
-		}
-	}
-}
-
-func (s *sampler) decide(pooling adapt.Pooling) error {
-	var reports []adapt.Report
-	for _, c := range s.chains {
-		reports = append(reports, s.program.Report(c))
-	}
-	d, err := pooling.Decide(s.chains[0].Decision(), reports)
-	if err != nil {
-		return err
-	}
-	for _, c := range s.chains {
-		if err := s.program.Decide([]*chain.Chain{c}, d); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // Sink keeps the draws of quantities of one chain after warmup.
@@ -299,3 +260,9 @@ func (k *Sink) Append(b *chain.Batch) error {
 	}
 	return nil
 }
+
+// Sinks has a Sink for each of a series of chains whose first number is a multiple of their count.
+type Sinks []*Sink
+
+// Append passes a batch to the sink of its chain.
+func (k Sinks) Append(b *chain.Batch) error { return k[b.Chain%len(k)].Append(b) }

@@ -1,6 +1,11 @@
 package chain
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/drey-sampler/drey/pkg/adapt"
+)
 
 // Sink receives draws. The Batch belongs to the worker, so Append must not retain it. Calls are sequential, and come
 // from the goroutine of Advance or from one that Advance waits for.
@@ -43,4 +48,37 @@ func (p *Program) phase(c *Chain) (phase, every int32) {
 		return int32(c.windows()[c.window].Kind), 1
 	}
 	return int32(c.windows()[c.window].Kind), 0
+}
+
+// Complete runs chains to the goal's draws on this worker alone, in packs of the given size, and makes the decisions of
+// pooled warmup for them. It returns early, without an error, if Goal.Stop says so.
+func (w *Worker) Complete(chains []*Chain, size int, pooling adapt.Pooling, g Goal, sink Sink) error {
+	for {
+		for pack := range slices.Chunk(chains, size) {
+			for slices.ContainsFunc(pack, func(c *Chain) bool { return !c.Done(g.Draws) && !c.Waiting() }) {
+				if err := w.Advance(pack, g, sink); err != nil || g.Stop != nil && g.Stop() {
+					return err
+				}
+			}
+		}
+		if !chains[0].Waiting() {
+			return nil
+		}
+		if err := w.p.DecideTogether(chains, pooling); err != nil {
+			return err
+		}
+	}
+}
+
+// DecideTogether makes and applies the decision that all chains are waiting for. It knows them by their place in the list.
+func (p *Program) DecideTogether(chains []*Chain, pooling adapt.Pooling) error {
+	reports := make([]adapt.Report, len(chains))
+	for i, c := range chains {
+		reports[i] = p.report(c, i)
+	}
+	d, err := pooling.Decide(chains[0].decision, reports)
+	for i := 0; err == nil && i < len(chains); i++ {
+		err = p.Decide(chains[i:i+1], d)
+	}
+	return err
 }

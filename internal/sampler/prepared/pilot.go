@@ -48,10 +48,7 @@ func (b *builder) pilotChain(bundle *model.Bundle, columns []model.Column, init 
 	}
 	defer func() { err = errors.Join(err, w.Close()) }()
 	alone, stats := []*chain.Chain{program.NewChain(0, start)}, &pilotStats{}
-	for err == nil && !alone[0].Done(pilotDraws) {
-		err = w.Advance(alone, chain.Goal{Draws: pilotDraws, Slice: time.Hour}, stats)
-	}
-	return stats, err
+	return stats, w.Complete(alone, 1, cfg.Pooling(1), chain.Goal{Draws: pilotDraws, Slice: time.Hour}, stats)
 }
 
 // pilotStats is a chain sink that keeps the statistics of a pilot chain.
