@@ -15,7 +15,8 @@ import (
 
 func (c *command) check() *cobra.Command {
 	in, precision, cfg, graph, pedantic := modelFlags{}, string(c.Precision), check.Config{}, false, false
-	checked := func(cmd *cobra.Command, m *Model) error {
+	var cmd *cobra.Command
+	cmd = c.modelCommand("check", "Check a model and its data: shapes, initial values, gradients, plan", func(ctx context.Context, m *Model) error {
 		in.precision, in.precisionGiven = model.Precision(precision), cmd.Flags().Changed("precision")
 		if pedantic {
 			source, _ := m.from.(languageSource)
@@ -29,22 +30,8 @@ func (c *command) check() *cobra.Command {
 		if graph {
 			return c.drawModel(m, in, "dot", plotFile{})
 		}
-		return c.checkModel(cmd.Context(), m, in, cfg)
-	}
-	cmd := &cobra.Command{
-		Use: c.useLine("check"), Short: "Check a model and its data: shapes, initial values, gradients, plan", Args: arguments("MODEL"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			m, err := c.find(args[0])
-			if err != nil {
-				return err
-			}
-			return checked(cmd, m)
-		},
-	}
-	if !c.BuiltIn {
-		cmd.Args = arguments()
-		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return checked(cmd, &c.Models[0]) }
-	}
+		return c.checkModel(ctx, m, in, cfg)
+	})
 	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
 	in.data.addMemory(cmd.Flags())
 	c.addFormulaFlags(cmd.Flags())

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
-	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -80,9 +78,5 @@ func writeDescription(w io.Writer, cmd *cobra.Command) error {
 		}
 		out.Flags = append(out.Flags, d)
 	})
-	text, err := json.Marshal(out)
-	if err == nil {
-		_, err = fmt.Fprintf(w, "%s\n", text)
-	}
-	return err
+	return jsonLine(w, out)
 }
