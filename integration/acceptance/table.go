@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/integration/posteriors"
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // figures are what the runs of a model at one rate gave, all seeds together.
@@ -130,11 +131,7 @@ func largest(z []float64) float64 {
 
 // rootMeanSquare returns NaN for no elements.
 func rootMeanSquare(z []float64) float64 {
-	sum := 0.0
-	for _, x := range z {
-		sum += x * x
-	}
-	return math.Sqrt(sum / float64(len(z)))
+	return math.Sqrt(numeric.Dot(z, z) / float64(len(z)))
 }
 
 // number writes a z, and nothing where there is none.

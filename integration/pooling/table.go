@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/dev/benchtable"
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // enough is the share of the efficiency after the longest warmup that a warmup has to reach.
@@ -27,10 +27,9 @@ func (s settings) print(w io.Writer, results []result) error {
 		fmt.Fprintf(&byLength, "\n**%s**\n\n| warmup | gradients | | ESS per gradient | | divergences | | largest R-hat | |\n|---|---|---|---|---|---|---|---|---|\n", r.name)
 		for i, n := range warmups {
 			p, q := r.figures[0][i], r.figures[1][i]
-			of := func(f []figures, get func(figures) float64) float64 { return median(f, get) }
 			fmt.Fprintf(&byLength, "| %d | %s | %s | %.3g | %.3g | %.0f | %.0f | %.3f | %.3f |\n", n,
-				thousands(of(p, gradients)), thousands(of(q, gradients)), of(p, efficiency), of(q, efficiency),
-				of(p, divergences), of(q, divergences), of(p, largestRHat), of(q, largestRHat))
+				thousands(median(p, gradients)), thousands(median(q, gradients)), median(p, efficiency), median(q, efficiency),
+				median(p, divergences), median(q, divergences), median(p, largestRHat), median(q, largestRHat))
 		}
 	}
 	_, err := io.WriteString(w, benchtable.Mark("pooling", b.String())+benchtable.Mark("pooling-by-length", byLength.String()))
@@ -57,7 +56,7 @@ func (r *result) reaches(mode int) (warmup, gradients float64) {
 		}
 		lengths, costs = append(lengths, length), append(costs, cost)
 	}
-	return middle(lengths), middle(costs)
+	return numeric.Median(lengths), numeric.Median(costs)
 }
 
 // median returns that of a figure over seeds.
@@ -66,14 +65,7 @@ func median(f []figures, get func(figures) float64) float64 {
 	for _, v := range f {
 		x = append(x, get(v))
 	}
-	return middle(x)
-}
-
-// middle returns the median of numbers, of an even number the mean of the two in the middle.
-func middle(x []float64) float64 {
-	slices.Sort(x)
-	n := len(x)
-	return (x[(n-1)/2] + x[n/2]) / 2
+	return numeric.Median(x)
 }
 
 func length(x float64) string {

@@ -39,10 +39,8 @@ func (c *command) upSSH() *cobra.Command {
 				if strings.HasPrefix(h, "-") || strings.ContainsAny(h, " \t\n") || h == "" {
 					return usage("%q is not a valid ssh host", h)
 				}
-				for _, other := range hosts[:i] {
-					if h == other {
-						return usage("%s is named twice: --workers 2 starts two workers on each machine", h)
-					}
+				if slices.Contains(hosts[:i], h) {
+					return usage("%s is named twice: --workers 2 starts two workers on each machine", h)
 				}
 			}
 			if err := checkWorkerFlags(cmd, want.Crew); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -53,7 +54,7 @@ func outlyingChains(s *transport.RunStatus) []Outlier {
 			fractions = append(fractions, x)
 		}
 	}
-	most := len(fractions) > 0 && median(fractions) < diag.MinEBFMI // then a low E-BFMI is the norm
+	most := len(fractions) > 0 && numeric.Median(fractions) < diag.MinEBFMI // then a low E-BFMI is the norm
 	for i := range s.Chains {
 		if c := &s.Chains[i]; c.EBFMI < diag.MinEBFMI && !most {
 			reasons[c.Chain] = append(reasons[c.Chain], fmt.Sprintf("its E-BFMI is %.2f, below %g: it may explore the tails poorly", c.EBFMI, diag.MinEBFMI))
@@ -89,12 +90,12 @@ func (q *chainStatistic) compare(chains []transport.ChainStatus, reasons map[uin
 	if len(all) < minChainsToCompare {
 		return
 	}
-	middle := median(all)
+	middle := numeric.Median(all)
 	apart := make([]float64, len(all))
 	for i, x := range all {
 		apart[i] = math.Abs(x - middle)
 	}
-	bound := math.Max(q.least, outlierSDs*madNormal*median(apart))
+	bound := math.Max(q.least, outlierSDs*madNormal*numeric.Median(apart))
 	for i := range chains {
 		x := q.of(&chains[i])
 		if math.Abs(scale(x)-middle) <= bound || math.IsNaN(x) {
@@ -106,12 +107,6 @@ func (q *chainStatistic) compare(chains []transport.ChainStatus, reasons map[uin
 		}
 		reasons[chains[i].Chain] = append(reasons[chains[i].Chain], fmt.Sprintf("%s: %s, against a median of %s", q.name, formatNumber(x), formatNumber(others)))
 	}
-}
-
-// median sorts x and returns its median.
-func median(x []float64) float64 {
-	slices.Sort(x)
-	return (x[(len(x)-1)/2] + x[len(x)/2]) / 2
 }
 
 // formatNumber formats an integer exactly, and other numbers with three digits.
@@ -138,7 +133,7 @@ func outlyingWorkers(all []Worker) []Outlier {
 	}
 	usual := 0.0
 	if len(speeds) > 2 {
-		usual = median(speeds)
+		usual = numeric.Median(speeds)
 	}
 	out := []Outlier{}
 	for i := range all {

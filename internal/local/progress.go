@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/pace"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -29,11 +30,7 @@ type Progress struct {
 
 // Share returns the completed fraction of all transitions.
 func (p *Progress) Share() float64 {
-	sum := 0.0
-	for _, x := range p.Shares {
-		sum += x
-	}
-	return sum / float64(max(1, len(p.Shares)))
+	return numeric.Sum(p.Shares) / float64(max(1, len(p.Shares)))
 }
 
 // progressReporter reports a run's progress to a callback.

@@ -2,7 +2,10 @@
 // the elements and fuses no multiply-add, so its results have the same bits on every machine.
 package numeric
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // Sum returns the sum of x.
 func Sum(x []float64) (sum float64) {
@@ -45,3 +48,25 @@ func AddScaled(y []float64, a float64, x []float64) {
 
 // IsFinite reports whether x is neither NaN nor infinite.
 func IsFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
+
+// Median sorts x, which must not be empty, and returns its median.
+func Median(x []float64) float64 {
+	slices.Sort(x)
+	return (x[(len(x)-1)/2] + x[len(x)/2]) / 2
+}
+
+// Quantile returns a quantile of sorted values by linear interpolation (R's type 7), NaN if there are none.
+func Quantile(sorted []float64, p float64) float64 {
+	if len(sorted) == 0 {
+		return math.NaN()
+	}
+	place := float64(p * float64(len(sorted)-1))
+	i := int(place)
+	if i+1 >= len(sorted) {
+		return sorted[len(sorted)-1]
+	}
+	return sorted[i] + float64((place-float64(i))*(sorted[i+1]-sorted[i]))
+}
+
+// NotFinite reports whether x is NaN or infinite.
+func NotFinite(x float64) bool { return !IsFinite(x) }

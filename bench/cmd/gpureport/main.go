@@ -13,6 +13,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // Measurement is what the report needs of one run.
@@ -130,9 +132,7 @@ func median(values []float64) string {
 	if len(values) == 0 {
 		return "–"
 	}
-	slices.Sort(values)
-	n := len(values)
-	return fmt.Sprintf("%.3g", (values[(n-1)/2]+values[n/2])/2)
+	return fmt.Sprintf("%.3g", numeric.Median(values))
 }
 
 // allowedErrors is how many standard errors of a difference two means may lie apart, as in bench/cmd/peers.

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 func main() {
@@ -122,7 +124,7 @@ func (r *Results) measureAll(ctx context.Context, b *bench, cases []Case) error 
 	case ctx.Err() != nil:
 		return errors.New("interrupted: what was measured is in bench/out")
 	case len(r.Failures) > 0:
-		return fmt.Errorf("%s failed", plural(len(r.Failures), "run"))
+		return fmt.Errorf("%s failed", phrase.Count(len(r.Failures), "run"))
 	case len(r.Disagreements) > 0:
 		return errors.New("the tools' posteriors differ: they did not sample the same model")
 	case len(r.Skipped) > 0 && slices.Contains(list(os.Getenv("DREY_REQUIRE")), "peers"):

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/dev/benchtable"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // leapfrogCases are the cases of the table of time per leapfrog step.
@@ -53,7 +54,7 @@ var manualTables = []manualTable{
 		"xla", []string{"model", "tool", "µs per leapfrog", "ESS per leapfrog", "compile, s", "peak memory, MB", "speed-up over NumPyro"},
 		func(c Case) bool { return c.XLA },
 		func(r *Results, c Case) string {
-			label := fmt.Sprintf("%s, %s, %s", c.Model, plural(c.Tools[0].Chains, "chain"), c.Precision)
+			label := fmt.Sprintf("%s, %s, %s", c.Model, phrase.Count(c.Tools[0].Chains, "chain"), c.Precision)
 			return r.toolRows(c, label, "numpyro", microsPerLeapfrog, essPerLeapfrog, compileSeconds, peakMemory)
 		},
 	},

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/dev/benchtable"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // Results is what results.json holds.
@@ -91,7 +92,7 @@ func earlier(dir string, cases []Case) ([]Record, error) {
 
 func (r *Results) markdown(cases []Case, outcomes []Outcome) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s; %s; %s.\n", r.Machine, plural(r.Rounds, "round"), "medians, with the least and the most in brackets")
+	fmt.Fprintf(&b, "%s; %s; %s.\n", r.Machine, phrase.Count(r.Rounds, "round"), "medians, with the least and the most in brackets")
 	if r.Quick {
 		b.WriteString("\nA quick run: short lengths, good for seeing that it works and not for quoting.\n")
 	}
@@ -260,12 +261,4 @@ func significant(x float64) string {
 	}
 	digits := max(0, 2-int(math.Floor(math.Log10(math.Abs(x)))))
 	return fmt.Sprintf("%.*f", digits, x)
-}
-
-// plural counts a noun whose plural takes an s.
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -57,7 +59,7 @@ func means(estimates []Estimate, seed uint64, vectors int) Result {
 	leastESS := math.Inf(1)
 	for i, e := range estimates {
 		mcse := diag.MCSEMean(e.Draws)
-		z := (mean(e.Draws) - e.Mean) / math.Hypot(mcse, e.Error)
+		z := (numeric.Mean(slices.Concat(e.Draws...)) - e.Mean) / math.Hypot(mcse, e.Error)
 		r.Z[i], r.Sum = z, r.Sum+z*z
 		if !(math.Abs(z) <= r.Largest) {
 			r.Largest, r.Worst = math.Abs(z), e.Name
@@ -72,15 +74,4 @@ func means(estimates []Estimate, seed uint64, vectors int) Result {
 	root := squareRoot(correlation(draws, blockLength(draws[0], leastESS), random))
 	r.PLargest, r.PSum = exceedance(root, r.Largest, r.Sum, vectors, random)
 	return r
-}
-
-func mean(draws [][]float64) float64 {
-	sum, n := 0.0, 0
-	for _, chain := range draws {
-		for _, x := range chain {
-			sum += x
-		}
-		n += len(chain)
-	}
-	return sum / float64(n)
 }

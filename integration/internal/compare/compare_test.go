@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // simulated returns draws [quantity][chain][draw] of a stationary process with lag-one correlation rho whose quantities are
@@ -130,7 +132,7 @@ func TestManySmallBiasesFail(t *testing.T) {
 // TestRepeatedQuantities: quantities that repeat each other, so that R is singular, count once in the largest |z|.
 func TestRepeatedQuantities(t *testing.T) {
 	draws := simulated(rand.New(rand.NewPCG(6, 6)), 1, 4, 1000, 0)
-	one := Estimate{Name: "x", Draws: draws[0], Mean: mean(draws[0]) + 2.5/math.Sqrt(4000)}
+	one := Estimate{Name: "x", Draws: draws[0], Mean: numeric.Mean(slices.Concat(draws[0]...)) + 2.5/math.Sqrt(4000)}
 	p1 := Means([]Estimate{one}, 1).PLargest
 	p5 := Means([]Estimate{one, one, one, one, one}, 1).PLargest
 	if math.Abs(p1-p5) > 5*p1*math.Sqrt(2.0/enough) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
@@ -85,12 +86,8 @@ func (in *intervention) known(column int) []float64 {
 	return slices.DeleteFunc(slices.Clone(in.values(column)), math.IsNaN)
 }
 
-func (in *intervention) mean(column int) (mean float64) {
-	x := in.known(column)
-	for _, v := range x {
-		mean += v
-	}
-	return mean / float64(len(x))
+func (in *intervention) mean(column int) float64 {
+	return numeric.Mean(in.known(column))
 }
 
 // brief is label with four significant digits.

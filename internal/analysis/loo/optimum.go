@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -188,7 +189,7 @@ func (k *priorChecker) startAndScales() (start, scales []float64, err error) {
 	}
 	held, scales := k.heldSites(), make([]float64, k.bundle.Manifest.Dimension)
 	// A draw that was rounded onto a bound has no position.
-	draws = slices.DeleteFunc(draws, func(x []float64) bool { return slices.ContainsFunc(x, notFinite) })
+	draws = slices.DeleteFunc(draws, func(x []float64) bool { return slices.ContainsFunc(x, numeric.NotFinite) })
 	if len(draws) < 2 {
 		return nil, nil, errors.New("the draws have no positions")
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -100,16 +100,14 @@ func (t *terms) evaluate(ctx context.Context, n int) ([][]float64, error) {
 func imputeNonFinite(logs []float64) bool {
 	sum, n := 0.0, 0
 	for _, x := range logs {
-		if !notFinite(x) {
+		if !numeric.NotFinite(x) {
 			sum, n = sum+x, n+1
 		}
 	}
 	for i, x := range logs {
-		if notFinite(x) {
+		if numeric.NotFinite(x) {
 			logs[i] = sum / float64(n)
 		}
 	}
 	return 10*n >= 9*len(logs)
 }
-
-func notFinite(x float64) bool { return math.IsNaN(x) || math.IsInf(x, 0) }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -35,7 +35,7 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 		if !ok || len(a.Shape) != 1 {
 			continue
 		}
-		i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return normalisedName(c.Name) == normalisedName(name) })
+		i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return formula.NormalisedName(c.Name) == formula.NormalisedName(name) })
 		switch {
 		case i < 0 || slices.ContainsFunc(fitted.Values(m.Columns[i]), math.IsNaN): // the model imputes it
 		case !slices.Contains(m.Terms, m.Columns[i].Name):
@@ -94,16 +94,6 @@ func dropMissing(a dataset.Array, levels []string, keep []bool) (found bool) {
 		}
 	}
 	return found
-}
-
-// normalisedName returns a column's name in the form in which formulas compare names.
-func normalisedName(name string) string {
-	return strings.Map(func(r rune) rune {
-		if strings.ContainsRune(" _.-", r) {
-			return -1
-		}
-		return unicode.ToLower(r)
-	}, name)
 }
 
 // take returns the complete rows of a column.

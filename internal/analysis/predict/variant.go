@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -39,7 +40,7 @@ func (v *Variant) fill(data model.Data) model.Data {
 		}
 		rows = max(rows, lengthOf(x))
 		for ignored := range v.Ignored {
-			if normalisedName(ignored) == normalisedName(name) {
+			if formula.NormalisedName(ignored) == formula.NormalisedName(name) {
 				delete(data, name)
 			}
 		}

@@ -3,6 +3,7 @@ package results
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -21,11 +22,7 @@ func kernelNote(run *store.Run, read func(name string) ([][]float64, error)) (st
 		if err != nil || len(draws) == 0 {
 			return "", err
 		}
-		sum := 0.0
-		for _, x := range draws {
-			sum += x
-		}
-		means[stat.Name] = sum / float64(len(draws))
+		means[stat.Name] = numeric.Mean(draws)
 	}
 	return phrase(means), nil
 }

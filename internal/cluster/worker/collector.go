@@ -74,10 +74,5 @@ func (s *collector) Append(b *chain.Batch) error {
 
 // complete reports whether all draws have arrived.
 func (s *collector) complete() bool {
-	for _, n := range s.have {
-		if len(s.Columns) > 0 && n != s.Draws {
-			return false
-		}
-	}
-	return true
+	return len(s.Columns) == 0 || !slices.ContainsFunc(s.have, func(n uint32) bool { return n != s.Draws })
 }

@@ -66,7 +66,7 @@ var below = map[string][]string{
 	"internal/format/arrow":   {},
 	"internal/format/parquet": {},
 
-	"internal/frontend": {"internal/format", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
+	"internal/frontend": {"internal/format", "internal/numeric", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
@@ -76,7 +76,7 @@ var below = map[string][]string{
 	"internal/sampler/watchdog":  {"pkg/engine"},
 	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
-	"internal/sampler/chain":     {"internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
+	"internal/sampler/chain":     {"internal/numeric", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
 
 	// The plan decides when these algorithms run. They do not depend on it.

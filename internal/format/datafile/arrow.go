@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // parseArrow reads an Arrow IPC file or stream, including the output of Encode.
@@ -307,10 +308,7 @@ func sizeIs(shape []int, n int) bool {
 
 // rowPlace returns a function that names the elements of a column in messages. Rows count from before+1.
 func rowPlace(name string, shape []int, before int) func(int) string {
-	per := 1
-	for _, d := range shape[1:] {
-		per *= d
-	}
+	per := tensor.NumElements(shape[1:])
 	return func(i int) string {
 		return fmt.Sprintf("column %s, row %d%s", name, before+i/per+1, Index(shape[1:], i%per))
 	}

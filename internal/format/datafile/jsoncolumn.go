@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // jsonBuilder collects the elements of one column.
@@ -87,10 +89,7 @@ func (b *jsonBuilder) column() Column {
 		b.textToNumbers() // R writes -Inf as a string
 	}
 	if b.err == nil && len(b.gaps) > 0 {
-		size := 1
-		for _, d := range b.shape {
-			size *= d
-		}
+		size := tensor.NumElements(b.shape)
 		c := b.col
 		c.Name, c.Shape = b.name, b.shape
 		err := fmt.Errorf("%w, %s", b.gap, missingOf(len(b.gaps), size))

@@ -125,7 +125,7 @@ func (c *column) unknownAreas(data model.Data) []string {
 func (a adjacency) lacks(c *column, areas []string) string {
 	return fmt.Sprintf("%s has %s that %s lacks: %s (the graph has %s): "+
 		"correct the spelling, or add them to the file, with their neighbours or as islands",
-		c.field.Name, count(len(areas), "area"), a.file, phrase.Names(areas), phrase.Names(a.Areas()))
+		c.field.Name, phrase.Count(len(areas), "area"), a.file, phrase.Names(areas), phrase.Names(a.Areas()))
 }
 
 // noteAreas reports what is often a mistake in a graph: areas without rows, islands and several components.
@@ -144,7 +144,7 @@ func (b *builder) noteAreas(c *column) {
 		facts = append(facts, fmt.Sprintf("%d separate groups of neighbours", connected))
 	}
 	if islands := len(sizes) - connected; islands > 0 {
-		facts = append(facts, count(islands, "island"))
+		facts = append(facts, phrase.Count(islands, "island"))
 	}
 	if facts != nil {
 		b.notes = append(b.notes, fmt.Sprintf("%s has %d areas: %s", c.graph.file, len(c.levels), strings.Join(facts, ", ")))

@@ -3,6 +3,8 @@ package formula
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // The scale of a column of the design matrix, by which the prior of its coefficient is divided.
@@ -152,12 +154,6 @@ func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float6
 // rank. As in R's lm, a column that is aliased with earlier ones is dropped; its VIF is 1. The cross products in l are
 // overwritten with the Cholesky factor of the correlation matrix.
 func varianceInflation(l [][]float64) (factors []float64, rank int) {
-	dot := func(a, b []float64) (sum float64) {
-		for i, x := range a {
-			sum += float64(x * b[i])
-		}
-		return sum
-	}
 	norms := make([]float64, len(l))
 	for j, row := range l {
 		norms[j], row[j] = math.Sqrt(row[j]), 0
@@ -165,10 +161,10 @@ func varianceInflation(l [][]float64) (factors []float64, rank int) {
 			if l[k][k] == 0 {
 				row[k] = 0
 			} else {
-				row[k] = (row[k]/(norms[j]*norms[k]) - dot(row[:k], l[k])) / l[k][k]
+				row[k] = (row[k]/(norms[j]*norms[k]) - numeric.Dot(row[:k], l[k])) / l[k][k]
 			}
 		}
-		if left := 1 - dot(row[:j], row); norms[j] > 0 && left > aliasTolerance {
+		if left := 1 - numeric.Dot(row[:j], row); norms[j] > 0 && left > aliasTolerance {
 			row[j], rank = math.Sqrt(left), rank+1
 		}
 	}
@@ -181,10 +177,10 @@ func varianceInflation(l [][]float64) (factors []float64, rank int) {
 		x[j] = 1 / l[j][j]
 		for i := j + 1; i < len(l); i++ {
 			if x[i] = 0; l[i][i] != 0 {
-				x[i] = -dot(l[i][j:i], x[j:]) / l[i][i]
+				x[i] = -numeric.Dot(l[i][j:i], x[j:]) / l[i][i]
 			}
 		}
-		factors[j] = dot(x[j:], x[j:])
+		factors[j] = numeric.Dot(x[j:], x[j:])
 	}
 	return factors, rank
 }

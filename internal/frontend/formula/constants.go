@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -105,21 +106,11 @@ func (b *builder) summary(n *node) (values []float64) {
 	sorted := slices.Sorted(slices.Values(x))
 	for _, p := range probs {
 		if !closedUnit.contains(p) {
-			fail(a["probs"].at, "the probabilities of quantile() must be %s, not %v", closedUnit, p)
+			fail(a["probs"].at, "the probabilities of numeric.Quantile() must be %s, not %v", closedUnit, p)
 		}
-		values = append(values, quantile(sorted, p))
+		values = append(values, numeric.Quantile(sorted, p))
 	}
 	return values
-}
-
-// quantile returns a quantile of sorted values by linear interpolation, R's type 7.
-func quantile(sorted []float64, p float64) float64 {
-	place := float64(p * float64(len(sorted)-1))
-	i := int(place)
-	if i == len(sorted)-1 {
-		return sorted[i]
-	}
-	return sorted[i] + float64((place-float64(i))*(sorted[i+1]-sorted[i]))
 }
 
 // constants returns the values of a vector of constants and summaries. They may be infinite.

@@ -343,7 +343,7 @@ func (b *builder) monotonic(n *node, p *linearPredictor) covariate {
 	x.column("mo")
 	c, name := b.fixedLevels(x), "mo("+x.name+")"
 	if requireOrdered(c, n.at, name); len(c.levels) < 3 {
-		fail(n.at, "%s has %s, but mo() needs at least 3: use the column itself", n.args[0], count(len(c.levels), "level"))
+		fail(n.at, "%s has %s, but mo() needs at least 3: use the column itself", n.args[0], phrase.Count(len(c.levels), "level"))
 	}
 	site := p.prefix + "steps_" + name
 	steps := call("regress.Monotonic", rootContext(), site, c.expr())

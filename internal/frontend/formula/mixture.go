@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // Finite mixtures. Each component is a response of its own on the same column. As in brms, parameters carry the
@@ -27,7 +29,7 @@ func componentsOf(n *node) (all []*node, ordered bool) {
 		all = append(all, slices.Repeat([]*node{f}, named.integer("nmix", 1, 1, maxComponents))...)
 	}
 	if len(all) < 2 || len(all) > maxComponents {
-		fail(n.at, "%s has %s: want 2 to %d, as in mixture(gaussian, gaussian)", n, count(len(all), "component"),
+		fail(n.at, "%s has %s: want 2 to %d, as in mixture(gaussian, gaussian)", n, phrase.Count(len(all), "component"),
 			maxComponents)
 	}
 	order := named["order"]

@@ -165,17 +165,9 @@ func lookUp(data model.Data, name string) (any, bool) {
 	if x, ok := data[name]; ok {
 		return x, true
 	}
-	letters := func(s string) string {
-		return strings.Map(func(r rune) rune {
-			if strings.ContainsRune(" _.-", r) {
-				return -1
-			}
-			return unicode.ToLower(r)
-		}, s)
-	}
 	var found []any
 	for n, x := range data {
-		if letters(n) == letters(name) {
+		if NormalisedName(n) == NormalisedName(name) {
 			found = append(found, x)
 		}
 	}
@@ -336,9 +328,12 @@ func floats(a dataset.Array) []float64 {
 	return out
 }
 
-func count(n int, of string) string {
-	if n == 1 {
-		return "1 " + of
-	}
-	return fmt.Sprintf("%d %ss", n, of)
+// NormalisedName returns a column's name in the form in which formulas compare names.
+func NormalisedName(name string) string {
+	return strings.Map(func(r rune) rune {
+		if strings.ContainsRune(" _.-", r) {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, name)
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // What a reader needs to interpret the coefficients: events, reference levels and empty cells.
@@ -58,7 +60,7 @@ func (b *builder) noteEmptyCells(e *codedTerm) {
 	}
 	more := ""
 	if others := len(slices.DeleteFunc(empty, func(is bool) bool { return !is })) - 1; others > 0 {
-		more = fmt.Sprintf(" (%s empty too)", count(others, "more cell"))
+		more = fmt.Sprintf(" (%s empty too)", phrase.Count(others, "more cell"))
 	}
 	note := fmt.Sprintf("%s has an empty cell: no row has %s%s. Estimates and predictions that involve it rest on the priors alone",
 		strings.Join(names, ":"), strings.Join(levels, " and "), more)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -229,7 +230,7 @@ func (b *builder) distribution(n *node, takes support) expr {
 			continue
 		}
 		if len(n.args) != strings.Count(f.takes, ",")+1 || slices.ContainsFunc(n.args, func(a *node) bool { return a.key != "" }) {
-			fail(n.at, "%s takes %s, without names: %[1]s(%[3]s)", f.name, count(strings.Count(f.takes, ",")+1, "number"),
+			fail(n.at, "%s takes %s, without names: %[1]s(%[3]s)", f.name, phrase.Count(strings.Count(f.takes, ",")+1, "number"),
 				f.takes)
 		}
 		if f.name == "HalfStudentT" {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // response is the left side of a formula together with everything that models it.
@@ -83,7 +85,7 @@ func (f *Formula) responses(isColumn func(name string) bool) []*response {
 	}
 	if len(f.families) > 1 && len(f.families) != len(all) {
 		fail(f.families[0].at, "there are %d families for %s: give one for all, or one for each", len(f.families),
-			count(len(all), "response"))
+			phrase.Count(len(all), "response"))
 	}
 	for i, o := range all {
 		if o.nonlinearParams == nil {

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
 // Smooths with mgcv's own bases and penalties: s(x, bs = "cr"), s(x, bs = "cc") and te(). See regress.TensorSmooth.
@@ -29,7 +32,7 @@ func perCovariate(given *node, n int) []*node {
 	if len(all) == 1 {
 		return slices.Repeat(all, n)
 	} else if len(all) != n {
-		fail(given.at, "%s has %d values for %s", given.key, len(all), count(n, "column"))
+		fail(given.at, "%s has %d values for %s", given.key, len(all), phrase.Count(n, "column"))
 	}
 	return all
 }
@@ -75,7 +78,7 @@ func (b *builder) margin(s smooth, i int, n *node) expr {
 		}
 		knots = make([]float64, k)
 		for j := range knots {
-			knots[j] = quantile(distinct, float64(j)/float64(k-1))
+			knots[j] = numeric.Quantile(distinct, float64(j)/float64(k-1))
 		}
 	}
 	if s.bases[i] != cyclic {

@@ -28,7 +28,7 @@ var unsupportedFunctions = []alternative{
 	{"tt", "split each subject's time into intervals, as in Surv(start, stop, event)"},
 	{"is.na", "rows with missing values are dropped, and mi(x) imputes them instead"},
 	{"case_when recode", "nest calls of ifelse(), or use cut()"},
-	{"cut_number ntile", "use cut(x, quantile(x, seq(0, 1, 0.25)), include.lowest = TRUE)"},
+	{"cut_number ntile", "use cut(x, numeric.Quantile(x, seq(0, 1, 0.25)), include.lowest = TRUE)"},
 	{"cut_interval cut_width cut2 findInterval", "use cut(x, breaks)"},
 	{"reorder fct_reorder fct_relevel fct_rev rev", `factor(g, levels = c("b", "a")) sets the order of the levels`},
 	{"contrasts", "C(g, sum), C(g, helmert) and C(g, poly) set contrasts"},

@@ -2,6 +2,7 @@ package stan
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -100,11 +101,7 @@ func dataValue(m *interpreter, d *syntax.Declaration, data model.Data) *values.V
 
 // suggestName returns the end of the message about a missing variable: a similar name, or the names in the data.
 func suggestName(name string, data model.Data) string {
-	var names []string
-	for n := range data {
-		names = append(names, n)
-	}
-	slices.Sort(names)
+	names := slices.Sorted(maps.Keys(data))
 	if near := spelling.Nearest(name, names); near != "" {
 		return fmt.Sprintf(": is %s meant?", near)
 	}

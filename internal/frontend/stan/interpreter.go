@@ -218,9 +218,5 @@ func partOf(d *syntax.SizedType, i int) *syntax.SizedType {
 
 func unassigned(t syntax.Type, shape []int) *values.Value {
 	values.Reserve(nil, shape...)
-	x := make([]float64, tensor.NumElements(shape))
-	for i := range x {
-		x[i] = uninitialized
-	}
-	return values.FromSlice(t, shape, x)
+	return values.FromSlice(t, shape, slices.Repeat([]float64{uninitialized}, tensor.NumElements(shape)))
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -102,7 +103,7 @@ func (c *Chain) adopt(s engine.Session, answers *responder) error {
 	}
 	c.home = nil
 	for _, i := range []int{l.logDensity, l.gradient} {
-		if firstNonFinite(c.p.floats(c, i)) >= 0 {
+		if slices.IndexFunc(c.p.floats(c, i), numeric.NotFinite) >= 0 {
 			return fmt.Errorf("chain %d: the model's density or its gradient is no longer finite where an earlier version of drey stopped it: start the run again", c.index)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -80,7 +81,7 @@ func (c Config) Validate() error {
 	if c.StepSize < 0 || math.IsInf(c.StepSize, 0) || math.IsNaN(c.StepSize) {
 		problem("step size %v is not positive", c.StepSize)
 	}
-	if i := firstNonFinite(c.InverseMass); i >= 0 {
+	if i := slices.IndexFunc(c.InverseMass, numeric.NotFinite); i >= 0 {
 		problem("element %d of the inverse mass matrix, %v, is not finite", i, c.InverseMass[i])
 	}
 	k, err := c.Kernel.find()
@@ -108,15 +109,6 @@ func (c Config) CheckTrajectory() error {
 	}
 	return fmt.Errorf("a trajectory of length %.4g takes %.4g leapfrog steps of size %g, and hmc makes at most %d: want a step size of at least %.2g, or a shorter trajectory",
 		longest, math.Ceil(longest/c.StepSize), c.StepSize, MaxSteps(), 1.005*longest/float64(MaxSteps()))
-}
-
-func firstNonFinite(x []float64) int {
-	for i, v := range x {
-		if math.IsNaN(v) || math.IsInf(v, 0) {
-			return i
-		}
-	}
-	return -1
 }
 
 func (c Config) adaptation() adapt.Adaptation {

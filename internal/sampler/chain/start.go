@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -260,7 +261,7 @@ func SolverFailure(eng engine.Engine, f *tensor.Func, in [][]byte) (string, erro
 func (p *Program) nonFinite(position []byte) (string, error) {
 	at := p.bundle.LogDensity.In[0]
 	x := engine.ArrayOf(at.DType, at.Shape, position).Float64s()
-	if site, i := p.siteOf(firstNonFinite(x)); site != nil {
+	if site, i := p.siteOf(slices.IndexFunc(x, numeric.NotFinite)); site != nil {
 		return fmt.Sprintf("%s, whose start is %v on unconstrained space (element %d): it is outside its support (%s) or on the boundary", site.Name, x[site.Offset+i], i, site.Constraint), nil
 	}
 	in := append([][]byte{position}, p.columns...)
@@ -276,7 +277,7 @@ func (p *Program) nonFinite(position []byte) (string, error) {
 		return "", err
 	}
 	gradient := density[1].Float64s()
-	if site, i := p.siteOf(firstNonFinite(gradient)); site != nil {
+	if site, i := p.siteOf(slices.IndexFunc(gradient, numeric.NotFinite)); site != nil {
 		return fmt.Sprintf("the gradient with respect to %s (unconstrained element %d) is %v", site.Name, i, gradient[site.Offset+i]), nil
 	}
 	return "a Jacobian is not finite", nil

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/freemem"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -224,7 +225,7 @@ func (k *checker) start(seed uint64) error {
 	err := initialPoints(k.plan, k.plan.Starts[0], seed, 0, func(x []float64) bool {
 		k.position = x
 		k.value, k.gradient, failed = k.at(x)
-		found = finite(k.value) && !containsNonFinite(k.gradient)
+		found = numeric.IsFinite(k.value) && !slices.ContainsFunc(k.gradient, numeric.NotFinite)
 		return !found && failed == nil
 	})
 	if err = cmp.Or(err, failed); err != nil || found {
@@ -246,17 +247,6 @@ func (k *checker) start(seed uint64) error {
 		where = "a derivative"
 	}
 	return fmt.Errorf("the log density or its gradient is not finite at any of %d starting points: at the last one %s: check the data and the priors there", checkStarts, where)
-}
-
-func finite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
-
-func containsNonFinite(x []float64) bool {
-	for _, v := range x {
-		if !finite(v) {
-			return true
-		}
-	}
-	return false
 }
 
 // sites returns the sites' log densities at the position.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -175,7 +176,7 @@ func (k *checker) failures(seed uint64) ([]Section, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !finite(value) || containsNonFinite(gradient) {
+		if !numeric.IsFinite(value) || slices.ContainsFunc(gradient, numeric.NotFinite) {
 			return []Section{{"Printed at a point where the log density or its gradient is not finite", all[i].printed}, rejections}, nil
 		}
 	}

@@ -3,6 +3,8 @@ package laplace
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // This file fits a normal distribution to x given θ. It matches the mean of the gradient and of the Hessian over two
@@ -190,7 +192,7 @@ func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 		if refining && !p.quadratic && p.layout.Colours > cheapColours {
 			a = p.approach(a, &g, offset, tolerance)
 		}
-		if !finite(a.value + sum(a.gradient)) {
+		if !finite(a.value + numeric.Sum(a.gradient)) {
 			return nil
 		}
 		g.lower, g.sd = p.factor(a, g.sd)
@@ -259,7 +261,7 @@ func (p *problem) boundWithGradient(g *normal) (value float64, gradient []float6
 		offset = p.spread(g, p.noise)
 	}
 	a := p.average(g.theta, g.mean, offset)
-	if value := a.value + sum(each(g.sd, log)); finite(value) {
+	if value := a.value + numeric.Sum(each(g.sd, log)); finite(value) {
 		return value, a.global
 	}
 	return math.Inf(-1), nil

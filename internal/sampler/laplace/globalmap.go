@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
@@ -68,7 +69,7 @@ func (m *globalMap) at(q []float64) (theta []float64, logDet float64, pull func(
 	for i, r := range m.root {
 		addScaled(theta, u[wide+i]*scales[i], r)
 	}
-	return theta, sum(each(rise, log)) + sum(logScale), func(gradient []float64) []float64 {
+	return theta, numeric.Sum(each(rise, log)) + numeric.Sum(logScale), func(gradient []float64) []float64 {
 		out, toScale := make([]float64, len(u)), make([]float64, len(m.root))
 		for i, r := range m.root {
 			out[wide+i] = dot(r, gradient) * scales[i]

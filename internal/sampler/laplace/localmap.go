@@ -1,6 +1,10 @@
 package laplace
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+)
 
 // localMap gives x for θ and standard normal z:
 //
@@ -60,7 +64,7 @@ func (p *problem) mapped(m *localMap, theta, z []float64) evaluation {
 	for i, f := range m.features[1:] {
 		e.global[f.axis] += float64(toFeatures[i+1] * derivatives[i+1])
 	}
-	return evaluation{e.value + sum(logSD), e.global, m.stretch(multiply(a, sd))}
+	return evaluation{e.value + numeric.Sum(logSD), e.global, m.stretch(multiply(a, sd))}
 }
 
 // marginal estimates the marginal log density of θ and its gradient, by the mean of the mapped density at ±noise.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -133,7 +134,7 @@ func beyondValley(profile []float64) (peak int, logSum float64) {
 	for i := 1; i+1 < len(profile); i++ {
 		if beyond := profile[i:]; profile[i-1] > profile[i] && profile[i+1] > profile[i] {
 			top := slices.Max(beyond)
-			return i + slices.Index(beyond, top), top + log(sum(each(beyond, func(v float64) float64 { return exp(v - top) })))
+			return i + slices.Index(beyond, top), top + log(numeric.Sum(each(beyond, func(v float64) float64 { return exp(v - top) })))
 		}
 	}
 	return 0, 0

@@ -3,6 +3,8 @@ package laplace
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // This file finds a start from gradients alone. Far from the mode, the Hessian of a Student-t or nonlinear model is
@@ -38,7 +40,7 @@ func (p *problem) meanField(guess *normal) (_ *normal, converged bool) {
 		converged = true // unless a step gains something
 		for by := 1 / longest; by > 1e-8/longest; by /= 4 {
 			next := plus(at, by, step)
-			if v, g := p.meanFieldBound(next); finite(v+sum(g)) && v > value+float64(1e-4*by*dot(step, gradient)) {
+			if v, g := p.meanFieldBound(next); finite(v+numeric.Sum(g)) && v > value+float64(1e-4*by*dot(step, gradient)) {
 				history.add(plus(next, -1, at), plus(gradient, -1, g))
 				at, value, gradient, values = next, v, g, append(values, value)
 				converged = i >= quasiNewtonHistory && value-values[i-quasiNewtonHistory] < stalledGain

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
@@ -190,7 +191,7 @@ func (p *problem) curvature(m *localMap, theta, gradient []float64, free []int, 
 			h[j*n+i] += half
 		}
 	}
-	if !finite(sum(h)) {
+	if !finite(numeric.Sum(h)) {
 		return nil, false
 	}
 	for i, k := range free {

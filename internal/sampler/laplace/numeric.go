@@ -65,13 +65,6 @@ func multiply(x, y []float64) []float64 {
 // slope returns the difference quotient (after − before)/h.
 func slope(before, after []float64, h float64) []float64 { return scale(plus(after, -1, before), 1/h) }
 
-func sum(x []float64) (s float64) {
-	for _, v := range x {
-		s += v
-	}
-	return s
-}
-
 // each returns f of each element.
 func each(x []float64, f func(float64) float64) []float64 {
 	out := make([]float64, len(x))

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -58,7 +59,7 @@ func TestVariancesAreThePositions(t *testing.T) {
 	p := newProblem(open(t, run, s), &run.Manifest, s)
 	variances := must(p.variances(run, s.Coordinates, must(p.findMode())))
 	// Each is the mean of 32 squares, whose standard error is at most a quarter.
-	if mean := sum(variances[1:]) / walkSteps; !(math.Abs(mean-1) < 0.25 && math.Abs(variances[0]/4-1) < 0.01) {
+	if mean := numeric.Sum(variances[1:]) / walkSteps; !(math.Abs(mean-1) < 0.25 && math.Abs(variances[0]/4-1) < 0.01) {
 		t.Errorf("the variances are %v", variances)
 	}
 }

@@ -3,6 +3,8 @@ package laplace
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // This file fits an expansion to vectors given at a few values of θ. It adds one term at a time, each the product of an
@@ -68,7 +70,7 @@ func compress(responses [][]float64, weights []float64, tolerance float64) (colu
 	for i, y := range responses {
 		left[i] = square(weights[i]) * dot(y, y)
 	}
-	for len(columns) < len(responses) && sum(left) > tolerance {
+	for len(columns) < len(responses) && numeric.Sum(left) > tolerance {
 		pivot := slices.Index(left, slices.Max(left))
 		column := make([]float64, len(responses))
 		for i, y := range responses {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -175,11 +176,11 @@ func (f *spectral) expand() bool {
 	for i, row := range f.hessian {
 		linear[i] += dot(row, f.effects)
 	}
-	if !finite(sum(linear) + sum(f.sd)) {
+	if !finite(numeric.Sum(linear) + numeric.Sum(f.sd)) {
 		return false
 	}
 	f.eliminate(linear)
-	return finite(sum(f.draw(f.theta, f.z)))
+	return finite(numeric.Sum(f.draw(f.theta, f.z)))
 }
 
 // eliminate sets the stages, from the last to the first, by block Gaussian elimination.

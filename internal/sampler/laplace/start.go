@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -97,7 +98,7 @@ func (p *problem) rprop(at []float64) *normal {
 	for range rpropSteps {
 		e := p.at(at[:k], at[k:])
 		gradient := slices.Concat(e.global, e.local)
-		if !finite(e.value + sum(gradient)) { // go half of the way back
+		if !finite(e.value + numeric.Sum(gradient)) { // go half of the way back
 			addScaled(at, -1, scale(moves, 0.5))
 			scale(steps, 0.5)
 			continue

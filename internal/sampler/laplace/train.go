@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // This file fits the localMap: it computes the conditional distribution of x at points spread over the posterior of θ,
@@ -140,11 +142,11 @@ func (t *trainer) fit(weights []float64, part func(*normal) []float64, whiten fu
 
 func (t *trainer) logSD(from, to int) expansion {
 	var precision []float64
-	reference := sum(each(t.reference.sd[from:to], log))
+	reference := numeric.Sum(each(t.reference.sd[from:to], log))
 	e := t.fit(slices.Repeat([]float64{math.Sqrt2}, len(t.points)),
 		func(g *normal) []float64 {
 			y := each(g.sd[from:to], log)
-			precision = append(precision, exp((reference-sum(y))/float64(to-from)))
+			precision = append(precision, exp((reference-numeric.Sum(y))/float64(to-from)))
 			return y
 		},
 		func(y []float64) []float64 { return y })

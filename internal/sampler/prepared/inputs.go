@@ -187,10 +187,7 @@ func parseInverseMass(doc plan.Document, m *model.Manifest, metric adapt.MetricK
 
 // diagonalMass parses {site: [variances]}. Unlisted sites get variance 1.
 func diagonalMass(sites map[string]json.RawMessage, m *model.Manifest) ([]float64, error) {
-	out := make([]float64, m.Dimension)
-	for i := range out {
-		out[i] = 1
-	}
+	out := slices.Repeat([]float64{1}, m.Dimension)
 	for _, name := range slices.Sorted(maps.Keys(sites)) {
 		s, err := positionOf(m, name)
 		if err != nil {

@@ -60,3 +60,11 @@ func List(names []string) string {
 	}
 	return strings.Join(names, "")
 }
+
+// Count formats a number with its noun: 1 chain, 4 chains.
+func Count[T ~int | ~int64 | ~uint32](n T, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}

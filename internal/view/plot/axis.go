@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
@@ -48,7 +49,7 @@ func finiteRange(columns ...[]float64) (low, high float64) {
 }
 
 func finite(all ...float64) bool {
-	return !slices.ContainsFunc(all, func(x float64) bool { return math.IsNaN(x) || math.IsInf(x, 0) })
+	return !slices.ContainsFunc(all, numeric.NotFinite)
 }
 
 // categoricalAxis returns an axis with a position for each name.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
@@ -149,7 +150,7 @@ func (k *CheckData) rows(c *canvas.Canvas, p panel, left, prob float64) {
 			drawn = append(drawn, set[i])
 		}
 		sorted := pooled([][]float64{drawn})
-		row := Interval{Low: quantile(sorted, (1-prob)/2), Middle: quantile(sorted, 0.5), High: quantile(sorted, (1+prob)/2), Observed: y}
+		row := Interval{Low: numeric.Quantile(sorted, (1-prob)/2), Middle: numeric.Quantile(sorted, 0.5), High: numeric.Quantile(sorted, (1+prob)/2), Observed: y}
 		places, rows, all = append(places, float64(i)), append(rows, row), append(all, row.Low, row.High)
 	}
 	p.y = axisOf(p.y.from, p.y.to, all)
@@ -222,7 +223,7 @@ func (k *CheckData) frequencies(c *canvas.Canvas, p panel, left float64, values 
 			counts = append(counts, set[v])
 		}
 		slices.Sort(counts)
-		row := Interval{Low: quantile(counts, (1-prob)/2), Middle: quantile(counts, 0.5), High: quantile(counts, (1+prob)/2), Observed: observed[v]}
+		row := Interval{Low: numeric.Quantile(counts, (1-prob)/2), Middle: numeric.Quantile(counts, 0.5), High: numeric.Quantile(counts, (1+prob)/2), Observed: observed[v]}
 		rows, all = append(rows, row), append(all, row.High, row.Observed)
 	}
 	p.y = axisOf(p.y.from, p.y.to, all)
@@ -289,7 +290,7 @@ func (k *CheckData) calibration(c *canvas.Canvas, p panel, left, prob float64) f
 		}
 		slices.Sort(drawn)
 		places = append(places, mean(expected))
-		intervals = append(intervals, Interval{Low: quantile(drawn, (1-prob)/2), Middle: quantile(drawn, 0.5), High: quantile(drawn, (1+prob)/2), Observed: mean(k.Observed)})
+		intervals = append(intervals, Interval{Low: numeric.Quantile(drawn, (1-prob)/2), Middle: numeric.Quantile(drawn, 0.5), High: numeric.Quantile(drawn, (1+prob)/2), Observed: mean(k.Observed)})
 	}
 	p.y = axisOf(p.y.from, p.y.to, []float64{0, 1})
 	p.x = axisOf(left+yLabelWidth(c, p.y), p.x.to, []float64{0, 1})

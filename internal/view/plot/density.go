@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
@@ -30,9 +31,9 @@ func density(c *canvas.Canvas, sorted []float64, prob, left, right, top, height 
 	p.drawXAxis(c)
 	p.distribution(c, sorted, low, high, canvas.FirstSeries)
 	y := p.bottom() - gap(c, 4) - 1
-	q1, q2 := quantile(sorted, (1-prob)/2), quantile(sorted, (1+prob)/2)
+	q1, q2 := numeric.Quantile(sorted, (1-prob)/2), numeric.Quantile(sorted, (1+prob)/2)
 	c.Path(canvas.Style{Ink: canvas.Text, Width: 2.5}, []canvas.Point{{X: p.x.at(q1), Y: y}, {X: p.x.at(q2), Y: y}})
-	c.Dots(canvas.Style{Ink: canvas.Text}, 3.5, canvas.Point{X: p.x.at(quantile(sorted, 0.5)), Y: y})
+	c.Dots(canvas.Style{Ink: canvas.Text}, 3.5, canvas.Point{X: p.x.at(numeric.Quantile(sorted, 0.5)), Y: y})
 	return bottom
 }
 

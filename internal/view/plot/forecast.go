@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
@@ -153,5 +154,5 @@ func BandOf(draws [][]float64, prob float64) Band {
 		nan := math.NaN()
 		return Band{nan, nan, nan, nan, nan}
 	}
-	return Band{quantile(sorted, (1-prob)/2), quantile(sorted, 0.25), quantile(sorted, 0.5), quantile(sorted, 0.75), quantile(sorted, (1+prob)/2)}
+	return Band{numeric.Quantile(sorted, (1-prob)/2), numeric.Quantile(sorted, 0.25), numeric.Quantile(sorted, 0.5), numeric.Quantile(sorted, 0.75), numeric.Quantile(sorted, (1+prob)/2)}
 }

@@ -3,6 +3,8 @@ package plot
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // curve is a density on an evenly spaced grid.
@@ -46,7 +48,7 @@ func weightedDensity(values, weights []float64, low, high float64) curve {
 		counts[k+1] += w * (at - float64(k))
 	}
 	sorted := sampleOf([][]float64{values}, quartileSample)
-	spread := quantile(sorted, 0.75) - quantile(sorted, 0.25)
+	spread := numeric.Quantile(sorted, 0.75) - numeric.Quantile(sorted, 0.25)
 	width := deviation(values)
 	if spread > 0 {
 		width = min(width, spread/1.34)
@@ -94,19 +96,6 @@ func mirrored(i int) int {
 	return min(i, period-i)
 }
 
-// quantile returns a quantile of sorted values (R's type 7).
-func quantile(sorted []float64, prob float64) float64 {
-	if len(sorted) == 0 {
-		return math.NaN()
-	}
-	at := prob * float64(len(sorted)-1)
-	k := int(at)
-	if k+1 >= len(sorted) {
-		return sorted[len(sorted)-1]
-	}
-	return sorted[k] + (at-float64(k))*(sorted[k+1]-sorted[k])
-}
-
 func deviation(x []float64) float64 {
 	mean, sum := 0.0, 0.0
 	for _, v := range x {
@@ -130,7 +119,7 @@ func pooled(draws [][]float64) []float64 {
 // does not treat the limit as a bound.
 func bulk(sorted []float64, times float64) (low, high float64) {
 	low, high = finiteRange(sorted)
-	q1, q2 := quantile(sorted, 0.005), quantile(sorted, 0.995)
+	q1, q2 := numeric.Quantile(sorted, 0.005), numeric.Quantile(sorted, 0.995)
 	if room := times * (q2 - q1); room > 0 {
 		low, high = max(low, q1-room), min(high, q2+room)
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
@@ -53,7 +54,7 @@ func logScaled(all []Parameter) []Parameter {
 	out := slices.Clone(all)
 	for i, p := range all {
 		sorted := pooled(p.Draws)
-		if len(sorted) == 0 || sorted[0] <= 0 || quantile(sorted, 0.995) < far*quantile(sorted, 0.005) {
+		if len(sorted) == 0 || sorted[0] <= 0 || numeric.Quantile(sorted, 0.995) < far*numeric.Quantile(sorted, 0.005) {
 			continue
 		}
 		out[i] = Parameter{Name: "log " + p.Name, Draws: make([][]float64, len(p.Draws))}

@@ -17,6 +17,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 )
 
@@ -58,7 +59,7 @@ func pictures(all []Parameter) map[string]canvas.Figure {
 	for i, p := range all {
 		out["energy of "+p.Name] = Energy(p.Draws)
 		sorted := pooled(p.Draws)
-		rows = append(rows, Interval{p.Name, quantile(sorted, 0.05), quantile(sorted, 0.5), quantile(sorted, 0.95), quantile(sorted, 0.2)})
+		rows = append(rows, Interval{p.Name, numeric.Quantile(sorted, 0.05), numeric.Quantile(sorted, 0.5), numeric.Quantile(sorted, 0.95), numeric.Quantile(sorted, 0.2)})
 		x = append(x, float64(i%4))
 	}
 	out["interval"] = Intervals(rows, "")

@@ -340,10 +340,5 @@ func list(names []string) string {
 	return phrase.Some(names, namesShown)
 }
 
-// Count formats a number with its noun: 1 chain, 4 chains.
-func Count[T ~int | ~int64 | ~uint32](n T, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+// Count is phrase.Count.
+func Count[T ~int | ~int64 | ~uint32](n T, what string) string { return phrase.Count(n, what) }

@@ -1,5 +1,7 @@
 package syntax
 
+import "slices"
+
 // Limits on the text of a program. They bound the memory and the stack that reading it takes, and lie far above what
 // people or brms write. docs/models/stan.md lists them.
 const (
@@ -36,10 +38,5 @@ func checkHeights(s Statement) {
 }
 
 func higherThan(e Expr, height int) bool {
-	for _, child := range Children(e) {
-		if height == 0 || higherThan(child, height-1) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(Children(e), func(child Expr) bool { return height == 0 || higherThan(child, height-1) })
 }

@@ -1,6 +1,7 @@
 package typecheck
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -311,10 +312,7 @@ func (c *checker) undefinedFunction(at syntax.Pos, name, what string) {
 		}
 		fail(at, "there is no distribution %s", name)
 	}
-	var mine []string
-	for f := range c.functions {
-		mine = append(mine, f)
-	}
+	mine := slices.Collect(maps.Keys(c.functions))
 	if near := library.Similar(name, mine); near != "" && near != name {
 		fail(at, "there is no %s %s: is %s meant?", what, name, near)
 	}

@@ -1,6 +1,7 @@
 package typecheck
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -103,9 +104,7 @@ func (c *checker) add(at syntax.Pos, name string, v *variable) {
 func (c *checker) names() []string {
 	var out []string
 	for _, s := range c.scopes {
-		for name := range s {
-			out = append(out, name)
-		}
+		out = slices.AppendSeq(out, maps.Keys(s))
 	}
 	return out
 }
