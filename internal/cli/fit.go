@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 
@@ -26,10 +27,7 @@ func withFitValues(words map[string][]string) map[string][]string {
 // runTitle describes the run that is starting.
 func runTitle(name string, cfg *plan.Config) string {
 	if cfg.IsVariational() {
-		guide := cfg.Guide
-		if guide == "" {
-			guide = svi.GuideNormal
-		}
+		guide := cmp.Or(cfg.Guide, svi.GuideNormal)
 		return fmt.Sprintf("%s: fitting the guide %s, seed %d", name, guide, *cfg.Seed)
 	}
 	most := ""

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -167,9 +168,7 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet) {
 		}
 		title := headings[f.Name]
 		if n >= longList && (title != "" || first) {
-			if title == "" {
-				title = "Flags"
-			}
+			title = cmp.Or(title, "Flags")
 			if !first {
 				b.WriteByte('\n')
 			}

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,10 +38,7 @@ func ServePage(cfg config.OwnPage) (config.Pages, error) {
 		place = fmt.Sprintf("%s on %s", place, host)
 	}
 	out := &localDashboard{Folder: dashboard.NewFolder(cfg.Folder), bus: conn}
-	listen := cfg.Listen
-	if listen == "" {
-		listen = config.DefaultPage
-	}
+	listen := cmp.Or(cfg.Listen, config.DefaultPage)
 	c := dashboard.Config{Listen: listen, Source: out.Folder, Place: place, Sessions: dashboard.NewSessions(conn.Objects(transport.Outcome), true), Log: cfg.Log}
 	out.server, err = dashboard.Serve(c)
 	if err != nil && cfg.Listen == "" {

@@ -287,10 +287,7 @@ func syncDir(dir string, durable func(*os.File) error) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(durable(d), d.Close()); err != nil {
-		return err
-	}
-	return nil
+	return errors.Join(durable(d), d.Close())
 }
 
 // View calls f with the state machine, which f must not modify or retain.

@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,9 +110,7 @@ func errGPUImage(p Publisher, registry string) error {
 	if err != nil {
 		return err
 	}
-	if registry == "" {
-		registry = "REGISTRY"
-	}
+	registry = cmp.Or(registry, "REGISTRY")
 	return errors.New(strings.NewReplacer("IMAGE", strings.TrimSuffix(registry, "/")+"/drey:1-cuda", "DIR", dir).Replace(
 		"GPU workers need an image with a libc and XLA's plugin, which only Docker builds:\n" +
 			"  docker build -f \"DIR/deploy/Dockerfile\" --target accelerator -t IMAGE \"DIR\"\n" +

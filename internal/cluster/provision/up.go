@@ -68,10 +68,7 @@ func (c *Cluster) Up(ctx context.Context, want Crew, version string, daemon func
 }
 
 func (c *Cluster) makeFolder() error {
-	if err := os.MkdirAll(c.dir, 0o700); err != nil {
-		return err
-	}
-	return nil
+	return os.MkdirAll(c.dir, 0o700)
 }
 
 // Down stops the cluster's processes and deletes all of its files.

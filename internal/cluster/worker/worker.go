@@ -225,8 +225,8 @@ func (w *worker) runLease(l *lease) {
 // backOffIfUnfit pauses lease requests after a pack that this worker cannot run. It must be called before the freed
 // capacity becomes visible.
 func (w *worker) backOffIfUnfit(err error) {
-	var u unfit
-	if !errors.As(err, &u) {
+	u, ok := errors.AsType[unfit](err)
+	if !ok {
 		return
 	}
 	w.mu.Lock()

@@ -3,13 +3,13 @@ package localtest
 
 import (
 	"context"
-	"math"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -107,12 +107,4 @@ func Elements(t testing.TB, d results.Draws, site string, element int) []float64
 }
 
 // MeanAndSD returns the mean and the standard deviation of numbers.
-func MeanAndSD(x []float64) (mean, sd float64) {
-	for _, v := range x {
-		mean += v / float64(len(x))
-	}
-	for _, v := range x {
-		sd += (v - mean) * (v - mean) / float64(len(x)-1)
-	}
-	return mean, math.Sqrt(sd)
-}
+func MeanAndSD(x []float64) (mean, sd float64) { return numeric.Mean(x), numeric.SD(x) }

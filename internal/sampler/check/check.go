@@ -242,10 +242,7 @@ func (k *checker) start(seed uint64) error {
 	if err != nil {
 		return err
 	}
-	where := k.bundle.NonFinite(sites)
-	if where == "" {
-		where = "a derivative"
-	}
+	where := cmp.Or(k.bundle.NonFinite(sites), "a derivative")
 	return fmt.Errorf("the log density or its gradient is not finite at any of %d starting points: at the last one %s: check the data and the priors there", checkStarts, where)
 }
 

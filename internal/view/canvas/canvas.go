@@ -6,6 +6,7 @@
 package canvas
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
@@ -120,9 +121,7 @@ func (c *Canvas) Text(x, y float64, text string, f Font) {
 	if f.Ink == Background {
 		f.Ink = Text
 	}
-	if f.Size == 0 {
-		f.Size = FontSize
-	}
+	f.Size = cmp.Or(f.Size, FontSize)
 	c.add(shape{Style: Style{Ink: f.Ink}, parts: [][]Point{{{x, y}}}, text: screen.Printable(text), font: f})
 }
 
@@ -138,9 +137,7 @@ func (c *Canvas) add(s shape) {
 	if len(s.parts) == 0 {
 		return
 	}
-	if s.Alpha == 0 {
-		s.Alpha = 1
-	}
+	s.Alpha = cmp.Or(s.Alpha, 1)
 	c.shapes = append(c.shapes, s)
 }
 

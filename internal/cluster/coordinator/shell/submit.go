@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -90,9 +91,7 @@ func runID(m *transport.Submit) transport.RunID {
 		return '-'
 	}, m.Name)
 	label = strings.Trim(label[:min(len(label), maxLabel)], "-")
-	if label == "" {
-		label = "run"
-	}
+	label = cmp.Or(label, "run")
 	id := commandID(m.Command)
 	sum := sha256.Sum256(append(id[:], m.Manifest.Digest[:]...))
 	return transport.RunID(label + "-" + hex.EncodeToString(sum[:5]))

@@ -1,6 +1,7 @@
 package shelltest
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -67,12 +68,8 @@ type lease struct {
 
 // NewWorker returns a worker with its own connection.
 func NewWorker(t transport.Transport, cfg WorkerConfig) *Worker {
-	if cfg.Class == "" {
-		cfg.Class = "arithmetic"
-	}
-	if cfg.Renew == 0 {
-		cfg.Renew = 3 * time.Second
-	}
+	cfg.Class = cmp.Or(cfg.Class, "arithmetic")
+	cfg.Renew = cmp.Or(cfg.Renew, 3*time.Second)
 	return &Worker{cfg: cfg, t: t, leases: map[transport.LeaseRef]*lease{}, changed: make(chan struct{})}
 }
 
