@@ -18,54 +18,42 @@ import (
 )
 
 func (c *command) resume() *cobra.Command {
-	o, cluster, more := &outputFlags{}, c.cluster(), local.ContinueOptions{}
-	cmd := &cobra.Command{
-		Use: "resume DIR [flags]", Short: "Resume an interrupted run", Args: arguments("DIR"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := maxTimeRange("resume", cmd.Flags(), more.MaxTime); err != nil {
-				return err
-			}
-			if cluster.isClusterRun(args[0]) {
-				return cluster.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
-					return c.noteResumed(conn.Resume(cmd.Context(), r.Run, plan.Millis(more.MaxTime)), r.Run, *o)
-				})
-			}
-			show := c.display(*o)
-			more.Stage, more.LiveDiagnostics = show.stage, show.figures
-			return c.continueRun(cmd.Context(), args[0], "resume", *o, more)
-		},
-	}
-	cmd.Flags().SortFlags = false
-	addMaxTime(cmd.Flags(), &more.MaxTime)
-	o.add(cmd.Flags())
-	cluster.add(cmd.Flags())
-	return cmd
+	cmd := &cobra.Command{Use: "resume DIR [flags]", Short: "Resume an interrupted run"}
+	return c.continuing(cmd, &local.ContinueOptions{})
 }
 
 func (c *command) extend() *cobra.Command {
-	o, cluster, more := &outputFlags{}, c.cluster(), local.ContinueOptions{}
-	cmd := &cobra.Command{
-		Use: "extend DIR --draws N [flags]", Short: "Add draws to a run, exactly as if it had been longer", Args: arguments("DIR"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if more.Draws < 1 {
-				return usage("extend: --draws %d: want at least 1, the number of draws to add to each chain", more.Draws)
-			}
-			if err := maxTimeRange("extend", cmd.Flags(), more.MaxTime); err != nil {
-				return err
-			}
-			if cluster.isClusterRun(args[0]) {
-				return cluster.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
-					target := r.Target/uint64(max(r.Chains, 1)) + uint64(more.Draws)
-					return c.noteResumed(conn.Extend(cmd.Context(), r.Run, target, plan.Millis(more.MaxTime)), r.Run, *o)
-				})
-			}
-			show := c.display(*o)
-			more.Stage, more.LiveDiagnostics = show.stage, show.figures
-			return c.continueRun(cmd.Context(), args[0], "extend", *o, more)
-		},
+	more := &local.ContinueOptions{}
+	cmd := &cobra.Command{Use: "extend DIR --draws N [flags]", Short: "Add draws to a run, exactly as if it had been longer"}
+	cmd.Flags().IntVar(&more.Draws, "draws", 0, "number of draws to add to each chain")
+	return c.continuing(cmd, more)
+}
+
+// continuing gives resume or extend the action and the flags that they share.
+func (c *command) continuing(cmd *cobra.Command, more *local.ContinueOptions) *cobra.Command {
+	o, cluster, verb := &outputFlags{}, c.cluster(), cmd.Name()
+	cmd.Args = arguments("DIR")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if verb == "extend" && more.Draws < 1 {
+			return usage("extend: --draws %d: want at least 1, the number of draws to add to each chain", more.Draws)
+		}
+		if err := maxTimeRange(verb, cmd.Flags(), more.MaxTime); err != nil {
+			return err
+		}
+		if cluster.isClusterRun(args[0]) {
+			return cluster.withRun(cmd.Context(), args, func(conn *client.Client, r transport.RunSummary) error {
+				if more.Draws == 0 {
+					return c.noteResumed(conn.Resume(cmd.Context(), r.Run, plan.Millis(more.MaxTime)), r.Run, *o)
+				}
+				target := r.Target/uint64(max(r.Chains, 1)) + uint64(more.Draws)
+				return c.noteResumed(conn.Extend(cmd.Context(), r.Run, target, plan.Millis(more.MaxTime)), r.Run, *o)
+			})
+		}
+		show := c.display(*o)
+		more.Stage, more.LiveDiagnostics = show.stage, show.figures
+		return c.continueRun(cmd.Context(), args[0], verb, *o, *more)
 	}
 	cmd.Flags().SortFlags = false
-	cmd.Flags().IntVar(&more.Draws, "draws", 0, "number of draws to add to each chain")
 	addMaxTime(cmd.Flags(), &more.MaxTime)
 	o.add(cmd.Flags())
 	cluster.add(cmd.Flags())

@@ -36,15 +36,11 @@ func passes(ctx context.Context, program, dir string, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.end()) }()
-	id, err := exec.CommandContext(ctx, program, "submit", "./bench/cmd/rows/visits", "--cluster", c.url, "--engine", "wasm", "--data", filepath.Join(data, "part-*.parquet"),
-		"--kernel", "surrogate", "--seed", "1", "--chains", "1", "--draws", "10000000").Output()
-	if exit := new(exec.ExitError); errors.As(err, &exit) {
-		err = fmt.Errorf("drey submit: %w\n%s", err, exit.Stderr)
-	}
+	run, err := c.submit(ctx, program, "./bench/cmd/rows/visits", "--data", filepath.Join(data, "part-*.parquet"), "--kernel", "surrogate", "--chains", "1")
 	if err != nil {
 		return err
 	}
-	p := &pair{coordinator: c, program: program, dir: dir, cores: cores[:2], run: transport.RunID(strings.TrimSpace(string(id)))}
+	p := &pair{coordinator: c, program: program, dir: dir, cores: cores[:2], run: run}
 	defer func() { err = errors.Join(err, p.stop()) }()
 	fmt.Fprintf(o.out, "Logistic regression, %d × 10, --kernel surrogate, one chain, a core for each worker (%s), %v each.\n\n", passRows, strings.Join(p.cores, ", "), o.passes)
 	fmt.Fprintln(o.out, "| round | one worker, passes/s | two workers, passes/s | ratio | processor time of a pass, ms: one worker | the busier of two | ratio |")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,7 +27,7 @@ func scaling(ctx context.Context, program, dir string, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.end()) }()
-	run, err := c.regression(ctx, program)
+	run, err := c.submit(ctx, program, "logistic-regression", "--chains", "16", "--warmup", "300")
 	if err != nil {
 		return err
 	}
@@ -49,12 +50,11 @@ func scaling(ctx context.Context, program, dir string, o options) (err error) {
 	return nil
 }
 
-// regression submits the run. What the command says besides is of workers, who come later.
-func (c *coordinator) regression(ctx context.Context, program string) (transport.RunID, error) {
-	id, err := exec.CommandContext(ctx, program, "submit", "logistic-regression", "--cluster", c.url, "--engine", "wasm", "--seed", "1",
-		"--chains", "16", "--warmup", "300", "--draws", "10000000").Output()
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+// submit submits an endless run. What the command says besides is of workers, who come later.
+func (c *coordinator) submit(ctx context.Context, program string, args ...string) (transport.RunID, error) {
+	args = slices.Concat([]string{"submit"}, args, []string{"--cluster", c.url, "--engine", "wasm", "--seed", "1", "--draws", "10000000"})
+	id, err := exec.CommandContext(ctx, program, args...).Output()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("drey submit: %w\n%s", err, exit.Stderr)
 	}
 	return transport.RunID(strings.TrimSpace(string(id))), err

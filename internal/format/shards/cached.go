@@ -128,10 +128,7 @@ func (k *Cached) Columns() []dataset.Column { return slices.Clone(k.columns) }
 
 // Read implements Table.
 func (k *Cached) Read(ctx context.Context, i int) (*Shard, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, context.Cause(ctx)
-	}
-	first, rows, err := span(k, i)
+	first, rows, err := span(ctx, k, i)
 	if err != nil {
 		return nil, err
 	}

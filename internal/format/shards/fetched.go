@@ -77,7 +77,7 @@ func Fetch(columns []dataset.Column, dir string, fetch func(ctx context.Context,
 
 // Read implements Table.
 func (f *Fetched) Read(ctx context.Context, i int) (*Shard, error) {
-	if _, _, err := span(f, i); err != nil {
+	if _, _, err := span(ctx, f, i); err != nil {
 		return nil, err
 	}
 	again := false

@@ -85,10 +85,7 @@ func (t *partTable) part(i int) ([]dataset.Column, error) {
 }
 
 func (t *partTable) Read(ctx context.Context, i int) (*Shard, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, context.Cause(ctx)
-	}
-	first, rows, err := span(t, i)
+	first, rows, err := span(ctx, t, i)
 	if err != nil {
 		return nil, err
 	}

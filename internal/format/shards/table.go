@@ -110,10 +110,7 @@ type inMemory []dataset.Column
 func (w inMemory) Columns() []dataset.Column { return outlines(w, -1) }
 
 func (w inMemory) Read(ctx context.Context, i int) (*Shard, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, context.Cause(ctx)
-	}
-	first, rows, err := span(w, i)
+	first, rows, err := span(ctx, w, i)
 	if err != nil {
 		return nil, err
 	}
@@ -125,8 +122,11 @@ func (w inMemory) Read(ctx context.Context, i int) (*Shard, error) {
 	return s, nil
 }
 
-// span returns the rows of shard i of a table.
-func span(t Table, i int) (first, rows int, err error) {
+// span returns the rows of shard i of a table, or why ctx has ended.
+func span(ctx context.Context, t Table, i int) (first, rows int, err error) {
+	if ctx.Err() != nil {
+		return 0, 0, context.Cause(ctx)
+	}
 	if i < 0 || i >= Count(t) {
 		return 0, 0, fmt.Errorf("shard %d of %d", i, Count(t))
 	}
