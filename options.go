@@ -91,8 +91,8 @@ func Precision(p model.Precision) Option {
 	}
 }
 
-// Kernel sets the sampler (nuts, hmc, split, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc, elliptical,
-// sa, aies, ess, mixedhmc, chees, laps, auto; default nuts).
+// Kernel sets the sampler (auto, nuts, hmc, split, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc,
+// elliptical, sa, aies, ess, mixedhmc, chees, laps; default auto: split or surrogate if faster, or nuts).
 //
 // docs/inference/samplers.md describes them.
 func Kernel(name string) Option {
@@ -137,7 +137,7 @@ func HMC(trajectoryLength, jitter float64) Option {
 }
 
 // TargetAccept sets the target acceptance rate, Stan's adapt_delta (default: 0.95 for multilevel or smooth formulas
-// with fewer than 200 groups and some built-in models; 0.8 with the metrics that auto chooses; otherwise 0.9).
+// with fewer than 200 groups and some built-in models; 0.8 for several chains with an automatic metric; otherwise 0.9).
 //
 // These are the defaults for NUTS; drey help kernel NAME shows those of another kernel.
 func TargetAccept(rate float64) Option { return func(s *settings) { s.config.TargetAccept = rate } }

@@ -3,7 +3,6 @@ package examples_test
 import (
 	"context"
 	"math"
-	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey"
@@ -63,8 +62,8 @@ func mean(t *testing.T, s *drey.Summary, name string, exact float64) {
 	}
 }
 
-// TestEightSchools: the exact means are by quadrature, as in internal/local; the centred form misses the funnel, so that
-// only its divergences are looked at.
+// TestEightSchools: the exact means are by quadrature, as in internal/local; the centred form has a funnel, for which
+// it gets a transport map.
 func TestEightSchools(t *testing.T) {
 	s := sample(t, eightschools.EightSchools, eightschools.Data, 500)
 	converged(t, s)
@@ -74,7 +73,7 @@ func TestEightSchools(t *testing.T) {
 		t.Errorf("%d divergences", s.Divergences)
 	}
 	centred := sample(t, eightschoolscentred.EightSchoolsCentred, eightschoolscentred.Data, 500)
-	if !strings.Contains(strings.Join(centred.Advice, "\n"), `model.NonCentred("theta")`) {
+	if mean(t, centred, "tau", 3.5977); len(centred.Advice) > 0 {
 		t.Errorf("centred: %d divergences, advice %q", centred.Divergences, centred.Advice)
 	}
 }

@@ -151,6 +151,7 @@ func (f *fleet) path(run transport.RunID) string { return filepath.Join(f.dir, s
 // describe says what runs are: their draws are one block, and a pack is late after some time without a block.
 func (f *fleet) describe(cfg plan.Config, m *model.Model, late time.Duration) {
 	f.t.Helper()
+	cfg.Kernel = "nuts" // each run gets other data, which a transport map would not fit
 	j, manifest, err := prepared.Manifest(cfg, prepared.Model{Model: m}, prepared.DefaultClusterOptions())
 	if err == nil {
 		err = j.Put(f.t.Context(), f.client.Objects(transport.Inputs), manifest)

@@ -76,7 +76,7 @@ func TestNeuTra(t *testing.T) {
 			var s *results.Summary
 			for k, transport := range []plan.Document{{}, {Text: []byte(plan.Learn)}} {
 				cfg, began := localtest.Config(seed), processorTime()
-				cfg.Transport = transport
+				cfg.Transport, cfg.Kernel = transport, "nuts"
 				s = run(t, cfg, localtest.Bind(t, f.fn, nil))
 				ess[k], rates[k] = ess[k]+s.MinESS(), append(rates[k], int(s.MinESS()/(processorTime()-began).Seconds()))
 			}

@@ -247,7 +247,7 @@ func describeDefault(d *settings.Definition, s *settings.Settings) string {
 	case d.Name == warmupFlag:
 		return fmt.Sprintf(" (default auto: up to %d, ending at convergence)", s.Warmup)
 	case d.Name == "kernel" && d.IsAuto(s):
-		return " (default auto: split or surrogate where they are faster, otherwise nuts)"
+		return " (default auto: split or surrogate if faster, or nuts)"
 	case text == "" || !d.IsAuto(s):
 		return ""
 	case d.Unset(s):

@@ -112,7 +112,9 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	} else if err := c.checkOutDir(cfg.Dir, cfg.Overwrite); err != nil {
 		return err
 	}
-	model.Notice = c.notes(flags.output)
+	if model.Notice = c.notes(flags.output); flags.output.json && flags.output.progress != progressJSON {
+		cfg.OnPlan = func(*store.Plan) {} // the JSON has it, and scripts expect nothing on standard error
+	}
 	if cluster.url != "" {
 		if cfg, err = local.LearnTransport(ctx, cfg, model); err != nil {
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/local"
@@ -42,7 +43,7 @@ func TestSubsampleIsAllRows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(notices) != 1 || notices[0] != note {
+	if len(notices) != 2 || notices[0] != note || !strings.HasPrefix(notices[1], "plan: nuts") {
 		t.Errorf("notices %q", notices)
 	}
 	want := (sum + 0.5) / (100 + 1e-4) // sd 0.1

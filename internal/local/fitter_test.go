@@ -70,7 +70,7 @@ func TestFitter(t *testing.T) {
 				t.Fatal(err)
 			}
 			m, _ := bind()
-			cfg.Reduce = reduce && rows == 3000
+			cfg.Reduce, cfg.Kernel = reduce && rows == 3000, "nuts" // a Fitter makes no transport maps
 			alone, err := local.Run(ctx, cfg, m, nil)
 			if err != nil {
 				t.Fatal(err)

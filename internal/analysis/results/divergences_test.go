@@ -22,7 +22,7 @@ func TestDivergencesGather(t *testing.T) {
 	cfg := localtest.Short(11)
 	cfg.Chains, cfg.Warmup = 18, 450
 	cfg.Metric = plan.MetricDefault // puts the divergences in the neck for any seed; a dense metric also has some at the wide end
-	cfg.Dir, cfg.Draws, cfg.HalveSteps = t.TempDir(), 400, plan.No
+	cfg.Dir, cfg.Draws, cfg.HalveSteps, cfg.Kernel = t.TempDir(), 400, plan.No, "nuts"
 	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		scale := c.Sample("log_scale", dist.Normal(0, 3))
 		c.Plate("i", 6).Sample("x", dist.Normal(0, scale.Mul(0.5).Exp()))

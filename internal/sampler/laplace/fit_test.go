@@ -202,3 +202,17 @@ func TestDefaultStepIsShorter(t *testing.T) {
 		t.Errorf("a given target changed the step size to %v: %v", c.step, err)
 	}
 }
+
+// TestSteepTailShortensStep has the log odds of an event that was seen once, whose upper tail falls doubly exponentially.
+// With one step per draw, trajectories from there are rejected.
+func TestSteepTailShortensStep(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		x := c.Plate("i", 4).Sample("x", dist.Normal(0, 10))
+		c.Factor("y", x.Mul(2.0).Sub(x.Exp()).Sum())
+	})
+	for _, s := range []*structure.Structure{firstGlobal(4, 0), firstGlobal(1, 3)} {
+		if r := mustFit(t, run, s, 1); r.Steps < 1.3 {
+			t.Errorf("%d global parameters: %.2f steps per draw", len(s.Global), r.Steps)
+		}
+	}
+}

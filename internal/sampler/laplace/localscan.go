@@ -14,13 +14,15 @@ import (
 const (
 	// Probes lie between these many standard deviations from the mode. The next is coarseRatio times as far, which finds
 	// a mode that is at least half as wide as this one, or closeRatio times if there are few colours.
-	firstProbe, lastProbe, coarseRatio, closeRatio = 2, 220, 1.43, 1.15
+	firstProbe, lastProbe, coarseRatio, closeRatio = 1, 220, 1.43, 1.15
 	// fineProbes are the nodes of the quadrature from the mode to beyond the other one.
 	fineProbes = 128
 	// An element stops at a slope of steepWall per standard deviation. Beyond that, rounding errors reach other elements.
 	steepWall = 1e4
 	// An element moves to a mode that is heavier than this, on the log scale. Equal modes must not swap back and forth.
 	minFlipGain = 0.5
+	// A normal approximation can straddle two modes. Its mean is in their valley if the log density rises by more than this.
+	minValleyDepth = 1.5
 )
 
 // localMode is another mode of one element of x, given θ and the other elements.
@@ -132,7 +134,8 @@ func beyondValley(profile []float64) (peak int, logSum float64) {
 		profile = profile[:end]
 	}
 	for i := 1; i+1 < len(profile); i++ {
-		if beyond := profile[i:]; profile[i-1] > profile[i] && profile[i+1] > profile[i] {
+		straddled := i == 1 && profile[1] > profile[0] && slices.Max(profile) > profile[0]+minValleyDepth
+		if beyond := profile[i:]; straddled || profile[i-1] > profile[i] && profile[i+1] > profile[i] {
 			top := slices.Max(beyond)
 			return i + slices.Index(beyond, top), top + log(numeric.Sum(each(beyond, func(v float64) float64 { return exp(v - top) })))
 		}

@@ -164,3 +164,13 @@ func TestChainsStartWhereTheirSearchesEnd(t *testing.T) {
 		t.Errorf("8 chains start from %v", seen)
 	}
 }
+
+// TestOneBimodalElement has no global parameter, and one element of many is an equal mixture of unit normals at ±4.
+// The first search ends between them.
+func TestOneBimodalElement(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		x := c.Plate("i", 120).Sample("x", dist.Normal(0, 1)).Take(0, 0).Mul(4.0)
+		c.Factor("peaks", x.Add(x.Mul(-2.0).Softplus())) // log 2·cosh
+	})
+	checkSecondMode(t, modesOf(t, run, firstGlobal(0, 120), 1), "x", 0, 0, 0.2)
+}

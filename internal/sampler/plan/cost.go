@@ -29,9 +29,10 @@ func (p *Plan) stepSeconds(gradient float64) float64 {
 	return gradient + float64(OverheadSeconds*float64(p.Facts.Dimension))
 }
 
-// nutsSeconds returns the CPU time of the run under NUTS, given its steps per transition.
+// nutsSeconds returns the CPU time of a default run under NUTS, given its steps per transition. The run's own length would
+// give an extended run another kernel than a longer one, and each chain of a CmdStan client another than drey run.
 func (p *Plan) nutsSeconds(steps float64) float64 {
-	return p.given.transitions() * steps * p.stepSeconds(p.gradientSeconds())
+	return DefaultConfig().transitions() * steps * p.stepSeconds(p.gradientSeconds())
 }
 
 const (

@@ -104,7 +104,7 @@ var defaults = []struct {
 		{value: rate(func(k traits) float64 { return k.PooledMetricTarget }),
 			// A single chain's step size is noisy. At Stan's target, 6 % of the chains of a Bernoulli model warned of a funnel.
 			applies: func(p *Plan) bool { return p.Config.metric().EstimatedOnHost() && (p.Config.Chains > 1 || !p.auto()) },
-			when:    "with the metrics that auto chooses, for several chains or with --kernel nuts",
+			when:    "for several chains with an automatic metric",
 			why:     "Stan's target suffices, since this metric's warmup reduces the step size for a non-Gaussian posterior"},
 		{value: rate(func(k traits) float64 { return k.TargetAccept }), why: "the kernel's own default"},
 	}},

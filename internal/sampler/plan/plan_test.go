@@ -125,6 +125,8 @@ var cases = []struct {
 	{"step size", all(multilevel, rows(2000), set("step-size", 0.1), set("target-accept", 0.9)), "nuts, all rows, low-rank-diag, 1000, target 0.9, no effect of target_accept", ""},
 	{"mass matrix", all(multilevel, rows(2000), func(_ *Facts, c *Config) { c.InverseMassMatrix.Text = []byte("{}") }), "nuts, all rows, low-rank-diag, 1000", ""},
 	{"no warmup", all(multilevel, rows(2000), set("warmup", 0)), "nuts, all rows, low-rank-diag, 0", ""},
+	{"few draws", all(regression, rows(100), set("chains", 1), set("draws", 0)), "split, all rows, unit, 50, map", "structure map"},
+	{"many draws", all(regression, rows(10), set("draws", 1_000_000)), "nuts, all rows, dense-grad, 1000", "structure"},
 	{"short run", all(multilevel, rows(2000), set("warmup", 100), set("draws", 100)), "nuts, all rows, low-rank-diag, 100", ""},
 	{"f32", all(multilevel, rows(2000), func(f *Facts, _ *Config) { f.F64 = false }), "nuts, all rows, low-rank-diag, 1000", ""},
 	{"gibbs", all(multilevel, rows(1e6), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, all rows, low-rank-diag, 1000", ""},

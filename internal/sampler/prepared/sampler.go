@@ -139,7 +139,8 @@ func (b *builder) decide() (err error) {
 			return err
 		}
 		err := chain.Guard(measurements[b.Next])
-		if cause := context.Cause(b.given.Context); cause != nil {
+		interruptible := b.Next == plan.FitMap || b.Next == plan.ExpandRows // and their failure would then be no fact
+		if cause := context.Cause(b.given.Context); cause != nil && interruptible {
 			return fmt.Errorf("interrupted: %w", cause)
 		} else if err != nil {
 			return err

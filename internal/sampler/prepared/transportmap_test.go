@@ -46,7 +46,7 @@ func mustPlan(t *testing.T, cfg plan.Config, m Model) *Sampler {
 // TestInitialValuesStartTheSearch checks that a run with initial values gets a map, and resumes with the same programs.
 func TestInitialValuesStartTheSearch(t *testing.T) {
 	m, cfg := localLevel(t, 60), plan.DefaultConfig()
-	cfg.Chains, cfg.Draws, cfg.Init.Text = 2, 10_000, []byte(`[{"scale": 0.5}, {"scale": 2, "x": `+strings.Replace(fmt.Sprint(make([]int, 60)), " ", ",", 59)+`}]`)
+	cfg.Chains, cfg.Init.Text = 2, []byte(`[{"scale": 0.5}, {"scale": 2, "x": `+strings.Replace(fmt.Sprint(make([]int, 60)), " ", ",", 59)+`}]`)
 	p := mustPlan(t, cfg, m)
 	positions, err := (&builder{Sampler: mustCompile(t, cfg, m)}).givenPositions()
 	if err != nil || !p.UsesMap || math.Abs(positions[0][0]-math.Log(0.5)) > 1e-12 || positions[1][60] != 0 {

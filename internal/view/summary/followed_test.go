@@ -145,7 +145,7 @@ func TestSwappedLabels(t *testing.T) {
 	}
 }
 
-// advised returns the advice for a run with default settings.
+// advised returns the advice for a run of NUTS with otherwise default settings.
 func advised(t *testing.T, metric string, chains int, fn func(*model.Context, visits)) []string {
 	t.Helper()
 	bound, err := model.New("visits", tensor.F64, fn, visited())
@@ -153,7 +153,7 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 		t.Fatal(err)
 	}
 	cfg := localtest.Config(1)
-	cfg.Metric, cfg.Chains = metric, chains
+	cfg.Kernel, cfg.Metric, cfg.Chains = "nuts", metric, chains
 	return summary.Advice(explained(t, cfg, bound))
 }
 

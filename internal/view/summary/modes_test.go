@@ -71,7 +71,7 @@ func TestSignBesideRidge(t *testing.T) {
 		})
 	}
 	cfg := localtest.Config(1)
-	cfg.Metric, cfg.Chains, cfg.MaxTreeDepth = "diag", 8, 6
+	cfg.Kernel, cfg.Metric, cfg.Chains, cfg.MaxTreeDepth = "nuts", "diag", 8, 6
 	followed(t, explained(t, cfg, table(dist.Normal(0, 1))), `(different modes of k .* constrain the order or the sign)`)
 	followed(t, explained(t, cfg, table(dist.HalfNormal(1))), `(only the sums of a and b .*: constrain b to sum to 0)`)
 }
@@ -79,6 +79,8 @@ func TestSignBesideRidge(t *testing.T) {
 // TestTemperedElement: one bimodal element of a large site is tempered alone.
 func TestTemperedElement(t *testing.T) {
 	m, cfg := twinPeaks(t, 120, 4), localtest.Config(1)
+	followed(t, explained(t, cfg, m), `(second mode, where x\[0\] is near)`)
+	cfg.Kernel = "nuts"
 	if err := cfg.SetKernel(followed(t, explained(t, cfg, m), `--kernel '(gibbs\(tempering: x\[0\]\))'`)); err != nil {
 		t.Fatal(err)
 	}
