@@ -36,6 +36,8 @@ type Result struct {
 	Correlation float64
 	// Multimodal says that the map's mode is not the only one that matters, or may not be.
 	Multimodal bool
+	// Rough says that some trajectories still had large energy errors after the last refit, so that a run may diverge.
+	Rough bool
 	// Gradients is the number that the fit took.
 	Gradients int
 }
@@ -102,7 +104,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 		return nil, modes, j.refuse(d, cmp.Or(d.err, refusal), multimodal)
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, d.count}
+	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, d.count}
 	if err == nil && o.Accept != nil {
 		if reason := o.Accept(result); reason != nil {
 			return nil, modes, j.refuse(d, reason, multimodal)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // This file decides from the pilot chain whether to move, refit, accept or reject a map.
@@ -18,6 +19,8 @@ const (
 	// A posterior is as good as normal if less than normalRejection of the trajectories are rejected. Otherwise up to
 	// checkedLocals local parameters have their tails checked, at about eight gradients each.
 	normalRejection, checkedLocals = 0.02, 16
+	// cornerProbes trajectories start cornerDistance beyond the typical radius of the scales.
+	cornerProbes, cornerDistance = 64, 1.8
 )
 
 var (
@@ -42,6 +45,7 @@ func (c *pilot) tune() (report, error) {
 			return report{}, errPoorMap
 		}
 		r := c.run(draws, 0.7)
+		c.probeCorners(&r)
 		if refits == maxRefits {
 			// A direction that is stretched a hundredfold magnifies small errors of the factor, which makes the density
 			// stiff. Unlike other errors of a map, that one yields to a shorter step.
@@ -113,12 +117,7 @@ func (c *pilot) check(r report) error {
 	if r.divergences > 0 {
 		return errDivergent
 	}
-	tails := indices(len(c.mode.wide))
-	for i, k := range c.mode.narrow {
-		if c.transformed[k] || r.rejection > normalRejection {
-			tails = append(tails, len(c.mode.wide)+i)
-		}
-	}
+	tails := c.globals(r.rejection > normalRejection)
 	if len(c.z) <= checkedLocals && r.rejection > normalRejection {
 		tails = append(tails, indices(len(c.now.q))[len(c.transformed):]...)
 	}
@@ -128,4 +127,33 @@ func (c *pilot) check(r report) error {
 		}
 	}
 	return errPoorTails
+}
+
+// globals returns the indices in u of the wide and the transformed elements of θ, or of all.
+func (c *pilot) globals(all bool) []int {
+	elements := indices(len(c.mode.wide))
+	for i, k := range c.mode.narrow {
+		if all || c.transformed[k] {
+			elements = append(elements, len(c.mode.wide)+i)
+		}
+	}
+	return elements
+}
+
+// probeCorners adds to a report the large energy errors of trajectories that start where several scales are extreme at once,
+// as with a small sd and a correlation near -1. A run gets there a few times, and the shorter pilot chain rarely.
+func (c *pilot) probeCorners(r *report) {
+	scales := c.globals(false)
+	if len(c.mode.wide) == 0 || len(scales) < 2 || !c.needsLocalMap() {
+		return
+	}
+	for i := range cornerProbes {
+		q, direction := slices.Clone(r.states[i%len(r.states)]), c.normals(len(scales))
+		for j, k := range scales {
+			q[k] = direction[j] * (math.Sqrt(float64(len(scales))) + cornerDistance) / norm(direction)
+		}
+		if _, energyError := c.trajectory(c.state(q)); energyError > largeEnergyError {
+			r.troubles = append(r.troubles, q[:len(c.transformed)])
+		}
+	}
 }

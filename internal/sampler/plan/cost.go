@@ -37,8 +37,8 @@ func (p *Plan) nutsSeconds(steps float64) float64 {
 
 const (
 	// An attempt to fit a map that fails may take attemptShare of the gradients of the NUTS run that follows, or else
-	// negligibleSeconds. docs/adr/0062-laplace-transport.md has the measurements.
-	attemptShare, negligibleSeconds = 0.1, 1
+	// negligibleSeconds, but at most the smallFit gradients that the hardest small maps need. docs/adr/0062-laplace-transport.md has the measurements.
+	attemptShare, negligibleSeconds, smallFit = 0.1, 1, 11_000
 	// In such a model a transition of NUTS takes about nutsStepsFactor·∛D gradients in D dimensions, and at most nutsMaxSteps.
 	nutsStepsFactor, nutsMaxSteps = 4, 63
 	// A gradient takes about boundShare of its bound. The fit adds fitSeconds, and fitElementSeconds per parameter.
@@ -49,6 +49,7 @@ const (
 func (p *Plan) mapBudget() int {
 	d := float64(p.Facts.Dimension)
 	share := attemptShare * p.given.transitions() * min(math.Round(nutsStepsFactor*math.Cbrt(d)), nutsMaxSteps)
-	negligible := negligibleSeconds / (float64(boundShare*p.gradientSeconds()) + fitSeconds + float64(fitElementSeconds*d))
-	return int(min(max(share, negligible), math.MaxInt32))
+	gradient := float64(boundShare * p.gradientSeconds())
+	negligible := min(negligibleSeconds/(gradient+fitSeconds+float64(fitElementSeconds*d)), smallFit)
+	return int(min(max(share*gradient/(gradient+fitSeconds), negligible), math.MaxInt32))
 }

@@ -70,6 +70,7 @@ type MapFit struct {
 	StepSize, Steps, Correlation float64
 	Numbers                      int // that a leapfrog step reads from the map
 
+	Rough   bool // a few of its trajectories had large energy errors
 	OneMode bool // the search for modes ran to its end, and found only one that matters
 	// Starts and Variances say that a refusal has left initial values in that mode, and the diagonal of its covariance matrix.
 	Starts, Variances bool

@@ -45,6 +45,7 @@ var (
 	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
 
 	funnel   = pilot(Pilot{Steps: 15, BFMI: 0.3})
+	rough    = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
 	refused  = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
 	twoModes = fit(MapFit{Refusal: errors.New("poor tails")})
 )
@@ -91,6 +92,9 @@ var cases = []struct {
 	{"197 levels", all(multilevel, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
 	{"dense", all(parameters(0, 500), rows(2000)), "nuts, all rows, low-rank-diag, 1000", "structure"},
 	{"autocorrelated map", all(multilevel, rows(2000), fit(MapFit{Steps: 2, StepSize: 1, Correlation: 0.5})), "split, all rows, unit, 50, map, thin 2", "structure map"},
+	{"rough map", all(schools, rows(200), rough), "nuts, all rows, dense-grad, 1000", "structure map pilot"},
+	{"rough map, funnel", all(schools, rows(200), rough, funnel), "split, all rows, unit, 50, map", "structure map pilot"},
+	{"rough map, slow model", all(multilevel, rows(2000), rough), "split, all rows, unit, 50, map", "structure map"},
 	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure map"},
 	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map"},
 	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
@@ -207,7 +211,7 @@ func TestDryRun(t *testing.T) {
 func TestMapBudget(t *testing.T) {
 	for kernel, want := range map[string]int{KernelAuto: 8000 * 40 / 10, "split": 0} {
 		truth, cfg := world(all(parameters(997, 3), rows(50_000), set("kernel", kernel)))
-		if p, _, _ := decide(cfg, truth); p.MapBudget != want {
+		if p, _, _ := decide(cfg, truth); p.MapBudget > want || p.MapBudget < want*95/100 {
 			t.Errorf("%s: %d gradients, want %d", kernel, p.MapBudget, want)
 		}
 	}

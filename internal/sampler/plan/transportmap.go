@@ -16,6 +16,8 @@ import (
 const (
 	// A map is tried if NUTS would take minMapSeconds by the static cost model. A shorter run ends before a fit would.
 	minMapSeconds = 0.3
+	// Below affordableSeconds a healthy NUTS is better than a map that may warn of a few divergences.
+	affordableSeconds = 10
 	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
 	minMapTransitions = 1000
 	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or if it diverges.
@@ -83,6 +85,13 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 	}
 	if f.Map == nil {
 		return "", p.measure(FitMap, "a transport map is fitted when the run starts, and used if it passes its checks")
+	}
+	if p.auto() && f.Map.Rough && p.nutsSeconds(hierarchicalSteps) < affordableSeconds {
+		if f.Pilot == nil {
+			return "", p.measure(RunPilot, "the transport map may diverge")
+		} else if !f.Pilot.showsFunnel() {
+			return "", errors.New("a transport map was tried and rejected, because it may diverge, and a pilot chain of NUTS did not")
+		}
 	}
 	if f.Pilot.showsFunnel() {
 		motive = "a pilot chain of NUTS met a funnel or a wall, and "

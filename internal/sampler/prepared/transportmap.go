@@ -43,7 +43,10 @@ func (b *builder) fitMap() error {
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
 	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: c.Chains, Sites: schema.Sites, Budget: b.MapBudget}
 	o.Accept = func(r *laplace.Result) error {
-		b.fitted, b.facts.Map = r.Map, &plan.MapFit{StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Numbers: r.Map.Numbers(), OneMode: !r.Multimodal}
+		b.fitted, b.facts.Map = r.Map, &plan.MapFit{
+			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Numbers: r.Map.Numbers(),
+			Rough: r.Rough, OneMode: !r.Multimodal,
+		}
 		return b.MapPays(b.facts.Map)
 	}
 	if err = chain.Guard(func() (err error) {
