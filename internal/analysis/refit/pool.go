@@ -43,7 +43,7 @@ func configOf(r *fitted.Run) (plan.Config, error) {
 			return cfg, err
 		}
 	}
-	if r.Info.Defaults["init"] != "" || r.Info.Like != "" || len(cfg.Transport.Text)+len(cfg.Map.Text) > 0 ||
+	if r.Info.Defaults["init"]+r.Info.Defaults["inverse_mass_matrix"] != "" || r.Info.Like != "" || len(cfg.Transport.Text)+len(cfg.Map.Text) > 0 ||
 		cfg.Traits().Likelihood != settings.FullLikelihood {
 		seed := cfg.Seed
 		cfg = plan.DefaultConfig()

@@ -72,7 +72,7 @@ type MapFit struct {
 
 	Rough   bool // a few of its trajectories had large energy errors
 	OneMode bool // the search for modes ran to its end, and found only one that matters
-	// Starts and Variances say that a refusal has left initial values in that mode, and the diagonal of its covariance matrix.
+	// Starts and Variances say that a refusal has left initial values in that mode, and the variances of the best mode found.
 	Starts, Variances bool
 }
 

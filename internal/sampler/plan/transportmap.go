@@ -20,8 +20,9 @@ const (
 	affordableSeconds = 10
 	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
 	minMapTransitions = 1000
-	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or if it diverges.
-	funnelBFMI = 0.5
+	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or if it diverges. From healthyBFMI it shows no
+	// trace of one.
+	funnelBFMI, healthyBFMI = 0.5, 0.8
 	// A map must beat the gradients that NUTS needs per effective draw: about nutsPerParameter for each parameter, from
 	// nutsLeast to nutsMost, and the most in a funnel.
 	nutsPerParameter, nutsLeast, nutsMost = 3, 12, 100
@@ -89,8 +90,8 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 	if p.auto() && f.Map.Rough && p.nutsSeconds(hierarchicalSteps) < affordableSeconds {
 		if f.Pilot == nil {
 			return "", p.measure(RunPilot, "the transport map may diverge")
-		} else if !f.Pilot.showsFunnel() {
-			return "", errors.New("a transport map was tried and rejected, because it may diverge, and a pilot chain of NUTS did not")
+		} else if f.Pilot.Divergences == 0 && f.Pilot.BFMI >= healthyBFMI {
+			return "", errors.New("a transport map was tried and rejected, because it may diverge, and a pilot chain of NUTS was healthy")
 		}
 	}
 	if f.Pilot.showsFunnel() {
@@ -186,7 +187,7 @@ func (p *Plan) startFromMode() {
 	if p.StartsAtMode = fit.Starts && !p.given.HasStart(); p.StartsAtMode {
 		p.Reasons["init"] = "the chains start in the only mode that has appreciable mass"
 	}
-	if p.MetricFromMode = fit.Variances && p.StartsAtMode && p.given.Metric == MetricAuto; p.MetricFromMode {
+	if p.MetricFromMode = fit.Variances && len(p.given.InverseMassMatrix.Text) == 0 && p.given.Metric == MetricAuto; p.MetricFromMode {
 		p.Reasons["inverse_mass_matrix"] = "warmup starts from the Hessian at the mode"
 	}
 }

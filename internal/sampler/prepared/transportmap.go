@@ -61,8 +61,8 @@ func (b *builder) fitMap() error {
 	if !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto {
 		return err
 	}
-	if refusal.Starts != nil && !c.HasStart() {
-		b.fromMode = b.startAt(refusal)
+	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
+		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
 	b.facts.Map = &plan.MapFit{Refusal: err, OneMode: refusal.Starts != nil, Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil}
 	return nil
@@ -94,30 +94,35 @@ type modeStart struct {
 	starts            []chain.Start // nil if the model takes no initial values
 }
 
-func (b *builder) startAt(r *laplace.Refusal) (s modeStart) {
+func (b *builder) startAt(draws []map[string][]float64) (init plan.Document, starts []chain.Start) {
 	values := make([]map[string]any, b.given.Chains)
 	for i := range values {
 		values[i] = map[string]any{}
-		for name, x := range r.Starts[i%len(r.Starts)] {
+		for name, x := range draws[i%len(draws)] {
 			if len(x) > 0 {
 				values[i][name] = warmstart.Nested(x, b.Bundle.Manifest.Site(name).Shape)
 			}
 		}
 	}
-	s.init.Text, _ = json.Marshal(values) // nil if a value is not finite
-	if parsed, err := parseStarts(s.init, len(values)); err == nil && parsed != nil {
+	init.Text, _ = json.Marshal(values) // nil if a value is not finite
+	if parsed, err := parseStarts(init, len(values)); err == nil && parsed != nil {
 		if bundle, err := model.Compile(b.Model.Model, b.given.ModelOptions(parsed.given(0))); err == nil {
-			s.starts, _ = chainStarts(b.Model, bundle, b.given, parsed)
+			starts, _ = chainStarts(b.Model, bundle, b.given, parsed)
 		}
 	}
-	if r.Variances != nil {
-		variances := map[string][]float64{}
-		for _, site := range b.Bundle.Manifest.Sites {
-			if site.IsLatent() && site.UnconstrainedSize > 0 {
-				variances[site.Name] = r.Variances[site.Offset:][:site.UnconstrainedSize]
-			}
-		}
-		s.inverseMass.Text, _ = json.Marshal(variances)
+	return init, starts
+}
+
+func (b *builder) inverseMass(variances []float64) (doc plan.Document) {
+	if variances == nil {
+		return doc
 	}
-	return s
+	sites := map[string][]float64{}
+	for _, site := range b.Bundle.Manifest.Sites {
+		if site.IsLatent() && site.UnconstrainedSize > 0 {
+			sites[site.Name] = variances[site.Offset:][:site.UnconstrainedSize]
+		}
+	}
+	doc.Text, _ = json.Marshal(sites) // they are finite
+	return doc
 }
