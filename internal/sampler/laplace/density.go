@@ -20,7 +20,8 @@ import (
 // maxGradients bounds the cost of the search for the first mode, and of each fit, whatever Options.Budget is.
 const maxGradients = 30_000
 
-var errTooLong = errors.New("fitting the map takes too many gradients")
+// ErrTooLong is the reason of a Refusal for exceeding the budget, or the limit of a part.
+var ErrTooLong = errors.New("fitting the map takes too many gradients")
 
 // evaluation is the log density at a point, with its gradients in θ and in x.
 type evaluation struct {
@@ -115,14 +116,14 @@ func (d *density) close() (err error) {
 // left returns the number of gradients that the current part may still take.
 func (d *density) left() int { return min(d.limit, d.budget) - d.count }
 
-// limited runs a part that fails if it takes more than so many gradients, and then returns errTooLong. Later parts fail
+// limited runs a part that fails if it takes more than so many gradients, and then returns ErrTooLong. Later parts fail
 // too only if the budget is spent.
 func (d *density) limited(gradients int, part func()) error {
 	limit := d.limit
 	d.limit = d.count + gradients
 	part()
 	err := d.err
-	if d.limit = limit; errors.Is(err, errTooLong) && d.count < d.budget {
+	if d.limit = limit; errors.Is(err, ErrTooLong) && d.count < d.budget {
 		d.err = nil
 	}
 	return err
@@ -167,7 +168,7 @@ func (p *problem) put(f *compiled.Session, param int, theta, x []float64) {
 
 func (p *problem) run(f *compiled.Session, globals int) evaluation {
 	if p.err == nil && p.left() <= 0 {
-		p.err = errTooLong
+		p.err = ErrTooLong
 	}
 	if p.err == nil {
 		p.err = context.Cause(p.ctx)

@@ -91,10 +91,11 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 	}
 	j := &job{Options: o, run: run, structure: s}
 	c, r, refusal := j.fit(d)
-	if d.err != nil && !errors.Is(d.err, errTooLong) {
+	if d.err != nil && !errors.Is(d.err, ErrTooLong) {
 		return nil, nil, d.err
 	}
-	if j.census != nil && (len(j.census.ends)+j.census.failed > 0 || len(j.census.others()) > 0) {
+	// A census that the budget has cut short can hold points that are no modes.
+	if j.census != nil && (j.census.checked || d.count < d.budget) && (len(j.census.ends)+j.census.failed > 0 || len(j.census.others()) > 0) {
 		if modes, err = j.census.describe(run, s.Coordinates, o.Sites); err != nil {
 			return nil, nil, err
 		}
@@ -178,7 +179,7 @@ func (j *job) fitHeaviest(p *problem, first *mode, fit func(*mode) (*pilot, repo
 	}
 	modes.explore(j.Chains)
 	switch err := modes.verdict(); {
-	case refusal != nil && modes.found[0] == fitted && errors.Is(err, errTooLong): // the fit's reason says more
+	case refusal != nil && modes.found[0] == fitted && errors.Is(err, ErrTooLong): // the fit's reason says more
 		p.err = nil
 	case err != nil:
 		return nil, report{}, err
@@ -197,7 +198,7 @@ func (p *problem) affordable() error {
 	wide := min(1, p.smallGroups())
 	hessians := 4*len(p.transformed) + 2*(1+wide)*p.designPairs(wide)
 	if !p.quadratic && 2*p.layout.Colours*hessians > p.left() {
-		return errTooLong
+		return ErrTooLong
 	}
 	return nil
 }

@@ -31,6 +31,8 @@ type localMode struct {
 	at      float64
 	logOdds float64 // of its mass, to that of the mode that was scanned
 	rise    float64 // of the log density, as the quadrature has it
+	// straddled says that the density rises all the way from the mean, which then lies in the valley.
+	straddled bool
 }
 
 func probeDistances(ratio float64) (distances []float64) {
@@ -63,7 +65,11 @@ func (p *problem) scanLocals(g *normal) (found []localMode) {
 			}
 		}
 	}
-	return p.confirm(g, found)
+	sides := map[int]int{} // on which an element has a mode. A slope on one side alone is only skewness
+	for _, m := range found {
+		sides[m.element]++
+	}
+	return p.confirm(g, slices.DeleteFunc(found, func(m localMode) bool { return m.straddled && sides[m.element] < 2 }))
 }
 
 // confirm corrects the modes that matter by the log density itself, and drops the others. The quadrature is coarse, and
@@ -118,29 +124,29 @@ func weighLocals(gradient func([]float64) []float64, g *normal, reach []float64)
 		before = slopes
 	}
 	for i, profile := range profiles {
-		if peak, logMass := beyondValley(profile); peak > 0 {
+		if peak, valley, logMass := beyondValley(profile); peak > 0 {
 			spacing := reach[i] / fineProbes
 			logOdds := logMass + log(math.Abs(spacing)/(math.Sqrt(2*math.Pi)*g.sd[i])) - max(profile[0], profile[1], profile[2])
-			found = append(found, localMode{i, g.mean[i] + float64(float64(peak)*spacing), logOdds, profile[peak]})
+			found = append(found, localMode{i, g.mean[i] + float64(float64(peak)*spacing), logOdds, profile[peak], valley == 0})
 		}
 	}
 	return found
 }
 
-// beyondValley returns the highest node after the first local minimum of a log density, or 0 if there is none, and the
-// logarithm of the density's sum over those nodes.
-func beyondValley(profile []float64) (peak int, logSum float64) {
+// beyondValley returns the highest node after the first local minimum of a log density, or 0 if there is none, that
+// minimum, and the logarithm of the density's sum over those nodes.
+func beyondValley(profile []float64) (peak, valley int, logSum float64) {
 	if end := slices.IndexFunc(profile, func(v float64) bool { return !finite(v) }); end >= 0 {
 		profile = profile[:end]
 	}
-	for i := 1; i+1 < len(profile); i++ {
-		straddled := i == 1 && profile[1] > profile[0] && slices.Max(profile) > profile[0]+minValleyDepth
-		if beyond := profile[i:]; straddled || profile[i-1] > profile[i] && profile[i+1] > profile[i] {
+	for i := 0; i+1 < len(profile); i++ {
+		falls := i == 0 && slices.Max(profile) > profile[0]+minValleyDepth || i > 0 && profile[i-1] > profile[i]
+		if beyond := profile[i:]; falls && profile[i+1] > profile[i] {
 			top := slices.Max(beyond)
-			return i + slices.Index(beyond, top), top + log(numeric.Sum(each(beyond, func(v float64) float64 { return exp(v - top) })))
+			return i + slices.Index(beyond, top), i, top + log(numeric.Sum(each(beyond, func(v float64) float64 { return exp(v - top) })))
 		}
 	}
-	return 0, 0
+	return 0, 0, 0
 }
 
 // flipped returns g with each element of x in its heaviest mode, or nil if they all are.

@@ -27,7 +27,7 @@ func TestBudgetBoundsFailure(t *testing.T) {
 	o := options(run, 1)
 	whole := mustFit(t, run, s, 1).Gradients
 	for o.Budget = 1; o.Budget < whole/2; o.Budget = 2*o.Budget + 20 {
-		if r := mustRefuse(t, run, s, o); !errors.Is(r, errTooLong) || r.Gradients > o.Budget || r.Starts != nil {
+		if r := mustRefuse(t, run, s, o); !errors.Is(r, ErrTooLong) || r.Gradients > o.Budget || r.Starts != nil {
 			t.Errorf("budget %d: %d gradients and %d starts: %v", o.Budget, r.Gradients, len(r.Starts), r)
 		}
 	}

@@ -64,7 +64,7 @@ func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [
 	began := p.count
 	for i, u := range us {
 		if i >= sampledPoints && (p.count-began)*(len(us)-i)/i > p.left() {
-			p.err = cmp.Or(p.err, errTooLong)
+			p.err = cmp.Or(p.err, ErrTooLong)
 			return nil, p.err
 		}
 		theta, _, _ := global.at(each(u, func(x float64) float64 { return clamp(x, -designLimit, designLimit) }))

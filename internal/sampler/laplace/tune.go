@@ -12,6 +12,8 @@ import (
 const (
 	// The lengths of the pilot chain's phases. Wide elements of θ need a longer look.
 	adaptDraws, pilotDraws, widePilotDraws = 30, 70, 160
+	// A map whose pilot chain begins with at most promisingSteps per draw may exceed its budget by half.
+	promisingSteps = 4
 	// maxRefits bounds the fits that follow the pilot chain's first run.
 	maxRefits = 2
 	// By default the pilot chain aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
@@ -43,6 +45,9 @@ func (c *pilot) tune() (report, error) {
 		c.now = c.state(q)
 		if c.run(adaptDraws, 2); quarterPeriod/c.step > maxSteps {
 			return report{}, errPoorMap
+		}
+		if refits == 0 && quarterPeriod/c.step <= promisingSteps && c.budget < math.MaxInt/2 {
+			c.budget += c.budget / 2 // few such maps are refused, and each would be a large gain
 		}
 		r := c.run(draws, 0.7)
 		c.probeCorners(&r)

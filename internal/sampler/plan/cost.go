@@ -51,5 +51,5 @@ func (p *Plan) mapBudget() int {
 	share := attemptShare * p.given.transitions() * min(math.Round(nutsStepsFactor*math.Cbrt(d)), nutsMaxSteps)
 	gradient := float64(boundShare * p.gradientSeconds())
 	negligible := min(negligibleSeconds/(gradient+fitSeconds+float64(fitElementSeconds*d)), smallFit)
-	return int(min(max(share*gradient/(gradient+fitSeconds), negligible), math.MaxInt32))
+	return int(min(max(share, negligible), math.MaxInt32))
 }

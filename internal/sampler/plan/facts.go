@@ -65,7 +65,8 @@ type Pilot struct {
 
 // MapFit is the outcome of an attempt to fit a transport map.
 type MapFit struct {
-	Refusal error // nil if the map passed its checks, and Plan.MapPays
+	Refusal    error // nil if the map passed its checks, and Plan.MapPays
+	OverBudget bool  // it was refused for exceeding Plan.MapBudget
 	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
 	StepSize, Steps, Correlation float64
 	Numbers                      int // that a leapfrog step reads from the map

@@ -44,10 +44,11 @@ func fit(x MapFit) edit  { return func(f *Facts, _ *Config) { f.Map = &x } }
 var (
 	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
 
-	funnel   = pilot(Pilot{Steps: 15, BFMI: 0.3})
-	rough    = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
-	refused  = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
-	twoModes = fit(MapFit{Refusal: errors.New("poor tails")})
+	funnel     = pilot(Pilot{Steps: 15, BFMI: 0.3})
+	rough      = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
+	overBudget = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, OverBudget: true})
+	refused    = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
+	twoModes   = fit(MapFit{Refusal: errors.New("poor tails")})
 )
 
 func set(name string, value any) edit {
@@ -95,6 +96,9 @@ var cases = []struct {
 	{"rough map", all(schools, rows(200), rough), "nuts, all rows, dense-grad, 1000", "structure map pilot"},
 	{"rough map, funnel", all(schools, rows(200), rough, funnel), "split, all rows, unit, 50, map", "structure map pilot"},
 	{"rough map, slow model", all(multilevel, rows(2000), rough), "split, all rows, unit, 50, map", "structure map"},
+	{"over budget", all(schools, rows(200), overBudget), "nuts, all rows, dense-grad, 1000", "structure map pilot"},
+	{"over budget, funnel", all(schools, rows(200), overBudget, funnel), "split, all rows, unit, 50, map", "structure map pilot map"},
+	{"over budget, slow model", all(multilevel, rows(2000), overBudget, funnel), "nuts, all rows, low-rank-diag, 1000", "structure map"},
 	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure map"},
 	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map"},
 	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
@@ -123,7 +127,7 @@ var cases = []struct {
 	{"init strategy", all(multilevel, rows(2000), set("init-strategy", "feasible")), "split, all rows, unit, 50, map", "structure map"},
 	{"warmup", all(multilevel, rows(2000), set("warmup", 2000)), "split, all rows, unit, 2000, map", "structure map"},
 	{"tuning, refused map", all(multilevel, rows(2000), refused, initialValues, set("target-accept", 0.99), set("max-tree-depth", 12)),
-		"nuts, all rows, low-rank-diag, 1000, target 0.99, depth 12", "structure map"},
+		"nuts, all rows, low-rank-diag, 1000, target 0.99, depth 12, from its Hessian", "structure map"},
 
 	// What rules a map out.
 	{"step size", all(multilevel, rows(2000), set("step-size", 0.1), set("target-accept", 0.9)), "nuts, all rows, low-rank-diag, 1000, target 0.9, no effect of target_accept", ""},
@@ -211,7 +215,7 @@ func TestDryRun(t *testing.T) {
 func TestMapBudget(t *testing.T) {
 	for kernel, want := range map[string]int{KernelAuto: 8000 * 40 / 10, "split": 0} {
 		truth, cfg := world(all(parameters(997, 3), rows(50_000), set("kernel", kernel)))
-		if p, _, _ := decide(cfg, truth); p.MapBudget > want || p.MapBudget < want*95/100 {
+		if p, _, _ := decide(cfg, truth); p.MapBudget != want {
 			t.Errorf("%s: %d gradients, want %d", kernel, p.MapBudget, want)
 		}
 	}
@@ -249,6 +253,9 @@ func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 			f.Pilot, measured = truth.Pilot, measured+" pilot"
 		case FitMap:
 			f.Map, measured = new(*truth.Map), measured+" map"
+			if f.Map.OverBudget = f.Map.OverBudget && p.MapBudget > 0; f.Map.OverBudget {
+				f.Map.Refusal = errors.New("too many gradients")
+			}
 			f.Map.Refusal = cmp.Or(f.Map.Refusal, p.MapPays(f.Map))
 		case SeparateRows:
 			f.Separation, measured = truth.Separation, measured+" separation"

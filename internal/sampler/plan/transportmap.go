@@ -16,7 +16,7 @@ import (
 const (
 	// A map is tried if NUTS would take minMapSeconds by the static cost model. A shorter run ends before a fit would.
 	minMapSeconds = 0.3
-	// Below affordableSeconds a healthy NUTS is better than a map that may warn of a few divergences.
+	// Below affordableSeconds, a pilot chain of NUTS costs less than a second.
 	affordableSeconds = 10
 	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
 	minMapTransitions = 1000
@@ -87,12 +87,8 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 	if f.Map == nil {
 		return "", p.measure(FitMap, "a transport map is fitted when the run starts, and used if it passes its checks")
 	}
-	if p.auto() && f.Map.Rough && p.nutsSeconds(hierarchicalSteps) < affordableSeconds {
-		if f.Pilot == nil {
-			return "", p.measure(RunPilot, "the transport map may diverge")
-		} else if f.Pilot.Divergences == 0 && f.Pilot.BFMI >= healthyBFMI {
-			return "", errors.New("a transport map was tried and rejected, because it may diverge, and a pilot chain of NUTS was healthy")
-		}
+	if err := p.secondOpinion(); err != nil {
+		return "", err
 	}
 	if f.Pilot.showsFunnel() {
 		motive = "a pilot chain of NUTS met a funnel or a wall, and "
@@ -139,6 +135,22 @@ func (p *Plan) mapWorthTrying() error {
 		return nil
 	}
 	return fmt.Errorf("%w, and a pilot chain met no funnel", quick)
+}
+
+// secondOpinion lets a pilot chain of NUTS settle a doubtful fit, if NUTS is affordable. A funnel, where NUTS would end with
+// a warning, is worth a fit without a budget. A healthy NUTS is better than a map that may warn of a few divergences.
+func (p *Plan) secondOpinion() error {
+	switch fit, pilot := p.Facts.Map, p.Facts.Pilot; {
+	case !p.auto() || !fit.Rough && !fit.OverBudget || p.nutsSeconds(hierarchicalSteps) >= affordableSeconds:
+	case pilot == nil:
+		return p.measure(RunPilot, "the transport map is doubtful")
+	case fit.OverBudget && pilot.BFMI < funnelBFMI:
+		p.MapBudget = 0
+		return p.measure(FitMap, "the transport map is fitted again")
+	case fit.Rough && pilot.Divergences == 0 && pilot.BFMI >= healthyBFMI:
+		return errors.New("a transport map was tried and rejected, because it may diverge, and a pilot chain of NUTS was healthy")
+	}
+	return nil
 }
 
 func (x *Pilot) showsFunnel() bool {

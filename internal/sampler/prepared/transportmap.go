@@ -64,7 +64,10 @@ func (b *builder) fitMap() error {
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
-	b.facts.Map = &plan.MapFit{Refusal: err, OneMode: refusal.Starts != nil, Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil}
+	b.facts.Map = &plan.MapFit{
+		Refusal: err, OverBudget: o.Budget > 0 && errors.Is(err, laplace.ErrTooLong),
+		OneMode: refusal.Starts != nil, Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil,
+	}
 	return nil
 }
 
