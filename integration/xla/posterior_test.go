@@ -38,6 +38,7 @@ func TestPosteriors(t *testing.T) {
 			short.Engine, short.Chains, short.Warmup, short.Draws = xla.Prefix+require.Platform(), 32, 200, 60
 			long := plan.DefaultConfig()
 			long.Engine, long.Draws = engines.Wasm, 10_000
+			short.Kernel, long.Kernel = "nuts", "nuts"
 			got, want := sample(t, p.subject, short, seed), sample(t, p.subject, long, seed+1)
 			var estimates []compare.Estimate
 			for _, site := range got.Run().Schema.Sites {

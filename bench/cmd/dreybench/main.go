@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -74,12 +75,16 @@ func parse(args []string) (*settings, error) {
 	flags.IntVar(&s.batch, "batch", 0, "chains that a call of the engine advances")
 	flags.IntVar(&s.rows, "rows", 0, "rows of the data of logistic-regression")
 	flags.IntVar(&s.columns, "columns", recipe.Columns, "of these rows")
-	flags.StringVar(&s.kernel, "kernel", "auto", "how chains move")
+	flags.StringVar(&s.kernel, "kernel", "", "how chains move (default: auto, or nuts with --repeat-lengths, which times its steps)")
 	flags.StringVar(&s.subsample, "subsample", "", "PLATE=M, of hmcecs")
 	flags.IntVar(&s.blocks, "blocks", plan.DefaultConfig().Blocks, "of hmcecs")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
+	if s.kernel == "" && s.repeat != "" {
+		s.kernel = "nuts"
+	}
+	s.kernel = cmp.Or(s.kernel, plan.KernelAuto)
 	if flags.NArg() > 0 {
 		return nil, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}

@@ -133,7 +133,7 @@ func (s setting) compare(ctx context.Context, o options, dir string) (ratio floa
 // time runs drey once and returns its time and what auto has chosen.
 func (s setting) time(ctx context.Context, dir, engine string, seed int) (t took, choice string, err error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(dir, "drey"), "run", s.model, "--chains", strconv.Itoa(s.chains), "--warmup", strconv.Itoa(s.warmup),
-		"--draws", strconv.Itoa(s.draws), "--engine", engine, "--seed", strconv.Itoa(seed), "--out", filepath.Join(dir, "run"), "--overwrite")
+		"--draws", strconv.Itoa(s.draws), "--kernel", "nuts", "--engine", engine, "--seed", strconv.Itoa(seed), "--out", filepath.Join(dir, "run"), "--overwrite")
 	begin := time.Now()
 	out, err := cmd.CombinedOutput()
 	t.wall = time.Since(begin).Seconds()

@@ -35,7 +35,8 @@ func Inputs(r *fitted.Run) (m prepared.Model, cfg plan.Config, err error) {
 }
 
 // configOf returns the configuration for refits of a run: its own settings and seed. If those depend on something
-// that was fitted to the run's data, such as a transport map, it returns the defaults with the run's chains and draws.
+// that was fitted to the run's data, such as a transport map, it returns the defaults with the run's chains and draws,
+// and the target acceptance rate and initial values that the user gave.
 func configOf(r *fitted.Run) (plan.Config, error) {
 	cfg, was := plan.ConfigOf(r.Info), r.Info.Settings
 	if r.Dir != "" {
@@ -45,9 +46,15 @@ func configOf(r *fitted.Run) (plan.Config, error) {
 	}
 	if r.Info.Defaults["init"]+r.Info.Defaults["inverse_mass_matrix"] != "" || r.Info.Like != "" || len(cfg.Transport.Text)+len(cfg.Map.Text) > 0 ||
 		cfg.Traits().Likelihood != settings.FullLikelihood {
-		seed := cfg.Seed
+		seed, init := cfg.Seed, cfg.Init
 		cfg = plan.DefaultConfig()
-		cfg.Seed, cfg.Chains, cfg.Funnel = seed, was.Chains, true
+		cfg.Seed, cfg.Chains, cfg.Funnel, cfg.InitStrategy = seed, was.Chains, true, was.InitStrategy
+		if r.Info.Plan != nil && r.Info.Defaults["target_accept"] == "" {
+			cfg.TargetAccept = was.TargetAccept
+		}
+		if r.Info.Plan != nil && r.Info.Defaults["init"] == "" && r.Info.Like == "" {
+			cfg.Init = init
+		}
 	}
 	if len(cfg.Init.Text) == 0 && cfg.InitStrategy == string(model.InitValue) { // draws in memory keep no initial values
 		cfg.InitStrategy = string(model.InitUniform)

@@ -117,6 +117,7 @@ func (r *Result) sample(ctx context.Context, m prepared.Model, t target) (summar
 		seed++ // the same seed would give nearly the same first draws, and hide their Monte Carlo error
 	}
 	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Warmup, cfg.Draws = &seed, t.engine, t.chains, warmup, t.draws
+	cfg.Kernel = "nuts" // the plan would choose another for each engine
 	result, err := local.Run(ctx, cfg, m, nil)
 	if result != nil {
 		defer func() { err = errors.Join(err, result.Draws.Close()) }()
