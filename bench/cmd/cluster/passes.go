@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // passRows is the data of passes: 320 MB of numbers.

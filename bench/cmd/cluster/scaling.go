@@ -27,7 +27,7 @@ func scaling(ctx context.Context, program, dir string, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, c.end()) }()
-	run, err := c.submit(ctx, program, "logistic-regression", "--chains", "16", "--warmup", "300")
+	run, err := c.submit(ctx, program, "logistic-regression", "--kernel", "nuts", "--chains", "16", "--warmup", "300")
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func scaling(ctx context.Context, program, dir string, o options) (err error) {
 
 // submit submits an endless run. What the command says besides is of workers, who come later.
 func (c *coordinator) submit(ctx context.Context, program string, args ...string) (transport.RunID, error) {
-	args = slices.Concat([]string{"submit", "--kernel", "nuts"}, args, []string{"--cluster", c.url, "--engine", "wasm", "--seed", "1", "--draws", "10000000"})
+	args = slices.Concat([]string{"submit"}, args, []string{"--cluster", c.url, "--engine", "wasm", "--seed", "1", "--draws", "10000000"})
 	id, err := exec.CommandContext(ctx, program, args...).Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("drey submit: %w\n%s", err, exit.Stderr)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -58,7 +59,7 @@ func (p *Plan) chooseMap() {
 	}
 	p.adoptPilot(p.Facts.Map)
 	s := p.Facts.Structure
-	what := fmt.Sprintf("%d parameters", s.Global)
+	what := phrase.Count(s.Global, "parameter")
 	if s.Local > 0 {
 		what = fmt.Sprintf("%d local and %d global parameters", s.Local, s.Global)
 	}
