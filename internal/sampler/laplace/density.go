@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -33,6 +34,7 @@ type evaluation struct {
 // first failure, which err records, every value is NaN.
 type density struct {
 	ctx      context.Context
+	engine   engine.Engine
 	full     *compiled.Session
 	detached *compiled.Session   // see structure.Structure.Detached; nil if there is none
 	changed  []*compiled.Session // the results of change
@@ -44,14 +46,14 @@ type density struct {
 }
 
 // openDensity compiles a model.
-func openDensity(ctx context.Context, run *bundle.Reduced, s *structure.Structure) (*density, error) {
-	d := &density{ctx: ctx, limit: maxGradients, budget: math.MaxInt, position: make([]byte, 8*run.Manifest.Dimension)}
+func openDensity(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *structure.Structure) (*density, error) {
+	d := &density{ctx: ctx, engine: cmp.Or[engine.Engine](eng, wasm.Engine{}), limit: maxGradients, budget: math.MaxInt, position: make([]byte, 8*run.Manifest.Dimension)}
 	f, err := inCoordinates(run, s.Coordinates, nil)
 	if err != nil {
 		return nil, err
 	}
-	if d.full, err = compiled.Open(wasm.Engine{}, f, run.Columns); err == nil && s.Detached != nil {
-		d.detached, err = compiled.Open(wasm.Engine{}, s.Detached, run.Columns[:len(s.Detached.In)-2])
+	if d.full, err = compiled.Open(d.engine, f, run.Columns); err == nil && s.Detached != nil {
+		d.detached, err = compiled.Open(d.engine, s.Detached, run.Columns[:len(s.Detached.In)-2])
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.close())
@@ -76,7 +78,7 @@ func (d *density) change(run *bundle.Reduced, coordinates *tensor.Func, columns 
 	s := &standardisation{coordinates: coordinates, columns: columns}
 	f, err := inCoordinates(run, coordinates, columns)
 	if err == nil {
-		s.density, err = compiled.Open(wasm.Engine{}, f, slices.Concat(run.Columns, columns))
+		s.density, err = compiled.Open(d.engine, f, slices.Concat(run.Columns, columns))
 	}
 	d.changed, d.err = append(d.changed, s.density), cmp.Or(d.err, err)
 	return s, err

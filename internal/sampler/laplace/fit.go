@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -56,6 +57,8 @@ type Options struct {
 	Budget int
 	// Starts are the user's initial positions, unconstrained: one for each chain, or one for all; nil if there are none.
 	Starts [][]float64
+	// Engine evaluates the density. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
+	Engine engine.Engine
 	// Accept, if not nil, may refuse a map that has passed its checks.
 	Accept func(*Result) error
 }
@@ -74,7 +77,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 	if len(s.Global) > MaxGlobal {
 		return nil, nil, &Refusal{Reason: fmt.Errorf("%d parameters affect all others, and the limit is %d", len(s.Global), MaxGlobal)}
 	}
-	d, err := openDensity(ctx, run, s)
+	d, err := openDensity(ctx, o.Engine, run, s)
 	if err != nil {
 		return nil, nil, err
 	}

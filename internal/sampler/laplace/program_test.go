@@ -34,7 +34,7 @@ func runOf(body func(c *model.Context)) *bundle.Reduced {
 
 func open(t *testing.T, run *bundle.Reduced, s *structure.Structure) *density {
 	t.Helper()
-	d := must(openDensity(t.Context(), run, s))
+	d := must(openDensity(t.Context(), nil, run, s))
 	t.Cleanup(func() {
 		if err := d.close(); err != nil {
 			t.Error(err)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -11,6 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -42,6 +45,9 @@ func (b *builder) fitMap() error {
 	}
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
 	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: c.Chains, Sites: schema.Sites, Budget: b.MapBudget}
+	if o.Engine, err = b.watched(run); err != nil {
+		return err
+	}
 	o.Accept = func(r *laplace.Result) error {
 		b.fitted, b.facts.Map = r.Map, &plan.MapFit{
 			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Numbers: r.Map.Numbers(),
@@ -69,6 +75,23 @@ func (b *builder) fitMap() error {
 		OneMode: refusal.Starts != nil, Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil,
 	}
 	return nil
+}
+
+// watched returns the engine for a model with loops of unknown length, and otherwise nil. An interrupt ends such a loop,
+// and so does the run's time limit. NUTS then runs, and names the loop if it meets it too.
+func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
+	timeout, err := watchdog.Timeout()
+	if err != nil || !math.IsInf(b.facts.GradientSeconds, 1) {
+		return nil, err
+	}
+	if limit := b.given.MaxTime; limit > 0 && (timeout == 0 || limit < timeout) {
+		timeout = limit
+	}
+	w := watchdog.New(watchdog.Config{
+		LogDensity: run.LogDensity, Constrain: run.Constrain, Timeout: timeout, Halted: func() bool { return b.given.Context.Err() != nil },
+	})
+	w.Hold()
+	return w.Engine(wasm.Engine{}), nil
 }
 
 // givenPositions returns the initial positions that the user has asked for, if any.
