@@ -7,7 +7,7 @@ import drey
 
 
 def advised(model):
-    post = drey.sample(model, seed=2, progress=False)
+    post = drey.sample(model, kernel="nuts", seed=2, progress=False)
     return post, " ".join(post.summary().run["advice"])
 
 

@@ -94,8 +94,9 @@ def test_terminal(tmp_path):
         text += chunk
     assert python.wait() == 0
     lines = text.decode().split("\r\n")
+    assert "plan: nuts" in lines[0] and all(len(row) < 60 for line in lines for row in line.split("\r"))
+    lines = lines[next(i for i, line in enumerate(lines) if "done: " in line) :]
     assert re.search(r"\rdone: 100 % of 1 chain, 0 divergences, [0-9.]+ s *$", lines[0])
-    assert all(len(row) < 60 for line in lines for row in line.split("\r"))
     assert " ".join(lines[1:]).startswith("There is only one chain: R-hat can't be computed")
 
 
