@@ -179,7 +179,7 @@ func TestCalibrate(t *testing.T) {
 		{"Go", right, nil, ""},
 		{"Stan", stan("", ""), nil, ""},
 		{"too small a scale", stan("normal(mu, 1)", "normal(mu, 0.4)"), right, "too narrow"},
-		{"too large a scale", stan("normal(mu, 1)", "normal(mu, 4)"), right, "too wide"},
+		{"too large a scale", stan("normal(mu, 1)", "normal(mu, 2)"), right, "too wide"}, // with a larger one, the bias towards the prior offsets the width
 		{"an offset", stan("normal(mu, 1)", "normal(mu - 0.4, 1)"), right, "too high"},
 	} {
 		got := succeeded(c.post.Calibrate(ctx, drey.CalibrateOptions{Generator: c.generator}))(t)

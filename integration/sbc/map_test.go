@@ -105,6 +105,7 @@ func planWithWrongJacobian(m *model.Model) (*prepared.Sampler, error) {
 	if p.Config.Map.Text, err = json.Marshal(stored); err != nil {
 		return nil, err
 	}
+	p.Config.Stored = true // so that the map is read, not fitted again
 	return prepared.New(p.Config, p.Model)
 }
 

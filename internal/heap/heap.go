@@ -27,6 +27,8 @@ const startBytes = 32 << 20
 
 // ballast is never touched, and so takes no physical memory. The garbage collector runs when the heap doubles, starting
 // at 4 MB: nine times during a compilation, which adds a fifth to its time. The ballast delays it by startBytes.
+//
+//lint:ignore U1000 it only has to stay reachable
 var ballast []byte
 
 // Prepare makes the first startBytes of allocations cheap, and applies gcPercent after every garbage collection unless
