@@ -89,7 +89,7 @@ func TestCluster(t *testing.T) {
 	here := pages[(leads+1)%3] // a link of one coordinator is good at all
 	p := b.open(t, here+"/#"+key, 1440, false)
 	p.sees("There are no runs yet")
-	id := c.must("submit", "eight-schools-centred", "--seed", "1", "--chains", "4", "--draws", "100000000", "--lease", "3s") // it does not end by itself
+	id := c.must("submit", "eight-schools-centred", "--kernel", "nuts", "--seed", "1", "--chains", "4", "--draws", "100000000", "--lease", "3s") // it does not end by itself
 	p.click("tbody a", "eight-schools-centred")
 	p.sees(id[:10])
 	p.until(patience, `document.querySelector('.badge.sampling')`)
