@@ -67,7 +67,7 @@ func TestPictures(t *testing.T) {
 	b, c := start(t), newCluster(t, 2)
 	c.must("certs", c.certs, "--user", "ann")
 	ann := filepath.Join(c.certs, "ann")
-	id := c.must("submit", "eight-schools-centred", "--certs", ann, "--seed", "1", "--draws", "1000000", "--name", "schools", "--stop-ess", "4000")
+	id := c.must("submit", "eight-schools-centred", "--kernel", "nuts", "--certs", ann, "--seed", "1", "--draws", "1000000", "--name", "schools", "--stop-ess", "4000")
 	for _, width := range widths {
 		p := b.open(t, c.must("page", "--link"), width, width < 500)
 		p.click("tbody a", "schools")
