@@ -406,7 +406,7 @@ func TestSharedProgram(t *testing.T) {
 	}
 }
 
-// onCluster runs the model with a local run in the place of a cluster's, and returns its output.
+// onCluster runs the model locally instead of on a cluster, and returns its output.
 func (f folder) onCluster(words string) string {
 	f.Helper()
 	model, err := readTool(f.path("m" + exeSuffix()))

@@ -9,7 +9,7 @@ import (
 
 func TestPrepareMarksHugePagesAndKeepsGOGC(t *testing.T) {
 	if _, err := os.Stat("/sys/kernel/mm/transparent_hugepage"); err != nil {
-		t.Skip("the kernel has no transparent huge pages")
+		t.Skip("skipped: the kernel has no transparent huge pages")
 	}
 	t.Setenv("GOGC", "150")
 	before := debug.SetGCPercent(150)

@@ -15,7 +15,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -149,11 +148,6 @@ func sample(ctx context.Context, p prepared.Member, program *chain.Program, star
 	}
 	run.Evidence = evidence.Estimate(p.Sampler, mem)
 	return mem, nil
-}
-
-// decide makes the pooled warmup decision that all chains are waiting for.
-func decide(program *chain.Program, chains []*chain.Chain, pooling adapt.Pooling) error {
-	return program.DecideTogether(chains, pooling)
 }
 
 // memorySink is a chain sink that keeps draws in memory.

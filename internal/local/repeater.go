@@ -96,7 +96,7 @@ func (p *sharedPlan) sample(ctx context.Context, program *chain.Program, start c
 			phase = &seconds.Sampling
 		}
 		if c.Waiting() {
-			err = decide(program, alone, p.Chain.Pooling(1))
+			err = program.DecideTogether(alone, p.Chain.Pooling(1))
 		} else {
 			err = w.Advance(alone, goal, memorySink{mem, program})
 		}

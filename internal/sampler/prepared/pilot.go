@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -27,7 +28,9 @@ func (b *builder) runPilot() error {
 		return err
 	}
 	if stats, err := b.pilotChain(run.Bundle, run.Columns, run.Init); err == nil {
-		b.facts.Pilot = &plan.Pilot{Steps: mean(stats.steps), Divergences: mean(stats.diverging), BFMI: diag.EBFMI([][]float64{stats.energy})[0]}
+		b.facts.Pilot = &plan.Pilot{
+			Steps: numeric.Mean(stats.steps), Divergences: numeric.Mean(stats.diverging), BFMI: diag.EBFMI([][]float64{stats.energy})[0],
+		}
 	}
 	return nil
 }
@@ -62,11 +65,4 @@ func (s *pilotStats) Append(b *chain.Batch) error {
 	s.steps = append(s.steps, read(scalar.Steps, tensor.I32)...)
 	s.diverging = append(s.diverging, read(scalar.Diverging, tensor.Bool)...)
 	return nil
-}
-
-func mean(x []float64) (m float64) {
-	for _, v := range x {
-		m += v / float64(len(x))
-	}
-	return m
 }
