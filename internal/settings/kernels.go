@@ -134,6 +134,13 @@ var kernelTable = []KernelTraits{
 		Method:       "the late-adjusted parallel sampler",
 		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
 	},
+	{
+		Name: "lockstep", Summary: "split HMC after a short warmup of many chains in lockstep",
+		Method:       "split Hamiltonian Monte Carlo after a warmup in lockstep",
+		Settings:     []string{"max-tree-depth", "halve-steps"},
+		TargetAccept: stanTargetAccept, Lockstep: true, Metric: CorrelatedMetric,
+		Trajectory: AdaptedTrajectory, DivergesBelow: stanTargetAccept,
+	},
 	{Name: FitKernel, Settings: []string{"share-rows"}, Variational: true},
 }
 

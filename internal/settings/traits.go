@@ -37,6 +37,9 @@ type KernelTraits struct {
 	// FitsMap marks a kernel that samples in the coordinates of a transport map, if one can be fitted to the posterior.
 	FitsMap bool
 
+	// Lockstep marks a kernel whose warmup is one computation for all chains, by package lockstep.
+	Lockstep bool
+
 	// BlackBox marks a gradient-free kernel that can pause for each evaluation of a function outside its program.
 	BlackBox bool
 

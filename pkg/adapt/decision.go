@@ -28,6 +28,10 @@ type Decision struct {
 	Suspects []int
 	// Shared are the means of Report.Shared.
 	Shared []float64
+	// Points, after a warmup in lockstep, are the states of the chains from FirstPoint on: the log density, the position
+	// and the gradient of each.
+	Points     [][]float64
+	FirstPoint int
 }
 
 // NewtonState is the state of the Newton iteration on the step size at the end of warmup: the last round's log step
@@ -52,20 +56,25 @@ const (
 	decisionVersion   = 1    // of the encoding
 	directionsVersion = 2    // of a decision with directions
 	maxWindows        = 4096 // in a warmup
+	// pointsBit is set in the version of a decision that ends with Points: FirstPoint, their length and their number, u32,
+	// and then their elements, f64.
+	pointsBit = 1 << 9
 )
 
 // Append appends the encoded decision to dst. The format is little-endian: version u32; the number of windows u32 and
 // each window's first draw, last draw and kind, u32; Window u32; StepSize, LogStepSize, the fields of Rounds, RHat and
 // ESS, f64 each; Search u32, 0 or 1; Converged u32; the length u32 and elements of InverseMass (f64) and of Suspects
-// (u32). Version 2 adds the number of Directions u32 and each one's variance and vector, f64. See sharedBit for what
-// may follow.
+// (u32). Version 2 adds the number of Directions u32 and each one's variance and vector, f64. See sharedBit and
+// pointsBit for what may follow.
 func (d *Decision) Append(dst []byte) []byte {
 	c := fields.Writer(dst)
 	version := uint32(decisionVersion)
 	if len(d.Directions) > 0 {
 		version = directionsVersion
 	}
-	version = withShared(version, d.Shared)
+	if version = withShared(version, d.Shared); len(d.Points) > 0 {
+		version |= pointsBit
+	}
 	c.U32(&version)
 	d.code(c, version)
 	return c.Out
@@ -75,7 +84,7 @@ func (d *Decision) Append(dst []byte) []byte {
 func ParseDecision(b []byte) (*Decision, error) {
 	c := fields.Reader(b)
 	var version uint32
-	if c.U32(&version); version&^sharedBit != decisionVersion && version&^sharedBit != directionsVersion {
+	if c.U32(&version); version&^(sharedBit|pointsBit) != decisionVersion && version&^(sharedBit|pointsBit) != directionsVersion {
 		return nil, fmt.Errorf("a decision has version %d, this program reads %d and %d", version, decisionVersion, directionsVersion)
 	}
 	d := &Decision{}
@@ -115,7 +124,7 @@ func (d *Decision) code(c *fields.Coder, version uint32) {
 	c.Int(&n)
 	c.Floats(&d.InverseMass, n)
 	fields.List(c, &d.Suspects, math.MaxInt32, c.Int)
-	if version&^sharedBit == directionsVersion {
+	if version&^(sharedBit|pointsBit) == directionsVersion {
 		fields.List(c, &d.Directions, maxRank, func(u *Direction) {
 			c.F64(&u.Variance)
 			c.Floats(&u.Vector, n)
@@ -125,6 +134,21 @@ func (d *Decision) code(c *fields.Coder, version uint32) {
 		}
 	}
 	codeShared(c, version, 1, func(int) *[]float64 { return &d.Shared })
+	if version&pointsBit != 0 {
+		d.codePoints(c)
+	}
+}
+
+func (d *Decision) codePoints(c *fields.Coder) {
+	width := 0
+	if !c.Reading {
+		width = len(d.Points[0])
+	}
+	c.Int(&d.FirstPoint)
+	if c.Int(&width); width == 0 {
+		c.Fail(errors.New("its points are empty"))
+	}
+	fields.List(c, &d.Points, math.MaxInt32, func(p *[]float64) { c.Floats(p, width) })
 }
 
 // check returns an error unless the windows are contiguous and all numbers are valid.

@@ -23,6 +23,18 @@ const (
 	recentChains = 8
 )
 
+// MaxDirections is the number of rows of Directions.Vectors.
+const MaxDirections = maxRank
+
+// FitLowRank returns the low-rank-plus-diagonal metric for centred draws and their gradients, one per row, given the
+// variances of the diagonal one. It returns those, and no directions, if a correction is not worth its cost.
+func FitLowRank(positions, gradients [][]float64, variances []float64) ([]float64, []Direction) {
+	if found, ok := (sample{positions, gradients}).fitLowRank(variances); ok {
+		return found.variances, found.directions
+	}
+	return variances, nil
+}
+
 // Directions is the low-rank part of a metric inside a chain's program.
 type Directions struct {
 	Count   tensor.Value // i32[], number of directions in use

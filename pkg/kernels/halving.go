@@ -141,9 +141,19 @@ type trialOutcome struct {
 
 // Tick makes one leapfrog step and updates the trial and the tree.
 func (h Halving) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HalvingState) (HalvingState, tensor.Value) {
+	moving, leaf := leapfrog(t, e, p.Metric, s.microStep(), s.Tree.Moving)
+	s, next := h.try(e, s, moving, leaf)
+	return h.grow(k, e, s, next)
+}
+
+// microStep returns the signed size of the trial's next step.
+func (s HalvingState) microStep() tensor.Value {
 	size := s.Tree.Step.Div(tensor.In(s.Trial.Halvings, 1).Shl(s.Trial.Halvings).Convert(s.Here.DType()))
-	size = tensor.Select(s.Trial.Back, size.Neg(), size)
-	moving, leaf := leapfrog(t, e, p.Metric, size, s.Tree.Moving)
+	return tensor.Select(s.Trial.Back, size.Neg(), size)
+}
+
+// try counts a step of the trial, and returns its outcome.
+func (h Halving) try(e bundle.Env, s HalvingState, moving Phase, leaf Point) (HalvingState, trialOutcome) {
 	s.Gradients = s.Gradients.Add(1)
 	most := tensor.Select(e.Warming, math.Inf(1), tensor.In(s.Here, h.MaxEnergyChange))
 	whole := s.Trial.Halvings.Eq(0).And(s.Trial.Back.Not())
@@ -154,10 +164,9 @@ func (h Halving) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HalvingStat
 		s.StepError = tensor.Select(whole, s.StepError.Max(change), s.StepError)
 	}
 	no := tensor.In(does, false)
-	next := tensor.Cond(whole.And(does),
+	return s, tensor.Cond(whole.And(does),
 		func() trialOutcome { return trialOutcome{s.Trial, moving, leaf, tensor.In(does, true), no, no} },
 		func() trialOutcome { return h.refine(s, moving, leaf, most) })
-	return h.grow(k, e, s, next)
 }
 
 // grow adds the outcome's leaf, if it has one, to the tree.

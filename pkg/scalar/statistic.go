@@ -61,6 +61,10 @@ var Statistics = []Statistic{
 	{"log_evidence", F64, Unseen},      // as the chain's replicas or particles estimate it so far; of replicas NaN in warmup
 	{"stages", I32, Unseen},            // that the draw's particles took from the reference to the posterior
 	{"lagging", I32, Unseen},           // those of these stages in which they were far behind the density
+
+	{"warmup_gradients", I32, Unseen}, // sequential gradients of the lockstep warmup
+	{"replaced_chains", I32, Unseen},  // that this warmup replaced by copies of others
+	{"other_mode", F64, Unseen},       // log mass of another mode that it found, relative to the sampled one; NaN if none
 }
 
 // Named returns the statistic of that name, without a type if there is none.

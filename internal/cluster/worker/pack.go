@@ -87,7 +87,8 @@ func (p *pack) totals() (leapfrogs, divergences int64) {
 type block struct {
 	content                *transport.Content
 	leapfrogs, divergences int64
-	report                 []adapt.Report // one per chain at the end of a pooled adaptation window; otherwise empty
+	report                 []adapt.Report  // one per chain at the end of a pooled adaptation window; otherwise empty
+	decision               *adapt.Decision // of a lockstep warmup, which the first pack reports
 }
 
 // forever is a time slice that never ends.
@@ -156,6 +157,10 @@ func (m *blockInProgress) end() error {
 		for _, c := range m.chains {
 			if !c.Waiting() {
 				return fmt.Errorf("chain %d does not wait for a decision after block %d, where the manifest has one", c.Index(), m.at.index)
+			}
+			if m.run.job.Config.Kernel.Traits().Lockstep {
+				m.block.report = append(m.block.report, adapt.Report{Chain: c.Index()})
+				continue
 			}
 			m.block.report = append(m.block.report, m.run.program.Report(c))
 		}

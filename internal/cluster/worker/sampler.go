@@ -139,6 +139,11 @@ func (w *worker) block(l *lease, p *pack, at *cursor, previous transport.Digest)
 	if err != nil {
 		return nil, err
 	}
+	if made.report != nil && p.first == 0 && p.run.job.Config.Kernel.Traits().Lockstep {
+		if err := w.warmUp(l, p.run, made); err != nil {
+			return nil, err
+		}
+	}
 	x := &outgoingBlock{warmup: !at.sampling(), first: at.first}
 	content, err := w.enclose(l, x, p.run, made.content)
 	if err != nil {
@@ -220,7 +225,11 @@ func (w *worker) pack(l *lease, x *outgoingBlock, raw []byte) (transport.Payload
 
 // moments returns the report that accompanies the last block of an adaptation window.
 func (w *worker) moments(l *lease, at *cursor, x *outgoingBlock, made *block) (*transport.Moments, error) {
-	content, err := w.pack(l, x, adapt.AppendReports(nil, made.report))
+	raw := adapt.AppendReports(nil, made.report)
+	if made.decision != nil {
+		raw = made.decision.Append(nil)
+	}
+	content, err := w.pack(l, x, raw)
 	b, step := x.block, at.m.Warmup[at.step]
 	m := &transport.Moments{
 		Lease: l.LeaseRef, Worker: w.cfg.Name, Window: step.Window, Round: step.Round, Block: b.Index, Digest: b.Digest, Decision: at.decision,

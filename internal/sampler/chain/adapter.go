@@ -3,6 +3,7 @@ package chain
 import (
 	"cmp"
 
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -62,13 +63,7 @@ func (a adapter) Init(at kernels.Point, in []tensor.Value) adapt.State {
 	return s
 }
 
-func (a adapter) Params(s adapt.State) kernels.Params {
-	form := s.Form()
-	if a.accelerator {
-		form = s.MatrixForm()
-	}
-	return kernels.Params{StepSize: s.StepSize, Metric: kernels.Metric{Factor: s.Factor, Form: form}}
-}
+func (a adapter) Params(s adapt.State) kernels.Params { return lockstep.Params(s, a.accelerator) }
 
 func (a adapter) Update(s adapt.State, phase tensor.Value, t kernels.Transition) adapt.State {
 	var next adapt.State

@@ -72,13 +72,20 @@ func (w *Worker) Complete(chains []*Chain, size int, pooling adapt.Pooling, g Go
 
 // DecideTogether makes and applies the decision that all chains are waiting for. It knows them by their place in the list.
 func (p *Program) DecideTogether(chains []*Chain, pooling adapt.Pooling) error {
-	reports := make([]adapt.Report, len(chains))
-	for i, c := range chains {
-		reports[i] = p.report(c, i)
-	}
-	d, err := pooling.Decide(chains[0].decision, reports)
+	d, err := p.decision(chains, pooling)
 	for i := 0; err == nil && i < len(chains); i++ {
 		err = p.Decide(chains[i:i+1], d)
 	}
 	return err
+}
+
+func (p *Program) decision(chains []*Chain, pooling adapt.Pooling) (*adapt.Decision, error) {
+	if p.cfg.Kernel.Traits().Lockstep {
+		return p.warmUpHere(chains)
+	}
+	reports := make([]adapt.Report, len(chains))
+	for i, c := range chains {
+		reports[i] = p.report(c, i)
+	}
+	return pooling.Decide(chains[0].decision, reports)
 }

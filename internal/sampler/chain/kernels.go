@@ -31,6 +31,7 @@ const (
 	MixedHMC   Kernel = "mixedhmc"
 	ChEES      Kernel = "chees"
 	LAPS       Kernel = "laps"
+	Lockstep   Kernel = "lockstep"
 )
 
 // The kernels that need no more than a constructor. The others register themselves, each in a file kernel_*.go.

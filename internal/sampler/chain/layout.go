@@ -21,7 +21,7 @@ type layout struct {
 	lifetimes []lifetime // by index into state
 
 	draw, row, skipped, leapfrogs, divergences, running int
-	logDensity, gradient                                int // at the current point
+	position, logDensity, gradient                      int // at the current point
 
 	stepSize, center, average, error, factor         int   // of adapt.State
 	acceptanceRate                                   int   // pooled warmup's mean over the window
@@ -64,7 +64,7 @@ func layoutOf[A any](p *kernels.Programs[kernels.Located, A], a adapt.State) *la
 	l := &layout{
 		params: p.Run.In[kernels.ControlInputs : kernels.ControlInputs+len(values)], kernel: all(x.State), adapt: all(x.Adapt),
 		draw: at(n.Draw), row: at(n.Row), skipped: at(n.Skipped), leapfrogs: at(n.Leapfrogs), divergences: at(n.Divergences),
-		running: at(x.Running), logDensity: at(place.LogDensity), gradient: at(place.Gradient),
+		running: at(x.Running), position: at(place.Position), logDensity: at(place.LogDensity), gradient: at(place.Gradient),
 		stepSize: at(a.StepSize), center: at(a.Step.Center), average: at(a.Step.Average), error: at(a.Step.Error), factor: at(a.Factor),
 		acceptanceRate: at(a.Window.AcceptanceRate), window: all(a.Window),
 		densityMoments: moments(a.Window.LogDensity), positionMoments: moments(a.Window.Positions), gradientMoments: moments(a.Window.Gradients),
@@ -103,6 +103,9 @@ func layoutOf[A any](p *kernels.Programs[kernels.Located, A], a adapt.State) *la
 	if onlyPointPersists(x.State) {
 		l.limit(l.kernel, withinTransition)
 		l.limit(all(place), always)
+		if l.shared >= 0 {
+			l.limit([]int{l.shared}, always)
+		}
 	}
 	return l
 }

@@ -92,6 +92,9 @@ func (p *Program) Decide(chains []*Chain, d *adapt.Decision) error {
 		if n := len(d.InverseMass); !p.acceptsMassSize(n) {
 			return fmt.Errorf("chain %d: a decision has an inverse mass matrix of %d elements for a position of %d and metric %s", c.index, n, p.bundle.Manifest.Dimension, p.cfg.Metric)
 		}
+		if err := p.checkPoint(c, d); err != nil {
+			return err
+		}
 	}
 	apart, together := p.split(chains, d)
 	if len(apart) > 0 {
@@ -210,6 +213,8 @@ func (p *Program) apply(c *Chain, d *adapt.Decision) {
 	}
 	if p.cfg.StepSize == 0 && !apart {
 		p.setFloats(c, l.stepSize, d.StepSize)
+	}
+	if p.cfg.StepSize == 0 && !apart && l.center >= 0 {
 		p.setFloats(c, l.center, d.LogStepSize)
 		p.setFloats(c, l.average, d.LogStepSize)
 		p.setFloats(c, l.error, 0)
@@ -219,6 +224,9 @@ func (p *Program) apply(c *Chain, d *adapt.Decision) {
 	}
 	for _, i := range l.window {
 		clear(c.part(i))
+	}
+	if len(d.Points) > 0 {
+		d = p.moveToPoint(c, d)
 	}
 	c.decision, c.window = d, d.Next()
 }
@@ -239,7 +247,7 @@ func (p *Program) parseDecision(b []byte) (d *adapt.Decision, ok bool) {
 	}
 	d, err := adapt.ParseDecision(b)
 	barrier := func(w adapt.Window) bool { return w.Kind.Barrier() }
-	return d, err == nil && slices.ContainsFunc(p.windows, barrier) && p.acceptsMassSize(len(d.InverseMass))
+	return d, err == nil && slices.ContainsFunc(p.windows, barrier) && (p.cfg.Kernel.Traits().Lockstep || p.acceptsMassSize(len(d.InverseMass)))
 }
 
 // superchain returns the index that keys a chain's initial point.

@@ -134,7 +134,7 @@ func traceWith[A any](t *tracer, k erasedKernel, w warmupOf[A]) (*traced, error)
 		init: p.Init, run: p.Run, refresh: func() (*tensor.Func, error) { return spec.Refresh(p) },
 		layout: layoutOf(p, known), first: a.first, windows: a.windows,
 	}
-	if onlyPointPersists(p.Chain.State) {
+	if onlyPointPersists(p.Chain.State) && out.layout.shared < 0 {
 		out.replay = func() (*tensor.Func, error) { return traceReplay(spec, p.Chain.Adapt, out.layout, t.cfg.Thin) }
 	}
 	if a.tune != nil {

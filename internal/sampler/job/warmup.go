@@ -17,7 +17,7 @@ func Warmup(c chain.Config, block int) []transport.Step {
 	}
 	var out []transport.Step
 	first := 0
-	for k, w := range c.Pooling(1).PooledSchedule(c.Warmup) {
+	for k, w := range c.PooledWindows() {
 		if w.Kind.Barrier() {
 			out = appendBlocks(out, transport.Step{Draws: uint32(w.Last + 1 - first), Barrier: true, Window: uint32(k)}, block)
 			first = w.Last + 1
@@ -42,7 +42,7 @@ func OpenWindows(c chain.Config) int {
 	if !c.Pooled {
 		return 0
 	}
-	return adapt.OpenWindows(c.Pooling(1).PooledSchedule(c.Warmup))
+	return adapt.OpenWindows(c.PooledWindows())
 }
 
 // Decide makes the decision of pooled warmup at a barrier. reports has each pack's adapt.AppendReports, in order, or
@@ -52,6 +52,10 @@ func OpenWindows(c chain.Config) int {
 func Decide(m *transport.Manifest, reports [][]byte, last []byte) (d *adapt.Decision, next int, err error) {
 	if !m.Pooled {
 		return nil, 0, fmt.Errorf("a decision was requested for a run without pooled warmup")
+	}
+	if chain.Kernel(m.Kernel.Name).Traits().Lockstep { // the first pack's report is the decision
+		d, err = adapt.ParseDecision(reports[0])
+		return d, len(m.Warmup), err
 	}
 	var before *adapt.Decision
 	if last != nil {

@@ -178,7 +178,9 @@ func (c Config) CheckTrajectory() error { return c.Chain(0).CheckTrajectory() }
 func (c Config) Chain(seed uint64) chain.Config {
 	metric := c.metric()
 	superchain := 1
-	if c.Pooled() && len(c.Init.Text) == 0 { // otherwise each chain has its given initial point
+	if c.Traits().Lockstep {
+		c.Adapt, c.Warmup = AdaptPooled, 1
+	} else if c.Pooled() && len(c.Init.Text) == 0 { // otherwise each chain has its given initial point
 		superchain = adapt.SuperchainSize(c.Chains)
 	}
 	kernels := c.Kernels

@@ -49,13 +49,16 @@ func (p *Plan) normaliseMetric() {
 // reportsCovariances reports whether all chains can send full covariance matrices at the end of a window.
 func (p *Plan) reportsCovariances() bool {
 	n := p.Facts.Dimension
-	return n <= maxDenseDim && p.Config.Chains*n*n <= maxReported
+	return n <= maxDenseDim && (p.Config.Traits().Lockstep || p.Config.Chains*n*n <= maxReported)
 }
 
 // affordsDense reports whether a dense metric fits, and its products are cheap next to the model's gradient.
 func (p *Plan) affordsDense() bool {
 	if !p.reportsCovariances() {
 		return false
+	}
+	if p.Config.Traits().Lockstep { // sequential gradients count, and these are for slow models
+		return true
 	}
 	n := p.Facts.Dimension
 	gradient := p.Facts.GradientSeconds

@@ -19,7 +19,9 @@ func (p *Plan) resolveDefaults() {
 	if p.Config.Stored {
 		return
 	}
-	p.normaliseMetric()
+	if p.normaliseMetric(); p.Config.Traits().Lockstep {
+		p.Config.Warmup = p.Config.Chain(0).Warmup
+	}
 	for _, d := range defaults {
 		p.resolve(d.setting)
 	}

@@ -1,0 +1,178 @@
+package chain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Rounds runs the tasks of a lockstep warmup on this machine, as many per call as the program's packs have lanes. It
+// implements lockstep.Map, and is safe for concurrent use.
+type Rounds struct {
+	p        *Program
+	programs [lockstep.Programs]*compiled.Func
+	free     chan *roundSession // one per thread
+}
+
+// roundSession is a thread's session. It serves one program at a time, since each holds a copy of the data.
+type roundSession struct {
+	engine.Session // nil until first used
+	program        lockstep.Program
+	device         int
+	shared         *float64 // identifies the shared numbers that it holds
+}
+
+// Parameters of a round's programs.
+const (
+	roundSeed = iota
+	roundShared
+	roundTask
+)
+
+// NewRounds compiles the programs of the rounds for a number of threads; 0 means one per core. The result must be closed.
+func (p *Program) NewRounds(threads int) (*Rounds, error) {
+	if threads < 1 {
+		threads = runtime.GOMAXPROCS(0)
+	}
+	r := &Rounds{p: p, free: make(chan *roundSession, threads)}
+	for i := range threads {
+		r.free <- &roundSession{device: i}
+	}
+	err := concurrent.For(len(r.programs), len(r.programs), func(_, i int) error {
+		f, err := p.traceRound(lockstep.Program(i))
+		if err == nil {
+			r.programs[i], err = p.compileFunc(f, func(param int) bool { return param == roundTask }, engine.Options{})
+		}
+		return err
+	})
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return r, nil
+}
+
+// traceRound traces (seed, shared, task, columns…) → result.
+func (p *Program) traceRound(program lockstep.Program) (*tensor.Func, error) {
+	target := bundle.Target{LogDensity: p.bundle.LogDensity}
+	shape, float := p.cfg.lockstepShape(target.Dim()), target.Float()
+	shared, task, _ := shape.Widths(program)
+	in := []tensor.Param{{Name: "seed", DType: tensor.U64}, {Name: "shared", DType: float, Shape: []int{shared}}, {Name: "task", DType: float, Shape: []int{task}}}
+	name := [...]string{lockstep.Climb: "lockstep_climb", lockstep.Trajectory: "lockstep_round"}[program]
+	return tensor.Trace(name, float, append(in, target.LogDensity.In[1:]...), func(v []tensor.Value) []tensor.Value {
+		e := p.bundle.Manifest.DataEnv(v[roundTask+1:])
+		e.Accelerator = isAccelerator(p.engine)
+		k := rng.Key{Seed: v[roundSeed], Rolled: p.cfg.Batch > 0 && p.engine.Name() == rematerializingEngine}
+		return []tensor.Value{shape.Trace(program, k, target, e, v[roundShared], v[roundTask])}
+	})
+}
+
+// Run implements lockstep.Map. It checks the lengths of its arguments, which may come from another machine, and keeps
+// shared, which must not change.
+func (r *Rounds) Run(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
+	program, _, err := lockstep.ProgramOf(shared)
+	if err != nil {
+		return nil, err
+	}
+	common, each, _ := r.p.cfg.lockstepShape(r.p.layout.dimension).Widths(program)
+	if len(shared) != common || slices.ContainsFunc(tasks, func(t []float64) bool { return len(t) != each }) {
+		return nil, fmt.Errorf("a round of lockstep warmup must have %d shared numbers, and %d for each task", common, each)
+	}
+	out, lanes := make([][]float64, len(tasks)), r.p.lanes()
+	err = concurrent.For(cap(r.free), (len(tasks)+lanes-1)/lanes, func(_, i int) error {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		s := <-r.free
+		defer func() { r.free <- s }()
+		from, to := i*lanes, min((i+1)*lanes, len(tasks))
+		err := r.load(s, program, shared)
+		if err == nil {
+			err = r.call(s, tasks[from:to], out[from:to])
+		}
+		if err != nil {
+			return errors.Join(err, s.close())
+		}
+		return nil
+	})
+	return out, err
+}
+
+// load prepares a session for the tasks of a round.
+func (r *Rounds) load(s *roundSession, program lockstep.Program, shared []float64) (err error) {
+	if s.Session == nil || s.program != program {
+		if err := s.close(); err != nil {
+			return err
+		}
+		if s.Session, err = r.programs[program].NewSessionOn(s.device); err != nil {
+			return err
+		}
+		s.program, err = program, s.Put(roundSeed, u64Bytes(r.p.cfg.Seed))
+	}
+	if s.shared != &shared[0] && err == nil {
+		s.shared, err = &shared[0], s.Put(roundShared, r.bytes(shared))
+	}
+	return err
+}
+
+func (r *Rounds) bytes(x []float64) []byte {
+	return engine.Bytes(tensor.ArrayOf(r.p.bundle.LogDensity.In[0].DType, []int{len(x)}, x))
+}
+
+// call runs up to one task per lane. Spare lanes repeat the last task.
+func (r *Rounds) call(s *roundSession, tasks, results [][]float64) error {
+	float, lanes := r.p.bundle.LogDensity.In[0].DType, r.p.lanes()
+	_, task, result := r.p.cfg.lockstepShape(r.p.layout.dimension).Widths(s.program)
+	in := make([]float64, lanes*task)
+	for lane := range lanes {
+		for k, x := range tasks[min(lane, len(tasks)-1)] {
+			in[k*lanes+lane] = x
+		}
+	}
+	raw := make([]byte, lanes*result*float.Size())
+	if err := s.Put(roundTask, r.bytes(in)); err != nil {
+		return err
+	}
+	if err := s.Run(); err != nil {
+		return err
+	}
+	if err := s.Get(0, raw); err != nil {
+		return err
+	}
+	out := engine.ArrayOf(float, []int{lanes * result}, raw).Float64s()
+	for lane := range results {
+		results[lane] = make([]float64, result)
+		for k := range results[lane] {
+			results[lane][k] = out[k*lanes+lane]
+		}
+	}
+	return nil
+}
+
+func (s *roundSession) close() (err error) {
+	if s.Session != nil {
+		err = s.Session.Close()
+	}
+	s.Session, s.shared = nil, nil
+	return err
+}
+
+// Close frees the programs. No Run may be in progress.
+func (r *Rounds) Close() (err error) {
+	for range len(r.free) {
+		err = errors.Join(err, (<-r.free).close())
+	}
+	for _, f := range r.programs {
+		err = errors.Join(err, f.Close())
+	}
+	return err
+}

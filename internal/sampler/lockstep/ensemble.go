@@ -1,0 +1,260 @@
+package lockstep
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/pkg/kernels"
+)
+
+// ensemble is a set of chains that move in lockstep under one adaptive kernel.
+type ensemble struct {
+	*warmup
+	chains   []point
+	original []bool // the chain is no copy
+	failures []int  // consecutive trajectories that had next to no chance
+	rejected []point
+
+	metric    *metric
+	step      float64
+	duration  float64 // of a trajectory
+	target    float64 // acceptance rate
+	round     int     // number of rounds so far
+	nextRefit int     // round
+
+	history []roundRecord // the recent rounds
+}
+
+// roundRecord is what a round has left.
+type roundRecord struct {
+	chains     []point // after replacement
+	visited    []point // by the chains that were not replaced
+	acceptance float64
+	trouble    int // divergences, and stuck chains that were replaced
+}
+
+const (
+	maxSteps = 128 // of a trajectory
+	// A trajectory lasts a quarter period times the largest ratio of a coordinate's sd to the metric's, up to maxStretch.
+	maxStretch = 4
+	// A chain is stuck after stuckRounds trajectories with an acceptance probability below hopeless.
+	stuckRounds, hopeless = 3, 0.01
+	// A chain is an outlier at this many median absolute deviations from the median, about 8 sd.
+	outlierDistance = 12
+	// Stuck chains and outliers are replaced only if they are at most one in fewOutliers: many may be a mode.
+	fewOutliers = 12
+	// The log density of the best chain in topShare is the reference for stragglers.
+	topShare = 16
+)
+
+// newEnsemble returns an ensemble of all of the warmup's chains, which begins at some points. Any further chains are copies.
+func (w *warmup) newEnsemble(from []point, m *metric, step float64) *ensemble {
+	e := &ensemble{
+		warmup: w, original: make([]bool, w.Chains), failures: make([]int, w.Chains),
+		metric: m, step: step, duration: kernels.SplitDuration, target: w.TargetAccept,
+	}
+	for i := range w.Chains {
+		e.chains, e.original[i] = append(e.chains, from[i%len(from)]), i < len(from)
+	}
+	return e
+}
+
+// steps returns the length of the next trajectory. It grows slowly, since the early rounds mainly serve to refit the metric.
+func (e *ensemble) steps() int {
+	if e.nextRefit == 0 {
+		return 2
+	}
+	return min(e.fullSteps(), 2+e.round/2)
+}
+
+// fullSteps returns the number of steps that fill the duration.
+func (e *ensemble) fullSteps() int {
+	return int(min(max(math.Ceil(e.duration/e.step-0.2), 1), maxSteps))
+}
+
+// advance makes one round: trajectories, replacement and adaptation. Chains for which leaves holds after their trajectory
+// are replaced without being rejected. It returns their number, and does nothing further if that is all of them.
+func (e *ensemble) advance(leaves func(point) bool) (left int, err error) {
+	results, err := e.run(e.chains, func(int) float64 { return e.step }, e.steps(), e.metric.fitted, e.metric)
+	if err != nil {
+		return 0, err
+	}
+	e.round++
+	var record roundRecord
+	stays := make([]bool, len(results))
+	for i, r := range results {
+		rate := acceptance(r.number)
+		e.chains[i], record.acceptance = r.end, record.acceptance+rate/float64(len(results))
+		if e.failures[i]++; rate >= hopeless {
+			e.failures[i] = 0
+		}
+		if !(r.number <= kernels.MaxEnergyError) {
+			record.trouble++
+		}
+		if stays[i] = leaves == nil || !leaves(r.end); !stays[i] {
+			left, e.original[i] = left+1, false
+		}
+	}
+	if left == len(results) {
+		return left, nil
+	}
+	record.trouble += e.replace(stays)
+	for i, r := range results {
+		if stays[i] {
+			record.visited = append(record.visited, r.end, r.middle)
+		}
+	}
+	record.chains = slices.Clone(e.chains)
+	e.history = append(e.history, record)
+	e.history = slices.Delete(e.history, 0, max(0, len(e.history)-e.lag()-e.lag()/4-2))
+	e.adapt(record.acceptance)
+	return left, nil
+}
+
+// acceptance returns the acceptance probability for an energy error.
+func acceptance(energyError float64) float64 {
+	if math.IsNaN(energyError) {
+		return 0
+	}
+	return numeric.Exp(-max(energyError, 0))
+}
+
+// lag returns the number of recent rounds that adaptation rests on: the last third.
+func (e *ensemble) lag() int { return max(1, e.round/3) }
+
+// recent returns the last n rounds, or as many as are kept.
+func (e *ensemble) recent(n int) []roundRecord { return e.history[max(0, len(e.history)-n):] }
+
+// replace replaces the stragglers among the chains that stay, and the chains that don't stay, by copies of random others.
+// It updates stays, and returns the number of stuck chains that it has replaced.
+func (e *ensemble) replace(stays []bool) (stuck int) {
+	typical := e.typicalSet(stays)
+	var odd, good []int
+	for i, p := range e.chains {
+		if stays[i] = stays[i] && p.logDensity() > typical.least; !stays[i] {
+			continue
+		}
+		if good = append(good, i); e.failures[i] >= stuckRounds || e.round > stuckRounds && typical.isOutlier(p) {
+			odd = append(odd, i)
+		}
+	}
+	if len(odd)*fewOutliers <= len(good) {
+		for _, i := range odd {
+			if stays[i] = false; e.failures[i] >= stuckRounds {
+				stuck++
+			}
+		}
+		good = slices.DeleteFunc(good, func(i int) bool { return !stays[i] })
+	}
+	for i, p := range e.chains {
+		if stays[i] {
+			continue
+		}
+		if e.original[i] && numeric.IsFinite(p.logDensity()) {
+			e.rejected = append(e.rejected, p)
+		}
+		source := good[e.random(i, len(good))]
+		e.chains[i], e.failures[i], e.original[i] = e.chains[source], e.failures[source], false
+	}
+	return stuck
+}
+
+// typicalSet is the region in which an ensemble keeps its chains.
+type typicalSet struct {
+	least, most    float64 // log density
+	median, spread []float64
+}
+
+// typicalSet returns the region of some chains, or of all if among is nil. One of them must have a finite log density.
+func (e *ensemble) typicalSet(among []bool) (t typicalSet) {
+	var chains []point
+	var column []float64
+	for i, p := range e.chains {
+		if (among == nil || among[i]) && numeric.IsFinite(p.logDensity()) {
+			chains, column = append(chains, p), append(column, p.logDensity())
+		}
+	}
+	slices.Sort(column)
+	top := column[len(column)-max(1, len(column)/topShare)]
+	t.least, t.most = min(top-e.largeGain(), math.Nextafter(top, math.Inf(-1))), top+e.largeGain()/2
+	for k := range e.Dim {
+		for i, p := range chains {
+			column[i] = p.position()[k]
+		}
+		median := numeric.Median(column)
+		for i, x := range column {
+			column[i] = math.Abs(x - median)
+		}
+		// Copies of one chain may be the majority, and then have no spread.
+		t.median, t.spread = append(t.median, median), append(t.spread, max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
+	}
+	return t
+}
+
+func (t typicalSet) isOutlier(p point) bool {
+	for k, x := range p.position() {
+		if math.Abs(x-t.median[k]) > outlierDistance*t.spread[k] {
+			return true
+		}
+	}
+	return false
+}
+
+func (t typicalSet) contains(p point) bool {
+	return p.logDensity() > t.least && p.logDensity() < t.most && !t.isOutlier(p)
+}
+
+// A refit takes the latest minSample points, or samplePerDim per dimension of a dense metric if those are more.
+const minSample, samplePerDim = 512, 8
+
+// adapt updates the step size from the round's mean acceptance rate, and the metric if that is due.
+func (e *ensemble) adapt(rate float64) {
+	gain := min(2, math.Sqrt(float64(e.Chains)/float64(2*e.round)))
+	e.step = min(e.step*numeric.Exp((rate-e.target)*gain), kernels.SplitDuration)
+	if e.round < e.nextRefit || rate < 0.05 || !e.Metric.Adapted() {
+		return
+	}
+	var points []point
+	for _, r := range e.recent(e.lag()) {
+		points = append(points, r.visited...)
+	}
+	most := minSample
+	if e.IsDense() {
+		most = max(most, samplePerDim*e.Dim)
+	}
+	points = points[max(0, len(points)-most):]
+	if distinct(points) <= 4 {
+		return
+	}
+	from, stretch := newSample(points), 1.0
+	e.metric, e.nextRefit = e.refit(e.metric, from), e.round+1+e.round/6
+	for i, v := range from.xVariance {
+		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
+	}
+	e.duration = kernels.SplitDuration * min(stretch, maxStretch)
+}
+
+// distinct counts the different points, by their first coordinates.
+func distinct(points []point) int {
+	first := make([]float64, len(points))
+	for i, p := range points {
+		first[i] = p.position()[0]
+	}
+	slices.Sort(first)
+	return len(slices.Compact(first))
+}
+
+// logMass estimates the log of the posterior mass around the chains, up to a constant, as if it were normal there.
+func (e *ensemble) logMass() float64 {
+	return meanLogDensity(e.recent(e.lag())) + e.logVolume(e.metric)
+}
+
+func meanLogDensity(rounds []roundRecord) (mean float64) {
+	for _, r := range rounds {
+		for _, p := range r.chains {
+			mean += p.logDensity() / float64(len(rounds)*len(r.chains))
+		}
+	}
+	return mean
+}

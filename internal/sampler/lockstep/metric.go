@@ -1,0 +1,248 @@
+package lockstep
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// This file fits the normal distribution about which trajectories rotate. It minimises the Fisher divergence from the
+// chains' recent points. Source: Seyboldt, Carlson & Carpenter (2026), arXiv 2603.18845.
+
+// metric is an inverse mass matrix. It is never modified.
+type metric struct {
+	inverseMass []float64 // as in adapt.Decision
+	directions  []adapt.Direction
+	factor      []float64 // adapt.PooledFactor of inverseMass
+	numbers     []float64 // as a round shares it
+	fitted      bool      // it comes from points, not from a guess
+}
+
+// IsDense reports whether the metric is a D × D matrix.
+func (s Shape) IsDense() bool { return s.Metric == adapt.MetricDenseGradients && s.Dim > 1 }
+
+// IsLowRank reports whether the metric has directions beside its variances.
+func (s Shape) IsLowRank() bool { return s.Metric == adapt.MetricLowRankDiagonal }
+
+// metricWidth returns the length of metric.numbers: the factor, and then the count, stretches and vectors of any directions.
+func (s Shape) metricWidth() int {
+	switch {
+	case s.IsDense():
+		return s.Dim * s.Dim
+	case s.IsLowRank():
+		return s.Dim + 1 + adapt.MaxDirections*(1+s.Dim)
+	}
+	return s.Dim
+}
+
+// traceMetric is the inverse of metric.numbers.
+func (s Shape) traceMetric(step, numbers tensor.Value) adapt.State {
+	if s.IsDense() {
+		return adapt.State{StepSize: step, Factor: numbers.Reshape(s.Dim, s.Dim)}
+	}
+	state := adapt.State{StepSize: step, Factor: numbers.Slice(0, 0, s.Dim)}
+	if vectors := s.Dim + 1 + adapt.MaxDirections; s.IsLowRank() {
+		state.Directions = adapt.Directions{
+			Count: numbers.At(s.Dim).Convert(tensor.I32), Stretch: numbers.Slice(0, s.Dim+1, vectors),
+			Vectors: numbers.Slice(0, vectors, s.metricWidth()).Reshape(adapt.MaxDirections, s.Dim),
+		}
+	}
+	return state
+}
+
+// newMetric returns the metric with D variances or D² elements.
+func (s Shape) newMetric(inverseMass []float64, directions []adapt.Direction) *metric {
+	if d := s.Dim; s.IsDense() && len(inverseMass) == d {
+		variances := inverseMass
+		inverseMass = make([]float64, d*d)
+		for i, v := range variances {
+			inverseMass[i*(d+1)] = v
+		}
+	}
+	m := &metric{inverseMass: inverseMass, directions: directions, factor: adapt.PooledFactor(inverseMass, s.Dim)}
+	if m.numbers = m.factor; s.IsLowRank() {
+		stretch, vectors := adapt.PackDirections(directions, s.Dim)
+		m.numbers = slices.Concat(m.factor, []float64{float64(len(directions))}, stretch, vectors)
+	}
+	return m
+}
+
+// diagonalStride returns the distance between the diagonal elements of a metric's matrix and factor.
+func (s Shape) diagonalStride() int {
+	if s.IsDense() {
+		return s.Dim + 1
+	}
+	return 1
+}
+
+// variance returns the metric's marginal variance of a coordinate.
+func (s Shape) variance(m *metric, i int) float64 {
+	stretch := 1.0
+	for _, u := range m.directions {
+		stretch += float64(float64(u.Vector[i]*u.Vector[i]) * (u.Variance - 1))
+	}
+	return float64(m.inverseMass[i*s.diagonalStride()] * stretch)
+}
+
+// logVolume returns half of the metric's log determinant.
+func (s Shape) logVolume(m *metric) (sum float64) {
+	for i := range s.Dim {
+		sum += numeric.Log(m.factor[i*s.diagonalStride()])
+	}
+	for _, u := range m.directions {
+		sum += float64(numeric.Log(u.Variance) / 2)
+	}
+	return sum
+}
+
+// sample holds centred positions and gradients, one per row, and the variance of each column.
+type sample struct {
+	x, g                 [][]float64
+	xVariance, gVariance []float64
+}
+
+func newSample(points []point) (s sample) {
+	s.x, s.xVariance = centre(points, point.position)
+	s.g, s.gVariance = centre(points, point.gradient)
+	return s
+}
+
+func centre(points []point, part func(point) []float64) (rows [][]float64, variances []float64) {
+	dim, share := len(part(points[0])), 1/float64(len(points))
+	mean, variances := make([]float64, dim), make([]float64, dim)
+	for _, p := range points {
+		numeric.AddScaled(mean, share, part(p))
+	}
+	for _, p := range points {
+		row := slices.Clone(part(p))
+		numeric.AddScaled(row, -1, mean)
+		for i, x := range row {
+			variances[i] += float64(float64(x*x) * share)
+		}
+		rows = append(rows, row)
+	}
+	return rows, variances
+}
+
+// The variances of a metric stay within these bounds, which single precision can square.
+const minVariance, maxVariance = 1e-30, 1e30
+
+// refit returns the metric for a sample, given the one under which it was drawn.
+func (s Shape) refit(before *metric, from sample) (m *metric) {
+	defer func() { m.fitted = true }()
+	variances := make([]float64, s.Dim)
+	for i := range variances {
+		if variances[i] = math.Sqrt(from.xVariance[i] / from.gVariance[i]); !(variances[i] > minVariance && variances[i] < maxVariance) {
+			variances[i] = s.variance(before, i)
+		}
+	}
+	if s.IsLowRank() && len(from.x) >= minLowRankSample {
+		return s.newMetric(adapt.FitLowRank(from.x, from.g, variances))
+	}
+	if !s.IsDense() {
+		return s.newMetric(variances, nil)
+	}
+	if !before.fitted {
+		before = s.newMetric(variances, nil)
+	}
+	if inverseMass := refineDense(before.factor, from); inverseMass != nil {
+		return s.newMetric(inverseMass, nil)
+	}
+	return s.newMetric(before.inverseMass, nil)
+}
+
+// minLowRankSample is the number of points from which directions are sought. Half of them validate the fit.
+const minLowRankSample = 192
+
+// refineDense returns the dense estimate, or nil if it is degenerate. It works in the coordinates of the previous metric,
+// whose lower triangular factor is given, and shrinks towards that with the weight D/n. So a few points at a time refine
+// the metric, which shrinking towards a diagonal would undo.
+func refineDense(factor []float64, from sample) []float64 {
+	d := len(from.xVariance)
+	cx, cg := whitenedMoments(factor, from)
+	for i, weight := 0, min(1, float64(d)/float64(len(from.x))); i < len(cx); i += d + 1 {
+		ridge := float64(math.Sqrt(float64(cx[i]*cg[i])) * weight)
+		cx[i], cg[i] = cx[i]+ridge, cg[i]+ridge
+	}
+	// With cx = L·Lᵀ, the geometric mean of cx and the inverse of cg is L·(Lᵀ·cg·L)^(-1/2)·Lᵀ.
+	l := adapt.PooledFactor(cx, d)
+	inner := product(transposed(l, d), transposed(product(transposed(l, d), cg, d), d), d)
+	if slices.ContainsFunc(inner, numeric.NotFinite) {
+		return nil
+	}
+	values, vectors := dense.Eigen(d, inner)
+	both, out, axis := product(factor, l, d), make([]float64, d*d), make([]float64, d)
+	for k, v := range vectors {
+		for i := range axis {
+			axis[i] = numeric.Dot(both[i*d:i*d+i+1], v) / math.Sqrt(math.Sqrt(values[k]))
+		}
+		addOuter(out, axis)
+	}
+	for i := range d {
+		if v := out[i*(d+1)]; !(v > minVariance && v < maxVariance) {
+			return nil
+		}
+	}
+	return symmetric(out, d, 1)
+}
+
+// whitenedMoments returns the covariances of a sample's positions and gradients in the coordinates of a lower triangular
+// factor.
+func whitenedMoments(factor []float64, from sample) (cx, cg []float64) {
+	d := len(from.xVariance)
+	cx, cg = make([]float64, d*d), make([]float64, d*d)
+	x, g := make([]float64, d), make([]float64, d)
+	for n := range from.x {
+		clear(g)
+		for i := range d {
+			row := factor[i*d : i*d+i+1]
+			x[i] = (from.x[n][i] - numeric.Dot(row[:i], x)) / row[i]
+			numeric.AddScaled(g[:i+1], from.g[n][i], row)
+		}
+		addOuter(cx, x)
+		addOuter(cg, g)
+	}
+	share := 1 / float64(len(from.x))
+	return symmetric(cx, d, share), symmetric(cg, d, share)
+}
+
+// addOuter adds x·xᵀ to the lower triangle of a matrix.
+func addOuter(a, x []float64) {
+	for i, v := range x {
+		numeric.AddScaled(a[i*len(x):i*len(x)+i+1], v, x[:i+1])
+	}
+}
+
+// symmetric scales the lower triangle of a matrix and mirrors it, in place.
+func symmetric(a []float64, d int, scale float64) []float64 {
+	for i := range d {
+		for j := range i + 1 {
+			a[i*d+j] *= scale
+			a[j*d+i] = a[i*d+j]
+		}
+	}
+	return a
+}
+
+func transposed(a []float64, d int) []float64 {
+	out := make([]float64, d*d)
+	for i, x := range a {
+		out[i%d*d+i/d] = x
+	}
+	return out
+}
+
+// product returns a·b. It skips the zeros of a.
+func product(a, b []float64, d int) []float64 {
+	out := make([]float64, d*d)
+	for i, x := range a {
+		if row, k := i/d*d, i%d*d; x != 0 {
+			numeric.AddScaled(out[row:row+d], x, b[k:k+d])
+		}
+	}
+	return out
+}

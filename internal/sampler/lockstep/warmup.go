@@ -1,0 +1,224 @@
+package lockstep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/kernels"
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// MinChains is the least number of chains. With fewer, the tests of convergence have no power.
+const MinChains = 16
+
+// Config describes a warmup.
+type Config struct {
+	Shape
+	Seed               uint64
+	FirstChain, Chains int // the chains have the indices from FirstChain on
+	TargetAccept       float64
+	// Start returns an initial position for the chain at a place among them. Attempts count from 0.
+	Start   func(chain, attempt int) ([]float64, error)
+	OnRound func(Progress) // if not nil, is called after each round
+}
+
+// Progress counts the work of a warmup.
+type Progress struct {
+	Rounds       int
+	Gradients    int // sequential ones, given a core for each chain
+	AllGradients int
+}
+
+type warmup struct {
+	Config
+	Progress
+	ctx   context.Context
+	tasks Map
+}
+
+const (
+	climbGradients = 30
+	firstStep      = 0.3
+	// maxAttempts is the number of initial points that a chain tries, as in Stan.
+	maxAttempts = 100
+	// maxRounds ends a warmup that does not converge. NUTS then samples, and the diagnostics judge its draws.
+	maxRounds = 180
+	// carefulTarget is the least target acceptance rate once a trajectory has diverged, and that of NUTS.
+	carefulTarget = 0.9
+	// handoverRounds tune the step size of NUTS.
+	handoverRounds = 6
+)
+
+// Warmup runs a whole warmup, and returns the decision that ends it, except for its windows.
+func Warmup(ctx context.Context, cfg Config, tasks Map) (*adapt.Decision, Progress, error) {
+	w := &warmup{Config: cfg, ctx: ctx, tasks: tasks}
+	d, err := w.decide()
+	return d, w.Progress, err
+}
+
+func (w *warmup) decide() (*adapt.Decision, error) {
+	e, err := w.climb()
+	if err != nil {
+		return nil, err
+	}
+	smooth, err := e.converge()
+	if err != nil {
+		return nil, err
+	}
+	result := kernels.LockstepResult{OtherMode: math.NaN()}
+	for _, original := range e.original {
+		if !original {
+			result.Replaced++
+		}
+	}
+	modes, err := e.otherModes()
+	if err != nil {
+		return nil, err
+	}
+	modes = slices.Insert(modes, 0, e)
+	slices.SortStableFunc(modes, func(a, b *ensemble) int { return cmp.Compare(b.logMass(), a.logMass()) })
+	if modes[0] != e {
+		e, result.Replaced = modes[0], float64(w.Chains-len(slices.DeleteFunc(slices.Clone(modes[0].original), func(is bool) bool { return !is })))
+		if smooth, err = e.converge(); err != nil {
+			return nil, err
+		}
+	}
+	if len(modes) > 1 && !(modes[1].logMass()-e.logMass() <= negligible) {
+		result.OtherMode = modes[1].logMass() - e.logMass()
+	}
+	if result.Steps = float64(e.fullSteps()); !smooth {
+		result.Steps, err = 0, e.handOver()
+	}
+	result.Gradients = float64(w.Gradients)
+	return e.decision(result), err
+}
+
+// climb starts the chains, lets each climb alone, and replaces those that stay far behind.
+func (w *warmup) climb() (*ensemble, error) {
+	chains, err := w.start()
+	if err != nil {
+		return nil, err
+	}
+	results, err := w.run(chains, noStep, climbGradients-1, false, nil)
+	if err != nil {
+		return nil, err
+	}
+	for i, r := range results {
+		chains[i] = r.end
+	}
+	e := w.newEnsemble(chains, w.newMetric(slices.Repeat([]float64{1}, w.Dim), nil), firstStep)
+	stays := slices.Repeat([]bool{true}, w.Chains)
+	e.replace(stays)
+	var variances []float64
+	for i, r := range results {
+		if stays[i] {
+			variances = append(variances, max(r.number, minVariance))
+		}
+	}
+	if w.Metric.Adapted() {
+		e.metric = w.newMetric(slices.Repeat([]float64{numeric.Median(variances)}, w.Dim), nil)
+	} else {
+		e.metric.fitted, e.nextRefit = true, 1
+	}
+	return e, nil
+}
+
+func noStep(int) float64 { return 0 }
+
+// start returns the chains' initial points. It tries others until half of them have a finite log density.
+func (w *warmup) start() ([]point, error) {
+	chains, waiting := make([]point, w.Chains), make([]int, w.Chains)
+	for i := range waiting {
+		waiting[i] = i
+	}
+	for attempt := 0; attempt < maxAttempts && 2*len(waiting) > w.Chains; attempt++ {
+		var from []point
+		for _, i := range waiting {
+			position, err := w.Start(i, attempt)
+			if err != nil {
+				return nil, err
+			}
+			from = append(from, unevaluated(position))
+		}
+		results, err := w.run(from, noStep, 1, false, nil)
+		if err != nil {
+			return nil, err
+		}
+		for k, i := range waiting {
+			chains[i] = results[k].end
+		}
+		waiting = slices.DeleteFunc(waiting, func(i int) bool { return numeric.IsFinite(chains[i].logDensity()) })
+	}
+	if len(waiting) == w.Chains {
+		return nil, errors.New("the log density or its gradient is not finite at any starting point: check the data and the priors, or give initial values")
+	}
+	return chains, nil
+}
+
+// converge advances the ensemble until its kernel can be frozen, and reports whether fixed trajectories suit the
+// posterior. If any of the recent ones diverged, it shortens the steps and tries as many again.
+func (e *ensemble) converge() (smooth bool, err error) {
+	for done := false; !done; done = e.converged() {
+		if e.round >= maxRounds {
+			return false, nil
+		}
+		if _, err := e.advance(nil); err != nil {
+			return false, err
+		}
+	}
+	if !troubled(e.recent(e.lag())) {
+		return true, nil
+	}
+	e.target, e.step = max(e.target, carefulTarget), e.step*0.7
+	for range (2*minRecentDraws + e.Chains - 1) / e.Chains {
+		if _, err := e.advance(nil); err != nil || troubled(e.recent(1)) {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+func troubled(rounds []roundRecord) bool {
+	return slices.ContainsFunc(rounds, func(r roundRecord) bool { return r.trouble > 0 })
+}
+
+// handOver tunes the step size for NUTS, on leapfrog trajectories under the final metric.
+func (e *ensemble) handOver() error {
+	// The leapfrog's energy error on a standard normal target is about D·ε⁴/16.
+	e.step, e.target = min(e.step, 1/math.Sqrt(math.Sqrt(float64(e.Dim)))), max(e.target, carefulTarget)
+	steps, n := min(e.fullSteps(), 4), max(1, handoverRounds*MinChains/e.Chains)+1
+	for range n {
+		results, err := e.run(e.chains, func(int) float64 { return e.step }, steps, false, e.metric)
+		if err != nil {
+			return err
+		}
+		rate := 0.0
+		for i, r := range results {
+			e.chains[i], rate = r.end, rate+acceptance(r.number)/float64(len(results))
+		}
+		e.step *= numeric.Exp(2 * (rate - e.target))
+	}
+	return nil
+}
+
+func (e *ensemble) decision(r kernels.LockstepResult) *adapt.Decision {
+	d := &adapt.Decision{StepSize: max(e.step, minVariance), Shared: r.Shared(), RHat: math.NaN(), ESS: math.NaN()}
+	if d.LogStepSize = numeric.Log(d.StepSize); e.Metric.Adapted() {
+		d.InverseMass, d.Directions = e.metric.inverseMass, e.metric.directions
+	}
+	for _, p := range e.chains {
+		d.Points = append(d.Points, p)
+	}
+	return d
+}
+
+// random returns a number in [0, n) for a chain in this round.
+func (w *warmup) random(chain, n int) int {
+	counter := [4]uint32{0, uint32(rng.PurposeSwap) << 24, uint32(w.Rounds), uint32(w.FirstChain + chain)}
+	return int(uint64(rng.Philox(counter, [2]uint32{uint32(w.Seed), uint32(w.Seed >> 32)})[0]) * uint64(n) >> 32)
+}
