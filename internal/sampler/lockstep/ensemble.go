@@ -12,9 +12,11 @@ import (
 type ensemble struct {
 	*warmup
 	chains   []point
-	original []bool // the chain is no copy
-	failures []int  // consecutive trajectories that had next to no chance
+	origins  []int // which of the initial points each chain descends from
+	failures []int // consecutive trajectories that had next to no chance
+	// rejected holds, for each origin, the last point of its last descendant, once that has been replaced as a straggler.
 	rejected []point
+	replaced []bool // the chain in this place has been replaced at some time
 
 	metric    *metric
 	step      float64
@@ -38,8 +40,11 @@ const (
 	maxSteps = 128 // of a trajectory
 	// A trajectory lasts a quarter period times the largest ratio of a coordinate's sd to the metric's, up to maxStretch.
 	maxStretch = 4
-	// A chain is stuck after stuckRounds trajectories with an acceptance probability below hopeless.
-	stuckRounds, hopeless = 3, 0.01
+	// After two trajectories with an acceptance probability below hopeless, each further one has steps that are shorter by
+	// the factor retreat. The chain is stuck after stuckRounds.
+	hopeless, retreat, stuckRounds = 0.01, 0.3, 5
+	// Outliers are sought from this round on. Before, the chains have not spread out.
+	firstOutlierRound = 4
 	// A chain is an outlier at this many median absolute deviations from the median, about 8 sd.
 	outlierDistance = 12
 	// Stuck chains and outliers are replaced only if they are at most one in fewOutliers: many may be a mode.
@@ -51,11 +56,11 @@ const (
 // newEnsemble returns an ensemble of all of the warmup's chains, which begins at some points. Any further chains are copies.
 func (w *warmup) newEnsemble(from []point, m *metric, step float64) *ensemble {
 	e := &ensemble{
-		warmup: w, original: make([]bool, w.Chains), failures: make([]int, w.Chains),
+		warmup: w, failures: make([]int, w.Chains), rejected: make([]point, len(from)), replaced: make([]bool, w.Chains),
 		metric: m, step: step, duration: kernels.SplitDuration, target: w.TargetAccept,
 	}
 	for i := range w.Chains {
-		e.chains, e.original[i] = append(e.chains, from[i%len(from)]), i < len(from)
+		e.chains, e.origins = append(e.chains, from[i%len(from)]), append(e.origins, i%len(from))
 	}
 	return e
 }
@@ -73,31 +78,42 @@ func (e *ensemble) fullSteps() int {
 	return int(min(max(math.Ceil(e.duration/e.step-0.2), 1), maxSteps))
 }
 
-// advance makes one round: trajectories, replacement and adaptation. Chains for which leaves holds after their trajectory
-// are replaced without being rejected. It returns their number, and does nothing further if that is all of them.
-func (e *ensemble) advance(leaves func(point) bool) (left int, err error) {
-	results, err := e.run(e.chains, func(int) float64 { return e.step }, e.steps(), e.metric.fitted, e.metric)
-	if err != nil {
-		return 0, err
+// advance makes one round: trajectories, replacement and adaptation.
+func (e *ensemble) advance() error {
+	results, err := e.move()
+	if err == nil {
+		e.update(results, slices.Repeat([]bool{true}, e.Chains))
 	}
+	return err
+}
+
+// move makes the trajectories of a round.
+func (e *ensemble) move() ([]result, error) {
+	step := func(chain int) float64 {
+		step := e.step
+		for range min(e.failures[chain], stuckRounds) - 1 {
+			step *= retreat
+		}
+		return step
+	}
+	return e.run(e.chains, step, e.steps(), e.metric.fitted, e.metric)
+}
+
+// update ends a round. It replaces the chains that are not to stay, which must not be all, and the stragglers.
+func (e *ensemble) update(results []result, stays []bool) {
 	e.round++
 	var record roundRecord
-	stays := make([]bool, len(results))
 	for i, r := range results {
 		rate := acceptance(r.number)
-		e.chains[i], record.acceptance = r.end, record.acceptance+rate/float64(len(results))
-		if e.failures[i]++; rate >= hopeless {
+		if e.failures[i] < 2 { // the others' shorter steps say nothing about the common step size
+			record.acceptance += rate / float64(len(results))
+		}
+		if e.chains[i], e.failures[i] = r.end, e.failures[i]+1; rate >= hopeless {
 			e.failures[i] = 0
 		}
 		if !(r.number <= kernels.MaxEnergyError) {
 			record.trouble++
 		}
-		if stays[i] = leaves == nil || !leaves(r.end); !stays[i] {
-			left, e.original[i] = left+1, false
-		}
-	}
-	if left == len(results) {
-		return left, nil
 	}
 	record.trouble += e.replace(stays)
 	for i, r := range results {
@@ -109,7 +125,6 @@ func (e *ensemble) advance(leaves func(point) bool) (left int, err error) {
 	e.history = append(e.history, record)
 	e.history = slices.Delete(e.history, 0, max(0, len(e.history)-e.lag()-e.lag()/4-2))
 	e.adapt(record.acceptance)
-	return left, nil
 }
 
 // acceptance returns the acceptance probability for an energy error.
@@ -135,7 +150,7 @@ func (e *ensemble) replace(stays []bool) (stuck int) {
 		if stays[i] = stays[i] && p.logDensity() > typical.least; !stays[i] {
 			continue
 		}
-		if good = append(good, i); e.failures[i] >= stuckRounds || e.round > stuckRounds && typical.isOutlier(p) {
+		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && typical.isOutlier(p) {
 			odd = append(odd, i)
 		}
 	}
@@ -151,11 +166,11 @@ func (e *ensemble) replace(stays []bool) (stuck int) {
 		if stays[i] {
 			continue
 		}
-		if e.original[i] && numeric.IsFinite(p.logDensity()) {
-			e.rejected = append(e.rejected, p)
+		origin, source := e.origins[i], good[e.random(i, len(good))]
+		e.chains[i], e.failures[i], e.origins[i], e.replaced[i] = e.chains[source], e.failures[source], e.origins[source], true
+		if !slices.Contains(e.origins, origin) && numeric.IsFinite(p.logDensity()) {
+			e.rejected[origin] = p
 		}
-		source := good[e.random(i, len(good))]
-		e.chains[i], e.failures[i], e.original[i] = e.chains[source], e.failures[source], false
 	}
 	return stuck
 }
@@ -222,13 +237,15 @@ func (e *ensemble) adapt(rate float64) {
 	most := minSample
 	if e.IsDense() {
 		most = max(most, samplePerDim*e.Dim)
+	} else if e.IsLowRank() {
+		most = lowRankSample
 	}
 	points = points[max(0, len(points)-most):]
 	if distinct(points) <= 4 {
 		return
 	}
 	from, stretch := newSample(points), 1.0
-	e.metric, e.nextRefit = e.refit(e.metric, from), e.round+1+e.round/6
+	e.metric, e.nextRefit = e.refit(e.metric, from), e.round+1+e.round/5
 	for i, v := range from.xVariance {
 		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
 	}

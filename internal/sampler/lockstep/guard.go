@@ -9,34 +9,31 @@ import (
 // mode with a low density and a large volume. So the replaced chains go on until they join the others or settle elsewhere.
 
 const (
-	// Stragglers first move alone, for up to homingRounds trajectories of homingSteps steps.
-	homingRounds, homingSteps = 8, 2
+	// Stragglers first move alone, in trajectories of homingSteps steps, until none has joined for homingPatience rounds.
+	homingSteps, homingPatience, maxHomingRounds = 2, 3, 16
 	// guards is the number of further ensembles. Each follows the chains that the one before has replaced.
-	guards = 2
+	guards = 3
 	// A guard makes between minGuardRounds and maxGuardRounds, unless it joins the others.
 	minGuardRounds, maxGuardRounds = 9, 45
-	// A guard that has lost each of its chains this many times lies in a tail of a known mode. A chain that is in a mode of
-	// its own would have been copied into all places by then.
-	turnovers = 5
 	// negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter. It allows for the
 	// error of the estimate, which assumes normal modes.
 	negligible = -10
 )
 
-// otherModes returns an ensemble in each mode that the chains which main has replaced lead to.
-func (main *ensemble) otherModes() (found []*ensemble, err error) {
-	known := []typicalSet{main.typicalSet(nil)}
+// otherModes returns an ensemble in each mode to which the chains that e has replaced lead.
+func (e *ensemble) otherModes() (found []*ensemble, err error) {
+	known := []typicalSet{e.typicalSet(nil)}
 	joins := func(p point) bool {
-		return slices.ContainsFunc(known, func(t typicalSet) bool { return t.contains(p) })
+		return p == nil || slices.ContainsFunc(known, func(t typicalSet) bool { return t.contains(p) })
 	}
-	left, step, err := main.home(main.rejected, joins)
+	left, step, err := e.home(e.rejected, joins)
 	for k := 0; k < guards && len(left) > 0 && err == nil; k++ {
-		guard := main.newEnsemble(left, main.metric, step)
-		var settled bool
-		if settled, err = guard.settle(joins); settled {
+		guard := e.newEnsemble(left, e.metric, step)
+		var apart bool
+		if apart, err = guard.settle(joins); apart {
 			found, known = append(found, guard), append(known, guard.typicalSet(nil))
 		}
-		left = slices.DeleteFunc(guard.rejected, joins)
+		left = slices.DeleteFunc(slices.Clone(guard.rejected), joins)
 	}
 	return found, err
 }
@@ -46,7 +43,7 @@ func (main *ensemble) otherModes() (found []*ensemble, err error) {
 func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, step float64, err error) {
 	left = slices.DeleteFunc(slices.Clone(chains), joins)
 	steps := slices.Repeat([]float64{e.step}, len(left))
-	for round := 0; round < homingRounds && len(left) > 0; round++ {
+	for round, idle := 0, 0; round < maxHomingRounds && idle < homingPatience && len(left) > 0; round++ {
 		results, err := e.run(left, func(i int) float64 { return steps[i] }, homingSteps, true, e.metric)
 		if err != nil {
 			return nil, 0, err
@@ -62,6 +59,9 @@ func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, s
 				left, steps = append(left, r.end), append(steps, next)
 			}
 		}
+		if idle++; len(left) < len(from) {
+			idle = 0
+		}
 	}
 	if len(left) == 0 {
 		return nil, 0, nil
@@ -70,23 +70,37 @@ func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, s
 	return left, steps[len(steps)/2], nil
 }
 
-// settle advances a guard until its log density has stopped rising. Chains that join a known mode are replaced. It reports
-// whether the guard has stayed apart.
+// settle advances a guard until its log density has stopped rising, and reports whether it has stayed apart. Once a chain
+// joins a known mode, its origin is known to lead there, and all chains of that origin are replaced.
 func (e *ensemble) settle(joins func(point) bool) (apart bool, err error) {
-	joined, lastJoin := 0, 0
-	for e.round < maxGuardRounds {
-		n, err := e.advance(joins)
-		if joined += n; err != nil || n == e.Chains || joined >= turnovers*e.Chains {
+	joined, lastJoin := make([]bool, len(e.rejected)), 0
+	defer func() {
+		for origin, has := range joined {
+			if has {
+				e.rejected[origin] = nil
+			}
+		}
+	}()
+	for e.round < maxGuardRounds && (e.round < minGuardRounds || e.round-lastJoin < e.lag() || !e.level()) {
+		results, err := e.move()
+		if err != nil {
 			return false, err
 		}
-		if n > 0 {
-			lastJoin = e.round
+		for i, r := range results {
+			if joins(r.end) {
+				joined[e.origins[i]], lastJoin = true, e.round+1
+			}
 		}
-		if e.round >= minGuardRounds && e.round-lastJoin >= e.lag() && e.level() {
-			break
+		stays := make([]bool, e.Chains)
+		for i, origin := range e.origins {
+			stays[i] = !joined[origin]
 		}
+		if !slices.Contains(stays, true) {
+			return false, nil
+		}
+		e.update(results, stays)
 	}
-	return e.round-lastJoin >= e.lag(), nil
+	return true, nil
 }
 
 // level reports whether the chains move, and their log mass has changed by no more than chance in the recent rounds.

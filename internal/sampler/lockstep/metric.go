@@ -140,7 +140,7 @@ func (s Shape) refit(before *metric, from sample) (m *metric) {
 			variances[i] = s.variance(before, i)
 		}
 	}
-	if s.IsLowRank() && len(from.x) >= minLowRankSample {
+	if s.IsLowRank() && len(from.x) >= lowRankSample*3/4 {
 		return s.newMetric(adapt.FitLowRank(from.x, from.g, variances))
 	}
 	if !s.IsDense() {
@@ -155,8 +155,8 @@ func (s Shape) refit(before *metric, from sample) (m *metric) {
 	return s.newMetric(before.inverseMass, nil)
 }
 
-// minLowRankSample is the number of points from which directions are sought. Half of them validate the fit.
-const minLowRankSample = 192
+// lowRankSample is the number of points in which directions are sought. Half of them validate the fit.
+const lowRankSample = 256
 
 // refineDense returns the dense estimate, or nil if it is degenerate. It works in the coordinates of the previous metric,
 // whose lower triangular factor is given, and shrinks towards that with the weight D/n. So a few points at a time refine

@@ -50,8 +50,8 @@ const (
 	maxRounds = 180
 	// carefulTarget is the least target acceptance rate once a trajectory has diverged, and that of NUTS.
 	carefulTarget = 0.9
-	// handoverRounds tune the step size of NUTS.
-	handoverRounds = 6
+	// The step size of NUTS is tuned on minRecentDraws trajectories of up to handoverSteps, in handoverRounds or more.
+	handoverRounds, handoverSteps = 4, 8
 )
 
 // Warmup runs a whole warmup, and returns the decision that ends it, except for its windows.
@@ -71,8 +71,8 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 		return nil, err
 	}
 	result := kernels.LockstepResult{OtherMode: math.NaN()}
-	for _, original := range e.original {
-		if !original {
+	for _, replaced := range e.replaced {
+		if replaced {
 			result.Replaced++
 		}
 	}
@@ -83,7 +83,7 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	modes = slices.Insert(modes, 0, e)
 	slices.SortStableFunc(modes, func(a, b *ensemble) int { return cmp.Compare(b.logMass(), a.logMass()) })
 	if modes[0] != e {
-		e, result.Replaced = modes[0], float64(w.Chains-len(slices.DeleteFunc(slices.Clone(modes[0].original), func(is bool) bool { return !is })))
+		e, result.Replaced = modes[0], float64(w.Chains)
 		if smooth, err = e.converge(); err != nil {
 			return nil, err
 		}
@@ -167,7 +167,7 @@ func (e *ensemble) converge() (smooth bool, err error) {
 		if e.round >= maxRounds {
 			return false, nil
 		}
-		if _, err := e.advance(nil); err != nil {
+		if err := e.advance(); err != nil {
 			return false, err
 		}
 	}
@@ -176,7 +176,7 @@ func (e *ensemble) converge() (smooth bool, err error) {
 	}
 	e.target, e.step = max(e.target, carefulTarget), e.step*0.7
 	for range (2*minRecentDraws + e.Chains - 1) / e.Chains {
-		if _, err := e.advance(nil); err != nil || troubled(e.recent(1)) {
+		if err := e.advance(); err != nil || troubled(e.recent(1)) {
 			return false, err
 		}
 	}
@@ -191,8 +191,8 @@ func troubled(rounds []roundRecord) bool {
 func (e *ensemble) handOver() error {
 	// The leapfrog's energy error on a standard normal target is about D·ε⁴/16.
 	e.step, e.target = min(e.step, 1/math.Sqrt(math.Sqrt(float64(e.Dim)))), max(e.target, carefulTarget)
-	steps, n := min(e.fullSteps(), 4), max(1, handoverRounds*MinChains/e.Chains)+1
-	for range n {
+	steps := min(e.fullSteps(), handoverSteps)
+	for round := range max(handoverRounds, minRecentDraws/e.Chains) {
 		results, err := e.run(e.chains, func(int) float64 { return e.step }, steps, false, e.metric)
 		if err != nil {
 			return err
@@ -201,7 +201,7 @@ func (e *ensemble) handOver() error {
 		for i, r := range results {
 			e.chains[i], rate = r.end, rate+acceptance(r.number)/float64(len(results))
 		}
-		e.step *= numeric.Exp(2 * (rate - e.target))
+		e.step *= numeric.Exp(min(3, float64(e.Chains)/float64(4*(round+1))) * (rate - e.target))
 	}
 	return nil
 }
