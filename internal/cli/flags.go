@@ -291,7 +291,7 @@ func defineValue(f *pflag.FlagSet, d *settings.Definition, s *settings.Settings,
 // addStop defines the flags that stop a run early.
 func (r *runFlags) addStop(f *pflag.FlagSet) {
 	f.Float64Var(&r.config.StopRHat, "stop-rhat", r.config.StopRHat, "stop once every R-hat is at most this value")
-	f.Float64Var(&r.config.StopESS, "stop-ess", r.config.StopESS, "stop once every bulk and tail ESS is at least this value")
+	f.Float64Var(&r.config.StopESS, "stop-ess", r.config.StopESS, "stop once the run has converged with this bulk and tail ESS")
 	addMaxTime(f, &r.config.MaxTime)
 }
 

@@ -57,7 +57,7 @@ func prefixes(all, chains int) (ends []int) {
 }
 
 // summarise returns the final summary of the run in dir, or nil if it is too large. The history is recomputed with the
-// summary's estimators. Many short chains have nested estimators, and keep the live history.
+// summary's estimators. Chains of a few draws have nested estimators, and keep the live history.
 func summarise(ctx context.Context, dir string, live *History) (*finalSummary, error) {
 	d, err := results.OpenOwn(dir)
 	if err != nil {
@@ -83,14 +83,14 @@ func summarise(ctx context.Context, dir string, live *History) (*finalSummary, e
 	before := live
 	if s.Superchains == 0 {
 		before = new(History)
-		err = out.recomputeHistory(ctx, d, before)
+		err = out.recomputeHistory(ctx, d, s.Columns(), before)
 	}
 	out.history.Prepend(before)
 	return out, err
 }
 
 // recomputeHistory computes R-hat and ESS of the worst parameters for growing prefixes of the draws.
-func (v *finalSummary) recomputeHistory(ctx context.Context, d results.Draws, history *History) error {
+func (v *finalSummary) recomputeHistory(ctx context.Context, d results.Draws, columns int, history *History) error {
 	var some []transport.ParameterStatus
 	var wanted []store.Element
 	for _, p := range v.parameters[:min(len(v.parameters), curvesShown)] {
@@ -107,6 +107,7 @@ func (v *finalSummary) recomputeHistory(ctx context.Context, d results.Draws, hi
 	if err != nil {
 		return err
 	}
+	w := diag.Workspace{Brief: true, Columns: columns}
 	for _, end := range ends {
 		s := &transport.RunStatus{State: transport.Complete, Committed: uint64(end * chains), NestedRHat: math.NaN(), Seconds: math.NaN()}
 		for i, p := range some {
@@ -117,7 +118,8 @@ func (v *finalSummary) recomputeHistory(ctx context.Context, d results.Draws, hi
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			s.Parameters = append(s.Parameters, transport.ParameterStatus{Name: p.Name, RHat: diag.RHat(part), ESS: diag.ESSBulk(part)})
+			x := w.Summarise(part, interval)
+			s.Parameters = append(s.Parameters, transport.ParameterStatus{Name: p.Name, RHat: x.RHat, ESS: x.ESSBulk})
 		}
 		history.Record(s, chains)
 	}

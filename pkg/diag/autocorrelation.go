@@ -65,13 +65,16 @@ type correlogram struct {
 }
 
 // load resets g to a copy of rows. It returns false if they contain a NaN or an infinity.
-func (g *correlogram) load(rows [][]float64) bool {
+func (g *correlogram) load(rows [][]float64) bool { return g.loadAbout(rows, quickMean) }
+
+// loadAbout is load with each row's mean replaced by centre(row).
+func (g *correlogram) loadAbout(rows [][]float64, centre func(row []float64) float64) bool {
 	g.draws, g.aheadEnd = len(rows[0]), 0
 	stride := g.draws + widestProducts
 	g.memory = sized(g.memory, len(rows)*stride)
 	g.means, g.centred, g.lags = g.means[:0], g.centred[:0], g.lags[:0]
 	for i, row := range rows {
-		m := quickMean(row)
+		m := centre(row)
 		if math.IsNaN(m) || math.IsInf(m, 0) {
 			return false
 		}

@@ -34,7 +34,7 @@ func (w *Workspace) Convergence(ctx context.Context, draws [][]float64) (rhat, e
 // NaN diagnostic fails its threshold. Meet returns ctx's error soon after ctx is cancelled.
 func (w *Workspace) Meet(ctx context.Context, draws [][]float64, bound Bound) (Figures, error) {
 	p := &w.pool
-	if bound.RHat != 0 {
+	if bound.RHat != 0 && (w.Columns <= 0 || len(draws) <= FewChains) {
 		if least := p.leastRHat(draws); least > bound.RHat {
 			return Figures{least, math.Inf(1), false}, ctx.Err()
 		}
@@ -46,6 +46,13 @@ func (w *Workspace) Meet(ctx context.Context, draws [][]float64, bound Bound) (F
 	f := Figures{math.NaN(), math.Inf(1), false}
 	enough := func() bool { return bound.ESS == 0 || f.ESS >= bound.ESS }
 	mixed := func() bool { return bound.RHat == 0 || f.RHat <= bound.RHat }
+	if w.manyChains() {
+		var s Summary
+		w.diagnoseMany(&s)
+		f.RHat, f.ESS = s.RHat, min(s.ESSBulk, s.ESSTail)
+		f.Meet = enough() && mixed()
+		return f, ctx.Err()
+	}
 	tails := []func() bool{
 		func() bool { f.ESS = min(f.ESS, p.essQuantile(tailLow)); return enough() },
 		func() bool { f.ESS = min(f.ESS, p.essQuantile(tailHigh)); return enough() },

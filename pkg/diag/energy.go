@@ -23,3 +23,16 @@ func EBFMI(energies [][]float64) []float64 {
 	}
 	return fractions
 }
+
+// PooledEBFMI returns the E-BFMI of all chains together, for chains too short to have their own: the mean squared step
+// of the energy over its variance in all draws. It is NaN for fewer than two draws per chain, and as EBFMI otherwise.
+func PooledEBFMI(energies [][]float64) float64 {
+	var all moments
+	steps, count := 0.0, 0.0
+	for _, chain := range inUnit(energies) {
+		e := energiesOf(chain)
+		all = mergeMoments(all, moments{e.Count, e.Mean, e.M2})
+		steps, count = steps+e.Steps, count+max(0, e.Count-1)
+	}
+	return steps / count / (all.m2 / (all.count - 1))
+}

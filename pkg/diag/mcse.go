@@ -19,7 +19,7 @@ func MCSEMean(draws [][]float64) float64 {
 	if !p.estimable(1) {
 		return math.NaN()
 	}
-	return p.mcseMean(p.sd(quickMean(p.measured)))
+	return p.sd(quickMean(p.measured)) / math.Sqrt(p.essHalves(p.measured))
 }
 
 // MCSESD returns the Monte Carlo standard error of the standard deviation, by the delta method from the squared
@@ -29,7 +29,7 @@ func MCSESD(draws [][]float64) float64 {
 	if !p.estimable(1) {
 		return math.NaN()
 	}
-	return p.mcseSD(quickMean(p.measured))
+	return p.mcseSD(quickMean(p.measured), p.essHalves)
 }
 
 // MCSEMedian returns the Monte Carlo standard error of the median.
@@ -61,13 +61,10 @@ func (p *pool) sd(m float64) float64 {
 	return math.Sqrt(squaredDistances(p.measured, m)/float64(len(p.measured)-1)) / p.unit
 }
 
-// mcseMean computes MCSEMean given the standard deviation.
-func (p *pool) mcseMean(sd float64) float64 { return sd / math.Sqrt(p.essHalves(p.measured)) }
-
-// mcseSD computes MCSESD; m is the mean of p.measured.
-func (p *pool) mcseSD(m float64) float64 {
+// mcseSD computes MCSESD with an estimator of the ESS; m is the mean of p.measured.
+func (p *pool) mcseSD(m float64, ess func(x []float64) float64) float64 {
 	squares := p.squares(m)
 	expected := quickMean(squares)
 	spread := squaredDistances(squares, expected) / float64(len(squares))
-	return math.Sqrt(spread/p.essHalves(squares)/expected/4) / p.unit
+	return math.Sqrt(spread/ess(squares)/expected/4) / p.unit
 }

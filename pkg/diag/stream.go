@@ -13,6 +13,10 @@ import (
 // It keeps at most longest batches per chain and parameter, merging neighbours as needed, so memory does not grow with
 // the run. A chain that is ahead of the slowest needs extra batches in proportion to its lead.
 type Stream struct {
+	// Columns is as in Workspace: if it is positive, more than FewChains chains get an R-hat and an ESS that hold for
+	// short chains too, computed from the draws' moments instead of their ranks.
+	Columns int
+
 	parameters, superchains int
 	longest                 int // batches per chain at which neighbours are merged
 	blocks                  int // blocks completed by every chain
@@ -248,5 +252,15 @@ func (s *Stream) splitRHat(i int) float64 {
 	if count < 2 {
 		return math.NaN()
 	}
-	return scaleReduction(means, variances, count)
+	standard := scaleReduction(means, variances, count)
+	if !s.manyChains() {
+		return standard
+	}
+	if excess := excessRHat(means, mean(variances), count, s.Columns, 0); max(excess, standard) > MaxRHat {
+		return excess
+	}
+	return standard
 }
+
+// manyChains reports whether the stream uses the estimators for many chains.
+func (s *Stream) manyChains() bool { return s.Columns > 0 && len(s.chains) > FewChains }

@@ -1,6 +1,9 @@
 package diag
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // This file estimates the Monte Carlo error of a running mean from batch means. Plain batch means (Flegal & Jones 2010)
 // takes them to be independent, so chains in different modes would gain an effective draw with each batch. Where they
@@ -18,6 +21,9 @@ const (
 
 // errorVariance returns the variance of the mean of a parameter, given the variance of its draws and its chains' means.
 func (s *Stream) errorVariance(i int, variance float64, chainMeans []float64) float64 {
+	if s.manyChains() {
+		return s.pooledError(i, mean(chainMeans))
+	}
 	scatter, length := s.scatter(i)
 	if scatter.count < fewestForChain {
 		return math.NaN()
@@ -38,6 +44,26 @@ func (s *Stream) errorVariance(i int, variance float64, chainMeans []float64) fl
 		}
 	}
 	return out
+}
+
+// pooledError is errorVariance by pooledTime of the batch means, whose overall mean is m. It makes no choice between
+// estimators, so it changes smoothly as a run grows.
+func (s *Stream) pooledError(i int, m float64) float64 {
+	n := s.blocks >> s.level
+	all := make([]float64, 0, n*len(s.chains))
+	length := float64(s.Draws()) / float64(n)
+	for c := range s.chains {
+		for _, b := range s.full(c) {
+			all = append(all, (b.Mean[i]-m)*math.Sqrt(float64(b.Draws)/length)) // a short last batch varies more
+		}
+	}
+	var g correlogram
+	time := g.pooledTime(slices.Collect(slices.Chunk(all, n)), 0)
+	if math.IsNaN(time) {
+		return time
+	}
+	size := float64(len(all))
+	return g.lag(0) * max(time, 1/math.Log10(size*length)) / size
 }
 
 // scatter returns the moments of the batch means, for the longest batches that leave batchesForESS in total. It also

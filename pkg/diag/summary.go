@@ -16,7 +16,14 @@ type Summary struct {
 // draws. The zero value is ready to use. It is not safe for concurrent use.
 type Workspace struct {
 	Brief bool // skip MCSESD, which takes an eighth of the time, and report it as NaN
-	pool  pool
+	// Columns is the number of scalar quantities in the run. If it is positive, Summarise and Meet give more than
+	// FewChains chains an R-hat and an ESS that hold for short chains too. That R-hat leaves out the variance between
+	// chains that stationary chains have by chance, in the worst of so many columns. It is at least 1, and +Inf if some
+	// chains never move. The standard estimates are kept where they pass with MinESSPerChain for every chain.
+	Columns int
+
+	pool       pool
+	wholeRanks scores // of all draws; those of the pool omit the middle draw of an odd number
 }
 
 // Summarise returns the Summary of draws [chain][draw] with intervals of probability prob. Each field is what the
@@ -45,13 +52,19 @@ func (w *Workspace) Summarise(draws [][]float64, prob float64) Summary {
 	if !p.estimable(1) {
 		return s
 	}
-	s.MCSEMean, s.ESSTail = p.mcseMean(s.SD), p.essTail()
-	if !w.Brief {
-		s.MCSESD = p.mcseSD(m)
+	ess := p.essHalves
+	if !w.manyChains() {
+		s.ESSTail = p.essTail()
+		s.ESSBulk = p.essHalves(p.bulkScores())
+		if p.chains > 1 {
+			s.RHat = largerRHat(p.correlogram.rhat(), p.rhatOfFolded())
+		}
+	} else if !w.diagnoseMany(&s) {
+		ess = p.essPooled
 	}
-	s.ESSBulk = p.essHalves(p.bulkScores())
-	if p.chains > 1 {
-		s.RHat = largerRHat(p.correlogram.rhat(), p.rhatOfFolded())
+	s.MCSEMean = s.SD / math.Sqrt(ess(p.measured))
+	if !w.Brief {
+		s.MCSESD = p.mcseSD(m, ess)
 	}
 	return s
 }

@@ -63,7 +63,8 @@ type Step struct {
 	Round   uint32 // round within the window, from 0
 }
 
-// StopRule ends sampling once all parameters satisfy it. A zero threshold is disabled.
+// StopRule ends sampling once all parameters satisfy it. A zero RHat means 1.01. A zero ESS means 400 with more than
+// four chains, and is disabled otherwise.
 type StopRule struct {
 	Every uint32  // blocks between evaluations; 0: there is no rule
 	RHat  float64 // at most

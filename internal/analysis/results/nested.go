@@ -10,18 +10,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Nested R-hat is used when the chains are too short for R-hat, but together have enough draws to tell 1.01 from 1.
-const (
-	shortChain = 100
-	manyDraws  = 4000
-)
+// Nested R-hat is used when the chains are too short to be split in halves, but together have enough draws to tell 1.01
+// from 1.
+const manyDraws = 4000
 
 // superchainsOf returns the number of groups of chains with a common starting point if nested R-hat applies, or 0.
 func superchainsOf(run *store.Run, draws int) int {
 	chains := run.Settings.Chains
 	given := slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.InitFile })
 	size := adapt.SuperchainSize(chains)
-	if !run.Schema.SampleStats || run.Settings.Adapt != "pooled" || given || size < 2 || draws >= shortChain || chains*draws < manyDraws {
+	if !run.Schema.SampleStats || run.Settings.Adapt != "pooled" || given || size < 2 || diag.EnoughDraws(chains, draws) || chains*draws < manyDraws {
 		return 0
 	}
 	return chains / size

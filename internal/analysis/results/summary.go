@@ -23,6 +23,7 @@ type Summary struct {
 	Divergences int64 // including transitions dropped by thinning, if the run counted them
 	Leapfrogs   int64 // of the same transitions
 	EBFMI       []float64
+	PooledEBFMI float64      // of all chains together
 	Saturated   int          // draws that hit the maximum tree depth
 	Truncated   int          // draws that hit hmc's limit on leapfrog steps
 	Stuck       *StuckChains // nil unless some chains never found the typical set
@@ -47,8 +48,9 @@ type Summary struct {
 	// Style formats the options that warnings name.
 	Style message.Style
 
-	rejoined   []int       // outliers of warmup whose sampling draws are like the others'
-	acceptance [][]float64 // of each draw, for kernels that reject whole trajectories; else nil
+	essThreshold float64     // 0 unless the draws were summarised
+	rejoined     []int       // outliers of warmup whose sampling draws are like the others'
+	acceptance   [][]float64 // of each draw, for kernels that reject whole trajectories; else nil
 }
 
 // Parameter is an element of a site.
@@ -145,6 +147,7 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 	if s.Subsampling != nil {
 		s.Subsampling.findLargestShift(s.Parameters)
 	}
+	s.essThreshold = s.ESSThreshold()
 	return s, nil
 }
 
@@ -155,7 +158,7 @@ func (s *Summary) describeAll(d Draws, diverged divergenceStarts, brief bool) er
 		return site.Kind == store.Auxiliary && !slices.Contains(run.Settings.Save, site.Name)
 	})
 	s.Parameters = parametersOf(sites)
-	spaces, done := workspaces(run.Settings.Chains*s.Draws, brief)
+	spaces, done := workspaces(run.Settings.Chains*s.Draws, s.Columns(), brief)
 	defer done()
 	var discrete [][]Parameter // by parameter; a discrete one may become several
 	if slices.ContainsFunc(sites, func(site store.Site) bool { return site.Kind == store.Discrete }) {
@@ -223,14 +226,14 @@ var workspacePool sync.Pool
 const maxPooledDraws = 1 << 14
 
 // workspaces returns one workspace per CPU, and a function that releases them.
-func workspaces(draws int, brief bool) ([]diag.Workspace, func()) {
+func workspaces(draws, columns int, brief bool) ([]diag.Workspace, func()) {
 	spaces, ok := workspacePool.Get().(*[]diag.Workspace)
 	if cores := runtime.GOMAXPROCS(0); !ok || len(*spaces) != cores {
 		made := make([]diag.Workspace, cores)
 		spaces = &made
 	}
 	for i := range *spaces {
-		(*spaces)[i].Brief = brief
+		(*spaces)[i].Brief, (*spaces)[i].Columns = brief, columns
 	}
 	return *spaces, func() {
 		if draws <= maxPooledDraws {
@@ -267,7 +270,7 @@ func (s *Summary) readSampleStats(d Draws) (divergenceStarts, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.EBFMI = diag.EBFMI(energies)
+	s.EBFMI, s.PooledEBFMI = diag.EBFMI(energies), diag.PooledEBFMI(energies)
 	densities, err := element("lp")
 	if err != nil {
 		return nil, err

@@ -21,6 +21,7 @@ type diagnostics struct {
 	mu          sync.Mutex   // guards the fields below
 	stale       bool         // the store may have blocks that have not been added
 	stream      *diag.Stream // nil if it would be too large
+	nested      bool         // the chains form superchains
 	seen        []uint64     // blocks added per pack, including warmup
 	names       []string     // parameter names
 	at          []element
@@ -97,6 +98,7 @@ func newDiagnostics(packs, chains, superchains int, schema *store.Schema) *diagn
 	}
 	if schema.SampleStats && len(f.names)*chains <= maxStreamSize {
 		f.stream = diag.NewStream(chains, len(f.names), superchains)
+		f.stream.Columns, f.nested = len(f.names), superchains < chains
 		for i := range f.chains {
 			f.chains[i].stats = make([]float64, len(f.stats))
 		}
@@ -351,6 +353,9 @@ func (f *diagnostics) summarise() cachedSummary {
 	all := make([]transport.ParameterStatus, 0, len(f.names))
 	for i, name := range f.names {
 		x := f.stream.Parameter(i)
+		if !f.nested || !math.IsNaN(x.RHat) { // nested R-hat exceeds 1.01 by chance in short chains, so it is a stopgap
+			x.NestedRHat = math.NaN()
+		}
 		all = append(all, transport.ParameterStatus{Name: name, Mean: x.Mean, SD: x.SD, MCSE: x.MCSE, ESS: x.ESS, RHat: x.RHat, NestedRHat: x.NestedRHat})
 		if x.NestedRHat > t.nestedRHat || math.IsNaN(t.nestedRHat) { // a NaN or constant parameter has no R-hat, and must not mask the others
 			t.nestedRHat = x.NestedRHat

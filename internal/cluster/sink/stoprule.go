@@ -1,9 +1,11 @@
 package sink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"sync"
@@ -62,59 +64,105 @@ func due(n uint64) bool {
 // maxCheckBytes bounds the draws that a check holds in memory when it reads more than one parameter.
 const maxCheckBytes = 64 << 20
 
-// check evaluates a rule on the first draws of each chain, reading one parameter first and then growing batches.
+// check evaluates a rule on the first draws of each chain. It applies the definition of convergence in package diag to
+// the same columns as a summary.
 func (j *ruleState) check(ctx context.Context, r *store.Reader, rule *transport.StopRule, all []parameter, draws int) (holds bool, figures string, err error) {
 	after := fmt.Sprintf("after %d draws of each chain", draws)
-	bound := diag.Bound{RHat: rule.RHat, ESS: rule.ESS}
-	rhat, ess := math.NaN(), math.NaN()
-	most := max(1, maxCheckBytes/max(1, 8*draws*r.Run().Settings.Chains))
-	var w diag.Workspace
-	var held [][][]float64
-	for i, together := 0, 1; i < len(all); i++ {
-		if len(held) == 0 {
-			some := all[i:min(i+together, len(all))]
-			wanted := make([]store.Element, len(some))
-			for k, p := range some {
-				wanted[k] = p.Element
-			}
-			if held, err = r.Elements(ctx, store.Sampling, draws, wanted); err != nil {
-				return false, "", err
-			}
-			together = min(4*together, most)
-		}
-		p := all[i]
-		chains := held[0]
-		held = held[1:]
-		if undefined(chains) {
-			continue
+	chains := r.Run().Settings.Chains
+	target := thresholds(rule, chains)
+	if target.ESS >= diag.MinESS(chains) && !diag.EnoughDraws(chains, draws) {
+		return false, "too few draws for R-hat and ESS " + after, nil
+	}
+	bound := diag.Bound{RHat: target.RHat, ESS: diag.LeastESSThreshold(target.ESS, chains, len(all))}
+	rhat, ess, slowest := math.NaN(), math.NaN(), parameter{}
+	var sizes []float64
+	w := diag.Workspace{Columns: len(all)}
+	for c, err := range columns(ctx, r, all, draws) {
+		if err != nil {
+			return false, "", err
 		}
 		x := diag.Figures{ESS: math.Inf(1), Meet: true} // a constant parameter has no distribution to estimate
-		if !constant(chains) {
-			if x, err = w.Meet(ctx, chains, bound); err != nil {
+		if !constant(c.draws) {
+			if x, err = w.Meet(ctx, c.draws, bound); err != nil {
 				return false, "", err
 			}
 		}
 		if !x.Meet {
-			j.setFailed(p)
-			return false, fmt.Sprintf("%s of %s %s", describeFailure(x, bound), p.name, after), nil
+			j.setFailed(c.parameter)
+			return false, fmt.Sprintf("%s of %s %s", describeFailure(x, bound), c.name, after), nil
 		}
 		if !(rhat >= x.RHat) {
 			rhat = x.RHat
 		}
 		if !(ess <= x.ESS) {
-			ess = x.ESS
+			ess, slowest = x.ESS, c.parameter
 		}
+		sizes = append(sizes, x.ESS)
 	}
 	if math.IsNaN(ess) {
 		return false, "every parameter is NaN in some draws " + after, nil
 	}
+	if ess < diag.ESSThreshold(target.ESS, chains, sizes) {
+		j.setFailed(slowest)
+		return false, fmt.Sprintf("ESS of at most %.4g of %s %s", ess, slowest.name, after), nil
+	}
 	return true, fmt.Sprintf("largest R-hat %.4g, smallest ESS %.4g %s", rhat, ess, after), nil
+}
+
+// column holds the draws of a parameter, or of the indicator of one of its values.
+type column struct {
+	parameter
+	draws [][]float64
+}
+
+// columns yields the first draws of the parameters that have no NaN, reading one parameter first and then growing
+// batches.
+func columns(ctx context.Context, r *store.Reader, all []parameter, draws int) iter.Seq2[column, error] {
+	most := max(1, maxCheckBytes/max(1, 8*draws*r.Run().Settings.Chains))
+	return func(yield func(column, error) bool) {
+		for first, together := 0, 1; first < len(all); first, together = first+together, min(4*together, most) {
+			some := all[first:min(first+together, len(all))]
+			wanted := make([]store.Element, len(some))
+			for k, p := range some {
+				wanted[k] = p.Element
+			}
+			held, err := r.Elements(ctx, store.Sampling, draws, wanted)
+			if err != nil {
+				yield(column{}, err)
+				return
+			}
+			for k, p := range some {
+				series := held[k : k+1]
+				if p.discrete {
+					if _, indicators := diag.States(held[k]); indicators != nil {
+						series = indicators
+					}
+				}
+				for _, x := range series {
+					if !undefined(x) && !yield(column{p, x}, nil) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// thresholds returns a rule's thresholds. Without one for R-hat it has the verdict's. So it has for the ESS of many
+// chains, whose R-hat does not bound their ESS.
+func thresholds(rule *transport.StopRule, chains int) diag.Bound {
+	bound := diag.Bound{RHat: cmp.Or(rule.RHat, diag.MaxRHat), ESS: rule.ESS}
+	if chains > diag.FewChains {
+		bound.ESS = cmp.Or(rule.ESS, diag.MinESS(chains))
+	}
+	return bound
 }
 
 // parameter is a scalar that the stop rule covers.
 type parameter struct {
 	store.Element
-	name string
+	name     string
+	discrete bool
 }
 
 // ruleParameters returns a run's parameters in column order.
@@ -125,7 +173,7 @@ func ruleParameters(schema *store.Schema) []parameter {
 			continue
 		}
 		for k, name := range store.FlatNames(site) {
-			out = append(out, parameter{store.Element{Site: site.Name, Index: k}, name})
+			out = append(out, parameter{store.Element{Site: site.Name, Index: k}, name, site.Kind == store.Discrete})
 		}
 	}
 	return out

@@ -56,7 +56,8 @@ type Config struct {
 	GPUMemory float64
 
 	// StopRHat and StopESS end sampling early, once every parameter has an R-hat of at most StopRHat and a bulk and
-	// tail ESS of at least StopESS. 0 disables a criterion. They require a Dir.
+	// tail ESS of at least StopESS. Either one enables the rule: StopRHat then defaults to 1.01, and StopESS to 400
+	// with more than four chains. They require a Dir.
 	StopRHat, StopESS float64
 
 	// Funnel marks a model that is known to have a funnel, such as a multilevel formula. It raises the default target

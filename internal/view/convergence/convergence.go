@@ -66,7 +66,8 @@ func Of(s *results.Summary) transport.RunConvergence {
 func OfStatus(s *transport.RunStatus, chains int) transport.RunConvergence {
 	out := Unknown()
 	if out.RHat, out.ESS = s.Worst(); !math.IsNaN(out.RHat) {
-		out.Verdict = summary.LiveVerdict(out.RHat, out.ESS, chains, s.Divergences)
+		columns := int(MaxSummarised / max(1, s.Committed)) // at least, or the run would have been summarised
+		out.Verdict = summary.LiveVerdict(out.RHat, out.ESS, chains, columns, s.Divergences)
 	}
 	return out
 }

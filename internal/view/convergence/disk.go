@@ -17,7 +17,7 @@ import (
 // optional, so its errors are ignored.
 const (
 	minCachedNumbers = 50_000 // smaller runs are summarised within milliseconds
-	cacheFormat      = 1      // to be raised when the diagnostics or the verdicts change
+	cacheFormat      = 2      // to be raised when the diagnostics or the verdicts change
 )
 
 // record is the content of a cache file.

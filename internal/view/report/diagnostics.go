@@ -124,7 +124,7 @@ func convergenceTable(s *results.Summary) Block {
 			t.Rows = append(t.Rows, []string{name, strconv.FormatFloat(value, 'f', decimals, 64), wanted})
 		}
 	}
-	enough := fmt.Sprint("at least ", diag.MinESSPerChain*s.Run.Settings.Chains)
+	enough := fmt.Sprintf("at least %.0f", s.ESSThreshold())
 	if s.Superchains > 0 { // many short chains have other thresholds, which the warnings apply
 		add("Largest nested R-hat", e.rHat, 3, "near 1")
 		enough = ""
@@ -139,7 +139,11 @@ func convergenceTable(s *results.Summary) Block {
 	if s.Fit == nil && s.Halving != nil {
 		add("Transitions with halved steps", float64(s.Halving.Transitions), 0, "not in one narrow region")
 	}
-	add("Smallest E-BFMI of a chain", e.ebfmi, 2, fmt.Sprint("at least ", diag.MinEBFMI))
+	name, ebfmi := "Smallest E-BFMI of a chain", e.ebfmi
+	if s.ShortChains() && !math.IsNaN(ebfmi) {
+		name, ebfmi = "E-BFMI of all chains", s.PooledEBFMI
+	}
+	add(name, ebfmi, 2, fmt.Sprint("at least ", diag.MinEBFMI))
 	add("Pareto k of the importance weights", e.paretoK, 2, fmt.Sprint("well below ", maxParetoK))
 	if t.Rows == nil {
 		return Block{}

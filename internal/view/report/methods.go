@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/diag"
 )
 
 // The methods paragraph, for a paper. It states only what the run records, and claims no convergence that the
@@ -141,6 +142,8 @@ func (b *builder) convergenceSentences() string {
 	var parts []string
 	if !math.IsNaN(e.rHat) && s.Superchains > 0 {
 		parts = append(parts, fmt.Sprintf("the largest nested R-hat was %.3f", e.rHat))
+	} else if !math.IsNaN(e.rHat) && s.Run.Settings.Chains > diag.FewChains && s.Fit == nil {
+		parts = append(parts, fmt.Sprintf("the largest rank-normalised R-hat %s, adjusted for the number of chains, was %.3f", rHatCitation, e.rHat))
 	} else if !math.IsNaN(e.rHat) {
 		parts = append(parts, fmt.Sprintf("the largest rank-normalised R-hat %s was %.3f", rHatCitation, e.rHat))
 	}

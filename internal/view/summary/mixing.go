@@ -18,14 +18,17 @@ import (
 )
 
 // tooFewDraws reports whether the chains are too short for R-hat and ESS.
-func tooFewDraws(s *results.Summary) bool { return s.Draws < essPerChain && s.Superchains == 0 }
+func tooFewDraws(s *results.Summary) bool {
+	return !diag.EnoughDraws(s.Run.Settings.Chains, s.Draws) && s.Superchains == 0
+}
 
 // mixingWarning returns the most fundamental mixing problem: multimodality explains a high R-hat, which explains a low
 // ESS. first names a problem to address before this one, or is "".
 func mixingWarning(s *results.Summary, first string) message.Warning {
 	if tooFewDraws(s) {
+		least := diag.FewestDraws(s.Run.Settings.Chains)
 		return warn(message.ESS, fmt.Sprintf("Only %s per chain: R-hat and ESS are unreliable with fewer than %d; %s.",
-			Count(s.Draws, "draw"), essPerChain, moreDrawsRemedy(s, float64(10*essPerChain-s.Draws))))
+			Count(s.Draws, "draw"), least, moreDrawsRemedy(s, float64(10*least-s.Draws))))
 	}
 	if text := multimodalityWarning(s); text != "" {
 		return warn(message.Multimodality, text)
@@ -44,12 +47,15 @@ func mixingWarning(s *results.Summary, first string) message.Warning {
 		remedy = do + ", or " + remedy
 	}
 	return warn(message.ESS, fmt.Sprintf("The effective sample size is below %g for %s: means and quantiles may be unreliable; %s.",
-		essThreshold(s), names, remedy))
+		essTarget(s), names, remedy))
 }
 
 // highRHat returns the warning about the named parameters. first is as for mixingWarning.
 func highRHat(s *results.Summary, names, first string) string {
 	text := fmt.Sprintf("The chains have not mixed, R-hat is above %g for %s", maxRHat, names)
+	if s.Run.Settings.Chains > diag.FewChains && slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return math.IsInf(p.RHat, 1) }) {
+		text += "; some chains never move"
+	}
 	if list := s.Suspects(); len(list) > 0 {
 		text += fmt.Sprintf("; %s ended warmup at an outlying log density (%s)", Count(len(list), "chain"), listInts(list))
 	}
@@ -152,20 +158,15 @@ func suspectsWarning(s *results.Summary) string {
 		Count(len(list), "chain"), listInts(list))
 }
 
-// essThreshold returns the ESS from which diagnostics are reliable.
-func essThreshold(s *results.Summary) float64 {
-	if s.Superchains > 0 { // nested estimates pool all chains, so the threshold of four chains applies
-		return 4 * essPerChain
-	}
-	return float64(essPerChain * s.Run.Settings.Chains)
-}
+// essTarget returns the total ESS that a run should have.
+func essTarget(s *results.Summary) float64 { return diag.MinESS(s.Run.Settings.Chains) }
 
 // lowESS names the parameters whose ESS is below the threshold, and returns the smallest such ESS.
 func lowESS(s *results.Summary) (names string, least float64) {
 	least = math.Inf(1)
 	return failing(s, func(p *results.Parameter) bool {
 		low := math.Min(p.ESSBulk, p.ESSTail)
-		if p.SD == 0 || !(low < essThreshold(s)) { // a constant has no Monte Carlo error
+		if p.SD == 0 || !(low < s.ESSThreshold()) { // a constant has no Monte Carlo error
 			return false
 		}
 		least = math.Min(least, low)
@@ -180,7 +181,7 @@ func mixesSlowly(s *results.Summary, ess float64) bool {
 
 // drawsNeeded estimates the additional draws per chain that reach the ESS threshold, with a margin of 20 %.
 func drawsNeeded(s *results.Summary, ess float64) float64 {
-	factor := math.Min(essThreshold(s)/math.Max(ess, 1), 100)
+	factor := math.Min(essTarget(s)/math.Max(ess, 1), 100)
 	return roundUp(math.Ceil(1.2 * (factor - 1) * float64(s.Draws)))
 }
 

@@ -81,7 +81,7 @@ func symptomList(s *results.Summary) string {
 	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
 		parts = append(parts, fmt.Sprintf("R-hat is above %g for %s", maxRHat, names))
 	} else if names, _ := lowESS(s); names != "" {
-		parts = append(parts, fmt.Sprintf("the effective sample size is below %g for %s", essThreshold(s), names))
+		parts = append(parts, fmt.Sprintf("the effective sample size is below %g for %s", essTarget(s), names))
 	}
 	return strings.Join(parts, ", ")
 }

@@ -221,7 +221,7 @@ func badness(s *results.Summary, p *results.Parameter) float64 {
 	if !s.Run.Schema.SampleStats || s.Fit != nil || tooFewDraws(s) || p.Kind == store.Auxiliary || p.NaNs > 0 || constant(p) {
 		return 0
 	}
-	worst := math.Max(1, essThreshold(s)/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
+	worst := math.Max(1, s.ESSThreshold()/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
 	if p.RHat > maxRHat {
 		worst = math.Max(worst, 1+(p.RHat-1)/(maxRHat-1))
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -42,13 +43,13 @@ func Verdict(s *results.Summary) string {
 }
 
 // LiveVerdict is Verdict for the live estimates of a run that is too large to summarise.
-func LiveVerdict(rhat, ess float64, chains int, divergences uint64) string {
+func LiveVerdict(rhat, ess float64, chains, columns int, divergences uint64) string {
 	switch {
 	case !(rhat <= maxRHat):
 		return NotConverged
 	case divergences > 0:
 		return Divergences
-	case !(ess >= float64(essPerChain*chains)):
+	case !(ess >= diag.LeastESSThreshold(diag.MinESS(chains), chains, columns)):
 		return LowESS
 	}
 	return Converged

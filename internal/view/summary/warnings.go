@@ -20,9 +20,9 @@ import (
 
 // Warning thresholds.
 const (
-	maxRHat     = 1.01 // Vehtari, Gelman, Simpson, Carpenter & Bürkner (2021), section 1
-	essPerChain = 100  // bulk and tail ESS needed for reliable diagnostics: ibid., section 4
-	minEBFMI    = 0.3  // Betancourt (2016), arXiv 1604.00695; Stan's threshold
+	maxRHat     = diag.MaxRHat
+	essPerChain = diag.MinESSPerChain
+	minEBFMI    = diag.MinEBFMI
 	namesShown  = 3
 
 	// From these shares of all transitions on, divergences and saturated trees can explain poor mixing. Fewer saturated
@@ -292,7 +292,11 @@ func ebfmiWarning(s *results.Summary) string {
 			low = append(low, fmt.Sprintf("%d (%.2f)", i, x))
 		}
 	}
-	if len(low) == 0 || tooFewDraws(s) {
+	where, found := "in chain "+list(low), len(low) > 0
+	if s.ShortChains() {
+		where, found = fmt.Sprintf("over all chains (%.2f)", s.PooledEBFMI), s.PooledEBFMI < minEBFMI
+	}
+	if !found || tooFewDraws(s) {
 		return ""
 	}
 	general := s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup")
@@ -300,7 +304,7 @@ func ebfmiWarning(s *results.Summary) string {
 		general = s.Style.Sprintf("give the scales narrower priors, or run with a longer --warmup")
 	}
 	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), mapRemedy(s), general)
-	return fmt.Sprintf("E-BFMI is below %g in chain %s: the sampler may explore the tails poorly; %s.", minEBFMI, list(low), do)
+	return fmt.Sprintf("E-BFMI is below %g %s: the sampler may explore the tails poorly; %s.", minEBFMI, where, do)
 }
 
 // treeDepthLimit is the largest valid --max-tree-depth.

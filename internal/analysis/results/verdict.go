@@ -1,0 +1,38 @@
+package results
+
+import (
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Columns returns diag.Workspace.Columns for the run, as the stop rule counts them. It is 0 for a variational fit, whose
+// draws are independent.
+func (s *Summary) Columns() (n int) {
+	if s.Fit != nil {
+		return 0
+	}
+	for _, site := range s.Run.Schema.Sites {
+		if site.Kind != store.Auxiliary {
+			n += site.Size()
+		}
+	}
+	return n
+}
+
+// ESSThreshold returns the bulk and tail ESS that each parameter needs: see diag.ESSThreshold.
+func (s *Summary) ESSThreshold() float64 {
+	if s.essThreshold > 0 {
+		return s.essThreshold
+	}
+	var sizes []float64
+	for i := range s.Parameters {
+		if p := &s.Parameters[i]; p.Kind != store.Auxiliary && p.SD != 0 {
+			sizes = append(sizes, min(p.ESSBulk, p.ESSTail))
+		}
+	}
+	chains := s.Run.Settings.Chains
+	return diag.ESSThreshold(diag.MinESS(chains), chains, sizes)
+}
+
+// ShortChains reports whether the chains are too short for diagnostics of each one, such as its E-BFMI.
+func (s *Summary) ShortChains() bool { return s.Draws < diag.MinESSPerChain }

@@ -1,0 +1,193 @@
+package diag
+
+import (
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/mathext"
+)
+
+// This file estimates R-hat and ESS for more than FewChains independent chains of any length. The estimators of Vehtari
+// et al. (2021) need long chains: M stationary chains have an R-hat² of about 1 + 2M/ESS, however large the ESS, and
+// autocorrelations about each chain's own mean are biased by the inverse of its length.
+
+const (
+	// chancePerChain is the share of the variance that each chain beyond FewChains may add between the half chains. At
+	// an ESS of 400 it adds 2/400 on average; the factor covers the largest of a thousand columns of 16 chains.
+	chancePerChain = 2.5 * 2 / 400
+	// mostMemory is the largest correlation between the halves of a chain that autocorrelation may explain: that of
+	// four draws with an autocorrelation time of ten. Chains that move less can't be told from chains in separate modes.
+	mostMemory = 0.75
+	// foldedSlack allows for the folded scores of an AR(1) chain, whose autocorrelation decays less than geometrically.
+	foldedSlack = 0.15
+	// falseAlarms is the probability with which one of the tests below fails in some column of a stationary run.
+	falseAlarms = 0.01
+	// fewestColumns is the least number of columns over which falseAlarms is divided.
+	fewestColumns = 10
+)
+
+// manyChains reports whether the loaded draws get the estimators of this file.
+func (w *Workspace) manyChains() bool { return w.Columns > 0 && w.pool.chains > FewChains }
+
+// diagnoseMany sets the R-hat and the bulk and tail ESS of the loaded draws, which are estimable. It keeps the standard
+// estimates, and returns true, where they are reliable by their authors' rule: MinESSPerChain for every chain.
+func (w *Workspace) diagnoseMany(s *Summary) (standard bool) {
+	p := &w.pool
+	long := p.draws >= MinESSPerChain
+	rhat := p.excessRHat(p.bulkScores(), w.Columns, 0)
+	if long {
+		s.RHat, s.ESSBulk = p.correlogram.rhat(), p.correlogram.essOfLoaded()
+	}
+	if z, ok := p.foldedScores(); ok {
+		rhat = largerRHat(rhat, p.excessRHat(z, w.Columns, foldedSlack))
+		s.RHat = largerRHat(s.RHat, p.correlogram.rhat())
+	}
+	if p.hasFrozenChains() {
+		rhat = math.Inf(1)
+	}
+	if enough := float64(MinESSPerChain * p.chains); long && max(rhat, s.RHat) <= MaxRHat && s.ESSBulk >= enough {
+		if s.ESSTail = p.essTail(); s.ESSTail >= enough {
+			return true
+		}
+	}
+	w.wholeRanks.set(p.scored, p.sorted, p.order)
+	s.RHat, s.ESSBulk, s.ESSTail = rhat, p.essPooled(p.scored), math.Inf(1)
+	for _, prob := range []float64{tailLow, tailHigh} {
+		q := p.quantile(prob)
+		for i, x := range p.flat {
+			p.scored[i] = float64(oneIf(x <= q))
+		}
+		s.ESSTail = min(s.ESSTail, p.essPooled(p.scored))
+	}
+	return false
+}
+
+// excessRHat is the function excessRHat of the scores x, laid out as p.flat. Their half chains stay loaded in the
+// correlogram.
+func (p *pool) excessRHat(x []float64, columns int, slack float64) float64 {
+	g := &p.correlogram
+	g.load(p.halves(x))
+	n := float64(g.draws)
+	return excessRHat(g.means, g.lag(0)*n/(n-1), n, columns, slack)
+}
+
+// excessRHat returns a split R-hat from the means of each chain's two halves, of n draws each, and their average
+// variance. It counts only the variance between them that stationary chains don't explain, which is the largest of:
+//
+//   - the variance beyond what so many chains have at an ESS of 400;
+//   - the covariance of a chain's two halves beyond what autocorrelation explains: the chains don't forget their past;
+//   - the squared difference between all first and all second halves: the chains drift.
+//
+// The last two count as far as they are significant among so many columns; slack is added to Fisher's z of the
+// explained correlation. The result is NaN for constant draws.
+func excessRHat(means []float64, within, n float64, columns int, slack float64) float64 {
+	chains, between := float64(len(means)/2), variance(means, mean(means))
+	if !(within > 0) {
+		return math.Sqrt(between / within)
+	}
+	total := within*(n-1)/n + between
+	sums, steps := make([]float64, len(means)/2), make([]float64, len(means)/2)
+	for c := range sums {
+		sums[c], steps[c] = means[2*c+1]+means[2*c], means[2*c+1]-means[2*c]
+	}
+	drift := mean(steps)
+	ofSums, ofSteps := variance(sums, mean(sums)), variance(steps, drift)
+	spread, covariance := (ofSums+ofSteps)/4, (ofSums-ofSteps)/4 // of the halves' means
+
+	z := -mathext.NormalQuantile(falseAlarms / float64(max(columns, fewestColumns)))
+	explained := min(mostMemory, halvesCorrelation(spread/total, n))
+	memory := math.Tanh(math.Atanh(explained) + slack + z/math.Sqrt(chains-3)) // Fisher's z transformation
+	t2 := (chains - 1) * math.Expm1(z*z/(chains-1.5))                          // Student's quantile, squared: Wallace (1959)
+	excess := max(
+		between-within/n-chancePerChain*(chains-FewChains)*total,
+		covariance-memory*spread,
+		drift*drift-t2*ofSteps/chains,
+	)
+	return math.Sqrt(1 + max(0, excess)/within)
+}
+
+// halvesCorrelation returns the correlation between the means of two consecutive stretches of n draws, for the AR(1)
+// chain in which such a mean has the given share of a draw's variance.
+func halvesCorrelation(share, n float64) (correlation float64) {
+	low, high := 0.0, 1.0
+	for range 20 {
+		phi := (low + high) / 2
+		sum := (1 - math.Pow(phi, n)) / (1 - phi)
+		variance := (n*(1+phi) - 2*phi*sum) / (1 - phi)
+		if correlation = phi * sum * sum / variance; variance < share*n*n {
+			low = phi
+		} else {
+			high = phi
+		}
+	}
+	return correlation
+}
+
+// frozenLevel is the significance level of hasFrozenChains. It is small because rejections cluster in healthy chains.
+const frozenLevel = 1e-6
+
+// hasFrozenChains reports whether more chains never move than the other chains' rate of repeated draws explains. A value
+// that a moving chain visits too is an atom of the distribution, and staying there does not count.
+func (p *pool) hasFrozenChains() bool {
+	var values []float64
+	var moving [][]float64
+	for _, chain := range p.rows(p.flat) {
+		if slices.ContainsFunc(chain, func(x float64) bool { return x != chain[0] }) {
+			moving = append(moving, chain)
+		} else {
+			values = append(values, chain[0])
+		}
+	}
+	if len(values) == 0 || len(moving) == 0 {
+		return false
+	}
+	slices.Sort(values)
+	repeats, visited := 1.0, make([]bool, len(values))
+	for _, chain := range moving {
+		for t, x := range chain {
+			if t > 0 && x == chain[t-1] {
+				repeats++
+			} else if i, found := slices.BinarySearch(values, x); found {
+				visited[i] = true
+			}
+		}
+	}
+	frozen := 0.0
+	for _, x := range values {
+		if i, _ := slices.BinarySearch(values, x); !visited[i] {
+			frozen++
+		}
+	}
+	// Acceptance rates vary with the position, so a run of rejections is taken to continue with the square root of
+	// their rate. The number of frozen chains is then nearly Poisson.
+	steps := float64(p.draws - 1)
+	expected := float64(p.chains) * math.Pow(repeats/(steps*float64(len(moving))), (steps+1)/2)
+	return frozen > 0 && mathext.GammaIncReg(frozen, expected) < frozenLevel
+}
+
+// essPooled returns the effective sample size of the mean of x, laid out as p.flat, or NaN unless x is finite.
+func (p *pool) essPooled(x []float64) float64 {
+	size := float64(len(x))
+	return size / max(p.correlogram.pooledTime(p.rows(x), quickMean(x)), 1/math.Log10(size))
+}
+
+// pooledTime returns the integrated autocorrelation time of rows whose overall mean is m: 1 if they are constant, NaN
+// unless they are finite. It takes the autocovariances about m, with divisor draws. Their sum over all lags gives the
+// variance of a row's mean, however short the row; Geyer's (1992) initial monotone sequence leaves out the lags that
+// are only noise.
+func (g *correlogram) pooledTime(rows [][]float64, m float64) float64 {
+	if !g.loadAbout(rows, func([]float64) float64 { return m }) {
+		return math.NaN()
+	}
+	if !(g.lag(0) > constantSpread*m*constantSpread*m) {
+		return 1
+	}
+	last := 0
+	time := integratedTime(func(lag int) float64 {
+		if last = lag; lag >= g.draws {
+			return 0
+		}
+		return g.lag(lag) / g.lag(0)
+	}, g.draws+4) // which reaches the last lag
+	return time / (1 - float64(min(2*last-1, g.draws))/float64(g.draws*len(rows))) // each lag lacks the variance of m
+}

@@ -1,0 +1,90 @@
+package diag
+
+import (
+	"math"
+	"slices"
+
+	"gonum.org/v1/gonum/mathext"
+)
+
+// This file defines convergence. A run has converged if it has EnoughDraws, and if every column (scalar quantity) has
+// an R-hat of at most MaxRHat and a bulk and tail ESS of at least ESSThreshold for a target of MinESS. R-hat and ESS are
+// those of a Workspace with Columns set.
+
+// FewChains is the number of chains for which Vehtari et al. (2021) chose their thresholds. Up to this number, their
+// estimators and thresholds apply unchanged.
+const FewChains = 4
+
+// MinESS returns the total bulk and tail ESS that a run needs: 400, or MinESSPerChain each for fewer than four chains.
+func MinESS(chains int) float64 { return float64(MinESSPerChain * min(chains, FewChains)) }
+
+// FewestDraws returns the length from which chains can show convergence: each needs four draws, and together they need
+// MinESS.
+func FewestDraws(chains int) int {
+	return max(minDraws, int(math.Ceil(MinESSPerChain*FewChains/float64(max(chains, FewChains)))))
+}
+
+// EnoughDraws reports whether chains have at least FewestDraws each.
+func EnoughDraws(chains, draws int) bool { return draws >= FewestDraws(chains) }
+
+// essNoise is the standard deviation of the logarithm of an estimated ESS of 400, in the lower tail of its
+// distribution. It was measured on AR(1) chains: see TestVerdictStopsNearTheIdeal.
+const essNoise = 0.2
+
+// ESSThreshold returns the ESS that every column must reach in a run whose target is a true ESS of target. ess holds
+// the smaller of each column's bulk and tail ESS; NaNs are ignored.
+//
+// The smallest of many noisy estimates is well below the truth. So if several columns are near the target or below it,
+// and their median is no further below it than noise explains, the threshold is the expected minimum of that many
+// estimates. A single slow column gets no such allowance, nor does a run of at most FewChains chains.
+func ESSThreshold(target float64, chains int, ess []float64) float64 {
+	near := target * math.Exp(noiseOf(target, chains))
+	low := slices.DeleteFunc(slices.Clone(ess), func(x float64) bool { return !(x < near) })
+	slices.Sort(low)
+	if len(low) == 0 || low[(len(low)-1)/2] < LeastESSThreshold(target, chains, min(len(low), 3)) {
+		return target
+	}
+	return LeastESSThreshold(target, chains, len(low))
+}
+
+// LeastESSThreshold returns a lower bound on ESSThreshold for a run with the given number of columns.
+func LeastESSThreshold(target float64, chains, columns int) float64 {
+	if columns < 2 {
+		return target
+	}
+	return target * math.Exp(-noiseOf(target, chains)*mathext.NormalQuantile(float64(columns)/float64(columns+1)))
+}
+
+// noiseOf returns the noise in the logarithm of an ESS that the threshold allows for. It is phased in from FewChains.
+func noiseOf(target float64, chains int) float64 {
+	return essNoise * math.Sqrt(min(1, MinESS(chains)/target)) * max(0, 1-FewChains/float64(chains))
+}
+
+// maxStates is the largest number of values that States returns.
+const maxStates = 12
+
+// States returns the distinct values of a discrete variable's draws in ascending order, and for each the draws of its
+// indicator. These take the variable's place as columns. Both are nil for more than 12 values, or with a NaN: the
+// variable is then treated as a number.
+func States(draws [][]float64) (states []float64, indicators [][][]float64) {
+	for _, chain := range draws {
+		for _, x := range chain {
+			if i, found := slices.BinarySearch(states, x); !found {
+				if states = slices.Insert(states, i, x); len(states) > maxStates || x != x {
+					return nil, nil
+				}
+			}
+		}
+	}
+	for _, state := range states {
+		is := make([][]float64, len(draws))
+		for c, chain := range draws {
+			is[c] = make([]float64, len(chain))
+			for t, x := range chain {
+				is[c][t] = float64(oneIf(x == state))
+			}
+		}
+		indicators = append(indicators, is)
+	}
+	return states, indicators
+}

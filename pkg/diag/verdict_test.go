@@ -1,0 +1,129 @@
+package diag_test
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"gonum.org/v1/gonum/mathext"
+
+	"github.com/drey-sampler/drey/pkg/diag"
+)
+
+// stationary returns columns of standard normal AR(1) chains with autocorrelation time tau, as [column][chain][draw].
+func stationary(r *rand.Rand, columns, chains, draws int, tau float64) [][][]float64 {
+	phi := (tau - 1) / (tau + 1)
+	out := make([][][]float64, columns)
+	for k := range out {
+		for range chains {
+			x := make([]float64, draws)
+			x[0] = r.NormFloat64()
+			for t := 1; t < draws; t++ {
+				x[t] = phi*x[t-1] + math.Sqrt(1-phi*phi)*r.NormFloat64()
+			}
+			out[k] = append(out[k], x)
+		}
+	}
+	return out
+}
+
+// trueESS returns the bulk ESS of such chains. Their tail ESS is no smaller.
+func trueESS(chains, draws int, tau float64) float64 {
+	time := 1.0
+	for k := 1; k < draws; k++ {
+		time += 2 * (1 - float64(k)/float64(draws)) * math.Pow((tau-1)/(tau+1), float64(k))
+	}
+	return float64(chains*draws) / time
+}
+
+func firstDraws(chains [][]float64, n int) (out [][]float64) {
+	for _, x := range chains {
+		out = append(out, x[:n])
+	}
+	return out
+}
+
+// converged returns the verdict on the first n draws of some columns, in a run that has all columns in total.
+func converged(t *testing.T, columns [][][]float64, all, n int) bool {
+	chains := len(columns[0])
+	w, target := diag.Workspace{Columns: all}, diag.MinESS(chains)
+	var ess []float64
+	for _, x := range columns {
+		f, err := w.Meet(t.Context(), firstDraws(x, n), diag.Bound{RHat: diag.MaxRHat, ESS: diag.LeastESSThreshold(target, chains, all)})
+		if err != nil || !f.Meet {
+			return false
+		}
+		ess = append(ess, f.ESS)
+	}
+	return diag.EnoughDraws(chains, n) && slices.Min(ess) >= diag.ESSThreshold(target, chains, ess)
+}
+
+// TestVerdictStopsNearTheIdeal: stationary chains that are checked after each block pass about when their true ESS reaches
+// 400, and the MCSE at that moment covers the true mean. With -v it prints the figures of the manual.
+func TestVerdictStopsNearTheIdeal(t *testing.T) {
+	for _, c := range []struct{ chains, block int }{{16, 32}, {128, 4}, {1024, 4}} {
+		for _, tau := range []float64{1, 3, 10} {
+			for _, size := range []struct{ columns, runs int }{{1, 60}, {10, 10}, {1000, 1}} {
+				if size.columns > 10 && (testing.Short() || c.chains > 128 && tau < 10) {
+					continue
+				}
+				r := rand.New(rand.NewPCG(1, 2))
+				ideal := c.block
+				for trueESS(c.chains, ideal, tau) < 400 {
+					ideal += c.block
+				}
+				ratio, covered, least := 0.0, 0.0, math.Inf(1)
+				for range size.runs {
+					x, n := stationary(r, size.columns, c.chains, 3*ideal, tau), c.block
+					for n < 3*ideal && !converged(t, x, len(x), n) {
+						n += c.block
+					}
+					ratio, least = ratio+float64(n)/float64(ideal*size.runs), min(least, trueESS(c.chains, n, tau))
+					w := diag.Workspace{Columns: len(x), Brief: true}
+					for _, column := range x[:min(len(x), 200)] {
+						if s := w.Summarise(firstDraws(column, n), 0.9); math.Abs(s.Mean) < mathext.NormalQuantile(0.975)*s.MCSEMean {
+							covered += 1 / float64(size.runs*min(len(x), 200))
+						}
+					}
+				}
+				t.Logf("%4d chains, time %2g, %4d columns: %.2f times the ideal %d draws, true ESS at least %.0f, coverage %.2f", c.chains, tau, size.columns, ratio, ideal, least, covered)
+				// The coverage of 60 intervals has a standard error of 0.028.
+				if ratio > max(1.4, 1.01+float64(c.block)/float64(ideal)) || ratio < 0.8 || least < 250 || covered < 0.95-4*0.028 {
+					t.Errorf("%d chains, time %g, %d columns: out of bounds", c.chains, tau, size.columns)
+				}
+			}
+		}
+	}
+}
+
+// TestVerdictFailsWrongRuns: one wrong column fails at every length, even with the allowances of a thousand columns.
+func TestVerdictFailsWrongRuns(t *testing.T) {
+	apart := func(some int) func(x [][]float64, c, i int) float64 {
+		return func(x [][]float64, c, i int) float64 { return x[c][i] + 10*float64(min(1, max(0, some-c))) }
+	}
+	frozen := func(x [][]float64, c, i int) float64 { return x[c][i*min(1, c/3)] }
+	drift := func(x [][]float64, c, i int) float64 { return x[c][i] + 1.5*float64(i)/float64(len(x[c])) }
+	for _, c := range []struct {
+		name   string
+		chains int
+		value  func(x [][]float64, c, i int) float64
+	}{
+		{"2 in another mode", 16, apart(2)}, {"5 in another mode", 128, apart(5)}, {"half in another mode", 1024, apart(512)},
+		{"3 frozen", 16, frozen}, {"3 frozen", 128, frozen}, {"3 frozen", 1024, frozen},
+		{"drift", 16, drift}, {"drift", 128, drift}, {"drift", 1024, drift},
+	} {
+		r := rand.New(rand.NewPCG(3, 4))
+		for _, tau := range []float64{1, 3, 10} {
+			for n := 4; n*c.chains <= 1<<15; n *= 2 {
+				for range max(1, 1<<14/(n*c.chains)) {
+					x := stationary(r, 1, c.chains, n, tau)[0]
+					wrong := mapped(x, func(chain, i int, _ float64) float64 { return c.value(x, chain, i) })
+					if converged(t, [][][]float64{wrong}, 1000, n) {
+						t.Errorf("%s passes with %d chains of %d draws and time %g", c.name, c.chains, n, tau)
+					}
+				}
+			}
+		}
+	}
+}
