@@ -26,13 +26,14 @@ type chainStatistic struct {
 	of    func(c *transport.ChainStatus) float64
 	log   bool    // compare on the log scale
 	least float64 // smallest difference worth reporting, on that scale
+	noisy bool    // it is an average over the draws
 }
 
 var chainStatistics = []chainStatistic{
-	{"acceptance rate", func(c *transport.ChainStatus) float64 { return c.Acceptance }, false, 0.2},
-	{"step size", func(c *transport.ChainStatus) float64 { return c.StepSize }, true, math.Ln2 * 1.5},
-	{"leapfrog steps", func(c *transport.ChainStatus) float64 { return float64(c.Leapfrogs) }, true, math.Ln2 * 1.5},
-	{"divergences", func(c *transport.ChainStatus) float64 { return float64(c.Divergences) }, false, 10},
+	{"acceptance rate", func(c *transport.ChainStatus) float64 { return c.Acceptance }, false, 0.2, true},
+	{"step size", func(c *transport.ChainStatus) float64 { return c.StepSize }, true, math.Ln2 * 1.5, false},
+	{"leapfrog steps", func(c *transport.ChainStatus) float64 { return float64(c.Leapfrogs) }, true, math.Ln2 * 1.5, true},
+	{"divergences", func(c *transport.ChainStatus) float64 { return float64(c.Divergences) }, false, 10, false},
 }
 
 const (
@@ -45,7 +46,15 @@ const (
 // outlyingChains returns the outliers, those with the most reasons first.
 func outlyingChains(s *transport.RunStatus) []Outlier {
 	reasons := map[uint32][]string{}
+	// A chain's averages over a few draws are noisy, and it has no E-BFMI of its own.
+	shortness := 1.0
+	if s.Committed > 0 {
+		shortness = max(1, diag.MinESSPerChain*float64(len(s.Chains))/float64(s.Committed))
+	}
 	for _, q := range chainStatistics {
+		if q.noisy {
+			q.least *= math.Sqrt(shortness)
+		}
 		q.compare(s.Chains, reasons)
 	}
 	var fractions []float64
@@ -56,7 +65,7 @@ func outlyingChains(s *transport.RunStatus) []Outlier {
 	}
 	most := len(fractions) > 0 && numeric.Median(fractions) < diag.MinEBFMI // then a low E-BFMI is the norm
 	for i := range s.Chains {
-		if c := &s.Chains[i]; c.EBFMI < diag.MinEBFMI && !most {
+		if c := &s.Chains[i]; c.EBFMI < diag.MinEBFMI && !most && shortness == 1 {
 			reasons[c.Chain] = append(reasons[c.Chain], fmt.Sprintf("its E-BFMI is %.2f, below %g: it may explore the tails poorly", c.EBFMI, diag.MinEBFMI))
 		}
 	}

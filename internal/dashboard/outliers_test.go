@@ -90,3 +90,15 @@ func TestChainsOfWorkers(t *testing.T) {
 		t.Errorf("%+v", nodes)
 	}
 }
+
+// TestShortChainsAreNoOutliers: two rejections in eight draws, and the E-BFMI of so few, are chance.
+func TestShortChainsAreNoOutliers(t *testing.T) {
+	s := alike(128)
+	s.Chains[7].Acceptance, s.Chains[9].EBFMI = 0.6, 0.2
+	for draws, want := range map[uint64]int{8: 0, 1000: 2} {
+		s.Committed = 128 * draws
+		if odd := outlyingChains(s); len(odd) != want {
+			t.Errorf("%d draws: %+v, want %d outliers", draws, odd, want)
+		}
+	}
+}

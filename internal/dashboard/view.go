@@ -123,6 +123,11 @@ func viewOf(s *RunDetail) *runView {
 		if len(names) < curvesShown && !strings.HasPrefix(p.Name, transport.StatisticPrefix) {
 			names = append(names, p.Name)
 		}
+	}
+	if s.Fit == nil {
+		parameters = scalarsFirst(parameters, s.Final)
+	}
+	for _, p := range parameters {
 		out.Parameters = append(out.Parameters, parameter{p.Name, f(p.Mean), f(p.SD), f(p.MCSE), f(p.ESS), f(p.RHat), f(p.NestedRHat)})
 	}
 	for _, p := range x.Places {

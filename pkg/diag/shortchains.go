@@ -2,7 +2,6 @@ package diag
 
 import (
 	"math"
-	"slices"
 
 	"gonum.org/v1/gonum/mathext"
 )
@@ -18,8 +17,9 @@ const (
 	// mostMemory is the largest correlation between the halves of a chain that autocorrelation may explain: that of
 	// four draws with an autocorrelation time of ten. Chains that move less can't be told from chains in separate modes.
 	mostMemory = 0.75
-	// foldedSlack allows for the folded scores of an AR(1) chain, whose autocorrelation decays less than geometrically.
-	foldedSlack = 0.15
+	// slack is added to Fisher's z of that correlation, for chains that forget more slowly than an AR(1) chain. The
+	// folded scores of any chain do. For the draws themselves it is phased in, since the shortest chains need the power.
+	slack = 0.15
 	// falseAlarms is the probability with which one of the tests below fails in some column of a stationary run.
 	falseAlarms = 0.01
 	// fewestColumns is the least number of columns over which falseAlarms is divided.
@@ -34,15 +34,15 @@ func (w *Workspace) manyChains() bool { return w.Columns > 0 && w.pool.chains > 
 func (w *Workspace) diagnoseMany(s *Summary) (standard bool) {
 	p := &w.pool
 	long := p.draws >= MinESSPerChain
-	rhat := p.excessRHat(p.bulkScores(), w.Columns, 0)
+	rhat := p.excessRHat(p.bulkScores(), w.Columns, false)
 	if long {
 		s.RHat, s.ESSBulk = p.correlogram.rhat(), p.correlogram.essOfLoaded()
 	}
 	if z, ok := p.foldedScores(); ok {
-		rhat = largerRHat(rhat, p.excessRHat(z, w.Columns, foldedSlack))
+		rhat = largerRHat(rhat, p.excessRHat(z, w.Columns, true))
 		s.RHat = largerRHat(s.RHat, p.correlogram.rhat())
 	}
-	if p.hasFrozenChains() {
+	if rhat = largerRHat(rhat, p.separatedRHat()); p.hasFrozenChains() {
 		rhat = math.Inf(1)
 	}
 	if enough := float64(MinESSPerChain * p.chains); long && max(rhat, s.RHat) <= MaxRHat && s.ESSBulk >= enough {
@@ -64,11 +64,11 @@ func (w *Workspace) diagnoseMany(s *Summary) (standard bool) {
 
 // excessRHat is the function excessRHat of the scores x, laid out as p.flat. Their half chains stay loaded in the
 // correlogram.
-func (p *pool) excessRHat(x []float64, columns int, slack float64) float64 {
+func (p *pool) excessRHat(x []float64, columns int, folded bool) float64 {
 	g := &p.correlogram
 	g.load(p.halves(x))
 	n := float64(g.draws)
-	return excessRHat(g.means, g.lag(0)*n/(n-1), n, columns, slack)
+	return excessRHat(g.means, g.lag(0)*n/(n-1), n, columns, folded)
 }
 
 // excessRHat returns a split R-hat from the means of each chain's two halves, of n draws each, and their average
@@ -78,9 +78,9 @@ func (p *pool) excessRHat(x []float64, columns int, slack float64) float64 {
 //   - the covariance of a chain's two halves beyond what autocorrelation explains: the chains don't forget their past;
 //   - the squared difference between all first and all second halves: the chains drift.
 //
-// The last two count as far as they are significant among so many columns; slack is added to Fisher's z of the
-// explained correlation. The result is NaN for constant draws.
-func excessRHat(means []float64, within, n float64, columns int, slack float64) float64 {
+// The last two count as far as they are significant among so many columns. folded says that the draws are
+// distances from the median. The result is NaN for constant draws.
+func excessRHat(means []float64, within, n float64, columns int, folded bool) float64 {
 	chains, between := float64(len(means)/2), variance(means, mean(means))
 	if !(within > 0) {
 		return math.Sqrt(between / within)
@@ -95,9 +95,14 @@ func excessRHat(means []float64, within, n float64, columns int, slack float64) 
 	spread, covariance := (ofSums+ofSteps)/4, (ofSums-ofSteps)/4 // of the halves' means
 
 	z := -mathext.NormalQuantile(falseAlarms / float64(max(columns, fewestColumns)))
-	explained := min(mostMemory, halvesCorrelation(spread/total, n))
-	memory := math.Tanh(math.Atanh(explained) + slack + z/math.Sqrt(chains-3)) // Fisher's z transformation
-	t2 := (chains - 1) * math.Expm1(z*z/(chains-1.5))                          // Student's quantile, squared: Wallace (1959)
+	explained := math.Atanh(halvesCorrelation(spread/total, n))
+	if most := math.Atanh(mostMemory); folded {
+		explained = min(explained, most) + slack
+	} else {
+		explained = min(explained+slack*(1-2/n), most)
+	}
+	memory := math.Tanh(explained + z/math.Sqrt(chains-3)) // Fisher's z transformation
+	t2 := (chains - 1) * math.Expm1(z*z/(chains-1.5))      // Student's quantile, squared: Wallace (1959)
 	excess := max(
 		between-within/n-chancePerChain*(chains-FewChains)*total,
 		covariance-memory*spread,
@@ -121,48 +126,6 @@ func halvesCorrelation(share, n float64) (correlation float64) {
 		}
 	}
 	return correlation
-}
-
-// frozenLevel is the significance level of hasFrozenChains. It is small because rejections cluster in healthy chains.
-const frozenLevel = 1e-6
-
-// hasFrozenChains reports whether more chains never move than the other chains' rate of repeated draws explains. A value
-// that a moving chain visits too is an atom of the distribution, and staying there does not count.
-func (p *pool) hasFrozenChains() bool {
-	var values []float64
-	var moving [][]float64
-	for _, chain := range p.rows(p.flat) {
-		if slices.ContainsFunc(chain, func(x float64) bool { return x != chain[0] }) {
-			moving = append(moving, chain)
-		} else {
-			values = append(values, chain[0])
-		}
-	}
-	if len(values) == 0 || len(moving) == 0 {
-		return false
-	}
-	slices.Sort(values)
-	repeats, visited := 1.0, make([]bool, len(values))
-	for _, chain := range moving {
-		for t, x := range chain {
-			if t > 0 && x == chain[t-1] {
-				repeats++
-			} else if i, found := slices.BinarySearch(values, x); found {
-				visited[i] = true
-			}
-		}
-	}
-	frozen := 0.0
-	for _, x := range values {
-		if i, _ := slices.BinarySearch(values, x); !visited[i] {
-			frozen++
-		}
-	}
-	// Acceptance rates vary with the position, so a run of rejections is taken to continue with the square root of
-	// their rate. The number of frozen chains is then nearly Poisson.
-	steps := float64(p.draws - 1)
-	expected := float64(p.chains) * math.Pow(repeats/(steps*float64(len(moving))), (steps+1)/2)
-	return frozen > 0 && mathext.GammaIncReg(frozen, expected) < frozenLevel
 }
 
 // essPooled returns the effective sample size of the mean of x, laid out as p.flat, or NaN unless x is finite.

@@ -256,7 +256,7 @@ func (s *Stream) splitRHat(i int) float64 {
 	if !s.manyChains() {
 		return standard
 	}
-	if excess := excessRHat(means, mean(variances), count, s.Columns, 0); max(excess, standard) > MaxRHat {
+	if excess := excessRHat(means, mean(variances), count, s.Columns, false); max(excess, standard) > MaxRHat {
 		return excess
 	}
 	return standard

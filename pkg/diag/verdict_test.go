@@ -99,8 +99,8 @@ func TestVerdictStopsNearTheIdeal(t *testing.T) {
 
 // TestVerdictFailsWrongRuns: one wrong column fails at every length, even with the allowances of a thousand columns.
 func TestVerdictFailsWrongRuns(t *testing.T) {
-	apart := func(some int) func(x [][]float64, c, i int) float64 {
-		return func(x [][]float64, c, i int) float64 { return x[c][i] + 10*float64(min(1, max(0, some-c))) }
+	apart := func(some int, by float64) func(x [][]float64, c, i int) float64 {
+		return func(x [][]float64, c, i int) float64 { return x[c][i] + by*float64(min(1, max(0, some-c))) }
 	}
 	frozen := func(x [][]float64, c, i int) float64 { return x[c][i*min(1, c/3)] }
 	drift := func(x [][]float64, c, i int) float64 { return x[c][i] + 1.5*float64(i)/float64(len(x[c])) }
@@ -109,7 +109,8 @@ func TestVerdictFailsWrongRuns(t *testing.T) {
 		chains int
 		value  func(x [][]float64, c, i int) float64
 	}{
-		{"2 in another mode", 16, apart(2)}, {"5 in another mode", 128, apart(5)}, {"half in another mode", 1024, apart(512)},
+		{"2 in another mode", 16, apart(2, 6)}, {"5 in another mode", 128, apart(5, 6)}, {"half in another mode", 1024, apart(512, 6)},
+		{"1 in a distant mode", 128, apart(1, 15)}, {"1 in a distant mode", 1024, apart(1, 15)},
 		{"3 frozen", 16, frozen}, {"3 frozen", 128, frozen}, {"3 frozen", 1024, frozen},
 		{"drift", 16, drift}, {"drift", 128, drift}, {"drift", 1024, drift},
 	} {
@@ -125,5 +126,71 @@ func TestVerdictFailsWrongRuns(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// TestLiveEstimatesOfManyChains: after every block, the smallest live ESS of 50 columns is near the true ESS and the
+// largest R-hat passes, also where the chains reach 100 draws. Each estimate has a relative error of √(2/255) at most.
+func TestLiveEstimatesOfManyChains(t *testing.T) {
+	const columns, chains, block, draws, tau = 50, 256, 10, 200, 10
+	x := stationary(rand.New(rand.NewPCG(5, 6)), columns, chains, draws, tau)
+	s := diag.NewStream(chains, columns, 16)
+	s.Columns = columns
+	for end := block; end <= draws; end += block {
+		b, values := diag.NewBlockMoments(0, chains, columns), make([][]float64, columns)
+		for c := range chains {
+			for k := range values {
+				values[k] = x[k][c][end-block : end]
+			}
+			b.Set(c, values, values[0], 0)
+		}
+		if err := s.Add(b); err != nil {
+			t.Fatal(err)
+		}
+		for k := range columns {
+			p := s.Parameter(k)
+			if off := math.Log(p.ESS / trueESS(chains, s.Draws(), tau)); math.Abs(off) > 4*math.Sqrt(2.0/255) || p.RHat > diag.MaxRHat {
+				t.Errorf("column %d after %d draws: %+v, true ESS %.0f", k, end, p, trueESS(chains, s.Draws(), tau))
+			}
+		}
+	}
+}
+
+// TestSkewedColumnsPass: a chain that lingers in a heavy tail is not in another mode.
+func TestSkewedColumnsPass(t *testing.T) {
+	x := stationary(rand.New(rand.NewPCG(13, 14)), 300, 128, 16, 3)
+	for k := range x {
+		x[k] = mapped(x[k], func(_, _ int, v float64) float64 { return math.Exp(2 * v) })
+	}
+	if !converged(t, x, len(x), 16) {
+		t.Error("log-normal columns with an ESS of 740 fail")
+	}
+}
+
+// TestFewChainsKeepTheirVerdict: Columns changes no bit for four chains, nor for more if they are long.
+func TestFewChainsKeepTheirVerdict(t *testing.T) {
+	for _, size := range [][2]int{{2, 50}, {4, 8}, {4, 301}, {8, 1000}} {
+		x := stationary(rand.New(rand.NewPCG(7, 8)), 1, size[0], size[1], 3)[0]
+		if got, want := (&diag.Workspace{Columns: 1000}).Summarise(x, 0.9), diag.Summarise(x, 0.9); got != want {
+			t.Errorf("%v: %+v, want %+v", size, got, want)
+		}
+	}
+	near := slices.Repeat([]float64{390}, 100)
+	for _, c := range []struct {
+		chains int
+		ess    []float64
+		lower  bool
+	}{{4, near, false}, {128, near, true}, {128, []float64{390, 2000, 3000}, false}, {128, slices.Repeat([]float64{300}, 100), false}} {
+		if got := diag.ESSThreshold(400, c.chains, c.ess); got > 400 || got < 400 != c.lower {
+			t.Errorf("%d chains, %d columns from %v: threshold %v", c.chains, len(c.ess), c.ess[0], got)
+		}
+	}
+}
+
+// TestPooledEBFMI: AR(1) energies have an E-BFMI of 2(1 − φ), which single chains of eight draws overstate.
+func TestPooledEBFMI(t *testing.T) {
+	x := stationary(rand.New(rand.NewPCG(9, 10)), 1, 1024, 8, 19)[0] // φ = 0.9
+	if got := diag.PooledEBFMI(x); math.Abs(got/0.2-1) > 4*math.Sqrt(2.0/1024) {
+		t.Errorf("E-BFMI %v, want 0.2", got)
 	}
 }

@@ -43,8 +43,12 @@ type Row struct {
 	Probability float64 // the share of draws in which an event holds
 }
 
+// manyRows stands for the number of rows, which is not known in advance, in the R-hat of many chains.
+const manyRows = 1000
+
 // Add appends the summary of draws [chain][draw], which may be nil for a row that has only a probability.
 func (t *Table) Add(draws [][]float64, probability float64, labels ...string) {
+	t.workspace.Columns = manyRows
 	t.Rows = append(t.Rows, Row{labels, t.workspace.Summarise(draws, t.Prob), probability})
 }
 

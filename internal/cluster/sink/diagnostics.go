@@ -1,7 +1,6 @@
 package sink
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -224,9 +223,6 @@ func (e element) read(dst []float64, b *store.Block, first, end int) []float64 {
 	return dst
 }
 
-// worstParameters is the number of parameters that a status lists by R-hat, and again by ESS.
-const worstParameters = 20
-
 // Describe fills in a status with the diagnostics of the blocks committed for all chains. It reads any that this
 // process has not seen from the store.
 func (s *Sink) Describe(ctx context.Context, l View, run transport.RunID, out *transport.RunStatus) error {
@@ -366,35 +362,4 @@ func (f *diagnostics) summarise() cachedSummary {
 	}
 	t.parameters, t.took = worst(all), time.Since(t.at)
 	return t
-}
-
-// worst returns the parameters with the largest R-hat and those with the smallest ESS, in their original order. NaN
-// counts as worst. Constant parameters are omitted unless all are constant, which means that the chains are stuck.
-func worst(all []transport.ParameterStatus) []transport.ParameterStatus {
-	if varying := slices.DeleteFunc(slices.Clone(all), func(p transport.ParameterStatus) bool { return p.SD == 0 }); len(varying) > 0 {
-		all = varying
-	}
-	if len(all) <= 2*worstParameters {
-		return all
-	}
-	index := make([]int, len(all))
-	for i := range index {
-		index[i] = i
-	}
-	keep := map[int]bool{}
-	for _, by := range []func(i int) float64{
-		func(i int) float64 { return -all[i].RHat }, func(i int) float64 { return all[i].ESS },
-	} {
-		slices.SortStableFunc(index, func(i, k int) int { return cmp.Compare(by(i), by(k)) }) // NaN sorts first
-		for _, i := range index[:worstParameters] {
-			keep[i] = true
-		}
-	}
-	var out []transport.ParameterStatus
-	for i := range all {
-		if keep[i] {
-			out = append(out, all[i])
-		}
-	}
-	return out
 }

@@ -14,8 +14,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -31,8 +33,13 @@ type ruled struct {
 }
 
 func newRuled(t *testing.T) *ruled {
-	m := shelltest.NewManifest(4, 2)
-	m.Warmup, m.Block, m.Draws, m.Stop = nil, 10, 1000, transport.StopRule{Every: 1, RHat: 1.1, ESS: 80}
+	return newRuledWith(t, 4, transport.StopRule{Every: 1, RHat: 1.1, ESS: 80})
+}
+
+// newRuledWith is newRuled with other chains and another rule.
+func newRuledWith(t *testing.T, chains uint32, rule transport.StopRule) *ruled {
+	m := shelltest.NewManifest(chains, chains/2)
+	m.Warmup, m.Block, m.Draws, m.Stop = nil, 10, 1000, rule
 	m = shelltest.About(m)
 	r := &ruled{t: t, path: filepath.Join(t.TempDir(), "run"), decided: &decided{manifest: m, lineages: make([][]transport.Digest, m.Packs())}}
 	s := r.sink()
@@ -193,4 +200,49 @@ func TestJudgementEnds(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
+}
+
+// TestStopRuleIsTheVerdict: with many short chains, a rule with either default threshold holds exactly when the summary
+// says that the run has converged. That is soon for stationary chains, and never for chains in two modes.
+func TestStopRuleIsTheVerdict(t *testing.T) {
+	const chains, blocks, phi = 128, 5, 0.8 // the true ESS passes 400 in the third block
+	for _, rule := range []transport.StopRule{{Every: 1, ESS: 400}, {Every: 1, RHat: 1.01}} {
+		for _, apart := range []float64{0, 10} {
+			r, random, last := newRuledWith(t, chains, rule), rand.New(rand.NewPCG(1, 2)), map[[2]int]float64{}
+			s, held := r.sink(), false
+			for b := range uint64(blocks) {
+				r.block(func(k, c, draw int) float64 {
+					x := random.NormFloat64()
+					if draw > 0 {
+						x = phi*last[[2]int{k, c}] + math.Sqrt(1-phi*phi)*x
+					}
+					last[[2]int{k, c}] = x
+					return x + apart*float64(c%2)
+				})
+				holds, figures, err := s.CheckStopRule(t.Context(), r, run, 10*(b+1))
+				if verdict := r.verdict(); err != nil || holds != (verdict == summary.Converged) || holds && (b == 0 || apart > 0) {
+					t.Errorf("%+v, modes %v apart: rule holds %v (%s, %v), verdict %q", rule, apart, holds, figures, err, verdict)
+				}
+				held = held || holds
+			}
+			if err := s.Close(); err != nil || !held && apart == 0 {
+				t.Errorf("%+v: held %v, %v", rule, held, err)
+			}
+		}
+	}
+}
+
+// verdict returns the summary's verdict on the draws so far.
+func (r *ruled) verdict() string {
+	r.t.Helper()
+	d, err := results.OpenOwn(r.path)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer d.Close()
+	s, err := results.Brief(d, 0.9)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return summary.Verdict(s)
 }

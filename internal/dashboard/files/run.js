@@ -194,7 +194,7 @@ export function run(main, id, trouble) {
     const known = r.parameters.filter((/** @type {any} */ p) => !p.name.startsWith('stat:'));
     const rows = known.slice(0, SHOWN);
     more.hidden = known.length <= SHOWN;
-    say(more, `and ${count(known.length - SHOWN, 'other parameter')}${r.fit ? '' : ' with no worse diagnostics'}: search by name`);
+    say(more, `and ${count(known.length - SHOWN, 'other parameter')}: search by name`);
     list(body, rows, (p) => p.name, (p) => h('tr', {}, h('th', { scope: 'row' }, h('button.plain', { type: 'button', onclick: () => choose(p.name) }, p.name)), ...Array.from({ length: 4 }, () => h('td.number'))), (e, p) => {
       [mean(p), number(p.sd), ess(p.ess), ratio(p.rhat)].forEach((t, i) => say(e.children[i + 1], t));
       e.lastElementChild.classList.toggle('bad', p.rhat > MAX_RHAT);
