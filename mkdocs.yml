@@ -81,6 +81,7 @@ nav:
       - inference/samplers.md
       - inference/structured-models.md
       - inference/warmup.md
+      - inference/convergence.md
       - inference/tempering-and-smc.md
       - inference/gibbs.md
       - inference/variational-inference.md

@@ -8,6 +8,7 @@ import (
 
 	"gonum.org/v1/gonum/mathext"
 
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -65,7 +66,7 @@ func TestVerdictStopsNearTheIdeal(t *testing.T) {
 	for _, c := range []struct{ chains, block int }{{16, 32}, {128, 4}, {1024, 4}} {
 		for _, tau := range []float64{1, 3, 10} {
 			for _, size := range []struct{ columns, runs int }{{1, 60}, {10, 10}, {1000, 1}} {
-				if size.columns > 10 && (testing.Short() || c.chains > 128 && tau < 10) {
+				if size.columns > 10 && (require.Size(c.chains != 128 || tau != 3, false) || c.chains > 128 && tau < 10) {
 					continue
 				}
 				r := rand.New(rand.NewPCG(1, 2))

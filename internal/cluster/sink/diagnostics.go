@@ -349,7 +349,8 @@ func (f *diagnostics) summarise() cachedSummary {
 	all := make([]transport.ParameterStatus, 0, len(f.names))
 	for i, name := range f.names {
 		x := f.stream.Parameter(i)
-		if !f.nested || !math.IsNaN(x.RHat) { // nested R-hat exceeds 1.01 by chance in short chains, so it is a stopgap
+		// Nested R-hat exceeds 1.01 by chance in many short chains, so there it only stands in for a missing R-hat.
+		if len(f.chains) > diag.FewChains && (!f.nested || !math.IsNaN(x.RHat)) {
 			x.NestedRHat = math.NaN()
 		}
 		all = append(all, transport.ParameterStatus{Name: name, Mean: x.Mean, SD: x.SD, MCSE: x.MCSE, ESS: x.ESS, RHat: x.RHat, NestedRHat: x.NestedRHat})

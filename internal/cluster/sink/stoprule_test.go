@@ -209,7 +209,7 @@ func TestStopRuleIsTheVerdict(t *testing.T) {
 	for _, rule := range []transport.StopRule{{Every: 1, ESS: 400}, {Every: 1, RHat: 1.01}} {
 		for _, apart := range []float64{0, 10} {
 			r, random, last := newRuledWith(t, chains, rule), rand.New(rand.NewPCG(1, 2)), map[[2]int]float64{}
-			s, held := r.sink(), false
+			held := false
 			for b := range uint64(blocks) {
 				r.block(func(k, c, draw int) float64 {
 					x := random.NormFloat64()
@@ -219,14 +219,16 @@ func TestStopRuleIsTheVerdict(t *testing.T) {
 					last[[2]int{k, c}] = x
 					return x + apart*float64(c%2)
 				})
+				s := r.sink()
 				holds, figures, err := s.CheckStopRule(t.Context(), r, run, 10*(b+1))
+				err = errors.Join(err, s.Close())
 				if verdict := r.verdict(); err != nil || holds != (verdict == summary.Converged) || holds && (b == 0 || apart > 0) {
 					t.Errorf("%+v, modes %v apart: rule holds %v (%s, %v), verdict %q", rule, apart, holds, figures, err, verdict)
 				}
 				held = held || holds
 			}
-			if err := s.Close(); err != nil || !held && apart == 0 {
-				t.Errorf("%+v: held %v, %v", rule, held, err)
+			if !held && apart == 0 {
+				t.Errorf("%+v never holds", rule)
 			}
 		}
 	}
