@@ -207,8 +207,8 @@ pooling: ## compare pooled with per-chain warmup: half an hour
 efficiency: ## effective draws per gradient, of the default warmup and of a diagonal baseline: 20 minutes
 	$(RECORDER) go run ./integration/efficiency
 
-traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes
-	$(RECORDER) go run ./integration/traps
+traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes; CORES=16 or 128 tests lockstep
+	$(RECORDER) go run ./integration/traps $(if $(CORES),-cores $(CORES))
 
 kernels: ## compare the kernels on the reference posteriors; MODELS=kidiq selects some
 	$(RECORDER) go run ./integration/kernels $(if $(MODELS),-models '$(MODELS)')

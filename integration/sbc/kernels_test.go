@@ -23,6 +23,9 @@ func thorough() bool { return *simulations > usualSimulations }
 
 // under returns a case under a kernel. The draws of a populous one are nearly independent, its warmup needs few, and there is time for fewer simulations.
 func under(k chain.Kernel, c Case) Case {
+	if k.Traits().Lockstep {
+		return inLockstep(16, c)
+	}
 	c.Chain = config(k)
 	if populous(k) {
 		c.Thin, c.Chain.Warmup, c.Simulations = 2, 100, *simulations*2/5

@@ -137,7 +137,7 @@ func TestCalibration(t *testing.T) {
 	skipIfShort(t)
 	for _, name := range chain.Kernels() {
 		k := chain.Kernel(name)
-		if k == chain.Surrogate || k == chain.HMCECS || k == chain.MixedHMC { // see TestSurrogate and TestComposed; the draws of hmcecs are those of an approximation
+		if k == chain.Surrogate || k == chain.HMCECS || k == chain.MixedHMC || k == chain.Lockstep { // these have tests of their own; the draws of hmcecs are those of an approximation
 			continue
 		}
 		for name, c := range map[string]Case{

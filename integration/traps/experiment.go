@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/survey"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -22,6 +25,7 @@ import (
 type experiment struct {
 	first, count int // of the seeds; a count of 0 is the target's default
 	baseline     bool
+	cores        int       // if not 0, the runs under test are those of --chains auto --kernel lockstep on so many cores
 	log          io.Writer // gets a line for each run
 }
 
@@ -72,7 +76,12 @@ func (e experiment) compare(ctx context.Context, t target) (r row, err error) {
 			last = time.Now()
 		}
 	}
-	err = sample(ctx, plan.DefaultConfig(), seeds, into(&r.byDefault, "default"))
+	if e.cores > 0 {
+		err = t.sampleInLockstep(ctx, e.cores, seeds, into(&r.byDefault, "lockstep"))
+		r.alwaysRight = false // that is a promise of the transport map
+	} else {
+		err = sample(ctx, plan.DefaultConfig(), seeds, into(&r.byDefault, "default"))
+	}
 	if err == nil && e.baseline && (t.simulate == nil || r.byDefault.wrongSilent > 0) {
 		err = sample(ctx, plainNUTS(), seeds, into(&r.baseline, "NUTS"))
 	}
@@ -104,13 +113,37 @@ func (t target) sampleSimulated(ctx context.Context, cfg plan.Config, seeds []ui
 	return nil
 }
 
-// sample judges a whole run, which differs from that of drey run only in keeping its draws in memory.
+// sampleInLockstep judges a run for each seed, which ends by its stop rule.
+func (t target) sampleInLockstep(ctx context.Context, cores int, seeds []uint64, use func(verdict)) error {
+	dir, err := os.MkdirTemp("", "traps")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	cfg := plan.DefaultConfig()
+	cfg.Kernel, cfg.AutoChains, cfg.Workers = string(chain.Lockstep), true, cores
+	for _, seed := range seeds {
+		p := problem{model: t.model, truths: t.truths}
+		if t.simulate != nil {
+			p = t.problem(seed)
+		}
+		cfg.Dir = filepath.Join(dir, fmt.Sprint(seed))
+		v, err := p.sample(ctx, cfg, seed)
+		if err = errors.Join(err, os.RemoveAll(cfg.Dir)); err != nil {
+			return fmt.Errorf("seed %d: %w", seed, err)
+		}
+		use(v)
+	}
+	return nil
+}
+
+// sample judges a whole run, which differs from that of drey run only in keeping its draws in memory if it has no directory.
 func (p problem) sample(ctx context.Context, cfg plan.Config, seed uint64) (v verdict, err error) {
 	m, funnel, err := p.bind()
 	if err != nil {
 		return v, err
 	}
-	cfg.Seed, cfg.Funnel, cfg.Workers = &seed, funnel, 1
+	cfg.Seed, cfg.Funnel, cfg.Workers = &seed, funnel, max(1, cfg.Workers)
 	r, err := local.Run(ctx, cfg, m, nil)
 	if r != nil {
 		defer func() { err = errors.Join(err, r.Draws.Close()) }()

@@ -78,6 +78,21 @@ func hierarchical(name, form string, y []float64, prior scalePrior) target {
 	}, true})
 }
 
+// centredSchools is the eight schools model of Rubin (1981) in its centred form. The effects and mu integrate out.
+func centredSchools() target {
+	y, sigma := []float64{28, 8, -3, 7, -1, 1, 18, 12}, []float64{15, 10, 16, 11, 9, 11, 10, 18}
+	program := observed(y) + "parameters { real mu; real<lower=0> tau; vector[J] th; }\n" +
+		"model { mu ~ normal(0, 5); tau ~ cauchy(0, 5); th ~ normal(mu, tau); y ~ normal(th, [15, 10, 16, 11, 9, 11, 10, 18]'); }"
+	return stanTarget("centred-eight-schools", program, marginal{"tau", func(u float64) float64 {
+		sum, precision, weighted := halfCauchy(5).logDensity(u), 1.0/25, 0.0
+		for j, x := range y {
+			variance := sigma[j]*sigma[j] + math.Exp(2*u)
+			sum, precision, weighted = sum+logNormal(x, math.Sqrt(variance)), precision+1/variance, weighted+x/variance
+		}
+		return sum + weighted*weighted/precision/2 - math.Log(precision)/2
+	}, true})
+}
+
 // unknownScale is a normal sample with unknown mean and scale: a shallow funnel where it has few observations.
 func unknownScale(name string, y []float64, prior scalePrior) target {
 	program := observed(y) + "parameters { real mu; real<lower=0> sigma; }\n" +

@@ -36,9 +36,10 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	flags.IntVar(&e.count, "seeds", 0, "runs of each target with each of the two settings; 0 means 20, or 12 if its data are simulated")
 	flags.IntVar(&e.first, "first", 101, "the first seed; the warning about necks was tuned on 1 to 20")
 	flags.BoolVar(&e.baseline, "baseline", true, "compare with plain NUTS; if false, it counts as never silently wrong")
+	flags.IntVar(&e.cores, "cores", 0, "test the lockstep kernel, with --chains auto on so many cores, instead of the default")
 	verbose := flags.Bool("v", false, "describe each run on standard error")
 	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "targets at a time")
-	if err := survey.Parse(flags, args, map[string]int{"seeds": 0, "first": 0, "workers": 1}); err != nil {
+	if err := survey.Parse(flags, args, map[string]int{"seeds": 0, "cores": 0, "first": 0, "workers": 1}); err != nil {
 		return err
 	}
 	targets, err := matching(*pattern)
@@ -52,7 +53,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(out, table(rows))
+	_, err = io.WriteString(out, table(rows, e.cores))
 	return errors.Join(err, check(rows))
 }
 

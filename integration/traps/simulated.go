@@ -24,7 +24,8 @@ import (
 
 // problem is a model with one data set.
 type problem struct {
-	stan, formula string // the model is one of these, or function
+	stan, formula string // the model is one of these, or function, or model
+	model         func() (*model.Model, error)
 	function      func(c *model.Context, noData struct{})
 	data          model.Data
 	truths        func() []truth // nil if only warnings are checked
@@ -42,6 +43,10 @@ func (t target) problem(seed uint64) problem {
 
 // bind returns the model as drey run reads it. funnel is plan.Config.Funnel.
 func (p problem) bind() (m prepared.Model, funnel bool, err error) {
+	if p.model != nil {
+		m.Model, err = p.model()
+		return m, false, err
+	}
 	if p.function != nil {
 		m.Model, err = model.New("model", tensor.F64, p.function, nil)
 		return m, false, err

@@ -13,12 +13,15 @@ import (
 const worstTargets = 4
 
 // table returns the rows in Markdown, followed by the two tables of docs/benchmarks.md.
-func table(rows []row) string {
+func table(rows []row, cores int) string {
 	var b strings.Builder
 	b.WriteString(benchtable.Header("target", "kind", "default: right", "wrong, warned", "wrong, silent", "all warned", "with a map",
 		"NUTS: right", "wrong, warned", "wrong, silent", "all warned"))
 	for _, r := range rows {
 		fmt.Fprintf(&b, "| %s | %s | %s | %d | %s |\n", r.name, r.kind, r.byDefault, r.byDefault.mapped, r.baseline)
+	}
+	if cores > 0 { // the manual has one table for all numbers of cores
+		return b.String() + "\n" + kindTable(rows) + "\n" + worstTable(rows)
 	}
 	return b.String() + benchtable.Mark("traps", kindTable(rows)) + benchtable.Mark("traps-worst", worstTable(rows))
 }

@@ -12,11 +12,12 @@ import (
 type kind string
 
 const (
-	healthy kind = "healthy"
-	neck    kind = "neck"
-	spiked  kind = "spike"
-	wall    kind = "wall"
-	tail    kind = "tail"
+	healthy  kind = "healthy"
+	neck     kind = "neck"
+	spiked   kind = "spike"
+	twoModes kind = "two modes"
+	wall     kind = "wall"
+	tail     kind = "tail"
 
 	// The targets of these kinds are simulated.
 	localMode    kind = "local mode"
@@ -53,7 +54,7 @@ func ofKind(k kind, targets ...target) []target {
 // allTargets returns the targets with fixed data, then the simulated ones.
 func allTargets() ([]target, error) {
 	known, err := exactTargets()
-	return slices.Concat(necks(), spikes(), walls(), tails(), healthyTargets(), known,
+	return slices.Concat(necks(), spikes(), separateModes(), walls(), tails(), healthyTargets(), known,
 		localModes(), globalModes(), symmetricModes(), scaleModes(), multilevelTargets(), fieldTargets(), smooths(),
 		heldOutTargets()), err
 }
@@ -72,6 +73,7 @@ func necks() []target {
 		hierarchical("centred-half-normal-30-groups", centred, spread(30, 1.35), halfNormal(2)),
 		hierarchical("centred-weak-data", centred, spread(8, 0.8), halfCauchy(1)),
 		hierarchical("non-centred-strong-data", nonCentred, spread(4, 8), halfCauchy(5)),
+		centredSchools(),
 		funnel("funnel-2", 1, 3),
 		funnel("funnel-10", 9, 3),
 		funnel("funnel-shallow", 4, 1.5),
@@ -88,6 +90,20 @@ func spikes() []target {
 		spike("spike-2", 2, 0.1, 0, 0.05),
 		spike("spike-4", 4, 0.1, 0, 0.15),
 		spike("spike-in-tail", 1, 0.05, 2.5, 0.02),
+	)
+}
+
+// separateModes have two modes of equal mass, each of which attracts half of the starts. Replacing stragglers loses one.
+func separateModes() []target {
+	signs := func(name, density string) target {
+		t := stanTarget(name, "parameters { vector[10] x; } model { "+density+" }", marginal{})
+		t.truths = symmetric("x")
+		return t
+	}
+	return ofKind(twoModes,
+		signs("equal-modes", "1 ~ normal(square(x[1]), 0.05); x[2:] ~ normal(1, 0.05);"),
+		signs("narrow-and-wide-modes",
+			"real s = x[1] > 0 ? 0.002 : 0.1; target += normal_lpdf(abs(x[1]) | 1, s) + normal_lpdf(x[2:] | 0, s);"),
 	)
 }
 

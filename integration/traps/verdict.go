@@ -79,13 +79,18 @@ func (t truth) estimate(draws [][]float64) (_, standardErrors float64) {
 		}
 	}
 	mean /= n
+	mcse, ess, own := diag.MCSEMean(values), diag.ESSTail(draws), diag.ESSMean(values)
+	if len(draws) > diag.FewChains { // those estimators need long chains
+		w := diag.Workspace{Columns: 1, Brief: true}
+		s := w.Summarise(values, 0.9)
+		mcse, ess, own = s.MCSEMean, w.Summarise(draws, 0.9).ESSTail, s.SD*s.SD/(s.MCSEMean*s.MCSEMean)
+	}
 	if !t.probability {
-		return mean, math.Abs(mean-t.Mean) / diag.MCSEMean(values)
+		return mean, math.Abs(mean-t.Mean) / mcse
 	}
 	// The likelihood ratio statistic of a binomial proportion, which unlike the Wald statistic holds for a region
 	// without any draw. The indicator of such a region has no ESS: the tail ESS stands in for it.
-	ess := diag.ESSTail(draws)
-	if own := diag.ESSMean(values); mean > 0 && mean < 1 && own < ess {
+	if mean > 0 && mean < 1 && own < ess {
 		ess = own
 	}
 	term := func(got, want float64) float64 {
@@ -103,7 +108,7 @@ type verdict struct {
 	far      bool // a probability is off by farFrom
 	mapped   bool // the run took a transport map
 	warnings []string
-	kernel   string // why it was chosen, if a map was tried
+	kernel   string // why it was chosen, if a map was tried; of many chains, the work of each
 	worst    string // describes the estimate with the most standard errors
 }
 
@@ -117,6 +122,9 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 		return v, err
 	}
 	v.warnings, v.mapped, v.kernel = summary.Advice(s), plan.HasMap(d.Run()), d.Run().Defaults["kernel"]
+	if s.Chains > diag.FewChains {
+		v.kernel = fmt.Sprintf("%d draws, %d + %d gradients", s.Draws, s.WarmupLeapfrogs/int64(s.Chains), s.Leapfrogs/int64(s.Chains))
+	}
 	most := 0.0
 	for _, t := range truths {
 		site, err := d.Site(t.Site, store.Sampling)
