@@ -77,7 +77,7 @@ func (c *command) startDashboard(ctx context.Context, flag *dashboardFlag, cfg *
 	}
 	var stop context.CancelCauseFunc
 	out.ctx, stop = context.WithCancelCause(ctx)
-	take := out.page.Show(config.Running{Dir: cfg.Dir, Rule: cfg.StopRule(), Stop: func() { stop(errInterrupted) }})
+	take := out.page.Show(config.Running{Dir: cfg.Dir, Rule: cfg.Provisional().StopRule(), Stop: func() { stop(errInterrupted) }})
 	update := show.update
 	show.update = func(p progress.Run) {
 		now := config.Progress{Status: p.Status, Warmed: p.Warmed}

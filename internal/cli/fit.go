@@ -30,6 +30,12 @@ func runTitle(name string, cfg *plan.Config) string {
 		guide := cmp.Or(cfg.Guide, svi.GuideNormal)
 		return fmt.Sprintf("%s: fitting the guide %s, seed %d", name, guide, *cfg.Seed)
 	}
+	if cfg.ChoosesChains() {
+		return fmt.Sprintf("%s: sampling until the chains have converged, seed %d", name, *cfg.Seed)
+	}
+	if cfg.MayRunInLockstep() { // whose warmup has no set length
+		return fmt.Sprintf("%s: %s of %s, seed %d", name, summary.Count(cfg.Chains, "chain"), summary.Count(cfg.Draws, "kept draw"), *cfg.Seed)
+	}
 	most := ""
 	if !cfg.WarmupGiven {
 		most = "at most "

@@ -90,6 +90,32 @@ func (t *warmupValue) Set(s string) error {
 	return nil
 }
 
+// chainsFlag names the flag that takes a number of chains or auto.
+const chainsFlag = "chains"
+
+// chainsValue is the value of --chains.
+type chainsValue struct{ run *settings.Run }
+
+func (v chainsValue) String() string {
+	if v.run == nil || v.run.AutoChains {
+		return settings.Auto
+	}
+	return strconv.Itoa(v.run.Chains)
+}
+
+func (v chainsValue) Type() string { return "int" }
+
+func (v chainsValue) Set(s string) error {
+	n, err := strconv.ParseInt(s, 0, strconv.IntSize)
+	if s == settings.Auto {
+		n = int64(settings.Default().Chains)
+	} else if err != nil {
+		return fmt.Errorf("want a whole number, or %s", settings.Auto)
+	}
+	v.run.Chains, v.run.AutoChains, v.run.ChainsGiven = int(n), s == settings.Auto, true
+	return nil
+}
+
 // negatedFlag is a boolean flag that turns a setting off.
 type negatedFlag struct{ on *bool }
 
@@ -183,6 +209,11 @@ func (r *runFlags) addModel(f *pflag.FlagSet, p *Program) {
 			define(f, &d, &r.config.Settings)
 		}
 	}
+	if chains := f.Lookup(chainsFlag); !r.fits() {
+		chains.Value = chainsValue{&r.config.Run}
+		chains.DefValue = chains.Value.String()
+		chains.Usage += ", or auto: use all cores, and stop at convergence"
+	}
 }
 
 // addInitial defines the flags that say where and how chains start.
@@ -247,7 +278,7 @@ func describeDefault(d *settings.Definition, s *settings.Settings) string {
 	case d.Name == warmupFlag:
 		return fmt.Sprintf(" (default auto: up to %d, ending at convergence)", s.Warmup)
 	case d.Name == "kernel" && d.IsAuto(s):
-		return " (default auto: split or surrogate if faster, or nuts)"
+		return " (default auto: split, surrogate or lockstep if faster, or nuts)"
 	case text == "" || !d.IsAuto(s):
 		return ""
 	case d.Unset(s):
@@ -317,6 +348,7 @@ func (r *runFlags) resolve() error {
 		c.Seed = &r.seed
 	}
 	c.WarmupGiven = !r.fits() && r.flags.Lookup(warmupFlag).Value.String() != plan.WarmupAuto
+	c.DrawsGiven = c.DrawsGiven || r.flags.Changed("draws")
 	var problems []error
 	isStrategy, err := r.strategy()
 	if err != nil {

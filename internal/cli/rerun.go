@@ -44,7 +44,11 @@ func (c *command) rerunCommand(run *store.Run, dir string) string {
 	for _, d := range settings.All() {
 		differs := texts[d.Name] != standard[d.Name]
 		needed := neededToRerun(&d, &run.Settings, differs) || planned && differs && d.Name == "target-accept"
-		if !needed || planned && run.Defaults[d.Key] != "" || !run.Settings.Has(&d) || !d.Offered(fit) {
+		chosen := planned && run.Defaults[d.Key] != ""
+		if d.Name == chainsFlag || d.Name == "kernel" && (run.Defaults[chainsFlag] != "" || settings.TraitsOf(run.Settings.Kernel).Lockstep) {
+			chosen = false // another machine would choose differently
+		}
+		if !needed || chosen || !run.Settings.Has(&d) || !d.Offered(fit) {
 			continue
 		}
 		switch value := d.Field(&run.Settings).(type) {

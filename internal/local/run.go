@@ -54,7 +54,7 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 		return nil, err
 	}
 	if cfg.Dir == "" {
-		if cfg.StopRule().Every > 0 {
+		if p.Config.StopRule().Every > 0 {
 			return nil, errors.New("a stop rule needs a run directory, from which it reads the draws")
 		}
 		mem := results.NewMemory(run)

@@ -375,6 +375,9 @@ func slots(p *prepared.Sampler) int { return min(p.Slots(), maxSlots) }
 // pending returns how many uncommitted blocks each pack may have. Many packs share the threads, and then one block each
 // keeps the worker busy while others are stored.
 func (r *session) pending(s *coordinator.Spec) int {
+	if r.plan.Config.RuleBlock() > 0 { // blocks beyond the one at which the stop rule holds are wasted
+		return 1
+	}
 	packs := int(s.Packs)
 	bytes := r.plan.Width() * int(s.BlockDraws) * r.drawBytes * packs
 	return max((minPending*slots(r.plan)+packs-1)/packs, min(maxPending, maxUncommittedBytes/max(1, bytes)))

@@ -13,6 +13,10 @@ type Run struct {
 	Settings // except Precision, which belongs to the model
 	// WarmupGiven is true if the user chose Warmup. It decides the default of WholeWarmup.
 	WarmupGiven bool
+	// AutoChains leaves the number of chains to the plan, and ends the run once it has converged. Chains is then ignored.
+	AutoChains bool
+	// ChainsGiven and DrawsGiven are true if the user chose those settings, even if they equal the defaults.
+	ChainsGiven, DrawsGiven bool
 	// Seed is the random seed. If nil, one is drawn and recorded.
 	Seed *uint64
 	// Workers is the number of threads that run chains; 0 means one per core. It does not change the draws.

@@ -99,6 +99,7 @@ type Config struct {
 	Lanes bool // XLA workers will run it, regardless of Engine
 	// WorkersRead says that a cluster's workers will read rows in object storage themselves, so planning keeps no copy.
 	WorkersRead bool
+	Cluster     *Cluster // nil for a run on this machine
 }
 
 // Document is a JSON text and where it came from.
@@ -124,6 +125,9 @@ func (c Config) Validate() error {
 		if want := d.Wrong(&c.Settings); want != "" && c.Has(&d) && !d.Unset(&c.Settings) {
 			problem("%s: %v, want %s", d.Name, reflect.ValueOf(d.Field(&c.Settings)).Elem(), want)
 		}
+	}
+	if c.AutoChains && c.IsVariational() {
+		problem("--chains auto is for MCMC: a fit has no chains that converge")
 	}
 	if c.Workers < 0 {
 		problem("%d workers", c.Workers)
@@ -166,7 +170,7 @@ func (c Config) Validate() error {
 	} else if start != model.InitValue {
 		problems = append(problems, model.Options{Init: start}.Validate())
 	}
-	problems = append(problems, c.Chain(0).Validate(), c.checkTransport())
+	problems = append(problems, cmp.Or(c.checkLockstep(), c.Chain(0).Validate()), c.checkTransport())
 	return errors.Join(problems...)
 }
 
@@ -179,7 +183,7 @@ func (c Config) Chain(seed uint64) chain.Config {
 	metric := c.metric()
 	superchain := 1
 	if c.Traits().Lockstep {
-		c.Adapt, c.Warmup = AdaptPooled, 1
+		c.Adapt, c.Warmup, metric = AdaptPooled, lockstepWarmup, lockstepMetric(metric)
 	} else if c.Pooled() && len(c.Init.Text) == 0 { // otherwise each chain has its given initial point
 		superchain = adapt.SuperchainSize(c.Chains)
 	}

@@ -59,6 +59,11 @@ var defaults = []struct {
 		{value: ifMetric(settings.NoMetric, adapt.MetricUnit), why: "the kernel has no mass matrix"},
 		{value: ifKernel(func(k traits) bool { return k.FitsMap }, adapt.MetricUnit), applies: func(p *Plan) bool { return p.UsesMap },
 			when: "with a transport map", why: "the transport map has made the posterior nearly standard normal"},
+		{value: ifKernel(inLockstep, adapt.MetricDenseGradients), applies: func(p *Plan) bool { return p.Facts.Dimension <= maxDenseDim },
+			when: fmt.Sprintf("for up to %d parameters", maxDenseDim), why: "a dense matrix removes correlations, and many chains soon estimate it"},
+		{value: ifKernel(inLockstep, adapt.MetricLowRankDiagonal), applies: func(p *Plan) bool { return p.Config.Chains*p.Facts.Dimension <= maxEnsemble },
+			when: "if that fits in memory", why: "a dense matrix would cost more than it gains, and a few directions cost little"},
+		{value: ifKernel(inLockstep, adapt.MetricWindows), why: "with so many chains and parameters, correlations would not fit in memory"},
 		{value: ifMetric(settings.GradientMetric, adapt.MetricGradients),
 			why: "the variance of multimodal draws measures the distance between the modes, not their width"},
 		{value: ifMetric(settings.CorrelatedMetric, adapt.MetricDenseGradients), applies: (*Plan).affordsDense,
@@ -74,6 +79,7 @@ var defaults = []struct {
 		{value: is(adapt.MetricDraws), why: "Stan's diagonal metric is robust and cheap"},
 	}},
 	{"adapt", []rule{
+		{value: ifKernel(inLockstep, AdaptPooled), why: "the kernel has no other warmup"},
 		{value: ifKernel(pools, AdaptPooled),
 			applies: func(p *Plan) bool { return p.Config.Chains > 1 && p.Config.metric().EstimatedOnHost() },
 			when:    "for two or more chains " + withHostMetric, why: "the chains' draws together give the mass matrix sooner"},
@@ -177,6 +183,8 @@ func (p *Plan) expansion() Expansion {
 	}
 	return *p.Facts.Expansion
 }
+
+func inLockstep(k traits) bool { return k.Lockstep }
 
 func pools(k traits) bool { return chain.Kernel(k.Name).Pools() }
 

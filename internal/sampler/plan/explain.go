@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -25,7 +26,9 @@ func (p *Plan) Record() *store.Plan {
 		return store.PlanChoice{Topic: topic, Value: value, Reason: cmp.Or(p.Reasons[topic], "it was given, or is the default")}
 	}
 	warmup := choice("warmup", fmt.Sprintf("%d iterations, %s", c.Warmup, c.Adapt))
-	if c.Pooled() && !c.WholeWarmup {
+	if c.Traits().Lockstep {
+		warmup.Value = "in lockstep, until the chains have converged"
+	} else if c.Pooled() && !c.WholeWarmup {
 		warmup.Value = "up to " + warmup.Value
 	}
 	warmup.Reason = cmp.Or(p.Reasons["warmup"], p.Reasons["init"], p.Reasons["adapt"], warmup.Reason)
@@ -33,6 +36,9 @@ func (p *Plan) Record() *store.Plan {
 		Facts:         store.PlanFacts{Parameters: f.Dimension, Rows: f.Rows, DataBytes: f.DataBytes},
 		Choices:       []store.PlanChoice{p.likelihood, p.mapping, p.core, choice("metric", adapt.MetricKind(c.Metric).Name()), warmup, choice("thin", strconv.Itoa(c.Thin))},
 		WithoutEffect: p.ignored, Summary: p.summary(),
+	}
+	if c.AutoChains {
+		r.Choices = append(r.Choices, p.chainsChoice())
 	}
 	if f.Structure != nil {
 		r.Facts.Local = f.Structure.Local
@@ -57,7 +63,15 @@ func (p *Plan) summary() string {
 	if c.Thin > 1 {
 		line += fmt.Sprintf(", thinned by %d", c.Thin)
 	}
+	if c.AutoChains {
+		line += ", " + p.length()
+	}
 	line += ": " + p.core.Reason
+	for _, a := range p.core.Rejected {
+		if c.AutoChains && a.Name == string(chain.Lockstep) {
+			line += "; not " + a.Name + ": " + a.Reason
+		}
+	}
 	var names []string
 	for _, s := range p.ignored {
 		names = append(names, s.Name)

@@ -27,9 +27,11 @@ type Facts struct {
 
 	Fit settings.Fit // of a variational fit, completed by package svi
 
-	// XLA says that the chains will run on XLA, and Accelerator that they may, if it measures faster. The number of cores
-	// is no fact: it only sets the width of packs, so that a seed gives the same draws on every machine.
-	XLA, Accelerator bool
+	// XLA says that the chains will run on XLA, Accelerator that they may, if it measures faster, and Device that they
+	// will on a GPU or TPU of this machine. The number of cores is no fact: only AutoChains lets it change the draws.
+	XLA, Accelerator, Device bool
+
+	Starts int // the length of a list of initial values, if AutoChains must follow it; otherwise 0
 
 	// The rest are nil until a plan has asked for them.
 	Structure  *Structure

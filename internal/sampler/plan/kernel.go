@@ -35,16 +35,17 @@ var candidates = []struct {
 	{chain.HMCECS, func(*Plan) (string, error) {
 		return "", errors.New("its draws are approximate, so it runs only on request")
 	}},
+	{chain.Lockstep, (*Plan).suitsLockstep},
 	{chain.LAPS, func(p *Plan) (string, error) {
 		c := &p.given
 		return fmt.Sprintf("warmup is most of the work of %d short chains", c.Chains), first(
 			unless(c.Chains >= manyChains && c.Draws*c.Thin < fewDraws, "it needs %d chains or more, of fewer than %d draws", manyChains, fewDraws),
-			p.poolsInLockstep())
+			p.poolsWarmup())
 	}},
 	{chain.ChEES, func(p *Plan) (string, error) {
 		return fmt.Sprintf("XLA would compute all branches of nuts for each of %d chains", p.given.Chains), first(
 			unless(p.Facts.XLA && p.given.Chains >= CPUPack, "it needs %d chains or more on XLA", CPUPack),
-			p.poolsInLockstep())
+			p.poolsWarmup())
 	}},
 	{chain.NUTS, func(p *Plan) (string, error) { return p.mapping.Reason, nil }},
 }
@@ -100,8 +101,8 @@ func (p *Plan) suitsSurrogate() (string, error) {
 	return fmt.Sprintf("each step of nuts would read %d rows", f.Separation.Rows), f.Expansion.Failure
 }
 
-// poolsInLockstep returns why the kernels for many chains would gain nothing. They gain only through pooled warmup.
-func (p *Plan) poolsInLockstep() error {
+// poolsWarmup returns why laps and chees would gain nothing. They gain only through pooled warmup.
+func (p *Plan) poolsWarmup() error {
 	c, f := &p.given, &p.Facts
 	return first(
 		unless(!f.Gibbs && !f.BlackBox, "the run alternates with other updates"),

@@ -39,26 +39,36 @@ func (p *Plan) normaliseMetric() {
 	switch kind := c.metric(); {
 	case c.Traits().Lacks("metric"):
 		c.Metric = string(adapt.MetricUnit)
-	case kind == adapt.MetricDenseGradients:
+	case c.Traits().Lockstep && lockstepMetric(kind) != adapt.MetricDenseGradients:
+		c.Metric = string(lockstepMetric(kind))
+	case c.Traits().Lockstep || kind == adapt.MetricDenseGradients:
 		c.Metric = string(adapt.CorrelationMetric(p.Facts.Dimension))
 	default:
 		c.Metric = string(kind)
 	}
 }
 
+// lockstepMetric returns the nearest of the kinds that a lockstep warmup fits.
+func lockstepMetric(kind adapt.MetricKind) adapt.MetricKind {
+	switch kind {
+	case adapt.MetricDense:
+		return adapt.MetricDenseGradients
+	case adapt.MetricDraws, adapt.MetricGradients:
+		return adapt.MetricWindows
+	}
+	return kind
+}
+
 // reportsCovariances reports whether all chains can send full covariance matrices at the end of a window.
 func (p *Plan) reportsCovariances() bool {
 	n := p.Facts.Dimension
-	return n <= maxDenseDim && (p.Config.Traits().Lockstep || p.Config.Chains*n*n <= maxReported)
+	return n <= maxDenseDim && p.Config.Chains*n*n <= maxReported
 }
 
 // affordsDense reports whether a dense metric fits, and its products are cheap next to the model's gradient.
 func (p *Plan) affordsDense() bool {
 	if !p.reportsCovariances() {
 		return false
-	}
-	if p.Config.Traits().Lockstep { // sequential gradients count, and these are for slow models
-		return true
 	}
 	n := p.Facts.Dimension
 	gradient := p.Facts.GradientSeconds

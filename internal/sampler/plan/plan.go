@@ -32,6 +32,7 @@ type Plan struct {
 
 // Decide returns the plan for a valid configuration. It has no effects, and reads no clock.
 func Decide(c Config, f Facts) (Plan, error) {
+	c = c.Provisional()
 	p := &Plan{Config: c, Facts: f, given: c, Reasons: map[string]string{}}
 	p.chooseMap()
 	p.chooseKernel()
@@ -40,6 +41,7 @@ func Decide(c Config, f Facts) (Plan, error) {
 	if err := errors.Join(p.chooseForm(), p.chooseReference()); err != nil && p.Next == Nothing {
 		return *p, &InputError{err}
 	}
+	p.chooseChains()
 	p.resolveDefaults()
 	return *p, nil
 }

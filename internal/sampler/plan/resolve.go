@@ -19,8 +19,9 @@ func (p *Plan) resolveDefaults() {
 	if p.Config.Stored {
 		return
 	}
-	if p.normaliseMetric(); p.Config.Traits().Lockstep {
-		p.Config.Warmup = p.Config.Chain(0).Warmup
+	p.normaliseMetric()
+	if p.Config.Traits().Lockstep {
+		p.Config.Warmup, p.Reasons["warmup"] = lockstepWarmup, "the chains share their metric and step size after each trajectory"
 	}
 	for _, d := range defaults {
 		p.resolve(d.setting)

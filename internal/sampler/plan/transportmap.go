@@ -70,7 +70,7 @@ func (p *Plan) chooseMap() {
 // mapVerdict returns why the run has no map, as a clause that can stand alone; nil if it has one. motive leads the reason.
 func (p *Plan) mapVerdict() (motive string, _ error) {
 	f := &p.Facts
-	if err := p.mapPossible(); err != nil {
+	if err := first(p.mapPossible(), p.mapSuitsAutoChains()); err != nil {
 		return "", fmt.Errorf("no transport map is tried, because %w", err)
 	}
 	if f.Structure == nil {
@@ -192,9 +192,10 @@ func (p *Plan) adoptPilot(fit *MapFit) {
 }
 
 // startFromMode lets the chains use what the attempt to fit a map has found, unless the user has said where they start.
+// A lockstep warmup needs dispersed chains, and a run with AutoChains must be repeatable by naming its kernel.
 func (p *Plan) startFromMode() {
 	fit := p.Facts.Map
-	if fit == nil || p.UsesMap || p.Config.Traits().Likelihood != settings.FullLikelihood {
+	if k := p.Config.Traits(); fit == nil || p.UsesMap || k.Likelihood != settings.FullLikelihood || k.Lockstep || p.given.AutoChains {
 		return
 	}
 	if p.StartsAtMode = fit.Starts && !p.given.HasStart(); p.StartsAtMode {

@@ -17,6 +17,9 @@ func (b *builder) build() (err error) {
 		return err
 	}
 	b.unmapped = b.Run
+	if len(b.Starts) != b.Config.Chains { // the plan has chosen the chains, which then start alike
+		b.Starts = slices.Repeat(b.Starts[:1], b.Config.Chains)
+	}
 	if b.StartsAtMode {
 		b.Config.Init, b.Starts = b.fromMode.init, b.fromMode.starts
 	}

@@ -34,11 +34,12 @@ func (p *Sampler) choose() error {
 		return nil
 	}
 	threads := min(p.Config.Threads(), p.Config.Chains)
-	c := engineChoice{platform: platform, leapfrogs: plan.TypicalSteps * float64(p.Config.Chains) * (float64(p.Config.Warmup) + float64(p.Config.Draws)*float64(p.Config.Thin))}
+	warmup, sampling := p.Config.ExpectedTransitions()
+	c := engineChoice{platform: platform, leapfrogs: plan.TypicalSteps * float64(p.Config.Chains) * (warmup + sampling)}
 	each := float64(p.Bundle.Manifest.Dimension) / float64(threads)
 	c.wasmOverhead = plan.OverheadSeconds * each
 	if p.Config.Pooled() {
-		c.waits = (barrierSlowdown - 1) * plan.TypicalSteps * float64(p.Config.Chains) * float64(p.Config.Warmup)
+		c.waits = (barrierSlowdown - 1) * plan.TypicalSteps * float64(p.Config.Chains) * warmup
 	}
 	if platform == "cpu" {
 		c.xlaOverhead, c.minRatio = xlaOverheadSeconds*each, minTimeRatio

@@ -44,6 +44,15 @@ func parseStarts(doc plan.Document, chains int) (starts, error) {
 	return starts{one}, nil
 }
 
+// listedStarts returns the length of Config.Init if it is a list, and otherwise 0.
+func listedStarts(doc plan.Document) int {
+	var list []json.RawMessage
+	if json.Unmarshal(doc.Text, &list) != nil {
+		return 0
+	}
+	return len(list)
+}
+
 // from formats a document's file name for messages.
 func from(d plan.Document) string {
 	if d.Source == "" {

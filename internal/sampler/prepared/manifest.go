@@ -41,8 +41,11 @@ func (p *Sampler) Width() int {
 	if p.Chain.Batch > 0 {
 		return p.Batch
 	}
-	atLeast := (p.Config.Chains + MaxPacks - 1) / MaxPacks
-	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+minLocalPacks-1)/minLocalPacks))
+	atLeast, packs := (p.Config.Chains+MaxPacks-1)/MaxPacks, minLocalPacks
+	if p.Config.Traits().Lockstep { // there may be a core for each chain
+		packs = plan.MaxAutoChains
+	}
+	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+packs-1)/packs))
 }
 
 // Packs returns the number of packs.
@@ -88,6 +91,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if rule.Every > 0 {
 		draws = min(draws, max(p.Config.Draws/ruleBlocks, ruleDraws))
 	}
+	draws = p.ruleBlock(draws)
 	m := &transport.Manifest{
 		Chains: uint32(p.Config.Chains), Width: uint32(width), Warmup: job.Warmup(p.Chain, blockDraws(p.Config.Warmup, warm)),
 		Block: uint32(blockDraws(p.Config.Draws, draws)), Draws: uint64(p.Config.Draws), Stop: rule, Lease: leaseMillis,
@@ -102,6 +106,19 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 		return nil, fmt.Errorf("describe the run: %w", err)
 	}
 	return m, nil
+}
+
+// ruleBlock returns the draws per chain in a block of sampling, given their number without regard to Config.RuleBlock.
+// A lockstep run has the same blocks on a cluster as on one machine, and so stops at the same draw.
+func (p *Sampler) ruleBlock(draws int) int {
+	switch n := p.Config.RuleBlock(); {
+	case n == 0:
+		return draws
+	case p.Config.Traits().Lockstep:
+		return n
+	default:
+		return min(draws, n)
+	}
 }
 
 // gradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared

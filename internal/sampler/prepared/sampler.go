@@ -106,11 +106,15 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 			return nil, err
 		}
 	}
+	cfg = cfg.Provisional()
 	p := &Sampler{Plan: plan.Plan{Config: cfg}, Model: m, given: cfg}
 	if p.Engine, err = engines.Open(cfg.Engine, cfg.GPUMemory); err != nil {
 		return nil, err
 	}
 	p.Engine = engines.WithThreads(p.Engine, cfg.Threads())
+	if cfg.AutoChains {
+		cfg.Chains = cmp.Or(listedStarts(cfg.Init), cfg.Chains)
+	}
 	values, err := parseStarts(cfg.Init, cfg.Chains)
 	if err != nil {
 		return nil, &plan.InputError{Err: err}

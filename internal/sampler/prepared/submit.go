@@ -42,6 +42,8 @@ type ClusterOptions struct {
 	// Otherwise it stays with the class of its first worker.
 	MixEngines bool
 	Classes    []string
+	// NoLockstep is as in plan.Cluster.
+	NoLockstep string
 	// Folder is as in job.Job.
 	Folder   string
 	By       string         // the submitter, for display
@@ -72,6 +74,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if p.Run.HasBlackBox() {
 		return nil, nil, &plan.InputError{Err: errBlackBoxHere}
 	}
+	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err
@@ -106,6 +109,13 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
 	c.Lanes, c.WorkersRead = c.Lanes || lanes, opts.Folder == ""
+	c.Cluster = &plan.Cluster{Slots: opts.Slots, NoLockstep: opts.NoLockstep}
+	if opts.Devices > 0 {
+		c.Cluster.Slots = max(opts.Slots, plan.MaxAutoChains)
+	}
+	if opts.Deadline > 0 {
+		c.Cluster.NoLockstep = "--warmup-deadline needs a warmup with several barriers"
+	}
 	return c
 }
 
@@ -154,7 +164,7 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 		c.warm = fitRounds
 	}
 	if cfg.Draws > 0 {
-		c.drawn = blockDraws(cfg.Draws, c.drawn)
+		c.drawn = blockDraws(cfg.Draws, p.ruleBlock(c.drawn))
 	}
 	return j, &transport.Manifest{
 		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),

@@ -44,7 +44,7 @@ func (b *builder) fitMap() error {
 		c.OnMapFit()
 	}
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
-	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: c.Chains, Sites: schema.Sites, Budget: b.MapBudget}
+	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: b.MapChains(), Sites: schema.Sites, Budget: b.MapBudget}
 	if o.Engine, err = b.watched(run); err != nil {
 		return err
 	}

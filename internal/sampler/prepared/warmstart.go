@@ -34,7 +34,7 @@ func WarmStart(c plan.Config, m Model, e warmstart.PreviousRun) (plan.Config, er
 		}
 		return c, nil
 	}
-	positions, init, err := e.Starts(b.Unconstrain, sites, m.Columns, c.Chains)
+	positions, init, err := e.Starts(b.Unconstrain, sites, m.Columns, c.SeparateChains())
 	if err != nil {
 		return c, err
 	}

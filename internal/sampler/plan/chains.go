@@ -1,0 +1,275 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file chooses the chains and the length of a run with AutoChains, and says when the lockstep kernel can run.
+
+const (
+	// AutoESS is the stop rule of a run with AutoChains: the ESS that Vehtari et al. (2021) ask of four chains.
+	AutoESS = 400
+	// MaxAutoChains is the number of chains beyond which a lockstep warmup hardly gets shorter.
+	MaxAutoChains = 128
+	// maxEnsemble bounds chains × parameters in a lockstep warmup, whose recent points one process holds.
+	maxEnsemble = 1 << 21
+	// maxSeparateChains bounds the chains of other kernels. Their warmup does not shorten with more, and is most of the run.
+	maxSeparateChains = 8
+	// Unless the draws are given, the chains stop after autoDraws in all, but each after Stan's 1,000 to maxAutoDraws.
+	autoDraws, maxAutoDraws = 64_000, 4000
+	// The stop rule is checked about every ruleDraws draws of all chains, and at most every minRuleBlock of each.
+	ruleDraws, minRuleBlock = 512, 4
+	// A run that stops at convergence typically has drawsPerESS draws per effective draw, and a lockstep warmup costs as
+	// much as lockstepTransitions of NUTS.
+	drawsPerESS, lockstepTransitions = 5, 100
+)
+
+// Cluster describes the cluster that will run the chains.
+type Cluster struct {
+	Slots int // of its workers; 0 if it has none yet
+	// NoLockstep is why it cannot run the lockstep kernel, as a clause; "" if it can.
+	NoLockstep string
+}
+
+// ChoosesChains reports whether the number of chains is left to the plan.
+func (c Config) ChoosesChains() bool {
+	unset := !c.ChainsGiven && c.Chains == settings.Default().Chains
+	return !c.Stored && (c.AutoChains || c.Traits().Lockstep && unset)
+}
+
+// cores returns the number of cores that the chains can use. The data sets of a Series have one each.
+func (c Config) cores() int {
+	switch {
+	case c.Series:
+		return 1
+	case c.Cluster != nil:
+		return cmp.Or(c.Cluster.Slots, MaxAutoChains)
+	}
+	return c.Threads()
+}
+
+// Provisional returns the configuration with what ChoosesChains implies for any model: the stop rule, and the chains for
+// which a transport map is fitted.
+func (c Config) Provisional() Config {
+	if !c.ChoosesChains() {
+		return c
+	}
+	c.AutoChains, c.Chains = true, min(max(settings.Default().Chains, c.cores()), lockstep.MinChains-1)
+	if !c.Series { // whose runs have no stop rule
+		c.StopESS = cmp.Or(c.StopESS, AutoESS)
+	}
+	return c
+}
+
+// SeparateChains returns the number of chains that a kernel without a lockstep warmup or a transport map gets.
+func (c Config) SeparateChains() int {
+	if c.ChoosesChains() {
+		return min(c.Provisional().Chains, maxSeparateChains)
+	}
+	return c.Chains
+}
+
+// ensembleChains returns the number of chains for a kernel that needs many.
+func (p *Plan) ensembleChains() int {
+	n := min(p.given.cores(), MaxAutoChains)
+	if p.Facts.Device && !p.given.Series {
+		n = MaxAutoChains
+	}
+	// With a few chains more, each core has as many.
+	if even := (lockstep.MinChains + n - 1) / n * n; n < lockstep.MinChains && 4*even <= 5*lockstep.MinChains {
+		n = even
+	}
+	return max(min(n, maxEnsemble/max(1, p.Facts.Dimension)), lockstep.MinChains)
+}
+
+// chooseChains resolves AutoChains, once the kernel and the form of the likelihood are known.
+func (p *Plan) chooseChains() {
+	c := &p.Config
+	if !c.AutoChains {
+		return
+	}
+	where := "the machine has " + phrase.Count(c.cores(), "core")
+	if c.Cluster != nil {
+		where = "the cluster has " + phrase.Count(c.Cluster.Slots, "slot")
+	}
+	switch kernel := chain.Kernel(c.Kernel); {
+	case p.Facts.Starts > 0:
+		c.Chains, where = p.Facts.Starts, "each has its initial values"
+	case c.Traits().Lockstep || kernel == chain.LAPS || kernel == chain.ChEES:
+		if p.Facts.Device {
+			where = "a device advances many chains at once"
+		}
+		c.Chains, where = p.ensembleChains(), fmt.Sprintf("%s, and %s gains from %d to %d chains", where, kernel, lockstep.MinChains, MaxAutoChains)
+	case p.Form == SharedRows || p.Form == Taylor:
+		c.Chains, where = settings.Default().Chains, "the cores share each pass over the rows"
+	case !p.UsesMap:
+		c.Chains, where = c.SeparateChains(), fmt.Sprintf("%s, and more than %d chains would not shorten the warmup of %s", where, maxSeparateChains, kernel)
+	}
+	if p.Reasons["chains"] = where; c.Series {
+		p.Reasons["chains"] = "the cores go to the data sets"
+	} else if !c.DrawsGiven && c.Draws == settings.Default().Draws {
+		c.Draws = min(max(autoDraws/c.Chains/c.Draws, 1)*c.Draws, maxAutoDraws)
+	}
+}
+
+// chainsChoice returns the record of chooseChains.
+func (p *Plan) chainsChoice() store.PlanChoice {
+	c := &p.Config
+	return store.PlanChoice{Topic: "chains", Value: p.length(), Reason: fmt.Sprintf("%s; with the same seed, --chains %d --kernel %s gives the same draws anywhere",
+		p.Reasons["chains"], c.Chains, c.Kernel)}
+}
+
+// length describes the chains and their draws.
+func (p *Plan) length() string {
+	c := &p.Config
+	if c.StopESS == 0 {
+		return fmt.Sprintf("%s of %s", phrase.Count(c.Chains, "chain"), phrase.Count(c.Draws, "draw"))
+	}
+	return fmt.Sprintf("%s until the ESS is %g, or for %s each", phrase.Count(c.Chains, "chain"), c.StopESS, phrase.Count(c.Draws, "draw"))
+}
+
+// RuleBlock returns the draws per chain between two checks of the stop rule of a run that should end soon after it has
+// converged; 0 for other runs. It depends only on the settings, so that a run stops at the same draw anywhere.
+func (c Config) RuleBlock() int {
+	if c.StopRule().Every == 0 || !c.AutoChains && !c.Traits().Lockstep {
+		return 0
+	}
+	return max(ruleDraws/c.Chains, minRuleBlock)
+}
+
+// ExpectedTransitions returns roughly how many transitions of NUTS a chain's warmup and its sampling will cost.
+func (c Config) ExpectedTransitions() (warmup, sampling float64) {
+	warmup, sampling = float64(c.Warmup), float64(c.Draws)
+	if c.Traits().Lockstep {
+		warmup = lockstepTransitions
+	}
+	if c.RuleBlock() > 0 {
+		sampling = min(sampling, drawsPerESS*max(c.StopESS, AutoESS)/float64(c.Chains))
+	}
+	return warmup, sampling * float64(c.Thin)
+}
+
+// lockstepConflict returns the first setting that a lockstep warmup cannot honour, as a clause that names its flag.
+func (c Config) lockstepConflict() string {
+	own := c.Traits().Lockstep && c.Warmup == lockstepWarmup // as copied from a stored run
+	for _, x := range []struct {
+		given bool
+		why   string
+	}{
+		{c.Like != "", "--like starts from an earlier run's warmup"},
+		{c.WarmupGiven || c.Warmup != settings.Default().Warmup && !own, "--warmup sets the length of warmup"},
+		{c.WholeWarmup, "--whole-warmup sets the length of warmup"},
+		{c.StepSize != 0, "--step-size fixes the step size"},
+		{len(c.InverseMassMatrix.Text) > 0, "--inverse-mass-matrix gives the metric"},
+		{c.Adapt == AdaptPerChain, "--adapt per-chain keeps the chains apart"},
+		{c.SaveWarmup, "--save-warmup needs warmup draws"},
+	} {
+		if x.given {
+			return x.why
+		}
+	}
+	return ""
+}
+
+// lockstepWarmup is the setting Warmup of a lockstep run: to a chain, that warmup is one idle transition.
+const lockstepWarmup = 1
+
+// MayRunInLockstep reports whether the settings ask for the lockstep kernel, or let the plan choose it.
+func (c Config) MayRunInLockstep() bool {
+	many := c.AutoChains || c.Chains >= lockstep.MinChains
+	return c.Traits().Lockstep || c.Kernel == KernelAuto && many && c.lockstepConflict() == ""
+}
+
+// checkLockstep returns an error if the lockstep kernel was asked for with settings that it cannot use.
+func (c Config) checkLockstep() error {
+	switch conflict := c.lockstepConflict(); {
+	case !c.Traits().Lockstep || c.Stored:
+	case conflict != "":
+		return message.Errorf("--kernel %s has a warmup of its own, but %w: remove one of the two", c.Kernel, message.New(conflict))
+	case !c.ChoosesChains() && c.Chains < lockstep.MinChains:
+		return message.Errorf("--kernel %s needs at least %d chains, not %d: use more, or --chains auto", c.Kernel, lockstep.MinChains, c.Chains)
+	case c.Cluster != nil && c.Cluster.NoLockstep != "":
+		return message.Errorf("--kernel %s cannot run, because %w", c.Kernel, message.New(c.Cluster.NoLockstep))
+	}
+	return nil
+}
+
+// lockstepPossible returns what keeps the plan from choosing the lockstep kernel, whatever its other candidates.
+func (p *Plan) lockstepPossible() error {
+	c, f := &p.given, &p.Facts
+	chains := cmp.Or(f.Starts, c.Chains)
+	if err := first(
+		unless(chains >= lockstep.MinChains || c.AutoChains && f.Starts == 0, "it needs %d chains or more", lockstep.MinChains),
+		unless(f.Dimension > 0, "the model has no continuous parameters"),
+		unless(!f.Gibbs, "the model is sampled in Gibbs blocks"),
+		unless(!f.BlackBox, "another process evaluates the density"),
+		unless(!c.Series, "the cores go to the data sets"),
+		unless(c.lockstepConflict() == "", "%s", c.lockstepConflict()),
+	); err != nil {
+		return err
+	}
+	if c.Cluster != nil && c.Cluster.NoLockstep != "" {
+		return errors.New(c.Cluster.NoLockstep)
+	}
+	share, _, err := p.sharesRows()
+	return unless(!share && err == nil && !f.OutOfCore, "the chains share their passes over the rows")
+}
+
+func (p *Plan) suitsLockstep() (string, error) {
+	c := &p.given
+	vectorised := p.Facts.XLA && !c.AutoChains && c.Chains >= CPUPack && c.Draws*c.Thin >= fewDraws
+	return "the chains warm up together in a few hundred gradients each", first(
+		p.lockstepPossible(), unless(!vectorised || p.poolsWarmup() != nil, "chees samples long chains faster on XLA"))
+}
+
+// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit uses one core of this machine, so
+// it pays only where a lockstep warmup has few cores too. The structure may still be unknown.
+func (p *Plan) mapSuitsAutoChains() error {
+	c, s := &p.given, p.Facts.Structure
+	switch {
+	case !c.AutoChains || !p.auto():
+		return nil
+	case c.Cluster != nil:
+		return errors.New("the cluster would wait for its fit")
+	case p.lockstepPossible() != nil:
+		return nil
+	}
+	return first(
+		unless(c.cores() < lockstep.MinChains, "its fit would use one of %d cores", c.cores()),
+		unless(p.nutsSeconds(hierarchicalSteps) >= minMapSeconds, "a lockstep warmup ends sooner than its fit would"),
+		unless(s == nil || s.Local > 0, "the model has no local parameters"),
+	)
+}
+
+// MapChains returns the number of chains that a transport map is fitted for.
+func (p *Plan) MapChains() int { return cmp.Or(p.Facts.Starts, p.given.Chains) }
+
+// idleSeconds is the static bound on a default run's CPU time from which a cluster's idle slots are worth a note.
+const idleSeconds = 60
+
+// IdleNote returns a line on what AutoChains would save, if a slow run leaves most of a cluster idle; otherwise "". The
+// factors are geometric means over the posteriors of docs/inference/warmup.md.
+func (p *Plan) IdleNote() string {
+	c := &p.Config
+	if c.Cluster == nil || c.AutoChains || !p.auto() || c.IsVariational() || c.Chains >= lockstep.MinChains ||
+		c.Cluster.Slots < lockstep.MinChains || p.nutsSeconds(nutsMaxSteps) < idleSeconds || p.Form != InChains {
+		return ""
+	}
+	with := Plan{Config: p.given, Facts: p.Facts, given: p.given}
+	if with.given.AutoChains = true; with.lockstepPossible() != nil {
+		return ""
+	}
+	const least, most = 8, 30
+	factor := least + (most-least)*(min(c.Cluster.Slots, MaxAutoChains)-lockstep.MinChains)/(MaxAutoChains-lockstep.MinChains)
+	return fmt.Sprintf("this run uses %d of the cluster's %d slots: --chains auto would converge in about %d times fewer sequential gradients than nuts",
+		c.Chains, c.Cluster.Slots, factor)
+}
