@@ -12,7 +12,7 @@ func TestTable(t *testing.T) {
 		{target{name: "a", kind: neck}, tally{7, 2, 1, 3, 4}, tally{10, 0, 0, 0, 0}},
 		{target{name: "b", kind: neck}, tally{4, 1, 5, 1, 5}, tally{6, 2, 2, 2, 0}},
 		{target{name: "c", kind: healthy}, tally{10, 0, 0, 1, 0}, tally{}},
-	})
+	}, 0)
 	if err := benchtable.Check("../../docs", text); err != nil {
 		t.Error(err)
 	}

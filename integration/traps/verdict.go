@@ -122,8 +122,9 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 		return v, err
 	}
 	v.warnings, v.mapped, v.kernel = summary.Advice(s), plan.HasMap(d.Run()), d.Run().Defaults["kernel"]
-	if s.Chains > diag.FewChains {
-		v.kernel = fmt.Sprintf("%d draws, %d + %d gradients", s.Draws, s.WarmupLeapfrogs/int64(s.Chains), s.Leapfrogs/int64(s.Chains))
+	if run := d.Run(); run.Settings.Chains > diag.FewChains {
+		chains, counts := int64(run.Settings.Chains), run.Counts
+		v.kernel = fmt.Sprintf("%d draws, %d + %d gradients", d.Len(store.Sampling), counts.WarmupLeapfrogs/chains, counts.Leapfrogs/chains)
 	}
 	most := 0.0
 	for _, t := range truths {
