@@ -18,8 +18,8 @@ import (
 
 var shortChainSeeds = flag.Uint64("short-chain-seeds", 1, "seeds of TestRejectedTail")
 
-// TestRejectedTail: 1,000 short chains of mams miss the neck of a mild funnel without a divergence, and their nested
-// R-hat is 1.00. The summary must name the tail, and must not suspect another mode. Written non-centred, as it
+// TestRejectedTail: 1,000 short chains of mams miss the neck of a mild funnel without a divergence, and their
+// R-hat is near 1. The summary must name the tail, and must not suspect another mode. Written non-centred, as it
 // advises, the funnel gets the right standard deviation and no warning.
 func TestRejectedTail(t *testing.T) {
 	const sd = 1.5
