@@ -20,7 +20,6 @@ type diagnostics struct {
 	mu          sync.Mutex   // guards the fields below
 	stale       bool         // the store may have blocks that have not been added
 	stream      *diag.Stream // nil if it would be too large
-	nested      bool         // the chains form superchains
 	seen        []uint64     // blocks added per pack, including warmup
 	names       []string     // parameter names
 	at          []element
@@ -97,7 +96,7 @@ func newDiagnostics(packs, chains, superchains int, schema *store.Schema) *diagn
 	}
 	if schema.SampleStats && len(f.names)*chains <= maxStreamSize {
 		f.stream = diag.NewStream(chains, len(f.names), superchains)
-		f.stream.Columns, f.nested = len(f.names), superchains < chains
+		f.stream.Columns = len(f.names)
 		for i := range f.chains {
 			f.chains[i].stats = make([]float64, len(f.stats))
 		}
@@ -349,10 +348,6 @@ func (f *diagnostics) summarise() cachedSummary {
 	all := make([]transport.ParameterStatus, 0, len(f.names))
 	for i, name := range f.names {
 		x := f.stream.Parameter(i)
-		// Nested R-hat exceeds 1.01 by chance in many short chains, so there it only stands in for a missing R-hat.
-		if len(f.chains) > diag.FewChains && (!f.nested || !math.IsNaN(x.RHat)) {
-			x.NestedRHat = math.NaN()
-		}
 		all = append(all, transport.ParameterStatus{Name: name, Mean: x.Mean, SD: x.SD, MCSE: x.MCSE, ESS: x.ESS, RHat: x.RHat, NestedRHat: x.NestedRHat})
 		if x.NestedRHat > t.nestedRHat || math.IsNaN(t.nestedRHat) { // a NaN or constant parameter has no R-hat, and must not mask the others
 			t.nestedRHat = x.NestedRHat
@@ -361,6 +356,14 @@ func (f *diagnostics) summarise() cachedSummary {
 			t.ess = x.ESS
 		}
 	}
-	t.parameters, t.took = worst(all), time.Since(t.at)
+	t.parameters = worst(all)
+	// In many short chains nested R-hat exceeds its threshold by chance. It is left out unless R-hat confirms that.
+	if rhat, _ := (&transport.RunStatus{Parameters: t.parameters}).Worst(); len(f.chains) > diag.FewChains && t.nestedRHat > diag.MaxRHat && !(rhat > diag.MaxRHat) {
+		t.nestedRHat = math.NaN()
+		for i := range t.parameters {
+			t.parameters[i].NestedRHat = math.NaN()
+		}
+	}
+	t.took = time.Since(t.at)
 	return t
 }
