@@ -32,7 +32,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: docs reference test-site test-manual test-libraries
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret bench-scaling lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -182,6 +182,10 @@ bench-regret: ## the default against the best kernel chosen by hand: 12 CPU minu
 	sh bench/peers/setup.sh && sh bench/structured/setup.sh && go build -o bin/drey ./cmd/drey
 	test -d bench/out/posteriordb || git clone --depth 1 https://github.com/stan-dev/posteriordb bench/out/posteriordb
 	PYTHONPATH=bench/peers $(RECORDER) bench/.venv/bin/python -m bench.regret $(FLAGS)
+
+bench-scaling: ## time to convergence against cores, in gradients and on an emulated cluster: an hour; FLAGS=--help
+	sh bench/peers/setup.sh && go build -o bin/ ./cmd/drey ./bench/cmd/slowworker
+	$(RECORDER) bench/.venv/bin/python -m bench.scaling $(FLAGS)
 
 bench-peers: ## drey against NumPyro, nutpie and CmdStan: about two hours
 	sh bench/peers/setup.sh

@@ -97,7 +97,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 		Name: name, Host: host, Version: cfg.Version, Slots: slots, Width: cfg.Batch, Engine: engine, Lanes: lanes, Share: true, Memory: cfg.Memory, Idle: cfg.Idle, Verify: verify(&cfg.Common), Log: log,
 	}
 	w.MemoryLimit, w.Restartable = memoryForRuns(cfg.MaxMemory), true
-	w.Packs = slots + timeSlicedRuns
+	w.Packs, w.GradientTime = slots+timeSlicedRuns, cfg.GradientTime
 	if !lanes { // time-sliced chains advance together, and a worker that joins later takes some over
 		w.Packs, w.Backlog = max(slots, timeSlicedPacks), pendingBlocks*slots
 	}

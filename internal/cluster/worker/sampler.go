@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -172,6 +173,7 @@ func (w *worker) advance(l *lease, p *pack, at *cursor, previous transport.Diges
 					return err
 				}
 			}
+			begin, before := time.Now(), m.block.leapfrogs
 			done, err = m.advance(s, func() bool { return halted() || w.slots.shouldYield(s, p.run) })
 			if err == nil && !done && halted() {
 				if w.cfg.Cuts != nil {
@@ -179,7 +181,10 @@ func (w *worker) advance(l *lease, p *pack, at *cursor, previous transport.Diges
 				}
 				err = errStopped
 			}
-			return err
+			if err != nil {
+				return err
+			}
+			return w.emulateGradients(l.ctx, begin, m.block.leapfrogs-before)
 		})
 		if err != nil {
 			return nil, err

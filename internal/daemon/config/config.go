@@ -176,6 +176,8 @@ type Worker struct {
 	GPUMemory float64 // as in plan.Config
 
 	Idle time.Duration // exit after being idle this long; 0 means never
+
+	GradientTime time.Duration // as in worker.Config; no flag sets it
 }
 
 // Validate returns an error that joins all problems.
