@@ -11,7 +11,6 @@ from bench.scaling import cluster, runs
 from bench.scaling.posteriors import ALL, HELD_OUT, OUT, TUNED
 from bench.scaling.runs import BASELINE, Drey, Result
 from bench.structured.tables import figure, marked
-from bench.structured.tools import baseline_binary
 
 MIN_CHAINS, MAX_CHAINS = 16, 128  # of --chains auto
 REAL_CORES = 2
@@ -23,11 +22,11 @@ def cell(x: float, suffix: str = "") -> str:
 
 
 def footnote(results: Sequence[Result]) -> str:
-    """Says how many of the seeds did not converge, and if gradients are missing from the count."""
+    """Says how many of the seeds did not converge, and if they had a transport map."""
     failures = sum(not runs.converged(result) for result in results)
     notes = [f"{failures} of {len(results)} unconverged"] if failures else []
-    if any(result.get("has_map") for result in results):  # run.json does not record the gradients of its fit
-        notes.append("with a map")
+    if mapped := [result for result in results if result.get("has_map")]:
+        notes.append("map" if mapped[0]["map_gradients"] else "map, without its fit")
     return f" ({'; '.join(notes)})" if notes else ""
 
 
@@ -42,7 +41,7 @@ class Benchmark:
     def __init__(self, args: argparse.Namespace) -> None:
         self.args = args
         self.drey = runs.identified(args.drey)
-        self.baseline = Drey(BASELINE, lambda: args.baseline or baseline_binary(BASELINE))
+        self.baseline = Drey(BASELINE, runs.baseline_executable)
         self.seeds = [f"--seed={seed}" for seed in range(1, args.seeds + 1)]
 
     def selected(self, names: Iterable[str]) -> list[str]:
@@ -55,11 +54,11 @@ class Benchmark:
             return [f"--kernel={self.args.kernel}", f"--chains={chains}", "--stop-ess=400"]
         return ["--chains=auto"] + [f"--workers={cores}"] * local
 
-    def counted(self, drey: Drey, name: str, flags: Sequence[str] = ()) -> list[Result]:
-        return [runs.sample(drey, name, [*flags, seed, "--save-warmup"]) for seed in self.seeds]
+    def baseline_runs(self, name: str) -> list[Result]:
+        return [runs.baseline_run(self.baseline, name, seed) for seed in self.seeds]
 
     def baseline_gradients(self, name: str) -> float:
-        return median(map(runs.baseline_gradients, self.counted(self.baseline, name)))
+        return median(map(runs.baseline_gradients, self.baseline_runs(name)))
 
     def errors(self, name: str, results: Sequence[Result]) -> str:
         """Returns the worst of the seeds, so that one wrong answer shows."""
@@ -74,10 +73,11 @@ class Benchmark:
         rows: list[list[str]] = []
         ratios: dict[int, list[float]] = {cores: [] for cores in self.args.cores}
         for name in names:
-            old, before = self.counted(self.baseline, name), self.baseline_gradients(name)
+            old, before = self.baseline_runs(name), self.baseline_gradients(name)
             rows.append([name, str(old[0].get("size", "–")), cell(before) + footnote(old)])
             for cores in ratios:
-                new = self.counted(self.drey, name, self.plan(cores, local=True))
+                flags = [*self.plan(cores, local=True), "--save-warmup"]
+                new = [runs.sample(self.drey, name, [*flags, seed]) for seed in self.seeds]
                 after = median(runs.sequential_gradients(result, cores) for result in new)
                 ratios[cores].append(before / after)
                 rows[-1] += [cell(after) + footnote(new), cell(before / after, "×"), self.errors(name, new)]
@@ -180,7 +180,6 @@ def main() -> None:
     add("--kernel", help="run this kernel with a chain per core, 16 to 128, instead of --chains auto")
     add("--drey", type=Path, default=Path("bin/drey"), help="the executable to measure (default: %(default)s)")
     add("--slow-worker", type=Path, default=Path("bin/slowworker"), help="of the same commit (default: %(default)s)")
-    add("--baseline", type=Path, help=f"drey at {BASELINE} (default: built from the repository's history)")
     args = parser.parse_args()
     OUT.mkdir(parents=True, exist_ok=True)
     for table in args.tables:

@@ -89,7 +89,7 @@ def emulated(drey: Drey, worker: Sequence[object], slots: int, name: str, flags:
         cpu, begin = cpu_seconds(*pids), time.monotonic()
         output = subprocess.check_output(words, text=True, timeout=RUN_TIMEOUT)
         times = {"wall_seconds": time.monotonic() - begin, "seconds": cpu_seconds(*pids) - cpu}
-        return runs.with_gradients(drey, runs.summarised(output, directory), directory) | times
+        return runs.result_of(drey, output, directory) | times
 
 
 def cores_used(pid: int) -> float:

@@ -76,7 +76,7 @@ def radon() -> StanData:
     np.add.at(total, cell, y)
     uranium[county] = data["log_uppm"]
     mean = total / np.maximum(n, 1)
-    within = np.sum((y - mean[cell]) ** 2)
+    within = float(np.sum((y - mean[cell]) ** 2))
     return {"J": counties, "N": len(y), "n": n, "mean_y": mean, "uranium": uranium, "within": within}
 
 

@@ -55,12 +55,12 @@ def result_of(usage: process.Usage, draws: Array, warmup: int, divergences: int)
     return Result("", length, usage.seconds, usage.megabytes, divergences, *diagnostics.diagnose(draws))
 
 
-def baseline_binary(commit: str = BASELINE) -> Path:
-    """Builds drey at a commit from the repository's history, once."""
-    binary = OUT / f"drey-{commit}"
+def baseline_binary() -> Path:
+    """Builds drey at the baseline commit from the repository's history, once."""
+    binary = OUT / f"drey-{BASELINE}"
     if not binary.exists():
         with tempfile.TemporaryDirectory() as source:
-            archive = subprocess.check_output(["git", "archive", commit], cwd=BENCH.parent)
+            archive = subprocess.check_output(["git", "archive", BASELINE], cwd=BENCH.parent)
             subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
             subprocess.run(["go", "build", "-o", binary, "./cmd/drey"], cwd=source, check=True)
     return binary
