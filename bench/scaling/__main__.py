@@ -76,7 +76,7 @@ class Benchmark:
             old, before = self.baseline_runs(name), self.baseline_gradients(name)
             rows.append([name, str(old[0].get("size", "–")), cell(before) + footnote(old)])
             for cores in ratios:
-                flags = [*self.plan(cores, local=True), "--save-warmup"]
+                flags = self.plan(cores, local=True)
                 new = [runs.sample(self.drey, name, [*flags, seed]) for seed in self.seeds]
                 after = median(runs.sequential_gradients(result, cores) for result in new)
                 ratios[cores].append(before / after)

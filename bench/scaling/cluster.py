@@ -85,7 +85,7 @@ def emulated(drey: Drey, worker: Sequence[object], slots: int, name: str, flags:
     command = runs.command(drey, name)
     with started(drey, worker, slots) as cluster:
         directory, pids = cluster.directory / "run", [cluster.coordinator, *cluster.workers]
-        words = [*command, *flags, "--save-warmup", "--cluster", cluster.url, "--out", str(directory)]
+        words = [*command, *flags, "--cluster", cluster.url, "--out", str(directory)]
         cpu, begin = cpu_seconds(*pids), time.monotonic()
         output = subprocess.check_output(words, text=True, timeout=RUN_TIMEOUT)
         times = {"wall_seconds": time.monotonic() - begin, "seconds": cpu_seconds(*pids) - cpu}

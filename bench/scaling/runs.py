@@ -80,13 +80,18 @@ def statistics(drey: Drey, directory: Path, phase: str, site: str) -> dict[str, 
 
 
 def chain_gradients(drey: Drey, directory: Path, run: Result, site: str) -> Result:
-    """Returns each chain's gradients in warmup and in sampling, and those of the lockstep warmup that all share."""
+    """Returns each chain's gradients in warmup and in sampling, and those of the lockstep warmup that all share.
+
+    Unless the warmup was saved, a chain's gradients in it are an estimate.
+    """
     sampling, counts, chains = statistics(drey, directory, "sampling", site), run["counts"], run["settings"]["chains"]
     steps, warmup = sampling["n_steps"].sum(axis=1), np.full(chains, counts["warmup_leapfrogs"] / chains)
     if run["settings"]["thin"] > 1:  # n_steps omits the transitions between draws
         steps = steps * counts["leapfrogs"] / steps.sum()
     if run["settings"]["save_warmup"]:
         warmup = statistics(drey, directory, "warmup", site)["n_steps"].sum(axis=1)
+    elif "warmup_gradients" in sampling:  # the chains' own warmup is not stored, and the count includes the shared one
+        warmup = steps / sampling["n_steps"].shape[1] * run["warmup"]["transitions"]
     return {
         "shared_gradients": int(np.max(sampling.get("warmup_gradients", 0))),
         "warmup_gradients": warmup.tolist(),
@@ -117,7 +122,7 @@ def result_of(drey: Drey, output: str, directory: Path) -> Result:
 
 
 def sample(drey: Drey, name: str, flags: Sequence[str]) -> Result:
-    """Returns a local run's result and CPU seconds. Without --save-warmup, each chain has the mean warmup."""
+    """Returns a local run's result and CPU seconds."""
 
     def measure() -> Result:
         words = command(drey, name)
