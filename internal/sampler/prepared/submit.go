@@ -36,6 +36,8 @@ type ClusterOptions struct {
 	Lanes bool
 	// Devices is the number of GPUs and TPU cores that the run can use, if no CPU worker can take it; otherwise 0.
 	Devices int
+	// Slots is the total number of slots of the workers that can take the run, or 0 if it is unknown.
+	Slots int
 	// MixEngines lets workers of all the replay classes in Classes share the run, which marks it as TimingDependent.
 	// Otherwise it stays with the class of its first worker.
 	MixEngines bool
