@@ -99,7 +99,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	w.MemoryLimit, w.Restartable = memoryForRuns(cfg.MaxMemory), true
 	w.Packs = slots + timeSlicedRuns
 	if !lanes { // time-sliced chains advance together, and a worker that joins later takes some over
-		w.Packs, w.Backlog = max(slots, timeSlicedPacks), pendingBlocks*slots
+		w.Packs, w.Backlog = max(packsPerSlot*slots, timeSlicedPacks), pendingBlocks*slots
 	}
 	return worker.Run(ctx, registry.Transport(t), w)
 }
@@ -115,10 +115,12 @@ func memoryForRuns(total int64) int64 {
 	return max(total/2, total-total/16-ownMemory)
 }
 
-// A worker that runs chains one by one holds up to timeSlicedPacks packs, with pendingBlocks uncommitted blocks per
-// slot. A vectorised worker holds one pack each of up to timeSlicedRuns extra runs.
+// A worker that runs chains one by one holds up to timeSlicedPacks packs or packsPerSlot for each slot, with
+// pendingBlocks uncommitted blocks per slot. A vectorised worker holds one pack each of up to timeSlicedRuns extra
+// runs.
 const (
 	timeSlicedPacks = 256
+	packsPerSlot    = 4
 	pendingBlocks   = 4
 	timeSlicedRuns  = 7
 )

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -28,7 +27,7 @@ type Submission struct {
 // Submit uploads what a run needs and submits it. It returns the run's ID and its plan.
 func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.RunID, *prepared.Sampler, error) {
 	cfg, terms := s.Config, s.Terms
-	if cfg.Engine != engines.Wasm && cfg.Batch == 0 || terms.MixEngines {
+	if cfg.Batch == 0 || terms.MixEngines {
 		workers, err := conn.Workers(ctx)
 		if err != nil {
 			return "", nil, err

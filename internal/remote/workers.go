@@ -21,10 +21,11 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 	able := slices.DeleteFunc(slices.Clone(workers), func(w transport.WorkerSummary) bool {
 		return w.Draining || w.Lost() || cfg.Engine != engines.Auto && !coordinator.HasEngine(w.Class, cfg.Engine)
 	})
+	for _, w := range able {
+		terms.Slots += int(w.Slots)
+	}
 	if !slices.ContainsFunc(able, onCPU) {
-		for _, w := range able {
-			terms.Devices += int(w.Slots)
-		}
+		terms.Devices = terms.Slots
 	}
 	if !terms.MixEngines {
 		return terms, nil

@@ -18,11 +18,19 @@ import (
 const (
 	packChains   = 8  // chains per batched pack, given enough chains
 	clusterPacks = 16 // default maximum number of batched packs
-	singlePacks  = 64 // maximum number of unbatched packs, which spread over all cores
 	minBlock     = 10 // draws per block; with fewer, messages cost more than draws
 	maxBlock     = 100
 	blocksOfRun  = 20         // approximate number of blocks in warmup, and in sampling
 	lateMillis   = 60 * 1_000 // time without a block after which an idle worker duplicates the pack
+)
+
+// More workers may join after a run is submitted, so its unbatched packs outnumber the slots of a small cluster. Packs
+// stay at one chain until there are fewPacks of them, and then at narrowPack chains until there are manyPacks, which is
+// as many as one worker holds.
+const (
+	fewPacks   = 64
+	narrowPack = 4
+	manyPacks  = 256
 )
 
 // ClusterOptions are the cluster-specific options of a run.
@@ -76,7 +84,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if err != nil {
 		return nil, nil, err
 	}
-	width := packWidth(cfg.Chains, cfg.Batch, p.Config.Lanes)
+	width := packWidth(cfg.Chains, cfg.Batch, opts.Slots, p.Config.Lanes)
 	if opts.Devices > 0 && cfg.Batch == 0 {
 		width = max(width, balancedWidth(cfg.Chains, acceleratorPack, opts.Devices))
 	}
@@ -176,14 +184,23 @@ func clusterReasons(local map[string]string, engine string) map[string]string {
 	return reasons
 }
 
-// packWidth returns the number of chains per pack, balancing the packs.
-func packWidth(chains, batch int, lanes bool) int {
+// packWidth returns the number of chains per pack. Unbatched packs are as wide as possible, since each costs messages,
+// provided that every slot gets one and that the busiest slot has at most a quarter more chains than it must.
+func packWidth(chains, batch, slots int, lanes bool) int {
 	if batch > 0 {
 		return min(batch, chains)
 	}
-	packs := min(singlePacks, chains)
+	each := func(n, among int) int { return (n + among - 1) / among }
 	if lanes {
-		packs = max(1, min(clusterPacks, chains/packChains))
+		return each(chains, max(1, min(clusterPacks, chains/packChains)))
 	}
-	return (chains + packs - 1) / packs
+	if slots == 0 {
+		return each(chains, manyPacks)
+	}
+	width := max(min(each(chains, fewPacks), narrowPack), each(chains, manyPacks))
+	width = max(1, min(width, chains/slots))
+	for 4*width*each(each(chains, width), slots) > 5*each(chains, slots) {
+		width--
+	}
+	return width
 }

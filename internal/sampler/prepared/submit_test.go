@@ -39,7 +39,7 @@ func TestPacksOfACluster(t *testing.T) {
 		width         uint32
 	}{
 		{1, 0, "auto", false, 1}, {4, 0, "auto", false, 1}, {4, 0, "wasm", true, 1}, {4, 0, "auto", true, 4}, {4, 0, "xla", false, 4}, {4, 3, "auto", false, 3},
-		{64, 0, "auto", false, 1}, {65, 0, "wasm", false, 2}, {64, 0, "xla:cuda", false, 8}, {1000, 0, "auto", false, 16}, {1000, 0, "xla", false, 63},
+		{64, 0, "auto", false, 1}, {257, 0, "wasm", false, 2}, {64, 0, "xla:cuda", false, 8}, {1000, 0, "auto", false, 4}, {1000, 0, "xla", false, 63},
 	} {
 		cfg, opts := plan.DefaultConfig(), DefaultClusterOptions()
 		cfg.Chains, cfg.Batch, cfg.Engine, opts.Lanes = x.chains, x.batch, x.engine, x.lanes
