@@ -2,20 +2,28 @@ package coordinator
 
 import "slices"
 
+// A pack that waits for others, at a barrier or at its end, counts towards its worker's load until it has waited for
+// minIdleMillis and for a fraction of the run's time so far. A move discards a block in progress, so it pays only if
+// another worker is much slower, and not whenever one happens to arrive first.
+const (
+	minIdleMillis = 3000
+	idlesPerAge   = 8
+)
+
 // rebalance picks leases to move from other workers to w when no pack is waiting. It takes packs from workers that hold
 // more than they have slots for, so that a worker that joins late still helps. Afterwards every worker has about the
 // same number of packs per slot, overall and per run, and no pack moves back.
 func (m *Machine) rebalance(w *worker, slots uint64, room int, t *SchedulerInput) (take []PackRef, end map[WorkerID][]Tenure) {
 	end = map[WorkerID][]Tenure{}
-	held, own := m.runnable(w), m.runnableByRun(w)
+	held, own := m.load(w)
 	for _, v := range m.workers {
-		at, has := t.Slots(v.id), m.runnable(v)
-		if v == w || at == 0 || has <= at {
+		at, busy := t.Slots(v.id), m.runnable(v)
+		if v == w || at == 0 || busy <= at {
 			continue
 		}
-		its := m.runnableByRun(v)
+		has, its := m.load(v)
 		for _, h := range slices.Backward(v.held) {
-			if room <= 0 || has <= at || (has-1)*slots < (held+1)*at {
+			if room <= 0 || busy <= at || (has-1)*slots < (held+1)*at {
 				break
 			}
 			r, place := m.findRun(h.Run), PackRef{h.Run, h.Pack}
@@ -25,20 +33,27 @@ func (m *Machine) rebalance(w *worker, slots uint64, room int, t *SchedulerInput
 				continue
 			}
 			take, end[v.id] = append(take, place), append(end[v.id], h)
-			has, held, room = has-1, held+1, room-1
+			has, busy, held, room = has-1, busy-1, held+1, room-1
 			its[r], own[r] = its[r]-1, own[r]+1
 		}
 	}
 	return take, end
 }
 
-// runnableByRun counts a worker's runnable packs for each run.
-func (m *Machine) runnableByRun(w *worker) map[*run]uint64 {
-	out := map[*run]uint64{}
+// load counts a worker's packs that are runnable or have not waited for long, in total and for each run.
+func (m *Machine) load(w *worker) (all uint64, byRun map[*run]uint64) {
+	byRun = map[*run]uint64{}
 	for _, t := range w.held {
-		if r := m.findRun(t.Run); r.packs[t.Pack].head() < r.limit() {
-			out[r]++
+		r := m.findRun(t.Run)
+		if p := &r.packs[t.Pack]; p.head() < r.limit() || m.now-p.lastProgress < max(minIdleMillis, r.age(m.now)/idlesPerAge) {
+			all++
+			byRun[r]++
 		}
 	}
-	return out
+	return all, byRun
+}
+
+// age returns the ms that an active run has been worked on since it was submitted, resumed or extended.
+func (r *run) age(now uint64) uint64 {
+	return r.times.worked() + now - r.times.since - r.timeLimit.from
 }

@@ -1,6 +1,10 @@
 package coordinator
 
-import "testing"
+import (
+	"fmt"
+	"math/rand"
+	"testing"
+)
 
 // TestBalance checks that when one worker time-slices all packs of a run, later workers get an equal number per slot,
 // after which the assignment is stable.
@@ -24,6 +28,55 @@ func TestBalance(t *testing.T) {
 			if s.held("a") != step.a || s.held("b") != step.b || s.held("c") != step.c || s.held("d") != step.d {
 				t.Fatalf("once %s has come the workers hold %d, %d, %d and %d packs, want %+v", step.comes, s.held("a"), s.held("b"), s.held("c"), s.held("d"), step)
 			}
+		}
+	}
+}
+
+// TestPlacedOnce checks that each pack of a new run is leased once, in proportion to the slots, however often and in
+// whatever order the workers ask and reach the barriers.
+func TestPlacedOnce(t *testing.T) {
+	for seed := range int64(200) {
+		rng := rand.New(rand.NewSource(seed))
+		s := newSharing(t, sampling(1, 10))
+		s.ok(&Stop{Run: "r"})
+		all := uint64(0)
+		for i := range 1 + rng.Intn(16) {
+			slots := 1 + uint64(rng.Intn(4))
+			s.join(WorkerID(fmt.Sprint("w", i)), slots, 256)
+			all += slots
+		}
+		spec := sampling(1+uint32(rng.Intn(130)), 30)
+		spec.Warmup = []Step{{Draws: 5, Barrier: true}, {Draws: 5, Barrier: true}}
+		s.submit("new", spec, Claim{Weight: 1})
+		r := s.m.findRun("new")
+		for r.status == Running {
+			w := s.m.workers[rng.Intn(len(s.m.workers))]
+			s.ask(w.id)
+			if most := max(s.slots[w.id], (uint64(spec.Packs)*s.slots[w.id]+all-1)/all); uint64(len(w.held)) > most {
+				t.Fatalf("seed %d: %d of %d slots have %d of %d packs", seed, s.slots[w.id], all, len(w.held), spec.Packs)
+			}
+			s.makeOn(w.id)
+		}
+		for i := range r.packs {
+			if r.packs[i].epoch != 1 {
+				t.Fatalf("seed %d: pack %d was leased %d times", seed, i, r.packs[i].epoch)
+			}
+		}
+	}
+}
+
+// TestSlowWorkerRelieved checks that a worker that has waited long at a barrier takes packs from a slower one.
+func TestSlowWorkerRelieved(t *testing.T) {
+	spec := sampling(8, 1000)
+	spec.Warmup, spec.LeaseMillis, spec.LateMillis = []Step{{Draws: 5, Barrier: true}}, 60_000, 60_000
+	s := newSharing(t, spec)
+	s.join("slow", 1, 64)
+	s.join("fast", 1, 64)
+	s.makeOn("fast")
+	for now := uint64(0); now <= minIdleMillis; now += maxTickMillis {
+		s.ok(&Tick{Term: 1, Total: now})
+		if s.ask("fast"); s.held("fast") > 4 != (now == minIdleMillis) {
+			t.Errorf("after %d ms it holds %d packs", now, s.held("fast"))
 		}
 	}
 }

@@ -9,6 +9,8 @@ type SchedulerInput struct {
 	Pending []PackRef             // packs already chosen for a worker but not yet leased
 	// Age returns the ms since a pack that the worker holds was leased. If it is nil, packs do not take turns.
 	Age func(PackRef) uint64
+	// Awaited reports whether a worker has not asked for packs since a run started, but is expected to soon.
+	Awaited func(RunID, WorkerID) bool
 }
 
 // exchanging reports whether a pending pack is under one of a run's quotas. It may be about to replace a lease, and a
@@ -42,14 +44,14 @@ type contender struct {
 	Claim
 	waiting []uint32 // runnable, unleased packs, furthest behind first
 	leased  uint64   // runnable packs that are leased
-	extra   uint64   // packs the worker may take in this pass beyond its slots
+	extra   uint64   // packs the worker may take in this pass even if it has no free slot
 }
 
 // Schedule returns the packs to Assign to the worker that sent x, and the leases to release first.
 //
 // The policy is weighted fair sharing. A free slot goes to the run with the fewest leased packs per unit of weight.
-// Beyond its slots, a worker takes its proportional share of each run's waiting packs and time-slices them, leaving the
-// rest for other workers. A newly submitted run therefore starts at once, without preempting another. When no pack is
+// Beyond its slots, a worker takes its proportional share of each run's packs and time-slices them, leaving the rest
+// for other workers. A newly submitted run therefore starts at once, without preempting another. When no pack is
 // waiting, packs are rebalanced towards less loaded workers.
 func (m *Machine) Schedule(x *Acquire, t SchedulerInput) (take []PackRef, end map[WorkerID][]Tenure) {
 	w := m.findWorker(x.Worker)
@@ -110,29 +112,55 @@ func (m *Machine) contenders(w *worker, slots uint64, t *SchedulerInput) (out []
 			continue
 		}
 		slices.SortStableFunc(c.waiting, func(a, b uint32) int { return int(r.packs[a].head()) - int(r.packs[b].head()) })
-		c.extra = m.oversubscription(w, c, slots, t)
+		m.apportion(w, c, slots, t)
 		out = append(out, c)
 	}
 	slices.SortFunc(out, func(a, b *contender) int { return int(int64(a.order) - int64(b.order)) })
 	return out
 }
 
-// oversubscription returns how many of a run's packs a worker takes beyond its slots. On an accelerator, chains occupy
-// device memory, so the worker takes one pack, and only if it has none of that run.
-func (m *Machine) oversubscription(w *worker, c *contender, slots uint64, t *SchedulerInput) uint64 {
-	if HasEngine(w.class, accelerated) {
-		if slices.ContainsFunc(w.held, func(h Tenure) bool { return h.Run == c.id }) {
-			return 0
-		}
-		return 1
-	}
-	all := slots
+// apportion sets how many of a run's packs w takes even without a free slot: its share by slots among the workers that
+// have packs of the run or are awaited. While any is awaited, w leaves their shares to them, so that no pack has to move
+// later. Afterwards it takes at least one, because the others may be unable to.
+func (m *Machine) apportion(w *worker, c *contender, slots uint64, t *SchedulerInput) {
+	waiting, held := uint64(len(c.waiting)), c.holdings()
+	packs, all := waiting+held[w.id], slots
+	var awaited []uint64 // their slots
 	for _, v := range m.workers {
-		if v != w && !v.drained && c.admits(v) {
-			all += t.Slots(v.id)
+		switch {
+		case v == w || v.drained || !c.admits(v):
+		case held[v.id] > 0:
+			packs, all = packs+held[v.id], all+t.Slots(v.id)
+		case t.Awaited(c.id, v.id):
+			awaited, all = append(awaited, t.Slots(v.id)), all+t.Slots(v.id)
 		}
 	}
-	return (uint64(len(c.waiting))*slots + all - 1) / all
+	unclaimed := waiting
+	for _, its := range awaited {
+		unclaimed -= min(unclaimed, packs*its/all)
+	}
+	share := (packs*slots + all - 1) / all
+	if c.extra = min(share-min(share, held[w.id]), unclaimed); len(awaited) == 0 {
+		c.extra = max(c.extra, 1)
+	} else { // packs that reach a barrier free their slots only for a moment
+		c.waiting = c.waiting[:min(waiting, max(c.extra, slots-min(slots, held[w.id])))]
+	}
+	if HasEngine(w.class, accelerated) { // chains occupy device memory, so it takes one pack, if it has none of the run
+		if c.extra = 1; held[w.id] > 0 {
+			c.extra = 0
+		}
+	}
+}
+
+// holdings counts each worker's leases on a run's packs.
+func (r *run) holdings() map[WorkerID]uint64 {
+	out := map[WorkerID]uint64{}
+	for i := range r.packs {
+		for _, l := range r.packs[i].leases {
+			out[l.worker]++
+		}
+	}
+	return out
 }
 
 // accelerated is the engine that runs chains on accelerators.

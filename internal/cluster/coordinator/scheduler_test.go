@@ -13,10 +13,12 @@ type sharing struct {
 	slots map[WorkerID]uint64
 	want  map[WorkerID]uint32
 	terms SchedulerInput
+	asked map[WorkerID]uint64 // the order of the latest run when each last asked
 }
 
 func newSharing(t *testing.T, spec Spec) *sharing {
-	s := &sharing{newScript(t, spec), map[WorkerID]uint64{}, map[WorkerID]uint32{}, SchedulerInput{Claims: map[RunID]Claim{"r": {Weight: 1}}}}
+	s := &sharing{newScript(t, spec), map[WorkerID]uint64{}, map[WorkerID]uint32{}, SchedulerInput{Claims: map[RunID]Claim{"r": {Weight: 1}}}, map[WorkerID]uint64{}}
+	s.terms.Awaited = func(run RunID, w WorkerID) bool { return s.asked[w] < s.m.findRun(run).order }
 	s.terms.Slots = func(w WorkerID) uint64 { return s.slots[w] }
 	return s
 }
@@ -39,6 +41,7 @@ func (s *sharing) join(w WorkerID, slots uint64, want uint32) {
 func (s *sharing) ask(w WorkerID) {
 	s.t.Helper()
 	s.n++
+	s.asked[w] = s.m.order
 	take, end := s.m.Schedule(&Acquire{w, 1, s.n, s.want[w], 0}, s.terms)
 	for from, leases := range end {
 		s.ok(&Release{from, leases})
@@ -120,9 +123,15 @@ func TestAccelerators(t *testing.T) {
 }
 
 // make has every worker make a block of each pack it holds, then takes the decisions that are due.
-func (s *sharing) make() {
+func (s *sharing) make() { s.makeOn("") }
+
+// makeOn is make for one worker, or for all if only is empty.
+func (s *sharing) makeOn(only WorkerID) {
 	s.t.Helper()
 	for _, w := range s.m.Workers() {
+		if only != "" && w.Worker != only {
+			continue
+		}
 		for _, t := range w.Held {
 			r := s.m.findRun(t.Run)
 			if k := r.packs[t.Pack].head(); r.status == Running && k < r.limit() {

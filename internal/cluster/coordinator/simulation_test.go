@@ -302,7 +302,7 @@ func (s *simulation) work(w *simWorker) {
 // share answers a worker like a coordinator that chooses its packs.
 func (s *simulation) share(x *Acquire) {
 	slots := func(WorkerID) uint64 { return 1 }
-	take, end := s.m.Schedule(x, SchedulerInput{Slots: slots, Claims: map[RunID]Claim{simRun: {Weight: 1}}})
+	take, end := s.m.Schedule(x, SchedulerInput{Slots: slots, Claims: map[RunID]Claim{simRun: {Weight: 1}}, Awaited: func(RunID, WorkerID) bool { return s.m.now%2 == 0 }})
 	for from, leases := range end {
 		s.send(&Release{from, leases})
 	}

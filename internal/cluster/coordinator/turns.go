@@ -25,8 +25,7 @@ func (m *Machine) rotate(w *worker, runs []*contender, rations *quotaUsage, t *S
 		if rations.hasRoom(c.Quotas) && c.Fit == Fits || t.exchanging(c.id) {
 			continue
 		}
-		age := c.times.worked() + m.now - c.times.since - c.timeLimit.from
-		turn := max(minTurnMillis, age*c.leased/uint64(len(c.packs))/turnsPerAge)
+		turn := max(minTurnMillis, c.age(m.now)*c.leased/uint64(len(c.packs))/turnsPerAge)
 		held := slices.DeleteFunc(slices.Clone(w.held), func(h Tenure) bool { return h.Run != c.id })
 		slices.SortStableFunc(held, func(a, b Tenure) int { return int(c.packs[b.Pack].head()) - int(c.packs[a.Pack].head()) })
 		for _, h := range held {

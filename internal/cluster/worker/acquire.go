@@ -19,8 +19,8 @@ const (
 	defaultPause = time.Second
 )
 
-// acquire requests packs while the worker has capacity: immediately when a pack frees some, and otherwise at the
-// interval that the coordinator suggests.
+// acquire requests packs while the worker has capacity: immediately when a pack frees some or a run is announced,
+// and otherwise at the interval that the coordinator suggests.
 func (w *worker) acquire(ctx context.Context) error {
 	busy, next := w.cfg.Packs, time.Now()
 	for !w.draining() {
@@ -28,7 +28,7 @@ func (w *worker) acquire(ctx context.Context) error {
 		var settled []*lease
 		busy, settled = w.load()
 		patience := w.notBefore()
-		if next.Before(patience) {
+		if w.signals.offered.Swap(false) || next.Before(patience) {
 			next = patience
 		}
 		now := time.Now()

@@ -66,6 +66,11 @@ func (w *worker) handle(m transport.Sealed) {
 	case *transport.Drain:
 		w.drain("drained")
 	case *transport.Decision:
+		if m.Version == 0 { // it announces a run
+			w.signals.offered.Store(true)
+			signal(w.signals.acquire)
+			return
+		}
 		w.runs.addDecision(m)
 		for _, l := range w.held() {
 			if l.Run == m.Run {

@@ -50,6 +50,7 @@ type signals struct {
 	drain          chan string // carries the reason
 	heartbeat      chan struct{}
 	draining       atomic.Bool
+	offered        atomic.Bool // a run has been announced since the acquire loop last woke
 }
 
 func signal(c chan struct{}) {

@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -17,6 +18,47 @@ type reservations struct {
 	mu      sync.Mutex                      // held while choosing packs; guards the fields below
 	pending []coordinator.PackRef           // chosen but not yet leased
 	backoff map[coordinator.RunID]time.Time // runs that are not scheduled until the given time, because a grant failed
+
+	requests uint64                           // for packs, so far
+	latest   map[coordinator.WorkerID]request // of the workers that have asked recently
+	first    map[coordinator.RunID]uint64     // for each active run, the first request that could be given its packs
+}
+
+// request is a worker's request for packs.
+type request struct {
+	number uint64
+	at     time.Time
+}
+
+// askingGrace is how late a worker's next request may be before other workers take its share of a new run.
+const askingGrace = 2 * time.Second
+
+// asked records a worker's request, and returns coordinator.SchedulerInput.Awaited for it. interval is how often
+// workers ask. The caller holds mu, also while it uses the result.
+func (c *reservations) asked(worker coordinator.WorkerID, runs map[coordinator.RunID]coordinator.Claim, interval time.Duration) func(coordinator.RunID, coordinator.WorkerID) bool {
+	if c.requests++; c.latest == nil {
+		c.latest, c.first = map[coordinator.WorkerID]request{}, map[coordinator.RunID]uint64{}
+	}
+	now := time.Now()
+	c.latest[worker] = request{c.requests, now}
+	maps.DeleteFunc(c.latest, func(_ coordinator.WorkerID, r request) bool { return now.Sub(r.at) > interval+askingGrace })
+	maps.DeleteFunc(c.first, func(run coordinator.RunID, _ uint64) bool { _, active := runs[run]; return !active })
+	for run := range runs {
+		c.first[run] = cmp.Or(c.first[run], c.requests)
+	}
+	return func(run coordinator.RunID, other coordinator.WorkerID) bool {
+		r, recent := c.latest[other]
+		return recent && r.number < c.first[run]
+	}
+}
+
+// announce makes the workers ask for packs now instead of at their next interval, at most once per interval. It sends
+// a decision of version 0, which earlier versions ignore.
+func (d *leaseService) announce(run transport.RunID) {
+	now, last := time.Now().UnixNano(), d.announced.Load()
+	if now-last >= int64(d.workers.retry()) && d.announced.CompareAndSwap(last, now) {
+		d.out.put(&transport.Decision{Run: run})
+	}
 }
 
 // grantBackoff is how long a run is not scheduled after one of its packs could not be leased.
@@ -41,7 +83,7 @@ func (d *leaseService) assign(ctx context.Context, cmd *coordinator.Acquire) ([]
 	var end map[coordinator.WorkerID][]coordinator.Tenure
 	stale := false
 	d.reserved.mu.Lock()
-	terms.Pending = d.reserved.pending
+	terms.Pending, terms.Awaited = d.reserved.pending, d.reserved.asked(cmd.Worker, terms.Claims, d.workers.retry())
 	for run, until := range d.reserved.backoff {
 		if time.Now().Before(until) {
 			delete(terms.Claims, run)

@@ -28,8 +28,9 @@ type leaseService struct {
 	policy    *quotaPolicy
 	placement *placement
 	reserved  reservations
-	members   Membership  // nil for a standalone coordinator
-	useAssign atomic.Bool // every coordinator can decode Assign
+	members   Membership   // nil for a standalone coordinator
+	useAssign atomic.Bool  // every coordinator can decode Assign
+	announced atomic.Int64 // Unix time in ns of the last announcement of a run
 }
 
 // register registers a worker.

@@ -109,6 +109,7 @@ func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 	run := transport.RunID(a.Run)
 	if a.Status == coordinator.Running {
 		r.out.event(run, "draws are wanted", "draws", number(a.Draws))
+		r.leases.announce(run)
 		return
 	}
 	var p coordinator.Progress
