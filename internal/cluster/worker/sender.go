@@ -52,7 +52,8 @@ func (l *lease) next() *outgoingBlock {
 	return nil
 }
 
-// publish sends a block and its report, if it has one. When republishing, it also stores their objects again.
+// publish sends a block's report, if it has one, and then the block, which is committed at once if its report has
+// arrived. When republishing, it also stores their objects again.
 func (w *worker) publish(l *lease, p *outgoingBlock, again bool) error {
 	for _, raw := range p.objects {
 		if !again {
@@ -65,10 +66,12 @@ func (w *worker) publish(l *lease, p *outgoingBlock, again bool) error {
 			return err
 		}
 	}
-	if err := w.store(l, p.block, again); err != nil || p.moments == nil {
-		return err
+	if p.moments != nil {
+		if err := w.store(l, p.moments, again); err != nil {
+			return err
+		}
 	}
-	return w.store(l, p.moments, again)
+	return w.store(l, p.block, again)
 }
 
 // store publishes a message, retrying until it is stored or the lease ends. A republished message has no ID, so that it

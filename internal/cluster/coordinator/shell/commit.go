@@ -5,6 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -22,17 +23,19 @@ var verdicts = map[coordinator.Code]transport.Verdict{
 func (r *leaderTerm) Commit(ctx context.Context, entries []transport.LedgerEntry) ([]transport.Verdict, error) {
 	out := make([]transport.Verdict, len(entries))
 	cmd := &coordinator.Commit{}
+	blocks, ready := make([]coordinator.Entry, len(entries)), make([]bool, len(entries))
+	err := concurrent.For(maxRoundTrips, len(entries), func(_, i int) (err error) {
+		blocks[i], ready[i], err = r.ledgerEntry(ctx, &entries[i])
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
 	var at []int // index in entries of each of the command's blocks
-	for i := range entries {
-		block, ready, err := r.ledgerEntry(ctx, &entries[i])
-		if err != nil {
-			return nil, err
+	for i, block := range blocks {
+		if out[i] = transport.Wait; ready[i] {
+			cmd.Entries, at = append(cmd.Entries, block), append(at, i)
 		}
-		if !ready {
-			out[i] = transport.Wait
-			continue
-		}
-		cmd.Entries, at = append(cmd.Entries, block), append(at, i)
 	}
 	if len(cmd.Entries) == 0 {
 		return out, nil
@@ -41,17 +44,19 @@ func (r *leaderTerm) Commit(ctx context.Context, entries []transport.LedgerEntry
 	if err != nil {
 		return nil, err
 	}
+	var reported []transport.Received
 	for k, code := range result.Blocks {
 		i := at[k]
 		out[i] = verdicts[code]
 		if code == coordinator.Duplicate || code == coordinator.OK {
-			r.reports.ackCommitted(ctx, &entries[i])
+			reported = append(reported, r.reports.dropCommitted(&entries[i])...)
 		} else if out[i] != transport.Wait {
 			e := &entries[i]
 			r.cfg.Log.Info("block refused by the ledger", "run", string(e.Lease.Run), "pack", uint32(e.Lease.Pack), "block", e.Index,
 				"epoch", uint64(e.Lease.Epoch), "reason", code.String())
 		}
 	}
+	r.proposer.work.Go(func() { r.reports.acknowledge(ctx, reported...) }) // each waits for a reply
 	return out, nil
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -115,15 +116,17 @@ func (w *decisionService) adapt(ctx context.Context, s *submission, cmd *coordin
 	var reports [][]byte
 	w.proposer.View(func(m *coordinator.Machine) { reports = m.Reports(cmd.Run) })
 	b := &Barrier{Manifest: s.manifest, Moments: make([]*transport.Moments, len(reports)), Contents: make([][]byte, len(reports))}
-	for i, report := range reports {
+	err := concurrent.For(maxRoundTrips, len(reports), func(_, i int) (err error) {
 		if slices.Contains(cmd.Excluded, uint32(i)) {
-			continue
+			return nil
 		}
-		var err error
-		if b.Moments[i], b.Contents[i], err = w.reports.load(ctx, report); err != nil {
-			return err
+		if b.Moments[i], b.Contents[i], err = w.reports.load(ctx, reports[i]); err == nil {
+			w.temp.releaseReport(reports[i], b.Moments[i])
 		}
-		w.temp.releaseReport(report, b.Moments[i])
+		return err
+	})
+	if err != nil {
+		return err
 	}
 	taken, err := w.catalog.warmupDecisions(transport.RunID(cmd.Run))
 	if err != nil {
@@ -158,8 +161,9 @@ func (w *decisionService) adapt(ctx context.Context, s *submission, cmd *coordin
 }
 
 // maxInlineMetric is the size in bytes of the largest metric stored inline in a decision. The state machine keeps all
-// of a run's decisions.
-const maxInlineMetric = 64 << 10
+// of a run's decisions. Checkpoints repeat the matrices of a larger one. This one fits a dense metric of 100 dimensions
+// and a position for each of 128 chains.
+const maxInlineMetric = 256 << 10
 
 // decision builds the wire message for a decision.
 func (w *decisionService) decision(ctx context.Context, b *Barrier, x *Answer, run transport.RunID, version uint64) (*transport.Decision, error) {

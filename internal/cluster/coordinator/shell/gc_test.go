@@ -82,8 +82,8 @@ func TestReportsGo(t *testing.T) {
 			return len(list)
 		}
 		c.ended(run)
-		if n := objects(); n < 6 {
-			t.Errorf("%d objects, want the reports of three packs at two barriers", n)
+		if n := objects(); n < 3 {
+			t.Errorf("%d objects, want the large reports of three packs", n)
 		}
 		time.Sleep(3 * time.Minute)
 		if n := objects(); n > 0 {

@@ -129,25 +129,28 @@ func (r *reportBuffer) evictOldest(ctx context.Context) {
 	delete(r.held, oldest)
 }
 
-// ackCommitted acknowledges the report of a committed block, and the pack's other reports at the same or an earlier
-// index.
-func (r *reportBuffer) ackCommitted(ctx context.Context, e *transport.LedgerEntry) {
-	var over []transport.Received
+// dropCommitted drops the report of a committed block, and the pack's other reports at the same or an earlier index. It
+// returns their messages, for the caller to acknowledge.
+func (r *reportBuffer) dropCommitted(e *transport.LedgerEntry) (over []transport.Received) {
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	for at, x := range r.held {
 		if at.run == e.Lease.Run && at.pack == e.Lease.Pack && at.index <= e.Index {
 			over = append(over, x.messages...)
 			delete(r.held, at)
 		}
 	}
-	r.mu.Unlock()
-	r.acknowledge(ctx, over...)
+	return over
 }
 
 // In the state machine, a report is an encoded Moments. It omits the worker's identity, so that decisions cannot depend
-// on it, and the content, which is in the object store by then. A report that is still too large is itself stored in
-// the Outcome bucket and replaced by its digest.
+// on it, and any content above maxInlineReport, which is in the object store by then. A report that is still too large
+// is itself stored in the Outcome bucket and replaced by its digest.
 const digestBytes = len(transport.Digest{})
+
+// maxInlineReport is the size in bytes of the largest content that goes into the log. Storing and fetching an object
+// takes seven round trips per pack. A full batch of such reports makes a command of 8 MB.
+const maxInlineReport = 16 << 10
 
 // encode returns a block's report for the state machine, or nil if it has not arrived.
 func (r *reportBuffer) encode(ctx context.Context, e *transport.LedgerEntry) ([]byte, error) {
@@ -159,7 +162,7 @@ func (r *reportBuffer) encode(ctx context.Context, e *transport.LedgerEntry) ([]
 	}
 	m := *x.moments
 	m.Worker, m.Lease.Epoch = "_", 0
-	if len(m.Content.Inline) > 0 {
+	if len(m.Content.Inline) > maxInlineReport {
 		if _, err := r.bus.Objects(transport.Outcome).Put(ctx, m.Content.Inline); err != nil {
 			return nil, err
 		}

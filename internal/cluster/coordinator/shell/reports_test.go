@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -17,7 +18,7 @@ func TestReportLost(t *testing.T) {
 	leader := bus.Connect()
 	defer leader.Close()
 	outcome := leader.Objects(transport.Outcome)
-	content, err := transport.Pack(t.Context(), outcome, []byte("sums"))
+	content, err := transport.Pack(t.Context(), outcome, bytes.Repeat([]byte("sums"), maxInlineReport))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +33,8 @@ func TestReportLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	for attempt := range 2 {
-		if _, got, err := r.load(t.Context(), entered); err != nil || string(got) != "sums" || r.backupBytes != 0 {
-			t.Errorf("attempt %d: %q, %v; %d bytes are still kept", attempt, got, err, r.backupBytes)
+		if _, got, err := r.load(t.Context(), entered); err != nil || !bytes.Equal(got, content.Inline) || r.backupBytes != 0 {
+			t.Errorf("attempt %d: %d bytes, %v; %d are still kept", attempt, len(got), err, r.backupBytes)
 		}
 	}
 }
@@ -47,6 +48,24 @@ type asking struct {
 func (a *asking) Objects(b transport.Bucket) transport.Objects {
 	a.buckets = append(a.buckets, b)
 	return a.Transport.Objects(b)
+}
+
+// TestSmallReport checks that a small report goes into the log, and needs no object.
+func TestSmallReport(t *testing.T) {
+	content, err := transport.Pack(t.Context(), nil, make([]byte, maxInlineReport))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := &transport.Moments{Content: content}
+	m.Lease.Run = "run"
+	r := &reportBuffer{held: map[blockKey]*report{{run: "run"}: {moments: m}}}
+	entered, err := r.encode(t.Context(), &transport.LedgerEntry{Lease: m.Lease})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := decodeReport(t.Context(), nil, entered); err != nil || len(got.Content.Inline) != maxInlineReport {
+		t.Errorf("the log has no content: %v", err)
+	}
 }
 
 // TestLargeReport checks that a report's content is looked up only where it is stored. A miss takes NATS most of a

@@ -112,8 +112,9 @@ const (
 
 // Concurrency and queue limits.
 const (
-	maxRequests = 256     // handled concurrently
-	maxOutgoing = 1 << 16 // queued messages; beyond this the oldest are dropped
+	maxRequests   = 256     // handled concurrently
+	maxRoundTrips = 16      // concurrent requests to the transport for the reports at a barrier
+	maxOutgoing   = 1 << 16 // queued messages; beyond this the oldest are dropped
 )
 
 // Alone leads until ctx ends, without an election. It is for a coordinator.Journal.

@@ -88,7 +88,7 @@ func (p *tempObjects) releaseReport(report []byte, m *transport.Moments) {
 	if len(report) == digestBytes {
 		p.release(transport.Outcome, transport.Digest(report))
 	}
-	if m.Content.Size > 0 {
+	if m.Content.IsObject() {
 		p.release(bucketOf(&m.Content), m.Content.Digest)
 	}
 }

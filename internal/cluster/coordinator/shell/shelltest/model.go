@@ -163,6 +163,9 @@ func Forged(m *transport.Manifest, pack transport.PackID, index uint64) *transpo
 func report(c *cursor, states []chain) *transport.Moments {
 	m := &transport.Moments{Window: c.m.Warmup[c.step].Window, Round: c.m.Warmup[c.step].Round, Block: c.index, Decision: c.decision}
 	m.Content.Inline = fmt.Appendf(nil, "moments of %x", states) // the coordinator must be able to retrieve this
+	if c.decision == 0 {                                         // too large for the log, unlike later ones
+		m.Content.Inline = append(m.Content.Inline, make([]byte, 16<<10)...)
+	}
 	m.Content.Size, m.Content.Digest = uint64(len(m.Content.Inline)), transport.DigestOf(m.Content.Inline)
 	for _, s := range states {
 		m.LogStepSize, m.Acceptance = append(m.LogStepSize, s.element(3)), append(m.Acceptance, 0.8)
