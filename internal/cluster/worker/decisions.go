@@ -2,7 +2,9 @@ package worker
 
 import (
 	"context"
+	"fmt"
 
+	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -14,6 +16,45 @@ func (r *run) decided(version uint64) *transport.Decision {
 		return nil
 	}
 	return r.decisions[version-1]
+}
+
+// inLedger reports whether a decision exists and is stored whole in the ledger, so that it is as durable as the blocks
+// and checkpoints may omit it. A larger one is an object, which NATS can lose.
+func (r *run) inLedger(version uint64) bool {
+	d := r.decided(version)
+	return d != nil && len(d.Metric.Inline) > 0
+}
+
+// parsedDecision is the decision whose content a run's packs last asked for.
+type parsedDecision struct {
+	turn    chan struct{} // semaphore that guards the fields below
+	version uint64
+	content *adapt.Decision
+}
+
+// decisionContent returns a decision's content, which is fetched and parsed once for all packs. They must not modify it.
+func (w *worker) decisionContent(l *lease, r *run, d *transport.Decision) (*adapt.Decision, error) {
+	last := &r.parsed
+	select {
+	case last.turn <- struct{}{}:
+		defer func() { <-last.turn }()
+	case <-l.ctx.Done():
+		return nil, context.Cause(l.ctx)
+	}
+	if last.version == d.Version {
+		return last.content, nil
+	}
+	raw, err := fetchResumeData(l.ctx, fmt.Sprintf("decision %d", d.Version), func(ctx context.Context) ([]byte, error) {
+		return d.Metric.Unpack(ctx, w.transport.Objects(transport.Outcome), transport.MaxContent)
+	})
+	if err != nil {
+		return nil, err
+	}
+	content, err := adapt.ParseDecision(raw)
+	if err == nil {
+		last.version, last.content = d.Version, content
+	}
+	return content, err
 }
 
 // addDecision appends a decision if it is the next in sequence. Others are dropped, and fetched when needed.

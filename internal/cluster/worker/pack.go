@@ -20,6 +20,8 @@ type pack struct {
 	inWarmup bool
 	// unfinished is a checkpoint within the next block, or nil.
 	unfinished *Cut
+	// selfContained means that checkpoints are also read without the run's decisions, as those of a local run are.
+	selfContained bool
 }
 
 // errStopped means that a block was interrupted. Its pack cannot be used again.
@@ -149,9 +151,7 @@ func (m *blockInProgress) end() error {
 		return fmt.Errorf("block %d of chains %d … lacks draws", m.at.index, m.first)
 	}
 	content := m.block.content
-	for _, c := range m.chains {
-		content.States = append(content.States, transport.EndState{Bytes: c.AppendState(nil)})
-	}
+	content.StateVersion, content.States = m.states(m.at)
 	if content.Warmup && m.run.manifest.Warmup[m.at.step].Barrier {
 		for _, c := range m.chains {
 			if !c.Waiting() {
@@ -163,12 +163,33 @@ func (m *blockInProgress) end() error {
 	return m.checkWarmupEnd(false)
 }
 
-// decide applies a decision, encoded by adapt.Decision.Append, to all chains.
-func (p *pack) decide(raw []byte) error {
-	d, err := adapt.ParseDecision(raw)
-	if err != nil {
-		return err
+// states returns the chains' checkpoints after the block at a cursor, and their version. They are compact, unless the
+// run admits workers that may be of an earlier version.
+func (p *pack) states(at *cursor) (version uint32, out []transport.EndState) {
+	full := len(p.run.manifest.Classes) > 0
+	shared := !p.selfContained && p.run.inLedger(at.decision)
+	for _, c := range p.chains {
+		if full {
+			version, out = chain.CheckpointVersion, append(out, transport.EndState{Bytes: c.AppendState(nil)})
+		} else {
+			version, out = chain.CompactVersion, append(out, transport.EndState{Bytes: c.AppendCompactState(nil, shared)})
+		}
 	}
+	return version, out
+}
+
+// restoreDecision gives restored chains their latest decision.
+func (p *pack) restoreDecision(d *adapt.Decision) error {
+	for _, c := range p.chains {
+		if err := c.RestoreDecision(d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// decide applies a decision to all chains.
+func (p *pack) decide(d *adapt.Decision) error {
 	for chains := range slices.Chunk(p.chains, max(1, p.run.batchSize)) {
 		if err := p.run.program.Decide(chains, d); err != nil {
 			return err

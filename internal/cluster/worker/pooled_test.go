@@ -152,3 +152,44 @@ func TestPooled(t *testing.T) {
 		})
 	}
 }
+
+// TestCompactStates checks that a pack resumes exactly, in sampling, from states that omit the dense metric, and that a
+// run that admits workers of several versions has states that all of them read.
+func TestCompactStates(t *testing.T) {
+	for version, classes := range map[uint32][]string{chain.CompactVersion: nil, chain.CheckpointVersion: {worker.Class(shared, "test"), "old"}} {
+		x := newSample(t, func(j *jobOf, m *transport.Manifest) {
+			j.Config.Pooled, j.Config.Warmup, j.Config.Metric = true, 40, adapt.MetricDense
+			m.Chains, m.Width, m.Draws, m.Block, m.Classes = 4, 2, 30, 10, classes
+			m.Warmup, m.Pooled, m.Kernel.Metric = job.Warmup(j.Config, 15), true, string(adapt.MetricDense)
+		})
+		want, _ := x.aloneTogether(t)
+		simulate(t, x, func(ctx context.Context, k *cluster) {
+			k.mu.Lock()
+			k.pool()
+			k.mu.Unlock()
+			victim, stop := context.WithCancel(ctx)
+			defer stop()
+			h := &hooked{Transport: k.bus.Connect()}
+			h.publish = onBlock(func(b *transport.Block, next func() error) error {
+				m, err := transport.Decode(b.Content.Inline)
+				c, ok := m.(*transport.Content)
+				if !ok || c.StateVersion != version {
+					t.Errorf("classes %v: block %d has no states of version %d: %v", classes, b.Index, version, err)
+				} else if !c.Warmup && c.First > 0 {
+					h.kill()
+					stop()
+					return errDead
+				}
+				return next()
+			})
+			_ = k.worker(victim, h, "victim", nil)() // it dies
+			life, end := context.WithCancel(ctx)
+			wait := k.worker(life, k.bus.Connect(), "heir", nil)
+			k.finish(coordinator.Done)
+			if end(); wait() != nil {
+				t.Error("the second worker failed")
+			}
+			k.check(want)
+		})
+	}
+}

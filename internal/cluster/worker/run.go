@@ -34,6 +34,7 @@ type run struct {
 	tiles          int                // as in chain.Packing
 	watchdog       *watchdog.Watchdog // of its programs; leases and peers hold it while they want results
 	footprint      footprint
+	parsed         parsedDecision
 
 	ready chan struct{} // closed once program or err is set
 	err   error

@@ -59,6 +59,7 @@ func (rs *runs) acquire(g *transport.Grant) (r *run, found bool) {
 		}
 	}
 	r = &run{digest: g.Manifest.Digest, id: g.Lease.Run, users: 1, weight: 1, ready: make(chan struct{})}
+	r.parsed.turn = make(chan struct{}, 1)
 	rs.list = append(rs.list, r)
 	return r, false
 }

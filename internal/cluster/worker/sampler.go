@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -40,6 +41,7 @@ func (w *worker) sampleRun(l *lease, r *run) error {
 		return err
 	}
 	defer func() { w.logError(l, p.close()) }()
+	p.selfContained = w.cfg.Own
 	if l.adopt {
 		if err := r.program.Adopt(p.chains); err != nil {
 			return err
@@ -48,17 +50,9 @@ func (w *worker) sampleRun(l *lease, r *run) error {
 	if w.cfg.Watcher != nil {
 		w.cfg.Watcher.Begun(p.chains)
 	}
-	at := &cursor{m: r.manifest}
-	for at.index < l.grant.Next {
-		if err := w.crossBarrier(l, r, at, nil); err != nil {
-			return err
-		}
-		at.advance()
-	}
-	if cut != nil { // its chains have already applied the preceding decision
-		if err := w.crossBarrier(l, r, at, nil); err != nil {
-			return err
-		}
+	at, err := w.seek(l, p, end)
+	if err != nil {
+		return err
 	}
 	for previous := l.grant.Head; ; at.advance() {
 		if err := w.crossBarrier(l, r, at, p); err != nil {
@@ -89,13 +83,33 @@ func (w *worker) crossBarrier(l *lease, r *run, at *cursor, p *pack) error {
 	if err := at.decide(d); err != nil || p == nil {
 		return err
 	}
-	raw, err := fetchResumeData(l.ctx, fmt.Sprintf("decision %d", d.Version), func(ctx context.Context) ([]byte, error) {
-		return d.Metric.Unpack(ctx, w.transport.Objects(transport.Outcome), transport.MaxContent)
-	})
+	content, err := w.decisionContent(l, r, d)
 	if err != nil {
 		return err
 	}
-	return w.slots.with(l.ctx, r, func(*slot) error { return p.decide(raw) })
+	return w.slots.with(l.ctx, r, func(*slot) error { return p.decide(content) })
+}
+
+// seek returns the cursor at which a lease's restored pack resumes, and gives the chains the decision that their
+// checkpoints omit.
+func (w *worker) seek(l *lease, p *pack, end *transport.Content) (*cursor, error) {
+	r, at := p.run, &cursor{m: p.run.manifest}
+	for ; at.index < l.grant.Next; at.advance() {
+		if err := w.crossBarrier(l, r, at, nil); err != nil {
+			return nil, err
+		}
+	}
+	if p.unfinished != nil { // its chains have already applied the preceding decision
+		return at, w.crossBarrier(l, r, at, nil)
+	}
+	if end == nil || end.StateVersion != chain.CompactVersion || !r.inLedger(at.decision) {
+		return at, nil
+	}
+	d, err := w.decisionContent(l, r, r.decided(at.decision))
+	if err != nil {
+		return nil, err
+	}
+	return at, p.restoreDecision(d)
 }
 
 // admit waits until the block at a cursor is wanted and there is room for it, and takes a backlog permit.

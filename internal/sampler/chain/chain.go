@@ -30,7 +30,8 @@ type Chain struct {
 	keptWarmup, kept int64
 	home             any // the worker whose session holds the same state as parts
 
-	status status
+	decided decidedParts // for compact checkpoints
+	status  status
 }
 
 // NewChain returns an unstarted chain with the given global index.

@@ -5,10 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
-// CheckpointVersion is the format version that AppendState writes, and the only one that RestoreState reads.
+// CheckpointVersion is the format version that AppendState writes.
 const CheckpointVersion uint32 = 3
 
 // AppendState appends a started chain's checkpoint to dst: everything it needs to resume under this program as if it
@@ -19,14 +20,7 @@ const CheckpointVersion uint32 = 3
 // and each part, as a u32 length and bytes. Trailing zeros of layout.sparse parts are omitted, and a part outside
 // its lifetime is empty.
 func (c *Chain) AppendState(dst []byte) []byte {
-	if !c.started {
-		panic("chain: AppendState of a chain that has not begun")
-	}
-	size := 64 // the header's size without a decision
-	var decision []byte
-	if c.decision != nil {
-		decision = c.decision.Append(nil)
-	}
+	size := 0
 	parts := slices.Clone(c.parts)
 	for k, part := range parts {
 		if c.p.layout.sparse(k) {
@@ -34,13 +28,7 @@ func (c *Chain) AppendState(dst []byte) []byte {
 		}
 		size += 4 + len(parts[k])
 	}
-	dst = slices.Grow(dst, size+len(decision))
-	dst = binary.LittleEndian.AppendUint32(dst, uint32(c.window))
-	for _, n := range []int64{c.warmupLeapfrogs, c.earlierDivergences, c.keptWarmup, c.kept} {
-		dst = binary.LittleEndian.AppendUint64(dst, uint64(n))
-	}
-	dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(decision))), decision...)
-	dst = binary.LittleEndian.AppendUint32(dst, uint32(len(c.parts)))
+	dst = slices.Grow(c.appendHeader(dst, c.decision), size)
 	for _, part := range parts {
 		dst = binary.LittleEndian.AppendUint32(dst, uint32(len(part)))
 		dst = append(dst, part...)
@@ -48,11 +36,29 @@ func (c *Chain) AppendState(dst []byte) []byte {
 	return dst
 }
 
-// RestoreState restores an unstarted chain from a checkpoint written by AppendState. If the checkpoint is corrupt or
-// belongs to another program, it returns an error and leaves the chain unchanged.
+// appendHeader appends what precedes a checkpoint's parts. d may be nil.
+func (c *Chain) appendHeader(dst []byte, d *adapt.Decision) []byte {
+	if !c.started {
+		panic("chain: AppendState of a chain that has not begun")
+	}
+	var decision []byte
+	if d != nil {
+		decision = d.Append(nil)
+	}
+	dst = binary.LittleEndian.AppendUint32(dst, uint32(c.window))
+	for _, n := range []int64{c.warmupLeapfrogs, c.earlierDivergences, c.keptWarmup, c.kept} {
+		dst = binary.LittleEndian.AppendUint64(dst, uint64(n))
+	}
+	dst = append(binary.LittleEndian.AppendUint32(dst, uint32(len(decision))), decision...)
+	return binary.LittleEndian.AppendUint32(dst, uint32(len(c.parts)))
+}
+
+// RestoreState restores an unstarted chain from a checkpoint written by AppendState or AppendCompactState. If the
+// checkpoint is corrupt or belongs to another program, it returns an error and leaves the chain unchanged.
 func (c *Chain) RestoreState(version uint32, state []byte) error {
-	if version != CheckpointVersion {
-		return fmt.Errorf("chain %d: the checkpoint has version %d, this program reads %d: resume with the version that wrote it", c.index, version, CheckpointVersion)
+	compact := version == CompactVersion
+	if version != CheckpointVersion && !compact {
+		return fmt.Errorf("chain %d: the checkpoint has version %d, this program reads %d and %d: resume with the version that wrote it", c.index, version, CheckpointVersion, CompactVersion)
 	}
 	d := fields.Reader(state)
 	var window, length, parts int
@@ -68,10 +74,14 @@ func (c *Chain) RestoreState(version uint32, state []byte) error {
 		return c.errMismatch()
 	}
 	l, fresh := c.p.layout, make([][]byte, parts)
+	var missing []int
 	for k := range fresh {
-		d.Int(&length)
+		if d.Int(&length); compact && length == asDecided && decision != nil {
+			missing = append(missing, k)
+			continue
+		}
 		size := l.size(l.state[k])
-		if fresh[k] = d.Next(length); d.Err != nil || len(fresh[k]) > size || len(fresh[k]) < size && !l.sparse(k) {
+		if fresh[k] = d.Next(length); d.Err != nil || len(fresh[k]) > size || len(fresh[k]) < size && !l.sparse(k) && !(compact && l.mayBeShort(k)) {
 			return c.errMismatch()
 		}
 	}
@@ -80,6 +90,7 @@ func (c *Chain) RestoreState(version uint32, state []byte) error {
 	}
 	c.window, c.decision, c.started, c.home = window, decision, true, nil
 	c.warmupLeapfrogs, c.earlierDivergences, c.keptWarmup, c.kept = totals[0], totals[1], totals[2], totals[3]
+	c.decided = decidedParts{missing: missing}
 	copy(c.part(l.running), fresh[l.part(l.running)])
 	c.resize()
 	for k, part := range fresh {

@@ -86,7 +86,7 @@ func TestForeignCheckpoints(t *testing.T) {
 	for name, try := range map[string]error{
 		"another program": other.program.NewChain(0, other.start).RestoreState(chain.CheckpointVersion, state),
 		"fewer windows":   shorter.program.NewChain(0, shorter.start).RestoreState(chain.CheckpointVersion, state),
-		"another version": f.program.NewChain(0, f.start).RestoreState(chain.CheckpointVersion+1, state),
+		"another version": f.program.NewChain(0, f.start).RestoreState(chain.CompactVersion+1, state),
 		"too short":       f.program.NewChain(0, f.start).RestoreState(chain.CheckpointVersion, state[:len(state)-1]),
 		"too long":        f.program.NewChain(0, f.start).RestoreState(chain.CheckpointVersion, append(slices.Clone(state), 0)),
 		"empty":           f.program.NewChain(0, f.start).RestoreState(chain.CheckpointVersion, nil),

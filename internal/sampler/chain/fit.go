@@ -156,8 +156,8 @@ func Fitted(version uint32, state []byte) ([]byte, error) {
 	d.Int(&length)
 	fitted := d.Next(length)
 	switch {
-	case version != CheckpointVersion || d.Err != nil:
-		return nil, fmt.Errorf("a checkpoint of version %d can't be read: this program reads %d", version, CheckpointVersion)
+	case version != CheckpointVersion && version != CompactVersion || d.Err != nil:
+		return nil, fmt.Errorf("a checkpoint of version %d can't be read: this program reads %d and %d", version, CheckpointVersion, CompactVersion)
 	case window == 0:
 		return nil, errors.New("the fit has not ended")
 	}

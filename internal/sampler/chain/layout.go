@@ -19,6 +19,7 @@ type layout struct {
 
 	dimension int        // of the position
 	lifetimes []lifetime // by index into state
+	needs     []lifetime // the same, whatever the dimension
 
 	draw, row, skipped, leapfrogs, divergences, running int
 	logDensity, gradient                                int // at the current point
@@ -99,6 +100,7 @@ func layoutOf[A any](p *kernels.Programs[kernels.Located, A], a adapt.State) *la
 		}
 	}
 	l.dimension, l.lifetimes = place.Position.Dim(0), make([]lifetime, len(l.state))
+	l.needs = make([]lifetime, len(l.state))
 	l.limit(slices.Concat(l.window, all(a.Moments)), duringWarmup)
 	if onlyPointPersists(x.State) {
 		l.limit(l.kernel, withinTransition)

@@ -36,10 +36,14 @@ func onlyPointPersists(state any) bool {
 	return false
 }
 
-// limit gives a lifetime to those of some params that are arrays, if the model is large.
+// limit gives a lifetime to those of some params that are arrays. Unless the model is large, it affects only compact
+// checkpoints.
 func (l *layout) limit(params []int, to lifetime) {
 	for _, i := range params {
-		if l.dimension >= largeDimension && len(l.params[i].Shape) > 0 {
+		if len(l.params[i].Shape) == 0 {
+			continue
+		}
+		if l.needs[l.part(i)] = to; l.dimension >= largeDimension {
 			l.lifetimes[l.part(i)] = to
 		}
 	}
@@ -48,7 +52,12 @@ func (l *layout) limit(params []int, to lifetime) {
 // holds reports whether a chain of this program has part k of its state at a given stage. The chains of a batch have all
 // parts, since their lanes are copied together.
 func (c Config) holds(l *layout, k int, running, warm bool) bool {
-	return c.Batch > 0 || l.lifetimes[k] == always || l.lifetimes[k] == withinTransition && running || l.lifetimes[k] == duringWarmup && !warm
+	return c.Batch > 0 || l.lifetimes[k].covers(running, warm)
+}
+
+// covers reports whether a lifetime includes a given stage.
+func (t lifetime) covers(running, warm bool) bool {
+	return t == always || t == withinTransition && running || t == duringWarmup && !warm
 }
 
 // resize allocates the parts that the chain now needs, and sets the others to nil.

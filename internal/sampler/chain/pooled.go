@@ -239,7 +239,7 @@ func (p *Program) parseDecision(b []byte) (d *adapt.Decision, ok bool) {
 	}
 	d, err := adapt.ParseDecision(b)
 	barrier := func(w adapt.Window) bool { return w.Kind.Barrier() }
-	return d, err == nil && slices.ContainsFunc(p.windows, barrier) && p.acceptsMassSize(len(d.InverseMass))
+	return d, err == nil && slices.ContainsFunc(p.windows, barrier) && (len(d.InverseMass) == 0 || p.acceptsMassSize(len(d.InverseMass)))
 }
 
 // superchain returns the index that keys a chain's initial point.
