@@ -122,6 +122,9 @@ func (t target) sampleInLockstep(ctx context.Context, cores int, seeds []uint64,
 	defer os.RemoveAll(dir)
 	cfg := plan.DefaultConfig()
 	cfg.Kernel, cfg.AutoChains, cfg.Workers = string(chain.Lockstep), true, cores
+	if os.Getenv("CAP") != "" {
+		cfg.Draws, cfg.DrawsGiven = 12288/cores, true
+	}
 	for _, seed := range seeds {
 		p := problem{model: t.model, truths: t.truths}
 		if t.simulate != nil {

@@ -79,7 +79,7 @@ func TestLockstepIsExactForNormal(t *testing.T) {
 // TestLockstepKeepsItsTarget starts from exact draws of a normal that is narrower than the metric, so that most steps are
 // halved. One transition must leave the second moment as it is, and does not if the check of reversibility is removed.
 func TestLockstepKeepsItsTarget(t *testing.T) {
-	const draws, sd = 4000, 0.45
+	const draws, sd = 4000, 0.3
 	for _, oneWay := range []bool{false, true} {
 		in := []*tensor.Array{u64(11), u32(0), u32(0), vector(0), scalar(1.2), vector(1)}
 		program := stepper(t, decided{kernels.Lockstep{Halving: recording(0.3)}, 1, oneWay}, normal(sd), in)

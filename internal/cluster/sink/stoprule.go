@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -28,7 +29,7 @@ func (s *Sink) CheckStopRule(ctx context.Context, l View, run transport.RunID, d
 	if err != nil {
 		return false, "", err
 	}
-	if !due(draws / (uint64(m.Block) * uint64(max(1, m.Stop.Every)))) {
+	if !due(draws/(uint64(m.Block)*uint64(max(1, m.Stop.Every)))) || !explored(m, draws) {
 		return false, fmt.Sprintf("not asked after %d draws of each chain", draws), nil
 	}
 	if err := s.catchUp(ctx, l, run); err != nil {
@@ -59,6 +60,15 @@ func due(n uint64) bool {
 		next += max(1, next/4)
 	}
 	return next == n
+}
+
+// explored reports whether a run has made enough transitions to stop. A lockstep warmup is so short, and its draws so
+// nearly independent, that R-hat and ESS can pass before any chain has met a rare spike or a wide tail. So such a run
+// makes at least as many as a default one, for which the warnings about those were calibrated. A lower ESS needs fewer.
+func explored(m *transport.Manifest, draws uint64) bool {
+	const defaultDraws, defaultESS = 4000, 400
+	transitions := float64(draws) * float64(m.Chains) * float64(max(1, m.Thin))
+	return !settings.TraitsOf(m.Kernel.Name).Lockstep || transitions >= defaultDraws*min(1, cmp.Or(m.Stop.ESS, defaultESS)/defaultESS)
 }
 
 // maxCheckBytes bounds the draws that a check holds in memory when it reads more than one parameter.

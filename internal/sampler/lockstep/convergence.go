@@ -11,7 +11,7 @@ import (
 
 const (
 	// minRecentDraws is the number of draws that the last third of the rounds must hold.
-	minRecentDraws = 256
+	minRecentDraws = 128
 	// maxMemory bounds the correlation of a coordinate across the last third of the rounds, beyond its noise.
 	maxMemory = 0.5
 	// driftLevel is the probability of finding a drift in stationary chains.

@@ -34,6 +34,7 @@ type roundRecord struct {
 	visited    []point // by the chains that were not replaced
 	acceptance float64
 	trouble    int // divergences, and stuck chains that were replaced
+	rough      int // trajectories with an energy error beyond roughError
 }
 
 const (
@@ -45,6 +46,8 @@ const (
 	hopeless, retreat, stuckRounds = 0.01, 0.3, 5
 	// Outliers are sought from this round on. Before, the chains have not spread out.
 	firstOutlierRound = 4
+	// roughError is an energy error that a nearly normal posterior does not have at the usual acceptance rates.
+	roughError = 2.5
 	// A chain is an outlier at this many median absolute deviations from the median, about 8 sd.
 	outlierDistance = 12
 	// Stuck chains and outliers are replaced only if they are at most one in fewOutliers: many may be a mode.
@@ -110,6 +113,9 @@ func (e *ensemble) update(results []result, stays []bool) {
 		}
 		if e.chains[i], e.failures[i] = r.end, e.failures[i]+1; rate >= hopeless {
 			e.failures[i] = 0
+		}
+		if !(math.Abs(r.number) <= roughError) {
+			record.rough++
 		}
 		if !(r.number <= kernels.MaxEnergyError) {
 			record.trouble++

@@ -48,9 +48,12 @@ const (
 	maxAttempts = 100
 	// maxRounds ends a warmup that does not converge. NUTS then samples, and the diagnostics judge its draws.
 	maxRounds = 180
-	// carefulTarget is the least target acceptance rate once a trajectory has diverged, and that of NUTS.
-	carefulTarget = 0.9
-	// The step size of NUTS is tuned on minRecentDraws trajectories of up to handoverSteps, in handoverRounds or more.
+	// A posterior with rough trajectories has regions of high curvature that few chains have visited. Its step size is
+	// multiplied by carefulStep, and then aims at carefulTarget or more, as does that of NUTS.
+	carefulStep, carefulTarget = 0.55, 0.95
+	// trialDraws trajectories try those shorter steps.
+	trialDraws = 512
+	// The step size of NUTS is tuned on half as many trajectories of up to handoverSteps, in handoverRounds or more.
 	handoverRounds, handoverSteps = 4, 8
 )
 
@@ -161,7 +164,7 @@ func (w *warmup) start() ([]point, error) {
 }
 
 // converge advances the ensemble until its kernel can be frozen, and reports whether fixed trajectories suit the
-// posterior. If any of the recent ones diverged, it shortens the steps and tries as many again.
+// posterior. If any of the recent ones were rough, it shortens the steps and tries those. They must not diverge.
 func (e *ensemble) converge() (smooth bool, err error) {
 	for done := false; !done; done = e.converged() {
 		if e.round >= maxRounds {
@@ -171,20 +174,16 @@ func (e *ensemble) converge() (smooth bool, err error) {
 			return false, err
 		}
 	}
-	if !troubled(e.recent(e.lag())) {
+	if !slices.ContainsFunc(e.recent(e.lag()), func(r roundRecord) bool { return r.trouble+r.rough > 0 }) {
 		return true, nil
 	}
-	e.target, e.step = max(e.target, carefulTarget), e.step*0.7
-	for range (2*minRecentDraws + e.Chains - 1) / e.Chains {
-		if err := e.advance(); err != nil || troubled(e.recent(1)) {
+	e.target, e.step = max(e.target, carefulTarget), e.step*carefulStep
+	for range (trialDraws + e.Chains - 1) / e.Chains {
+		if err := e.advance(); err != nil || e.recent(1)[0].trouble > 0 {
 			return false, err
 		}
 	}
 	return true, nil
-}
-
-func troubled(rounds []roundRecord) bool {
-	return slices.ContainsFunc(rounds, func(r roundRecord) bool { return r.trouble > 0 })
 }
 
 // handOver tunes the step size for NUTS, on leapfrog trajectories under the final metric.
@@ -192,7 +191,7 @@ func (e *ensemble) handOver() error {
 	// The leapfrog's energy error on a standard normal target is about D·ε⁴/16.
 	e.step, e.target = min(e.step, 1/math.Sqrt(math.Sqrt(float64(e.Dim)))), max(e.target, carefulTarget)
 	steps := min(e.fullSteps(), handoverSteps)
-	for round := range max(handoverRounds, minRecentDraws/e.Chains) {
+	for round := range max(handoverRounds, trialDraws/2/e.Chains) {
 		results, err := e.run(e.chains, func(int) float64 { return e.step }, steps, false, e.metric)
 		if err != nil {
 			return err

@@ -155,7 +155,7 @@ func TestFunnelGoesToNUTS(t *testing.T) {
 		v := x.At(0)
 		return v.Square().Div(-18.0).Sub(x.Slice(0, 1, 10).Square().Sum().Mul(v.Neg().Exp()).Mul(0.5)).Sub(v.Mul(4.5))
 	}}
-	if o := funnel.compile(t, adapt.MetricDenseGradients, 0).run(t, 32, 1); o.steps != 0 {
+	if o := funnel.compile(t, adapt.MetricDenseGradients, 0).run(t, 128, 1); o.steps != 0 {
 		t.Errorf("trajectories of %v steps", o.steps)
 	}
 }

@@ -27,7 +27,7 @@ const (
 	// Unless the draws are given, the chains stop after autoDraws in all, but each after Stan's 1,000 to maxAutoDraws.
 	autoDraws, maxAutoDraws = 64_000, 4000
 	// The stop rule is checked about every ruleDraws draws of all chains, and at most every minRuleBlock of each.
-	ruleDraws, minRuleBlock = 512, 4
+	ruleDraws, minRuleBlock = 1024, 4
 	// A run that stops at convergence typically has drawsPerESS draws per effective draw, and a lockstep warmup costs as
 	// much as lockstepTransitions of NUTS.
 	drawsPerESS, lockstepTransitions = 5, 100
@@ -143,7 +143,7 @@ func (c Config) RuleBlock() int {
 	if c.StopRule().Every == 0 || !c.AutoChains && !c.Traits().Lockstep {
 		return 0
 	}
-	return max(ruleDraws/c.Chains, minRuleBlock)
+	return max((ruleDraws+c.Chains-1)/c.Chains, minRuleBlock)
 }
 
 // ExpectedTransitions returns roughly how many transitions of NUTS a chain's warmup and its sampling will cost.
