@@ -93,8 +93,8 @@ func (s *settings) sampleEach(ctx context.Context, bind binder, sets map[string]
 // fitter validates the options for many data sets.
 func (s *settings) fitter() (_ *local.Fitter, err error) {
 	cfg := plan.Config{Run: s.config, Funnel: s.funnel}
-	if cfg.Dir != "" || s.load != nil || cfg.MaxTime != 0 || cfg.Learns() || len(cfg.Transport.Text) > 0 {
-		return nil, errors.New("the options Out, DataFile, DataFunc, MaxTime and Transport do not apply to many data sets")
+	if cfg.Dir != "" || s.load != nil || cfg.MaxTime != 0 || cfg.StopESS != 0 || cfg.Learns() || len(cfg.Transport.Text) > 0 {
+		return nil, errors.New("the options Out, DataFile, DataFunc, MaxTime, StopESS and Transport do not apply to many data sets")
 	}
 	if cfg.Draws == 0 {
 		return nil, errors.New("with 0 draws there is nothing to summarise")

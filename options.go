@@ -56,7 +56,16 @@ func DataFunc(load func() (Data, error)) Option {
 }
 
 // Chains sets the number of chains (default 4).
-func Chains(n int) Option { return func(s *settings) { s.config.Chains = n } }
+func Chains(n int) Option {
+	return func(s *settings) { s.config.Chains, s.config.ChainsGiven, s.config.AutoChains = n, true, false }
+}
+
+// AutoChains runs as many chains as suit the cores (see [Workers]), and stops once they have converged with an ESS of 400
+// (see [StopESS]). [Draws] is then the most draws per chain. The run's plan says how to get the same draws on any machine.
+func AutoChains() Option { return func(s *settings) { s.config.AutoChains = true } }
+
+// StopESS ends the run once it has converged with this bulk and tail ESS. By default a run makes all its draws.
+func StopESS(ess float64) Option { return func(s *settings) { s.config.StopESS = ess } }
 
 // Warmup sets the number of warmup iterations per chain (default auto: up to 1000, ending at convergence).
 func Warmup(n int) Option {
@@ -64,7 +73,9 @@ func Warmup(n int) Option {
 }
 
 // Draws sets the number of draws per chain (default 1000).
-func Draws(n int) Option { return func(s *settings) { s.config.Draws = n } }
+func Draws(n int) Option {
+	return func(s *settings) { s.config.Draws, s.config.DrawsGiven = n, true }
+}
 
 // Thin sets the thinning interval (default 1).
 func Thin(n int) Option { return func(s *settings) { s.config.Thin = n } }
@@ -78,7 +89,8 @@ func Seed(seed uint64) Option { return func(s *settings) { s.config.Seed = &seed
 // if it is installed and measures faster).
 func Engine(name string) Option { return func(s *settings) { s.config.Engine = name } }
 
-// Workers sets the number of threads that run chains, by default one per core. It does not change the draws.
+// Workers sets the number of threads that run chains, by default one per core. It does not change the draws, except
+// through [AutoChains].
 func Workers(n int) Option { return func(s *settings) { s.config.Workers = n } }
 
 // Precision sets the floating-point precision; mixed uses f32 for the rows of data only (f64, f32, mixed; default f64).

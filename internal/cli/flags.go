@@ -192,6 +192,7 @@ func (r *runFlags) addModel(f *pflag.FlagSet, p *Program) {
 	r.config.Precision = string(p.Precision)
 	if r.fits() {
 		r.config.Settings, r.config.InverseMassMatrix = r.config.Fitting(), plan.Document{}
+		r.config.AutoChains, r.config.StopESS = false, 0
 		if p.Config.Draws != settings.Default().Draws { // the program has its own default
 			r.config.Draws = p.Config.Draws
 		}

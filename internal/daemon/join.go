@@ -35,7 +35,7 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 		Name: transport.PartyID(r.ID()), Version: c.Version, Machine: r, Transport: t, Decide: warmup.Decide, Verify: verify(&c.Common),
 		Check: job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Restricted: auth.IsUser, Log: log,
 	}
-	cfg.Convergence = c.convergence
+	cfg.Convergence, cfg.Autoscales = c.convergence, c.Scale != ""
 	if len(c.Peers) > 1 {
 		keeps.Group = &sink.Group{Name: cfg.Name, Transport: t, Members: shell.Parties(r)}
 		cfg.Membership = r

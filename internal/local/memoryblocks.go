@@ -1,6 +1,7 @@
 package local
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"sync"
@@ -138,3 +139,20 @@ func (k *memoryBlocks) Counts() (store.RunCounts, error) {
 
 // Close does nothing.
 func (k *memoryBlocks) Close() error { return nil }
+
+// memoryDraws implements sink.Draws for the blocks of a run in memory.
+type memoryDraws struct{ blocks *memoryBlocks }
+
+func (d memoryDraws) Run() *store.Run { return new(d.blocks.Run()) }
+
+func (d memoryDraws) Len(phase store.Phase) int {
+	d.blocks.mu.Lock()
+	defer d.blocks.mu.Unlock()
+	return d.blocks.memory.Len(phase)
+}
+
+func (d memoryDraws) Elements(ctx context.Context, phase store.Phase, draws int, wanted []store.Element) ([][][]float64, error) {
+	d.blocks.mu.Lock()
+	defer d.blocks.mu.Unlock()
+	return d.blocks.memory.Elements(ctx, phase, draws, wanted)
+}

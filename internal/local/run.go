@@ -54,12 +54,11 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 		return nil, err
 	}
 	if cfg.Dir == "" {
-		if p.Config.StopRule().Every > 0 {
-			return nil, errors.New("a stop rule needs a run directory, from which it reads the draws")
-		}
 		mem := results.NewMemory(run)
 		blocks := newMemoryBlocks(mem, p.Packs())
-		state, err := newSession(p, blocks, new(coordinator.Volatile), events).run(ctx, &run)
+		session := newSession(p, blocks, new(coordinator.Volatile), events)
+		session.draws = memoryDraws{blocks}
+		state, err := session.run(ctx, &run)
 		result := &Result{mem, state}
 		if err == nil {
 			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)

@@ -58,6 +58,7 @@ type session struct {
 	reports   reportStore
 	objects   *objectFile        // nil for a run in memory
 	stored    *store.BlockWriter // likewise
+	draws     sink.Draws         // nil for a run on disk
 	storeErr  chan error         // receives the first fault
 	drawBytes int                // bytes of a draw
 }
@@ -169,7 +170,7 @@ func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 		Path:   func(transport.RunID) string { return r.plan.Config.Dir },
 		Open:   func(transport.RunID, *transport.Manifest) (sink.Blocks, error) { return r.blocks, nil },
 		Linger: linger, Busy: r.monitor.busy, Figures: r.plan.Config.LiveDiagnostics && r.drawBytes/8*r.plan.Config.Chains <= maxLiveElements,
-		Faulty: faulty, Log: log,
+		Draws: r.draws, Faulty: faulty, Log: log,
 	})
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -27,15 +28,14 @@ type Submission struct {
 // Submit uploads what a run needs and submits it. It returns the run's ID and its plan.
 func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.RunID, *prepared.Sampler, error) {
 	cfg, terms := s.Config, s.Terms
-	if cfg.Batch == 0 || terms.MixEngines {
-		workers, err := conn.Workers(ctx)
-		if err != nil {
-			return "", nil, err
-		}
-		if terms, err = suitWorkers(terms, cfg, workers); err != nil {
-			return "", nil, err
-		}
+	about, current, err := conn.About(ctx)
+	if err != nil {
+		return "", nil, err
 	}
+	if terms, err = suitWorkers(terms, cfg, about.Workers); err != nil {
+		return "", nil, err
+	}
+	terms.Autoscales, terms.NoLockstep = about.Autoscales, noLockstep(about, current, build.Drey())
 	terms.By, cfg.Context = submitter(), ctx
 	p, err := prepared.New(prepared.OnCluster(cfg, terms), s.Model)
 	if err != nil {
@@ -47,6 +47,9 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	}
 	if err := conn.Ready(ctx); err != nil {
 		return "", nil, err
+	}
+	if note := p.IdleNote(); note != "" && s.Model.Notice != nil {
+		s.Model.Notice(note)
 	}
 	id, err := submitJob(ctx, conn, j, manifest, s.Name, cfg.MaxTime)
 	return id, p, err

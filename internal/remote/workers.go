@@ -21,10 +21,11 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 	able := slices.DeleteFunc(slices.Clone(workers), func(w transport.WorkerSummary) bool {
 		return w.Draining || w.Lost() || cfg.Engine != engines.Auto && !coordinator.HasEngine(w.Class, cfg.Engine)
 	})
+	for _, w := range able {
+		terms.Slots += int(w.Slots)
+	}
 	if !slices.ContainsFunc(able, onCPU) {
-		for _, w := range able {
-			terms.Devices += int(w.Slots)
-		}
+		terms.Devices = terms.Slots
 	}
 	if !terms.MixEngines {
 		return terms, nil
@@ -42,6 +43,20 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 		return terms, message.Errorf("--mix-engines admits at most %d kinds of workers, and the cluster has %d: name an --engine", coordinator.MaxClasses, len(terms.Classes))
 	}
 	return terms, nil
+}
+
+// noLockstep returns why a cluster may not know the lockstep kernel, or "". current is as from client.About. Versions have
+// no order, so a worker is only known to have the kernel if it has the version of such a coordinator, or own.
+func noLockstep(about *transport.WorkerList, current bool, own string) string {
+	if !current {
+		return "the cluster's coordinator has an older version of drey"
+	}
+	for _, w := range about.Workers {
+		if !w.Draining && !w.Lost() && !strings.HasSuffix(w.Class, " "+about.Version) && !strings.HasSuffix(w.Class, " "+own) {
+			return "the worker " + string(w.Worker) + " has another version of drey than its coordinator"
+		}
+	}
+	return ""
 }
 
 func onXLA(w transport.WorkerSummary) bool { return coordinator.HasEngine(w.Class, engines.XLA) }

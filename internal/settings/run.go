@@ -19,7 +19,7 @@ type Run struct {
 	ChainsGiven, DrawsGiven bool
 	// Seed is the random seed. If nil, one is drawn and recorded.
 	Seed *uint64
-	// Workers is the number of threads that run chains; 0 means one per core. It does not change the draws.
+	// Workers is the number of threads that run chains; 0 means one per core. Only AutoChains lets it change the draws.
 	Workers int
 	// InverseMassMatrix is JSON: {site: [variances]}, or {"sites": […], "dense": [[…]]}, on the unconstrained space.
 	InverseMassMatrix Document
@@ -31,6 +31,11 @@ type Run struct {
 	Map Document
 	// Expansion is the Taylor expansion of the likelihood that a resumed run began with. A new run computes its own.
 	Expansion Document
+
+	// StopRHat and StopESS end sampling early, once every parameter has an R-hat of at most StopRHat and a bulk and
+	// tail ESS of at least StopESS. Either one enables the rule: StopRHat then defaults to 1.01, and StopESS to 400
+	// with more than four chains.
+	StopRHat, StopESS float64
 
 	// MaxTime stops the run after this much work, including compilation and warmup, with the draws that all chains have
 	// by then; 0 means no limit. Resuming it gives the same draws as an uninterrupted run.

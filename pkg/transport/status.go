@@ -309,11 +309,15 @@ func (m *RunList) fields(c *codec) {
 type Workers struct {
 	Command Command
 	Ended   bool // include workers that recently exited cleanly: draining, without packs and silent
+	About   bool // fill in Version and Autoscales
 }
 
 func (m *Workers) fields(c *codec) {
 	m.Command.visit(c)
-	c.more(func() bool { return m.Ended }, func(c *codec) { c.flag("Ended", &m.Ended) })
+	c.more(func() bool { return m.Ended || m.About }, func(c *codec) {
+		c.flag("Ended", &m.Ended)
+		c.more(func() bool { return m.About }, func(c *codec) { c.flag("About", &m.About) })
+	})
 }
 
 // Subject implements Sealed.
@@ -343,6 +347,9 @@ func (w *WorkerSummary) HasEnded() bool { return w.Draining && w.Packs == 0 && w
 // WorkerList replies to Workers, by name.
 type WorkerList struct {
 	Workers []WorkerSummary
+
+	Version    string // of the coordinator's drey; the replay classes of workers of that version end with it
+	Autoscales bool   // the coordinator starts workers as runs need them
 }
 
 func (m *WorkerList) fields(c *codec) {
@@ -355,6 +362,10 @@ func (m *WorkerList) fields(c *codec) {
 		c.f64("LeapfrogRate", &w.LeapfrogRate)
 		c.u64("SinceMillis", &w.SinceMillis)
 		c.flag("Draining", &w.Draining)
+	})
+	c.more(func() bool { return m.Version != "" || m.Autoscales }, func(c *codec) {
+		c.text("Version", &m.Version, maxText)
+		c.flag("Autoscales", &m.Autoscales)
 	})
 }
 

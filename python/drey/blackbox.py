@@ -194,11 +194,12 @@ def defaults(command: str, options: Mapping[str, Any]) -> dict[str, Any]:
     kernel = options.get("kernel", "slice")
     if kernel not in ("slice", "aies", "sa"):
         raise InputError(f"kernel={kernel!r} can't sample a BlackBox: use slice, which is the default, aies or sa")
+    chains = options.get("chains")
     return {
         "kernel": kernel,
         **({"metric": "dense"} if kernel == "slice" else {}),  # nearly invariant under affine maps, as the others are
         "adapt": "per-chain",  # the pooled schedule is too short to learn strong correlations without gradients
         "engine": "wasm",
-        "batch": options.get("chains") or 4,  # one pack has all chains, so that they share each request
+        "batch": 4 if chains in (None, "auto") else chains,  # one pack has all chains, so that they share each request
         **options,
     }

@@ -7,7 +7,7 @@ import os
 import tempfile
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from drey import messages, process, task
 from drey import progress as displays
@@ -23,7 +23,7 @@ def sample(
     model: Any = None,
     /,
     *args: Any,
-    chains: int | None = None,
+    chains: int | Literal["auto"] | None = None,
     warmup: int | None = None,
     draws: int | None = None,
     seed: int | None = None,
@@ -42,6 +42,9 @@ def sample(
     Without options there are 4 chains of 1000 kept draws after at most 1000 of warmup, with a seed that is drawn. The run's files are in
     dir, which may be "s3://…" or "gs://…", or else in a temporary directory that goes with the result. With cluster="nats://HOST:PORT" the
     run is made there. progress=False shows nothing.
+
+    chains="auto" uses all cores, or all slots of the cluster, and stops once the run has converged with an ESS of 400 (or stop_ess).
+    draws is then the most that a chain makes.
 
     Ctrl-C, or a notebook's stop button, ends the run and returns what was drawn.
     """

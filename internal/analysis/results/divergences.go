@@ -92,8 +92,8 @@ func (s *Summary) Late() []store.LateDecision {
 
 // Transitions returns the warmup transitions per chain, which are fewer than Settings.Warmup if warmup ended early.
 func (s *Summary) Transitions() int {
-	if s.Run.Warmup == nil {
-		return s.Run.Settings.Warmup
+	if s.Run.Warmup == nil || s.plannedWarmup() == 0 {
+		return s.plannedWarmup()
 	}
 	return s.Run.Warmup.Transitions
 }

@@ -59,7 +59,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		name  string
 		value any
 	}{
-		{"model", run.Model}, {"chains", run.Settings.Chains}, {"warmup", run.Settings.Warmup}, {"draws", s.Draws}, {"seed", run.Seed},
+		{"model", run.Model}, {"chains", run.Settings.Chains}, {"warmup", s.plannedWarmup()}, {"draws", s.Draws}, {"seed", run.Seed},
 		{"engine", run.Settings.Engine}, {"precision", run.Settings.Precision}, {"divergences", s.Divergences},
 		{"leapfrogs", s.Leapfrogs}, {"warmup_leapfrogs", run.Counts.WarmupLeapfrogs}, {"seconds", run.Seconds}, {"ess_per_second", store.Float(s.ESSRate())}, {"bfmi", ebfmi}, {"ebfmi", ebfmi},
 		{"warmup_transitions", s.Transitions()}, {"suspect_chains", append([]int{}, s.Suspects()...)}, {"divergence_places", s.places()},
@@ -68,7 +68,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
 		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped}, {"empty_cells", emptyCells},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
-		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()},
+		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()}, {"lockstep", s.lockstepObject()},
 		{"kernel", run.Settings.Kernel}, {"thin", run.Settings.Thin}, {"plan", plan},
 	} {
 		if f.value == nil { // does not apply to this run

@@ -32,6 +32,7 @@ type Summary struct {
 	Subsampling *Subsampling // nil unless the kernel subsamples the data
 	Fit         *Fit         // nil unless the run is a variational fit
 	Tempering   *Tempering   // nil unless the kernel is tempering or SMC
+	Lockstep    *Lockstep    // nil unless the chains warmed up in lockstep, and have draws
 	Modes       []OtherMode  // those of Run.ModeSearch
 	KernelNote  string       // the kernel's own phrase for the last line; "" if it has none
 	Superchains int          // number of groups for nested R-hat; 0 for ordinary R-hat
@@ -323,7 +324,12 @@ func (s *Summary) readSampleStats(d Draws) (divergenceStarts, error) {
 			return nil, err
 		}
 	}
-	if traits.Trajectory == settings.TreeTrajectory {
+	if traits.Lockstep {
+		if s.Lockstep, err = lockstepOf(element, depths); err != nil {
+			return nil, err
+		}
+	}
+	if traits.Trajectory == settings.TreeTrajectory || traits.Lockstep {
 		s.Saturated = countAtLeast(depths, float64(s.Run.Settings.MaxTreeDepth))
 	}
 	if s.KernelNote, err = kernelNote(s.Run, element); err != nil {

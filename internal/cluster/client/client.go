@@ -245,6 +245,17 @@ func (c *Client) Workers(ctx context.Context) ([]transport.WorkerSummary, error)
 	return reply.Workers, nil
 }
 
+// About is Workers with the coordinator's version and whether it scales the workers. current is false for a coordinator
+// that is too old to say, or to run the lockstep kernel.
+func (c *Client) About(ctx context.Context) (_ *transport.WorkerList, current bool, _ error) {
+	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), About: true}, replyTimeout)
+	if err != nil && transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
+		workers, err := c.Workers(ctx)
+		return &transport.WorkerList{Workers: workers}, false, err
+	}
+	return reply, true, err
+}
+
 // Holdings returns the rows that each worker holds for a run with shared passes.
 func (c *Client) Holdings(ctx context.Context, run transport.RunID) ([]transport.HeldRows, error) {
 	reply, err := ask[*transport.HoldingList](ctx, c, &transport.Holdings{Command: c.command(), Run: run}, replyTimeout)

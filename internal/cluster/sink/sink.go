@@ -61,6 +61,8 @@ type Config struct {
 	Group *Group
 	// Open returns the block store for a run. If it is nil, directories are created on demand at Path.
 	Open func(run transport.RunID, m *transport.Manifest) (Blocks, error)
+	// Draws, if not nil, is what the stop rule reads instead of the directory at Path.
+	Draws Draws
 	// Linger is how long blocks may wait to be batched with others while Busy reports that more are being sampled. The
 	// default, 0, means no waiting.
 	Linger time.Duration

@@ -15,6 +15,13 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
+// Draws are the committed draws of a run. The methods are those of *store.Reader, and are called while blocks are written.
+type Draws interface {
+	Run() *store.Run
+	Len(store.Phase) int
+	Elements(ctx context.Context, phase store.Phase, draws int, wanted []store.Element) ([][][]float64, error)
+}
+
 // CheckStopRule reports whether a run's stop rule holds for the first draws of each chain, all of which must be
 // committed, and describes the diagnostics that decide it. They are computed exactly, over all those draws, so the
 // answer depends only on the ledger and not on who asks or when.
@@ -35,11 +42,15 @@ func (s *Sink) CheckStopRule(ctx context.Context, l View, run transport.RunID, d
 		return false, "", err
 	}
 	last := s.ruleState(run)
-	r, err := last.indexes.Open(s.cfg.Path(run))
-	if err != nil {
-		return false, "", err
+	r := s.cfg.Draws
+	if r == nil {
+		var files *store.Reader
+		if files, err = last.indexes.Open(s.cfg.Path(run)); err != nil {
+			return false, "", err
+		}
+		defer func() { err = errors.Join(err, files.Close()) }()
+		r = files
 	}
-	defer func() { err = errors.Join(err, r.Close()) }()
 	if n := r.Len(store.Sampling); uint64(n) < draws {
 		return false, "", fmt.Errorf("run %s has %d draws of each chain in the store, its rule is about %d", run, n, draws)
 	}
@@ -66,7 +77,7 @@ const maxCheckBytes = 64 << 20
 
 // check evaluates a rule on the first draws of each chain. It applies the definition of convergence in package diag to
 // the same columns as a summary.
-func (j *ruleState) check(ctx context.Context, r *store.Reader, rule *transport.StopRule, all []parameter, draws int) (holds bool, figures string, err error) {
+func (j *ruleState) check(ctx context.Context, r Draws, rule *transport.StopRule, all []parameter, draws int) (holds bool, figures string, err error) {
 	after := fmt.Sprintf("after %d draws of each chain", draws)
 	chains := r.Run().Settings.Chains
 	target := thresholds(rule, chains)
@@ -117,7 +128,7 @@ type column struct {
 
 // columns yields the first draws of the parameters that have no NaN, reading one parameter first and then growing
 // batches.
-func columns(ctx context.Context, r *store.Reader, all []parameter, draws int) iter.Seq2[column, error] {
+func columns(ctx context.Context, r Draws, all []parameter, draws int) iter.Seq2[column, error] {
 	most := max(1, maxCheckBytes/max(1, 8*draws*r.Run().Settings.Chains))
 	return func(yield func(column, error) bool) {
 		for first, together := 0, 1; first < len(all); first, together = first+together, min(4*together, most) {

@@ -35,7 +35,8 @@ const (
 
 // Cluster describes the cluster that will run the chains.
 type Cluster struct {
-	Slots int // of its workers; 0 if it has none yet
+	Slots   int  // of its workers; 0 if it has none yet, or starts them on demand
+	Devices bool // they are all GPUs or TPU cores
 	// NoLockstep is why it cannot run the lockstep kernel, as a clause; "" if it can.
 	NoLockstep string
 }
@@ -78,10 +79,15 @@ func (c Config) SeparateChains() int {
 	return c.Chains
 }
 
+// onDevice reports whether the chains will run on GPUs or TPUs.
+func (p *Plan) onDevice() bool {
+	return p.Facts.Device || p.given.Cluster != nil && p.given.Cluster.Devices
+}
+
 // ensembleChains returns the number of chains for a kernel that needs many.
 func (p *Plan) ensembleChains() int {
 	n := min(p.given.cores(), MaxAutoChains)
-	if p.Facts.Device && !p.given.Series {
+	if p.onDevice() && !p.given.Series {
 		n = MaxAutoChains
 	}
 	// With a few chains more, each core has as many.
@@ -98,19 +104,23 @@ func (p *Plan) chooseChains() {
 		return
 	}
 	where := "the machine has " + phrase.Count(c.cores(), "core")
-	if c.Cluster != nil {
+	if c.Cluster != nil && c.Cluster.Slots == 0 {
+		where = "the cluster's workers are still to start"
+	} else if c.Cluster != nil {
 		where = "the cluster has " + phrase.Count(c.Cluster.Slots, "slot")
 	}
 	switch kernel := chain.Kernel(c.Kernel); {
 	case p.Facts.Starts > 0:
 		c.Chains, where = p.Facts.Starts, "each has its initial values"
 	case c.Traits().Lockstep || kernel == chain.LAPS || kernel == chain.ChEES:
-		if p.Facts.Device {
+		if p.onDevice() {
 			where = "a device advances many chains at once"
 		}
 		c.Chains, where = p.ensembleChains(), fmt.Sprintf("%s, and %s gains from %d to %d chains", where, kernel, lockstep.MinChains, MaxAutoChains)
 	case p.Form == SharedRows || p.Form == Taylor:
 		c.Chains, where = settings.Default().Chains, "the cores share each pass over the rows"
+	case p.Form == BlackBox:
+		c.Chains, where = settings.Default().Chains, "one process evaluates the density"
 	case !p.UsesMap:
 		c.Chains, where = c.SeparateChains(), fmt.Sprintf("%s, and more than %d chains would not shorten the warmup of %s", where, maxSeparateChains, kernel)
 	}

@@ -55,11 +55,6 @@ type Config struct {
 	// GPUMemory is the fraction of GPU memory, 0 to 1, that XLA may allocate on demand. 0 means xla.DefaultGPUMemory.
 	GPUMemory float64
 
-	// StopRHat and StopESS end sampling early, once every parameter has an R-hat of at most StopRHat and a bulk and
-	// tail ESS of at least StopESS. Either one enables the rule: StopRHat then defaults to 1.01, and StopESS to 400
-	// with more than four chains. They require a Dir.
-	StopRHat, StopESS float64
-
 	// Funnel marks a model that is known to have a funnel, such as a multilevel formula. It raises the default target
 	// acceptance rate, unless the model has hundreds of groups.
 	Funnel bool

@@ -151,7 +151,20 @@ var cases = []struct {
 	{"aies, shared", all(regression, rows(10), set("kernel", "aies"), set("share-rows", Yes)), "error: --share-rows yes", ""},
 
 	// Many chains.
-	{"short chains", all(regression, rows(1), set("chains", 256), set("draws", 10)), "laps, all rows, dense-grad, 1000", "structure"},
+	{"15 chains", all(regression, rows(1), set("chains", 15)), "nuts, all rows, dense-grad, 1000", "structure"},
+	{"16 chains", all(regression, rows(1), set("chains", 16)), "lockstep, all rows, dense-grad", "structure"},
+	{"short chains", all(regression, rows(1), set("chains", 256), set("draws", 10)), "lockstep, all rows, dense-grad", "structure"},
+	{"many chains, map", all(multilevel, rows(2000), set("chains", 32)), "split, all rows, unit, 50, map", "structure map"},
+	{"many chains, refused map", all(multilevel, rows(2000), refused, set("chains", 4096)), "lockstep, all rows, low-rank-diag", "structure map"},
+	{"many chains and parameters", all(parameters(0, 5000), rows(1), set("chains", 1000)), "lockstep, all rows, diag-windows", "structure"},
+	{"many chains, shared rows", all(regression, rows(1e6), twoModes, set("chains", 32)), "nuts, shared rows, dense-grad, 1000", "structure map separation"},
+	{"many chains, inseparable rows", all(regression, rows(1e6), twoModes, inseparable, set("chains", 32)), "lockstep, all rows, dense-grad", "structure map separation"},
+	{"short chains on xla", all(regression, rows(10), set("chains", 64), set("draws", 99), onXLA), "lockstep, all rows, dense-grad", ""},
+	{"short chains, warmup", all(regression, rows(1), set("chains", 256), set("draws", 10), set("warmup", 300)), "laps, all rows, dense-grad, 300", "structure"},
+	{"lockstep, dense", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "dense")), "lockstep, all rows, dense-grad", ""},
+	{"lockstep, large dense", all(multilevel, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "dense")), "lockstep, all rows, low-rank-diag", ""},
+	{"lockstep, diagonal", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "diag")), "lockstep, all rows, diag-windows", ""},
+	{"lockstep, unit", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "unit")), "lockstep, all rows, unit", ""},
 	{"short chains, per chain", all(regression, rows(1), set("chains", 256), set("draws", 10), set("adapt", AdaptPerChain)), "nuts, all rows, dense-grad, 1000", "structure"},
 	{"chains on xla", all(regression, rows(10), set("chains", 64), set("max-tree-depth", 8), onXLA), "chees, all rows, dense-grad, 1000, no effect of max_tree_depth", ""},
 }
@@ -271,12 +284,13 @@ func describe(p Plan, err error) string {
 		return "error: " + err.Error()
 	}
 	c, r := p.Config, p.Record()
-	parts := []string{c.Kernel, r.Choices[0].Value, r.Choices[3].Value, fmt.Sprint(c.Warmup)}
+	parts := []string{c.Kernel, r.Choices[0].Value, r.Choices[3].Value}
 	add := func(applies bool, text string, values ...any) {
 		if applies {
 			parts = append(parts, fmt.Sprintf(text, values...))
 		}
 	}
+	add(!c.Traits().Lockstep, "%d", c.Warmup)
 	add(p.UsesMap, "map")
 	add(c.Thin > 1, "thin %d", c.Thin)
 	add(p.Reasons["target_accept"] == "", "target %v", c.TargetAccept)

@@ -42,6 +42,8 @@ type ClusterOptions struct {
 	// Otherwise it stays with the class of its first worker.
 	MixEngines bool
 	Classes    []string
+	// Autoscales says that the cluster starts more workers as runs need them.
+	Autoscales bool
 	// NoLockstep is as in plan.Cluster.
 	NoLockstep string
 	// Folder is as in job.Job.
@@ -109,9 +111,9 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
 	c.Lanes, c.WorkersRead = c.Lanes || lanes, opts.Folder == ""
-	c.Cluster = &plan.Cluster{Slots: opts.Slots, NoLockstep: opts.NoLockstep}
-	if opts.Devices > 0 {
-		c.Cluster.Slots = max(opts.Slots, plan.MaxAutoChains)
+	c.Cluster = &plan.Cluster{Slots: opts.Slots, Devices: opts.Devices > 0, NoLockstep: opts.NoLockstep}
+	if opts.Autoscales {
+		c.Cluster.Slots = 0
 	}
 	if opts.Deadline > 0 {
 		c.Cluster.NoLockstep = "--warmup-deadline needs a warmup with several barriers"

@@ -133,8 +133,14 @@ func (b *builder) inferenceSentence() string {
 	if run.Settings.Thin > 1 {
 		thinned = fmt.Sprintf(" at a thinning interval of %d", run.Settings.Thin)
 	}
+	warmup := summary.Count(s.Transitions(), "warmup iteration")
+	if s.Lockstep != nil {
+		if warmup = "a warmup of " + summary.Count(s.Lockstep.Gradients, "gradient"); s.Lockstep.NUTS {
+			sampler = settings.TraitsOf(settings.BaseKernel).Method + " " + nutsCitation + " after a warmup in lockstep"
+		}
+	}
 	return fmt.Sprintf("We sampled the posterior with %s, using %s. We ran %s with %s and %s per chain%s, for %s in total.", software, sampler,
-		summary.Count(run.Settings.Chains, "chain"), summary.Count(s.Transitions(), "warmup iteration"), summary.Count(s.Draws, "draw"), thinned, draws)
+		summary.Count(run.Settings.Chains, "chain"), warmup, summary.Count(s.Draws, "draw"), thinned, draws)
 }
 
 func (b *builder) convergenceSentences() string {

@@ -41,7 +41,7 @@ func foundModesWarning(s *results.Summary) string {
 		text = fmt.Sprintf("The posterior has many modes, which differ in %s: %d searches ended in %d, and a heavier one may exist",
 			named.Label, search.Searches, search.Optima)
 	default:
-		return ""
+		return lockstepModeWarning(s)
 	}
 	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help; %s.", text, modesRemedy(s, named.Site, named.Label))
 }

@@ -66,7 +66,7 @@ func highRHat(s *results.Summary, names, first string) string {
 		return text + ": " + do + "."
 	}
 	draws := 2 * max(s.Run.Settings.Draws, s.Draws)
-	if plan.HasMap(s.Run) { // warmup adapts nothing
+	if plan.HasMap(s.Run) || inLockstep(s) { // a longer warmup would change nothing
 		return text + s.Style.Sprintf(": run longer (--draws %d).", draws)
 	}
 	return text + s.Style.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, draws)

@@ -161,6 +161,9 @@ func about(s *results.Summary, v *View) []string {
 		if s.KernelNote != "" {
 			parts = append(parts, s.KernelNote)
 		}
+		if s.Lockstep != nil && s.Lockstep.NUTS {
+			parts = append(parts, "then handed over to NUTS")
+		}
 		if c := s.Surrogate; c != nil && !math.IsNaN(c.ParetoK) && !math.IsInf(c.ParetoK, 0) {
 			parts = append(parts, fmt.Sprintf("Pareto k %.2f", max(0, c.ParetoK))) // a negative k means bounded weights, which is as good as 0
 		}
@@ -170,7 +173,7 @@ func about(s *results.Summary, v *View) []string {
 		if s.Superchains > 0 {
 			parts = append(parts, fmt.Sprintf("nested R-hat of %d superchains", s.Superchains))
 		}
-		if n := s.Transitions(); n < run.Settings.Warmup {
+		if n := s.Transitions(); n < run.Settings.Warmup && !inLockstep(s) {
 			parts = append(parts, "warmup of "+Count(n, "transition"))
 		}
 	}

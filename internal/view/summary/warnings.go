@@ -299,9 +299,9 @@ func ebfmiWarning(s *results.Summary) string {
 	if !found || tooFewDraws(s) {
 		return ""
 	}
-	general := s.Style.Sprintf("non-centre the parameters that share a scale, or run with a longer --warmup")
+	general := "non-centre the parameters that share a scale, or run with " + longerWarmup(s)
 	if languageOf(s) == model.Formula { // which has no say in its parameterisation
-		general = s.Style.Sprintf("give the scales narrower priors, or run with a longer --warmup")
+		general = "give the scales narrower priors, or run with " + longerWarmup(s)
 	}
 	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), mapRemedy(s), general)
 	return fmt.Sprintf("E-BFMI is below %g %s: the sampler may explore the tails poorly; %s.", minEBFMI, where, do)
@@ -328,7 +328,7 @@ func treeDepthWarning(s *results.Summary) string {
 	case do != "":
 	case countLatent(s) > 1 && set.Metric != metric && set.Metric != string(adapt.MetricDense):
 		do = s.Style.Sprintf("use --metric %s, which adapts to correlated parameters", adapt.MetricKind(metric).Name())
-	case set.MaxTreeDepth >= settings.Default().MaxTreeDepth && shareOfDraws(s, s.Saturated) > allSaturated && set.Warmup > 0 && set.StepSize == 0:
+	case set.MaxTreeDepth >= settings.Default().MaxTreeDepth && shareOfDraws(s, s.Saturated) > allSaturated && set.Warmup > 0 && set.StepSize == 0 && !inLockstep(s):
 		do = s.Style.Sprintf("the chains may have converged too late to adapt the metric: run with a longer warmup (--warmup %d)", 2*max(set.Warmup, settings.Default().Warmup))
 	case set.MaxTreeDepth < treeDepthLimit:
 		do = s.Style.Sprintf("raise --max-tree-depth")

@@ -60,7 +60,9 @@ def convert(posterior: Posterior, model: Any, layout: Layout, seconds: float) ->
         "coords": {**coords, **layout.keywords.get("coords", {})},
         "dims": {**dims, **layout.keywords.get("dims", {})},
     }
-    attrs = {"sampling_time": seconds, "tuning_steps": posterior.run["settings"]["warmup"]}
+    settings = posterior.run["settings"]
+    tuning = 0 if settings.get("kernel") == "lockstep" else settings["warmup"]  # that warmup counts gradients, not steps
+    attrs = {"sampling_time": seconds, "tuning_steps": tuning}
     groups = {}
     for name in ("posterior", "sample_stats", "warmup_posterior", "warmup_sample_stats"):
         if arrays := posterior._drawn[name].arrays:

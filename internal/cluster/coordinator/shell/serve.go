@@ -102,7 +102,11 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.Runs:
 		return r.status.list(ctx, m)
 	case *transport.Workers:
-		return r.workers.list(m.Ended), nil
+		list := r.workers.list(m.Ended)
+		if m.About {
+			list.Version, list.Autoscales = r.cfg.Version, r.cfg.Autoscales
+		}
+		return list, nil
 	case *transport.Join:
 		return r.join(ctx, m)
 	case *transport.OpenPage:

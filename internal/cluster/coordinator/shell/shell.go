@@ -34,8 +34,11 @@ type Replica interface {
 
 // Config configures a Shell.
 type Config struct {
-	Name      transport.PartyID // of the coordinator
-	Version   string            // drey's version, the suffix of workers' replay classes; "" disables migration between classes
+	Name    transport.PartyID // of the coordinator
+	Version string            // drey's version, the suffix of workers' replay classes; "" disables migration between classes
+	// Autoscales says that an autoscaler starts workers as runs need them.
+	Autoscales bool
+
 	Machine   Machine
 	Transport transport.Transport
 	Sink      *sink.Sink

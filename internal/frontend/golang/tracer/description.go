@@ -31,19 +31,24 @@ type Description struct {
 	MaxTime   time.Duration     `json:"max_time,omitempty"`
 	Dir       string            `json:"dir,omitempty"`
 	Overwrite bool              `json:"overwrite,omitempty"`
+
+	AutoChains bool    `json:"auto_chains,omitempty"`
+	DrawsGiven bool    `json:"draws_given,omitempty"`
+	StopESS    float64 `json:"stop_ess,omitempty"`
 }
 
 // SetRun records the run settings of the program's options.
 func (d *Description) SetRun(r settings.Run) {
 	d.Settings, d.Seed, d.Workers, d.Mass, d.Init = r.Texts(), r.Seed, r.Workers, r.InverseMassMatrix, r.Init
 	d.MaxTime, d.Dir, d.Overwrite = r.MaxTime, r.Dir, r.Overwrite
+	d.AutoChains, d.DrawsGiven, d.StopESS = r.AutoChains, r.DrawsGiven, r.StopESS
 }
 
 // Run returns the settings that SetRun recorded.
 func (d *Description) Run() (settings.Run, error) {
 	r := settings.Run{
 		Seed: d.Seed, Workers: d.Workers, InverseMassMatrix: d.Mass, Init: d.Init, MaxTime: d.MaxTime, Dir: d.Dir,
-		Overwrite: d.Overwrite,
+		Overwrite: d.Overwrite, AutoChains: d.AutoChains, DrawsGiven: d.DrawsGiven, StopESS: d.StopESS,
 	}
 	return r, r.SetTexts(d.Settings)
 }

@@ -1,0 +1,102 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// cores asks for AutoChains on a machine, and slots on a cluster.
+func cores(n int) edit { return func(_ *Facts, c *Config) { c.AutoChains, c.Workers = true, n } }
+func slots(n int) edit { return all(cores(2), onCluster(Cluster{Slots: n})) }
+
+func onCluster(x Cluster) edit { return func(_ *Facts, c *Config) { c.Cluster = &x } }
+
+var quick, slow = all(regression, rows(10)), all(multilevel, rows(2000))
+
+func TestAutoChains(t *testing.T) {
+	for _, c := range []struct {
+		name           string
+		model          edit
+		want, measured string // kernel, chains × most draws, ESS
+	}{
+		{"laptop", all(quick, cores(2)), "lockstep, 16 × 4000, 400", ""},
+		{"six cores", all(quick, cores(6)), "lockstep, 18 × 3000, 400", ""},
+		{"twelve cores", all(quick, cores(12)), "lockstep, 16 × 4000, 400", ""},
+		{"server", all(slow, cores(48)), "lockstep, 48 × 1000, 400", ""},
+		{"large cluster", all(slow, slots(1024)), "lockstep, 128 × 1000, 400", ""},
+		{"small cluster", all(slow, slots(4)), "lockstep, 16 × 4000, 400", ""},
+		{"empty cluster", all(slow, slots(0)), "lockstep, 128 × 1000, 400", ""},
+		{"devices", all(slow, cores(2), onXLA, onCluster(Cluster{Slots: 2, Devices: true})), "lockstep, 128 × 1000, 400", ""},
+		{"local device", all(slow, cores(2), onXLA, func(f *Facts, _ *Config) { f.Device = true }), "lockstep, 128 × 1000, 400", ""},
+		{"many parameters", all(parameters(50_000, 3), rows(10), cores(128)), "lockstep, 41 × 1000, 400", ""},
+		{"very many parameters", all(parameters(1e6, 3), rows(10), cores(128)), "lockstep, 16 × 4000, 400", ""},
+		{"given length", all(quick, cores(2), func(_ *Facts, c *Config) { c.DrawsGiven, c.StopESS = true, 2000 }), "lockstep, 16 × 1000, 2000", ""},
+		{"kernel alone", all(quick, set("kernel", "lockstep"), func(_ *Facts, c *Config) { c.Workers = 32 }), "lockstep, 32 × 2000, 400", ""},
+
+		{"laptop, slow multilevel", all(slow, cores(2)), "split, 4 × 4000, 400", "structure map"},
+		{"workstation, slow multilevel", all(slow, cores(12)), "split, 12 × 4000, 400", "structure map"},
+		{"laptop, refused map", all(slow, refused, cores(2)), "lockstep, 16 × 4000, 400", "structure map"},
+		{"laptop, slow regression", all(regression, rows(10_000), cores(2)), "lockstep, 16 × 4000, 400", "structure"},
+		{"laptop, small funnel", all(schools, rows(8), funnel, cores(2)), "lockstep, 16 × 4000, 400", ""},
+
+		{"gibbs", all(slow, slots(128), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, 8 × 4000, 400", ""},
+		{"black box", all(quick, cores(32), set("kernel", "slice"), func(f *Facts, _ *Config) { f.BlackBox = true }), "slice, 4 × 4000, 400", ""},
+		{"surrogate", all(regression, rows(1e8), outOfCore, slots(128)), "surrogate, 4 × 4000, 400", "separation expansion"},
+		{"shared rows", all(parameters(0, 2000), rows(1e6), set("share-rows", Yes), slots(128)), "nuts, 4 × 4000, 400", "separation"},
+		{"series", all(quick, cores(32), func(_ *Facts, c *Config) { c.Series = true }), "nuts, 4 × 1000, 0", ""},
+		{"warmup", all(quick, cores(2), set("warmup", 1000)), "nuts, 4 × 4000, 400", "structure"},
+		{"warmup, map", all(slow, cores(32), set("save-warmup", true)), "split, 15 × 4000, 400", "structure map"},
+		{"list of starts", all(quick, cores(32), func(f *Facts, _ *Config) { f.Starts = 3 }), "nuts, 3 × 4000, 400", "structure"},
+		{"old cluster", all(slow, cores(2), onCluster(Cluster{Slots: 128, NoLockstep: "it is old"})), "nuts, 8 × 4000, 400", ""},
+		{"given kernel", all(quick, cores(32), set("kernel", "chees")), "chees, 32 × 2000, 400", ""},
+	} {
+		truth, cfg := world(c.model)
+		p, measured, err := decide(cfg, truth)
+		r := p.Config
+		if got := fmt.Sprintf("%s, %d × %d, %g", r.Kernel, r.Chains, r.Draws, r.StopESS); err != nil || got != c.want || measured != c.measured {
+			t.Errorf("%s: %v\n got %s (%s)\nwant %s (%s)", c.name, err, got, measured, c.want, c.measured)
+		}
+		if summary := p.Record().Summary; cfg.Kernel == KernelAuto && r.Kernel == "nuts" && !strings.Contains(summary, "not lockstep: ") {
+			t.Errorf("%s does not say why it falls back: %s", c.name, summary)
+		}
+	}
+}
+
+func TestLockstepRefusesSettings(t *testing.T) {
+	for want, e := range map[string]edit{
+		"at least 16 chains, not 8": set("chains", 8),
+		"at least 16 chains, not 4": func(_ *Facts, c *Config) { c.ChainsGiven = true },
+		"--warmup":                  set("warmup", 1000),
+		"--step-size":               set("step-size", 0.1),
+		"--adapt per-chain":         set("adapt", AdaptPerChain),
+		"--save-warmup":             set("save-warmup", true),
+		"it is old":                 onCluster(Cluster{NoLockstep: "it is old"}),
+	} {
+		_, cfg := world(all(set("kernel", "lockstep"), e))
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want an error with %q", err, want)
+		}
+	}
+}
+
+func TestIdleNote(t *testing.T) {
+	cluster := func(n int) edit { return onCluster(Cluster{Slots: n}) }
+	for _, c := range []struct {
+		model edit
+		want  string
+	}{
+		{all(slow, twoModes, cluster(160)), "4 of the cluster's 160 slots: --chains auto would converge in about 30 times"},
+		{all(slow, twoModes, cluster(16)), "about 8 times"},
+		{all(slow, twoModes, cluster(8)), ""},
+		{all(quick, cluster(160)), ""},
+		{all(slow, slots(160)), ""},
+		{all(slow, cluster(160), set("save-warmup", true)), ""},
+	} {
+		truth, cfg := world(c.model)
+		p, _, _ := decide(cfg, truth)
+		if got := p.IdleNote(); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package summary
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/settings"
+)
+
+// This file has what is particular to runs whose chains warmed up in lockstep.
+
+// lockstepModeWarning returns the warning that warmup found a mode which the draws lack, or "".
+func lockstepModeWarning(s *results.Summary) string {
+	if !s.Lockstep.FoundOtherMode() {
+		return ""
+	}
+	share := min(max(100/(1+math.Exp(-float64(s.Lockstep.OtherMode))), 1), 99)
+	return fmt.Sprintf("The posterior has another mode, with about %.0f %% of the mass, which warmup found and the draws lack. "+
+		"Means and intervals may be wrong, and more draws will not help; %s.", share, modesRemedy(s, "", "the parameters"))
+}
+
+// inLockstep reports whether a run's warmup was in lockstep, which has no length to change.
+func inLockstep(s *results.Summary) bool { return settings.TraitsOf(s.Run.Settings.Kernel).Lockstep }
+
+// longerWarmup returns the advice to warm up for longer, as a phrase that follows "run with".
+func longerWarmup(s *results.Summary) string {
+	if inLockstep(s) {
+		return s.Style.Sprintf("--kernel nuts")
+	}
+	return s.Style.Sprintf("a longer --warmup")
+}
