@@ -32,7 +32,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: docs reference test-site test-manual test-libraries
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret bench-scaling lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -183,6 +183,10 @@ bench-regret: ## the default against the best kernel chosen by hand: 12 CPU minu
 	test -d bench/out/posteriordb || git clone --depth 1 https://github.com/stan-dev/posteriordb bench/out/posteriordb
 	PYTHONPATH=bench/peers $(RECORDER) bench/.venv/bin/python -m bench.regret $(FLAGS)
 
+bench-scaling: ## time to convergence against cores, in gradients and on an emulated cluster: an hour; FLAGS=--help
+	sh bench/peers/setup.sh && go build -o bin/ ./cmd/drey ./bench/cmd/slowworker
+	$(RECORDER) bench/.venv/bin/python -m bench.scaling $(FLAGS)
+
 bench-peers: ## drey against NumPyro, nutpie and CmdStan: about two hours
 	sh bench/peers/setup.sh
 	sh bench/peers/setup-cmdstan.sh
@@ -207,8 +211,8 @@ pooling: ## compare pooled with per-chain warmup: half an hour
 efficiency: ## effective draws per gradient, of the default warmup and of a diagonal baseline: 20 minutes
 	$(RECORDER) go run ./integration/efficiency
 
-traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes
-	$(RECORDER) go run ./integration/traps
+traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes; CORES=16 or 128 tests lockstep
+	$(RECORDER) go run ./integration/traps $(if $(CORES),-cores $(CORES))
 
 kernels: ## compare the kernels on the reference posteriors; MODELS=kidiq selects some
 	$(RECORDER) go run ./integration/kernels $(if $(MODELS),-models '$(MODELS)')
