@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/view/report"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // document returns the command drey report.
@@ -45,7 +46,7 @@ func (c *command) writeReport(ctx context.Context, run *fitted.Run, to string, o
 	}
 	run.EnsurePriorCheck(ctx)
 	evidence.Ensure(run)
-	o.Rerun, o.Explain = c.rerunCommand(run.Info, run.Dir), func() summary.Data { return summary.StoredData(run.Inputs) }
+	o.Rerun, o.Explain = c.rerunCommand(*run.Info, run.Draws.Len(store.Sampling), run.Dir), func() summary.Data { return summary.StoredData(run.Inputs) }
 	if err := report.Save(ctx, run, to, o); err != nil {
 		return err
 	}

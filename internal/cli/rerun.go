@@ -14,14 +14,19 @@ import (
 )
 
 // rerunCommand returns the command line that reproduces a run's draws. It has flags for every setting that drey would, or
-// might, choose differently.
-func (c *command) rerunCommand(run *store.Run, dir string) string {
+// might, choose differently. draws is the number that each chain has.
+func (c *command) rerunCommand(run store.Run, draws int, dir string) string {
+	// The kernel of such a run depends on the machine or the cluster, and a stop rule has usually ended it.
+	pinned := run.Defaults[chainsFlag] != "" || settings.TraitsOf(run.Settings.Kernel).Lockstep
+	if pinned {
+		run.Settings.Draws = draws
+	}
 	verb, defaults, fit := "run", settings.Default(), settings.TraitsOf(run.Settings.Kernel).Variational
 	if fit {
 		verb, defaults = fitCommand, defaults.Fitting()
 	}
 	line := []string{c.call(), verb}
-	if kind, kept, ok := c.storedFormat(run); ok {
+	if kind, kept, ok := c.storedFormat(&run); ok {
 		if line = append(line, shellQuote(kept.Source)); kind.flags != nil {
 			line = append(line, kind.flags(filepath.Join(dir, kept.Name))...)
 		}
@@ -45,8 +50,8 @@ func (c *command) rerunCommand(run *store.Run, dir string) string {
 		differs := texts[d.Name] != standard[d.Name]
 		needed := neededToRerun(&d, &run.Settings, differs) || planned && differs && d.Name == "target-accept"
 		chosen := planned && run.Defaults[d.Key] != ""
-		if d.Name == chainsFlag || d.Name == "kernel" && (run.Defaults[chainsFlag] != "" || settings.TraitsOf(run.Settings.Kernel).Lockstep) {
-			chosen = false // another machine would choose differently
+		if pinned && (d.Name == chainsFlag || d.Name == "kernel") {
+			needed, chosen = true, false
 		}
 		if !needed || chosen || !run.Settings.Has(&d) || !d.Offered(fit) {
 			continue

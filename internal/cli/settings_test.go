@@ -34,6 +34,17 @@ var otherWords = map[string]string{
 	"gibbs": "slice: b", "walkers": "24", "move": "stretch", "direction": "gaussian", "population": "20", "discrete-proposal": "modified", "reference": "wide",
 }
 
+// notInLockstep are the settings whose other values the lockstep kernel refuses.
+var notInLockstep = []string{"chains", "warmup", "whole-warmup", "adapt", "step-size", "save-warmup"}
+
+// kernelFlags returns the flags that select a kernel, with chains that are not left to the machine.
+func kernelFlags(kernel string) []string {
+	if chain.Kernel(kernel).Traits().Lockstep {
+		return []string{"--kernel", kernel, "--chains", "16"}
+	}
+	return []string{"--kernel", kernel}
+}
+
 // another returns a flag value that differs from the setting's default.
 func another(t *testing.T, d *settings.Definition) string {
 	t.Helper()
@@ -195,16 +206,19 @@ func different(a, b chain.Config) (out []string) {
 // of resumed, cluster and local runs, and must alter what workers are sent.
 func TestSettingsArrive(t *testing.T) {
 	for _, kernel := range chain.Kernels() {
-		cfg, m := flagged(t, "--kernel", kernel)
+		cfg, m := flagged(t, kernelFlags(kernel)...)
 		before := travel(t, cfg, m)
 		for _, d := range settings.All() {
 			if d.Name == "kernel" || !d.Offered(false) || !d.Belongs(kernel) || len(d.Of) == 0 && kernel != chain.Kernels()[0] {
 				continue
 			}
+			if chain.Kernel(kernel).Traits().Lockstep && slices.Contains(notInLockstep, d.Name) {
+				continue
+			}
 			if d.Name == "gibbs" && kernel == string(chain.MixedHMC) { // whose blocks are of discrete sites
 				continue
 			}
-			value, others, before := another(t, &d), []string{"--kernel", kernel}, before
+			value, others, before := another(t, &d), kernelFlags(kernel), before
 			if d.Name == "shorten-steps" { // already the default unless a target is given
 				others = append(others, "--target-accept", "0.85")
 				cfg, m := flagged(t, others...)
@@ -242,9 +256,12 @@ func TestSettingsOfCheckpoints(t *testing.T) {
 		if kernel == without {
 			kernel, without = "nuts", "share-rows"
 		}
-		args := []string{"--kernel", kernel}
+		args := kernelFlags(kernel)
 		for _, d := range settings.All() {
 			if d.Name == without || !d.Offered(false) || chain.Kernel(kernel).Lacks(d.Name) {
+				continue
+			}
+			if chain.Kernel(kernel).Traits().Lockstep && slices.Contains(notInLockstep, d.Name) {
 				continue
 			}
 			if d.Belongs(kernel) && !slices.Contains([]string{"kernel", "engine", "draws", "exclude"}, d.Name) {

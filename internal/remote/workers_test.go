@@ -37,3 +37,25 @@ func TestSuitWorkers(t *testing.T) {
 		t.Error("engines were mixed without a live worker")
 	}
 }
+
+func TestNoLockstep(t *testing.T) {
+	of := func(version string) transport.WorkerSummary {
+		return transport.WorkerSummary{Worker: "w", Class: "wasm 4 " + version}
+	}
+	gone := of("v1")
+	gone.SinceMillis = 60_000
+	for _, c := range []struct {
+		current bool
+		workers []transport.WorkerSummary
+		runs    bool
+	}{
+		{true, nil, true},
+		{true, []transport.WorkerSummary{of("v2"), of("v3"), gone}, true},
+		{true, []transport.WorkerSummary{of("v2"), of("v1")}, false},
+		{false, []transport.WorkerSummary{of("v3")}, false},
+	} {
+		if why := noLockstep(&transport.WorkerList{Workers: c.workers, Version: "v2"}, c.current, "v3"); (why == "") != c.runs {
+			t.Errorf("%+v: %q", c, why)
+		}
+	}
+}

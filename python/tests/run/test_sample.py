@@ -33,6 +33,12 @@ def test_first_example():
     assert np.array_equal(again["theta"], post["theta"])
 
 
+def test_chains_auto():
+    post = drey.sample("eight-schools", chains="auto", seed=1, progress=False)
+    chains, draws = post["mu"].shape
+    assert post.run["settings"]["kernel"] == "lockstep" and chains >= 16 and draws < 1000
+
+
 def test_import_is_light():
     heavy = "jax", "numpyro", "arviz", "pandas", "xarray", "numpy", "IPython"
     out = run_python(f"import sys, drey; print([m for m in {heavy} if m in sys.modules])")

@@ -1,0 +1,34 @@
+package drey_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey"
+)
+
+// TestAutoChains checks that a run stops at the same draw in memory and on disk, and that naming the chains and the
+// kernel repeats it on another number of cores.
+func TestAutoChains(t *testing.T) {
+	run := func(options ...drey.Option) *drey.Posterior {
+		p, err := drey.Sample(t.Context(), EightSchools, schoolsData(), append(options, drey.Seed(4))...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { p.Close() })
+		return p
+	}
+	memory := run(drey.AutoChains(), drey.Workers(6))
+	shape := memory.Draws("mu").Shape()
+	if shape[0] != 18 || shape[1] >= 1000 {
+		t.Fatalf("%d chains of %d draws, want 18 that stop early", shape[0], shape[1])
+	}
+	if text := memory.Summary().String(); strings.Contains(text, "effective sample size") || strings.Contains(text, "R-hat is") {
+		t.Errorf("the run stopped before it had converged:\n%s", text)
+	}
+	disk := run(drey.AutoChains(), drey.Workers(6), drey.Out(filepath.Join(t.TempDir(), "run")))
+	same(t, "mu on disk", memory.Draws("mu"), disk.Draws("mu"))
+	named := run(drey.Chains(18), drey.Kernel("lockstep"), drey.Draws(shape[1]), drey.Workers(1))
+	same(t, "mu with named chains", memory.Draws("mu"), named.Draws("mu"))
+}
