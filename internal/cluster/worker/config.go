@@ -62,6 +62,8 @@ type Config struct {
 	Own bool
 	// Stored means that nothing reads a block's draws from memory once it is committed, so the memory can be reused.
 	Stored bool
+	// GradientTime emulates a slow model in benchmarks: a slot is held for at least this long per sequential gradient.
+	GradientTime time.Duration
 	// Watcher, if not nil, observes the worker.
 	Watcher Watcher
 	Log     *slog.Logger // should identify the worker in each line
