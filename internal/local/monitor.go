@@ -23,6 +23,8 @@ type monitor struct {
 	firsts  []atomic.Int64                // transitions done in earlier sessions
 
 	making      atomic.Int64  // packs that are making a block, or waiting to
+	rounds      atomic.Uint32 // of a lockstep warmup
+	roundsTime  atomic.Int64  // their wall time in ns
 	mu          sync.Mutex    // guards the fields below
 	compileTime time.Duration // of compiling
 	began       time.Time     // when the chains started
@@ -86,6 +88,12 @@ func (w *monitor) Begun(chains []*chain.Chain) {
 	}
 }
 
+// Round implements worker.Watcher.
+func (w *monitor) Round(rounds int, took time.Duration) {
+	w.rounds.Store(uint32(rounds))
+	w.roundsTime.Add(int64(took))
+}
+
 // end records that the chains have stopped.
 func (w *monitor) end() {
 	w.mu.Lock()
@@ -116,7 +124,8 @@ func (w *monitor) seconds() store.Seconds {
 	}
 	out := store.Seconds{Trace: w.plan.Trace, Compile: store.Float(took.Seconds()), Total: store.Float(now.Sub(w.plan.Began).Seconds())}
 	if !began.IsZero() {
-		all := ended.Sub(began).Seconds()
+		rounds := time.Duration(w.roundsTime.Load()).Seconds()
+		all := max(0, ended.Sub(began).Seconds()-rounds)
 		var warmup, sampling time.Duration
 		for i := range w.chains {
 			s, _ := w.status(i)
@@ -127,6 +136,7 @@ func (w *monitor) seconds() store.Seconds {
 			share := float64(warmup) / float64(warmup+sampling)
 			out.Warmup, out.Sampling = store.Float(all*share), store.Float(all*(1-share))
 		}
+		out.Warmup += store.Float(rounds)
 	}
 	return addSeconds(w.before, out)
 }

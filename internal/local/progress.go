@@ -151,6 +151,9 @@ func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Pr
 		s.State = transport.Sampling
 	default:
 		s.State = transport.Warming
+		if n := r.monitor.rounds.Load(); n > 0 {
+			s.Window, s.Windows, s.SecondsLeft = n, 0, math.NaN()
+		}
 	}
 	if s.State >= transport.Stopped {
 		s.SecondsLeft = math.NaN()

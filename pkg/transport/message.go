@@ -82,6 +82,7 @@ var messageTypes = map[Type]func() Message{
 	74: func() Message { return new(Reads) },
 	75: func() Message { return new(MoveReplicas) }, 76: func() Message { return new(ReplicasMoved) },
 	77: func() Message { return new(MemoryUse) },
+	78: func() Message { return new(RunTasks) }, 79: func() Message { return new(TaskResults) },
 	80: func() Message { return new(OpenPage) }, 81: func() Message { return new(LookPage) }, 82: func() Message { return new(PageLink) },
 }
 

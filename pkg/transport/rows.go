@@ -19,6 +19,9 @@ type Sharers struct {
 	Held    uint32  // shards in its memory
 	Of      uint32  // total number of shards
 	Rate    float64 // recent passes per second
+	// All asks for every such worker instead of a small group, beginning with those that hold packs of the run. The
+	// request then reports nothing.
+	All bool
 }
 
 func (m *Sharers) fields(c *codec) {
@@ -27,12 +30,13 @@ func (m *Sharers) fields(c *codec) {
 	c.u32("Held", &m.Held)
 	c.u32("Of", &m.Of)
 	c.f64("Rate", &m.Rate)
+	c.more(func() bool { return m.All }, func(c *codec) { c.flag("All", &m.All) })
 }
 
 // Subject implements Sealed.
 func (m *Sharers) Subject() Subject { return control(m, m.Command.Party) }
 
-// SharerList lists workers by name, including the requester.
+// SharerList lists workers, by name unless all were asked for, including the requester.
 type SharerList struct{ Workers []Sharer }
 
 // Sharer is an entry of a SharerList.

@@ -87,7 +87,7 @@ type RunStatus struct {
 	Error       string  // why it failed
 	Notice      string  // what blocks progress and what to do about it; empty if nothing does
 	Window      uint32  // current warmup window
-	Windows     uint32  // total warmup windows
+	Windows     uint32  // total warmup windows; 0 during a lockstep warmup, whose rounds so far are in Window
 	Transitions uint64  // warmup transitions per chain, done and planned; warmup may end early
 	Committed   uint64  // draws of all chains in the ledger
 	Target      uint64  // target for Committed
@@ -363,7 +363,7 @@ type PackProgress struct {
 	Lease       LeaseRef
 	Block       uint64 // block in progress
 	Uncommitted uint32 // blocks that it has sent and not seen committed
-	Draws       uint64 // per chain, in the current phase
+	Draws       uint64 // per chain, in the current phase; within block 0, the rounds of a lockstep warmup
 	Divergences uint64
 }
 

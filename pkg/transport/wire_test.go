@@ -101,6 +101,8 @@ func sample(t Type) Message {
 		m.Compiled, m.Host, m.Slots, m.Leaving = nil, "", 0, false
 	case *LeaseReply:
 		m.Moved = nil
+	case *Sharers:
+		m.All = false
 	case *SumRows:
 		m.Width = 1
 	case *MoveReplicas:
@@ -137,8 +139,11 @@ func later() map[Type]Message {
 	runs.Details = []RunDetails{{"schools", 0.25, 2, 1 << 20}, {"radon", 1, 0, 7}}
 	submit, stop, extend, resume := sample(40).(*Submit), sample(42).(*Stop), sample(43).(*Extend), sample(44).(*Resume)
 	submit.AllowedMillis, stop.Wait, extend.AllowedMillis, resume.AllowedMillis = 7_200_000, true, 1, 1000
+	sharers := sample(66).(*Sharers)
+	sharers.All = true
 	return map[Type]Message{
 		12: l, 40: submit, 42: stop, 43: extend, 44: resume, 47: m, 51: s, 52: &Runs{Command: sample(52).(*Runs).Command, Details: true}, 53: runs, 56: h,
+		66: sharers,
 		54: &Workers{Command: sample(54).(*Workers).Command, Ended: true},
 		57: &Pull{Command: sample(57).(*Pull).Command, Run: sample(57).(*Pull).Run, Only: &Excerpt{Sampling: true, Stats: true, Sites: []string{"mu", "theta[1]"}}},
 	}

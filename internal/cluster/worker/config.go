@@ -78,6 +78,8 @@ type Watcher interface {
 	Making(change int)
 	// Begun reports the chains of a newly leased pack. Only their Index and Status methods may be called.
 	Begun(chains []*chain.Chain)
+	// Round reports that a lockstep warmup has made a number of rounds, and how long the last one took.
+	Round(rounds int, took time.Duration)
 }
 
 // Validate returns an error that joins all problems.

@@ -20,6 +20,9 @@ type cursor struct {
 // sampling reports whether the block comes after warmup.
 func (c *cursor) sampling() bool { return c.step >= len(c.m.Warmup) }
 
+// endsAtBarrier reports whether a decision follows the block.
+func (c *cursor) endsAtBarrier() bool { return !c.sampling() && c.m.Warmup[c.step].Barrier }
+
 // draws returns the block's number of draws per chain.
 func (c *cursor) draws() uint32 {
 	if c.sampling() {

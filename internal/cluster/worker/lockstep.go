@@ -1,19 +1,132 @@
 package worker
 
 import (
-	"errors"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// warmUp runs the lockstep warmup of a run's chains, and adds its decision to the first pack's block.
-func (w *worker) warmUp(l *lease, r *run, made *block) (err error) {
-	rounds, err := r.program.NewRounds(w.cfg.Slots)
+// This file drives a lockstep warmup, as part of the first block of a run's first pack. The tasks of its rounds run on
+// this worker's slots and on those of its peers (taskclient.go, taskserver.go). Nothing is stored until the warmup ends:
+// after a failure, the pack's next lease repeats it with the same bits.
+
+// isLockstep reports whether the run's chains warm up in lockstep.
+func (r *run) isLockstep() bool { return r.job.Config.Kernel.Traits().Lockstep }
+
+// warmUp runs the lockstep warmup of a run's chains, and adds its decision and its gradients to a block.
+func (w *worker) warmUp(l *lease, r *run, made *block) error {
+	chains, dim := int64(r.manifest.Chains), int64(r.job.Bundle.Manifest.Dimension)
+	if size := 8 * (chains*(1+2*dim) + (1+adapt.MaxDirections)*dim); size > transport.MaxContent {
+		return fmt.Errorf("the states of %d chains take %s after a lockstep warmup, and at most %s can be sent: use fewer chains, or --kernel nuts",
+			chains, phrase.Bytes(size), phrase.Bytes(transport.MaxContent))
+	}
+	d := &driver{w: w, run: r, pool: mapreduce.NewPool()}
+	defer func() { w.memory.shrink(r, d.reserved) }()
+	for range w.cfg.Slots {
+		d.pool.Add(&mapreduce.Executor{Capacity: r.lanes(), Run: func(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
+			return w.runTasks(ctx, r, shared, tasks)
+		}})
+	}
+	if w.cfg.Share {
+		defer w.recruit(l, r, d.pool)()
+	}
+	last := time.Now()
+	decision, progress, err := r.program.WarmUp(l.ctx, chain.Ensemble{Chains: int(chains), Starts: r.job.Starts, OnRound: func(p lockstep.Progress) {
+		l.mu.Lock()
+		l.progress.Draws = uint64(p.Rounds)
+		l.mu.Unlock()
+		if w.cfg.Watcher != nil {
+			w.cfg.Watcher.Round(p.Rounds, time.Since(last))
+		}
+		last = time.Now()
+	}}, d)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, rounds.Close()) }()
-	d, progress, err := r.program.WarmUp(l.ctx, chain.Ensemble{Chains: int(r.manifest.Chains), Starts: r.job.Starts}, rounds)
-	made.decision, made.leapfrogs = d, made.leapfrogs+int64(progress.AllGradients)
-	return err
+	w.cfg.Log.Info("warmup ended", "run", r.id, "rounds", progress.Rounds, "gradients", progress.Gradients)
+	made.decision, made.leapfrogs = decision, made.leapfrogs+int64(progress.AllGradients)
+	return nil
+}
+
+// driver implements lockstep.Map on a pool, and accounts for the memory of the points that the warmup keeps.
+type driver struct {
+	w        *worker
+	run      *run
+	pool     *mapreduce.Pool
+	reserved int64 // bytes
+}
+
+// A warmup holds the results of workingRounds rounds, and of at most one in keptRounds of all rounds so far.
+const workingRounds, keptRounds = 6, 2
+
+func (d *driver) Run(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
+	results := int64(len(tasks)) * 2 * 8 * int64(len(tasks[0])) // a result has two points
+	more := results / keptRounds
+	if d.reserved == 0 {
+		more += workingRounds * results
+	}
+	err := d.w.memory.grow(ctx, d.run, more)
+	if err != nil && ctx.Err() == nil { // the packs that wait for this warmup must not keep it from ending
+		_, idle := d.w.load()
+		d.w.release(ctx, slices.DeleteFunc(idle, func(l *lease) bool { return l.Run != d.run.id }), "the warmup needs its memory")
+		err = d.w.memory.grow(ctx, d.run, more)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.reserved += more
+	return d.pool.Run(ctx, shared, tasks)
+}
+
+// lanes returns the number of tasks that a slot runs in one call.
+func (r *run) lanes() int { return max(1, r.batchSize) }
+
+// runTasks runs some tasks of a round, at most one per lane, on the next slot that the run is due.
+func (w *worker) runTasks(ctx context.Context, r *run, shared []float64, tasks [][]float64) (results [][]float64, err error) {
+	_, gradients, err := lockstep.ProgramOf(shared)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := r.rounds.compile(r.program); err != nil {
+		return nil, err
+	}
+	err = w.slots.withSessions(ctx, r, forRounds, func(s *slot) (err error) {
+		if w.halted.Load() {
+			return errStopped
+		}
+		begin := time.Now()
+		if results, err = s.tasks.Run(shared, tasks); err != nil {
+			return err
+		}
+		return w.emulateGradients(ctx, begin, int64(gradients*len(tasks)))
+	})
+	return results, err
+}
+
+// roundPrograms holds a run's programs for the rounds, which are compiled when first needed.
+type roundPrograms struct {
+	once   sync.Once
+	rounds *chain.Rounds
+	err    error
+}
+
+func (x *roundPrograms) compile(p *chain.Program) (*chain.Rounds, error) {
+	x.once.Do(func() { x.rounds, x.err = p.NewRounds(1) })
+	return x.rounds, x.err
+}
+
+func (x *roundPrograms) close() error {
+	if x.rounds == nil {
+		return nil
+	}
+	return x.rounds.Close()
 }

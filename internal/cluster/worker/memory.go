@@ -93,6 +93,32 @@ func (m *memory) reserve(ctx context.Context, r *run, bytes int64) error {
 	return m.reserveFor(ctx, r, bytes, 0)
 }
 
+// grow is reserve for memory that adds to what the run needs at least, and shrink undoes it.
+func (m *memory) grow(ctx context.Context, r *run, bytes int64) error {
+	if m.limit == 0 {
+		return nil
+	}
+	m.mu.Lock()
+	a := m.account(r)
+	a.need += bytes
+	m.mu.Unlock()
+	err := m.reserve(ctx, r, bytes)
+	if err != nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		a.need -= bytes
+	}
+	return err
+}
+
+func (m *memory) shrink(r *run, bytes int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if a := m.accounts[r]; a != nil {
+		a.need, a.reserved = a.need-bytes, a.reserved-bytes
+	}
+}
+
 // reservePack is reserve for one of the run's packs, and releasePack undoes it.
 func (m *memory) reservePack(ctx context.Context, r *run) error {
 	return m.reserveFor(ctx, r, r.footprint.pack, 1)
@@ -128,7 +154,7 @@ func (m *memory) tryReserve(r *run, bytes int64, packs int) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	a, limit := m.account(r), m.limit
-	if a.packs > 0 {
+	if a.packs > 0 && packs > 0 {
 		limit -= limit / newcomerShare
 	}
 	if reserved, slot := m.totals(); reserved+bytes+slot > limit {

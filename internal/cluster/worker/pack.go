@@ -153,16 +153,14 @@ func (m *blockInProgress) end() error {
 	for _, c := range m.chains {
 		content.States = append(content.States, transport.EndState{Bytes: c.AppendState(nil)})
 	}
-	if content.Warmup && m.run.manifest.Warmup[m.at.step].Barrier {
+	if m.at.endsAtBarrier() {
 		for _, c := range m.chains {
 			if !c.Waiting() {
 				return fmt.Errorf("chain %d does not wait for a decision after block %d, where the manifest has one", c.Index(), m.at.index)
 			}
-			if m.run.job.Config.Kernel.Traits().Lockstep {
-				m.block.report = append(m.block.report, adapt.Report{Chain: c.Index()})
-				continue
+			if !m.run.isLockstep() {
+				m.block.report = append(m.block.report, m.run.program.Report(c))
 			}
-			m.block.report = append(m.block.report, m.run.program.Report(c))
 		}
 	}
 	return m.checkWarmupEnd(false)

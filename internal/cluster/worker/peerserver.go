@@ -14,14 +14,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// peerServer computes partial sums over rows, or moves replicas, for other workers, whether or not this worker holds
-// chains of their runs.
+// peerServer computes partial sums over rows, moves replicas, or runs the tasks of a lockstep warmup for other workers,
+// whether or not this worker holds chains of their runs.
 type peerServer struct {
 	w    *worker
 	busy sync.WaitGroup // counts its goroutines
 
-	mu   sync.Mutex // guards the field below
-	list map[servedKey]*servedRun
+	mu       sync.Mutex // guards the fields below
+	list     map[servedKey]*servedRun
+	sessions map[transport.Command]*taskSession
 }
 
 type servedKey struct {
@@ -103,6 +104,8 @@ func (g *peerServer) reply(ctx context.Context, m transport.Sealed) (transport.M
 		return g.serve(servedKey{m.Run, m.Manifest}, func(s *sharing) (transport.Message, error) { return s.sum(ctx, m) })
 	case *transport.MoveReplicas:
 		return g.serve(servedKey{m.Run, m.Manifest}, func(s *sharing) (transport.Message, error) { return s.move(ctx, m) })
+	case *transport.RunTasks:
+		return g.runTasks(ctx, m)
 	}
 	return nil, transport.Errorf(transport.Invalid, "worker", "%s is no question to a worker", transport.NameOf(m))
 }

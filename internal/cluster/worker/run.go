@@ -29,6 +29,7 @@ type run struct {
 	program        *chain.Program
 	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache
 	sharing        *sharing           // splits passes over rows, or replicas, between workers; nil if there are none or no peers
+	rounds         roundPrograms      // of a lockstep warmup
 	compileTime    time.Duration      // compile time
 	batchSize      int                // chains advanced per call of the program; 0 means one
 	tiles          int                // as in chain.Packing
@@ -189,7 +190,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 
 // close frees the run's resources. It must no longer be in use.
 func (r *run) close() error {
-	var errs []error
+	errs := []error{r.rounds.close()}
 	if r.program != nil {
 		errs = append(errs, r.program.Close())
 	}

@@ -139,7 +139,7 @@ func (w *worker) block(l *lease, p *pack, at *cursor, previous transport.Digest)
 	if err != nil {
 		return nil, err
 	}
-	if made.report != nil && p.first == 0 && p.run.job.Config.Kernel.Traits().Lockstep {
+	if at.endsAtBarrier() && p.first == 0 && p.run.isLockstep() {
 		if err := w.warmUp(l, p.run, made); err != nil {
 			return nil, err
 		}
@@ -156,7 +156,7 @@ func (w *worker) block(l *lease, p *pack, at *cursor, previous transport.Digest)
 	b.Digest = transport.BlockDigest(l.Run, l.Pack, at.index, previous, content.Digest)
 	w.counters.count(l, at, made)
 	x.block = b
-	if made.report != nil {
+	if at.endsAtBarrier() {
 		x.moments, err = w.moments(l, at, x, made)
 	}
 	return x, err

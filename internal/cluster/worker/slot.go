@@ -13,12 +13,23 @@ import (
 type slot struct {
 	index    int  // selects its device, if the engine has any
 	run      *run // owner of the sessions, or nil
-	advance  advanceFunc
+	purpose  purpose
+	advance  advanceFunc         // forChains
+	tasks    *chain.RoundSession // forRounds
 	close    func() error
 	openTime time.Duration // time it took to open the sessions
 	opened   time.Time     // when that was done
 	since    time.Time     // when the current turn began; guarded by scheduler.mu
 }
+
+// purpose says which of a run's programs a slot has sessions of. Those forRounds are the smaller ones, and are accounted
+// for like the others.
+type purpose int
+
+const (
+	forChains purpose = iota
+	forRounds         // of a lockstep warmup
+)
 
 // advanceFunc advances chains to a goal, like chain.Worker.Advance.
 type advanceFunc func(chains []*chain.Chain, g chain.Goal, sink chain.Sink) error
@@ -40,13 +51,18 @@ func newSlots(n int, rs *runs, m *memory) *slots {
 
 // with acquires a slot, loads the run's sessions into it and calls f.
 func (s *slots) with(ctx context.Context, r *run, f func(*slot) error) error {
+	return s.withSessions(ctx, r, forChains, f)
+}
+
+// withSessions is with for any purpose.
+func (s *slots) withSessions(ctx context.Context, r *run, p purpose, f func(*slot) error) error {
 	x, err := s.acquire(ctx, r)
 	if err != nil {
 		return err
 	}
 	defer s.release(x, r)
 	err = chain.Guard(func() error {
-		if err := s.load(ctx, x, r); err != nil {
+		if err := s.load(ctx, x, r, p); err != nil {
 			return err
 		}
 		return f(x)
@@ -66,8 +82,8 @@ func (s *slots) shouldYield(x *slot, r *run) bool {
 }
 
 // load makes a slot hold a run's sessions.
-func (s *slots) load(ctx context.Context, x *slot, r *run) error {
-	if x.run == r {
+func (s *slots) load(ctx context.Context, x *slot, r *run, p purpose) error {
+	if x.run == r && x.purpose == p {
 		return nil
 	}
 	if err := s.clear(x); err != nil {
@@ -77,7 +93,7 @@ func (s *slots) load(ctx context.Context, x *slot, r *run) error {
 		return err
 	}
 	begin := time.Now()
-	if err := x.open(r); err != nil {
+	if err := x.open(r, p); err != nil {
 		s.memory.give(r.footprint.slot)
 		return err
 	}
@@ -88,7 +104,15 @@ func (s *slots) load(ctx context.Context, x *slot, r *run) error {
 }
 
 // open creates a run's sessions.
-func (x *slot) open(r *run) error {
+func (x *slot) open(r *run, p purpose) error {
+	if x.purpose = p; p == forRounds {
+		rounds, err := r.rounds.compile(r.program)
+		if err == nil {
+			x.tasks = rounds.NewSession(x.index)
+			x.close = x.tasks.Close
+		}
+		return err
+	}
 	w, err := r.program.NewWorkerOn(x.index)
 	if err != nil {
 		return err
@@ -120,7 +144,7 @@ func (s *slots) clear(x *slot) error {
 	err := x.close()
 	s.memory.give(x.run.footprint.slot)
 	err = errors.Join(err, s.runs.close(x.run))
-	x.run, x.advance, x.close = nil, nil, nil
+	x.run, x.advance, x.tasks, x.close = nil, nil, nil, nil
 	return err
 }
 

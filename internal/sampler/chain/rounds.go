@@ -21,15 +21,16 @@ import (
 type Rounds struct {
 	p        *Program
 	programs [lockstep.Programs]*compiled.Func
-	free     chan *roundSession // one per thread
+	free     chan *RoundSession // one per thread
 }
 
-// roundSession is a thread's session. It serves one program at a time, since each holds a copy of the data.
-type roundSession struct {
-	engine.Session // nil until first used
-	program        lockstep.Program
-	device         int
-	shared         *float64 // identifies the shared numbers that it holds
+// RoundSession is a thread's session. It serves one program at a time, since each holds a copy of the data.
+type RoundSession struct {
+	r       *Rounds
+	session engine.Session // nil until first used
+	program lockstep.Program
+	device  int
+	shared  *float64 // identifies the shared numbers that it holds
 }
 
 // Parameters of a round's programs.
@@ -44,9 +45,9 @@ func (p *Program) NewRounds(threads int) (*Rounds, error) {
 	if threads < 1 {
 		threads = runtime.GOMAXPROCS(0)
 	}
-	r := &Rounds{p: p, free: make(chan *roundSession, threads)}
+	r := &Rounds{p: p, free: make(chan *RoundSession, threads)}
 	for i := range threads {
-		r.free <- &roundSession{device: i}
+		r.free <- r.NewSession(i)
 	}
 	err := concurrent.For(len(r.programs), len(r.programs), func(_, i int) error {
 		f, err := p.traceRound(lockstep.Program(i))
@@ -76,50 +77,60 @@ func (p *Program) traceRound(program lockstep.Program) (*tensor.Func, error) {
 	})
 }
 
-// Run implements lockstep.Map. It checks the lengths of its arguments, which may come from another machine, and keeps
-// shared, which must not change.
+// Run implements lockstep.Map.
 func (r *Rounds) Run(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
-	program, _, err := lockstep.ProgramOf(shared)
-	if err != nil {
-		return nil, err
-	}
-	common, each, _ := r.p.cfg.lockstepShape(r.p.layout.dimension).Widths(program)
-	if len(shared) != common || slices.ContainsFunc(tasks, func(t []float64) bool { return len(t) != each }) {
-		return nil, fmt.Errorf("a round of lockstep warmup must have %d shared numbers, and %d for each task", common, each)
-	}
-	out, lanes := make([][]float64, len(tasks)), r.p.lanes()
-	err = concurrent.For(cap(r.free), (len(tasks)+lanes-1)/lanes, func(_, i int) error {
+	batches := slices.Collect(slices.Chunk(tasks, r.p.lanes()))
+	out := make([][][]float64, len(batches))
+	err := concurrent.For(cap(r.free), len(batches), func(_, i int) (err error) {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		s := <-r.free
 		defer func() { r.free <- s }()
-		from, to := i*lanes, min((i+1)*lanes, len(tasks))
-		err := r.load(s, program, shared)
-		if err == nil {
-			err = r.call(s, tasks[from:to], out[from:to])
-		}
-		if err != nil {
-			return errors.Join(err, s.close())
-		}
-		return nil
+		out[i], err = s.Run(shared, batches[i])
+		return err
 	})
-	return out, err
+	return slices.Concat(out...), err
+}
+
+// NewSession returns a session on a device, for a caller that has threads of its own. It must be closed before r is.
+func (r *Rounds) NewSession(device int) *RoundSession { return &RoundSession{r: r, device: device} }
+
+// Run runs some tasks of a round, at most one per lane. It checks the lengths of its arguments, which may come from
+// another machine, and keeps shared, which must not change.
+func (s *RoundSession) Run(shared []float64, tasks [][]float64) ([][]float64, error) {
+	program, _, err := lockstep.ProgramOf(shared)
+	if err != nil {
+		return nil, err
+	}
+	p := s.r.p
+	common, each, _ := p.cfg.lockstepShape(p.layout.dimension).Widths(program)
+	if len(shared) != common || slices.ContainsFunc(tasks, func(t []float64) bool { return len(t) != each }) {
+		return nil, fmt.Errorf("a round of lockstep warmup must have %d shared numbers, and %d for each task", common, each)
+	}
+	out := make([][]float64, len(tasks))
+	if err = s.r.load(s, program, shared); err == nil {
+		err = s.r.call(s, tasks, out)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return out, nil
 }
 
 // load prepares a session for the tasks of a round.
-func (r *Rounds) load(s *roundSession, program lockstep.Program, shared []float64) (err error) {
-	if s.Session == nil || s.program != program {
-		if err := s.close(); err != nil {
+func (r *Rounds) load(s *RoundSession, program lockstep.Program, shared []float64) (err error) {
+	if s.session == nil || s.program != program {
+		if err := s.Close(); err != nil {
 			return err
 		}
-		if s.Session, err = r.programs[program].NewSessionOn(s.device); err != nil {
+		if s.session, err = r.programs[program].NewSessionOn(s.device); err != nil {
 			return err
 		}
-		s.program, err = program, s.Put(roundSeed, u64Bytes(r.p.cfg.Seed))
+		s.program, err = program, s.session.Put(roundSeed, u64Bytes(r.p.cfg.Seed))
 	}
 	if s.shared != &shared[0] && err == nil {
-		s.shared, err = &shared[0], s.Put(roundShared, r.bytes(shared))
+		s.shared, err = &shared[0], s.session.Put(roundShared, r.bytes(shared))
 	}
 	return err
 }
@@ -129,7 +140,7 @@ func (r *Rounds) bytes(x []float64) []byte {
 }
 
 // call runs up to one task per lane. Spare lanes repeat the last task.
-func (r *Rounds) call(s *roundSession, tasks, results [][]float64) error {
+func (r *Rounds) call(s *RoundSession, tasks, results [][]float64) error {
 	float, lanes := r.p.bundle.LogDensity.In[0].DType, r.p.lanes()
 	_, task, result := r.p.cfg.lockstepShape(r.p.layout.dimension).Widths(s.program)
 	in := make([]float64, lanes*task)
@@ -139,13 +150,13 @@ func (r *Rounds) call(s *roundSession, tasks, results [][]float64) error {
 		}
 	}
 	raw := make([]byte, lanes*result*float.Size())
-	if err := s.Put(roundTask, r.bytes(in)); err != nil {
+	if err := s.session.Put(roundTask, r.bytes(in)); err != nil {
 		return err
 	}
-	if err := s.Run(); err != nil {
+	if err := s.session.Run(); err != nil {
 		return err
 	}
-	if err := s.Get(0, raw); err != nil {
+	if err := s.session.Get(0, raw); err != nil {
 		return err
 	}
 	out := engine.ArrayOf(float, []int{lanes * result}, raw).Float64s()
@@ -158,18 +169,19 @@ func (r *Rounds) call(s *roundSession, tasks, results [][]float64) error {
 	return nil
 }
 
-func (s *roundSession) close() (err error) {
-	if s.Session != nil {
-		err = s.Session.Close()
+// Close frees the session's memory.
+func (s *RoundSession) Close() (err error) {
+	if s.session != nil {
+		err = s.session.Close()
 	}
-	s.Session, s.shared = nil, nil
+	s.session, s.shared = nil, nil
 	return err
 }
 
 // Close frees the programs. No Run may be in progress.
 func (r *Rounds) Close() (err error) {
 	for range len(r.free) {
-		err = errors.Join(err, (<-r.free).close())
+		err = errors.Join(err, (<-r.free).Close())
 	}
 	for _, f := range r.programs {
 		err = errors.Join(err, f.Close())

@@ -53,7 +53,7 @@ func Decide(m *transport.Manifest, reports [][]byte, last []byte) (d *adapt.Deci
 	if !m.Pooled {
 		return nil, 0, fmt.Errorf("a decision was requested for a run without pooled warmup")
 	}
-	if chain.Kernel(m.Kernel.Name).Traits().Lockstep { // the first pack's report is the decision
+	if chain.Kernel(m.Kernel.Name).Traits().Lockstep { // the first pack's report is the decision, and the others are empty
 		d, err = adapt.ParseDecision(reports[0])
 		return d, len(m.Warmup), err
 	}

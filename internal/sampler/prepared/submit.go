@@ -154,9 +154,13 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 	if cfg.Draws > 0 {
 		c.drawn = blockDraws(cfg.Draws, c.drawn)
 	}
+	late := uint32(lateMillis)
+	if p.Chain.Kernel.Traits().Lockstep { // its whole warmup is one block, however long that takes
+		late = 0
+	}
 	return j, &transport.Manifest{
 		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),
-		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(opts.Lease.Milliseconds()), Late: lateMillis, About: about,
+		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(opts.Lease.Milliseconds()), Late: late, About: about,
 		Deadline: uint32(opts.Deadline.Milliseconds()), Open: uint32(open), Classes: opts.Classes,
 	}, nil
 }

@@ -105,7 +105,10 @@ func headline(r *Run) string {
 	if r.Fit != nil {
 		return fitLine(r)
 	}
-	if r.isLocal() { // the start message has already named it
+	inRounds := s.State == transport.Warming && s.Windows == 0 && s.Window > 0
+	if r.isLocal() && inRounds {
+		out = fmt.Sprintf("%s: round %d, %s, %s", s.State, s.Window, summary.Count(len(r.Shares), "chain"), formatDuration(seconds(s.Seconds)))
+	} else if r.isLocal() { // the start message has already named it
 		out = fmt.Sprintf("%s: %.0f %% of %s, %s, %s", s.State, math.Floor(100*r.Share()), summary.Count(len(r.Shares), "chain"), summary.Count(int64(s.Divergences), "divergence"), formatDuration(seconds(s.Seconds)))
 	} else {
 		name := string(s.Run)
@@ -115,6 +118,8 @@ func headline(r *Run) string {
 		phase, part := s.State.String(), r.Share()
 		if s.State == transport.Warming && s.Windows > 0 {
 			phase, part = fmt.Sprintf("%s, block %d of %d", phase, s.Window+1, s.Windows), float64(s.Window)/float64(s.Windows)
+		} else if inRounds {
+			phase = fmt.Sprintf("%s, round %d", phase, s.Window)
 		}
 		out = fmt.Sprintf("%s: %s  %s %d/%d draws, %s", name, phase, bar(part, barWidth), s.Committed, s.Target, formatDuration(seconds(s.Seconds)))
 	}

@@ -390,6 +390,7 @@ func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 		if beat, ok := m.(*transport.Heartbeat); ok {
 			d.workers.update(beat.Worker, func(i *workerInfo) {
 				i.rate, i.left, i.pressing = beat.LeapfrogRate, beat.Leaving, pressingRuns(beat, i.memory)
+				i.packs = beat.Packs
 				if beat.Slots > 0 { // older workers report this only when they register
 					i.host, i.slots = beat.Host, beat.Slots
 				}

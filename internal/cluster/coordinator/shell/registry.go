@@ -31,6 +31,7 @@ type workerInfo struct {
 
 	pressing []coordinator.RunID // the runs that it held at its last heartbeat, if it was then short of memory
 	lastSeen time.Time
+	packs    []transport.PackProgress     // at its last heartbeat
 	rows     map[transport.RunID]heldRows // its data shards, for runs with data-parallel passes
 }
 
@@ -53,6 +54,22 @@ func (r *registry) info(worker coordinator.WorkerID) workerInfo {
 		return *i
 	}
 	return workerInfo{}
+}
+
+// rounds returns the number of rounds that a run's lockstep warmup has made, or 0 if it is not in one.
+func (r *registry) rounds(run transport.RunID, state *coordinator.RunState) (n uint32) {
+	if len(state.Packs) == 0 || state.Packs[0].Blocks > 0 {
+		return 0
+	}
+	for _, l := range state.Packs[0].Leases {
+		ref := transport.LeaseRef{Run: run, Epoch: transport.Epoch(l.Epoch)}
+		for _, p := range r.info(l.Worker).packs {
+			if p.Lease == ref && p.Block == 0 {
+				n = max(n, uint32(p.Draws))
+			}
+		}
+	}
+	return n
 }
 
 // describe names a worker and its machine.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -18,10 +19,16 @@ type heldRows struct {
 // others in every pass. More workers are split into groups.
 const maxSharers = 16
 
+// maxListedSharers is the most workers that a transport.SharerList holds.
+const maxListedSharers = 256
+
 // sharers records which of a run's rows a worker holds, and returns the workers it may share passes with: live workers
 // of its replay class, whose sums have the same bits.
 func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
 	r.update(m.Command.Party, func(i *workerInfo) {
+		if m.All {
+			return
+		}
 		if i.rows == nil {
 			i.rows = map[transport.RunID]heldRows{}
 		}
@@ -47,9 +54,30 @@ func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
 		}
 		out.Workers = append(out.Workers, transport.Sharer{Worker: w.Worker, Slots: max(1, w.Slots)})
 	}
+	if m.All {
+		r.holdersFirst(m.Run, out.Workers)
+		out.Workers = out.Workers[:min(len(out.Workers), maxListedSharers)]
+		return out
+	}
 	first := at / maxSharers * maxSharers
 	out.Workers = out.Workers[first:min(first+maxSharers, len(out.Workers))]
 	return out
+}
+
+// holdersFirst moves the workers that have packs of a run, and so have compiled it, to the front. The others follow in
+// the order of their load.
+func (r *registry) holdersFirst(run transport.RunID, workers []transport.Sharer) {
+	load := map[transport.PartyID]int{}
+	r.view(func(m *coordinator.Machine) {
+		for _, w := range m.Workers() {
+			n := len(w.Held)
+			if slices.ContainsFunc(w.Held, func(t coordinator.Tenure) bool { return t.Run == coordinator.RunID(run) }) {
+				n = -1
+			}
+			load[transport.PartyID(w.Worker)] = n
+		}
+	})
+	slices.SortStableFunc(workers, func(a, b transport.Sharer) int { return load[a.Worker] - load[b.Worker] })
 }
 
 // holdings returns the rows that each worker holds for a run.

@@ -111,6 +111,9 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 	if out.SecondsLeft = secondsLeft(out, s.manifest); out.State == transport.Warming {
 		out.SecondsLeft = secondsLeftInWarmup(out, &state, s.manifest.Thin, perTransition)
 	}
+	if n := d.workers.rounds(run, &state); n > 0 {
+		out.Window, out.Windows, out.SecondsLeft = n, 0, math.NaN()
+	}
 	return out, nil
 }
 
