@@ -18,7 +18,7 @@ import (
 type schools struct {
 	seed, draws int
 	chains      int      // 0: 4, which adapt each by itself; from 16 on together
-	warmup      int      // 0: 500
+	warmup      int      // 0: 500; −1: the kernel has its own
 	batch       int      // chains of a pack; 0: 1
 	of          []string // another model, with its data and kernel
 }
@@ -28,7 +28,11 @@ func (s schools) args() []string {
 	if model == nil {
 		model = []string{"eight-schools"}
 	}
-	return append(model[:len(model):len(model)], "--seed", fmt.Sprint(s.seed), "--chains", fmt.Sprint(s.width()), "--draws", fmt.Sprint(s.draws), "--warmup", fmt.Sprint(cmp.Or(s.warmup, 500)))
+	args := append(slices.Clip(model), "--seed", fmt.Sprint(s.seed), "--chains", fmt.Sprint(s.width()), "--draws", fmt.Sprint(s.draws))
+	if s.warmup < 0 {
+		return args
+	}
+	return append(args, "--warmup", fmt.Sprint(cmp.Or(s.warmup, 500)))
 }
 
 func (s schools) width() int { return cmp.Or(s.chains, 4) }

@@ -79,8 +79,11 @@ func TestGPU(t *testing.T) {
 					for _, p := range programsFor(t, "cuda", r.plan(t, gpuChains)) {
 						t.Run(p.role(), func(t *testing.T) {
 							thunks, memory := compileFor(t, target, p.module(t, "cuda"), false)
-							if p.role() == samplerRole {
+							switch p.role() {
+							case samplerRole:
 								checkStep(t, r, thunks.mainLoop().cost(), memory)
+							case "climb", "round":
+								checkRound(t, thunks, memory)
 							}
 						})
 					}
@@ -97,6 +100,14 @@ func checkStep(t *testing.T, r deviceRun, step iteration, memory int64) {
 	}
 	if limit := kernelLimits[r]; limit > 0 && step.kernels > limit {
 		t.Errorf("a leapfrog step launches %d kernels, want at most %d", step.kernels, limit)
+	}
+}
+
+// checkRound checks that a round of lockstep warmup runs on the GPU from its beginning to its end.
+func checkRound(t *testing.T, program *thunk, memory int64) {
+	logStep(t, "a step of the round", program.mainLoop().cost(), memory)
+	if n := program.cost().host; n > 0 {
+		t.Errorf("the host drives %d loops and branches of a round", n)
 	}
 }
 

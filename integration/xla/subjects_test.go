@@ -71,7 +71,7 @@ func (r deviceRun) String() string { return r.example + "," + r.kernel }
 
 // deviceRuns returns NUTS on every example, eight schools and radon first, and then every other kernel on one.
 func deviceRuns() []deviceRun {
-	runs := []deviceRun{{"eight-schools", "nuts"}, {"radon", "nuts"}}
+	runs := []deviceRun{{"eight-schools", "nuts"}, {"radon", "nuts"}, {"radon", "lockstep"}}
 	for _, name := range slices.Sorted(maps.Keys(examples)) {
 		if r := (deviceRun{name, "nuts"}); !slices.Contains(runs, r) {
 			runs = append(runs, r)
@@ -94,7 +94,7 @@ func (r deviceRun) plan(t testing.TB, chains int) *prepared.Sampler {
 		t.Fatal(err)
 	}
 	cfg, seed := plan.DefaultConfig(), uint64(56)
-	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Batch, cfg.SaveWarmup = &seed, engines.Wasm, chains, chains, true
+	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Batch, cfg.SaveWarmup = &seed, engines.Wasm, chains, chains, r.kernel != string(chain.Lockstep)
 	if err := cfg.SetKernel(r.kernel); err != nil {
 		t.Fatal(err)
 	}
@@ -161,6 +161,15 @@ func programsFor(t testing.TB, platform string, p *prepared.Sampler) []emitted {
 	program, err := chain.Compile(r, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {
 		t.Fatal(err)
+	}
+	if p.Chain.Kernel.Traits().Lockstep {
+		rounds, err := program.NewRounds(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := rounds.Close(); err != nil {
+			t.Error(err)
+		}
 	}
 	if err := program.Close(); err != nil {
 		t.Error(err)

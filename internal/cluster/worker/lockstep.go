@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -49,7 +50,9 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 		}
 		last = time.Now()
 	}}, d)
-	if err != nil {
+	if errors.Is(err, errStopped) {
+		return errStopped
+	} else if err != nil {
 		return err
 	}
 	w.cfg.Log.Info("warmup ended", "run", r.id, "rounds", progress.Rounds, "gradients", progress.Gradients)

@@ -1,6 +1,7 @@
 package worker_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -209,10 +210,33 @@ func TestLockstepWorkers(t *testing.T) {
 	})
 }
 
+// TestLockstepMemory checks that the points which a warmup keeps count towards the worker's memory.
+func TestLockstepMemory(t *testing.T) {
+	var least, most uint64
+	newLockstepRun(t).on(t, func(c *crew) {
+		s, err := c.bus.Connect().Subscribe(c.ctx, transport.Filter{Channel: transport.Heartbeats})
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		c.workers.Go(func() {
+			for r, err := s.Next(c.ctx); err == nil; r, err = s.Next(c.ctx) {
+				m, _ := transport.Open(r.Envelope())
+				if use, ok := m.(*transport.MemoryUse); ok && len(use.Runs) > 0 {
+					least, most = cmp.Or(least, use.Runs[0].Bytes), max(most, use.Runs[0].Bytes)
+				}
+			}
+		})
+		c.start(worker.Config{Slots: 4, GradientTime: 50 * time.Millisecond, MemoryLimit: 1 << 30}, "a")
+	}, nil)
+	if tenRounds := uint64(10 * lockstepChains * 8 * 21); most < least+tenRounds {
+		t.Errorf("the run has needed %d bytes at first, and %d at most", least, most)
+	}
+}
+
 // TestLockstepSlow checks a warmup whose tasks outlast every timeout: it is made once and loses no peer, its progress is
 // reported, and with a slot for each chain it takes the virtual time of its sequential gradients.
 func TestLockstepSlow(t *testing.T) {
-	const gradient = 400 * time.Millisecond
+	const gradient = time.Second
 	var took time.Duration
 	var rounds uint32
 	c := newLockstepRun(t).on(t, func(c *crew) { c.start(worker.Config{Slots: 4, GradientTime: gradient}, "a", "b", "c", "d") }, func(c *crew) {

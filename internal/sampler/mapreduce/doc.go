@@ -7,5 +7,5 @@
 // machines by rendezvous hashing (Thaler & Ravishankar 1998).
 //
 // A ParallelMap distributes calls of a pure function of the whole data set in the same way. Parallel tempering uses it
-// for the trajectories of its replicas.
+// for the trajectories of its replicas. A Pool does so for rounds of varying length, such as those of a lockstep warmup.
 package mapreduce
