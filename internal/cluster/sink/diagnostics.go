@@ -1,7 +1,6 @@
 package sink
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -21,6 +20,7 @@ type diagnostics struct {
 	mu          sync.Mutex   // guards the fields below
 	stale       bool         // the store may have blocks that have not been added
 	stream      *diag.Stream // nil if it would be too large
+	nested      bool         // the chains form superchains
 	seen        []uint64     // blocks added per pack, including warmup
 	names       []string     // parameter names
 	at          []element
@@ -97,6 +97,7 @@ func newDiagnostics(packs, chains, superchains int, schema *store.Schema) *diagn
 	}
 	if schema.SampleStats && len(f.names)*chains <= maxStreamSize {
 		f.stream = diag.NewStream(chains, len(f.names), superchains)
+		f.stream.Columns, f.nested = len(f.names), superchains < chains
 		for i := range f.chains {
 			f.chains[i].stats = make([]float64, len(f.stats))
 		}
@@ -221,9 +222,6 @@ func (e element) read(dst []float64, b *store.Block, first, end int) []float64 {
 	e.dtype.Floats(dst, column[first*width+e.offset*e.dtype.Size():], width)
 	return dst
 }
-
-// worstParameters is the number of parameters that a status lists by R-hat, and again by ESS.
-const worstParameters = 20
 
 // Describe fills in a status with the diagnostics of the blocks committed for all chains. It reads any that this
 // process has not seen from the store.
@@ -351,6 +349,10 @@ func (f *diagnostics) summarise() cachedSummary {
 	all := make([]transport.ParameterStatus, 0, len(f.names))
 	for i, name := range f.names {
 		x := f.stream.Parameter(i)
+		// Nested R-hat exceeds 1.01 by chance in many short chains, so there it only stands in for a missing R-hat.
+		if len(f.chains) > diag.FewChains && (!f.nested || !math.IsNaN(x.RHat)) {
+			x.NestedRHat = math.NaN()
+		}
 		all = append(all, transport.ParameterStatus{Name: name, Mean: x.Mean, SD: x.SD, MCSE: x.MCSE, ESS: x.ESS, RHat: x.RHat, NestedRHat: x.NestedRHat})
 		if x.NestedRHat > t.nestedRHat || math.IsNaN(t.nestedRHat) { // a NaN or constant parameter has no R-hat, and must not mask the others
 			t.nestedRHat = x.NestedRHat
@@ -361,35 +363,4 @@ func (f *diagnostics) summarise() cachedSummary {
 	}
 	t.parameters, t.took = worst(all), time.Since(t.at)
 	return t
-}
-
-// worst returns the parameters with the largest R-hat and those with the smallest ESS, in their original order. NaN
-// counts as worst. Constant parameters are omitted unless all are constant, which means that the chains are stuck.
-func worst(all []transport.ParameterStatus) []transport.ParameterStatus {
-	if varying := slices.DeleteFunc(slices.Clone(all), func(p transport.ParameterStatus) bool { return p.SD == 0 }); len(varying) > 0 {
-		all = varying
-	}
-	if len(all) <= 2*worstParameters {
-		return all
-	}
-	index := make([]int, len(all))
-	for i := range index {
-		index[i] = i
-	}
-	keep := map[int]bool{}
-	for _, by := range []func(i int) float64{
-		func(i int) float64 { return -all[i].RHat }, func(i int) float64 { return all[i].ESS },
-	} {
-		slices.SortStableFunc(index, func(i, k int) int { return cmp.Compare(by(i), by(k)) }) // NaN sorts first
-		for _, i := range index[:worstParameters] {
-			keep[i] = true
-		}
-	}
-	var out []transport.ParameterStatus
-	for i := range all {
-		if keep[i] {
-			out = append(out, all[i])
-		}
-	}
-	return out
 }

@@ -36,10 +36,14 @@ type ClusterOptions struct {
 	Lanes bool
 	// Devices is the number of GPUs and TPU cores that the run can use, if no CPU worker can take it; otherwise 0.
 	Devices int
+	// Slots is the total number of slots of the workers that can take the run, or 0 if it is unknown.
+	Slots int
 	// MixEngines lets workers of all the replay classes in Classes share the run, which marks it as TimingDependent.
 	// Otherwise it stays with the class of its first worker.
 	MixEngines bool
 	Classes    []string
+	// NoLockstep is as in plan.Cluster.
+	NoLockstep string
 	// Folder is as in job.Job.
 	Folder   string
 	By       string         // the submitter, for display
@@ -70,6 +74,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if p.Run.HasBlackBox() {
 		return nil, nil, &plan.InputError{Err: errBlackBoxHere}
 	}
+	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err
@@ -104,6 +109,13 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
 	c.Lanes, c.WorkersRead = c.Lanes || lanes, opts.Folder == ""
+	c.Cluster = &plan.Cluster{Slots: opts.Slots, NoLockstep: opts.NoLockstep}
+	if opts.Devices > 0 {
+		c.Cluster.Slots = max(opts.Slots, plan.MaxAutoChains)
+	}
+	if opts.Deadline > 0 {
+		c.Cluster.NoLockstep = "--warmup-deadline needs a warmup with several barriers"
+	}
 	return c
 }
 
@@ -152,7 +164,7 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 		c.warm = fitRounds
 	}
 	if cfg.Draws > 0 {
-		c.drawn = blockDraws(cfg.Draws, c.drawn)
+		c.drawn = blockDraws(cfg.Draws, p.ruleBlock(c.drawn))
 	}
 	late := uint32(lateMillis)
 	if p.Chain.Kernel.Traits().Lockstep { // its whole warmup is one block, however long that takes
