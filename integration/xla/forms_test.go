@@ -1,6 +1,9 @@
 package xla_test
 
 import (
+	"context"
+	"errors"
+	"io"
 	"math"
 	"regexp"
 	"slices"
@@ -11,6 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -127,6 +131,9 @@ func warmupDraws(t *testing.T, e engine.Engine, p *prepared.Sampler) [][]byte {
 		t.Fatal(err)
 	}
 	defer program.Close()
+	if p.Chain.Kernel.Traits().Lockstep {
+		return firstTrajectories(t, program, p)
+	}
 	w, err := program.NewWorker()
 	if err != nil {
 		t.Fatal(err)
@@ -140,6 +147,38 @@ func warmupDraws(t *testing.T, e engine.Engine, p *prepared.Sampler) [][]byte {
 		t.Fatal(err)
 	}
 	return sink.draws
+}
+
+// untilTrajectory runs the rounds of a lockstep warmup up to the first of trajectories, whose results it keeps.
+type untilTrajectory struct {
+	*chain.Rounds
+	results [][]byte
+}
+
+func (u *untilTrajectory) Run(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
+	results, err := u.Rounds.Run(ctx, shared, tasks)
+	if program, _, _ := lockstep.ProgramOf(shared); err != nil || program != lockstep.Trajectory {
+		return results, err
+	}
+	for _, r := range results {
+		u.results = append(u.results, engine.Bytes(tensor.ArrayOf(tensor.F64, []int{len(r)}, r)))
+	}
+	return nil, io.EOF
+}
+
+// firstTrajectories is warmupDraws for a warmup that keeps no draws.
+func firstTrajectories(t *testing.T, program *chain.Program, p *prepared.Sampler) [][]byte {
+	t.Helper()
+	rounds, err := program.NewRounds(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer rounds.Close()
+	u := &untilTrajectory{Rounds: rounds}
+	if _, _, err := program.WarmUp(t.Context(), chain.Ensemble{Chains: lockstep.MinChains, Starts: p.Starts[:1]}, u); !errors.Is(err, io.EOF) {
+		t.Fatal(err)
+	}
+	return u.results
 }
 
 // TestDeviceForms runs the programs for GPUs and TPUs on the CPU plugin, and compares the first draws with those of the

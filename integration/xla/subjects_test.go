@@ -23,6 +23,7 @@ import (
 	stochasticvolatility "github.com/drey-sampler/drey/examples/stochastic-volatility"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -97,6 +98,9 @@ func (r deviceRun) plan(t testing.TB, chains int) *prepared.Sampler {
 	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Batch, cfg.SaveWarmup = &seed, engines.Wasm, chains, chains, r.kernel != string(chain.Lockstep)
 	if err := cfg.SetKernel(r.kernel); err != nil {
 		t.Fatal(err)
+	}
+	if r.kernel == string(chain.Lockstep) {
+		cfg.Chains = max(chains, lockstep.MinChains)
 	}
 	if r.kernel == string(chain.NUTS) {
 		cfg.HalveSteps = settings.No
