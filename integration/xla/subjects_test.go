@@ -23,6 +23,7 @@ import (
 	stochasticvolatility "github.com/drey-sampler/drey/examples/stochastic-volatility"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -71,7 +72,7 @@ func (r deviceRun) String() string { return r.example + "," + r.kernel }
 
 // deviceRuns returns NUTS on every example, eight schools and radon first, and then every other kernel on one.
 func deviceRuns() []deviceRun {
-	runs := []deviceRun{{"eight-schools", "nuts"}, {"radon", "nuts"}}
+	runs := []deviceRun{{"eight-schools", "nuts"}, {"radon", "nuts"}, {"radon", "lockstep"}}
 	for _, name := range slices.Sorted(maps.Keys(examples)) {
 		if r := (deviceRun{name, "nuts"}); !slices.Contains(runs, r) {
 			runs = append(runs, r)
@@ -94,9 +95,12 @@ func (r deviceRun) plan(t testing.TB, chains int) *prepared.Sampler {
 		t.Fatal(err)
 	}
 	cfg, seed := plan.DefaultConfig(), uint64(56)
-	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Batch, cfg.SaveWarmup = &seed, engines.Wasm, chains, chains, true
+	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Batch, cfg.SaveWarmup = &seed, engines.Wasm, chains, chains, r.kernel != string(chain.Lockstep)
 	if err := cfg.SetKernel(r.kernel); err != nil {
 		t.Fatal(err)
+	}
+	if r.kernel == string(chain.Lockstep) {
+		cfg.Chains = max(chains, lockstep.MinChains)
 	}
 	if r.kernel == string(chain.NUTS) {
 		cfg.HalveSteps = settings.No
@@ -161,6 +165,15 @@ func programsFor(t testing.TB, platform string, p *prepared.Sampler) []emitted {
 	program, err := chain.Compile(r, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {
 		t.Fatal(err)
+	}
+	if p.Chain.Kernel.Traits().Lockstep {
+		rounds, err := program.NewRounds(1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := rounds.Close(); err != nil {
+			t.Error(err)
+		}
 	}
 	if err := program.Close(); err != nil {
 		t.Error(err)

@@ -29,7 +29,7 @@ func (m *Machine) rebalance(w *worker, slots uint64, room int, t *SchedulerInput
 			r, place := m.findRun(h.Run), PackRef{h.Run, h.Pack}
 			p := &r.packs[h.Pack]
 			spread := held < slots || (its[r]-1)*slots >= (own[r]+1)*at
-			if !spread || t.Claims[r.id].Fit != Fits || !r.admits(w) || p.head() >= r.limit() || len(p.leases) > 1 || slices.Contains(t.Pending, place) || t.exchanging(r.id) {
+			if !spread || r.drivesWarmup(h.Pack) || t.Claims[r.id].Fit != Fits || !r.admits(w) || p.head() >= r.limit() || len(p.leases) > 1 || slices.Contains(t.Pending, place) || t.exchanging(r.id) {
 				continue
 			}
 			take, end[v.id] = append(take, place), append(end[v.id], h)
@@ -38,6 +38,12 @@ func (m *Machine) rebalance(w *worker, slots uint64, room int, t *SchedulerInput
 		}
 	}
 	return take, end
+}
+
+// drivesWarmup reports whether a pack's block in progress is a lockstep warmup, which the schedule shows as one transition
+// and a barrier. It already runs on all workers, and a move would begin it again.
+func (r *run) drivesWarmup(pack uint32) bool {
+	return pack == 0 && r.packs[0].head() == 0 && slices.Equal(r.steps, []Step{{Draws: 1, Barrier: true}})
 }
 
 // load counts a worker's packs that are runnable or have not waited for long, in total and for each run.
