@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -31,6 +29,10 @@ type experiment struct {
 
 // The default numbers of seeds. Runs of simulated targets take much longer.
 const fixedSeeds, simulatedSeeds = 20, 12
+
+// mostDraws, of all chains, ends a lockstep run that has not converged, which then warns. --chains auto would go on for
+// four to eight times as long.
+const mostDraws = 16 << 10
 
 // plainNUTS returns Stan's settings: --kernel nuts --metric diag --warmup 1000 --adapt per-chain --halve-steps no
 // --target-accept 0.8 --init uniform:2.
@@ -113,26 +115,17 @@ func (t target) sampleSimulated(ctx context.Context, cfg plan.Config, seeds []ui
 	return nil
 }
 
-// sampleInLockstep judges a run for each seed, which ends by its stop rule.
+// sampleInLockstep judges a run for each seed, with the settings that --chains auto chooses on so many cores.
 func (t target) sampleInLockstep(ctx context.Context, cores int, seeds []uint64, use func(verdict)) error {
-	dir, err := os.MkdirTemp("", "traps")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
 	cfg := plan.DefaultConfig()
-	cfg.Kernel, cfg.AutoChains, cfg.Workers = string(chain.Lockstep), true, cores
-	if os.Getenv("CAP") != "" {
-		cfg.Draws, cfg.DrawsGiven = 12288/cores, true
-	}
+	cfg.Kernel, cfg.Chains, cfg.StopESS, cfg.Draws = string(chain.Lockstep), cores, plan.AutoESS, mostDraws/cores
 	for _, seed := range seeds {
 		p := problem{model: t.model, truths: t.truths}
 		if t.simulate != nil {
 			p = t.problem(seed)
 		}
-		cfg.Dir = filepath.Join(dir, fmt.Sprint(seed))
 		v, err := p.sample(ctx, cfg, seed)
-		if err = errors.Join(err, os.RemoveAll(cfg.Dir)); err != nil {
+		if err != nil {
 			return fmt.Errorf("seed %d: %w", seed, err)
 		}
 		use(v)
@@ -140,13 +133,13 @@ func (t target) sampleInLockstep(ctx context.Context, cores int, seeds []uint64,
 	return nil
 }
 
-// sample judges a whole run, which differs from that of drey run only in keeping its draws in memory if it has no directory.
+// sample judges a whole run, which differs from that of drey run only in keeping its draws in memory.
 func (p problem) sample(ctx context.Context, cfg plan.Config, seed uint64) (v verdict, err error) {
 	m, funnel, err := p.bind()
 	if err != nil {
 		return v, err
 	}
-	cfg.Seed, cfg.Funnel, cfg.Workers = &seed, funnel, max(1, cfg.Workers)
+	cfg.Seed, cfg.Funnel, cfg.Workers = &seed, funnel, 1
 	r, err := local.Run(ctx, cfg, m, nil)
 	if r != nil {
 		defer func() { err = errors.Join(err, r.Draws.Close()) }()
