@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Lockstep is the frozen kernel that follows a warmup in lockstep (ADR 0077). It makes a fixed number of the steps of
+// Lockstep is the frozen kernel that follows a warmup in lockstep (ADR 0077). It makes a given number of the steps of
 // Split, with a jittered step size and a Metropolis test, or a transition of NUTS if warmup chose that. Both halve steps
 // as Halving does, and share its state and its one evaluation of the target per Tick.
 type Lockstep struct {
@@ -18,21 +18,22 @@ type Lockstep struct {
 
 // LockstepResult is what warmup has found, beside the step size and the metric.
 type LockstepResult struct {
-	Steps     float64 // of a trajectory; 0 selects NUTS
+	Steps     float64 // the fewest of a trajectory; 0 selects NUTS
 	Gradients float64 // sequential gradients of warmup
 	Replaced  float64 // chains that warmup replaced by copies of others
 	OtherMode float64 // log mass of the heaviest other mode, relative to the sampled one; NaN if none was found
+	MostSteps float64 // of a trajectory, if more than Steps
 }
 
 // Shared returns the value of LockstepState.Result.
 func (r LockstepResult) Shared() []float64 {
-	return []float64{r.Steps, r.Gradients, r.Replaced, r.OtherMode}
+	return []float64{r.Steps, r.Gradients, r.Replaced, r.OtherMode, max(r.Steps, r.MostSteps)}
 }
 
 // LockstepState is the state of Lockstep.
 type LockstepState struct {
 	HalvingState
-	Result tensor.Value // f[4], LockstepResult.Shared
+	Result tensor.Value // f[5], LockstepResult.Shared
 }
 
 // Shared lets the decision that ends warmup set Result.
@@ -70,7 +71,21 @@ func (l Lockstep) Refresh(t Target, e bundle.Env, s LockstepState) LockstepState
 // Begin starts a trajectory.
 func (l Lockstep) Begin(k rng.Key, t Target, e bundle.Env, p Params, s LockstepState) LockstepState {
 	p.StepSize = tensor.Select(s.buildsTree(), p.StepSize, jitterStep(k, p.StepSize))
-	return LockstepState{l.Halving.Begin(k, t, e, p, s.HalvingState), s.Result}
+	s.HalvingState = l.Halving.Begin(k, t, e, p, s.HalvingState)
+	fewest, most := s.Result.At(0).Convert(tensor.U32), s.Result.At(4).Convert(tensor.U32)
+	steps := k.Draw.Mul(uint32(golden)).Shr(uint32(16)).Mul(most.Sub(fewest).Add(uint32(1))).Shr(uint32(16)).Add(fewest)
+	s.Tree.Leaf = tensor.Select(s.buildsTree(), s.Tree.Leaf, steps.Convert(tensor.I32)) // which only a tree needs
+	return s
+}
+
+// golden is 2³² divided by the golden ratio. Its multiples modulo 2³² spread evenly.
+const golden = 2654435769
+
+// StepsAt returns the number of steps of the trajectory with an index, from fewest to most. All chains have the same, so
+// none waits for another. It varies because any one length is half a period of some coordinate, which then only changes
+// its sign.
+func StepsAt(index uint32, fewest, most int) int {
+	return fewest + int(index*golden>>16)*(most-fewest+1)>>16
 }
 
 // A step size is multiplied by a uniform number in [leastJitter, mostJitter], against resonance. A share of the
@@ -111,7 +126,7 @@ func (l Lockstep) Tick(k rng.Key, t Target, e bundle.Env, p Params, s LockstepSt
 			grown, done := h.grow(k, e, x, next)
 			return tickResult[HalvingState]{grown, done}
 		},
-		func() tickResult[HalvingState] { return x.extend(k, next, s.Result.At(0).Convert(tensor.I32)) })
+		func() tickResult[HalvingState] { return x.extend(k, next, x.Tree.Leaf) })
 	return LockstepState{out.State, s.Result}, out.Done
 }
 

@@ -15,13 +15,13 @@ import (
 // decided is Lockstep after a warmup that chose a number of steps.
 type decided struct {
 	kernels.Lockstep
-	steps  float64
-	oneWay bool // a planted bug: it never asks whether the way back would be made of longer steps
+	steps, most float64
+	oneWay      bool // a planted bug: it never asks whether the way back would be made of longer steps
 }
 
 func (d decided) Init(t kernels.Target, e model.Env, position tensor.Value) kernels.LockstepState {
 	s := d.Lockstep.Init(t, e, position)
-	s.Result = tensor.In(position, vector(kernels.LockstepResult{Steps: d.steps}.Shared()...))
+	s.Result = tensor.In(position, vector(kernels.LockstepResult{Steps: d.steps, MostSteps: d.most}.Shared()...))
 	return s
 }
 
@@ -76,24 +76,30 @@ func TestLockstepIsExactForNormal(t *testing.T) {
 	}
 }
 
-// TestLockstepKeepsItsTarget starts from exact draws of a normal that is narrower than the metric, so that most steps are
-// halved. One transition must leave the second moment as it is, and does not if the check of reversibility is removed.
+// TestLockstepKeepsItsTarget starts from exact draws of Neal's funnel, with a bound on the energy that halves most steps.
+// One transition must leave the means of the log scale and of the standardised coordinate's size as they are, and does not if the check of reversibility is removed.
 func TestLockstepKeepsItsTarget(t *testing.T) {
-	const draws, sd = 4000, 0.3
+	const draws = 3000
 	for _, oneWay := range []bool{false, true} {
-		in := []*tensor.Array{u64(11), u32(0), u32(0), vector(0), scalar(1.2), vector(1)}
-		program := stepper(t, decided{kernels.Lockstep{Halving: recording(0.3)}, 1, oneWay}, normal(sd), in)
+		in := []*tensor.Array{u64(11), u32(0), u32(0), vector(0, 0), scalar(1.4), vector(3, 1)}
+		program := stepper(t, decided{kernels.Lockstep{Halving: recording(0.3)}, 1, 2, oneWay}, funnel(2), in)
 		random := rand.New(rand.NewPCG(2, 3))
-		var sum, squares, halved float64
+		var sums, squares [2]float64
+		halved := 0.0
 		for draw := range uint32(draws) {
-			x := sd * random.NormFloat64()
-			in[2], in[3] = u32(draw), vector(x)
+			v := 3 * random.NormFloat64()
+			in[2], in[3] = u32(draw), vector(v, math.Exp(v/2)*random.NormFloat64())
 			got := take(t, program, in)
-			change := got.position[0]*got.position[0] - x*x
-			sum, squares, halved = sum+change, squares+change*change, halved+got.own[0]
+			before, after := in[3].Float64s(), got.position
+			standard := func(x []float64) float64 { return math.Abs(x[1]) * math.Exp(-x[0]/2) }
+			for k, change := range []float64{after[0] - v, standard(after) - standard(before)} {
+				sums[k], squares[k] = sums[k]+change, squares[k]+change*change
+			}
+			halved += got.own[0]
 		}
-		if z := sum / math.Sqrt(squares); math.Abs(z) > 4 != oneWay || halved < draws/3 {
-			t.Errorf("one way %t: the second moment changes by %.1f standard errors, with %v halved steps", oneWay, z, halved)
+		z := max(math.Abs(sums[0])/math.Sqrt(squares[0]), math.Abs(sums[1])/math.Sqrt(squares[1]))
+		if z > 4 != oneWay || halved < draws/3 {
+			t.Errorf("one way %t: a mean changes by %.1f standard errors, with %v halved steps", oneWay, z, halved)
 		}
 	}
 }
@@ -115,5 +121,24 @@ func TestRprop(t *testing.T) {
 	}
 	if v := out[1].Float64s()[0]; v < 1e-8 || v > 1e-4 {
 		t.Errorf("the narrowest variance, 1e-6, is estimated as %v", v)
+	}
+}
+
+// TestLockstepSteps: the kernel makes the steps of StepsAt, which takes each number in its range about equally often.
+func TestLockstepSteps(t *testing.T) {
+	in := []*tensor.Array{u64(5), u32(0), u32(0), vector(0.2), scalar(0.3), vector(1)}
+	program := stepper(t, decided{Lockstep: kernels.Lockstep{Halving: recording(4)}, steps: 3, most: 6}, normal(1), in)
+	counts := map[int]int{}
+	for draw := range uint32(40) {
+		in[2] = u32(draw)
+		want := kernels.StepsAt(draw, 3, 6)
+		if counts[want]++; take(t, program, in).steps != want {
+			t.Errorf("draw %d does not have %d steps", draw, want)
+		}
+	}
+	for steps := 3; steps <= 6; steps++ {
+		if counts[steps] < 8 || counts[steps] > 12 {
+			t.Errorf("%d of 40 trajectories have %d steps", counts[steps], steps)
+		}
 	}
 }

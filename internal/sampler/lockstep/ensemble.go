@@ -20,7 +20,7 @@ type ensemble struct {
 
 	metric    *metric
 	step      float64
-	duration  float64 // of a trajectory
+	stretch   float64 // the largest ratio of a coordinate's sd to the metric's, from 1 to maxStretch
 	target    float64 // acceptance rate
 	round     int     // number of rounds so far
 	nextRefit int     // round
@@ -38,8 +38,7 @@ type roundRecord struct {
 }
 
 const (
-	maxSteps = 128 // of a trajectory
-	// A trajectory lasts a quarter period times the largest ratio of a coordinate's sd to the metric's, up to maxStretch.
+	maxSteps   = 128 // of a trajectory
 	maxStretch = 4
 	// After two trajectories with an acceptance probability below hopeless, each further one has steps that are shorter by
 	// the factor retreat. The chain is stuck after stuckRounds.
@@ -60,7 +59,7 @@ const (
 func (w *warmup) newEnsemble(from []point, m *metric, step float64) *ensemble {
 	e := &ensemble{
 		warmup: w, failures: make([]int, w.Chains), rejected: make([]point, len(from)), replaced: make([]bool, w.Chains),
-		metric: m, step: step, duration: kernels.SplitDuration, target: w.TargetAccept,
+		metric: m, step: step, stretch: 1, target: w.TargetAccept,
 	}
 	for i := range w.Chains {
 		e.chains, e.origins = append(e.chains, from[i%len(from)]), append(e.origins, i%len(from))
@@ -73,12 +72,17 @@ func (e *ensemble) steps() int {
 	if e.nextRefit == 0 {
 		return 2
 	}
-	return min(e.fullSteps(), 2+e.round/2)
+	fewest, most := e.stepRange()
+	return min(kernels.StepsAt(uint32(e.round), fewest, most), 2+e.round/2)
 }
 
-// fullSteps returns the number of steps that fill the duration.
-func (e *ensemble) fullSteps() int {
-	return int(min(max(math.Ceil(e.duration/e.step-0.2), 1), maxSteps))
+// stepRange returns the fewest and the most steps of a full trajectory. It lasts from a quarter period of the metric's normal
+// distribution to a little more than that of the widest coordinate.
+func (e *ensemble) stepRange() (fewest, most int) {
+	steps := func(quarters float64) int {
+		return int(min(max(math.Ceil(float64(kernels.SplitDuration*quarters/e.step)-0.2), 1), maxSteps))
+	}
+	return steps(max(1, e.stretch/2)), steps(1 + float64(1.4*(e.stretch-1)))
 }
 
 // advance makes one round: trajectories, replacement and adaptation.
@@ -255,7 +259,7 @@ func (e *ensemble) adapt(rate float64) {
 	for i, v := range from.xVariance {
 		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
 	}
-	e.duration = kernels.SplitDuration * min(stretch, maxStretch)
+	e.stretch = min(stretch, maxStretch)
 }
 
 // distinct counts the different points, by their first coordinates.

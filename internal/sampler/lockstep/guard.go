@@ -107,5 +107,5 @@ func (e *ensemble) settle(joins func(point) bool) (apart bool, err error) {
 func (e *ensemble) level() bool {
 	rounds := e.recent(e.lag() + 1)
 	change := meanLogDensity(rounds[len(rounds)-1:]) - meanLogDensity(rounds[:1])
-	return e.accepts() && e.step*float64(e.steps()) >= e.duration/2 && math.Abs(change) < 1+float64(2*math.Sqrt(float64(e.Dim)/float64(e.Chains)))
+	return e.accepts() && float64(e.step*float64(2+e.round/2)) >= e.stretch && math.Abs(change) < 1+float64(2*math.Sqrt(float64(e.Dim)/float64(e.Chains)))
 }

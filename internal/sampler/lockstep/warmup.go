@@ -94,8 +94,10 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	if len(modes) > 1 && !(modes[1].logMass()-e.logMass() <= negligible) {
 		result.OtherMode = modes[1].logMass() - e.logMass()
 	}
-	if result.Steps = float64(e.fullSteps()); !smooth {
-		result.Steps, err = 0, e.handOver()
+	if fewest, most := e.stepRange(); smooth {
+		result.Steps, result.MostSteps = float64(fewest), float64(most)
+	} else {
+		err = e.handOver()
 	}
 	result.Gradients = float64(w.Gradients)
 	return e.decision(result), err
@@ -178,6 +180,7 @@ func (e *ensemble) converge() (smooth bool, err error) {
 		return true, nil
 	}
 	e.target, e.step = max(e.target, carefulTarget), e.step*carefulStep
+	e.nextRefit = e.round + 1
 	for range (trialDraws + e.Chains - 1) / e.Chains {
 		if err := e.advance(); err != nil || e.recent(1)[0].trouble > 0 {
 			return false, err
@@ -190,9 +193,9 @@ func (e *ensemble) converge() (smooth bool, err error) {
 func (e *ensemble) handOver() error {
 	// The leapfrog's energy error on a standard normal target is about D·ε⁴/16.
 	e.step, e.target = min(e.step, 1/math.Sqrt(math.Sqrt(float64(e.Dim)))), max(e.target, carefulTarget)
-	steps := min(e.fullSteps(), handoverSteps)
+	steps, _ := e.stepRange()
 	for round := range max(handoverRounds, trialDraws/2/e.Chains) {
-		results, err := e.run(e.chains, func(int) float64 { return e.step }, steps, false, e.metric)
+		results, err := e.run(e.chains, func(int) float64 { return e.step }, min(steps, handoverSteps), false, e.metric)
 		if err != nil {
 			return err
 		}

@@ -108,7 +108,7 @@ func TestCorrelatedNormal(t *testing.T) {
 		t.Run(fmt.Sprint(c.dim, " ", c.metric.Name()), func(t *testing.T) {
 			const chains = 128
 			o := ridge(c.dim).compile(t, c.metric, 0).run(t, chains, 1)
-			if o.Gradients > 1000 || o.steps < 1 || o.steps > 8 || !math.IsNaN(o.otherMode) {
+			if o.Gradients > 1000 || o.steps < 1 || o.steps > 16 || !math.IsNaN(o.otherMode) { // a diagonal metric would need maxSteps
 				t.Errorf("%d gradients, %v steps, other mode %v", o.Gradients, o.steps, o.otherMode)
 			}
 			sd := math.Sqrt(0.25 - 0.25*2500/(1+2500*float64(c.dim)))
@@ -149,14 +149,18 @@ func TestGuard(t *testing.T) {
 	}
 }
 
-// TestFunnelGoesToNUTS: trajectories of a fixed length diverge in Neal's funnel.
-func TestFunnelGoesToNUTS(t *testing.T) {
-	funnel := target{10, func(x tensor.Value) tensor.Value {
-		v := x.At(0)
-		return v.Square().Div(-18.0).Sub(x.Slice(0, 1, 10).Square().Sum().Mul(v.Neg().Exp()).Mul(0.5)).Sub(v.Mul(4.5))
-	}}
-	if o := funnel.compile(t, adapt.MetricDenseGradients, 0).run(t, 128, 1); o.steps != 0 {
-		t.Errorf("trajectories of %v steps", o.steps)
+// TestHandOver: NUTS takes over where trajectories diverge however short their steps, as at a wall, and where the chains
+// never forget their past, as in two modes of one height.
+func TestHandOver(t *testing.T) {
+	for name, logDensity := range map[string]func(x tensor.Value) tensor.Value{
+		"wall": func(x tensor.Value) tensor.Value {
+			return tensor.Select(x.At(0).Gt(-1.0), x.Square().Sum().Mul(-0.5), math.Inf(-1))
+		},
+		"modes": func(x tensor.Value) tensor.Value { return x.Square().Sub(1.0).Square().Sum().Mul(-200.0) },
+	} {
+		if o := (target{2, logDensity}).compile(t, adapt.MetricDenseGradients, 0).run(t, 32, 1); o.steps != 0 || !(o.StepSize > 0.01) {
+			t.Errorf("%s: trajectories of %v steps of size %v", name, o.steps, o.StepSize)
+		}
 	}
 }
 
