@@ -8,7 +8,6 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -16,20 +15,12 @@ import (
 type decided struct {
 	kernels.Lockstep
 	steps, most float64
-	oneWay      bool // a planted bug: it never asks whether the way back would be made of longer steps
 }
 
 func (d decided) Init(t kernels.Target, e model.Env, position tensor.Value) kernels.LockstepState {
 	s := d.Lockstep.Init(t, e, position)
 	s.Result = tensor.In(position, vector(kernels.LockstepResult{Steps: d.steps, MostSteps: d.most}.Shared()...))
 	return s
-}
-
-func (d decided) Tick(k rng.Key, t kernels.Target, e model.Env, p kernels.Params, s kernels.LockstepState) (kernels.LockstepState, tensor.Value) {
-	if d.oneWay {
-		s.Trial.Lowest = tensor.Select(s.Trial.Back, -1e300, s.Trial.Lowest)
-	}
-	return d.Lockstep.Tick(k, t, e, p, s)
 }
 
 func recording(maxEnergyChange float64) kernels.Halving {
@@ -76,31 +67,84 @@ func TestLockstepIsExactForNormal(t *testing.T) {
 	}
 }
 
-// TestLockstepKeepsItsTarget starts from exact draws of Neal's funnel, with a bound on the energy that halves most steps.
-// One transition must leave the means of the log scale and of the standardised coordinate's size as they are, and does not if the check of reversibility is removed.
-func TestLockstepKeepsItsTarget(t *testing.T) {
-	const draws = 3000
-	for _, oneWay := range []bool{false, true} {
-		in := []*tensor.Array{u64(11), u32(0), u32(0), vector(0, 0), scalar(1.4), vector(3, 1)}
-		program := stepper(t, decided{kernels.Lockstep{Halving: recording(0.3)}, 1, 2, oneWay}, funnel(2), in)
-		random := rand.New(rand.NewPCG(2, 3))
-		var sums, squares [2]float64
-		halved := 0.0
-		for draw := range uint32(draws) {
-			v := 3 * random.NormFloat64()
-			in[2], in[3] = u32(draw), vector(v, math.Exp(v/2)*random.NormFloat64())
-			got := take(t, program, in)
-			before, after := in[3].Float64s(), got.position
-			standard := func(x []float64) float64 { return math.Abs(x[1]) * math.Exp(-x[0]/2) }
-			for k, change := range []float64{after[0] - v, standard(after) - standard(before)} {
-				sums[k], squares[k] = sums[k]+change, squares[k]+change*change
+// plainPhase is a point in phase space under a unit metric, for a reference in plain Go.
+type plainPhase struct {
+	q, p   []float64
+	energy float64
+}
+
+// walk makes a step of size eps as 2^halvings of kick, rotation and kick about the standard normal. ok is false if the
+// energy varies by more than most.
+func (z plainPhase) walk(d density, halvings int, eps, most float64) (_ plainPhase, ok bool) {
+	z.q, z.p, eps = slices.Clone(z.q), slices.Clone(z.p), eps/float64(int(1)<<halvings)
+	kick := func() {
+		logDensity, gradient := d.plain(z.q)
+		z.energy = -logDensity
+		for i := range z.p {
+			z.p[i] += math.Tan(eps/2) * (gradient[i] + z.q[i])
+			z.energy += z.p[i] * z.p[i] / 2
+		}
+	}
+	low, high := z.energy, z.energy
+	for range 1 << halvings {
+		kick()
+		for i := range z.q {
+			z.q[i], z.p[i] = z.q[i]*math.Cos(eps)+z.p[i]*math.Sin(eps), z.p[i]*math.Cos(eps)-z.q[i]*math.Sin(eps)
+		}
+		kick()
+		if low, high = min(low, z.energy), max(high, z.energy); !(high-low <= most) {
+			return z, false
+		}
+	}
+	return z, true
+}
+
+// step makes a step with the fewest sufficient halvings. ok is false if there are none, or the way back needs fewer.
+func (z plainPhase) step(d density, eps, most float64) (_ plainPhase, ok bool) {
+	for n := range kernels.DefaultHalving().MaxHalvings + 1 {
+		if end, ok := z.walk(d, n, eps, most); ok {
+			for m := range n {
+				if _, coarser := end.walk(d, m, -eps, most); coarser {
+					return z, false
+				}
 			}
-			halved += got.own[0]
+			return end, true
 		}
-		z := max(math.Abs(sums[0])/math.Sqrt(squares[0]), math.Abs(sums[1])/math.Sqrt(squares[1]))
-		if z > 4 != oneWay || halved < draws/3 {
-			t.Errorf("one way %t: a mean changes by %.1f standard errors, with %v halved steps", oneWay, z, halved)
+	}
+	return z, false
+}
+
+// TestLockstepMatchesReference compares trajectories in a funnel with the plain ones: their ends, their acceptance
+// probabilities, and which of them are rejected as irreversible.
+func TestLockstepMatchesReference(t *testing.T) {
+	const steps, most = 3, 0.5
+	d, random := funnel(3), rand.New(rand.NewPCG(2, 3))
+	in := []*tensor.Array{u64(11), u32(0), u32(0), vector(0, 0, 0), scalar(1), vector(1, 1, 1)}
+	program := stepper(t, decided{Lockstep: kernels.Lockstep{Halving: recording(most)}, steps: steps}, d, in)
+	var abandoned, halved int
+	for draw := range uint32(150) {
+		v := 2 * random.NormFloat64()
+		from := []float64{v, math.Exp(v/2) * random.NormFloat64(), math.Exp(v/2) * random.NormFloat64()}
+		in[2], in[3] = u32(draw), vector(from...)
+		got := take(t, program, in)
+		start, _ := plainPhase{from, momentum(t, in), 0}.walk(d, 0, 0, math.Inf(1))
+		z, ok := start, true
+		for i := 0; i < steps && ok; i++ {
+			z, ok = z.step(d, got.size, most)
 		}
+		accept, stays := min(1, math.Exp(start.energy-z.energy)), slices.Equal(got.position, from)
+		if !ok {
+			accept, abandoned = 0, abandoned+1
+		} else if got.own[0] > 0 && !stays {
+			halved++
+		}
+		moved := ok && slices.EqualFunc(got.position, z.q, func(a, b float64) bool { return near(a, b, 1e-8) })
+		if !near(got.accept, accept, 1e-8) || !moved && (!stays || accept == 1) {
+			t.Errorf("draw %d: got %+v, want %v with probability %v", draw, got, z.q, accept)
+		}
+	}
+	if abandoned < 10 || halved < 10 {
+		t.Errorf("only %d trajectories were abandoned, and %d accepted with halved steps", abandoned, halved)
 	}
 }
 

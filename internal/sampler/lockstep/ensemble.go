@@ -154,13 +154,13 @@ func (e *ensemble) recent(n int) []roundRecord { return e.history[max(0, len(e.h
 // replace replaces the stragglers among the chains that stay, and the chains that don't stay, by copies of random others.
 // It updates stays, and returns the number of stuck chains that it has replaced.
 func (e *ensemble) replace(stays []bool) (stuck int) {
-	typical := e.typicalSet(stays)
+	least, isOutlier := e.typical(stays)
 	var odd, good []int
 	for i, p := range e.chains {
-		if stays[i] = stays[i] && p.logDensity() > typical.least; !stays[i] {
+		if stays[i] = stays[i] && p.logDensity() > least; !stays[i] {
 			continue
 		}
-		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && typical.isOutlier(p) {
+		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && isOutlier(p) {
 			odd = append(odd, i)
 		}
 	}
@@ -185,24 +185,19 @@ func (e *ensemble) replace(stays []bool) (stuck int) {
 	return stuck
 }
 
-// typicalSet is the region in which an ensemble keeps its chains.
-type typicalSet struct {
-	least, most    float64 // log density
-	median, spread []float64
-}
-
-// typicalSet returns the region of some chains, or of all if among is nil. One of them must have a finite log density.
-func (e *ensemble) typicalSet(among []bool) (t typicalSet) {
+// typical returns the least log density that is typical of some chains, one of which must have a finite one, and a test of
+// whether a point lies far from them in any coordinate.
+func (e *ensemble) typical(among []bool) (least float64, isOutlier func(point) bool) {
 	var chains []point
 	var column []float64
 	for i, p := range e.chains {
-		if (among == nil || among[i]) && numeric.IsFinite(p.logDensity()) {
+		if among[i] && numeric.IsFinite(p.logDensity()) {
 			chains, column = append(chains, p), append(column, p.logDensity())
 		}
 	}
 	slices.Sort(column)
 	top := column[len(column)-max(1, len(column)/topShare)]
-	t.least, t.most = min(top-e.largeGain(), math.Nextafter(top, math.Inf(-1))), top+e.largeGain()/2
+	var near box
 	for k := range e.Dim {
 		for i, p := range chains {
 			column[i] = p.position()[k]
@@ -212,22 +207,10 @@ func (e *ensemble) typicalSet(among []bool) (t typicalSet) {
 			column[i] = math.Abs(x - median)
 		}
 		// Copies of one chain may be the majority, and then have no spread.
-		t.median, t.spread = append(t.median, median), append(t.spread, max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
+		reach := float64(outlierDistance * max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
+		near = append(near, interval{median - reach, median + reach})
 	}
-	return t
-}
-
-func (t typicalSet) isOutlier(p point) bool {
-	for k, x := range p.position() {
-		if math.Abs(x-t.median[k]) > outlierDistance*t.spread[k] {
-			return true
-		}
-	}
-	return false
-}
-
-func (t typicalSet) contains(p point) bool {
-	return p.logDensity() > t.least && p.logDensity() < t.most && !t.isOutlier(p)
+	return min(top-e.largeGain(), math.Nextafter(top, math.Inf(-1))), func(p point) bool { return !near.contains(p.position()) }
 }
 
 // A refit takes the latest minSample points, or samplePerDim per dimension of a dense metric if those are more.

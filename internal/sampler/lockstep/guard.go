@@ -3,6 +3,8 @@ package lockstep
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // This file guards against the loss of a mode. A replaced chain may have been a straggler, or the only witness of a
@@ -20,18 +22,53 @@ const (
 	negligible = -10
 )
 
+// box is an interval for each of the first elements of a vector.
+type box []interval
+
+type interval struct{ low, high float64 }
+
+func (b box) contains(x []float64) bool {
+	for k, in := range b {
+		if !(x[k] >= in.low && x[k] <= in.high) {
+			return false
+		}
+	}
+	return true
+}
+
+// visited returns the range of the log density and of each coordinate in the recent rounds. It is widened by margin on
+// both sides, so that a chain of the same mode soon lies within, however many coordinates there are.
+func (e *ensemble) visited() (b box) {
+	for k := range 1 + e.Dim {
+		low, high := math.Inf(1), math.Inf(-1)
+		for _, r := range e.recent(e.lag()) {
+			for _, p := range r.chains {
+				low, high = min(low, p[k]), max(high, p[k])
+			}
+		}
+		more := float64((high - low) * margin(e.Dim))
+		b = append(b, interval{low - more, high + more})
+	}
+	return b
+}
+
+// margin grows with the largest of dim normal numbers. The range of a hundred of them is about 5.
+func margin(dim int) float64 {
+	return max(0.05, float64((math.Sqrt(2*numeric.Log(float64(dim)))-1.8)/5))
+}
+
 // otherModes returns an ensemble in each mode to which the chains that e has replaced lead.
 func (e *ensemble) otherModes() (found []*ensemble, err error) {
-	known := []typicalSet{e.typicalSet(nil)}
+	known := []box{e.visited()}
 	joins := func(p point) bool {
-		return p == nil || slices.ContainsFunc(known, func(t typicalSet) bool { return t.contains(p) })
+		return p == nil || slices.ContainsFunc(known, func(b box) bool { return b.contains(p) })
 	}
 	left, step, err := e.home(e.rejected, joins)
 	for k := 0; k < guards && len(left) > 0 && err == nil; k++ {
 		guard := e.newEnsemble(left, e.metric, step)
 		var apart bool
 		if apart, err = guard.settle(joins); apart {
-			found, known = append(found, guard), append(known, guard.typicalSet(nil))
+			found, known = append(found, guard), append(known, guard.visited())
 		}
 		left = slices.DeleteFunc(slices.Clone(guard.rejected), joins)
 	}
