@@ -80,3 +80,18 @@ func TestSlowWorkerRelieved(t *testing.T) {
 		}
 	}
 }
+
+// TestLockstepDriverStays checks that rebalancing moves other packs than the one that drives a lockstep warmup, even if
+// that was leased last.
+func TestLockstepDriverStays(t *testing.T) {
+	spec := sampling(2, 1000)
+	spec.Warmup, spec.LateMillis = []Step{{Draws: 1, Barrier: true}}, 0
+	s := newSharing(t, spec)
+	s.join("a", 1, 64)
+	held := s.m.findWorker("a").held
+	held[0], held[1] = held[1], held[0]
+	s.join("b", 8, 64)
+	if leases := s.m.findRun("r").packs[0].leases; len(leases) != 1 || leases[0].worker != "a" || s.held("b") == 0 {
+		t.Errorf("pack 0 has the leases %v, and the new worker holds %d packs", leases, s.held("b"))
+	}
+}

@@ -111,3 +111,13 @@ func TestOwnLines(t *testing.T) {
 		t.Errorf("plain lines with escapes: %q", b.String())
 	}
 }
+
+// TestRounds: a lockstep warmup has no known length, so the line counts its rounds.
+func TestRounds(t *testing.T) {
+	for _, r := range []progress.Run{ownRun(2, 1), clusterRun(4)} {
+		r.Status.State, r.Status.Window, r.Status.Windows = transport.Warming, 17, 0
+		if line := progress.Line(r); !strings.Contains(line, "round 17") {
+			t.Errorf("the line is %q", line)
+		}
+	}
+}
