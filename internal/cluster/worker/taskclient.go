@@ -116,7 +116,7 @@ func (x *recruiter) leave(ctx context.Context, name transport.PartyID, cause err
 	}
 	x.w.cfg.Log.Info("a worker has no part in the warmup", "run", x.run.id, "other", name, "reason", cause)
 	pause := peerBackoff
-	if transport.KindOf(cause) == transport.Unavailable { // it may be busy, or reconnecting
+	if transport.KindOf(cause) == transport.Unavailable { // it may be reconnecting
 		pause = pollInterval
 	}
 	x.mu.Lock()

@@ -81,7 +81,7 @@ func (g *peerServer) session(ctx context.Context, m *transport.RunTasks) (*taskS
 	case m.Manifest.Size == 0:
 		return nil, errSessionEnded
 	case g.w.draining() || len(g.sessions) >= maxTaskSessions:
-		return nil, transport.Errorf(transport.Unavailable, "worker", "it takes no further tasks")
+		return nil, transport.Errorf(transport.Refused, "worker", "it takes no further tasks")
 	}
 	opening := &taskCall{head: &transport.RunTasks{}, done: make(chan struct{})}
 	s := &taskSession{calls: make(chan *taskCall, 1), call: opening}
