@@ -201,21 +201,21 @@ func selectPoint(cond tensor.Value, a, b Point) Point {
 	}
 }
 
-// Rprop's first step, and the factors by which a step grows and shrinks.
-const firstClimb, climbGrowth, climbShrink = 0.2, 1.3, 0.5
+// The factors by which a step of Rprop grows and shrinks.
+const climbGrowth, climbShrink = 1.3, 0.5
 
-// Rprop raises the log density from a point, with the given number of gradients, i32[]. Each coordinate follows
+// Rprop raises the log density from a point, with the given first step, f[], and number of gradients, i32[]. Each coordinate follows
 // the sign of its gradient, with a step that grows until the sign changes. It rests while its step would gain less than
 // 1, or else scales would dive towards the joint mode. variance, f[], estimates that of the narrowest coordinate. The log
 // density of the result is -Inf if it has met no finite one.
 //
 // Source: Riedmiller & Braun (1993), "A direct adaptive method for faster backpropagation learning".
-func Rprop(t Target, e bundle.Env, from Point, gradients tensor.Value) (end Point, variance tensor.Value) {
+func Rprop(t Target, e bundle.Env, from Point, firstStep, gradients tensor.Value) (end Point, variance tensor.Value) {
 	type carry struct {
 		At         Point
 		Step, Sign tensor.Value
 	}
-	start := carry{from, tensor.ZerosLike(from.Position).Add(firstClimb), from.Gradient.Sign()}
+	start := carry{from, tensor.ZerosLike(from.Position).Add(firstStep), from.Gradient.Sign()}
 	c := foriLoop(tensor.In(gradients, int32(0)), gradients, start, func(_ tensor.Value, c carry) carry {
 		sign := tensor.Select(c.At.Gradient.Abs().Mul(c.Step).Gt(1.0), c.Sign, 0.0)
 		next := evalPoint(t, e, c.At.Position.Add(c.Step.Mul(sign)))

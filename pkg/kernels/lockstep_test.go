@@ -155,7 +155,7 @@ func TestRprop(t *testing.T) {
 		d := normal(sd...)
 		logDensity, gradient := d.At(model.Env{}, v[0])
 		from := kernels.Point{Position: v[0], Gradient: gradient, LogDensity: logDensity, Energy: logDensity}
-		end, variance := kernels.Rprop(d, model.Env{}, from, tensor.In(v[0], int32(30)))
+		end, variance := kernels.Rprop(d, model.Env{}, from, tensor.In(v[0], 0.2), tensor.In(v[0], int32(30)))
 		return []tensor.Value{end.Position, variance}
 	})
 	for i, x := range out[0].Float64s() {

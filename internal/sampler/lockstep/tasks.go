@@ -99,7 +99,7 @@ func (s Shape) Trace(p Program, k rng.Key, t kernels.Target, e bundle.Env, share
 	}
 	steps := shared.At(sharedSteps).Convert(tensor.I32)
 	if p == Climb {
-		end, variance := kernels.Rprop(t, e, from, steps)
+		end, variance := kernels.Rprop(t, e, from, task.At(taskStep), steps)
 		return tensor.Concat(0, flat(end), variance.Reshape(1))
 	}
 	k.Chain, k.Draw = task.At(taskChain).Convert(tensor.U32), shared.At(sharedRound).Convert(tensor.U32)

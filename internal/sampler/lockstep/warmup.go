@@ -42,8 +42,11 @@ type warmup struct {
 }
 
 const (
-	climbGradients = 30
-	firstStep      = 0.3
+	climbGradients, climbStep = 30, 0.2
+	// One chain in boldShare begins its climb with a step of boldStep times the sd of the starts. It overshoots, as the first
+	// trajectories of NUTS do, and so may reach a mode beyond the starts.
+	boldShare, boldStep = 2, 1.5
+	firstStep           = 0.3 // of the trajectories
 	// maxAttempts is the number of initial points that a chain tries, as in Stan.
 	maxAttempts = 100
 	// maxRounds ends a warmup that does not converge. NUTS then samples, and the diagnostics judge its draws.
@@ -109,7 +112,15 @@ func (w *warmup) climb() (*ensemble, error) {
 	if err != nil {
 		return nil, err
 	}
-	results, err := w.run(chains, noStep, climbGradients-1, false, nil)
+	_, spreads := centre(chains, point.position)
+	bold := max(climbStep, float64(boldStep*math.Sqrt(numeric.Median(spreads))))
+	step := func(chain int) float64 {
+		if chain%boldShare == boldShare-1 {
+			return bold
+		}
+		return climbStep
+	}
+	results, err := w.run(chains, step, climbGradients-1, false, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +144,6 @@ func (w *warmup) climb() (*ensemble, error) {
 	return e, nil
 }
 
-func noStep(int) float64 { return 0 }
-
 // start returns the chains' initial points. It tries others until half of them have a finite log density.
 func (w *warmup) start() ([]point, error) {
 	chains, waiting := make([]point, w.Chains), make([]int, w.Chains)
@@ -150,7 +159,7 @@ func (w *warmup) start() ([]point, error) {
 			}
 			from = append(from, unevaluated(position))
 		}
-		results, err := w.run(from, noStep, 1, false, nil)
+		results, err := w.run(from, func(int) float64 { return 0 }, 1, false, nil)
 		if err != nil {
 			return nil, err
 		}
