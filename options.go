@@ -55,7 +55,9 @@ func DataFunc(load func() (Data, error)) Option {
 	return func(s *settings) { s.file, s.load = "", load }
 }
 
-// Chains sets the number of chains (default 4).
+// Chains sets the number of chains, or auto: use all cores, and stop at convergence (default 4).
+//
+// The option for auto is [AutoChains].
 func Chains(n int) Option {
 	return func(s *settings) { s.config.Chains, s.config.ChainsGiven, s.config.AutoChains = n, true, false }
 }
@@ -104,7 +106,8 @@ func Precision(p model.Precision) Option {
 }
 
 // Kernel sets the sampler (auto, nuts, hmc, split, mala, slice, hmcecs, surrogate, barker, mams, tempering, smc,
-// elliptical, sa, aies, ess, mixedhmc, chees, laps; default auto: split or surrogate if faster, or nuts).
+// elliptical, sa, aies, ess, mixedhmc, chees, laps, lockstep; default auto: split, surrogate or lockstep if faster, or
+// nuts).
 //
 // docs/inference/samplers.md describes them.
 func Kernel(name string) Option {

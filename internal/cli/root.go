@@ -218,6 +218,9 @@ func expectedValue(e *pflag.InvalidValueError) string {
 	if e.GetFlag().Name == "kernel" && settings.IsGibbs(e.GetValue()) {
 		return "a list of blocks: " + e.Unwrap().Error()
 	}
+	if e.GetFlag().Name == chainsFlag && strings.Contains(e.GetFlag().Usage, settings.Auto) {
+		return "a whole number, or " + settings.Auto
+	}
 	switch kind := e.GetFlag().Value.Type(); {
 	case strings.Contains(kind, "|"): // first, because a word may start like a type: interval
 		return "one of " + kind + spelling.DidYouMean(e.GetValue(), strings.Split(kind, "|"))

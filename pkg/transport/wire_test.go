@@ -110,7 +110,9 @@ func sample(t Type) Message {
 	case *RunList:
 		m.Details, m.People, m.Convergence = nil, nil, nil
 	case *Workers:
-		m.Ended = false
+		m.Ended, m.About = false, false
+	case *WorkerList:
+		m.Version, m.Autoscales = "", false
 	case *Submit:
 		m.AllowedMillis = 0
 	case *Stop:
@@ -137,8 +139,10 @@ func later() map[Type]Message {
 	runs.Details = []RunDetails{{"schools", 0.25, 2, 1 << 20}, {"radon", 1, 0, 7}}
 	submit, stop, extend, resume := sample(40).(*Submit), sample(42).(*Stop), sample(43).(*Extend), sample(44).(*Resume)
 	submit.AllowedMillis, stop.Wait, extend.AllowedMillis, resume.AllowedMillis = 7_200_000, true, 1, 1000
+	workers := sample(55).(*WorkerList)
+	workers.Version, workers.Autoscales = "v1.2.3", true
 	return map[Type]Message{
-		12: l, 40: submit, 42: stop, 43: extend, 44: resume, 47: m, 51: s, 52: &Runs{Command: sample(52).(*Runs).Command, Details: true}, 53: runs, 56: h,
+		55: workers, 12: l, 40: submit, 42: stop, 43: extend, 44: resume, 47: m, 51: s, 52: &Runs{Command: sample(52).(*Runs).Command, Details: true}, 53: runs, 56: h,
 		54: &Workers{Command: sample(54).(*Workers).Command, Ended: true},
 		57: &Pull{Command: sample(57).(*Pull).Command, Run: sample(57).(*Pull).Run, Only: &Excerpt{Sampling: true, Stats: true, Sites: []string{"mu", "theta[1]"}}},
 	}
@@ -200,6 +204,7 @@ func TestGoldenBytes(t *testing.T) {
 	runs.Convergence, list.Convergence = true, []RunConvergence{{1.5, 12, "not converged"}, {1, 400, ""}}
 	check(52, runs, "-later-convergence")
 	check(53, list, "-later-convergence")
+	check(54, &Workers{Command: sample(54).(*Workers).Command, About: true}, "-later-about")
 }
 
 // TestFieldsThatCameLater: they are written where they say something, and nowhere else.

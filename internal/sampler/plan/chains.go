@@ -216,14 +216,14 @@ func (c Config) checkLockstep() error {
 // lockstepPossible returns what keeps the plan from choosing the lockstep kernel, whatever its other candidates.
 func (p *Plan) lockstepPossible() error {
 	c, f := &p.given, &p.Facts
-	chains := cmp.Or(f.Starts, c.Chains)
 	if err := first(
-		unless(chains >= lockstep.MinChains || c.AutoChains && f.Starts == 0, "it needs %d chains or more", lockstep.MinChains),
+		unless(c.Chains >= lockstep.MinChains || c.AutoChains, "it needs %d chains or more", lockstep.MinChains),
 		unless(f.Dimension > 0, "the model has no continuous parameters"),
 		unless(!f.Gibbs, "the model is sampled in Gibbs blocks"),
 		unless(!f.BlackBox, "another process evaluates the density"),
 		unless(!c.Series, "the cores go to the data sets"),
 		unless(c.lockstepConflict() == "", "%s", c.lockstepConflict()),
+		unless(f.Starts == 0 || f.Starts >= lockstep.MinChains, "--init lists fewer than %d chains", lockstep.MinChains),
 	); err != nil {
 		return err
 	}
@@ -264,7 +264,7 @@ func (p *Plan) mapSuitsAutoChains() error {
 func (p *Plan) MapChains() int { return cmp.Or(p.Facts.Starts, p.given.Chains) }
 
 // idleSeconds is the static bound on a default run's CPU time from which a cluster's idle slots are worth a note.
-const idleSeconds = 60
+const idleSeconds = 30
 
 // IdleNote returns a line on what AutoChains would save, if a slow run leaves most of a cluster idle; otherwise "". The
 // factors are geometric means over the posteriors of docs/inference/warmup.md.
