@@ -54,6 +54,9 @@ func TestEngine(t *testing.T) {
 			if err := cfg.SetKernel(strings.TrimSuffix(kernel, " spread")); err != nil {
 				t.Fatal(err)
 			}
+			if cfg.Traits().Lockstep { // it has a warmup of its own
+				cfg.Chains, cfg.Warmup = 16, plan.DefaultConfig().Warmup
+			}
 			whole, estimates := sampled(t, cfg, m, draws, 0)
 			if parts, _ := sampled(t, cfg, m, draws/2, draws/2); parts != whole {
 				t.Errorf("the draws of a run in two parts are %s, of one %s", parts, whole)

@@ -101,6 +101,8 @@ func sample(t Type) Message {
 		m.Compiled, m.Host, m.Slots, m.Leaving = nil, "", 0, false
 	case *LeaseReply:
 		m.Moved = nil
+	case *Sharers:
+		m.All = false
 	case *SumRows:
 		m.Width = 1
 	case *MoveReplicas:
@@ -141,8 +143,11 @@ func later() map[Type]Message {
 	submit.AllowedMillis, stop.Wait, extend.AllowedMillis, resume.AllowedMillis = 7_200_000, true, 1, 1000
 	workers := sample(55).(*WorkerList)
 	workers.Version, workers.Autoscales = "v1.2.3", true
+	sharers := sample(66).(*Sharers)
+	sharers.All = true
 	return map[Type]Message{
-		55: workers, 12: l, 40: submit, 42: stop, 43: extend, 44: resume, 47: m, 51: s, 52: &Runs{Command: sample(52).(*Runs).Command, Details: true}, 53: runs, 56: h,
+		12: l, 40: submit, 42: stop, 43: extend, 44: resume, 47: m, 51: s, 52: &Runs{Command: sample(52).(*Runs).Command, Details: true}, 53: runs, 56: h,
+		55: workers, 66: sharers,
 		54: &Workers{Command: sample(54).(*Workers).Command, Ended: true},
 		57: &Pull{Command: sample(57).(*Pull).Command, Run: sample(57).(*Pull).Run, Only: &Excerpt{Sampling: true, Stats: true, Sites: []string{"mu", "theta[1]"}}},
 	}
