@@ -15,8 +15,9 @@ func lockstepModeWarning(s *results.Summary) string {
 	if !s.Lockstep.FoundOtherMode() {
 		return ""
 	}
+	// The guard's estimate is rough: it can be off by a factor of ten.
 	share := min(max(100/(1+math.Exp(-float64(s.Lockstep.OtherMode))), 1), 99)
-	return fmt.Sprintf("The posterior has another mode, with about %.0f %% of the mass, which warmup found and the draws lack. "+
+	return fmt.Sprintf("The posterior has another mode, with perhaps %.0f %% of the mass, which warmup found and the draws lack. "+
 		"Means and intervals may be wrong, and more draws will not help; %s.", share, modesRemedy(s, "", "the parameters"))
 }
 
