@@ -20,7 +20,7 @@ type ensemble struct {
 
 	metric    *metric
 	step      float64
-	duration  float64 // of a trajectory
+	stretch   float64 // the largest ratio of a coordinate's sd to the metric's, from 1 to maxStretch
 	target    float64 // acceptance rate
 	round     int     // number of rounds so far
 	nextRefit int     // round
@@ -38,8 +38,7 @@ type roundRecord struct {
 }
 
 const (
-	maxSteps = 128 // of a trajectory
-	// A trajectory lasts a quarter period times the largest ratio of a coordinate's sd to the metric's, up to maxStretch.
+	maxSteps   = 128 // of a trajectory
 	maxStretch = 4
 	// After two trajectories with an acceptance probability below hopeless, each further one has steps that are shorter by
 	// the factor retreat. The chain is stuck after stuckRounds.
@@ -60,7 +59,7 @@ const (
 func (w *warmup) newEnsemble(from []point, m *metric, step float64) *ensemble {
 	e := &ensemble{
 		warmup: w, failures: make([]int, w.Chains), rejected: make([]point, len(from)), replaced: make([]bool, w.Chains),
-		metric: m, step: step, duration: kernels.SplitDuration, target: w.TargetAccept,
+		metric: m, step: step, stretch: 1, target: w.TargetAccept,
 	}
 	for i := range w.Chains {
 		e.chains, e.origins = append(e.chains, from[i%len(from)]), append(e.origins, i%len(from))
@@ -73,12 +72,17 @@ func (e *ensemble) steps() int {
 	if e.nextRefit == 0 {
 		return 2
 	}
-	return min(e.fullSteps(), 2+e.round/2)
+	fewest, most := e.stepRange()
+	return min(kernels.StepsAt(uint32(e.round), fewest, most), 2+e.round/2)
 }
 
-// fullSteps returns the number of steps that fill the duration.
-func (e *ensemble) fullSteps() int {
-	return int(min(max(math.Ceil(e.duration/e.step-0.2), 1), maxSteps))
+// stepRange returns the fewest and the most steps of a full trajectory. It lasts from a quarter period of the metric's normal
+// distribution to a little more than that of the widest coordinate.
+func (e *ensemble) stepRange() (fewest, most int) {
+	steps := func(quarters float64) int {
+		return int(min(max(math.Ceil(float64(kernels.SplitDuration*quarters/e.step)-0.2), 1), maxSteps))
+	}
+	return steps(max(1, e.stretch/2)), steps(1 + float64(1.4*(e.stretch-1)))
 }
 
 // advance makes one round: trajectories, replacement and adaptation.
@@ -150,13 +154,13 @@ func (e *ensemble) recent(n int) []roundRecord { return e.history[max(0, len(e.h
 // replace replaces the stragglers among the chains that stay, and the chains that don't stay, by copies of random others.
 // It updates stays, and returns the number of stuck chains that it has replaced.
 func (e *ensemble) replace(stays []bool) (stuck int) {
-	typical := e.typicalSet(stays)
+	least, isOutlier := e.typical(stays)
 	var odd, good []int
 	for i, p := range e.chains {
-		if stays[i] = stays[i] && p.logDensity() > typical.least; !stays[i] {
+		if stays[i] = stays[i] && p.logDensity() > least; !stays[i] {
 			continue
 		}
-		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && typical.isOutlier(p) {
+		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && isOutlier(p) {
 			odd = append(odd, i)
 		}
 	}
@@ -181,24 +185,19 @@ func (e *ensemble) replace(stays []bool) (stuck int) {
 	return stuck
 }
 
-// typicalSet is the region in which an ensemble keeps its chains.
-type typicalSet struct {
-	least, most    float64 // log density
-	median, spread []float64
-}
-
-// typicalSet returns the region of some chains, or of all if among is nil. One of them must have a finite log density.
-func (e *ensemble) typicalSet(among []bool) (t typicalSet) {
+// typical returns the least log density that is typical of some chains, one of which must have a finite one, and a test of
+// whether a point lies far from them in any coordinate.
+func (e *ensemble) typical(among []bool) (least float64, isOutlier func(point) bool) {
 	var chains []point
 	var column []float64
 	for i, p := range e.chains {
-		if (among == nil || among[i]) && numeric.IsFinite(p.logDensity()) {
+		if among[i] && numeric.IsFinite(p.logDensity()) {
 			chains, column = append(chains, p), append(column, p.logDensity())
 		}
 	}
 	slices.Sort(column)
 	top := column[len(column)-max(1, len(column)/topShare)]
-	t.least, t.most = min(top-e.largeGain(), math.Nextafter(top, math.Inf(-1))), top+e.largeGain()/2
+	var near box
 	for k := range e.Dim {
 		for i, p := range chains {
 			column[i] = p.position()[k]
@@ -208,22 +207,10 @@ func (e *ensemble) typicalSet(among []bool) (t typicalSet) {
 			column[i] = math.Abs(x - median)
 		}
 		// Copies of one chain may be the majority, and then have no spread.
-		t.median, t.spread = append(t.median, median), append(t.spread, max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
+		reach := float64(outlierDistance * max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
+		near = append(near, interval{median - reach, median + reach})
 	}
-	return t
-}
-
-func (t typicalSet) isOutlier(p point) bool {
-	for k, x := range p.position() {
-		if math.Abs(x-t.median[k]) > outlierDistance*t.spread[k] {
-			return true
-		}
-	}
-	return false
-}
-
-func (t typicalSet) contains(p point) bool {
-	return p.logDensity() > t.least && p.logDensity() < t.most && !t.isOutlier(p)
+	return min(top-e.largeGain(), math.Nextafter(top, math.Inf(-1))), func(p point) bool { return !near.contains(p.position()) }
 }
 
 // A refit takes the latest minSample points, or samplePerDim per dimension of a dense metric if those are more.
@@ -255,7 +242,7 @@ func (e *ensemble) adapt(rate float64) {
 	for i, v := range from.xVariance {
 		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
 	}
-	e.duration = kernels.SplitDuration * min(stretch, maxStretch)
+	e.stretch = min(stretch, maxStretch)
 }
 
 // distinct counts the different points, by their first coordinates.
