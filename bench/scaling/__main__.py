@@ -13,7 +13,7 @@ from bench.scaling.runs import BASELINE, Drey, Result
 from bench.structured.tables import figure, marked
 
 MIN_CHAINS, MAX_CHAINS = 16, 128  # of --chains auto
-REAL_CORES = 2
+AUTO = "--chains=auto"
 COORDINATOR_RUNS = {"NUTS": ["--kernel=nuts"], "default": []}
 
 
@@ -37,6 +37,12 @@ def mean_ratio(ratios: Sequence[float]) -> str:
     return cell(geometric_mean(known or [math.inf]), "×") + missing
 
 
+def cluster_plan(cores: int) -> list[str]:
+    """Returns what --chains auto chooses on a cluster of these cores. A local run then has the same draws."""
+    chains = min(max(cores, MIN_CHAINS), MAX_CHAINS)
+    return ["--kernel=lockstep", f"--chains={chains}", "--stop-ess=400", f"--draws={max(1000, 64_000 // chains)}"]
+
+
 class Benchmark:
     def __init__(self, args: argparse.Namespace) -> None:
         self.args = args
@@ -46,13 +52,6 @@ class Benchmark:
 
     def selected(self, names: Iterable[str]) -> list[str]:
         return [name for name in names if name in (self.args.models or ALL)]
-
-    def plan(self, cores: int, local: bool) -> list[str]:
-        """Returns the flags of a run that uses these cores. A local run has the same bits as one on a cluster."""
-        if self.args.kernel:
-            chains = min(max(cores, MIN_CHAINS), MAX_CHAINS)
-            return [f"--kernel={self.args.kernel}", f"--chains={chains}", "--stop-ess=400"]
-        return ["--chains=auto"] + [f"--workers={cores}"] * local
 
     def baseline_runs(self, name: str) -> list[Result]:
         return [runs.baseline_run(self.baseline, name, seed) for seed in self.seeds]
@@ -76,7 +75,7 @@ class Benchmark:
             old, before = self.baseline_runs(name), self.baseline_gradients(name)
             rows.append([name, str(old[0].get("size", "–")), cell(before) + footnote(old)])
             for cores in ratios:
-                flags = self.plan(cores, local=True)
+                flags = cluster_plan(cores)
                 new = [runs.sample(self.drey, name, [*flags, seed]) for seed in self.seeds]
                 after = median(runs.sequential_gradients(result, cores) for result in new)
                 ratios[cores].append(before / after)
@@ -96,8 +95,7 @@ class Benchmark:
         worker = [self.args.slow_worker, f"{self.args.milliseconds}ms"]
         for name in self.args.models or TUNED:
             for slots in self.args.slots:
-                flags = self.plan(slots, local=False)
-                results = [cluster.emulated(self.drey, worker, slots, name, [*flags, seed]) for seed in self.seeds]
+                results = [cluster.emulated(self.drey, worker, slots, name, [AUTO, seed]) for seed in self.seeds]
                 result = sorted(results, key=lambda result: result["wall_seconds"])[len(results) // 2]
                 gradients = runs.sequential_gradients(result, slots)
                 times = [gradients * seconds, 1.5 * gradients * seconds + 2, result["seconds"]]
@@ -121,7 +119,7 @@ class Benchmark:
         for name in self.selected(ALL):
             whole = [runs.sample(self.baseline, name, [seed]) for seed in self.seeds]
             short = map(partial(shortened, name), self.seeds, whole)
-            new = [runs.sample(self.drey, name, [*self.plan(REAL_CORES, local=True), seed]) for seed in self.seeds]
+            new = [runs.sample(self.drey, name, [AUTO, seed]) for seed in self.seeds]
             before, after = (seconds(whole), seconds(short)), seconds(new)
             ratios.append([x / after for x in before])
             rows.append([name, *map(cell, before), cell(after) + footnote(new), *(cell(r, "×") for r in ratios[-1])])
@@ -177,7 +175,6 @@ def main() -> None:
     add("--cores", type=numbers, default="16,128", help="of the table gradients (default: %(default)s)")
     add("--slots", type=numbers, default="4,16,128,1024", help="of the table emulated (default: %(default)s)")
     add("--milliseconds", type=positive, default=20, help="the emulated time per gradient (default: %(default)s)")
-    add("--kernel", help="run this kernel with a chain per core, 16 to 128, instead of --chains auto")
     add("--drey", type=Path, default=Path("bin/drey"), help="the executable to measure (default: %(default)s)")
     add("--slow-worker", type=Path, default=Path("bin/slowworker"), help="of the same commit (default: %(default)s)")
     args = parser.parse_args()

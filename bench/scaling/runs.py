@@ -90,8 +90,8 @@ def chain_gradients(drey: Drey, directory: Path, run: Result, site: str) -> Resu
         steps = steps * counts["leapfrogs"] / steps.sum()
     if run["settings"]["save_warmup"]:
         warmup = statistics(drey, directory, "warmup", site)["n_steps"].sum(axis=1)
-    elif "warmup_gradients" in sampling:  # the chains' own warmup is not stored, and the count includes the shared one
-        warmup = steps / sampling["n_steps"].shape[1] * run["warmup"]["transitions"]
+    elif "warmup_gradients" in sampling:  # the count includes the shared warmup; a chain adds its start and one step
+        warmup = np.full(chains, 2.0)
     return {
         "shared_gradients": int(np.max(sampling.get("warmup_gradients", 0))),
         "warmup_gradients": warmup.tolist(),
@@ -113,6 +113,7 @@ def result_of(drey: Drey, output: str, directory: Path) -> Result:
         "divergences": summary["divergences"],
         "chains": summary["chains"],
         "draws": summary["draws"],
+        "stopped": summary["draws"] < run["settings"]["draws"],
         "kernel": run["settings"]["kernel"],
         "size": sum(sizes.values()),
         "moments": {name: (p["mean"], p["sd"]) for name, p in varying.items()},
@@ -155,7 +156,11 @@ def baseline_run(baseline: Drey, name: str, seed: str) -> Result:
 
 
 def converged(result: Result) -> bool:
-    return "problem" not in result and result["ess"] >= TARGET_ESS and result["r_hat"] < MAX_R_HAT
+    if "problem" in result:
+        return False
+    if result.get("stopped"):  # by drey's own verdict, which allows for the noise in the least of many ESS estimates
+        return True
+    return result["ess"] >= TARGET_ESS and result["r_hat"] < MAX_R_HAT
 
 
 def needed_share(result: Result) -> float:

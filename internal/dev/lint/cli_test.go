@@ -27,7 +27,7 @@ func TestCLISize(t *testing.T) {
 func TestCLIImporters(t *testing.T) {
 	const mainFile = "commandline.go" // implements drey.Main
 	for _, f := range files(t) {
-		allowed := f.path == mainFile || withinAny(f.folder(), []string{"cmd", "internal/cli", "integration"})
+		allowed := f.path == mainFile || withinAny(f.folder(), []string{"cmd", "bench/cmd/slowworker", "internal/cli", "integration"})
 		if allowed || !f.isGo() || !bytes.Contains(f.text, []byte("internal/cli")) {
 			continue
 		}

@@ -76,6 +76,7 @@ var below = map[string][]string{
 	"internal/sampler/watchdog":  {"pkg/engine"},
 	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
+	"internal/sampler/dense":     {"internal/numeric"},
 	"internal/sampler/lockstep":  {"internal/numeric", "internal/sampler/dense", "pkg/adapt", "pkg/kernels"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
@@ -349,13 +350,12 @@ func TestPureImports(t *testing.T) {
 	}
 }
 
-// TestKernelsMeetAdaptation checks that only one package combines kernels and adaptation, and that kernels do not
-// depend on it.
+// TestKernelsMeetAdaptation checks that only chain and its lockstep warmup combine kernels and adaptation.
 func TestKernelsMeetAdaptation(t *testing.T) {
 	for _, p := range packages(t) {
 		both := slices.Contains(p.imports, module+"/pkg/kernels") && slices.Contains(p.imports, module+"/pkg/adapt")
-		if both && p.path != "internal/sampler/chain" {
-			t.Errorf("%s imports pkg/kernels and pkg/adapt, which meet in internal/sampler/chain only", p.path)
+		if both && p.path != "internal/sampler/chain" && p.path != "internal/sampler/lockstep" {
+			t.Errorf("%s imports pkg/kernels and pkg/adapt, which meet in internal/sampler/chain and lockstep only", p.path)
 		}
 	}
 }

@@ -1,5 +1,5 @@
-// Package chain runs MCMC chains on an engine: initialisation, warmup, sampling and checkpoints. It is the only place
-// where the kernels of pkg/kernels meet the adaptation of pkg/adapt.
+// Package chain runs MCMC chains on an engine: initialisation, warmup, sampling and checkpoints. Only here and in
+// package lockstep do the kernels of pkg/kernels meet the adaptation of pkg/adapt.
 //
 // A chain starts as in Stan, from up to 100 random initial points until the log density and its gradient are finite.
 // Warmup then runs in windows, between which the mass matrix and the step size are updated (Hoffman & Gelman 2014;
