@@ -55,7 +55,7 @@ func DataFunc(load func() (Data, error)) Option {
 	return func(s *settings) { s.file, s.load = "", load }
 }
 
-// Chains sets the number of chains, or auto: use all cores, and stop at convergence (default 4).
+// Chains sets the number of chains, or auto for all cores (default 4).
 //
 // The option for auto is [AutoChains].
 func Chains(n int) Option {

@@ -213,7 +213,7 @@ func (r *runFlags) addModel(f *pflag.FlagSet, p *Program) {
 	if chains := f.Lookup(chainsFlag); !r.fits() {
 		chains.Value = chainsValue{&r.config.Run}
 		chains.DefValue = chains.Value.String()
-		chains.Usage += ", or auto: use all cores, and stop at convergence"
+		chains.Usage += ", or auto for all cores"
 	}
 }
 

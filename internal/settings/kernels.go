@@ -127,19 +127,19 @@ var kernelTable = []KernelTraits{
 	{
 		Name: "chees", Summary: "ChEES-HMC, for many chains in lockstep",
 		Method:       "ChEES-Hamiltonian Monte Carlo",
-		TargetAccept: 0.8, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
+		TargetAccept: 0.8, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory, ManyChains: true,
 	},
 	{
 		Name: "laps", Summary: "late-adjusted parallel sampler, for many short chains",
 		Method:       "the late-adjusted parallel sampler",
-		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory,
+		TargetAccept: StandardTargetAccept, Metric: CorrelatedMetric, Gibbs: true, Trajectory: AdaptedTrajectory, ManyChains: true,
 	},
 	{
 		Name: "lockstep", Summary: "split HMC after a short warmup of many chains in lockstep",
 		Method:       "split Hamiltonian Monte Carlo after a warmup in lockstep",
 		Settings:     []string{"max-tree-depth", "halve-steps"},
 		TargetAccept: stanTargetAccept, Lockstep: true, Metric: CorrelatedMetric,
-		Trajectory: AdaptedTrajectory, DivergesBelow: stanTargetAccept,
+		Trajectory: AdaptedTrajectory, DivergesBelow: stanTargetAccept, ManyChains: true,
 	},
 	{Name: FitKernel, Settings: []string{"share-rows"}, Variational: true},
 }

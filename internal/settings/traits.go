@@ -39,6 +39,8 @@ type KernelTraits struct {
 
 	// Lockstep marks a kernel whose warmup is one computation for all chains, by package lockstep.
 	Lockstep bool
+	// ManyChains marks a kernel whose warmup gets shorter with dozens of chains.
+	ManyChains bool
 
 	// BlackBox marks a gradient-free kernel that can pause for each evaluation of a function outside its program.
 	BlackBox bool

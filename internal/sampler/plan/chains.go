@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -109,10 +108,10 @@ func (p *Plan) chooseChains() {
 	} else if c.Cluster != nil {
 		where = "the cluster has " + phrase.Count(c.Cluster.Slots, "slot")
 	}
-	switch kernel := chain.Kernel(c.Kernel); {
+	switch kernel := c.Kernel; {
 	case p.Facts.Starts > 0:
 		c.Chains, where = p.Facts.Starts, "each has its initial values"
-	case c.Traits().Lockstep || kernel == chain.LAPS || kernel == chain.ChEES:
+	case c.Traits().ManyChains:
 		if p.onDevice() {
 			where = "a device advances many chains at once"
 		}

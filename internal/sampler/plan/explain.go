@@ -68,7 +68,7 @@ func (p *Plan) summary() string {
 	}
 	line += ": " + p.core.Reason
 	for _, a := range p.core.Rejected {
-		if c.AutoChains && a.Name == string(chain.Lockstep) {
+		if c.AutoChains && chain.Kernel(a.Name).Traits().Lockstep {
 			line += "; not " + a.Name + ": " + a.Reason
 		}
 	}
