@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -26,7 +27,7 @@ func init() {
 		return kernels.Lockstep{Halving: h}
 	})
 	r.summary = func(mean map[string]float64) string {
-		return fmt.Sprintf("warmup took %.0f gradients per chain and replaced %.0f chains", mean["warmup_gradients"], mean["replaced_chains"])
+		return fmt.Sprintf("warmup took %.0f gradients per chain and replaced %s", mean["warmup_gradients"], phrase.Count(int(math.Round(mean["replaced_chains"])), "chain"))
 	}
 	register(r)
 }

@@ -16,7 +16,8 @@ type ensemble struct {
 	failures []int // consecutive trajectories that had next to no chance
 	// rejected holds, for each origin, the last point of its last descendant, once that has been replaced as a straggler.
 	rejected []point
-	replaced []bool // the chain in this place has been replaced at some time
+	outliers []point // the latest that were replaced. They may have crossed into another mode, whatever their origin
+	replaced []int   // the round after the latest replacement of the chain in each place, counted from 1; 0 if there was none
 
 	metric    *metric
 	step      float64
@@ -58,7 +59,7 @@ const (
 // newEnsemble returns an ensemble of all of the warmup's chains, which begins at some points. Any further chains are copies.
 func (w *warmup) newEnsemble(from []point, m *metric, step float64) *ensemble {
 	e := &ensemble{
-		warmup: w, failures: make([]int, w.Chains), rejected: make([]point, len(from)), replaced: make([]bool, w.Chains),
+		warmup: w, failures: make([]int, w.Chains), rejected: make([]point, len(from)), replaced: make([]int, w.Chains),
 		metric: m, step: step, stretch: 1, target: w.TargetAccept,
 	}
 	for i := range w.Chains {
@@ -169,6 +170,7 @@ func (e *ensemble) replace(stays []bool) (stuck int) {
 			if stays[i] = false; e.failures[i] >= stuckRounds {
 				stuck++
 			}
+			e.outliers = append(e.outliers[max(0, len(e.outliers)+1-e.Chains/2):], e.chains[i])
 		}
 		good = slices.DeleteFunc(good, func(i int) bool { return !stays[i] })
 	}
@@ -177,7 +179,7 @@ func (e *ensemble) replace(stays []bool) (stuck int) {
 			continue
 		}
 		origin, source := e.origins[i], good[e.random(i, len(good))]
-		e.chains[i], e.failures[i], e.origins[i], e.replaced[i] = e.chains[source], e.failures[source], e.origins[source], true
+		e.chains[i], e.failures[i], e.origins[i], e.replaced[i] = e.chains[source], e.failures[source], e.origins[source], e.round+1
 		if !slices.Contains(e.origins, origin) && numeric.IsFinite(p.logDensity()) {
 			e.rejected[origin] = p
 		}
@@ -253,18 +255,4 @@ func distinct(points []point) int {
 	}
 	slices.Sort(first)
 	return len(slices.Compact(first))
-}
-
-// logMass estimates the log of the posterior mass around the chains, up to a constant, as if it were normal there.
-func (e *ensemble) logMass() float64 {
-	return meanLogDensity(e.recent(e.lag())) + e.logVolume(e.metric)
-}
-
-func meanLogDensity(rounds []roundRecord) (mean float64) {
-	for _, r := range rounds {
-		for _, p := range r.chains {
-			mean += p.logDensity() / float64(len(rounds)*len(r.chains))
-		}
-	}
-	return mean
 }

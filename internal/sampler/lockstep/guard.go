@@ -39,12 +39,11 @@ func (b box) contains(x []float64) bool {
 // visited returns the range of the log density and of each coordinate in the recent rounds. It is widened by margin on
 // both sides, so that a chain of the same mode soon lies within, however many coordinates there are.
 func (e *ensemble) visited() (b box) {
+	points := e.survivors()
 	for k := range 1 + e.Dim {
 		low, high := math.Inf(1), math.Inf(-1)
-		for _, r := range e.recent(e.lag()) {
-			for _, p := range r.chains {
-				low, high = min(low, p[k]), max(high, p[k])
-			}
+		for _, p := range points {
+			low, high = min(low, p[k]), max(high, p[k])
 		}
 		more := float64((high - low) * margin(e.Dim))
 		b = append(b, interval{low - more, high + more})
@@ -63,14 +62,14 @@ func (e *ensemble) otherModes() (found []*ensemble, err error) {
 	joins := func(p point) bool {
 		return p == nil || slices.ContainsFunc(known, func(b box) bool { return b.contains(p) })
 	}
-	left, step, err := e.home(e.rejected, joins)
+	left, step, err := e.home(e.lost(joins), joins)
 	for k := 0; k < guards && len(left) > 0 && err == nil; k++ {
 		guard := e.newEnsemble(left, e.metric, step)
 		var apart bool
 		if apart, err = guard.settle(joins); apart {
 			found, known = append(found, guard), append(known, guard.visited())
 		}
-		left = slices.DeleteFunc(slices.Clone(guard.rejected), joins)
+		left = guard.lost(joins)
 	}
 	return found, err
 }
@@ -78,7 +77,7 @@ func (e *ensemble) otherModes() (found []*ensemble, err error) {
 // home moves chains under the ensemble's metric, each with a step size of its own, and returns those that have not joined,
 // with their median step size. Most stragglers only lacked a good metric.
 func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, step float64, err error) {
-	left = slices.DeleteFunc(slices.Clone(chains), joins)
+	left = chains
 	steps := slices.Repeat([]float64{e.step}, len(left))
 	for round, idle := 0, 0; round < maxHomingRounds && idle < homingPatience && len(left) > 0; round++ {
 		results, err := e.run(left, func(i int) float64 { return steps[i] }, homingSteps, true, e.metric)
@@ -143,6 +142,35 @@ func (e *ensemble) settle(joins func(point) bool) (apart bool, err error) {
 // level reports whether the chains move, and their log mass has changed by no more than chance in the recent rounds.
 func (e *ensemble) level() bool {
 	rounds := e.recent(e.lag() + 1)
-	change := meanLogDensity(rounds[len(rounds)-1:]) - meanLogDensity(rounds[:1])
+	change := meanLogDensity(e.chains) - meanLogDensity(rounds[0].chains)
 	return e.accepts() && float64(e.step*float64(2+e.round/2)) >= e.stretch && math.Abs(change) < 1+float64(2*math.Sqrt(float64(e.Dim)/float64(e.Chains)))
+}
+
+// logMass estimates the log of the posterior mass around the chains, up to a constant, as if it were normal there.
+func (e *ensemble) logMass() float64 { return meanLogDensity(e.survivors()) + e.logVolume(e.metric) }
+
+func meanLogDensity(points []point) (mean float64) {
+	for _, p := range points {
+		mean += p.logDensity() / float64(len(points))
+	}
+	return mean
+}
+
+// survivors returns the recent points of the chains, without those of the chains that they have replaced.
+func (e *ensemble) survivors() (points []point) {
+	rounds := e.recent(e.lag())
+	for t, r := range rounds {
+		for i, p := range r.chains {
+			if round := e.round - (len(rounds) - 1 - t); round+1 >= e.replaced[i] {
+				points = append(points, p)
+			}
+		}
+	}
+	return points
+}
+
+// lost returns the points at which chains were replaced and that are in no known mode, at most one for each chain.
+func (e *ensemble) lost(joins func(point) bool) []point {
+	all := slices.DeleteFunc(slices.Concat(e.outliers, e.rejected), joins)
+	return all[:min(len(all), e.Chains)]
 }

@@ -78,7 +78,7 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	}
 	result := kernels.LockstepResult{OtherMode: math.NaN()}
 	for _, replaced := range e.replaced {
-		if replaced {
+		if replaced > 0 {
 			result.Replaced++
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"testing"
 
+	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -145,6 +146,23 @@ func TestGuard(t *testing.T) {
 			if at := stat.Mean(o.column(0), nil); !weighed || o.replaced == 0 || math.Abs(at+math.Copysign(1, logMass)) > 0.2 {
 				t.Errorf("log mass %v, %d chains: other mode %.1f, %v replaced, mean %.2f", logMass, chains, o.otherMode, o.replaced, at)
 			}
+		}
+	}
+}
+
+// TestGuardAfterAttrition: the chains of a wide mode lie so little below the others that they are replaced one by one, up
+// to the last rounds. Their recent points must not count as part of the mode that remains.
+func TestGuardAfterAttrition(t *testing.T) {
+	w := target{10, func(x tensor.Value) tensor.Value {
+		mode := func(weight, mean, sd, otherSD float64) tensor.Value {
+			squares := x.At(0).Sub(mean).Div(sd).Square().Add(x.Slice(0, 1, 10).Div(otherSD).Square().Sum())
+			return squares.Mul(-0.5).Add(math.Log(weight/sd) - 9*math.Log(otherSD))
+		}
+		return mode(0.75, 1, 0.3, 0.5).LogAddExp(mode(0.25, -2, 0.2, 3))
+	}}.compile(t, adapt.MetricDenseGradients, 0)
+	for seed := range uint64(6) {
+		if o := w.run(t, 32, seed); math.IsNaN(o.otherMode) && floats.Min(o.column(0))*floats.Max(o.column(0)) > 0 {
+			t.Errorf("seed %d: the chains are in one mode, and the other is not reported", seed)
 		}
 	}
 }
