@@ -12,8 +12,9 @@ import (
 type ensemble struct {
 	*warmup
 	chains   []point
-	origins  []int // which of the initial points each chain descends from
-	failures []int // consecutive trajectories that had next to no chance
+	origins  []int     // which of the initial points each chain descends from
+	masses   []float64 // local masses before this round; nil before the first
+	failures []int     // consecutive trajectories that had next to no chance
 	// rejected holds, for each origin, the last point of its last descendant, once that has been replaced as a straggler.
 	rejected []point
 	outliers []point // the latest that were replaced. They may have crossed into another mode, whatever their origin
@@ -44,16 +45,8 @@ const (
 	// After two trajectories with an acceptance probability below hopeless, each further one has steps that are shorter by
 	// the factor retreat. The chain is stuck after stuckRounds.
 	hopeless, retreat, stuckRounds = 0.01, 0.3, 5
-	// Outliers are sought from this round on. Before, the chains have not spread out.
-	firstOutlierRound = 4
 	// roughError is an energy error that a nearly normal posterior does not have at the usual acceptance rates.
 	roughError = 2.5
-	// A chain is an outlier at this many median absolute deviations from the median, about 8 sd.
-	outlierDistance = 12
-	// Stuck chains and outliers are replaced only if they are at most one in fewOutliers: many may be a mode.
-	fewOutliers = 12
-	// The log density of the best chain in topShare is the reference for stragglers.
-	topShare = 16
 )
 
 // newEnsemble returns an ensemble of all of the warmup's chains, which begins at some points. Any further chains are copies.
@@ -151,69 +144,6 @@ func (e *ensemble) lag() int { return max(1, e.round/3) }
 
 // recent returns the last n rounds, or as many as are kept.
 func (e *ensemble) recent(n int) []roundRecord { return e.history[max(0, len(e.history)-n):] }
-
-// replace replaces the stragglers among the chains that stay, and the chains that don't stay, by copies of random others.
-// It updates stays, and returns the number of stuck chains that it has replaced.
-func (e *ensemble) replace(stays []bool) (stuck int) {
-	least, isOutlier := e.typical(stays)
-	var odd, good []int
-	for i, p := range e.chains {
-		if stays[i] = stays[i] && p.logDensity() > least; !stays[i] {
-			continue
-		}
-		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && isOutlier(p) {
-			odd = append(odd, i)
-		}
-	}
-	if len(odd)*fewOutliers <= len(good) {
-		for _, i := range odd {
-			if stays[i] = false; e.failures[i] >= stuckRounds {
-				stuck++
-			}
-			e.outliers = append(e.outliers[max(0, len(e.outliers)+1-e.Chains/2):], e.chains[i])
-		}
-		good = slices.DeleteFunc(good, func(i int) bool { return !stays[i] })
-	}
-	for i, p := range e.chains {
-		if stays[i] {
-			continue
-		}
-		origin, source := e.origins[i], good[e.random(i, len(good))]
-		e.chains[i], e.failures[i], e.origins[i], e.replaced[i] = e.chains[source], e.failures[source], e.origins[source], e.round+1
-		if !slices.Contains(e.origins, origin) && numeric.IsFinite(p.logDensity()) {
-			e.rejected[origin] = p
-		}
-	}
-	return stuck
-}
-
-// typical returns the least log density that is typical of some chains, one of which must have a finite one, and a test of
-// whether a point lies far from them in any coordinate.
-func (e *ensemble) typical(among []bool) (least float64, isOutlier func(point) bool) {
-	var chains []point
-	var column []float64
-	for i, p := range e.chains {
-		if among[i] && numeric.IsFinite(p.logDensity()) {
-			chains, column = append(chains, p), append(column, p.logDensity())
-		}
-	}
-	slices.Sort(column)
-	top := column[len(column)-max(1, len(column)/topShare)]
-	var near box
-	for k := range e.Dim {
-		for i, p := range chains {
-			column[i] = p.position()[k]
-		}
-		median := numeric.Median(column)
-		for i, x := range column {
-			column[i] = math.Abs(x - median)
-		}
-		// Copies of one chain may be the majority, and then have no spread.
-		reach := float64(outlierDistance * max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
-		near = append(near, interval{median - reach, median + reach})
-	}
-	return min(top-e.largeGain(), math.Nextafter(top, math.Inf(-1))), func(p point) bool { return !near.contains(p.position()) }
-}
 
 // A refit takes the latest minSample points, or samplePerDim per dimension of a dense metric if those are more.
 const minSample, samplePerDim = 512, 8

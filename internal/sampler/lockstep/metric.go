@@ -88,6 +88,22 @@ func (s Shape) variance(m *metric, i int) float64 {
 	return float64(m.inverseMass[i*s.diagonalStride()] * stretch)
 }
 
+// whiten returns a gradient in the metric's coordinates.
+func (s Shape) whiten(m *metric, gradient []float64) []float64 {
+	out := make([]float64, s.Dim)
+	for i, g := range gradient {
+		if s.IsDense() {
+			numeric.AddScaled(out[:i+1], g, m.factor[i*s.Dim:i*s.Dim+i+1])
+		} else {
+			out[i] = float64(g * m.factor[i])
+		}
+	}
+	for _, u := range m.directions {
+		numeric.AddScaled(out, float64(numeric.Dot(u.Vector, out)*(math.Sqrt(u.Variance)-1)), u.Vector)
+	}
+	return out
+}
+
 // logVolume returns half of the metric's log determinant.
 func (s Shape) logVolume(m *metric) (sum float64) {
 	for i := range s.Dim {
@@ -195,16 +211,14 @@ func refineDense(factor []float64, from sample) []float64 {
 func whitenedMoments(factor []float64, from sample) (cx, cg []float64) {
 	d := len(from.xVariance)
 	cx, cg = make([]float64, d*d), make([]float64, d*d)
-	x, g := make([]float64, d), make([]float64, d)
+	x, shape, m := make([]float64, d), Shape{d, adapt.MetricDenseGradients}, &metric{factor: factor}
 	for n := range from.x {
-		clear(g)
 		for i := range d {
 			row := factor[i*d : i*d+i+1]
 			x[i] = (from.x[n][i] - numeric.Dot(row[:i], x)) / row[i]
-			numeric.AddScaled(g[:i+1], from.g[n][i], row)
 		}
 		addOuter(cx, x)
-		addOuter(cg, g)
+		addOuter(cg, shape.whiten(m, from.g[n]))
 	}
 	share := 1 / float64(len(from.x))
 	return symmetric(cx, d, share), symmetric(cg, d, share)

@@ -10,6 +10,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/stat"
+	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
@@ -163,6 +164,29 @@ func TestGuardAfterAttrition(t *testing.T) {
 	for seed := range uint64(6) {
 		if o := w.run(t, 32, seed); math.IsNaN(o.otherMode) && floats.Min(o.column(0))*floats.Max(o.column(0)) > 0 {
 			t.Errorf("seed %d: the chains are in one mode, and the other is not reported", seed)
+		}
+	}
+}
+
+// TestHierarchyFarFromStarts: 30 centred effects around 240 must travel together from starts near 0. If stragglers were
+// chosen by their log density, all chains would end in the neck, where the effects are equal and the noise explains all.
+func TestHierarchyFarFromStarts(t *testing.T) {
+	const groups, each, noise, spread = 30, 5, 6.0, 14.0
+	means := make([]float64, groups)
+	for j := range means {
+		means[j] = 240 + spread*distuv.UnitNormal.Quantile((float64(j)+0.5)/groups)
+	}
+	w := target{3 + groups, func(x tensor.Value) tensor.Value {
+		mu, logSpread, logNoise, effects := x.At(0), x.At(1), x.At(2), x.Slice(0, 3, 3+groups)
+		normal := func(squares, logSD tensor.Value, n float64) tensor.Value { // with a flat prior on the sd
+			return squares.Mul(logSD.Mul(-2.0).Exp()).Mul(-0.5).Sub(logSD.Mul(n - 1))
+		}
+		residuals := effects.Sub(means).Square().Sum().Mul(float64(each)).Add(groups * (each - 1) * noise * noise)
+		return normal(effects.Sub(mu).Square().Sum(), logSpread, groups).Add(normal(residuals, logNoise, groups*each)).Sub(mu.Square().Div(2e4))
+	}}.compile(t, adapt.MetricDenseGradients, 0)
+	for seed := range uint64(2) {
+		if got := math.Exp(floats.Max(w.run(t, 128, seed).column(2))); got > 1.5*noise {
+			t.Errorf("seed %d: a chain ends with a noise of %.1f, want about %v", seed, got, noise)
 		}
 	}
 }
