@@ -1,0 +1,15 @@
+package main
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+// TestLockstep resumes checkpoints of version 4, which follow a decision with points.
+func TestLockstep(t *testing.T) {
+	t.Parallel()
+	want := unpack(t, "lockstep")
+	dir := filepath.Join(want, "run")
+	must(t, "drey", "extend", dir, "--draws", "4")
+	stays(t, dir, read(t, filepath.Join(want, "draws.csv")), 8)
+}
