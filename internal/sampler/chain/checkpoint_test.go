@@ -21,6 +21,8 @@ func TestResumeIsExact(t *testing.T) {
 		switch kernel {
 		case chain.Surrogate, chain.HMCECS, chain.MALA, chain.Barker: // these need many rows, or cannot stop mid-transition
 			continue
+		case chain.Lockstep: // which needs many chains: package local interrupts and resumes them
+			continue
 		case chain.NUTS, chain.HMC:
 			warmup, draws = 160, 120
 		case "gibbs":
