@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"io"
 	"math"
 	"slices"
 	"strings"
@@ -22,6 +23,23 @@ func TestQuickTraps(t *testing.T) {
 	pattern := "^(hidden-neck|normal-gamma|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
 	if err := run(t.Context(), []string{"-models", pattern, "-seeds", "12"}, &out); err != nil {
 		t.Errorf("%v\n%s", err, &out)
+	}
+}
+
+// TestQuickLockstepTraps: a lockstep run warns of a spike and of a mode that its warmup replaced, and not of a steep tail.
+func TestQuickLockstepTraps(t *testing.T) {
+	targets, err := matching("^(spike-in-tail|narrow-and-wide-modes|exponential)$")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := experiment{first: 5, count: 6, cores: 128, log: io.Discard}.measure(t.Context(), targets, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range rows {
+		if got := r.byDefault; got.wrongSilent > 0 || r.kind.isHealthy() && got.warned > 0 {
+			t.Errorf("%s: %+v", r.name, got)
+		}
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -16,7 +17,8 @@ type Halving struct {
 	Transitions int `json:"transitions"` // with at least one halved step
 	Steps       int `json:"steps"`       // leapfrog steps that were halved
 	Abandoned   int `json:"abandoned"`   // trajectories that ended early, because a halved step was not reversible
-	// Averted counts the transitions that did not diverge, but would have in a single step without halving.
+	// Averted counts the transitions that did not diverge, but would have in a single step without halving. The steps of
+	// lockstep are shorter than those that this rule was made for, so there an energy error above 100 counts.
 	Averted int   `json:"averted_divergences"`
 	Neck    *Neck `json:"neck"` // nil where none is found
 	// Spike locates the averted divergences. It is nil unless they cause a warning, cluster somewhere, and Neck is nil.
@@ -25,6 +27,7 @@ type Halving struct {
 	Funnel *Funnel `json:"funnel,omitempty"`
 
 	draws int         // of all chains
+	limit float64     // the energy error beyond which Averted counts a transition
 	marks []drawIndex // the transitions that Averted counts
 }
 
@@ -78,6 +81,9 @@ func (h *Halving) Symptom() string {
 	if f := h.Funnel; f != nil {
 		return fmt.Sprintf("%s is centred and weakly identified, and a step had an energy error above %g in %d of %d transitions",
 			f.Site, unstableError, f.Transitions, h.draws)
+	}
+	if n == nil && h.limit == unstableError {
+		return fmt.Sprintf("%d transitions had a step with an energy error above %g, %s", h.Averted, h.limit, h.where())
 	}
 	if n == nil {
 		return fmt.Sprintf("%d transitions would have diverged without step halving, %s", h.Averted, h.where())
@@ -144,9 +150,12 @@ func HalvingOf(d Draws) (*Halving, error) {
 		return nil, failed
 	}
 	h := &Halving{Transitions: countAtLeast(halved, 1), Steps: int(total(halved)), Abandoned: countAtLeast(abandoned, 1)}
+	if h.limit = divergentError; settings.TraitsOf(d.Run().Settings.Kernel).Lockstep {
+		h.limit = unstableError
+	}
 	for c, chain := range stepError {
 		for i, x := range chain {
-			if !(x <= divergentError) && diverging[c][i] == 0 {
+			if !(x <= h.limit) && diverging[c][i] == 0 {
 				h.marks = append(h.marks, drawIndex{c, i})
 			}
 			search.meanDensity += search.density[c][i]
