@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestLockstep resumes checkpoints of version 4, which follow a decision with points.
-func TestLockstep(t *testing.T) {
+// TestStoredLockstep resumes checkpoints of version 4, which follow a decision with points.
+func TestStoredLockstep(t *testing.T) {
 	t.Parallel()
 	want := unpack(t, "lockstep")
 	dir := filepath.Join(want, "run")

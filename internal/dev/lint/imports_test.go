@@ -76,7 +76,7 @@ var below = map[string][]string{
 	"internal/sampler/watchdog":  {"pkg/engine"},
 	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
-	"internal/sampler/dense":     {"pkg/lanes"},
+	"internal/sampler/dense":     {"internal/numeric", "pkg/lanes"},
 	"internal/sampler/lockstep":  {"internal/numeric", "internal/sampler/dense", "pkg/adapt", "pkg/kernels"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
