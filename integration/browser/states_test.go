@@ -180,9 +180,10 @@ func checkUnconverged(p *tab, rhat, ess string) {
 	p.expect(tile("Smallest ESS"), ess)
 	p.expect(`document.querySelector('.parameters tbody tr').cells[3].innerText`, ess)
 	p.expect(legendValue("Effective", "smallest"), ess)
-	p.expect(`(() => { // the R-hat axis has even steps from 1
+	p.expect(`(() => { // the R-hat axis has even steps, the first at most one step above 1
 		const ticks = [...new Set(document.querySelector('[aria-label="R-hat"] canvas').labels.filter((l) => l.align === 'right').map((l) => +l.text))].filter(isFinite);
-		return ticks.length > 2 && ticks.every((y, i) => Math.abs(y - 1 - i * (ticks[1] - 1)) < 1e-9);
+		const step = ticks[1] - ticks[0];
+		return ticks.length > 2 && ticks[0] >= 1 && ticks[0] <= 1 + step && ticks.every((y, i) => Math.abs(y - ticks[0] - i * step) < 1e-9);
 	})()`, true)
 	const inTrace = `[...document.querySelectorAll('[aria-label="Draws"] .legend li')]
 		.map((e) => e.querySelector('.name').innerText.slice('chain '.length) + ' ' + getComputedStyle(e.querySelector('i')).borderTopColor)`

@@ -25,7 +25,7 @@ export function amount(x) {
 
 /** An R-hat. @param {number|null} x */
 export function ratio(x) {
-  return x === null || x === undefined ? DASH : x.toFixed(x < 10 ? 3 : 0);
+  return x === null || x === undefined ? DASH : x.toFixed(x < 1000 ? 3 : 0);
 }
 
 /** @param {number|null} seconds */
