@@ -61,7 +61,7 @@ def convert(posterior: Posterior, model: Any, layout: Layout, seconds: float) ->
         "dims": {**dims, **layout.keywords.get("dims", {})},
     }
     settings = posterior.run["settings"]
-    tuning = 0 if settings.get("kernel") == "lockstep" else settings["warmup"]  # that warmup counts gradients, not steps
+    tuning = 0 if settings.get("kernel") == "lockstep" else settings["warmup"]  # its warmup has no iterations
     attrs = {"sampling_time": seconds, "tuning_steps": tuning}
     groups = {}
     for name in ("posterior", "sample_stats", "warmup_posterior", "warmup_sample_stats"):
