@@ -106,7 +106,7 @@ def faithful() -> StanData:
 
 def hidden_states(days: int = 300) -> StanData:
     rng = RandomState(DATA_SEED)
-    state = np.cumsum(rng.random_sample(days) < 0.1) % 2
+    state: Array = np.cumsum(rng.random_sample(days) < 0.1) % 2
     return {"N": days, "y": rng.normal(3 * state - 1.5)}
 
 
