@@ -90,9 +90,6 @@ func (d *driver) Run(ctx context.Context, shared []float64, tasks [][]float64) (
 	return d.pool.Run(ctx, shared, tasks)
 }
 
-// lanes returns the number of tasks that a slot runs in one call.
-func (r *run) lanes() int { return max(1, r.batchSize) }
-
 // runTasks runs some tasks of a round, at most one per lane, on the next slot that the run is due.
 func (w *worker) runTasks(ctx context.Context, r *run, shared []float64, tasks [][]float64) (results [][]float64, err error) {
 	_, gradients, err := lockstep.ProgramOf(shared)

@@ -193,7 +193,7 @@ func (p *pack) restoreDecision(d *adapt.Decision) error {
 
 // decide applies a decision to all chains.
 func (p *pack) decide(d *adapt.Decision) error {
-	for chains := range slices.Chunk(p.chains, max(1, p.run.batchSize)) {
+	for chains := range slices.Chunk(p.chains, p.run.lanes()) {
 		if err := p.run.program.Decide(chains, d); err != nil {
 			return err
 		}

@@ -152,6 +152,9 @@ func (w *worker) notCompiled(r *run, err error) error {
 	return fmt.Errorf("%s%s cannot compile the model: %w", transport.NotCompiled, w.cfg.Engine.Name(), err)
 }
 
+// lanes returns the number of chains, or tasks of a round, that a slot advances in one call.
+func (r *run) lanes() int { return max(1, r.batchSize) }
+
 // spread returns the number of replicas per chain that are moved outside the chain's program.
 func (r *run) spread() int { return r.job.Config.ConcurrentReplicas(r.job.Bundle.Manifest.Dimension) }
 

@@ -117,7 +117,7 @@ func (x *slot) open(r *run, p purpose) error {
 	if err != nil {
 		return err
 	}
-	x.advance, x.close = inBatches(max(1, r.batchSize), w.Advance), w.Close
+	x.advance, x.close = inBatches(r.lanes(), w.Advance), w.Close
 	return nil
 }
 

@@ -57,12 +57,10 @@ func (r roundRecord) column(k int) []float64 {
 // the last few rounds. It is NaN if the chains are all alike, unless that is because the element is a constant log density.
 func (e *ensemble) memory(k int) float64 {
 	var xy, xx, yy float64
-	for t, lag := e.lag(), e.lag(); t < len(e.history); t++ {
+	lag := e.lag()
+	for t := max(lag, len(e.history)-1-lag/4); t < len(e.history); t++ {
 		x, y := e.history[t-lag].column(k), e.history[t].column(k)
 		mx, my := numeric.Mean(x), numeric.Mean(y)
-		if t < len(e.history)-1-lag/4 {
-			continue
-		}
 		for i := range x {
 			a, b := x[i]-mx, y[i]-my
 			xy, xx, yy = xy+float64(a*b), xx+float64(a*a), yy+float64(b*b)

@@ -27,13 +27,16 @@ const (
 // It updates stays, and returns the number of stuck chains that it has replaced.
 func (e *ensemble) replace(stays []bool) (stuck int) {
 	e.dropStragglers(stays)
-	near := e.bulk(stays)
+	var near box // which contains every position until outliers are sought
+	if e.round >= firstOutlierRound {
+		near = e.bulk(stays)
+	}
 	var odd, good []int
 	for i, p := range e.chains {
 		if !stays[i] {
 			continue
 		}
-		if good = append(good, i); e.failures[i] >= stuckRounds || e.round >= firstOutlierRound && !near.contains(p.position()) {
+		if good = append(good, i); e.failures[i] >= stuckRounds || !near.contains(p.position()) {
 			odd = append(odd, i)
 		}
 	}
