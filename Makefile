@@ -83,8 +83,8 @@ image: ## build the container image as dist/image and dist/image.tar, without Do
 test-kubernetes: ## a cluster on real Kubernetes, with lost nodes and an upgrade: as root, about five minutes
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
 
-test-objects: ## s3:// and gs:// against SeaweedFS (weed in the PATH) on loopback; ROWS=10000000 for the full test of many rows
-	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestObjectStorage' -parallel 4 ./integration/cluster -objects $(if $(ROWS),-object-rows $(ROWS))
+test-objects: ## s3:// and gs:// against SeaweedFS (weed in the PATH) on loopback; ROWS=10000000 and OUTAGE=3m for the full tests
+	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestObjectStorage' -parallel 4 ./integration/cluster -objects $(if $(ROWS),-object-rows $(ROWS)) $(if $(OUTAGE),-object-outage $(OUTAGE))
 
 wheel: ## build the Python wheels in dist/, for all platforms or with HERE=1 for this one
 	PYTHONPATH=python/backend python3 -m drey_build dist $(if $(HERE),here)

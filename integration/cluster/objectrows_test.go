@@ -154,7 +154,7 @@ func testWorkersRead(t *testing.T, s *seaweed) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	worker := node.with(noRetries).worker(t, u)
+	worker := node.with(noRetries...).worker(t, u)
 	remote.must(t, "watch", run)
 	laptop.must(t, slices.Concat([]string{"run", "--quiet", "--data", "houses", "--out", "alone"}, args)...)
 	if remote.draws(t, run) != laptop.draws(t, "alone") {
@@ -177,7 +177,7 @@ func testCoordinatorArchive(t *testing.T, s *seaweed) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	u, coordinator, _ := head.with(noRetries).cluster(t, "--archive", s3("archive"))
+	u, coordinator, _ := head.with(noRetries...).cluster(t, "--archive", s3("archive"))
 	s.machine(t).worker(t, u)
 	remote := laptop.with("DREY_CLUSTER=" + u.cluster)
 	remote.must(t, shortRun("eight-schools", "--cluster", u.cluster, "--out", s3("from-cluster"))...)

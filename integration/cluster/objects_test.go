@@ -26,6 +26,8 @@ func TestObjectStorage(t *testing.T) {
 		"Runs": testArchivedRuns, "InterruptedUploads": testInterruptedUploads, "Signal": testSignalUploads,
 		"Google": testGoogleStorage, "Python": testObjectsFromPython,
 		"Archive": testCoordinatorArchive, "ManyRows": testManyRows, "WorkersRead": testWorkersRead,
+		"Outage": testOutage, "LimitedServers": testLimitedServers, "Probe": testProbe, "VirtualHosts": testVirtualHosts,
+		"Checkpoints": testCheckpoints, "TwoWriters": testTwoWriters,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -132,7 +134,7 @@ func testTimeouts(t *testing.T, s *seaweed) {
 	s.putFolder(t, filepath.Dir(data), "slow")
 	hurried, args := m.with("DREY_STORAGE_TIMEOUT=2s"), shortRun("rating-curve", "--data", s3("slow/gaugings.csv"), "--out", "there")
 	m.inject(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
-	hurried.with(noRetries).fails(t, "the server sent nothing for 2s", args...)
+	hurried.with(noRetries...).fails(t, "the server sent nothing for 2s", args...)
 
 	var stalled atomic.Bool
 	m.inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -237,7 +239,7 @@ func testInterruptedUploads(t *testing.T, s *seaweed) {
 				upload = append(upload, "--overwrite")
 			}
 			m.inject(failAfter(n))
-			done = m.with(noRetries).command(t, upload...).Run() == nil
+			done = m.with(noRetries...).command(t, upload...).Run() == nil
 			m.heal()
 			out, err := m.command(t, "export", s3(key), "--format", "csv").CombinedOutput()
 			state := map[string]string{older: "old", newer: "new"}[fmt.Sprintf("%x", digest(string(out)))]
@@ -274,7 +276,7 @@ func TestObjectStorageKilled(t *testing.T) {
 	}
 	m.must(t, wideRun...)
 	killAt("/segment-")
-	said := m.with(noRetries).fails(t, "the run is kept on this machine", shortRun("eight-schools", "--out", run)...)
+	said := m.with(noRetries...).fails(t, "the run is kept on this machine", shortRun("eight-schools", "--out", run)...)
 	m.heal()
 	s.start(t)
 	m.fails(t, "is not a whole run", "summary", run)
@@ -295,7 +297,7 @@ func TestObjectStorageKilled(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	m.with(noRetries).fails(t, "no connection to the server", "export", "wide", "--to", s3("wide.csv"))
+	m.with(noRetries...).fails(t, "no connection to the server", "export", "wide", "--to", s3("wide.csv"))
 	if content := s.must(t, http.MethodGet, "wide.csv", nil); string(content) != "earlier" {
 		t.Errorf("a broken multipart upload left %d bytes", len(content))
 	}

@@ -32,9 +32,10 @@ var withObjects = flag.Bool("objects", false, "test object storage against Seawe
 
 // The test server's bucket and credentials.
 const (
-	bucket    = "drey-test"
-	accessKey = "test-access-key"
-	secretKey = "test-secret-key"
+	bucket        = "drey-test"
+	accessKey     = "test-access-key"
+	secretKey     = "test-secret-key"
+	storageDomain = "storage.test" // for virtual-hosted requests, which reach the server through a proxy
 )
 
 // seaweed is a SeaweedFS server on the loopback interface.
@@ -59,7 +60,7 @@ func startSeaweed(t *testing.T) *seaweed {
 		"actions": ["Admin", "Read", "Write", "List"]}]}`, accessKey, secretKey))
 	s.args = []string{"server", "-s3", "-dir=" + s.dir, "-s3.config=" + config, "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
 		"-master.telemetry=false", "-master.peers=none", "-s3.port.iceberg=0", "-master.volumeSizeLimitMB=512", "-volume.max=32",
-		"-s3.localSocket=s3.sock", "-filer.localSocket=filer.sock"}
+		"-s3.domainName=" + storageDomain, "-s3.localSocket=s3.sock", "-filer.localSocket=filer.sock"}
 	free := addresses(t, 4)
 	for i, name := range []string{"s3", "master", "volume", "filer"} {
 		port := int(netip.MustParseAddrPort(free[i]).Port())
@@ -181,6 +182,7 @@ type fault func(w http.ResponseWriter, r *http.Request, next http.Handler)
 // environment is built from nothing, so that no credential chain looks beyond the test's own files and servers.
 type machine struct {
 	home  string
+	proxy string // its URL
 	env   []string
 	fault atomic.Pointer[fault]
 	gets  atomic.Int64 // requests for the content of objects
@@ -204,6 +206,7 @@ func (s *seaweed) machine(t *testing.T) *machine {
 		}
 	}))
 	t.Cleanup(proxy.Close)
+	m.proxy = proxy.URL
 	m.env = append([]string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + m.home, "XDG_CACHE_HOME=" + m.home, "TMPDIR=" + m.home, "DREY_CLUSTER=",
 		"AWS_EC2_METADATA_DISABLED=true", "AWS_ENDPOINT_URL=" + proxy.URL,
@@ -216,7 +219,7 @@ func (m *machine) inject(f fault) { m.fault.Store(&f) }
 func (m *machine) heal()          { m.fault.Store(nil) }
 
 // noRetries spares a command that meets a fault the client's backoff.
-const noRetries = "AWS_MAX_ATTEMPTS=1"
+var noRetries = []string{"AWS_MAX_ATTEMPTS=1", "DREY_STORAGE_RETRY=0"}
 
 // with returns the machine with further environment variables. Faults are still injected through m.
 func (m *machine) with(env ...string) *machine {

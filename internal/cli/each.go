@@ -170,7 +170,8 @@ func (c *command) fileCounter(o outputFlags, files int) func() {
 // reportEach writes the table and prints the overview. It returns an error if any file is missing from the table or
 // failed.
 func (c *command) reportEach(ctx context.Context, all *summary.Each, asJSON bool) error {
-	if err := export.WriteOrKeep(all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
+	saving := c.retrying(context.WithoutCancel(ctx))
+	if err := export.WriteOrKeep(saving, all.Place, func(w io.Writer) error { return all.WriteCSV(w) }); err != nil {
 		return err
 	}
 	c.reportProblems(all)

@@ -13,12 +13,27 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
+// retrying returns a context whose requests to object storage wait out an outage, and say so.
+func (c *command) retrying(ctx context.Context) context.Context {
+	return objectstore.WithRetries(ctx, c.note)
+}
+
+// uploading is retrying for the upload of dir. Its notices name dir, in case the process is killed while it waits.
+func (c *command) uploading(ctx context.Context, dir string) context.Context {
+	return objectstore.WithRetries(ctx, func(text string) { c.note(text + "; the run is in " + dir) })
+}
+
+// checkpoint uploads checkpoints of the run in dir, if that stands for a URL, until stop is called.
+func (c *command) checkpoint(ctx context.Context, dir string) (stop func()) {
+	return c.archived.Checkpoint(c.uploading(ctx, dir), dir, c.note)
+}
+
 // fetchRun returns the directory of a run that may be in object storage. get is a method of c.archived.
 func (c *command) fetchRun(ctx context.Context, get func(context.Context, string) (string, error), run string, o outputFlags) (string, error) {
 	if objectstore.IsURL(run) {
 		defer c.busy(o, "fetching the run")()
 	}
-	return get(ctx, run)
+	return get(c.retrying(ctx), run)
 }
 
 // saveRun uploads a directory that stands for a URL, even after an interrupt, and returns the name to show for it.
@@ -27,7 +42,7 @@ func (c *command) saveRun(ctx context.Context, dir string, o outputFlags) (place
 		return dir, nil
 	}
 	defer c.busy(o, "uploading the run")()
-	return place, c.gracefully(func() error { return c.archived.Save(context.WithoutCancel(ctx), dir) })
+	return place, c.gracefully(func() error { return c.archived.Save(c.uploading(context.WithoutCancel(ctx), dir), dir) })
 }
 
 // streamingMemory is the default of --memory for rows that a cluster's workers can read from object storage.
@@ -41,8 +56,14 @@ func (r *runFlags) leaveRowsToWorkers(m *Model) {
 	}
 }
 
-// stateIncomplete is the state of an archived run whose upload or removal has not ended.
-const stateIncomplete = "incomplete"
+// The states that only archived runs have.
+const (
+	stateIncomplete = "incomplete" // its upload or removal has not ended
+	stateCheckpoint = "checkpoint" // it was uploaded while it ran, and its process may or may not be alive
+)
+
+// isCheckpoint reports whether a run in object storage was uploaded by its process before it ended.
+func isCheckpoint(run *store.Run) bool { return run.State == store.Running && run.Cluster == "" }
 
 // archivedRuns is localRuns for a URL. It leaves out the diagnostics, for which it would have to download the draws.
 func archivedRuns(ctx context.Context, url string) ([]runLine, error) {
@@ -54,7 +75,12 @@ func archivedRuns(ctx context.Context, url string) ([]runLine, error) {
 	err = objectstore.Each(ctx, runs, func(ctx context.Context, r *archive.Run) (err error) {
 		line := runLine{State: stateIncomplete, Progress: store.Float(math.NaN())}
 		if r.Whole() {
-			err = r.Inspect(ctx, func(dir string) { line = localRun(dir) })
+			err = r.Inspect(ctx, func(dir string) {
+				line = localRun(dir)
+				if run, err := store.ReadRun(dir); err == nil && isCheckpoint(run) && line.State != stateDamaged {
+					line.State, line.ended = stateCheckpoint, false
+				}
+			})
 		}
 		line.Run, line.Bytes = r.URL(), uint64(r.Size())
 		line.setConvergence(convergence.Unknown())

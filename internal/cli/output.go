@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -197,7 +198,7 @@ func (c *command) printSummary(s *results.Summary, d results.Draws, dir string, 
 	default:
 		how.view.More += " (or --sites NAME, --sort r_hat)"
 	}
-	how.view.State, how.view.Place = displayState(d), dir
+	how.view.State, how.view.Place = displayState(d, dir), dir
 	if err := how.view.Check(s); err != nil {
 		return asUsage(err)
 	}
@@ -211,12 +212,14 @@ func (c *command) printSummary(s *results.Summary, d results.Draws, dir string, 
 }
 
 // displayState returns the state to show for an unfinished run, or else the kind of its draws.
-func displayState(d results.Draws) string {
+func displayState(d results.Draws, place string) string {
 	run := d.Run()
 	live, ok := d.(interface{ Live() bool })
 	switch {
 	case run.State == store.Running && run.Cluster != "":
 		return "still running"
+	case objectstore.IsURL(place) && isCheckpoint(run):
+		return stateCheckpoint
 	case run.State == store.Running && ok && !live.Live():
 		return "killed"
 	case run.State == store.Interrupted && run.StoppedAfter != "":

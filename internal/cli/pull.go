@@ -20,7 +20,7 @@ func (c *command) pull() *cobra.Command {
 		Long: "Download a run from a cluster into a run directory.\n" +
 			"Either may be in object storage, as s3://BUCKET/PATH or gs://BUCKET/PATH. If DIR is, RUN may also be a local run.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, from, to := cmd.Context(), args[0], args[1]
+			ctx, from, to := c.retrying(cmd.Context()), args[0], args[1]
 			switch {
 			case overwrite && !objectstore.IsURL(to):
 				return usage("pull: --overwrite is for object storage: choose a new or empty directory")

@@ -95,6 +95,7 @@ func (c *command) continueRun(ctx context.Context, name, verb string, o outputFl
 		}
 	}
 	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) {
+		defer c.checkpoint(ctx, dir)()
 		return local.Continue(ctx, dir, more, m, update)
 	})
 	return c.finish(ctx, r, err, dir, o)

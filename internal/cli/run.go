@@ -84,7 +84,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	if cluster.url != "" {
 		flags.leaveRowsToWorkers(m)
 	}
-	out, err := c.archived.Create(ctx, flags.config.Dir, flags.config.Overwrite) // before the data, which may take long
+	out, err := c.archived.Create(c.retrying(ctx), flags.config.Dir, flags.config.Overwrite) // before the data, which may take long
 	if err != nil {
 		return err
 	}
@@ -135,6 +135,7 @@ func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model prep
 	}
 	defer func() { err = shown.end(err) }()
 	r, err := c.runChains(show.update, func(update func(local.Progress)) (*local.Result, error) {
+		defer c.checkpoint(ctx, cfg.Dir)()
 		return local.Run(shown.ctx, cfg, model, update)
 	})
 	return c.finish(ctx, r, err, cfg.Dir, o)

@@ -37,10 +37,13 @@ func WriteFile(path string, write func(io.Writer) error) error {
 
 // WriteOrKeep is WriteFile for results that took long to compute. If an upload fails, it writes a local file, which the
 // error names.
-func WriteOrKeep(path string, write func(io.Writer) error) error {
-	err := WriteFile(path, write)
-	if err == nil || !objectstore.IsURL(path) {
-		return err
+func WriteOrKeep(ctx context.Context, path string, write func(io.Writer) error) error {
+	if !objectstore.IsURL(path) {
+		return WriteFile(path, write)
+	}
+	err := objectstore.WriteFile(ctx, path, write)
+	if err == nil {
+		return nil
 	}
 	kept, keepErr := os.CreateTemp("", "drey-*-"+filepath.Base(path))
 	if keepErr == nil {

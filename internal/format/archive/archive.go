@@ -6,16 +6,10 @@ package archive
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
 	"maps"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -119,24 +113,6 @@ func (r *Run) requireWhole() error {
 	return refuse("there is no run at %s", r.URL())
 }
 
-// unchanged is the modification time of downloaded files, by which Workspaces.Save recognises those that it need not
-// upload.
-var unchanged = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
-
-// download writes the named files to a directory. Those called run.json come last, as in an upload.
-func (r *Run) download(ctx context.Context, dir string, names []string) error {
-	rest, last := splitLast(names)
-	for _, some := range [][]string{rest, last} {
-		err := objectstore.Each(ctx, some, func(ctx context.Context, name string) error {
-			return r.folder.Files[name].Download(ctx, filepath.Join(dir, filepath.FromSlash(name)))
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // splitLast separates the files called run.json from the others. The run's own follows those of its predictions.
 func splitLast(names []string) (rest, last []string) {
 	for _, name := range names {
@@ -148,43 +124,6 @@ func splitLast(names []string) (rest, last []string) {
 	}
 	slices.SortStableFunc(last, func(a, b string) int { return strings.Count(b, "/") - strings.Count(a, "/") })
 	return rest, last
-}
-
-// Download writes the run to a directory, which must be empty or missing.
-func (r *Run) Download(ctx context.Context, dir string) error {
-	if err := r.requireWhole(); err != nil {
-		return err
-	}
-	err := r.download(ctx, dir, r.files())
-	if errors.Is(err, objectstore.ErrChanged) || errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s was changed during the download: try again (%w)", r.URL(), err)
-	}
-	return err
-}
-
-// Inspect calls f with a temporary directory that has enough of the run to show its progress: only run.json if it is
-// done.
-func (r *Run) Inspect(ctx context.Context, f func(dir string)) (err error) {
-	if err := r.requireWhole(); err != nil {
-		return err
-	}
-	dir, err := os.MkdirTemp("", "drey-run-")
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	names := r.files()
-	if err := r.download(ctx, dir, names[:1]); err != nil {
-		return err
-	}
-	if run, err := store.ReadRun(dir); err == nil && run.State != store.Done {
-		needless := func(name string) bool { return name == store.DataFile || strings.Contains(name, "/") }
-		if err := r.download(ctx, dir, slices.DeleteFunc(names[1:], needless)); err != nil {
-			return err
-		}
-	}
-	f(dir)
-	return nil
 }
 
 // Remove deletes the run. If it is interrupted, what remains is not a run, and Remove can be called again.

@@ -2,10 +2,8 @@ package archive
 
 import (
 	"context"
-	"io/fs"
-	"os"
+	"maps"
 	"path"
-	"path/filepath"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
@@ -18,38 +16,52 @@ func Upload(ctx context.Context, dir, url string, overwrite bool) error {
 	if store.InUse(dir) {
 		return refuse("%s is in use by a running process: wait until it ends", dir)
 	}
-	run, err := store.ReadRun(dir)
-	if err != nil {
+	if _, err := store.ReadRun(dir); err != nil {
 		return RefusedError{err}
+	}
+	files, err := scan(dir)
+	if err != nil {
+		return err
 	}
 	r, err := Open(ctx, url)
 	if err != nil {
 		return err
 	}
-	stored, err := r.identity(ctx)
+	c, err := r.replacement(ctx, dir, files, overwrite)
 	if err != nil {
 		return err
+	}
+	return r.folder.Apply(ctx, c)
+}
+
+// replacement returns the change that writes all files of the run in a directory, if Upload's rules allow that.
+func (r *Run) replacement(ctx context.Context, dir string, files versions, overwrite bool) (c objectstore.Change, err error) {
+	run, err := store.ReadRun(dir)
+	if err != nil {
+		return c, err
+	}
+	stored, err := r.identity(ctx)
+	if err != nil {
+		return c, err
 	}
 	owner, _ := r.folder.Unfinished()
 	same := stored.ID == run.ID
 	switch {
 	case same && stored.Settings.Draws > run.Settings.Draws && !overwrite:
-		return refuse("%s has the same run with more draws: replace it with --overwrite, or choose another URL", url)
+		return c, refuse("%s has the same run with more draws: replace it with --overwrite, or choose another URL", r.URL())
 	case !same && (r.Whole() || owner != run.ID):
 		if err := r.requireVacant(overwrite); err != nil {
-			return err
+			return c, err
 		}
 	}
-	c, present, err := changeFrom(dir, run.ID, func(fs.FileInfo) bool { return true })
-	if err != nil {
-		return err
-	}
+	c = objectstore.Change{Dir: dir, Owner: run.ID, Atomic: r.Whole()}
+	c.Write, c.Last = splitLast(slices.Sorted(maps.Keys(files)))
 	c.Remove = slices.DeleteFunc(r.files(), func(name string) bool {
-		// Predictions that were added to the archived run stay with it.
-		return present[name] || same && !present[path.Join(path.Dir(name), runFile)]
+		_, present := files[name]
+		_, withRun := files[path.Join(path.Dir(name), runFile)]
+		return present || same && !withRun // predictions that were added to the archived run stay with it
 	})
-	c.Atomic = r.Whole()
-	return r.folder.Apply(ctx, c)
+	return c, nil
 }
 
 // requireVacant returns an error unless another run may be written to the URL.
@@ -60,26 +72,7 @@ func (r *Run) requireVacant(overwrite bool) error {
 	case overwrite || !r.Exists():
 		return nil
 	case r.Whole():
-		return refuse("%s already holds a run: replace it with --overwrite, or choose another URL", r.URL())
+		return refuse("%s already holds a run: continue it with drey resume %[1]s, replace it with --overwrite, or choose another URL", r.URL())
 	}
 	return refuse("%s holds an unfinished upload of another run: replace it with --overwrite, or choose another URL", r.URL())
-}
-
-// changeFrom returns the change that writes the selected files of a run directory, and the names of all its files.
-func changeFrom(dir, id string, selected func(fs.FileInfo) bool) (c objectstore.Change, present map[string]bool, err error) {
-	var names []string
-	present = map[string]bool{}
-	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		if err != nil || e.IsDir() || !store.IsRunFile(name) {
-			return err
-		}
-		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name)))
-		if present[name] = true; err == nil && (path.Base(name) == runFile || selected(info)) {
-			names = append(names, name)
-		}
-		return err
-	})
-	c = objectstore.Change{Dir: dir, Owner: id}
-	c.Write, c.Last = splitLast(names)
-	return c, present, err
 }

@@ -1,19 +1,19 @@
 package archive
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Workspaces gives a command a local directory for each run in object storage that it reads or writes. Its methods
@@ -26,14 +26,23 @@ type Workspaces struct {
 // workspace is the local directory of one URL.
 type workspace struct {
 	dir, url  string
-	base      *Run // what was downloaded; nil for a new run
 	overwrite bool
-	keep      bool // changes in dir are draws that must not be lost
+	keep      bool          // changes in dir are draws that must not be lost
+	interval  time.Duration // between checkpoints; 0 for none
+
+	mu       sync.Mutex                 // guards the following fields; held during an upload
+	archived bool                       // the run was downloaded from url, or uploaded to it
+	stored   versions                   // the files of dir as the archived run has them
+	own      map[[sha256.Size]byte]bool // digests of every run.json that was downloaded or offered for upload
 }
 
 // add creates the directory of a workspace. It is in the user's cache if possible, since the system's temporary directory
 // is often in memory.
 func (ws *Workspaces) add(w *workspace) (err error) {
+	w.stored, w.own = versions{}, map[[sha256.Size]byte]bool{}
+	if w.interval, err = checkpointInterval(); err != nil {
+		return err
+	}
 	if parent, err := cachedir.Path("uploads"); err == nil && os.MkdirAll(parent, 0o700) == nil {
 		w.dir, _ = os.MkdirTemp(parent, "run-") // "" if it is read-only
 	}
@@ -60,7 +69,7 @@ func (ws *Workspaces) Create(ctx context.Context, url string, overwrite bool) (d
 	if err := r.requireVacant(overwrite); err != nil {
 		return "", err
 	}
-	if err := r.checkWritable(ctx); err != nil {
+	if err := checkWritable(ctx, r.URL()); err != nil {
 		return "", err
 	}
 	w := &workspace{url: r.URL(), overwrite: overwrite, keep: true}
@@ -68,9 +77,9 @@ func (ws *Workspaces) Create(ctx context.Context, url string, overwrite bool) (d
 	return w.dir, err
 }
 
-func (r *Run) checkWritable(ctx context.Context) error {
-	if err := objectstore.CheckWritable(ctx, objectstore.Join(r.URL(), runFile)); err != nil {
-		return fmt.Errorf("%s can't be written: %w", r.URL(), errors.Unwrap(err))
+func checkWritable(ctx context.Context, url string) error {
+	if err := objectstore.CheckFolder(ctx, url); err != nil {
+		return fmt.Errorf("%s can't be written: %w", url, cmp.Or(errors.Unwrap(err), err))
 	}
 	return nil
 }
@@ -84,19 +93,33 @@ func (ws *Workspaces) Open(ctx context.Context, url string) (dir string, err err
 	if err != nil {
 		return "", err
 	}
-	w := &workspace{url: r.URL(), base: r}
+	w := &workspace{url: r.URL(), archived: true}
 	if err := ws.add(w); err != nil {
 		return "", err
 	}
 	if err := r.Download(ctx, w.dir); err != nil {
 		return "", err
 	}
-	for _, name := range r.files() {
-		if err := os.Chtimes(filepath.Join(w.dir, filepath.FromSlash(name)), unchanged, unchanged); err != nil {
-			return "", err
+	if w.stored, err = backdate(w.dir); err != nil {
+		return "", err
+	}
+	return w.dir, w.remember(w.dir)
+}
+
+// backdate gives the files of a run an old modification time, so that any change shows however coarse the clock is. It
+// returns their versions.
+func backdate(dir string) (versions, error) {
+	files, err := scan(dir)
+	if err != nil {
+		return nil, err
+	}
+	old := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+	for name := range files {
+		if err := os.Chtimes(filepath.Join(dir, filepath.FromSlash(name)), old, old); err != nil {
+			return nil, err
 		}
 	}
-	return w.dir, nil
+	return scan(dir)
 }
 
 // Edit is Open for a run that will get more draws.
@@ -106,7 +129,7 @@ func (ws *Workspaces) Edit(ctx context.Context, url string) (dir string, err err
 	}
 	if w := ws.find(dir); w != nil {
 		ws.setKeep(w, true)
-		err = w.base.checkWritable(ctx)
+		err = checkWritable(ctx, w.url)
 	}
 	return dir, err
 }
@@ -144,46 +167,9 @@ func (ws *Workspaces) Save(ctx context.Context, path string) (err error) {
 		return nil
 	}
 	ws.setKeep(w, true)
-	if w.base == nil {
-		err = Upload(ctx, w.dir, w.url, w.overwrite)
-	} else {
-		err = w.update(ctx)
-	}
+	err = w.save(ctx)
 	ws.setKeep(w, err != nil)
 	return err
-}
-
-func modified(info fs.FileInfo) bool { return !info.ModTime().Equal(unchanged) }
-
-// changed reports whether the directory has a run that differs from what was downloaded.
-func (w *workspace) changed() bool {
-	if !store.Exists(w.dir) {
-		return false
-	}
-	c, _, err := changeFrom(w.dir, "", modified)
-	info, statErr := os.Stat(filepath.Join(w.dir, runFile))
-	return err != nil || statErr != nil || len(c.Write) > 0 || modified(info)
-}
-
-// update replaces the archived run by the directory's, unless someone else has changed it meanwhile.
-func (w *workspace) update(ctx context.Context) error {
-	run, err := store.ReadRun(w.dir)
-	if err != nil {
-		return err
-	}
-	r, err := Open(ctx, w.url)
-	if err != nil {
-		return err
-	}
-	if r.folder.Files[runFile] != w.base.folder.Files[runFile] {
-		return fmt.Errorf("%s was changed by another process meanwhile", w.url)
-	}
-	c, present, err := changeFrom(w.dir, run.ID, modified)
-	if err != nil {
-		return err
-	}
-	c.Remove, c.Atomic = slices.DeleteFunc(w.base.files(), func(name string) bool { return present[name] }), true
-	return r.folder.Apply(ctx, c)
 }
 
 // Close removes the directories, except those with draws that were not uploaded. The error says how to upload those.

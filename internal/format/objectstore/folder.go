@@ -48,12 +48,23 @@ type Folder struct {
 
 // ReadFolder lists a folder. One that does not exist is empty.
 func ReadFolder(ctx context.Context, url string) (*Folder, error) {
-	all, err := List(ctx, Join(url, ""))
-	if err != nil {
-		return nil, err
+	for attempt := 1; ; attempt++ {
+		all, err := List(ctx, Join(url, ""))
+		if err != nil {
+			return nil, err
+		}
+		f, err := newFolder(ctx, strings.TrimSuffix(url, "/"), all)
+		if !superseded(err) || attempt == listAttempts {
+			return f, err
+		}
 	}
-	return newFolder(ctx, strings.TrimSuffix(url, "/"), all)
 }
+
+// listAttempts is how often a folder is listed before ReadFolder gives up on one that keeps changing.
+const listAttempts = 5
+
+// superseded reports whether an error of newFolder means that a change has begun or ended since the listing.
+func superseded(err error) bool { return errors.Is(err, ErrChanged) || errors.Is(err, fs.ErrNotExist) }
 
 // Subfolders returns the folders directly within f, in order.
 func (f *Folder) Subfolders(ctx context.Context) (out []*Folder, err error) {
@@ -65,6 +76,9 @@ func (f *Folder) Subfolders(ctx context.Context) (out []*Folder, err error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(within)) {
 		sub, err := newFolder(ctx, Join(f.URL, name), within[name])
+		if superseded(err) {
+			sub, err = ReadFolder(ctx, Join(f.URL, name))
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -160,6 +174,9 @@ func (f *Folder) Apply(ctx context.Context, c Change) error {
 		for _, name := range names {
 			staged = append(staged, Join(f.URL, j.Staging+"/"+name))
 		}
+		if err := f.requireCurrent(ctx, c.Last); err != nil {
+			return errors.Join(err, Each(ctx, staged[len(f.staged):], Delete))
+		}
 	}
 	if err := f.begin(ctx, j); err != nil {
 		return err
@@ -171,6 +188,25 @@ func (f *Folder) Apply(ctx context.Context, c Change) error {
 		return err
 	}
 	return Each(ctx, staged, Delete)
+}
+
+// requireCurrent fails if another change has replaced one of the named files since the snapshot. Staging may take
+// minutes, in which such a change can begin and end.
+func (f *Folder) requireCurrent(ctx context.Context, names []string) error {
+	for _, name := range names {
+		was, ok := f.Files[name]
+		if !ok || f.journal != nil { // Apply itself has then rewritten the files
+			continue
+		}
+		now, err := Stat(ctx, was.URL)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && now != was {
+			return fmt.Errorf("%s was changed by another process meanwhile: %w", f.URL, fs.ErrExist)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // begin writes a journal. Unless it replaces a known one, the write is conditional, which excludes other writers.

@@ -22,15 +22,16 @@ type Object struct {
 var ErrChanged = errors.New("it has changed since it was listed")
 
 // Service is the client of the storage services. It is safe for concurrent use, and it retries and times out requests.
-// Where they apply, its errors match fs.ErrNotExist (of an object, not of a bucket), fs.ErrExist, fs.ErrPermission and
-// ErrChanged.
+// Where they apply, its errors match fs.ErrNotExist (of an object, not of a bucket), fs.ErrExist, fs.ErrPermission,
+// ErrChanged and ErrUnavailable.
 type Service interface {
 	// List returns all objects whose keys begin with the location's.
 	List(ctx context.Context, prefix Location) ([]Object, error)
 	Stat(ctx context.Context, at Location) (Object, error)
 	// Read copies a range of one version of an object to w.
 	Read(ctx context.Context, o Object, offset, length int64, w io.Writer) error
-	// Write stores an object, which appears whole or not at all. If exclusive is set it must not exist, and be small.
+	// Write stores an object, which appears whole or not at all. If exclusive is set it must not exist, and be small;
+	// on a server without conditional writes, two writers at the same moment may both succeed.
 	Write(ctx context.Context, at Location, content *io.SectionReader, exclusive bool) error
 	// Delete removes an object. A missing one is not an error.
 	Delete(ctx context.Context, at Location) error

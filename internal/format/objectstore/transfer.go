@@ -2,11 +2,13 @@ package objectstore
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -115,13 +117,30 @@ func WriteFile(ctx context.Context, url string, produce func(io.Writer) error) (
 	return write(ctx, url, f, size, false)
 }
 
+func probeIn(folder string) string { return Join(folder, internalPrefix+"probe-"+rand.Text()) }
+
 // CheckWritable creates and deletes an object beside url, so that long work does not end in a refused upload.
 func CheckWritable(ctx context.Context, url string) error {
-	probe := url[:strings.LastIndex(url, "/")+1] + internalPrefix + "probe-" + rand.Text()
+	probe := probeIn(url[:strings.LastIndex(url, "/")])
 	if err := Put(ctx, probe, nil); err != nil {
 		return err
 	}
 	return Delete(ctx, probe)
+}
+
+// CheckFolder is CheckWritable for Folder.Apply, whose requests it makes: a conditional write, a read of that version,
+// and a deletion.
+func CheckFolder(ctx context.Context, url string) error {
+	probe := probeIn(url)
+	err := write(ctx, probe, strings.NewReader(probe), int64(len(probe)), true)
+	if err != nil && !errors.Is(err, fs.ErrExist) { // a repeated request may have met its own first attempt
+		return err
+	}
+	o, err := Stat(ctx, probe)
+	if err == nil {
+		_, err = o.ReadAll(ctx)
+	}
+	return cmp.Or(err, Delete(ctx, probe))
 }
 
 // transfers is the number of requests in flight for the files of a folder, most of which are small.

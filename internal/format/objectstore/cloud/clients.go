@@ -3,10 +3,12 @@ package cloud
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -26,6 +28,7 @@ type service struct {
 	mu      sync.Mutex            // guards clients
 	clients map[string]*s3.Client // by scheme
 	regions sync.Map              // of the S3 buckets that are not in the configured region, by name
+	reached sync.Map              // the schemes whose service has answered a request
 }
 
 // client returns the client of a scheme. A failure is not cached, since a daemon may be given credentials later.
@@ -61,8 +64,15 @@ func portable(o *s3.Options) {
 	o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 }
 
+// addressingVariable takes the values of the AWS CLI's setting addressing_style, which the SDK does not read.
+const addressingVariable = "DREY_S3_ADDRESSING_STYLE"
+
 // newS3 returns a client with AWS's standard configuration and credential chain.
 func newS3(ctx context.Context, timeout time.Duration) (*s3.Client, error) {
+	style := os.Getenv(addressingVariable)
+	if !slices.Contains([]string{"", "auto", "path", "virtual"}, style) {
+		return nil, fmt.Errorf("%s=%s: want virtual (the bucket in the host name), path or auto", addressingVariable, style)
+	}
 	cfg, err := config.LoadDefaultConfig(ctx, config.WithDefaultRegion("us-east-1"),
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(timeout))) // for the requests for credentials
 	if err != nil {
@@ -74,7 +84,8 @@ func newS3(ctx context.Context, timeout time.Duration) (*s3.Client, error) {
 	}
 	return s3.NewFromConfig(cfg, portable, func(o *s3.Options) {
 		// Servers other than Amazon's seldom have a host name for each bucket.
-		o.UsePathStyle = o.BaseEndpoint != nil && !strings.Contains(*o.BaseEndpoint, ".amazonaws.com")
+		other := o.BaseEndpoint != nil && !strings.Contains(*o.BaseEndpoint, ".amazonaws.com")
+		o.UsePathStyle = style == "path" || other && style != "virtual"
 		if c, ok := o.HTTPClient.(*awshttp.BuildableClient); ok { // it has the certificates of AWS_CA_BUNDLE
 			o.HTTPClient = c.WithTimeout(0)
 		}
@@ -116,7 +127,7 @@ type gcsDialect struct {
 func (d gcsDialect) Do(r *http.Request) (*http.Response, error) {
 	token, err := d.tokens.Token()
 	if err != nil {
-		return nil, &serviceError{fs.ErrPermission, fmt.Sprintf("no Google access token: %v", err)}
+		return nil, tokenError(err)
 	}
 	r = r.Clone(r.Context())
 	token.SetAuthHeader(r)
@@ -137,4 +148,14 @@ func (d gcsDialect) Do(r *http.Request) (*http.Response, error) {
 	}
 	r.URL.RawQuery = strings.Join(kept, "&")
 	return d.next.Do(r)
+}
+
+// tokenError explains why there is no access token. Tokens expire hourly, so a long run needs the token endpoint too, and
+// only a refusal by that is final.
+func tokenError(err error) error {
+	kind, refused := objectstore.ErrUnavailable, new(oauth2.RetrieveError)
+	if errors.As(err, &refused) && kindOf(refused.Response.StatusCode, "") != objectstore.ErrUnavailable {
+		kind = fs.ErrPermission
+	}
+	return &serviceError{kind, fmt.Sprintf("no Google access token: %v", err)}
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 )
 
-// serviceError is an error in a user's terms. It matches kind, one of the errors that objectstore.Service lists, or nil.
+// serviceError is an error in a user's terms. It matches kind, one of the errors that objectstore.Service lists,
+// errors.ErrUnsupported, or nil.
 type serviceError struct {
 	kind error
 	text string
@@ -52,8 +53,15 @@ func explain(ctx context.Context, err error) error {
 	case errors.As(err, &timeout):
 		return timeout
 	case errors.As(err, &network):
-		return fmt.Errorf("no connection to the server: %w", network.Err)
-	case !errors.As(err, &api):
+		return &serviceError{objectstore.ErrUnavailable, fmt.Sprintf("no connection to the server: %v", network.Err)}
+	case errors.As(err, &api):
+	case errors.As(err, new(*awshttp.ResponseError)): // a response that broke off, or a proxy's error page
+		status, _ := responseOf(err)
+		if status < http.StatusMultipleChoices {
+			status = http.StatusBadGateway
+		}
+		return &serviceError{kindOf(status, ""), fmt.Sprintf("no valid response from the server: %v", err)}
+	default:
 		return err
 	}
 	reason := api.ErrorCode()
@@ -70,6 +78,21 @@ func explain(ctx context.Context, err error) error {
 	case status == http.StatusPreconditionFailed, api.ErrorCode() == "ConditionalRequestConflict":
 		return objectstore.ErrChanged
 	default:
-		return fmt.Errorf("the server answered with status %d (%s)", status, reason)
+		return &serviceError{kindOf(status, api.ErrorCode()), fmt.Sprintf("the server answered with status %d (%s)", status, reason)}
 	}
+}
+
+// kindOf classifies the remaining errors of https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html.
+// Servers reject what they lack with 501, 405 or 400.
+func kindOf(status int, code string) error {
+	switch {
+	case status == http.StatusNotImplemented, status == http.StatusMethodNotAllowed:
+		return errors.ErrUnsupported
+	case status >= http.StatusInternalServerError, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout,
+		code == "RequestTimeout", code == "IncompleteBody": // these two have status 400
+		return objectstore.ErrUnavailable
+	case status == http.StatusBadRequest:
+		return errors.ErrUnsupported
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package cloud
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +20,25 @@ import (
 // option changes the client's options for one request.
 type option = func(*s3.Options)
 
-// request calls f with the client of a location. S3 rejects a request to the wrong region and names the right one, so f
-// may be called twice.
+// request makes a request. It waits out an outage only of a service that has answered before: otherwise the likely cause
+// is a wrong address, which should be reported at once.
 func (s *service) request(ctx context.Context, at objectstore.Location, f func(*s3.Client, option) error) error {
+	var unreached error
+	err := objectstore.Retry(ctx, at, func() error {
+		err := s.attempt(ctx, at, f)
+		if !errors.Is(err, objectstore.ErrUnavailable) {
+			s.reached.Store(at.Scheme, true)
+		} else if _, ok := s.reached.Load(at.Scheme); !ok {
+			unreached, err = err, nil
+		}
+		return err
+	})
+	return cmp.Or(unreached, err)
+}
+
+// attempt calls f with the client of a location. S3 rejects a request to the wrong region and names the right one, so f
+// may be called twice.
+func (s *service) attempt(ctx context.Context, at objectstore.Location, f func(*s3.Client, option) error) error {
 	c, err := s.client(ctx, at.Scheme)
 	if err != nil {
 		return err

@@ -6,10 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 )
 
 // timeoutVariable overrides defaultTimeout.
@@ -20,15 +21,11 @@ const (
 
 // idleTimeout returns how long a request may go without sending or receiving a byte.
 func idleTimeout() (time.Duration, error) {
-	text := os.Getenv(timeoutVariable)
-	if text == "" {
-		return defaultTimeout, nil
+	d, err := objectstore.Duration(timeoutVariable, defaultTimeout)
+	if err == nil && d == 0 {
+		err = fmt.Errorf("%s=0: want a time with its unit, like 30s or 2m", timeoutVariable)
 	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 {
-		return 0, fmt.Errorf("%s=%s: want a time with its unit, like 30s or 2m", timeoutVariable, text)
-	}
-	return d, nil
+	return d, err
 }
 
 // watchdog cancels requests that make no progress. A deadline for the whole request would not suit both small objects
@@ -44,6 +41,9 @@ type stalled time.Duration
 func (s stalled) Error() string {
 	return fmt.Sprintf("the server sent nothing for %v (%s sets that limit)", time.Duration(s), timeoutVariable)
 }
+
+// Unwrap marks the failure as one that may pass.
+func (stalled) Unwrap() error { return objectstore.ErrUnavailable }
 
 // Timeout makes the SDK retry the request.
 func (stalled) Timeout() bool { return true }

@@ -17,10 +17,11 @@ import (
 )
 
 // A larger object than partSize is uploaded in parts, so that a retry repeats only one. Both services take at most
-// maxParts, of at least 5 MiB.
+// maxParts, of at least 5 MiB. S3 takes at most maxSingleSize in one request.
 const (
-	partSize = 16 << 20
-	maxParts = 10_000
+	partSize      = 16 << 20
+	maxParts      = 10_000
+	maxSingleSize = 5e9
 )
 
 // abortTimeout limits the attempt to discard the parts of a failed upload.
@@ -35,10 +36,32 @@ func checksum(content *io.SectionReader) (*string, error) {
 
 func rewound(r *io.SectionReader) *io.SectionReader { return io.NewSectionReader(r, 0, r.Size()) }
 
+// Write does without multipart uploads and conditional writes where a server lacks them.
 func (s *service) Write(ctx context.Context, at objectstore.Location, content *io.SectionReader, exclusive bool) error {
 	if content.Size() > partSize && !exclusive {
-		return s.writeParts(ctx, at, content)
+		// Parts also need permissions of their own, such as kms:Decrypt, which a small probe does not test.
+		err := s.writeParts(ctx, at, content)
+		if err == nil || ctx.Err() != nil || errors.Is(err, objectstore.ErrUnavailable) || content.Size() > maxSingleSize {
+			return err
+		}
 	}
+	err := s.put(ctx, at, content, exclusive)
+	if !exclusive || !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	switch _, statErr := s.Stat(ctx, at); {
+	case statErr == nil:
+		return fs.ErrExist
+	case errors.Is(statErr, errors.ErrUnsupported): // the condition was not the cause, and only the first error says what is
+		return err
+	case !errors.Is(statErr, fs.ErrNotExist):
+		return statErr
+	}
+	return s.put(ctx, at, content, false)
+}
+
+// put stores an object with a single request.
+func (s *service) put(ctx context.Context, at objectstore.Location, content *io.SectionReader, exclusive bool) error {
 	sum, err := checksum(content)
 	if err != nil {
 		return err
