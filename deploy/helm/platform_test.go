@@ -1,13 +1,16 @@
 package helm_test
 
 import (
+	"errors"
 	"os"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	core "k8s.io/api/core/v1"
+	networking "k8s.io/api/networking/v1"
 	"sigs.k8s.io/yaml"
 )
 
@@ -77,6 +80,38 @@ func TestPlatformValues(t *testing.T) {
 	for name, p := range read(t, map[string]any{"runAsUser": "auto"}).pods() {
 		if s := p.Spec.SecurityContext; s.RunAsUser != nil || s.RunAsGroup != nil || s.FSGroup != nil {
 			t.Errorf("%s: with auto it runs as %v", name, s)
+		}
+	}
+}
+
+// TestWorkloadIdentity: the manual's values, and its policy for drey up k8s, open GKE's metadata server and no more.
+func TestWorkloadIdentity(t *testing.T) {
+	page, err := os.ReadFile("../../docs/clusters/kubernetes.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	blocks := regexp.MustCompile("(?s)### Workload Identity.*?```yaml\n(.*?)```.*?```yaml\n(.*?)```").FindSubmatch(page)
+	if blocks == nil {
+		t.Fatal("the manual has no such section")
+	}
+	var values map[string]any
+	var added networking.NetworkPolicy
+	if err := errors.Join(yaml.Unmarshal(blocks[1], &values), yaml.UnmarshalStrict(blocks[2], &added)); err != nil {
+		t.Fatal(err)
+	}
+	policies := read(t, values).policies
+	if !reflect.DeepEqual(added.Spec.PodSelector, policies[0].Spec.PodSelector) {
+		t.Errorf("the added policy is for the pods %v", added.Spec.PodSelector)
+	}
+	for _, n := range append(policies[1:], &added) {
+		var open []string
+		for _, rule := range n.Spec.Egress {
+			if len(rule.To) > 0 && rule.To[0].IPBlock != nil {
+				open = append(open, rule.To[0].IPBlock.CIDR+":"+rule.Ports[0].Port.String())
+			}
+		}
+		if !slices.Equal(open, []string{"169.254.169.252/32:988", "169.254.169.254/32:80"}) {
+			t.Errorf("%s opens %v", n.Name, open)
 		}
 	}
 }

@@ -105,4 +105,6 @@ monitoring:
   labels: {} # by which the operator finds them
 
 networkPolicies: true # nothing but workers and clients reaches the pods, and they reach nothing else
-extraEgress: [] # more egress rules for coordinators and workers, such as [{ports: [{port: 443}]}] for object storage
+# More egress rules for coordinators and workers, such as [{ports: [{port: 443}]}] for object storage. GKE's Workload Identity
+# also needs its metadata server: docs/clusters/kubernetes.md has the rules.
+extraEgress: []
