@@ -241,3 +241,24 @@ func testTwoWriters(t *testing.T, s *seaweed) {
 		t.Errorf("the first machine has kept %v", kept)
 	}
 }
+
+// testFailedCheckpoints: checkpoints that break off, before or after they are committed, don't stop the run or its final upload.
+func testFailedCheckpoints(t *testing.T, s *seaweed) {
+	m, run := s.machine(t), s3("failed/run")
+	for _, args := range [][]string{slowRun(run, endless), {"resume", run, "--quiet"}} {
+		m.inject(func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/run/ledger") {
+				panic(http.ErrAbortHandler)
+			}
+			next.ServeHTTP(w, r)
+		})
+		p := begin(t, m.with(frequentCheckpoints).with(noRetries...).command(t, args...))
+		p.says(t, "a checkpoint was not uploaded")
+		m.heal()
+		p.signal(t, os.Interrupt)
+		p.says(t, "to continue: drey resume "+run)
+		if state := s.must(t, http.MethodGet, "failed/run/run.json", nil); !strings.Contains(string(state), `"interrupted"`) {
+			t.Fatalf("after drey %s the stored run is\n%s", args[0], state)
+		}
+	}
+}

@@ -27,7 +27,7 @@ func TestObjectStorage(t *testing.T) {
 		"Google": testGoogleStorage, "Python": testObjectsFromPython,
 		"Archive": testCoordinatorArchive, "ManyRows": testManyRows, "WorkersRead": testWorkersRead,
 		"Outage": testOutage, "LimitedServers": testLimitedServers, "Probe": testProbe, "VirtualHosts": testVirtualHosts,
-		"Checkpoints": testCheckpoints, "TwoWriters": testTwoWriters,
+		"Checkpoints": testCheckpoints, "FailedCheckpoints": testFailedCheckpoints, "TwoWriters": testTwoWriters,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
