@@ -196,7 +196,7 @@ func (c *command) sampleOf(ctx context.Context, r *golang.Running, p userPackage
 	c.Program = &Program{
 		Name: c.Name, Models: []Model{m}, Config: plan.Config{Run: run}, Precision: r.Precision,
 		user: &store.Program{Name: r.Program, ImportPath: r.ImportPath}, packageArg: p.word,
-		Daemons: Daemons{Page: c.Daemons.Page},
+		Daemons: c.Daemons,
 	}
 	return c.execute(ctx, c.root(), p.args)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/multinode"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -70,7 +71,7 @@ func (c *command) noteResumed(err error, run transport.RunID, o outputFlags) err
 
 // continueRun opens a run's model, continues the run and prints its summary.
 func (c *command) continueRun(ctx context.Context, name, verb string, o outputFlags, more local.ContinueOptions) (err error) {
-	if err := probability(o.intervals); err != nil {
+	if err := errors.Join(probability(o.intervals), asUsage(multinode.RequireLocal(name))); err != nil {
 		return err
 	}
 	dir, err := c.fetchRun(ctx, c.archived.Edit, name, o)
@@ -87,8 +88,13 @@ func (c *command) continueRun(ctx context.Context, name, verb string, o outputFl
 		return err
 	}
 	defer func() { err = errors.Join(err, m.Rows.Close()) }()
-	show := c.display(o)
-	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, name))
+	return c.continueModel(ctx, runLocation{dir, name, name}, verb, m, o, more)
+}
+
+// continueModel is continueRun once the model is open.
+func (c *command) continueModel(ctx context.Context, at runLocation, verb string, m prepared.Model, o outputFlags, more local.ContinueOptions) error {
+	show, dir := c.display(o), at.dir
+	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, at.run))
 	if stored, err := store.ReadRun(dir); err == nil {
 		if notice := prepared.VersionNotice(stored, verb == "extend"); notice != "" {
 			c.note(notice)

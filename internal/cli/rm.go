@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/multinode"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -121,7 +122,7 @@ func (c *command) remove(ctx context.Context, f *rmFlags, words []string) error 
 // runDir returns the run directory that an argument names, or "". Without a cluster, a name in runs/ is accepted too.
 func runDir(word string, alone bool) string {
 	for _, dir := range []string{word, filepath.Join(runsDir, word)} {
-		if (dir == word || alone) && (store.Exists(dir) || store.Remnant(dir)) {
+		if (dir == word || alone) && (store.Exists(dir) || store.Remnant(dir) || multinode.Exists(dir)) {
 			return filepath.Clean(dir)
 		}
 	}
@@ -158,7 +159,7 @@ func removeStored(ctx context.Context, dirs []string, archived []*archive.Run) e
 		}
 	}
 	for _, dir := range dirs {
-		if err := store.Remove(dir, store.Options{}); err != nil {
+		if err := multinode.Remove(dir); err != nil {
 			return asUsage(err)
 		}
 	}

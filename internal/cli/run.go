@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/multinode"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -33,7 +34,11 @@ func (c *command) runCommand(name, short string) *cobra.Command {
 	flags, cluster, terms, shown := &runFlags{command: name}, c.cluster(), prepared.DefaultClusterOptions(), &dashboardFlag{}
 	notify := &notifyFlag{}
 	cmd := c.modelCommand(name, short, func(ctx context.Context, m *Model) error {
-		return notify.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, runTarget{cluster, &terms, shown}) })
+		target := runTarget{cluster: cluster, terms: &terms, page: shown}
+		return c.asTask(ctx, m, flags, target, func(ctx context.Context, leader *multinode.Leader) error {
+			target.leader = leader
+			return notify.during(ctx, c, m.Name, func() error { return c.sample(ctx, m, flags, target) })
+		})
 	})
 	flags.add(cmd.Flags(), c.Program)
 	if flags.fits() {
@@ -56,6 +61,7 @@ type runTarget struct {
 	cluster *clusterFlags
 	terms   *prepared.ClusterOptions
 	page    *dashboardFlag
+	leader  *multinode.Leader // nil outside a parallel job
 }
 
 // sample implements drey run and drey fit.
@@ -109,7 +115,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	if cfg.Dir == "" {
 		flags.output.latest = true
 		cfg.Dir = defaultDir(m.Name, *cfg.Seed)
-	} else if err := c.checkOutDir(cfg.Dir, cfg.Overwrite); err != nil {
+	} else if err := c.checkOutDir(cfg.Dir, cfg.Overwrite || o.leader != nil); err != nil {
 		return err
 	}
 	if model.Notice = c.notes(flags.output); flags.output.json && flags.output.progress != progressJSON {
@@ -120,6 +126,9 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 			return err
 		}
 		return c.sampleOnCluster(ctx, cluster, clusterRun{cfg, model, *terms, flags.output})
+	}
+	if o.leader != nil {
+		return c.sampleAsLeader(ctx, o.leader, cfg, model, flags.output)
 	}
 	return c.sampleLocally(ctx, cfg, model, flags.output, o.page)
 }
@@ -184,11 +193,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 			how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
 			c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))
 		}
-		return c.withRun("summary", localLocation(at), func(r *fitted.Run) error {
-			if err := r.RecordChecks(ctx, planned); err != nil {
-				return err
-			}
-			evidence.Ensure(r)
+		return c.withCheckedRun(ctx, at, planned, func(r *fitted.Run) error {
 			if at == cfg.Dir {
 				if place, err = c.saveRun(ctx, at, o.outputFlags); err != nil {
 					return err
@@ -197,6 +202,17 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 			}
 			return c.report(r.Draws, place, how)
 		})
+	})
+}
+
+// withCheckedRun records the checks of a downloaded run, and calls f with it.
+func (c *command) withCheckedRun(ctx context.Context, dir string, planned *prepared.Sampler, f func(*fitted.Run) error) error {
+	return c.withRun("summary", localLocation(dir), func(r *fitted.Run) error {
+		if err := r.RecordChecks(ctx, planned); err != nil {
+			return err
+		}
+		evidence.Ensure(r)
+		return f(r)
 	})
 }
 

@@ -124,17 +124,12 @@ func Continue(ctx context.Context, dir string, more ContinueOptions, m prepared.
 	if err != nil {
 		return nil, err
 	}
-	cfg := plan.ConfigOf(run)
-	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.LiveDiagnostics = dir, more.MaxTime, more.Stage, more.LiveDiagnostics
-	if err := prepared.ReadDocuments(&cfg, dir, run); err != nil {
-		return nil, err
+	p, err := Replan(dir, run, more, m)
+	if changed := new(changedError); errors.As(err, &changed) {
+		err = fmt.Errorf("%s can't be resumed: %w", dir, err)
 	}
-	p, err := trace(cfg, m)
 	if err != nil {
 		return nil, err
-	}
-	if err := m.CheckAgainst(run, p.Bundle, version.Of(p.Engine)); err != nil {
-		return nil, fmt.Errorf("%s can't be resumed: %w", dir, err)
 	}
 	d := newDisk(nil, dir)
 	if err := d.syncAll(); err != nil { // a killed process may have left unsynced files
@@ -150,6 +145,28 @@ func Continue(ctx context.Context, dir string, more ContinueOptions, m prepared.
 	}
 	p.Config.Draws += more.Draws
 	return runOnDisk(ctx, p, runFiles{w, j, d}, events)
+}
+
+// changedError says how a model differs from that of a stored run.
+type changedError struct{ error }
+
+func (e *changedError) Unwrap() error { return e.error }
+
+// Replan returns the plan of the run in dir, or an error if m is not its model with its data.
+func Replan(dir string, run *store.Run, more ContinueOptions, m prepared.Model) (*prepared.Sampler, error) {
+	cfg := plan.ConfigOf(run)
+	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.LiveDiagnostics = dir, more.MaxTime, more.Stage, more.LiveDiagnostics
+	if err := prepared.ReadDocuments(&cfg, dir, run); err != nil {
+		return nil, err
+	}
+	p, err := trace(cfg, m)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.CheckAgainst(run, p.Bundle, version.Of(p.Engine)); err != nil {
+		return nil, &changedError{err}
+	}
+	return p, nil
 }
 
 // runFiles are the open files of a run directory.

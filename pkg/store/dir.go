@@ -44,6 +44,9 @@ const (
 	PriorPredictive       = "prior_predictive"         // run directory of prior predictive draws
 	Predictions           = "predictions"              // run directory of predictions for other rows
 	LogLikelihood         = "log_likelihood"           // run directory of the log likelihood in each draw
+
+	// JobFolder is where the tasks of a parallel job meet. It is no part of the run, and this package leaves it alone.
+	JobFolder = ".drey-job"
 )
 
 var inputNames = []string{DataFile, DataFilesFile, ProgramFile, InitFile, InverseMassMatrixFile, LikelihoodFile, ExpansionFile, TransportFile}
@@ -137,6 +140,7 @@ func removal(dir, instead string) ([]string, error) {
 		name := e.Name()
 		path := filepath.Join(dir, name)
 		switch {
+		case name == JobFolder:
 		case e.IsDir() && isDerived(name):
 			if holder := inUse(path); holder != "" {
 				return nil, inUseError(path, holder)
@@ -195,14 +199,14 @@ func prepare(fsys FS, dir string, overwrite bool) (*lock, error) {
 }
 
 // Vacant reports whether dir can take a run without deleting anything: it is missing, is empty, or holds only the lock
-// file of a run that failed to start.
+// file of a run that failed to start and a JobFolder.
 func Vacant(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	return err != nil || vacant(entries) // an unreadable directory fails later, on writing
 }
 
 func vacant(entries []os.DirEntry) bool {
-	return len(entries) == 0 || len(entries) == 1 && entries[0].Name() == lockFile
+	return !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() != lockFile && e.Name() != JobFolder })
 }
 
 // occupied returns what has to be removed from dir, or an error if something is there and may not be removed.

@@ -9,7 +9,7 @@ import (
 
 // Remove deletes a run directory. It deletes nothing if another process is writing it or it contains foreign files. If
 // Remove is interrupted, the directory is no longer a run, and calling Remove again finishes the job. A missing
-// directory is not an error.
+// directory is not an error. A JobFolder stays, and so does the directory then.
 func Remove(dir string, opts Options) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -33,7 +33,11 @@ func Remove(dir string, opts Options) error {
 	if err = errors.Join(err, l.release()); err != nil {
 		return err
 	}
-	for _, path := range []string{filepath.Join(dir, lockFile), dir} {
+	last := []string{filepath.Join(dir, lockFile), dir}
+	if _, err := os.Lstat(filepath.Join(dir, JobFolder)); err == nil {
+		last = last[:1]
+	}
+	for _, path := range last {
 		if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -96,13 +96,14 @@ var below = map[string][]string{
 	"internal/local":  {"internal/analysis", "internal/cluster"},
 	"internal/remote": {"internal/analysis", "internal/cluster"},
 
-	"internal/view": {"internal/local"},
+	"internal/view":      {"internal/local"},
+	"internal/multinode": {"internal/local", "internal/remote", "internal/daemon/config"},
 
 	"internal/cmdstan":       {"internal/local"},
 	"internal/dashboard":     {"internal/view"},
 	"internal/daemon":        {"internal/dashboard", "internal/daemon/config"},
 	"internal/daemon/config": {"internal/cluster"},
-	"internal/cli":           {"internal/view", "internal/remote", "internal/daemon/config", "internal/heap"},
+	"internal/cli":           {"internal/view", "internal/multinode", "internal/heap"},
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
 	".":                      {"internal/cli"},
 

@@ -1,0 +1,124 @@
+//go:build unix
+
+package cluster
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// task starts drey as a task of a Kubernetes indexed Job, which tells a task the least of all launchers.
+func task(t *testing.T, rank int, args ...string) *process {
+	t.Helper()
+	drey, err := program("drey")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(drey, args...)
+	cmd.Env = append(os.Environ(), fmt.Sprint("JOB_COMPLETION_INDEX=", rank))
+	return begin(t, cmd)
+}
+
+// ends waits for a process, checks its exit status and returns its output.
+func (p *process) ends(t *testing.T, status int) string {
+	t.Helper()
+	await(t, "the end of a process", func() bool {
+		select {
+		case <-p.exited:
+			return true
+		default:
+			return false
+		}
+	})
+	if got := p.cmd.ProcessState.ExitCode(); got != status {
+		t.Fatalf("exit status %d, want %d", got, status)
+	}
+	return p.out.String()
+}
+
+func (s schools) into(dir string, flags ...string) []string {
+	return slices.Concat([]string{"run", "--out", dir}, s.args(), flags)
+}
+
+// pauseAlone waits until a task has begun a local run, and pauses it.
+func (p *process) pauseAlone(t *testing.T, dir string) {
+	t.Helper()
+	await(t, "a local run", func() bool { _, err := os.Stat(filepath.Join(dir, "coordinator.log")); return err == nil })
+	p.signal(t, syscall.SIGSTOP)
+}
+
+// lasting is a run that takes a second or two, and stores little.
+var lasting = schools{seed: 1, draws: 2000, of: []string{"eight-schools", "--thin", "50"}}
+
+// TestTasksMakeOneRun: a task that starts late joins the first, and takes over when that is evicted.
+func TestTasksMakeOneRun(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "run")
+	first := task(t, 1, lasting.into(dir)...)
+	first.pauseAlone(t, dir)
+	second := task(t, 0, lasting.into(dir)...)
+	await(t, "a follower", func() bool {
+		logs, _ := filepath.Glob(filepath.Join(dir, ".drey-job", "term-1", "tasks", "*"))
+		return len(logs) > 0
+	})
+	first.signal(t, syscall.SIGCONT)
+	first.says(t, "one run on 2 tasks")
+	first.says(t, "/8000 draws")
+	first.signal(t, syscall.SIGTERM)
+	if out := first.ends(t, 130); !strings.Contains(out, "the same command continues") {
+		t.Error("the interrupted leader does not say how to continue")
+	}
+	if out := second.ends(t, 0); !strings.Contains(out, "continuing the run") || !strings.Contains(out, "r_hat") {
+		t.Error("the second task did not finish the first one's run")
+	}
+	lasting.compare(t, dir)
+
+	if out := task(t, 0, lasting.into(dir)...).ends(t, 0); !strings.Contains(out, "already complete") {
+		t.Error("the same command does not find its run")
+	}
+	other := schools{seed: 2, draws: 10}
+	if out := task(t, 0, other.into(dir)...).ends(t, 2); !strings.Contains(out, "--overwrite") {
+		t.Error("another command is not told how to replace the run")
+	}
+	lasting.compare(t, dir)
+	task(t, 0, other.into(dir, "--overwrite")...).ends(t, 0)
+	other.compare(t, dir)
+	user{}.must(t, "rm", "--yes", dir)
+	if _, err := os.Stat(dir); !os.IsNotExist(err) {
+		t.Errorf("drey rm leaves the directory (%v)", err)
+	}
+}
+
+// TestIndependentTasks: a task with its own directory makes a local run, which has its checkpoints. The same command
+// continues it, even with --overwrite.
+func TestIndependentTasks(t *testing.T) {
+	short, dirs := schools{seed: 2, draws: 10}, []string{filepath.Join(t.TempDir(), "0"), filepath.Join(t.TempDir(), "1")}
+	other, p := task(t, 0, short.into(dirs[0])...), task(t, 1, lasting.into(dirs[1], "--overwrite")...)
+	p.pauseAlone(t, dirs[1])
+	p.signal(t, syscall.SIGTERM)
+	p.signal(t, syscall.SIGCONT)
+	p.ends(t, 130)
+	if out := task(t, 1, lasting.into(dirs[1], "--overwrite")...).ends(t, 0); !strings.Contains(out, "resume") {
+		t.Error("the run was not continued")
+	}
+	lasting.compare(t, dirs[1])
+	other.ends(t, 0)
+	user{}.must(t, "extend", dirs[0], "--draws", "10")
+	schools{seed: 2, draws: 20}.compare(t, dirs[0])
+}
+
+// TestTasksWithChangedData: a run is not continued, nor called complete, once its data have changed.
+func TestTasksWithChangedData(t *testing.T) {
+	dir, data := filepath.Join(t.TempDir(), "run"), filepath.Join(t.TempDir(), "data.csv")
+	for i, status := range []int{0, 2} {
+		if err := os.WriteFile(data, fmt.Appendf(nil, "y\n1.5\n2.5\n0.5\n%d\n", i), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		task(t, 0, "run", "y ~ 1", "--data", data, "--seed", "1", "--out", dir).ends(t, status)
+	}
+}

@@ -1,0 +1,118 @@
+package multinode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Job is one task's view of the run that it shares with the other tasks.
+type Job struct {
+	Task      Task
+	Dir       string   // the run directory
+	Overwrite bool     // as --overwrite
+	Command   []string // the model and the flags that determine the draws; tasks cooperate only if it is the same
+
+	// Coordinator and Worker run the daemons. They are nil in a program that has none, whose leader samples alone.
+	Coordinator func(context.Context, config.Coordinator) error
+	Worker      func(context.Context, config.Worker) error
+	Workers     config.Worker // the workers' engine, memory and version
+
+	Note func(line string)
+	// Gracefully calls its argument, and keeps an interrupted process alive until that returns.
+	Gracefully func(func() error) error
+}
+
+// Find returns this process's task, and whether a run in dir is to be made by a Job: a launcher has started the
+// process, or a job has used dir before. A directory that a local run would refuse is left to that run, to say why.
+func Find(dir string, overwrite bool, getenv func(string) string) (Task, bool) {
+	if dir == "" || objectstore.IsURL(dir) {
+		return Task{}, false
+	}
+	task, launched := Detect(getenv)
+	if !launched {
+		task.Size = 1
+	}
+	// Vacant comes first: a leader creates the folder before anything else.
+	return task, launched && (store.Vacant(dir) || overwrite && store.Exists(dir)) || Exists(dir)
+}
+
+// Exists reports whether a job has used a run directory.
+func Exists(dir string) bool { return exists(folder(dir)) }
+
+func folder(dir string) string { return filepath.Join(dir, store.JobFolder) }
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// Run takes part in the run until it ends. It calls lead if this task is the first, or takes over from a leader that
+// has gone. Otherwise it works for the leader, and fails if that does.
+func (j *Job) Run(ctx context.Context, lead func(context.Context, *Leader) error) error {
+	if err := os.MkdirAll(j.Dir, 0o755); err != nil {
+		return fmt.Errorf("--out %s: %w", j.Dir, err)
+	}
+	// The folder holds private keys.
+	if err := os.Mkdir(folder(j.Dir), 0o700); err != nil && !errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("--out %s: %w", j.Dir, err)
+	}
+	for ctx.Err() == nil {
+		last, err := latestTerm(j.Dir)
+		if err != nil {
+			return err
+		}
+		if last.number > 0 {
+			if vacant, err := j.follow(ctx, last); err != nil || !vacant {
+				return err
+			}
+		}
+		l, err := j.claim(last.number + 1)
+		if err != nil {
+			return err
+		}
+		if l != nil {
+			return l.serve(ctx, lead)
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// Remove deletes a run directory like store.Remove, together with what a job has left in it.
+func Remove(dir string) error {
+	if !Exists(dir) {
+		return store.Remove(dir, store.Options{})
+	}
+	last, err := latestTerm(dir)
+	if err != nil {
+		return err
+	}
+	if s, ok := last.read(); ok && s.Ended == "" && last.isRecent() {
+		return fmt.Errorf("%s is in use by %s: cancel its job first", dir, s.who())
+	}
+	if err := store.Remove(dir, store.Options{}); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(folder(dir)), os.Remove(dir))
+}
+
+// RequireLocal returns an error if several tasks made the run in dir, so that it lacks the checkpoints from which drey
+// resume and drey extend continue.
+func RequireLocal(dir string) error {
+	if !Exists(dir) {
+		return nil
+	}
+	switch run, err := store.ReadRun(dir); {
+	case exists(filepath.Join(folder(dir), clusterDir)):
+		return fmt.Errorf("%s holds an unfinished run of several tasks: repeat its drey run command to continue it, in a job or alone", dir)
+	case err == nil && run.Cluster != "":
+		return fmt.Errorf("%s holds a finished run of several tasks, which keeps no checkpoints: run it again with more --draws", dir)
+	}
+	return nil
+}

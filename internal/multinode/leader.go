@@ -1,0 +1,221 @@
+package multinode
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Leader is the task that plans the run, stores it and reports it.
+type Leader struct {
+	*Job
+	term  term
+	began time.Time
+
+	mu     sync.Mutex // guards status and its file
+	status status
+}
+
+// claim returns the leader of a new term, or nil if another task has claimed it.
+func (j *Job) claim(number int) (*Leader, error) {
+	host, _ := os.Hostname() // without it, followers use the addresses
+	l := &Leader{Job: j, term: term{j.Dir, number}, began: time.Now(), status: status{Task: j.Task, Host: host, Command: j.Command}}
+	if won, err := l.term.begin(l.status); !won {
+		return nil, err
+	}
+	return l, nil
+}
+
+// publish changes the status that followers read.
+func (l *Leader) publish(change func(*status)) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change(&l.status)
+	l.status.Beat++
+	return writeJSON(l.term.path(statusFile), l.status)
+}
+
+// serve calls lead, shows meanwhile that this task is alive, and publishes the outcome.
+func (l *Leader) serve(ctx context.Context, lead func(context.Context, *Leader) error) error {
+	leading, depose := context.WithCancelCause(ctx)
+	defer depose(nil)
+	beats := l.startBeating(ctx, depose)
+	err := lead(leading, l)
+	beats()
+	if l.term.isOver() {
+		return err
+	}
+	return errors.Join(err, os.RemoveAll(l.term.path(certsDir)), l.publish(func(s *status) {
+		switch {
+		case err == nil:
+			s.Ended = done
+		case ctx.Err() != nil:
+			s.Ended = interrupted
+		default:
+			s.Ended, s.Error = failed, err.Error()
+		}
+	}))
+}
+
+// startBeating rewrites the status until stop is called, even after an interrupt: the term lasts until the coordinator
+// has closed its files.
+func (l *Leader) startBeating(ctx context.Context, depose context.CancelCauseFunc) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var beats sync.WaitGroup
+	beats.Go(func() {
+		for concurrent.Sleep(ctx, beatInterval) == nil {
+			if l.term.isOver() {
+				depose(fmt.Errorf("another task has taken over the run in %s, because task %d did not write there for %v", l.Dir, l.Task.Rank, silentTime))
+				return
+			}
+			_ = l.publish(func(*status) {}) // if this keeps failing, a follower takes over
+		}
+	})
+	return func() {
+		cancel()
+		beats.Wait()
+	}
+}
+
+// Run is a run for a Leader to make, with the steps that its user sees.
+type Run struct {
+	Config plan.Config
+	Model  prepared.Model
+
+	// Alone makes the run on this machine and reports it. With resume it continues the one in the directory.
+	Alone func(ctx context.Context, cfg plan.Config, resume bool) error
+	// Follow shows a run of the tasks' cluster until it ends.
+	Follow func(context.Context, *client.Client, transport.RunID) error
+	// Report checks and reports a run of the cluster, which is then in the run directory.
+	Report func(context.Context, *prepared.Sampler) error
+}
+
+// Sample makes a run, or continues the one that the same command began.
+func (l *Leader) Sample(ctx context.Context, r Run) error {
+	s, err := l.readState()
+	if err != nil {
+		return err
+	}
+	if s.canContinue() && !(l.Overwrite && s.hasResult()) {
+		p, err := l.replan(&s, &r)
+		if err == nil {
+			return l.resume(ctx, &s, &r, p)
+		}
+		if !l.Overwrite {
+			return &plan.InputError{Err: fmt.Errorf("%w\n--overwrite replaces that run", err)}
+		}
+	}
+	if !s.isEmpty() && !l.Overwrite && !(s.same && s.stale) {
+		return &plan.InputError{Err: fmt.Errorf("--out %s holds the run of another command: "+
+			"repeat that command to continue it, replace it with --overwrite, or choose another --out", l.Dir)}
+	}
+	if err := l.recordStart(); err != nil {
+		return err
+	}
+	r.Config.Overwrite = l.Overwrite || s.same // which may have left the beginnings of a run
+	return l.aloneUntilJoined(ctx, &r, l.began, false)
+}
+
+// replan returns the plan of the existing run, or an error if the model or its data have changed since.
+func (l *Leader) replan(s *state, r *Run) (*prepared.Sampler, error) {
+	dir := l.Dir
+	if s.shared {
+		dir = l.path(plannedDir)
+	}
+	run, err := store.ReadRun(dir)
+	if err != nil {
+		return nil, err
+	}
+	quiet := r.Model
+	quiet.Notice = nil
+	p, err := local.Replan(dir, run, local.ContinueOptions{Stage: r.Config.Stage}, quiet)
+	if err != nil {
+		return nil, fmt.Errorf("the run in %s can't be continued: %w", l.Dir, err)
+	}
+	return p, nil
+}
+
+func (l *Leader) resume(ctx context.Context, s *state, r *Run, p *prepared.Sampler) error {
+	switch {
+	case s.run != nil && !s.stale && s.run.State == store.Done:
+		l.Note(fmt.Sprintf("the run in %s is already complete", l.Dir))
+		if err := l.removeCluster(); err != nil {
+			return err
+		}
+		if s.run.Cluster == "" {
+			return r.Alone(ctx, r.Config, true)
+		}
+		return r.Report(ctx, p)
+	case s.shared:
+		return l.share(ctx, r, p)
+	}
+	created, _ := time.Parse(time.RFC3339, s.run.Created)
+	if s.hasResult() {
+		created = time.Time{}
+	}
+	return l.aloneUntilJoined(ctx, r, created, true)
+}
+
+const (
+	// headStart is how long a leader waits for followers before it samples alone. Tasks that each have their own
+	// directory lose that time, so it is only enough for a launcher that starts all tasks at once.
+	headStart = 250 * time.Millisecond
+	// joinTime is how long a follower may be late, as when a pod waits for its node. It bounds the work that is lost,
+	// because a local run can't move to a cluster and has to start again.
+	joinTime = 10 * time.Minute
+)
+
+var errJoined = errors.New("another task has joined")
+
+// aloneUntilJoined makes a local run, as a process outside a job would. If a follower comes within joinTime of the
+// run's start, the run starts again on all tasks.
+func (l *Leader) aloneUntilJoined(ctx context.Context, r *Run, start time.Time, resume bool) error {
+	if l.Coordinator == nil {
+		start = time.Time{}
+	}
+	open := time.Since(start) < joinTime
+	if !open || l.Task.Size == 1 || !l.awaitFollower(ctx, l.began.Add(headStart)) {
+		alone, cancel := context.WithCancelCause(ctx)
+		var watcher sync.WaitGroup
+		watcher.Go(func() {
+			if open && l.awaitFollower(alone, start.Add(joinTime)) {
+				cancel(errJoined)
+			} else if alone.Err() == nil {
+				_ = l.publish(func(s *status) { s.Alone = true }) // only for a note
+			}
+		})
+		err := r.Alone(alone, r.Config, resume)
+		joined := errors.Is(context.Cause(alone), errJoined)
+		cancel(nil)
+		watcher.Wait()
+		if err == nil || !joined || ctx.Err() != nil || !errors.Is(err, errJoined) && !errors.Is(err, context.Canceled) {
+			return err
+		}
+		l.Note("another task has joined: the run starts again on all tasks")
+	}
+	if err := l.recordStart(); err != nil {
+		return err
+	}
+	return l.share(ctx, r, nil)
+}
+
+// awaitFollower reports whether a follower joins before a deadline.
+func (l *Leader) awaitFollower(ctx context.Context, until time.Time) bool {
+	for pause := minPoll; l.term.count(tasksDir) == 0; pause = min(pause+pause/4, maxPoll) {
+		if time.Now().After(until) || concurrent.Sleep(ctx, pause) != nil {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,140 @@
+package multinode
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Names in a job's folder that outlive a term.
+const (
+	recordFile  = "job.json"
+	clusterDir  = "cluster"  // the coordinator's directory, until the run is complete
+	plannedDir  = "planned"  // a run directory without draws, written once the run has been submitted
+	downloadDir = "download" // the run on its way from the coordinator into the run directory
+)
+
+// recordFormat is the version of the folder's layout.
+const recordFormat = 1
+
+// record says which command the run in a directory belongs to.
+type record struct {
+	Format  int      `json:"format"`
+	Command []string `json:"command"`
+	// Replaces is the ID of the run that was there before. That run stays until the new one has been planned.
+	Replaces string `json:"replaces,omitempty"`
+}
+
+func (j *Job) path(name string) string { return filepath.Join(folder(j.Dir), name) }
+
+// state is what earlier jobs have left in the run directory.
+type state struct {
+	run    *store.Run // nil if the directory has none
+	shared bool       // a coordinator has an unfinished run
+	same   bool       // this job's command began the latest run
+	stale  bool       // run is from before that
+}
+
+func (s *state) isEmpty() bool { return s.run == nil && !s.shared }
+
+// canContinue reports whether this job's command has begun a run.
+func (s *state) canContinue() bool { return s.same && (s.shared || s.run != nil && !s.stale) }
+
+// hasResult reports whether the latest run has ended with draws that a user may have seen.
+func (s *state) hasResult() bool {
+	return s.run != nil && !s.stale && (s.run.State == store.Done || s.run.StoppedAfter != "")
+}
+
+func (j *Job) readState() (s state, err error) {
+	var r record
+	text, err := os.ReadFile(j.path(recordFile))
+	if err == nil {
+		err = json.Unmarshal(text, &r)
+	}
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return s, fmt.Errorf("%s: %w; drey rm %s removes the run", j.path(recordFile), err, j.Dir)
+	case r.Format > recordFormat:
+		return s, fmt.Errorf("%s has format %d, and this drey reads up to %d: upgrade drey", j.path(recordFile), r.Format, recordFormat)
+	}
+	if store.Exists(j.Dir) {
+		if s.run, err = store.ReadRun(j.Dir); err != nil && !j.Overwrite {
+			return s, err
+		}
+	}
+	s.shared, s.same = store.Exists(j.path(plannedDir)), slices.Equal(r.Command, j.Command)
+	s.stale = s.run != nil && s.run.ID == r.Replaces
+	return s, nil
+}
+
+// recordStart records that this job's command begins a new run, in place of any that is there.
+func (j *Job) recordStart() error {
+	r := record{Format: recordFormat, Command: j.Command}
+	if old, err := store.ReadRun(j.Dir); err == nil {
+		r.Replaces = old.ID
+	}
+	if err := errors.Join(j.removeCluster(), writeJSON(j.path(recordFile), r)); err != nil {
+		return err
+	}
+	return syncPath(j.path(recordFile))
+}
+
+// recordPlan keeps what a later job needs to verify its model and to repeat the plan. It leaves out the data.
+func (j *Job) recordPlan(p *prepared.Sampler) error {
+	run, copies, err := p.Describe()
+	if err != nil {
+		return err
+	}
+	copies = slices.DeleteFunc(copies, func(c store.Copy) bool { return c.Name == store.DataFile })
+	w, err := store.CreateBlocks(j.path(plannedDir), run, copies, p.Packs(), false, store.Options{})
+	if err != nil {
+		return err
+	}
+	return w.Close()
+}
+
+// removeCluster removes a coordinator's run. The plan goes first, so that what an interruption leaves does not count.
+func (j *Job) removeCluster() error {
+	if err := store.Remove(j.path(plannedDir), store.Options{}); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(j.path(clusterDir)), os.RemoveAll(j.path(downloadDir)))
+}
+
+// install moves the downloaded run into the run directory. It syncs the files, since they will be the only copy, and
+// moves run.json last.
+func (j *Job) install() error {
+	const runFile = "run.json"
+	entries, err := os.ReadDir(j.path(downloadDir))
+	if err = errors.Join(err, store.Remove(j.Dir, store.Options{})); err != nil {
+		return err
+	}
+	var names []string
+	for _, e := range entries {
+		if e.Name() != runFile && store.IsRunFile(e.Name()) {
+			names = append(names, e.Name())
+		}
+	}
+	for _, name := range append(names, runFile) {
+		from := filepath.Join(j.path(downloadDir), name)
+		if err := errors.Join(syncPath(from), os.Rename(from, filepath.Join(j.Dir, name))); err != nil {
+			return err
+		}
+	}
+	return errors.Join(store.OS{}.SyncDir(j.Dir), os.RemoveAll(j.path(downloadDir)))
+}
+
+func syncPath(path string) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
