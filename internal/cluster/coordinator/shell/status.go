@@ -108,7 +108,9 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 		}
 	}
 	perTransition := d.live.observe(out, &state)
-	if out.SecondsLeft = secondsLeft(out, s.manifest); out.State == transport.Warming {
+	if out.SecondsLeft = secondsLeft(out, s.manifest); p.Leases == 0 { // nobody works on it
+		out.SecondsLeft = math.NaN()
+	} else if out.State == transport.Warming {
 		out.SecondsLeft = secondsLeftInWarmup(out, &state, s.manifest.Thin, perTransition)
 	}
 	if n := d.workers.rounds(run, &state); n > 0 {
