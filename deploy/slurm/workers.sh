@@ -8,4 +8,8 @@
 #SBATCH --signal=B:TERM@60
 
 export GOMAXPROCS="${SLURM_CPUS_PER_TASK:-1}"
+case " $* " in
+*" --idle"*) ;;
+*) set -- "$@" --idle 15m ;; # without work or a connection, give the node back
+esac
 exec drey worker "$@"

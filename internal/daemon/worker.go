@@ -69,21 +69,9 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 		}
 	}
 	engine = engines.WithThreads(engine, slots)
-	t, err := retryConnect(ctx, log.With("url", natsclient.Redacted(cfg.NATS)), func(ctx context.Context) (transport.Transport, error) {
-		c := natsclient.Config{URL: cfg.NATS, Party: name}
-		if cfg.Credentials != nil {
-			c.TLS = cfg.Credentials.ClientTLS()
-		}
-		return natsclient.Connect(ctx, c)
-	})
-	if e := (*transport.Error)(nil); errors.As(err, &e) && e.Kind == transport.Refused {
-		return fmt.Errorf("the cluster at %s %w", natsclient.Redacted(cfg.NATS), cfg.Credentials.Refused(e.Err))
-	}
-	if err != nil {
-		return fmt.Errorf("the cluster at %s: %w", natsclient.Redacted(cfg.NATS), err)
-	}
+	t, err := connectWorker(ctx, &cfg, name, log)
 	if t == nil {
-		return nil
+		return err
 	}
 	open.add(t.Close)
 	open.add(publish(events, t))
@@ -102,6 +90,36 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 		w.Packs, w.Backlog = max(packsPerSlot*slots, timeSlicedPacks), pendingBlocks*slots
 	}
 	return worker.Run(ctx, registry.Transport(t), w)
+}
+
+// connectWorker waits for the cluster, for at most the worker's idle time if it has one. It returns nil and no error if
+// ctx ends first.
+func connectWorker(ctx context.Context, cfg *config.Worker, name transport.PartyID, log *slog.Logger) (transport.Transport, error) {
+	at, waiting := natsclient.Redacted(cfg.NATS), ctx
+	if cfg.Idle > 0 {
+		var cancel context.CancelFunc
+		waiting, cancel = context.WithTimeout(ctx, cfg.Idle)
+		defer cancel()
+	}
+	var last error
+	t, err := retryConnect(waiting, log.With("url", at), func(ctx context.Context) (t transport.Transport, _ error) {
+		c := natsclient.Config{URL: cfg.NATS, Party: name}
+		if cfg.Credentials != nil {
+			c.TLS = cfg.Credentials.ClientTLS()
+		}
+		t, last = natsclient.Connect(ctx, c)
+		return t, last
+	})
+	switch e := (*transport.Error)(nil); {
+	case errors.As(err, &e) && e.Kind == transport.Refused:
+		return nil, fmt.Errorf("the cluster at %s %w", at, cfg.Credentials.Refused(e.Err))
+	case err != nil:
+		return nil, fmt.Errorf("the cluster at %s: %w", at, err)
+	case t == nil && ctx.Err() == nil:
+		return nil, fmt.Errorf("the worker gives up: nobody has answered at %s for %v (%w); "+
+			"check that the coordinator runs, and that no firewall closes its port", at, cfg.Idle, last)
+	}
+	return t, nil
 }
 
 // ownMemory is what a worker keeps for itself, beside a sixteenth of the total: its code, its connection, compilations

@@ -2,11 +2,16 @@ package worker_test
 
 import (
 	"context"
+	"log/slog"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/pkg/transport"
+	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
 
 // TestIdle checks that a worker exits after being idle for a while, but not while it has work.
@@ -26,5 +31,21 @@ func TestIdle(t *testing.T) {
 			t.Errorf("the worker ends %v after the run, want %v", rest, idle)
 		}
 		c.check(want)
+	})
+}
+
+// TestIdleWithoutCoordinator checks that a worker that reaches the bus but no coordinator gives up after its idle time.
+func TestIdleWithoutCoordinator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		bus, err := memory.New(transport.DefaultLimits())
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn := bus.Connect()
+		defer conn.Close()
+		err = worker.Run(t.Context(), conn, worker.Config{Name: "w", Version: "v1", Slots: 1, Engine: shared, Idle: time.Minute, Log: slog.New(slog.DiscardHandler)})
+		if err == nil || !strings.Contains(err.Error(), "no coordinator has answered for 1m") {
+			t.Errorf("the worker ends with %v", err)
+		}
 	})
 }

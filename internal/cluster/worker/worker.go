@@ -62,7 +62,7 @@ func signal(c chan struct{}) {
 
 // Run leases and samples packs until ctx ends or the coordinator drains the worker. It then releases its leases within
 // five seconds and returns nil. It returns an error if it cannot start, because the configuration is invalid or the
-// coordinator rejects the worker. It waits for a coordinator that does not respond.
+// coordinator rejects the worker. It waits for a coordinator that does not respond, for at most Config.Idle.
 func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err := cfg.Validate(); err != nil {
 		return err
@@ -71,7 +71,7 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	if err := w.register(ctx); err != nil {
+	if err := w.registerInTime(ctx); err != nil {
 		if ctx.Err() != nil {
 			return nil
 		}
