@@ -3,6 +3,8 @@
 package cluster
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -152,6 +154,39 @@ func TestUpSSH(t *testing.T) {
 	n.must("down")
 	if entries, err := os.ReadDir(right); err != nil || len(entries) > 0 || there.Working() > 0 {
 		t.Errorf("drey down leaves %v and %d workers (%v)", entries, there.Working(), err)
+	}
+}
+
+// TestSharedHome: machines with one home folder get one copy of drey, which stays until the last of them leaves.
+func TestSharedHome(t *testing.T) {
+	s := sshServers(t, "left", "middle", "right")
+	drey, err := program("drey")
+	for _, host := range []string{"middle", "right"} {
+		err = errors.Join(err, os.Remove(s.home(host)), os.Symlink(s.home("left"), s.home(host)))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv(provision.HomeVariable, t.TempDir())
+	n := newcomer{t, drey}
+	t.Cleanup(func() { _, _, _ = n.tries("down", "--yes") })
+	var first os.FileInfo
+	for _, hosts := range [][]string{{"left", "middle"}, {"middle", "right"}} {
+		n.must(append([]string{"up", "ssh"}, hosts...)...)
+		copies, _ := filepath.Glob(filepath.Join(s.home("left"), ".drey", "*", "drey"))
+		for _, path := range copies {
+			info, err := os.Stat(path)
+			if first = cmp.Or(first, info); err != nil || !os.SameFile(first, info) {
+				t.Errorf("%v: %s is another copy (%v)", hosts, path, err)
+			}
+		}
+		if out := n.must("up"); len(copies) != 2 || !strings.Contains(out, "2/2") {
+			t.Errorf("%v: programs %v, and drey up prints\n%s", hosts, copies, out)
+		}
+	}
+	n.must("down")
+	if entries, err := os.ReadDir(s.home("left")); err != nil || len(entries) > 0 {
+		t.Errorf("drey down leaves %v (%v)", entries, err)
 	}
 }
 

@@ -75,6 +75,10 @@ type payload struct {
 	version  string            // as printed by drey version
 	certs    map[string]string // local paths, by remote name
 
+	programSum string // checksum of the program alone
+	// homes has a *sync.Once for each home folder, which the first of its hosts uses to copy the program there.
+	homes sync.Map
+
 	once sync.Once
 	all  []byte // the full archive
 	err  error
@@ -84,6 +88,8 @@ type payload struct {
 const (
 	programFile = "drey"
 	markFile    = "complete" // written last; holds the payload's checksum
+	// programMark, followed by the program's checksum, names an empty file beside a complete copy of it.
+	programMark = "program-"
 )
 
 // newPayload returns the payload for hosts that run the given roles.
@@ -105,12 +111,15 @@ func (c *Cluster) newPayload(program, version string, roles ...auth.Role) (l *pa
 		if err = errors.Join(err, f.Close()); err != nil {
 			break
 		}
+		if name == program {
+			l.programSum = hex.EncodeToString(h.Sum(nil))[:16]
+		}
 	}
 	l.checksum = hex.EncodeToString(h.Sum(nil))[:16]
 	return l, err
 }
 
-// archive returns the payload as a gzipped tar file, without the program if the host has its own.
+// archive returns the payload as a gzipped tar file, without the program if the host has one.
 func (l *payload) archive(own bool) (io.Reader, error) {
 	if own {
 		var b bytes.Buffer
@@ -141,7 +150,7 @@ func (l *payload) write(to io.Writer, own bool) error {
 	}
 	if !own {
 		text, e := os.ReadFile(l.program)
-		err = errors.Join(err, e, add(programFile, 0o700, text))
+		err = errors.Join(err, e, add(programFile, 0o700, text), add(programMark+l.programSum, 0o600, nil))
 	}
 	return errors.Join(err, add(markFile, 0o600, []byte(l.checksum+"\n")), t.Close(), z.Close())
 }
@@ -155,26 +164,50 @@ var (
 // copyTo installs the payload in a folder on a host, unless it is already there, and returns the program to run. That
 // is the copy of this one or, on another platform, the host's own drey of the same version.
 func (l *payload) copyTo(ctx context.Context, host, folder string) (program string, err error) {
-	out, err := ssh(ctx, host, nil, fmt.Sprintf("uname -sm; cat %s/%s 2>/dev/null || echo none; command -v drey && drey version || true", folder, markFile))
+	out, err := ssh(ctx, host, nil, fmt.Sprintf("uname -sm; cat %s/%s 2>/dev/null || echo none; ls -di .; command -v drey && drey version || true", folder, markFile))
 	if err != nil {
 		return "", err
 	}
-	lines := append(strings.Split(out, "\n"), "", "", "")
-	system, processor, _ := strings.Cut(lines[0], " ")
+	lines := append(strings.Split(out, "\n"), "", "", "", "")
+	platform, installed, home, ownPath, ownVersion := lines[0], lines[1], lines[2], lines[3], lines[4]
+	system, processor, _ := strings.Cut(platform, " ")
 	program, own := folder+"/"+programFile, false
 	if systems[system] != runtime.GOOS || processors[processor] != runtime.GOARCH {
-		if !strings.HasPrefix(lines[3], "drey "+l.version+",") {
-			return "", fmt.Errorf("%s is a machine of another kind (%s; this is %s/%s), so it needs a drey of its own: install drey %s there, in the PATH that ssh %[1]s has", host, lines[0], runtime.GOOS, runtime.GOARCH, l.version)
+		if !strings.HasPrefix(ownVersion, "drey "+l.version+",") {
+			return "", fmt.Errorf("%s is a machine of another kind (%s; this is %s/%s), so it needs a drey of its own: install drey %s there, in the PATH that ssh %[1]s has", host, platform, runtime.GOOS, runtime.GOARCH, l.version)
 		}
-		program, own = lines[2], true
+		program, own = ownPath, true
 	}
-	if lines[1] == l.checksum {
+	if installed == l.checksum {
 		return program, nil
 	}
-	packed, err := l.archive(own)
-	if err != nil {
-		return "", err
+	// Hosts whose homes have the same inode number probably share one. If they don't, they have only waited.
+	once, _ := l.homes.LoadOrStore(home, new(sync.Once))
+	first := false
+	once.(*sync.Once).Do(func() { first, err = true, l.install(ctx, host, folder, own) })
+	if !first {
+		err = l.install(ctx, host, folder, own)
 	}
-	_, err = ssh(ctx, host, packed, fmt.Sprintf("umask 077 && mkdir -p %s && cd %[1]s && rm -f %s && tar -xzf -", folder, markFile))
 	return program, err
+}
+
+// linkScript prepares the folder %[1]s, and gives it a hard link to the program %[3]s if another folder in the same home
+// has that with the mark %[2]s. Each folder can then be removed without regard to the others.
+const linkScript = `umask 077 && mkdir -p %[1]s && cd %[1]s && rm -f ` + markFile + ` || exit; ` +
+	`if test -e %[2]s; then echo present; exit; fi; rm -f ` + programMark + `* %[3]s; ` +
+	`for mark in ../*/%[2]s; do if test -e "$mark" && { ln "${mark%%/*}/%[3]s" . || cp "${mark%%/*}/%[3]s" .; }; ` +
+	`then : >%[2]s; echo present; exit; fi; done`
+
+// install writes the payload into a folder on a host. It sends the program only if that home has no copy yet.
+func (l *payload) install(ctx context.Context, host, folder string, own bool) error {
+	out, err := ssh(ctx, host, nil, fmt.Sprintf(linkScript, folder, programMark+l.programSum, programFile))
+	if err != nil {
+		return err
+	}
+	packed, err := l.archive(own || out == "present")
+	if err != nil {
+		return err
+	}
+	_, err = ssh(ctx, host, packed, fmt.Sprintf("umask 077 && cd %s && tar -xzf -", folder))
+	return err
 }
