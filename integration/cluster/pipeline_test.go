@@ -84,7 +84,7 @@ func TestNoDrawsAndJSONLogs(t *testing.T) {
 		}
 	}
 	await(t, "the stop is logged", func() bool { return strings.Contains(ann.must(t, "logs", run), "run stopped") })
-	daemon := strings.Replace(s.coordinator.out.String(), s.printed, "", 1)
+	daemon := s.coordinator.out.String()
 	for _, log := range []string{ann.must(t, "logs", run, "--json"), daemon[:strings.LastIndexByte(daemon, '\n')]} {
 		found := false
 		for line := range strings.Lines(log) {

@@ -37,8 +37,7 @@ func TestSlurmScript(t *testing.T) {
 	}
 }
 
-// startSlurm starts Slurm with this machine as its only node, and has its commands find it.
-func startSlurm(t *testing.T) {
+func requireSlurm(t *testing.T) {
 	t.Helper()
 	for _, name := range []string{"munged", "slurmctld", "slurmd", "sbatch"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -48,6 +47,12 @@ func startSlurm(t *testing.T) {
 	if os.Geteuid() != 0 {
 		require.Skip(t, "slurm", "Slurm's daemons want root")
 	}
+}
+
+// startSlurm starts Slurm with this machine as its only node, and has its commands find it.
+func startSlurm(t *testing.T) {
+	t.Helper()
+	requireSlurm(t)
 	dir, err := os.MkdirTemp("", "slurm-") // the path of a socket is short
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,6 @@ import (
 // sharedCluster is a coordinator with certificates for several users.
 type sharedCluster struct {
 	url, certs  string
-	printed     string // the coordinator's standard output
 	coordinator *process
 }
 
@@ -38,8 +37,7 @@ func openShared(t *testing.T, users []string, flags ...string) *sharedCluster {
 		"coordinator", "--dir", filepath.Join(dir, "data"), "--listen", address, "--page", "none", "--certs", s.as("coordinator").certs,
 	}, flags...)...)
 	await(t, "the coordinator prints its URL", func() bool {
-		s.printed = regexp.MustCompile(`(?m)^\w+://\S+\n`).FindString(s.coordinator.out.String())
-		return s.printed != ""
+		return regexp.MustCompile(`(?m)^\w+://\S+\n|"msg":"address"`).MatchString(s.coordinator.out.String())
 	})
 	return s
 }

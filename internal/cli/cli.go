@@ -178,6 +178,9 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 		return exitBrokenPipe
 	case errors.As(err, &other):
 		return other.status
+	case errors.As(err, &broken) && c.jsonLog != nil:
+		c.jsonLog.Error("exiting", "reason", err.Error(), "status", ExitFailed, "stack", string(broken.stack))
+		return ExitFailed
 	case errors.As(err, &broken):
 		p.printCrash(s.Err, broken)
 		return ExitFailed
@@ -213,6 +216,7 @@ func statusOf(err error) int {
 func (c *command) execute(ctx context.Context, root *cobra.Command, args []string) error {
 	rejectRepeatedFlags(root)
 	versionFlag(root)
+	c.logEarlyErrors(root, args)
 	root.SetArgs(versionFirst(args))
 	return root.ExecuteContext(provision.WithPrompts(ctx, c.note))
 }

@@ -115,9 +115,8 @@ func (c *clusterFlags) connect(ctx context.Context, f func(*client.Client) error
 		if m.Elsewhere() {
 			return c.connectThroughTunnel(ctx, m, f)
 		}
-		if !m.Coordinator.Alive() {
-			return fmt.Errorf("the cluster %[1]s has ended, perhaps in a reboot: %[2]s restarts it and resumes its runs; "+
-				"drey down %[1]s removes it", m.Name(), restartCommand(m))
+		if err := m.RequireReachable(); err != nil {
+			return err
 		}
 		certs = m.Credentials()
 	} else if !strings.Contains(url, "://") {
@@ -142,7 +141,7 @@ func (c *clusterFlags) connectThroughTunnel(ctx context.Context, m *provision.Cl
 	return c.withConnection(func() (*client.Client, error) {
 		conn, err := client.DialThrough(ctx, way.Dial, "nats://127.0.0.1:4222", credentials) // a name in every coordinator's certificate
 		if why := way.Err(); why != nil {
-			return nil, fmt.Errorf("the cluster %s is unreachable: %s (drey up shows its status; %s repairs it)", m.Name(), why.Error(), restartCommand(m))
+			return nil, fmt.Errorf("the cluster %s is unreachable: %s (drey up shows its status; %s repairs it)", m.Name(), why.Error(), m.RestartCommand())
 		}
 		return conn, err
 	}, m.URL, f)

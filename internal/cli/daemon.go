@@ -73,6 +73,21 @@ func (c *command) logHandler(d *daemonFlags) (slog.Handler, error) {
 	}
 }
 
+// logEarlyErrors makes a daemon's errors JSON, if its command line asks for that, even before its flags are parsed.
+func (c *command) logEarlyErrors(root *cobra.Command, args []string) {
+	format := os.Getenv(logFormatVariable)
+	for i, arg := range args {
+		if value, ok := strings.CutPrefix(arg, "--log-format="); ok {
+			format = value
+		} else if i > 0 && args[i-1] == "--log-format" {
+			format = arg
+		}
+	}
+	if cmd, _, err := root.Find(args); format == "json" && err == nil && cmd.Flags().Lookup("log-format") != nil {
+		c.jsonLog = slog.New(slog.NewJSONHandler(c.Err, nil))
+	}
+}
+
 // logLevels are the values of --log.
 var logLevels = map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
 
@@ -86,6 +101,9 @@ func (c *command) daemonConfig(d *daemonFlags) (config.Common, error) {
 		Observe: d.observe, Profiles: d.profiles, Version: build.Drey(),
 		Log:   slog.New(handler),
 		Ready: func(url string) { _, _ = fmt.Fprintln(c.Out, url) },
+	}
+	if c.jsonLog != nil { // a container's log has both streams
+		out.Ready = func(url string) { slog.New(slog.NewJSONHandler(c.Out, nil)).Info("address", "url", url) }
 	}
 	if d.profiles && d.observe == "" {
 		return out, usage("--pprof: profiles are served with metrics: add --observe HOST:PORT")
@@ -130,6 +148,8 @@ func (c *command) coordinator() *cobra.Command {
 		"PORT (default: %d) and the next port carry traffic between coordinators only", config.DefaultPeerPort))
 	f.DurationVar(&cfg.LeaderTimeout, "leader-timeout", config.DefaultLeaderTimeout, "`time` without a heartbeat from the leader after which a new one is elected")
 	f.StringVar(&cfg.Scale, "scale", "", "in a Kubernetes pod: autoscale the worker Deployments that have these `labels`")
+	f.StringVar(&cfg.Slurm, "slurm", "", "`folder` of the cluster of drey up slurm whose workers to resubmit")
+	_ = f.MarkHidden("slurm")
 	f.StringVar(&cfg.Page, "page", config.DefaultPage, "`HOST:PORT` of the dashboard; none turns it off")
 	f.StringVar(&cfg.PageURL, "page-url", "", "public `URL` of the dashboard, if it is behind a proxy")
 	f.Var(daysFlag{&cfg.Keep}, "keep", "retention `time` of finished runs, such as 30d; "+
@@ -218,7 +238,7 @@ func (c *command) worker() *cobra.Command {
 	f.Var(byteSize{&cfg.MaxMemory}, "max-memory", "`size` of the memory that the worker may use; "+
 		"it refuses packs that do not fit (default: the limit of its container, or the machine's memory)")
 	f.IntVar(&cfg.Slots, "slots", 0, "packs of chains to run at once (default: one per core; on XLA, one per device)")
-	f.DurationVar(&cfg.Idle, "idle", 0, "exit after this much idle `time`, such as 15m (default: never)")
+	f.DurationVar(&cfg.Idle, "idle", 0, "exit after this much `time` without work or a connection, such as 15m (default: never)")
 	flags.add(f)
 	return cmd
 }

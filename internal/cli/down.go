@@ -43,6 +43,9 @@ func (c *command) down() *cobra.Command {
 // endCluster stops and removes a cluster. It asks first if there are draws that were not downloaded, or runs that may
 // yet produce some.
 func (c *command) endCluster(ctx context.Context, m *provision.Cluster, yes bool) error {
+	if err := m.RequireHere(); err != nil {
+		return err
+	}
 	runs, err := c.runsOf(ctx, m)
 	if err != nil && !yes {
 		return err

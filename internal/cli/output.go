@@ -61,6 +61,9 @@ func (c *command) display(o outputFlags) display {
 // note writes a line that is neither a result nor an error.
 func (c *command) note(line string) {
 	switch {
+	case c.jsonLog != nil:
+		c.jsonLog.Info(line)
+		return
 	case c.eventWriter != nil || jsonMessages():
 		c.events().Note(line)
 		return

@@ -15,9 +15,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// localName is the default name of a cluster of drey up local.
-const localName = "local"
-
 // maxWorkers is more than any machine can use, since each worker runs one chain per core.
 const maxWorkers = 256
 
@@ -26,7 +23,7 @@ func (c *command) up() *cobra.Command {
 		Use: "up", Short: "Start a cluster (local, ssh, Slurm, Kubernetes), or list clusters", Args: c.unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.listClusters(cmd.Context(), provision.List()) },
 	}
-	name, want := localName, provision.Crew{}
+	name, want := provision.LocalName, provision.Crew{}
 	local := &cobra.Command{
 		Use: "local [flags]", Short: "Start a cluster on this machine, or restart its processes", Args: arguments(),
 		Long: "Start a coordinator and workers in the background on this machine, or restart those that have died. " +
@@ -94,22 +91,6 @@ func (c *command) upLocal(ctx context.Context, name string, want provision.Crew)
 	return say(c.Out, fmt.Sprintf("%s %s at %s, with %s\n", name, how, m.URL, summary.Count(len(m.Workers), "worker")))
 }
 
-// restartCommand returns the command that restarts a cluster.
-func restartCommand(m *provision.Cluster) string {
-	command, usual := "drey up local", localName
-	if m.Kubernetes != nil {
-		command, usual = "drey up k8s", kubernetesName
-	} else if len(m.Hosts) > 0 {
-		command, usual = "drey up ssh", sshName
-	} else if m.Slurm != nil {
-		command, usual = "drey up slurm", slurmName
-	}
-	if m.Name() == usual {
-		return command
-	}
-	return command + " --name " + m.Name()
-}
-
 // listClusters writes one line for each cluster that drey up started from this machine.
 func (c *command) listClusters(ctx context.Context, all []*provision.Cluster) error {
 	if len(all) == 0 {
@@ -118,38 +99,9 @@ func (c *command) listClusters(ctx context.Context, all []*provision.Cluster) er
 	columns := []column{{name: "cluster"}, {name: "status"}, {name: "workers", right: true}, {name: "address"}, {name: "folder", spare: 1}}
 	var problems error
 	for _, m := range all {
-		if m.Kubernetes != nil {
-			for k, cell := range kubernetesLine(m) {
-				columns[k].cells = append(columns[k].cells, cell)
-			}
-			continue
-		}
-		alive, wanted, led := m.Working(), len(m.Workers), m.Coordinator.Alive()
-		if len(m.Hosts) > 0 {
-			var working []int
-			var err error
-			working, led, err = m.Crews(ctx)
-			problems = errors.Join(problems, err)
-			for i, h := range m.Hosts {
-				alive, wanted = alive+working[i], wanted+h.Workers
-			}
-		}
-		waiting := 0
-		if m.Slurm != nil {
-			working, some, err := m.Slurm.Count(ctx)
-			problems = errors.Join(problems, err)
-			alive, waiting, wanted = alive+working, some, wanted+m.Slurm.Workers
-		}
-		status := "runs"
-		switch {
-		case !led:
-			status = "ended"
-		case waiting > 0:
-			status = "queued"
-		case alive < max(1, wanted):
-			status = "lacks workers"
-		}
-		for k, cell := range []string{m.Name(), status, fmt.Sprintf("%d/%d", alive, wanted), m.URL, m.Dir()} {
+		state, workers, err := m.Status(ctx)
+		problems = errors.Join(problems, err)
+		for k, cell := range []string{m.Name(), state, workers, m.URL, m.Dir()} {
 			columns[k].cells = append(columns[k].cells, cell)
 		}
 	}

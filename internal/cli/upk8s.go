@@ -15,9 +15,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// kubernetesName is the default name of a cluster of drey up k8s, as in the Helm chart's documentation.
-const kubernetesName = "drey"
-
 // maxPods is more workers than any cluster has nodes for.
 const maxPods = 10000
 
@@ -25,7 +22,7 @@ const maxPods = 10000
 var objectName = regexp.MustCompile(`^[a-z0-9.-]*$`)
 
 func (c *command) upKubernetes() *cobra.Command {
-	name, where, want := kubernetesName, provision.Where{}, provision.Options{}
+	name, where, want := provision.KubernetesName, provision.Where{}, provision.Options{}
 	cmd := &cobra.Command{
 		Use: "k8s [flags]", Short: "Create a cluster on Kubernetes, or join an existing one", Args: arguments(),
 		Long: "Create a cluster in kubectl's current context, and wait until it is ready. " +
@@ -99,21 +96,6 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 	}
 	return say(c.Out, fmt.Sprintf("%s %s in namespace %s of %s, with %s; workers start with the first run\n",
 		name, how, k.Namespace, k.Context, summary.Count(k.Coordinators, "coordinator")))
-}
-
-// kubernetesLine returns the row of a Kubernetes cluster in the list of drey up.
-func kubernetesLine(m *provision.Cluster) []string {
-	coordinators, workers, err := m.Count()
-	status := "runs"
-	switch {
-	case err != nil:
-		status = "unreachable"
-	case coordinators == 0:
-		status = "ended"
-	case coordinators < m.Kubernetes.Coordinators:
-		status = fmt.Sprintf("lacks %s", summary.Count(m.Kubernetes.Coordinators-coordinators, "coordinator"))
-	}
-	return []string{m.Name(), status, fmt.Sprint(workers), m.URL, m.Dir()}
 }
 
 // remoteClusterRuns returns the runs of a cluster whose coordinators are on other machines.

@@ -18,11 +18,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// sshName is the default name of a cluster of drey up ssh.
-const sshName = "ssh"
-
 func (c *command) upSSH() *cobra.Command {
-	name, want := sshName, provision.SSH{}
+	name, want := provision.SSHName, provision.SSH{}
 	cmd := &cobra.Command{
 		Use: "ssh [HOST…] [flags]", Short: "Start a cluster over ssh, or restart its processes",
 		Long: "Start workers on other machines. The coordinator runs on one of them, or on this machine, " +

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/metrics"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/internal/view/convergence"
@@ -42,10 +43,11 @@ func (p closers) close() error {
 // process is a running coordinator.
 type process struct {
 	config.Coordinator
-	scaler   *autoscale.Scaler // nil without autoscaling
-	archiver *archiver         // nil without an archive
-	limits   *limitsFile       // nil without quotas
-	access   *access           // nil without credentials
+	scaler   *autoscale.Scaler      // nil without autoscaling
+	slurm    *provision.Resubmitter // nil unless drey up slurm started it
+	archiver *archiver              // nil without an archive
+	limits   *limitsFile            // nil without quotas
+	access   *access                // nil without credentials
 
 	diagnostics *convergence.Cache // of runs that have ended
 }

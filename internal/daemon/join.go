@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
+	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/job"
@@ -49,6 +50,9 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	}
 	if c.scaler != nil {
 		cfg.Coming = c.scaler.Coming
+	} else if c.Slurm != "" {
+		c.slurm = provision.NewResubmitter(c.Slurm, log)
+		cfg.Coming = c.slurm.Coming
 	}
 	if c.archiver, err = c.newArchiver(t, scratch, log); err != nil {
 		return nil, err
@@ -68,6 +72,9 @@ func (c *process) follow(ctx context.Context, sh *shell.Shell, r *replica.Replic
 	var joining sync.WaitGroup
 	if c.scaler != nil {
 		joining.Go(func() { c.scaler.Run(following, demand(sh)) })
+	}
+	if c.slurm != nil {
+		joining.Go(func() { c.slurm.Run(following, hasDemand(sh)) })
 	}
 	if c.archiver != nil {
 		joining.Go(func() { c.archiver.run(following, func() bool { return sh.Stats().Leads }) })

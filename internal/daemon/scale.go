@@ -30,3 +30,11 @@ func demand(sh *shell.Shell) func() ([]autoscale.Work, bool) {
 		return out, leads
 	}
 }
+
+// hasDemand returns a function that reports whether any of a shell's runs needs workers.
+func hasDemand(sh *shell.Shell) func() bool {
+	return func() bool {
+		runs, _ := sh.Demand()
+		return len(runs) > 0
+	}
+}

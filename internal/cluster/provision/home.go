@@ -48,10 +48,12 @@ type Cluster struct {
 	Called      time.Time `json:"called"`  // when drey up last ran for it
 	Version     string    `json:"version"` // drey version of its processes
 	Coordinator Process   `json:"coordinator"`
-	Engine      string    `json:"engine,omitempty"` // the workers' engine; "" lets each choose
+	Machine     string    `json:"machine,omitempty"` // host name under which the coordinator was started
+	Engine      string    `json:"engine,omitempty"`  // the workers' engine; "" lets each choose
 	Workers     []Worker  `json:"workers"`
 
 	Address    string      `json:"address,omitempty"`    // how other machines reach this one; "" if none needs to
+	Port       int         `json:"port,omitempty"`       // the coordinator's, if the user chose it
 	Hosts      []*Host     `json:"hosts,omitempty"`      // other machines with workers
 	Leader     string      `json:"leader,omitempty"`     // the host that runs the coordinator; "" for this machine
 	Slurm      *Slurm      `json:"slurm,omitempty"`      // workers scheduled by Slurm

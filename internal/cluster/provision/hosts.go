@@ -61,6 +61,9 @@ func (c *Cluster) UpSSH(ctx context.Context, want SSH, daemon func(args ...strin
 	if want.Coordinator != "" && want.Coordinator != c.Leader && !c.Called.IsZero() {
 		return fmt.Errorf("the coordinator of %s is on %s, and stays there: choose another --name for another cluster", c.Name(), cmp.Or(c.Leader, "this machine"))
 	}
+	if err := c.RequireHere(); err != nil {
+		return err
+	}
 	leader := cmp.Or(want.Coordinator, c.Leader)
 	if leader != "" && (len(want.Hosts) > 0 || len(c.Hosts) == 0) && !slices.Contains(want.Hosts, leader) {
 		want.Hosts = append([]string{leader}, want.Hosts...)

@@ -38,6 +38,7 @@ type Tasks struct {
 	Crew    Crew
 	Flags   []string // sbatch flags; nil keeps the previous ones
 	Address string   // how the nodes reach this machine
+	Port    int      // at which they do
 	Program string   // path of drey on this machine
 	Version string   // as printed by drey version
 }
@@ -51,25 +52,15 @@ func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...s
 	if err := c.makeFolder(); err != nil {
 		return err
 	}
-	unlock, err := c.lock()
+	unlock, err := c.lockAndReload()
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	was, before, local := Slurm{}, *c, Crew{Workers: len(c.Workers)}
-	if c.Slurm != nil {
-		was = *c.Slurm
-	}
-	if err := c.ensureReachable(want); err != nil {
+	c.Slurm = cmp.Or(c.Slurm, &Slurm{})
+	was, before := *c.Slurm, *c
+	if err := c.ensureSlurmCoordinator(ctx, want, daemon); err != nil {
 		return err
-	}
-	if _, err := c.ensureCoordinator(ctx, daemon); err != nil {
-		return err
-	}
-	if local.Workers > 0 {
-		if _, err := c.ensureWorkers(ctx, local, daemon); err != nil {
-			return err
-		}
 	}
 	now := was
 	now.Crew = was.or(want.Crew)
@@ -77,7 +68,7 @@ func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...s
 		now.Flags = want.Flags
 	}
 	if c.Version != before.Version || c.URL != before.URL || now.Engine != was.Engine || now.Workers < was.Workers || !slices.Equal(now.Flags, was.Flags) {
-		if err := was.cancel(ctx); err != nil {
+		if err := errors.Join(was.cancel(ctx), removeAll(c.expired())); err != nil {
 			return err
 		}
 		now.Jobs = nil
@@ -86,17 +77,42 @@ func (c *Cluster) UpSlurm(ctx context.Context, want Tasks, daemon func(args ...s
 	return errors.Join(c.submitTasks(ctx, want.Program, daemon), c.save())
 }
 
-// ensureReachable issues credentials for this machine's address, and stops processes with other credentials or another
-// version.
+// ensureSlurmCoordinator starts the coordinator and any local workers. A coordinator that runs on another login node is
+// left there, if it suits.
+func (c *Cluster) ensureSlurmCoordinator(ctx context.Context, want Tasks, daemon func(args ...string) *exec.Cmd) error {
+	switch other := c.otherMachine(); {
+	case other == nil, other.silent && want.Address != "" && want.Address != c.Address:
+	case !other.silent && c.Address != "" && c.Version == want.Version && cmp.Or(want.Address, c.Address) == c.Address && cmp.Or(want.Port, c.Port) == c.Port:
+		c.Called = time.Now()
+		return nil
+	default:
+		return other.refuse(c)
+	}
+	local := Crew{Workers: len(c.Workers)}
+	if err := c.ensureReachable(want); err != nil {
+		return err
+	}
+	if _, err := c.ensureCoordinator(ctx, daemon); err != nil || local.Workers == 0 {
+		return err
+	}
+	_, err := c.ensureWorkers(ctx, local, daemon)
+	return err
+}
+
+// ensureReachable issues credentials for this machine's address, and stops processes with other credentials, another
+// port or another version.
 func (c *Cluster) ensureReachable(want Tasks) error {
-	address := cmp.Or(want.Address, c.Address)
+	address, port := cmp.Or(want.Address, c.Address), cmp.Or(want.Port, c.Port)
+	if c.startedElsewhere() { // the old address is that machine's
+		address = want.Address
+	}
 	if address == "" {
 		var err error
 		if address, err = os.Hostname(); err != nil {
 			return fmt.Errorf("the name of this machine: %w; --address gives it", err)
 		}
 	}
-	if c.Version != want.Version || address != c.Address {
+	if c.Version != want.Version || address != c.Address || port != c.Port {
 		if err := c.stopAll(); err != nil {
 			return err
 		}
@@ -106,7 +122,7 @@ func (c *Cluster) ensureReachable(want Tasks) error {
 			return err
 		}
 	}
-	c.Called, c.Version, c.Address = time.Now(), want.Version, address
+	c.Called, c.Version, c.Address, c.Port = time.Now(), want.Version, address, port
 	return c.ensureCredentials()
 }
 
@@ -118,21 +134,28 @@ func (c *Cluster) submitTasks(ctx context.Context, program string, daemon func(a
 	if err != nil || missing <= 0 {
 		return err
 	}
-	own, err := c.installProgram(program)
-	if err != nil {
+	if err := c.installProgram(program); err != nil {
 		return err
 	}
-	script := c.path("task.sh")
-	text := "#!/bin/sh\nexport GOMAXPROCS=\"${SLURM_CPUS_PER_TASK:-1}\"\nexec \"$@\"\n"
-	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
+	if err := c.sbatch(ctx, missing, daemon); err != nil {
+		return err
+	}
+	expired := c.expired()
+	return removeAll(expired[:min(missing, len(expired))])
+}
+
+// sbatch submits n tasks, and records their job.
+func (c *Cluster) sbatch(ctx context.Context, n int, daemon func(args ...string) *exec.Cmd) error {
+	s, script := c.Slurm, c.path("task.sh")
+	if err := os.WriteFile(script, []byte(taskScript), 0o700); err != nil {
 		return err
 	}
 	worker := daemon("worker", "--cluster", c.URL, "--certs", c.credentials(auth.Worker), "--engine", cmp.Or(s.Engine, "auto"), "--idle", slurmIdleTime.String())
 	args := []string{
-		"--parsable", "--job-name=drey-" + c.Name(), "--array=1-" + strconv.Itoa(missing), "--cpus-per-task=" + strconv.Itoa(taskCores),
-		"--signal=B:TERM@60", "--chdir=" + c.dir, "--output=" + c.path("task-%A_%a.log"),
+		"--parsable", "--job-name=drey-" + c.Name(), "--array=1-" + strconv.Itoa(n), "--cpus-per-task=" + strconv.Itoa(taskCores),
+		"--signal=B:USR1@60", "--chdir=" + c.dir, "--output=" + c.path("task-%A_%a.log"),
 	}
-	args = append(append(args, s.Flags...), script, own)
+	args = append(append(args, s.Flags...), script, c.dir, c.path(programFile))
 	cmd := exec.CommandContext(ctx, "sbatch", append(args, worker.Args[1:]...)...)
 	cmd.Env = worker.Env
 	out, err := output(cmd)
@@ -169,18 +192,17 @@ func (s *Slurm) jobIDs() (ids []string) {
 	return ids
 }
 
-// installProgram copies drey, if it has changed, to the cluster's folder, which the nodes can see, and returns its
-// path.
-func (c *Cluster) installProgram(program string) (string, error) {
+// installProgram copies drey, if it has changed, to the cluster's folder, which the nodes can see.
+func (c *Cluster) installProgram(program string) error {
 	own := c.path(programFile)
 	is, err := os.Stat(program)
 	if err != nil {
-		return "", err
+		return err
 	}
 	if has, err := os.Stat(own); err == nil && has.Size() == is.Size() && has.ModTime().Equal(is.ModTime()) {
-		return own, nil
+		return nil
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", err
+		return err
 	}
 	text, err := os.ReadFile(program)
 	if err == nil {
@@ -192,7 +214,7 @@ func (c *Cluster) installProgram(program string) (string, error) {
 	if err == nil {
 		err = os.Rename(own+".tmp", own)
 	}
-	return own, err
+	return err
 }
 
 // output runs a command and returns what it prints. The error is the command's own.
@@ -246,5 +268,10 @@ func (c *Cluster) Cancel(ctx context.Context) error {
 	if c.Slurm == nil {
 		return nil
 	}
-	return c.Slurm.cancel(ctx)
+	unlock, err := c.lockAndReload()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return errors.Join(c.Slurm.cancel(ctx), removeAll(c.expired()))
 }

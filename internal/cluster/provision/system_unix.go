@@ -3,6 +3,7 @@
 package provision
 
 import (
+	"errors"
 	"io"
 	"os"
 	"os/exec"
@@ -16,6 +17,16 @@ func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true}
 // lock takes an exclusive lock on a file until it is closed. It fails if another process holds the lock.
 func lock(f *os.File) error {
 	return syscall.FcntlFlock(f.Fd(), syscall.F_SETLK, &syscall.Flock_t{Type: syscall.F_WRLCK})
+}
+
+// isLocked reports whether a process holds a file with flock, as a coordinator does its Raft log.
+func isLocked(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return errors.Is(syscall.Flock(int(f.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
 }
 
 // tether kills a detached process and its children when this process ends, however it ends. A shell waits for the end

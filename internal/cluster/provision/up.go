@@ -3,6 +3,7 @@ package provision
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -41,7 +42,7 @@ func (c Crew) or(want Crew) Crew {
 // started them. daemon returns the command that runs this version with the given arguments.
 func (c *Cluster) Up(ctx context.Context, want Crew, version string, daemon func(args ...string) *exec.Cmd) (s Started, err error) {
 	want.Workers = cmp.Or(want.Workers, len(c.Workers), 1) // count them before any are stopped
-	if err := c.makeFolder(); err != nil {
+	if err := errors.Join(c.RequireHere(), c.makeFolder()); err != nil {
 		return s, err
 	}
 	unlock, err := c.lock()
@@ -101,6 +102,22 @@ func (c *Cluster) lock() (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
+// lockAndReload is lock for a Slurm cluster, whose coordinator may have recorded new jobs since it was opened.
+func (c *Cluster) lockAndReload() (unlock func(), err error) {
+	if unlock, err = c.lock(); err != nil {
+		return nil, err
+	}
+	now, err := open(c.dir)
+	if err != nil {
+		unlock()
+		return nil, err
+	}
+	if !now.Called.IsZero() {
+		*c = *now
+	}
+	return unlock, nil
+}
+
 // stopAll stops all processes, the coordinator last, because the workers drain to it.
 func (c *Cluster) stopAll() error {
 	if err := c.stopWorkers(0); err != nil {
@@ -139,24 +156,16 @@ func (c *Cluster) ensureCredentials() error {
 	return err
 }
 
-// ensureCoordinator starts the coordinator if it is not running, and reports whether it did. It reuses the previous
-// port if that is free, so that workers and commands find it again.
+// ensureCoordinator starts the coordinator if it is not running, and reports whether it did.
 func (c *Cluster) ensureCoordinator(ctx context.Context, daemon func(...string) *exec.Cmd) (started bool, err error) {
 	const name = "coordinator"
 	if !c.Coordinator.Alive() {
-		host := "127.0.0.1"
-		if c.Address != "" {
-			host = "0.0.0.0"
+		args := []string{name, "--dir", c.path(dataDir), "--listen", c.listenAddress(), "--certs", c.credentials(auth.Coordinator)}
+		if c.Slurm != nil {
+			args = append(args, "--slurm", c.dir)
 		}
-		listen := host + ":0"
-		if i := strings.LastIndexByte(c.URL, ':'); i >= 0 {
-			before := host + c.URL[i:]
-			if l, err := net.Listen("tcp", before); err == nil {
-				_ = l.Close()
-				listen = before
-			}
-		}
-		c.Coordinator, err = c.start(name, daemon(name, "--dir", c.path(dataDir), "--listen", listen, "--certs", c.credentials(auth.Coordinator)))
+		c.Machine = hostName()
+		c.Coordinator, err = c.start(name, daemon(args...))
 		if err := errors.Join(err, c.save()); err != nil {
 			return false, err
 		}
@@ -171,6 +180,22 @@ func (c *Cluster) ensureCoordinator(ctx context.Context, daemon func(...string) 
 	}
 	c.URL = url
 	return started, c.stopWorkers(0)
+}
+
+// listenAddress returns the address for a new coordinator. Unless the user chose a port, it has the previous one if that
+// is free, so that workers and commands find it again.
+func (c *Cluster) listenAddress() string {
+	host := "127.0.0.1"
+	if c.Address != "" {
+		host = "0.0.0.0"
+	}
+	if i := strings.LastIndexByte(c.URL, ':'); i >= 0 && c.Port == 0 {
+		if l, err := net.Listen("tcp", host+c.URL[i:]); err == nil {
+			_ = l.Close()
+			return host + c.URL[i:]
+		}
+	}
+	return net.JoinHostPort(host, strconv.Itoa(c.Port))
 }
 
 // ensureWorkers runs the wanted workers, which share the machine's cores and GPUs, and returns how many it started.
@@ -248,8 +273,10 @@ func (c *Cluster) ready(ctx context.Context, name string, p Process) (url string
 		if err != nil {
 			return "", err
 		}
-		if url, _, ok := strings.Cut(string(text), "\n"); ok {
-			return url, nil
+		if line, _, ok := strings.Cut(string(text), "\n"); ok {
+			record := struct{ URL string }{line}
+			_ = json.Unmarshal([]byte(line), &record) // with JSON logs, this line is JSON too
+			return record.URL, nil
 		}
 		if !alive {
 			return "", fmt.Errorf("the %s has ended: %s (%s has more)", name, c.lastLogLine(name), c.log(name))

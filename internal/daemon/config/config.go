@@ -97,6 +97,7 @@ type Coordinator struct {
 
 	Limits  string // quota file in the format of coordinator.ParseLimits; "" for none
 	Scale   string // label selector of the Kubernetes Deployments to autoscale while leading; "" for none
+	Slurm   string // folder of the cluster of drey up slurm whose workers to resubmit; "" for none
 	Page    string // HOST:PORT of the dashboard; "" disables it
 	PageURL string // its public URL if it is behind a proxy; "" means Page
 
