@@ -174,7 +174,7 @@ bench-stan: ## the Stan programs of bench/peers/stan, with drey and with CmdStan
 	$(RECORDER) bench/.venv/bin/python bench/peers/stan_programs.py bin/drey
 
 bench-structured: ## large multilevel, spatial and time-series models: several hours; FLAGS=--tools=drey reruns only drey
-	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh && sh bench/structured/setup.sh
+	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh && sh bench/structured/setup.sh && sh integration/clients/setup.sh
 	bench/.venv/bin/python -m unittest -q bench.structured.tests.test_harness && go build -o bin/drey ./cmd/drey
 	$(RECORDER) bench/.venv/bin/python -m bench.structured $(FLAGS)
 

@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 
 from bench.structured import results, tables, tools
+from bench.structured.case_studies import CASE_STUDIES, GROUPS
 from bench.structured.front_ends import FRONT_ENDS
 from bench.structured.holdout import ALL, HOLDOUT
 from bench.structured.posteriors import INSTEVAL, MILLION, SUITE, NotInstalled
@@ -28,6 +29,11 @@ def names_among(choices: Collection[str]) -> Callable[[str], list[str]]:
     return parse
 
 
+def model_names(text: str) -> list[str]:
+    """Replaces the name of a group of case studies by those of its members."""
+    return [member for name in names_among([*ALL, *GROUPS])(text) for member in GROUPS.get(name, [name])]
+
+
 def positive(text: str) -> int:
     if int(text) < 1:
         raise argparse.ArgumentTypeError("must be at least 1")
@@ -37,8 +43,8 @@ def positive(text: str) -> int:
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bench.structured", description=__doc__)
     add, models = parser.add_argument, [posterior.name for posterior in [*SUITE, MILLION]]
-    models += [posterior.name for posterior in HOLDOUT]
-    add("--models", type=names_among(ALL), default=models, help="comma-separated (default: all but ten-million)")
+    models += [posterior.name for posterior in HOLDOUT] + list(CASE_STUDIES)
+    add("--models", type=model_names, default=models, help="comma-separated (default: all but ten-million)")
     add("--tools", type=names_among(tools.TOOLS), default=tools.TOOLS, help="likewise; --tools= only prints the tables")
     add("--parameterisations", type=names_among(tools.PARAMETERISATIONS), default=tools.PARAMETERISATIONS)
     add("--continue", dest="keep", action="store_true", help="keep earlier results, and add the missing ones")
@@ -49,6 +55,7 @@ def arguments() -> argparse.Namespace:
     add("--peer-warmup", type=positive, help="of CmdStan and nutpie (default: their own)")
     add("--drey", type=Path, default=Path("bin/drey"), help="the program to measure (default: %(default)s)")
     add("--baseline", type=Path, help=f"drey at {tools.BASELINE} (default: built from the repository's history)")
+    add("--previous", type=Path, help=f"drey at {tools.PREVIOUS} (default: likewise)")
     return parser.parse_args()
 
 
@@ -58,14 +65,17 @@ def selected_cases(args: argparse.Namespace) -> Iterator[Case]:
             if tool in tools.PEERS:
                 if ALL[name] in SUITE:
                     yield from (Case(name, tool, parameterisation) for parameterisation in args.parameterisations)
+            elif tool == tools.BASELINE:
+                if name not in CASE_STUDIES:
+                    yield Case(name, tool)
             elif name == INSTEVAL.name or tool not in ("lmer", *FRONT_ENDS):
                 yield Case(name, tool)
 
 
 def measure_rounds(case: Case, args: argparse.Namespace) -> list[Result]:
-    rounds = []
+    rounds, older = [], {tools.BASELINE: args.baseline, tools.PREVIOUS: args.previous}
     for seed in range(1, 1 + max(args.rounds, LMER_ROUNDS * (case.tool == "lmer"))):
-        settings = tools.Settings(args.drey, args.baseline, args.chains, args.draws, args.peer_warmup, args.limit, seed)
+        settings = tools.Settings(args.drey, older, args.chains, args.draws, args.peer_warmup, args.limit, seed)
         rounds.append(tools.measure(case, settings))
         print(" | ".join(filter(None, tables.run_row(case, rounds[-1]))), file=sys.stderr)
     return rounds

@@ -14,6 +14,7 @@ from functools import partial
 import numpy as np
 import pandas as pd
 from bench.structured import posteriors, simulate
+from bench.structured.case_studies import CASE_STUDIES, CaseStudy
 from bench.structured.posteriors import BENCH, DATA, DATA_SEED, HERE, RSCRIPT, Sites
 from bench.structured.simulate import Array, StanData
 from numpy.random import RandomState
@@ -161,4 +162,8 @@ HOLDOUT = [
     ),
     Holdout("proper-car", partial(stan, prevalence_map), ("alpha", "beta", "sigma", "rho", "phi")),
 ]
-ALL: dict[str, posteriors.Posterior | Holdout] = {**posteriors.POSTERIORS, **{p.name: p for p in HOLDOUT}}
+ALL: dict[str, posteriors.Posterior | Holdout | CaseStudy] = {
+    **posteriors.POSTERIORS,
+    **{p.name: p for p in HOLDOUT},
+    **CASE_STUDIES,
+}

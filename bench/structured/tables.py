@@ -4,10 +4,11 @@ import math
 from collections.abc import Callable, Iterable
 from statistics import geometric_mean
 
+from bench.structured.case_studies import CASE_STUDIES, GROUPS
 from bench.structured.holdout import ALL, HOLDOUT
 from bench.structured.posteriors import INSTEVAL, MILLION, SUITE, TEN_MILLION
 from bench.structured.results import MAX_R_HAT, Case, Result
-from bench.structured.tools import BASELINE, PARAMETERISATIONS, PEERS, TOOLS
+from bench.structured.tools import BASELINE, PARAMETERISATIONS, PEERS, PREVIOUS, TOOLS
 
 Results = dict[Case, Result]
 
@@ -140,6 +141,21 @@ def holdout_table(results: Results) -> str:
     return marked("structured-holdout", header, rows)
 
 
+def case_study_table(results: Results) -> str:
+    """Compares drey with PREVIOUS, on the case studies and on the suite. A posterior that neither ran has no row."""
+    rows = []
+    for group, names in (GROUPS | {"suite": [p.name for p in SUITE]}).items():
+        pairs = [(Case(name, "drey"), Case(name, PREVIOUS)) for name in names]
+        pairs = [(new, old) for new, old in pairs if old in results or (new in results and group in GROUPS)]
+        for new, old in pairs:
+            row = [new.posterior, results.get(new, Result()).kernel, speed_cell(results, [new])]
+            rows.append([*row, speed_cell(results, [old]), ratio_cell(speed_up(results, new, [old]))])
+        if ratios := [ratio[0] for new, old in pairs if (ratio := speed_up(results, new, [old]))]:
+            label = f"{group}: geometric mean of {len(ratios)} of {len(names)}"
+            rows.append([label, "", "", "", f"{figure(geometric_mean(ratios))}×"])
+    return marked("structured-case-studies", ["posterior", "kernel", "drey", PREVIOUS, "speed-up"], rows)
+
+
 def run_row(case: Case, result: Result) -> list[str]:
     label = f"drey, from {FRONT_END_LABELS[case.tool]}" if case.tool in FRONT_END_LABELS else LABELS.get(case.tool)
     names = [case.posterior, f"{label or case.tool} {case.parameterisation}".strip(), result.length]
@@ -156,6 +172,7 @@ def run_table(results: Results) -> str:
 
 
 def all_tables(results: Results) -> str:
-    """Omits the held-out table if none of its posteriors has run, so that recording keeps the manual's."""
+    """Omits the table of held-out posteriors or case studies if none has run, so that recording keeps the manual's."""
     held_out = [holdout_table] if any(ALL[case.posterior] in HOLDOUT for case in results) else []
-    return "\n\n".join(table(results) for table in (speed_table, goal_table, *held_out, run_table))
+    studies = [case_study_table] if any(c.posterior in CASE_STUDIES or c.tool == PREVIOUS for c in results) else []
+    return "\n\n".join(table(results) for table in (speed_table, goal_table, *held_out, *studies, run_table))

@@ -15,9 +15,10 @@ from bench.structured.results import Case, Result
 from bench.structured.simulate import Array
 
 BASELINE = "2abb160"  # the last commit before the work on structured posteriors
+PREVIOUS = "6c5d99cf"  # the last commit before the work on the case studies
 PEERS = {"cmdstan": 1000, "nutpie": 400}  # with their default warmup
 PARAMETERISATIONS = ("centred", "non-centred")
-TOOLS = ("drey", BASELINE, *PEERS, "lmer", *front_ends.FRONT_ENDS)
+TOOLS = ("drey", BASELINE, PREVIOUS, *PEERS, "lmer", *front_ends.FRONT_ENDS)
 CMDSTAN_ENVIRONMENT = BENCH / ".cmdstan"
 
 # It prints the CPU seconds of the fit alone, without starting R and loading lme4.
@@ -30,7 +31,7 @@ LMER = (
 @dataclass(frozen=True)
 class Settings:
     drey: Path
-    baseline: Path | None  # None builds it
+    older: dict[str, Path | None]  # drey at BASELINE and PREVIOUS; None builds it
     chains: int
     draws: int
     peer_warmup: int | None  # None is each peer's default
@@ -55,12 +56,12 @@ def result_of(usage: process.Usage, draws: Array, warmup: int, divergences: int)
     return Result("", length, usage.seconds, usage.megabytes, divergences, *diagnostics.diagnose(draws))
 
 
-def baseline_binary() -> Path:
-    """Builds drey at the baseline commit from the repository's history, once."""
-    binary = OUT / f"drey-{BASELINE}"
+def binary_at(commit: str) -> Path:
+    """Builds drey at a commit from the repository's history, once."""
+    binary = OUT / f"drey-{commit}"
     if not binary.exists():
         with tempfile.TemporaryDirectory() as source:
-            archive = subprocess.check_output(["git", "archive", BASELINE], cwd=BENCH.parent)
+            archive = subprocess.check_output(["git", "archive", commit], cwd=BENCH.parent)
             subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
             subprocess.run(["go", "build", "-o", binary, "./cmd/drey"], cwd=source, check=True)
     return binary
@@ -68,7 +69,7 @@ def baseline_binary() -> Path:
 
 def with_drey(case: Case, settings: Settings, scratch: Path) -> Result:
     posterior, is_front_end = holdout.ALL[case.posterior], case.tool in front_ends.FRONT_ENDS
-    drey = (settings.baseline or baseline_binary()) if case.tool == BASELINE else settings.drey
+    drey = (settings.older[case.tool] or binary_at(case.tool)) if case.tool in settings.older else settings.drey
     command = [drey, "run", *(front_ends.drey_arguments(case.tool) if is_front_end else posterior.drey_arguments())]
     command += [f"--chains={settings.chains}", f"--draws={settings.draws}", f"--seed={settings.seed}"]
     # The default engine would depend on whether XLA is installed.

@@ -10,12 +10,7 @@ if ! command -v micromamba >/dev/null; then
 	echo "skipped: no R (micromamba, which installs it, is not on the path)"
 	exit 0
 fi
-if [ ! -e "$env/installed" ]; then
-	micromamba create -qy -p "$env/r" -c conda-forge r-base r-brms=2.23.0 r-cmdstanr=0.9.0 cmdstan=2.39.0 r-splines2 r-extradistr r-testthat r-withr >/dev/null
-	micromamba create -qy -p "$env/tbb" -c conda-forge tbb=2020.2 >/dev/null # brms loads rstan, whose package wants this old library
-	micromamba create -qy -p "$env/python" -c conda-forge cmdstanpy=1.3.0 pytest xarray >/dev/null
-	touch "$env/installed"
-fi
+sh setup.sh
 work=$(mktemp -d)
 export DREY_HOME="$work/home"
 trap '"$work/drey" down --yes >/dev/null 2>&1 || true; rm -rf "$work"' EXIT

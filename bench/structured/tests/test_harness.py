@@ -9,6 +9,7 @@ from pathlib import Path
 
 import numpy as np
 from bench.structured import diagnostics, process, results, simulate, tables, tools
+from bench.structured.case_studies import CASE_STUDIES
 from bench.structured.posteriors import BENCH
 from bench.structured.results import Case, Result
 
@@ -26,6 +27,11 @@ class Diagnostics(unittest.TestCase):
     def test_selection_has_all_global_and_200_local_parameters(self):
         sites = [np.full((1, 2, *shape), i) for i, shape in enumerate([(3000,), (), (50,), (200,), (40, 15)])]
         self.assertEqual(np.bincount(diagnostics.select(sites)[0, 0]).tolist(), [67, 1, 50, 67, 66])
+
+    def test_case_studies_measure_all_but_constants(self):
+        x = np.random.RandomState(1).normal(size=(2, 10))
+        sites = {"L": np.stack([1 + 1e-16 * x, x], axis=2), "fixed": np.ones((2, 10)), "empty": np.ones((2, 10, 0))}
+        self.assertEqual([site.tolist() for site in CASE_STUDIES["pk"].measured(sites)], [x[:, :, None].tolist()])
 
 
 class Tools(unittest.TestCase):
@@ -84,6 +90,15 @@ class Tables(unittest.TestCase):
         self.assertGreater(tables.largest_difference(run(1, 1), run(2, 0.85)), 6)
         printed = tables.holdout_table({Case("nested", "drey"): run(2, 1), Case("nested", tools.BASELINE): run(1, 1)})
         self.assertIn("| nested | split | 200 | 100 | 2× |", printed)
+
+    def test_case_studies_are_averaged_by_group(self):
+        speeds = {"gamm": 2, "phylo": 8, "gamm-x10": 3, "pk": 1}
+        runs = {Case(name, "drey"): Result(seconds=1, ess=ess) for name, ess in speeds.items()}
+        runs |= {Case(name, tools.PREVIOUS): Result(seconds=1, ess=1) for name in speeds}
+        printed = tables.all_tables(runs | {Case("pk", tools.PREVIOUS): Result("over 60 s")})
+        self.assertIn("| unmapped: geometric mean of 2 of 18 |  |  |  | 4× |", printed)
+        self.assertIn("| unmapped-x10: geometric mean of 1 of 18 |  |  |  | 3× |", printed)
+        self.assertIn("| pk |  | 1 | over 60 s |  |", printed)
 
     def test_manual_has_the_same_columns(self):
         manual = (BENCH.parent / "docs" / "benchmarks.md").read_text()

@@ -1,0 +1,69 @@
+"""29 models from public reports of slow fits, each also at ten times its rows. case_studies.R makes their files."""
+
+import os
+import subprocess
+import sys
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+import numpy as np
+from bench.structured.posteriors import DATA, HERE, Sites, installed
+from bench.structured.simulate import Array
+
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+CLIENTS = Path(os.environ.get("DREY_CLIENTS") or CACHE / "drey" / "clients")  # see integration/clients/setup.sh
+ROUNDING = 1e-5  # relative; the diagonal of a correlation matrix varies by less, even in single precision
+
+# By whether drey built a transport map for the model at commit 6c5d99cf.
+UNMAPPED = (
+    *("maximal", "maximal_logit", "growth", "mrp_slopes", "exgauss", "categorical", "wiener", "learning", "mixture"),
+    *("gp_exact", "cfa", "occupancy", "gam_ar", "gamm", "phylo", "hsgp2d", "horseshoe", "frailty"),
+)
+MAPPED = (
+    *("factor_smooth", "animal", "multivariate", "meta", "irt_graded", "meas_error", "stroop", "missing", "nngp"),
+    *("pk", "locscale"),
+)
+
+
+@dataclass(frozen=True)
+class CaseStudy:
+    """A Stan program that only drey samples. It is in stan/, or else brms generates it."""
+
+    model: str
+    scale: int  # multiplies the rows
+
+    @property
+    def name(self) -> str:
+        return self.model if self.scale == 1 else f"{self.model}-x{self.scale}"
+
+    def drey_arguments(self) -> list[str]:
+        data, program = DATA / f"{self.name}.json", HERE / "stan" / f"{self.model}.stan"
+        if not data.exists():
+            self.generate()
+        return [str(program if program.exists() else data.with_suffix(".stan")), "--data", str(data)]
+
+    def generate(self) -> None:
+        command = [str(installed(CLIENTS / "r" / "bin" / "Rscript")), str(HERE / "case_studies.R")]
+        environment = os.environ | {"LD_PRELOAD": str(CLIENTS / "tbb" / "lib" / "libtbb.so.2")}
+        DATA.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=DATA) as scratch:
+            command += [self.model, str(self.scale), f"{scratch}/{self.name}"]
+            subprocess.run(command, env=environment, check=True, stdout=sys.stderr)
+            # The data move last, because they mark the files as complete.
+            for file in sorted(Path(scratch).iterdir(), key=lambda file: file.suffix == ".json"):
+                file.replace(DATA / file.name)
+
+    def measured(self, sites: Sites) -> list[Array]:
+        """Returns all that the program outputs but its constants, such as the zeros of a Cholesky factor."""
+        flat = (site.reshape(*site.shape[:2], -1) for site in (sites[name] for name in sorted(sites)) if site.size)
+        varying = (x[:, :, ~(np.ptp(x, (0, 1)) <= ROUNDING * np.abs(x).max((0, 1)))] for x in flat)  # keeps NaN
+        return [site for site in varying if site.size]
+
+
+GROUPS = {
+    group + suffix: [model + suffix for model in models]
+    for suffix in ("", "-x10")
+    for group, models in (("unmapped", UNMAPPED), ("mapped", MAPPED))
+}
+CASE_STUDIES = {s.name: s for s in (CaseStudy(model, scale) for scale in (1, 10) for model in UNMAPPED + MAPPED)}
