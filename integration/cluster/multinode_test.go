@@ -46,10 +46,15 @@ func (s schools) into(dir string, flags ...string) []string {
 	return slices.Concat([]string{"run", "--out", dir}, s.args(), flags)
 }
 
+func awaitFile(t *testing.T, dir, pattern string) {
+	t.Helper()
+	await(t, pattern, func() bool { found, _ := filepath.Glob(filepath.Join(dir, pattern)); return len(found) > 0 })
+}
+
 // pauseAlone waits until a task has begun a local run, and pauses it.
 func (p *process) pauseAlone(t *testing.T, dir string) {
 	t.Helper()
-	await(t, "a local run", func() bool { _, err := os.Stat(filepath.Join(dir, "coordinator.log")); return err == nil })
+	awaitFile(t, dir, "coordinator.log")
 	p.signal(t, syscall.SIGSTOP)
 }
 
@@ -62,10 +67,7 @@ func TestTasksMakeOneRun(t *testing.T) {
 	first := task(t, 1, lasting.into(dir)...)
 	first.pauseAlone(t, dir)
 	second := task(t, 0, lasting.into(dir)...)
-	await(t, "a follower", func() bool {
-		logs, _ := filepath.Glob(filepath.Join(dir, ".drey-job", "term-1", "tasks", "*"))
-		return len(logs) > 0
-	})
+	awaitFile(t, dir, ".drey-job/term-1/tasks/*")
 	first.signal(t, syscall.SIGCONT)
 	first.says(t, "one run on 2 tasks")
 	first.says(t, "/8000 draws")
@@ -110,6 +112,28 @@ func TestIndependentTasks(t *testing.T) {
 	other.ends(t, 0)
 	user{}.must(t, "extend", dirs[0], "--draws", "10")
 	schools{seed: 2, draws: 20}.compare(t, dirs[0])
+}
+
+// TestTasksStopped: --max-time delivers the draws so far, and the same command continues the run, even outside a job.
+func TestTasksStopped(t *testing.T) {
+	dir, run := filepath.Join(t.TempDir(), "run"), schools{seed: 1, draws: 1_000_000, warmup: 20, of: []string{"eight-schools", "--thin", "20"}}
+	args := run.into(dir, "--max-time", "2s")
+	first := task(t, 0, args...)
+	awaitFile(t, dir, ".drey-job/term-1")
+	first.signal(t, syscall.SIGSTOP)
+	second := task(t, 1, args...)
+	awaitFile(t, dir, ".drey-job/term-1/tasks/*")
+	first.signal(t, syscall.SIGCONT)
+	first.ends(t, 0)
+	second.ends(t, 0)
+	before := strings.Count(export(t, dir), "\n")
+	if _, said, err := (user{}).run(t, "resume", dir); err == nil || !strings.Contains(said, "repeat its drey run command") {
+		t.Errorf("drey resume: %v\n%s", err, said)
+	}
+	user{}.must(t, args...)
+	if after := strings.Count(export(t, dir), "\n"); after <= before {
+		t.Errorf("%d draws after %d", after, before)
+	}
 }
 
 // TestTasksWithChangedData: a run is not continued, nor called complete, once its data have changed.

@@ -22,6 +22,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/heap"
+	"github.com/drey-sampler/drey/internal/multinode"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -201,7 +202,10 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 func statusOf(err error) int {
 	var use *usageError
 	var input *plan.InputError
+	var leader *multinode.LeaderError
 	switch {
+	case errors.As(err, &leader):
+		return leader.Status
 	case errors.As(err, &use), errors.As(err, &input), errors.As(err, new(archive.RefusedError)):
 		return ExitUsage
 	case errors.Is(err, errInterrupted):

@@ -32,7 +32,7 @@ func (c *command) asTask(ctx context.Context, m *Model, flags *runFlags, o runTa
 	}
 	job := &multinode.Job{
 		Task: task, Dir: cfg.Dir, Overwrite: cfg.Overwrite, Command: []string{flags.command, cmp.Or(flags.flags.Arg(0), m.Name)},
-		Coordinator: c.Daemons.Coordinator, Worker: c.Daemons.Worker, Note: c.display(flags.output).note, Gracefully: c.gracefully,
+		Coordinator: c.Daemons.Coordinator, Worker: c.Daemons.Worker, Note: c.display(flags.output).note, Gracefully: c.gracefully, ExitStatus: statusOf,
 		Workers: config.Worker{Common: config.Common{Version: build.Drey()}, Engine: cfg.Engine, GPUMemory: cfg.GPUMemory, Memory: flags.data.memory},
 	}
 	flags.flags.Visit(func(f *pflag.Flag) {

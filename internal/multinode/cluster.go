@@ -53,8 +53,11 @@ func (l *Leader) share(ctx context.Context, r *Run, p *prepared.Sampler) error {
 			return err
 		}
 		if err := r.Follow(ctx, conn, id); err != nil {
-			if s, _ := conn.Status(ctx, id); s != nil && s.State == transport.Stopped {
+			switch s, _ := conn.Status(ctx, id); {
+			case s != nil && s.State == transport.Stopped:
 				return fmt.Errorf("the run in %s was stopped without draws; the same command continues it", l.Dir)
+			case s != nil && s.State == transport.Failed:
+				return errors.Join(err, writeJSON(l.path(recordFile), record{Format: recordFormat, Command: l.Command, Failed: true}))
 			}
 			return err
 		}
@@ -113,13 +116,17 @@ func (l *Leader) attach(ctx context.Context, conn *client.Client, r *Run) (trans
 	if err != nil {
 		return "", fmt.Errorf("the coordinator in %s has lost the run: %w; drey rm %s lets it start again", l.path(clusterDir), err, l.Dir)
 	}
-	l.Note(fmt.Sprintf("%s: continuing the run in %s, which has %d of %d draws", r.Model.Name, l.Dir, run.Committed, run.Target))
 	if run.State == transport.Stopped || run.State == transport.Failed {
-		err = conn.Resume(ctx, run.Run, plan.Millis(r.Config.MaxTime))
+		if err := conn.Resume(ctx, run.Run, plan.Millis(r.Config.MaxTime)); err != nil {
+			return "", err
+		}
 	}
-	if err == nil { // or the first status would advise starting a worker
-		_, err = l.awaitWorkers(ctx, conn)
+	s, err := conn.Status(ctx, run.Run)
+	if err != nil {
+		return "", err
 	}
+	l.Note(fmt.Sprintf("%s: continuing the run in %s, which has %d of %d draws", r.Model.Name, l.Dir, s.Committed, s.Target))
+	_, err = l.awaitWorkers(ctx, conn) // or the first status would advise starting a worker
 	return run.Run, err
 }
 

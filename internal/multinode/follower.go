@@ -2,6 +2,7 @@ package multinode
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -22,6 +23,15 @@ const (
 	minPoll = 20 * time.Millisecond
 	maxPoll = 500 * time.Millisecond
 )
+
+// LeaderError is a follower's error when its leader has failed. All tasks exit with the leader's status, because
+// launchers combine them: MPICH would turn 1 and 2 into 3, which means something else.
+type LeaderError struct {
+	Text   string
+	Status int
+}
+
+func (e *LeaderError) Error() string { return e.Text }
 
 // follow works for the leader of a term. vacant says that the leader has gone without an outcome for this task, which
 // should then claim the next term.
@@ -44,7 +54,7 @@ func (j *Job) follow(ctx context.Context, t term) (vacant bool, err error) {
 		case last.Ended != "" && !(mine && (alive || j.Task.isSiblingOf(last.Task))): // the outcome of an earlier launch
 			return true, nil
 		case last.Ended == failed:
-			return false, fmt.Errorf("%s failed: %s", last.who(), last.Error)
+			return false, &LeaderError{fmt.Sprintf("%s failed: %s", last.who(), last.Error), max(1, last.Exit)}
 		case last.Ended != "":
 			return false, nil
 		case !mine && alive:
@@ -78,7 +88,7 @@ type follower struct {
 // obey starts or stops the worker, as the leader's status asks.
 func (f *follower) obey(ctx context.Context, s *status, alive bool) (err error) {
 	if f.log == nil {
-		f.log, err = os.CreateTemp(f.term.path(tasksDir), fmt.Sprintf("%d-*.log", f.Task.Rank))
+		f.log, err = os.Create(f.term.path(tasksDir, fmt.Sprintf("%d-%.8s.log", f.Task.Rank, rand.Text())))
 		if err != nil && !f.term.isOver() {
 			return err
 		}
@@ -98,7 +108,7 @@ func (f *follower) obey(ctx context.Context, s *status, alive bool) (err error) 
 				return fmt.Errorf("task %d can't reach %s: %w; the nodes must accept TCP connections from each other", f.Task.Rank, leader.who(), err)
 			}
 			mark := f.term.path(workersDir, filepath.Base(f.log.Name()))
-			if err := os.WriteFile(mark, nil, 0o600); err != nil {
+			if err := os.WriteFile(mark, nil, 0o644); err != nil {
 				return err
 			}
 			defer os.Remove(mark)

@@ -24,7 +24,8 @@ type Job struct {
 	Worker      func(context.Context, config.Worker) error
 	Workers     config.Worker // the workers' engine, memory and version
 
-	Note func(line string)
+	Note       func(line string)
+	ExitStatus func(error) int
 	// Gracefully calls its argument, and keeps an interrupted process alive until that returns.
 	Gracefully func(func() error) error
 }
@@ -56,11 +57,7 @@ func exists(path string) bool {
 // Run takes part in the run until it ends. It calls lead if this task is the first, or takes over from a leader that
 // has gone. Otherwise it works for the leader, and fails if that does.
 func (j *Job) Run(ctx context.Context, lead func(context.Context, *Leader) error) error {
-	if err := os.MkdirAll(j.Dir, 0o755); err != nil {
-		return fmt.Errorf("--out %s: %w", j.Dir, err)
-	}
-	// The folder holds private keys.
-	if err := os.Mkdir(folder(j.Dir), 0o700); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := os.MkdirAll(folder(j.Dir), 0o755); err != nil {
 		return fmt.Errorf("--out %s: %w", j.Dir, err)
 	}
 	for ctx.Err() == nil {

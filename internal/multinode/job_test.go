@@ -17,7 +17,8 @@ import (
 )
 
 func newJob(dir string, task Task) *Job {
-	return &Job{Task: task, Dir: dir, Command: []string{"run", "m"}, Note: func(string) {}, Gracefully: func(f func() error) error { return f() }}
+	return &Job{Task: task, Dir: dir, Command: []string{"run", "m"}, Note: func(string) {},
+		ExitStatus: func(error) int { return 2 }, Gracefully: func(f func() error) error { return f() }}
 }
 
 // launch runs n tasks, and returns their errors and how many have led.
@@ -52,6 +53,9 @@ func TestOneLeader(t *testing.T) {
 			for rank, err := range errs {
 				if (err == nil) != (outcome == nil) || err != nil && !strings.Contains(err.Error(), outcome.Error()) {
 					t.Errorf("task %d: %v, want %v", rank, err, outcome)
+				}
+				if e, ok := errors.AsType[*LeaderError](err); !errors.Is(err, outcome) && (!ok || e.Status != 2) {
+					t.Errorf("task %d lacks its leader's exit status: %#v", rank, err)
 				}
 			}
 		}

@@ -63,7 +63,7 @@ func (l *Leader) serve(ctx context.Context, lead func(context.Context, *Leader) 
 		case ctx.Err() != nil:
 			s.Ended = interrupted
 		default:
-			s.Ended, s.Error = failed, err.Error()
+			s.Ended, s.Error, s.Exit = failed, err.Error(), l.ExitStatus(err)
 		}
 	}))
 }
@@ -107,7 +107,7 @@ func (l *Leader) Sample(ctx context.Context, r Run) error {
 	if err != nil {
 		return err
 	}
-	if s.canContinue() && !(l.Overwrite && s.hasResult()) {
+	if s.canContinue() && !(l.Overwrite && (s.hasResult() || s.failed)) {
 		p, err := l.replan(&s, &r)
 		if err == nil {
 			return l.resume(ctx, &s, &r, p)

@@ -30,6 +30,7 @@ type record struct {
 	Command []string `json:"command"`
 	// Replaces is the ID of the run that was there before. That run stays until the new one has been planned.
 	Replaces string `json:"replaces,omitempty"`
+	Failed   bool   `json:"failed,omitempty"` // the coordinator's run has failed
 }
 
 func (j *Job) path(name string) string { return filepath.Join(folder(j.Dir), name) }
@@ -40,6 +41,7 @@ type state struct {
 	shared bool       // a coordinator has an unfinished run
 	same   bool       // this job's command began the latest run
 	stale  bool       // run is from before that
+	failed bool       // the latest run has failed
 }
 
 func (s *state) isEmpty() bool { return s.run == nil && !s.shared }
@@ -71,6 +73,7 @@ func (j *Job) readState() (s state, err error) {
 	}
 	s.shared, s.same = store.Exists(j.path(plannedDir)), slices.Equal(r.Command, j.Command)
 	s.stale = s.run != nil && s.run.ID == r.Replaces
+	s.failed = r.Failed || s.run != nil && !s.stale && s.run.State == store.Failed
 	return s, nil
 }
 
@@ -113,7 +116,10 @@ func (j *Job) removeCluster() error {
 func (j *Job) install() error {
 	const runFile = "run.json"
 	entries, err := os.ReadDir(j.path(downloadDir))
-	if err = errors.Join(err, store.Remove(j.Dir, store.Options{})); err != nil {
+	if err == nil && store.Exists(j.Dir) { // an earlier download of a stopped run
+		err = store.Remove(j.Dir, store.Options{})
+	}
+	if err != nil {
 		return err
 	}
 	var names []string

@@ -27,7 +27,7 @@ const (
 const (
 	termPrefix = "term-"
 	statusFile = "leader.json"
-	certsDir   = "certs"
+	certsDir   = "certs"   // readable only by the user, and removed with the term's end
 	tasksDir   = "tasks"   // a log for each follower, which also announces it
 	workersDir = "workers" // an empty file for each follower whose worker runs
 )
@@ -50,6 +50,7 @@ type status struct {
 	Alone     bool     `json:"alone,omitempty"`     // it will not want any
 	Ended     string   `json:"ended,omitempty"`
 	Error     string   `json:"error,omitempty"`
+	Exit      int      `json:"exit,omitempty"` // its exit status, if it has failed
 }
 
 func (s *status) who() string { return fmt.Sprintf("task %d on %s", s.Task.Rank, s.Host) }
@@ -115,7 +116,7 @@ func (t term) count(dir string) int {
 func (t term) begin(s status) (bool, error) {
 	claim := filepath.Join(folder(t.run), "claim-"+rand.Text())
 	defer os.RemoveAll(claim)
-	err := errors.Join(os.MkdirAll(filepath.Join(claim, tasksDir), 0o700), os.MkdirAll(filepath.Join(claim, workersDir), 0o700))
+	err := errors.Join(os.MkdirAll(filepath.Join(claim, tasksDir), 0o755), os.MkdirAll(filepath.Join(claim, workersDir), 0o755))
 	if err = errors.Join(err, writeJSON(filepath.Join(claim, statusFile), s)); err != nil {
 		return false, err
 	}
@@ -144,7 +145,7 @@ func (t term) begin(s status) (bool, error) {
 func writeJSON(path string, value any) error {
 	text, err := json.Marshal(value)
 	if err == nil {
-		err = os.WriteFile(path+".tmp", append(text, '\n'), 0o600)
+		err = os.WriteFile(path+".tmp", append(text, '\n'), 0o644)
 	}
 	if err != nil {
 		return err

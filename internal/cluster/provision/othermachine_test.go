@@ -53,6 +53,7 @@ func TestOtherLoginNode(t *testing.T) {
 		"it answers":           {func(*Cluster, net.Listener) {}, "runs on login1.example", ""},
 		"of an earlier drey":   {func(c *Cluster, _ net.Listener) { c.Machine = "" }, "runs on 127.0.0.1", ""},
 		"it listens there":     {func(c *Cluster, _ net.Listener) { c.Address = ""; holdLog(t, c) }, "runs on login1.example", "runs on login1.example"},
+		"it can't be dialled":  {func(c *Cluster, _ net.Listener) { c.URL = "tls://127.0.0.1:99999" }, "moves the coordinator here", "does not answer"},
 		"it has ended":         {func(_ *Cluster, l net.Listener) { _ = l.Close() }, "", "has ended"},
 		"a laptop was renamed": {func(c *Cluster, _ net.Listener) { c.Address = "" }, "", "has ended"},
 		"this one rebooted":    {func(c *Cluster, _ net.Listener) { c.Machine = hostName() }, "", "has ended"},
@@ -90,5 +91,14 @@ func TestUpOnOtherLoginNode(t *testing.T) {
 	}
 	if now, err := open(c.dir); err != nil || now.Coordinator.Began != "another boot" || now.Version != "v1" {
 		t.Errorf("the cluster is now %+v (%v)", now, err)
+	}
+}
+
+// TestMovedCoordinator: a coordinator that restarts on another login node gets that node's address.
+func TestMovedCoordinator(t *testing.T) {
+	c, _ := fromLogin1(t)
+	c.Address = c.Machine
+	if err := c.ensureReachable(Tasks{Version: "v1"}); err != nil || c.Address != hostName() {
+		t.Errorf("address %q (%v), want %q", c.Address, err, hostName())
 	}
 }
