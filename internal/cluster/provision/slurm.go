@@ -112,7 +112,8 @@ func (c *Cluster) ensureReachable(want Tasks) error {
 			return fmt.Errorf("the name of this machine: %w; --address gives it", err)
 		}
 	}
-	if c.Version != want.Version || address != c.Address || port != c.Port {
+	// A coordinator without a Machine is from before workers were resubmitted, though its version may be the same.
+	if c.Version != want.Version || address != c.Address || port != c.Port || c.Machine == "" {
 		if err := c.stopAll(); err != nil {
 			return err
 		}
