@@ -48,6 +48,29 @@ func TestOtherMachines(t *testing.T) {
 	}
 }
 
+// TestCopyOnce: hosts with one home share a copy of the program, and a new version replaces it for all.
+func TestCopyOnce(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	script(t, dir, "ssh", "for last; do :; done; cd "+dir+" && eval \"$last\"")
+	for _, version := range []string{"one", "two"} {
+		script(t, dir, "program", version)
+		l, err := (&Cluster{dir: dir}).newPayload(filepath.Join(dir, "program"), version)
+		if err == nil {
+			err = each([]string{"a", "b"}, func(host string) error {
+				_, err := l.copyTo(t.Context(), host, ".drey/"+host)
+				return err
+			})
+		}
+		a, errA := os.Stat(filepath.Join(dir, ".drey/a/drey"))
+		b, errB := os.Stat(filepath.Join(dir, ".drey/b/drey"))
+		text, _ := os.ReadFile(filepath.Join(dir, ".drey/b/drey"))
+		if err = errors.Join(err, errA, errB); err != nil || !os.SameFile(a, b) || !strings.Contains(string(text), version) {
+			t.Errorf("version %s: %v; the hosts have separate or old copies: %q", version, err, text)
+		}
+	}
+}
+
 func TestSSHError(t *testing.T) {
 	for said, want := range map[string]string{
 		"ann@lab: Permission denied (publickey).\n":                       "ann@lab: Permission denied (publickey): ssh lab has to work without a password (ssh-copy-id lab sees to that)",
