@@ -107,3 +107,36 @@ func eventually(t *testing.T, f func() error) error {
 		time.Sleep(100 * time.Millisecond)
 	}
 }
+
+// TestLeavesServerWithoutLeader checks that a party whose server is cut off from the leader moves to another server.
+func TestLeavesServerWithoutLeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped: a party waits some seconds for a leader")
+	}
+	t.Parallel()
+	addresses := free(t, 2)
+	start := func(address string) {
+		s, err := Start(ServerConfig{StoreDir: t.TempDir(), Listen: address})
+		must(t, err)
+		t.Cleanup(func() { must(t, s.Close()) })
+	}
+	start(addresses[0]) // the only one that the party can pick
+	party := dial(t, Config{URL: "nats://" + strings.Join(addresses, ",nats://"), Party: "w"})
+	start(addresses[1])
+	leader := dial(t, Config{URL: "nats://" + addresses[1], Party: "c"})
+	requests, err := leader.Subscribe(soon(t), transport.Filter{Channel: transport.Control})
+	must(t, err)
+	answered := make(chan error, 1)
+	go func() {
+		q, err := requests.Next(t.Context())
+		if err == nil {
+			err = transport.Answer(t.Context(), q, &transport.RunList{}, nil)
+		}
+		answered <- err
+	}()
+	must(t, eventually(t, func() error {
+		_, err := transport.Ask[*transport.RunList](soon(t), party, &transport.Runs{Command: transport.Command{Party: "w"}})
+		return err
+	}))
+	must(t, <-answered)
+}

@@ -147,3 +147,37 @@ func TestBadConfig(t *testing.T) {
 		t.Errorf("nobody listens: %v, want an error that is unavailable", err)
 	}
 }
+
+// TestConsumerAheadOfStream checks that a queue delivers again after a power cut that took its messages but left the
+// consumer's position, which is then beyond those of new messages.
+func TestConsumerAheadOfStream(t *testing.T) {
+	dir := t.TempDir()
+	serve := func(messages int) {
+		s, err := Start(ServerConfig{StoreDir: dir})
+		must(t, err)
+		defer s.Close()
+		cfg := Config{Server: s, Party: "c"}
+		must(t, Prepare(soon(t), cfg, transport.DefaultLimits(), 1))
+		c, err := Connect(soon(t), cfg)
+		must(t, err)
+		defer c.Close()
+		must(t, c.Publish(soon(t), drawn(0, "w"))) // before the leader is back
+		must(t, transport.Reclaim(soon(t), c, transport.Draws))
+		sub, err := c.Subscribe(soon(t), transport.Filter{Channel: transport.Draws})
+		must(t, err)
+		for i := range messages {
+			r, err := sub.Next(soon(t))
+			must(t, err)
+			if must(t, r.Ack(soon(t))); i+1 < messages {
+				must(t, c.Publish(soon(t), drawn(0, "w")))
+			}
+		}
+	}
+	serve(20)
+	folders, err := filepath.Glob(filepath.Join(dir, "jetstream", "*", "streams", "drey-draws", "msgs"))
+	if err != nil || len(folders) != 1 {
+		t.Fatal(folders, err)
+	}
+	must(t, os.RemoveAll(folders[0]))
+	serve(2)
+}

@@ -2,7 +2,7 @@
 // natsclient.
 //
 // Stored messages survive a server restart. JetStream does not sync files before acknowledging, so a power failure may
-// lose the last two minutes of messages. The ledger detects this, and the blocks are recomputed.
+// lose the last two minutes of messages. Workers then resend or recompute blocks, and coordinators restore objects.
 package nats
 
 import (

@@ -57,6 +57,7 @@ type connection struct {
 	api      string      // prefix of the JetStream API's subjects
 	relayed  string      // prefix of the party's subjects at the relay; "" without Config.Relayed
 	rejected atomic.Bool // the server has rejected the credentials since the connection was lost
+	failover *failover   // nil for an in-process server
 
 	mu      sync.Mutex // guards the fields below
 	closed  bool
@@ -103,6 +104,9 @@ func connect(ctx context.Context, cfg Config) (*connection, error) {
 		if err := CheckURL(cfg.URL); err != nil {
 			return nil, err
 		}
+	}
+	if cfg.Server == nil { // also with a single URL, which may be that of a load balancer
+		c.failover = new(failover)
 	}
 	var err error
 	if c.conn, err = client.Connect(cfg.URL, options...); err != nil {

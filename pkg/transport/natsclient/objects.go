@@ -51,6 +51,9 @@ func (o *objects) Put(ctx context.Context, data []byte) (transport.Digest, error
 		return name, o.putRelayed(ctx, name, data)
 	}
 	store, err := o.store(ctx)
+	if errors.Is(err, jetstream.ErrBucketNotFound) { // a server that lost its storage listens before Prepare has run again
+		return name, transport.Errorf(transport.Unavailable, "put", "%w", err)
+	}
 	if err != nil {
 		return name, fault("put", err)
 	}

@@ -103,6 +103,9 @@ func (c *connection) Request(ctx context.Context, e transport.Envelope) ([]byte,
 		return nil, fault("request", err)
 	}
 	reply, err := c.conn.RequestMsgWithContext(ctx, &client.Msg{Subject: subject, Data: e.Payload})
+	if c.failover != nil && e.Subject.Channel == transport.Control && c.failover.due(err) {
+		_ = c.conn.ForceReconnect() // it fails only on a closed connection
+	}
 	if err != nil {
 		if cause := context.Cause(ctx); cause != nil {
 			err = cause
