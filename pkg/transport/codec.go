@@ -264,7 +264,7 @@ func (c *codec) more(says func() bool, visit func(*codec)) {
 	case c.mode == writing && says():
 		visit(c)
 	case c.mode == reading && c.err == nil && len(c.buf) > 0:
-		if visit(c); c.err == nil && !says() {
+		if visit(c); c.err == nil && !says() && len(c.buf) == 0 { // otherwise they pad for a later field
 			c.fail("its end", "optional fields are present but empty")
 		}
 	}

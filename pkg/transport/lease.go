@@ -7,6 +7,8 @@ type Epoch uint64
 const (
 	maxLeases = 1024 // per worker
 	maxRuns   = 4096 // per list
+
+	maxFeatures = 1024 // per party
 )
 
 // Register announces a worker. Reply: Done, or Failure of kind Refused.
@@ -18,6 +20,10 @@ type Register struct {
 	Host    string // host name, for display
 	Slots   uint32 // number of packs that it runs concurrently
 	Width   uint32 // largest pack that it accepts, in chains; 0 means any
+
+	// Features is a comma-separated list of what it supports, such as "kernel nuts"; a slice would make Register
+	// incomparable. It is empty in earlier versions.
+	Features string
 }
 
 func (m *Register) fields(c *codec) {
@@ -28,6 +34,11 @@ func (m *Register) fields(c *codec) {
 	c.text("Host", &m.Host, 4*MaxToken)
 	c.u32("Slots", &m.Slots)
 	c.u32("Width", &m.Width)
+	c.more(func() bool { return m.Features != "" }, func(c *codec) { c.text("Features", &m.Features, maxFeatures*MaxToken) })
+}
+
+func (c *codec) features(v *[]string) {
+	list(c, "Features", v, maxFeatures, func(c *codec, s *string) { c.text("Name", s, MaxToken) })
 }
 
 // Subject implements Sealed.
@@ -102,14 +113,17 @@ type LeaseReply struct {
 	// Moved lists the runs in Grants that migrated from another replay class. The density values cached in their states
 	// come from a different program.
 	Moved []RunID
+
+	Features []string // what the coordinator supports; sent with Grants, to workers that have announced theirs
 }
 
 func (m *LeaseReply) fields(c *codec) {
 	list(c, "Grants", &m.Grants, maxLeases, func(c *codec, g *Grant) { g.visit(c) })
 	c.u32("DurationMillis", &m.DurationMillis)
 	c.u32("RetryMillis", &m.RetryMillis)
-	c.more(func() bool { return len(m.Moved) > 0 }, func(c *codec) {
+	c.more(func() bool { return len(m.Moved) > 0 || len(m.Features) > 0 }, func(c *codec) {
 		list(c, "Moved", &m.Moved, maxLeases, func(c *codec, r *RunID) { c.run("Run", r) })
+		c.more(func() bool { return len(m.Features) > 0 }, func(c *codec) { c.features(&m.Features) })
 	})
 }
 

@@ -110,6 +110,18 @@ func limit(m Message) int {
 	return MaxMessage
 }
 
+// strict reports whether a message must be understood in full, because it determines draws or orders a change. The
+// others may end in fields of a later version, which are skipped.
+func strict(m Message) bool {
+	switch m.(type) {
+	case *Manifest, *Content, *Block, *Moments, *Decision, *CatchupReply, *Copy, *Fetched, *Commit, *Join,
+		*SumRows, *MoveReplicas, *RunTasks,
+		*Submit, *Stop, *Extend, *Resume, *Remove, *DrainWorker, *Pull, *PutData, *DropData:
+		return true
+	}
+	return false
+}
+
 // Encode returns the canonical wire encoding of a message. An error has kind Invalid and names the field that is too
 // long or inconsistent.
 func Encode(m Message) ([]byte, error) {
@@ -218,8 +230,8 @@ func decode(b []byte) (Message, error) {
 	if c.err != nil {
 		return nil, fmt.Errorf("%s: %w", NameOf(m), c.err)
 	}
-	if len(c.buf) > 0 {
-		return nil, fmt.Errorf("%s: %d bytes after its end", NameOf(m), len(c.buf))
+	if len(c.buf) > 0 && strict(m) {
+		return nil, fmt.Errorf("%s: %d bytes after its end, which may be fields of a later version: upgrade drey here", NameOf(m), len(c.buf))
 	}
 	if s, ok := m.(consistent); ok {
 		if err := s.check(); err != nil {

@@ -219,6 +219,7 @@ type Runs struct {
 	People  bool // fill in People, together with Details
 
 	Convergence bool // fill in Convergence, together with People
+	Stalls      bool // fill in Stalls, together with Convergence
 }
 
 func (m *Runs) fields(c *codec) {
@@ -226,6 +227,7 @@ func (m *Runs) fields(c *codec) {
 	c.more(func() bool { return m.Details }, func(c *codec) { c.flag("Details", &m.Details) })
 	c.more(func() bool { return m.People }, func(c *codec) { c.flag("People", &m.People) })
 	c.more(func() bool { return m.Convergence }, func(c *codec) { c.flag("Convergence", &m.Convergence) })
+	c.more(func() bool { return m.Stalls }, func(c *codec) { c.flag("Stalls", &m.Stalls) })
 }
 
 // Subject implements Sealed.
@@ -263,6 +265,12 @@ type RunConvergence struct {
 	Verdict string  // such as "converged"; "" while the run is active, or if its draws have not been checked
 }
 
+// RunStall says what a run that makes no progress is waiting for.
+type RunStall struct {
+	Run    RunID
+	Notice string // as in RunStatus
+}
+
 // RunList replies to Runs, the latest last.
 type RunList struct {
 	Runs    []RunSummary
@@ -270,6 +278,7 @@ type RunList struct {
 	People  []RunPeople  // likewise
 
 	Convergence []RunConvergence // likewise
+	Stalls      []RunStall       // the stalled runs, oldest first, as many as fit
 }
 
 func (m *RunList) fields(c *codec) {
@@ -303,6 +312,22 @@ func (m *RunList) fields(c *codec) {
 			c.text("Verdict", &x.Verdict, MaxToken)
 		})
 	})
+	c.more(func() bool { return len(m.Stalls) > 0 }, func(c *codec) {
+		list(c, "Stalls", &m.Stalls, maxRuns, func(c *codec, s *RunStall) {
+			c.run("Run", &s.Run)
+			c.text("Notice", &s.Notice, maxText)
+		})
+	})
+}
+
+// Stall returns what a run is waiting for, or "" if it is not listed as stalled.
+func (m *RunList) Stall(run RunID) string {
+	for _, s := range m.Stalls {
+		if s.Run == run {
+			return s.Notice
+		}
+	}
+	return ""
 }
 
 // Workers asks which workers there are. Reply: WorkerList.
@@ -310,6 +335,7 @@ type Workers struct {
 	Command Command
 	Ended   bool // include workers that recently exited cleanly: draining, without packs and silent
 	About   bool // fill in Version and Autoscales
+	Classes bool // fill in Classes, together with About
 }
 
 func (m *Workers) fields(c *codec) {
@@ -317,6 +343,7 @@ func (m *Workers) fields(c *codec) {
 	c.more(func() bool { return m.Ended || m.About }, func(c *codec) {
 		c.flag("Ended", &m.Ended)
 		c.more(func() bool { return m.About }, func(c *codec) { c.flag("About", &m.About) })
+		c.more(func() bool { return m.Classes }, func(c *codec) { c.flag("Classes", &m.Classes) })
 	})
 }
 
@@ -350,6 +377,14 @@ type WorkerList struct {
 
 	Version    string // of the coordinator's drey; the replay classes of workers of that version end with it
 	Autoscales bool   // the coordinator starts workers as runs need them
+
+	Classes []ClassFeatures // of the replay classes whose workers have announced what they support
+}
+
+// ClassFeatures is what the workers of a replay class support.
+type ClassFeatures struct {
+	Class    string
+	Features []string // those that Register lists
 }
 
 func (m *WorkerList) fields(c *codec) {
@@ -363,9 +398,15 @@ func (m *WorkerList) fields(c *codec) {
 		c.u64("SinceMillis", &w.SinceMillis)
 		c.flag("Draining", &w.Draining)
 	})
-	c.more(func() bool { return m.Version != "" || m.Autoscales }, func(c *codec) {
+	c.more(func() bool { return m.Version != "" || m.Autoscales || len(m.Classes) > 0 }, func(c *codec) {
 		c.text("Version", &m.Version, maxText)
 		c.flag("Autoscales", &m.Autoscales)
+		c.more(func() bool { return len(m.Classes) > 0 }, func(c *codec) {
+			list(c, "Classes", &m.Classes, maxWorkers, func(c *codec, x *ClassFeatures) {
+				c.text("Class", &x.Class, maxText)
+				c.features(&x.Features)
+			})
+		})
 	})
 }
 

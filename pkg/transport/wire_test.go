@@ -100,7 +100,9 @@ func sample(t Type) Message {
 	case *Heartbeat:
 		m.Compiled, m.Host, m.Slots, m.Leaving = nil, "", 0, false
 	case *LeaseReply:
-		m.Moved = nil
+		m.Moved, m.Features = nil, nil
+	case *Register:
+		m.Features = ""
 	case *Sharers:
 		m.All = false
 	case *SumRows:
@@ -108,13 +110,13 @@ func sample(t Type) Message {
 	case *MoveReplicas:
 		m.Width = 1
 	case *Runs:
-		m.Details, m.People, m.Convergence = false, false, false
+		m.Details, m.People, m.Convergence, m.Stalls = false, false, false, false
 	case *RunList:
-		m.Details, m.People, m.Convergence = nil, nil, nil
+		m.Details, m.People, m.Convergence, m.Stalls = nil, nil, nil, nil
 	case *Workers:
-		m.Ended, m.About = false, false
+		m.Ended, m.About, m.Classes = false, false, false
 	case *WorkerList:
-		m.Version, m.Autoscales = "", false
+		m.Version, m.Autoscales, m.Classes = "", false, nil
 	case *Submit:
 		m.AllowedMillis = 0
 	case *Stop:
@@ -210,6 +212,43 @@ func TestGoldenBytes(t *testing.T) {
 	check(52, runs, "-later-convergence")
 	check(53, list, "-later-convergence")
 	check(54, &Workers{Command: sample(54).(*Workers).Command, About: true}, "-later-about")
+
+	features := []string{"kernel nuts", "checkpoint 4"}
+	register, leases, workers := sample(10).(*Register), sample(12).(*LeaseReply), later()[55].(*WorkerList)
+	register.Features, leases.Features, workers.Classes = strings.Join(features, ","), features, []ClassFeatures{{"wasm 4 v1", features}}
+	check(10, register, "-later-features")
+	check(12, leases, "-later-features")
+	check(54, &Workers{Command: sample(54).(*Workers).Command, About: true, Classes: true}, "-later-features")
+	check(55, workers, "-later-features")
+	runs.Stalls, list.Stalls = true, []RunStall{{"r1", "no worker is registered"}}
+	check(52, runs, "-later-stalls")
+	check(53, list, "-later-stalls")
+}
+
+// TestFieldsOfLaterVersions checks that unknown fields at the end of a message are skipped, also after known optional
+// fields that are empty, unless the message must be understood in full.
+func TestFieldsOfLaterVersions(t *testing.T) {
+	register := sample(10).(*Register)
+	for _, c := range []struct {
+		m       Message
+		unknown []byte
+		skipped bool
+	}{
+		{sample(13), []byte{7}, true},
+		{register, []byte{0, 0, 0, 0, 7}, true}, // no Features
+		{later()[56], []byte{7, 7}, true},
+		{later()[42], []byte{7}, false},
+		{sample(20), []byte{7}, false},
+	} {
+		b, err := Encode(c.m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		back, err := Decode(seal(append(b[:len(b)-checksumBytes], c.unknown...)))
+		if c.skipped && !reflect.DeepEqual(back, c.m) || !c.skipped && (err == nil || !strings.Contains(err.Error(), "upgrade drey")) {
+			t.Errorf("%s: %+v, %v", NameOf(c.m), back, err)
+		}
+	}
 }
 
 // TestFieldsThatCameLater: they are written where they say something, and nowhere else.
@@ -228,7 +267,7 @@ func TestFieldsThatCameLater(t *testing.T) {
 			t.Errorf("%s: fields that came later change those before", NameOf(m))
 		}
 		silent := append(slices.Clone(body), make([]byte, len(full)-len(plain))...)
-		if _, err := Decode(seal(silent)); err == nil || !strings.Contains(err.Error(), "present but empty") && !strings.Contains(err.Error(), "after its end") {
+		if _, err := Decode(seal(silent)); strict(m) && (err == nil || !strings.Contains(err.Error(), "present but empty") && !strings.Contains(err.Error(), "after its end")) {
 			t.Errorf("%s with fields that say nothing: %v", NameOf(m), err)
 		}
 		if _, err := Decode(seal(full[:len(body)+1])); err == nil && len(full) > len(plain)+1 {
@@ -419,6 +458,9 @@ func FuzzDecode(f *testing.F) {
 		}
 		again, err := Encode(m)
 		if _, ok := m.(*Content); ok { // whose NaN become canonical
+			return
+		}
+		if err == nil && !strict(m) && bytes.HasPrefix(b, again[:len(again)-checksumBytes]) { // unknown fields were skipped
 			return
 		}
 		if err != nil || !bytes.Equal(again, b) {
