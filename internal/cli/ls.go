@@ -99,10 +99,11 @@ type runLine struct {
 	Workers     uint32      `json:"workers"`
 	Bytes       uint64      `json:"bytes"`
 	By          string      `json:"submitted_by,omitempty"`
-	Place       uint32      `json:"place,omitempty"` // position in the queue for workers; 1 is next
-	RHat        store.Float `json:"r_hat"`           // the largest; null if unknown
-	ESS         store.Float `json:"ess"`             // the smallest; likewise
-	Convergence string      `json:"convergence"`     // see summary.Verdict; "" while the run is active, or if unknown
+	Place       uint32      `json:"place,omitempty"`  // position in the queue for workers; 1 is next
+	Notice      string      `json:"notice,omitempty"` // what it is waiting for, if it has made no progress for a minute
+	RHat        store.Float `json:"r_hat"`            // the largest; null if unknown
+	ESS         store.Float `json:"ess"`              // the smallest; likewise
+	Convergence string      `json:"convergence"`      // see summary.Verdict; "" while the run is active, or if unknown
 
 	kind  string // the kind of draws, if no sampler made them
 	ended bool   // of a local run
@@ -135,6 +136,7 @@ func clusterRuns(list *transport.RunList) []runLine {
 		line := runLine{
 			Run: string(r.Run), Name: r.Name, State: r.State.String(), Chains: r.Chains, Committed: r.Committed, Target: r.Target,
 			Submitted: time.Unix(0, r.Submitted).UTC().Format(time.RFC3339), Model: r.Name, Progress: store.Float(math.NaN()),
+			Notice: list.Stall(r.Run),
 		}
 		if i < len(list.People) {
 			line.By, line.Place = list.People[i].By, list.People[i].Place
@@ -218,7 +220,7 @@ func (r *runLine) status() string {
 	return fmt.Sprintf("%s %d %%", r.State, int(100*min(p, 1)))
 }
 
-// listRuns writes one line per run. Local runs have no column of workers.
+// listRuns writes one line per run, and then what the stalled ones are waiting for. Local runs have no column of workers.
 func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 	columns := []column{
 		{name: "run"}, {name: "model", spare: 5}, {name: "by", spare: 2}, {name: "status"},
@@ -245,7 +247,28 @@ func listRuns(w io.Writer, runs []runLine, here bool, most int) error {
 	if !slices.ContainsFunc(runs, func(r runLine) bool { return r.By != runs[0].By }) { // all have the same submitter
 		columns = slices.Delete(columns, by, by+1)
 	}
-	return printTable(w, columns, most)
+	return errors.Join(printTable(w, columns, most), listStalls(w, runs))
+}
+
+// listStalls writes each notice once, after the runs that have it.
+func listStalls(w io.Writer, runs []runLine) error {
+	var notices []string
+	waiting := map[string][]string{}
+	for _, r := range runs {
+		if r.Notice == "" {
+			continue
+		}
+		if waiting[r.Notice] == nil {
+			notices = append(notices, r.Notice)
+		}
+		waiting[r.Notice] = append(waiting[r.Notice], r.Run)
+	}
+	for _, notice := range notices {
+		if _, err := fmt.Fprintf(w, "%s: %s\n", phrase.Some(waiting[notice], 3), notice); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // formatDiagnostic formats a number with fixed decimals, or a dash if it is unknown.

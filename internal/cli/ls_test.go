@@ -107,3 +107,16 @@ func TestRunsOfEarlierCoordinators(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 }
+
+// TestStalledRuns checks that the list says what stalled runs are waiting for, once for runs that wait for the same.
+func TestStalledRuns(t *testing.T) {
+	const notice = "no worker is registered"
+	list := &transport.RunList{
+		Runs:   []transport.RunSummary{{Run: "a"}, {Run: "moves"}, {Run: "b"}},
+		Stalls: []transport.RunStall{{Run: "a", Notice: notice}, {Run: "b", Notice: notice}},
+	}
+	var b strings.Builder
+	if err := listRuns(&b, clusterRuns(list), false, 120); err != nil || !strings.HasSuffix(b.String(), "\na, b: "+notice+"\n") {
+		t.Errorf("%v\n%s", err, b.String())
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
@@ -18,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -31,9 +33,13 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	if err := os.RemoveAll(scratch); err != nil {
 		return nil, err
 	}
-	keeps := sink.Config{Path: c.runDir, Scratch: scratch, Inputs: t.Objects(transport.Inputs), Figures: true, Log: log}
+	backups, err := backup.Open(filepath.Join(c.Dir, "objects"), store.OS{})
+	if err != nil {
+		return nil, err
+	}
+	keeps := sink.Config{Path: c.runDir, Scratch: scratch, Inputs: backups.Over(t.Objects(transport.Inputs)), Figures: true, Log: log}
 	cfg := shell.Config{
-		Name: transport.PartyID(r.ID()), Version: c.Version, Machine: r, Transport: t, Decide: warmup.Decide, Verify: verify(&c.Common),
+		Name: transport.PartyID(r.ID()), Version: c.Version, Machine: r, Transport: t, Backups: backups, Decide: warmup.Decide, Verify: verify(&c.Common),
 		Check: job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Restricted: auth.IsUser, Log: log,
 	}
 	cfg.Convergence, cfg.Autoscales = c.convergence, c.Scale != ""
@@ -44,7 +50,6 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	if c.limits != nil {
 		cfg.Limits = c.limits.current
 	}
-	var err error
 	if c.scaler, err = c.newScaler(log); err != nil {
 		return nil, err
 	}

@@ -218,6 +218,7 @@ func (c *Cluster) listRuns(ctx context.Context) ([]Run, error) {
 		out[i] = Run{
 			ID: r.Run, Name: r.Name, Model: r.Name, State: r.State.String(), Ended: r.State.Ended(), Chains: r.Chains, Committed: r.Committed, Target: r.Target,
 			Submitted: time.Unix(0, r.Submitted).UnixMilli(), Progress: Number(math.NaN()), SecondsLeft: Number(math.NaN()),
+			Notice: list.Stall(r.Run),
 		}
 		if i < len(list.People) {
 			out[i].By, out[i].Turn = list.People[i].By, list.People[i].Place

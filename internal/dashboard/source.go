@@ -46,10 +46,11 @@ type Run struct {
 	Bytes       uint64          `json:"bytes"`
 	Submitted   int64           `json:"submitted"` // ms since 1970
 	SecondsLeft Number          `json:"left"`
-	RHat        Number          `json:"rhat"`    // the largest
-	ESS         Number          `json:"ess"`     // the smallest
-	Verdict     string          `json:"verdict"` // see summary.Verdict; "" while it is active, or has not been checked
-	Fit         bool            `json:"fit"`     // it is a variational fit
+	RHat        Number          `json:"rhat"`             // the largest
+	ESS         Number          `json:"ess"`              // the smallest
+	Verdict     string          `json:"verdict"`          // see summary.Verdict; "" while it is active, or has not been checked
+	Fit         bool            `json:"fit"`              // it is a variational fit
+	Notice      string          `json:"notice,omitempty"` // what it is waiting for, if it has made no progress for a minute
 }
 
 func (r *Run) setConvergence(c transport.RunConvergence) {

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -32,6 +33,7 @@ const (
 
 // Fitter is a refit.Fitter that submits each data set as a run of its own, and removes the run once it is downloaded.
 type Fitter struct {
+	fleet  fleet // when the Fitter was created
 	conn   *client.Client
 	engine string // as requested
 	width  int    // of packs
@@ -51,17 +53,18 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if err := conn.MayChange(); err != nil {
 		return nil, err
 	}
-	workers, err := conn.Workers(ctx)
+	about, current, err := conn.About(ctx)
 	if err != nil {
 		return nil, err
 	}
+	workers := about.Workers
 	if len(workers) == 0 {
 		notice("the cluster has no worker: waiting for one to start")
 	}
 	if err := conn.Ready(ctx); err != nil {
 		return nil, err
 	}
-	f := &Fitter{conn: conn, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
+	f := &Fitter{conn: conn, fleet: fleet{about, current, build.Drey()}, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
 	for _, w := range workers {
 		f.slots += int(w.Slots)
 	}
@@ -89,6 +92,9 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (
 		return nil, err
 	}
 	j, manifest, err := p.Submission(f.engine, f.width, f.terms)
+	if err == nil {
+		err = f.fleet.check(j, manifest)
+	}
 	if err != nil {
 		return nil, err
 	}

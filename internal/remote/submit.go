@@ -35,13 +35,17 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	if terms, err = suitWorkers(terms, cfg, about.Workers); err != nil {
 		return "", nil, err
 	}
-	terms.Autoscales, terms.NoLockstep = about.Autoscales, noLockstep(about, current, build.Drey())
+	workers := fleet{about, current, build.Drey()}
+	terms.Autoscales, terms.NoLockstep = about.Autoscales, workers.noLockstep()
 	terms.By, cfg.Context = submitter(), ctx
 	p, err := prepared.New(prepared.OnCluster(cfg, terms), s.Model)
 	if err != nil {
 		return "", nil, err
 	}
 	j, manifest, err := p.ForCluster(cfg, terms)
+	if err == nil {
+		err = workers.check(j, manifest)
+	}
 	if err != nil {
 		return "", nil, err
 	}

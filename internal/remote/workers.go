@@ -45,20 +45,6 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 	return terms, nil
 }
 
-// noLockstep returns why a cluster may not know the lockstep kernel, or "". current is as from client.About. Versions have
-// no order, so a worker is only known to have the kernel if it has the version of such a coordinator, or own.
-func noLockstep(about *transport.WorkerList, current bool, own string) string {
-	if !current {
-		return "the cluster's coordinator has an older version of drey"
-	}
-	for _, w := range about.Workers {
-		if !w.Draining && !w.Lost() && !strings.HasSuffix(w.Class, " "+about.Version) && !strings.HasSuffix(w.Class, " "+own) {
-			return "the worker " + string(w.Worker) + " has another version of drey than its coordinator"
-		}
-	}
-	return ""
-}
-
 func onXLA(w transport.WorkerSummary) bool { return coordinator.HasEngine(w.Class, engines.XLA) }
 
 func onCPU(w transport.WorkerSummary) bool {

@@ -2,8 +2,10 @@ package remote
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -54,8 +56,34 @@ func TestNoLockstep(t *testing.T) {
 		{true, []transport.WorkerSummary{of("v2"), of("v1")}, false},
 		{false, []transport.WorkerSummary{of("v3")}, false},
 	} {
-		if why := noLockstep(&transport.WorkerList{Workers: c.workers, Version: "v2"}, c.current, "v3"); (why == "") != c.runs {
+		if why := (fleet{&transport.WorkerList{Workers: c.workers, Version: "v2"}, c.current, "v3"}).noLockstep(); (why == "") != c.runs {
 			t.Errorf("%+v: %q", c, why)
 		}
+	}
+}
+
+// TestSupports checks that a run is refused by name if it would, or could only, go to a worker that is too old.
+func TestSupports(t *testing.T) {
+	old := transport.WorkerSummary{Worker: "old", Class: "wasm 4 (devel 36690d3897acdccb)"}
+	later := transport.WorkerSummary{Worker: "later", Class: "wasm 4 v4"}
+	announced := []transport.ClassFeatures{{Class: later.Class, Features: feature.Own()}}
+	for _, c := range []struct {
+		list    transport.WorkerList
+		refused bool
+	}{
+		{transport.WorkerList{}, false},
+		{transport.WorkerList{Workers: []transport.WorkerSummary{old}}, true},
+		{transport.WorkerList{Workers: []transport.WorkerSummary{old}, Classes: announced}, true},
+		{transport.WorkerList{Workers: []transport.WorkerSummary{old}, Classes: announced, Autoscales: true}, false},
+		{transport.WorkerList{Workers: []transport.WorkerSummary{old, later}, Classes: announced}, false},
+		{transport.WorkerList{Workers: []transport.WorkerSummary{old, later}}, true}, // its coordinator may pick either
+	} {
+		err := fleet{&c.list, true, "v3"}.supports([]string{"kernel nuts", "statistic halved_steps"}, "")
+		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "worker old ("+old.Class+") is too old for this run: it lacks statistic halved_steps") {
+			t.Errorf("%+v: %v", c.list, err)
+		}
+	}
+	if why := (fleet{&transport.WorkerList{Workers: []transport.WorkerSummary{later}, Classes: announced}, true, "v3"}).noLockstep(); why != "" {
+		t.Errorf("a worker of another version announces lockstep, but %s", why)
 	}
 }

@@ -210,11 +210,14 @@ func (c *Client) Runs(ctx context.Context) ([]transport.RunSummary, error) {
 }
 
 // List returns all runs, oldest first, with as much detail as the coordinators' version supports. Older versions omit
-// Convergence, People or Details.
+// Stalls, Convergence, People or Details.
 func (c *Client) List(ctx context.Context) (*transport.RunList, error) {
 	var reply *transport.RunList
 	var err error
-	for _, m := range []*transport.Runs{{Details: true, People: true, Convergence: true}, {Details: true, People: true}, {Details: true}, {}} {
+	for _, m := range []*transport.Runs{
+		{Details: true, People: true, Convergence: true, Stalls: true}, {Details: true, People: true, Convergence: true},
+		{Details: true, People: true}, {Details: true}, {},
+	} {
 		m.Command = c.command()
 		reply, err = ask[*transport.RunList](ctx, c, m, replyTimeout)
 		if err == nil || transport.KindOf(err) != transport.Corrupt { // older coordinators cannot decode the request
@@ -245,11 +248,14 @@ func (c *Client) Workers(ctx context.Context) ([]transport.WorkerSummary, error)
 	return reply.Workers, nil
 }
 
-// About is Workers with the coordinator's version and whether it scales the workers. current is false for a coordinator
-// that is too old to say, or to run the lockstep kernel.
+// About is Workers with the coordinator's version, whether it scales the workers, and their features if it knows of
+// such. current is false for a coordinator that is too old to say any of this, or to run the lockstep kernel.
 func (c *Client) About(ctx context.Context) (_ *transport.WorkerList, current bool, _ error) {
-	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), About: true}, replyTimeout)
-	if err != nil && transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
+	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), About: true, Classes: true}, replyTimeout)
+	if transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
+		reply, err = ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), About: true}, replyTimeout)
+	}
+	if transport.KindOf(err) == transport.Corrupt {
 		workers, err := c.Workers(ctx)
 		return &transport.WorkerList{Workers: workers}, false, err
 	}

@@ -322,3 +322,6 @@ func (w *worker) state(m *Machine) WorkerState {
 // Term returns the term of the leader that drives the clock. A coordinator that starts without an election uses the
 // next one.
 func (m *Machine) Term() uint64 { return m.term }
+
+// Now returns the logical clock in ms, which advances only while there is a leader.
+func (m *Machine) Now() uint64 { return m.now }

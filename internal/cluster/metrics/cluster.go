@@ -23,6 +23,7 @@ type Run struct {
 	Run    transport.RunID
 	State  transport.RunState
 	Blocks uint64 // committed
+	Stall  string // the cause of its wait, if it has made no progress for a minute
 }
 
 // clusterCollector gathers a coordinator's metrics at scrape time. Only the leader reports on runs and workers;
@@ -78,6 +79,7 @@ var (
 	runsDesc    = desc("drey_runs", "Runs, by state: of those that are waiting no worker has chains.", "state")
 	stateDesc   = desc("drey_run_state", "1, with the state of a run that goes on.", "run", "state")
 	sinceDesc   = desc("drey_run_seconds_since_block", "Time since a run that goes on was seen to have its last block.", "run")
+	stalledDesc = desc("drey_run_stalled", "1, with what a run that has made no progress for a minute is waiting for.", "run", "waiting_for")
 	workersDesc = desc("drey_workers", "Workers that are there, and those that are lost: they are silent, and did not say that they end.", "state")
 )
 
@@ -109,6 +111,9 @@ func (c *clusterCollector) collect(out chan<- prometheus.Metric, now *Cluster) {
 		if !r.State.Ended() {
 			set(stateDesc, 1, string(r.Run), r.State.String())
 			set(sinceDesc, time.Since(c.blocks[r.Run].since).Seconds(), string(r.Run))
+			if r.Stall != "" {
+				set(stalledDesc, 1, string(r.Run), r.Stall)
+			}
 		}
 	}
 	for state, n := range states {

@@ -139,7 +139,9 @@ func TestCluster(t *testing.T) {
 		m := metrics.NewMetrics("coordinator", "v0")
 		now := metrics.Cluster{
 			Leads: true, Term: 7, Free: 1 << 30, Workers: []transport.WorkerSummary{{Worker: "a"}, {Worker: "b", SinceMillis: 60_000}, {Worker: "c"}},
-			Runs: []metrics.Run{{"ended", transport.Complete, 9}, {"stuck", transport.Sampling, 5}, {"goes", transport.Sampling, 5}, {"new", transport.Waiting, 0}},
+			Runs: []metrics.Run{
+				{"ended", transport.Complete, 9, ""}, {"stuck", transport.Sampling, 5, "storage"}, {"goes", transport.Sampling, 5, ""}, {"new", transport.Waiting, 0, ""},
+			},
 		}
 		m.Watch(func() metrics.Cluster { return now })
 		bus, err := memory.New(transport.DefaultLimits())
@@ -159,6 +161,7 @@ func TestCluster(t *testing.T) {
 		for _, want := range []string{
 			"drey_leads 1", "drey_leader_term 7", "drey_disk_free_bytes 1.073741824e+09", `drey_runs{state="waiting"} 1`, `drey_runs{state="done"} 1`,
 			`drey_run_state{run="stuck",state="sampling"} 1`, `drey_run_seconds_since_block{run="stuck"} 60`, `drey_run_seconds_since_block{run="goes"} 0`,
+			`drey_run_stalled{run="stuck",waiting_for="storage"} 1`,
 			`drey_workers{state="there"} 2`, `drey_workers{state="lost"} 1`, `drey_run_committed_draws{run="goes"} 500`,
 		} {
 			if !strings.Contains(text, want+"\n") {

@@ -176,6 +176,9 @@ func (b *batcher) take(ctx context.Context, r transport.Received) {
 		return
 	default:
 		b.sink.cfg.Log.Warn("block refused", "subject", r.Envelope().Subject.String(), "reason", err.Error())
+		if block != nil && !block.Content.IsObject() { // the bus may have lost or damaged an object, which is sent again
+			b.ledger.Refused(ctx, block, err)
+		}
 		b.log(r.Ack(ctx), "acknowledge")
 		return
 	}

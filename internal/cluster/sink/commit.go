@@ -2,6 +2,7 @@ package sink
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -80,6 +81,7 @@ func (b *batcher) writeRun(ctx context.Context, run transport.RunID, entries []*
 		block, err := d.block(e.block, e.content)
 		if err != nil {
 			b.reject([]*entry{e}, err)
+			b.ledger.Refused(ctx, e.block, err)
 			continue
 		}
 		if d.blocks.Needs(block.Pack, block.Index, block.Digest) {
@@ -147,6 +149,8 @@ func inOrder(entries []*entry) []*entry {
 	return out
 }
 
+var errForked = errors.New("it contradicts the blocks and decisions in the ledger")
+
 // propose submits blocks to the ledger. It returns false if the ledger does not respond.
 func (b *batcher) propose(ctx context.Context, entries []*entry) bool {
 	list := make([]transport.LedgerEntry, len(entries))
@@ -171,6 +175,9 @@ func (b *batcher) propose(ctx context.Context, entries []*entry) bool {
 		if v == transport.Wait {
 			b.retryIn(commitRetry)
 			continue
+		}
+		if v == transport.Forked {
+			b.ledger.Refused(ctx, entries[i].block, errForked)
 		}
 		if v == transport.Entered {
 			b.onCommitted(ctx, entries[i])

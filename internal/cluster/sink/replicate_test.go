@@ -363,3 +363,5 @@ func TestAllIsHere(t *testing.T) {
 		g.check("a")
 	})
 }
+
+func (d *decided) Refused(context.Context, *transport.Block, error) {}

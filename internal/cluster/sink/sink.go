@@ -32,6 +32,8 @@ type Ledger interface {
 	// Commit adds durable blocks to the ledger and returns a verdict for each. After an error the outcome is unknown,
 	// and the caller should retry.
 	Commit(ctx context.Context, entries []transport.LedgerEntry) ([]transport.Verdict, error)
+	// Refused reports a block that can never be committed, however often it is sent.
+	Refused(ctx context.Context, b *transport.Block, reason error)
 }
 
 // Ending is a run's outcome. State is empty while the run is active.
@@ -270,6 +272,24 @@ func (s *Sink) Note(ctx context.Context, l View, run transport.RunID) error {
 			return err
 		}
 	}
+}
+
+// NoteEnded records the outcomes that a standalone coordinator had decided but not yet written when it crashed. A member
+// of a group does so in its syncLoop.
+func (s *Sink) NoteEnded(ctx context.Context, l View) error {
+	if s.cfg.Open != nil || s.cfg.Group != nil {
+		return nil
+	}
+	var errs []error
+	for _, run := range l.Runs() {
+		if _, ending, err := l.Ledger(run); err != nil || ending.State == "" || ctx.Err() != nil {
+			continue
+		}
+		if stored, err := store.ReadRun(s.cfg.Path(run)); err == nil && stored.State == store.Running {
+			errs = append(errs, s.Note(ctx, l, run))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // drop forgets the closed directory of a finished run, so that it is reopened on demand.

@@ -3,7 +3,6 @@ package worker
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -92,8 +91,11 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 	switch {
 	case ctx.Err() != nil:
 		return 0
-	case transport.KindOf(err) == transport.NotFound: // the coordinator forgets workers that have been away for a long time
+	case transport.KindOf(err) == transport.NotFound: // the leader is new, or has forgotten a worker that was away for a long time
 		w.logError(nil, w.register(ctx))
+		for _, l := range w.held() {
+			l.doubtSent()
+		}
 		return minPause
 	case err != nil:
 		w.cfg.Log.Warn("no packs", "error", err)
@@ -107,7 +109,7 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 			continue
 		}
 		w.supersede(g.Lease)
-		w.startLease(ctx, g, now, duration, slices.Contains(reply.Moved, g.Lease.Run))
+		w.startLease(ctx, g, now, reply)
 		fresh = true
 	}
 	if fresh {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
@@ -26,6 +27,7 @@ type cluster struct {
 	info     *transport.Manifest
 	log      *bytes.Buffer
 	logMu    *sync.Mutex
+	features []string // of the coordinator
 
 	mu        sync.Mutex // guards the fields below
 	m         coordinator.Machine
@@ -58,7 +60,8 @@ func newCluster(t *testing.T, x *sample) *cluster {
 	}
 	m := x.manifest
 	c := &cluster{
-		t: t, bus: bus, info: m, contents: map[transport.Digest][]byte{}, committed: map[uint32][]*transport.Block{},
+		features: feature.Own(),
+		t:        t, bus: bus, info: m, contents: map[transport.Digest][]byte{}, committed: map[uint32][]*transport.Block{},
 		moments: map[string]*transport.Moments{}, died: map[transport.Digest]bool{}, early: map[transport.PackID][]early{}, refused: map[coordinator.Code]int{}, log: &bytes.Buffer{}, logMu: &sync.Mutex{},
 	}
 	inputs := bus.Connect().Objects(transport.Inputs)
@@ -169,7 +172,7 @@ func (c *cluster) carryOut(ctx context.Context, t transport.Transport, m transpo
 			return nil, transport.Errorf(transport.NotFound, "lease", "%s", res.Reason)
 		}
 		c.perform(ctx, t, res.Actions)
-		reply := &transport.LeaseReply{DurationMillis: c.spec.LeaseMillis, RetryMillis: 500}
+		reply := &transport.LeaseReply{DurationMillis: c.spec.LeaseMillis, RetryMillis: 500, Features: c.features}
 		for _, g := range res.Grants {
 			// Like the real coordinator. Otherwise a lease that ends while the reply is in flight would start again.
 			if !slices.ContainsFunc(m.Held, func(l transport.LeaseRef) bool { return tenure(l) == g.Tenure }) {

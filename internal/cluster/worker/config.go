@@ -127,6 +127,7 @@ const (
 	minBackoff        = 50 * time.Millisecond // initial delay after a failed request; it doubles
 	maxBackoff        = 2 * time.Second       // up to this
 	resendTimeout     = 60 * time.Second      // republish blocks after this long without a commit: twice the redelivery timeout
+	doubtTimeout      = 10 * time.Second      // the same after a change of leader, which first commits what the bus has kept
 	heartbeatInterval = 2 * time.Second
 	stallTimeout      = time.Second             // a pack that has been blocked this long renews its lease to learn of commits
 	drainGrace        = 2500 * time.Millisecond // time that a draining worker gives its packs to finish their blocks

@@ -282,3 +282,33 @@ func TestFaults(t *testing.T) {
 		})
 	}
 }
+
+// TestResendAfterRestart checks that a worker that must register again soon resends a block that the bus has lost.
+func TestResendAfterRestart(t *testing.T) {
+	simulate(t, small(t), func(ctx context.Context, c *cluster) {
+		var lost, refused atomic.Bool
+		h := &hooked{Transport: c.bus.Connect()}
+		h.publish = onBlock(func(b *transport.Block, next func() error) error {
+			if b.Index == 1 && b.Lease.Pack == 0 && !lost.Swap(true) {
+				return nil
+			}
+			return next()
+		})
+		h.request = func(m transport.Sealed, next func() ([]byte, error)) ([]byte, error) {
+			if _, lease := m.(*transport.Lease); lease && lost.Load() && !refused.Swap(true) {
+				return transport.Encode(transport.Fail(transport.Errorf(transport.NotFound, "lease", "register first")))
+			}
+			return next()
+		}
+		life, end := context.WithCancel(ctx)
+		wait := c.worker(life, h, "w", func(cfg *worker.Config) { cfg.Packs = 3 })
+		time.Sleep(30 * time.Second) // in virtual time: half of the usual timeout
+		if c.status() != coordinator.Done {
+			t.Errorf("the run is %s", c.status())
+		}
+		end()
+		if err := wait(); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -19,6 +19,7 @@ type lease struct {
 	onChange func()   // wakes the acquire loop
 	backlog  *backlog // shared by the run's leases
 	adopt    bool     // the run has migrated from another replay class
+	compact  bool     // the coordinator's version reads compact checkpoints
 
 	mu           sync.Mutex       // guards the fields below
 	expiry       *time.Timer      // expires the lease
@@ -41,7 +42,8 @@ type outgoingBlock struct {
 	moments  *transport.Moments // the pack's report after the block, or nil
 	objects  [][]byte           // contents of either that are too large to send inline
 	sent     bool
-	resent   bool // it has been published before
+	resent   bool      // it has been published before
+	doubted  time.Time // when the bus may have lost it; zero if there is no sign of that since it was last sent
 	warmup   bool
 	first    uint64 // index of its first draw
 	onCommit func() // if not nil, called once the block is committed

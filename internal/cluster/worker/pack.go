@@ -22,6 +22,8 @@ type pack struct {
 	unfinished *Cut
 	// selfContained means that checkpoints are also read without the run's decisions, as those of a local run are.
 	selfContained bool
+	// compact means that its checkpoints have version chain.CompactVersion.
+	compact bool
 }
 
 // errStopped means that a block was interrupted. Its pack cannot be used again.
@@ -166,13 +168,11 @@ func (m *blockInProgress) end() error {
 	return m.checkWarmupEnd(false)
 }
 
-// states returns the chains' checkpoints after the block at a cursor, and their version. They are compact, unless the
-// run admits workers that may be of an earlier version.
+// states returns the chains' checkpoints after the block at a cursor, and their version.
 func (p *pack) states(at *cursor) (version uint32, out []transport.EndState) {
-	full := len(p.run.manifest.Classes) > 0
 	shared := !p.selfContained && p.run.inLedger(at.decision)
 	for _, c := range p.chains {
-		if full {
+		if !p.compact {
 			version, out = chain.CheckpointVersion, append(out, transport.EndState{Bytes: c.AppendState(nil)})
 		} else {
 			version, out = chain.CompactVersion, append(out, transport.EndState{Bytes: c.AppendCompactState(nil, shared)})

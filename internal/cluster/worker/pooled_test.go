@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
@@ -190,6 +191,33 @@ func TestCompactStates(t *testing.T) {
 				t.Error("the second worker failed")
 			}
 			k.check(want)
+		})
+	}
+}
+
+// TestCheckpointsOfOlderCoordinator checks that checkpoints are compact only under a coordinator that reads them. An older
+// one may move the run to a worker of its own version.
+func TestCheckpointsOfOlderCoordinator(t *testing.T) {
+	x := small(t)
+	for want, features := range map[uint32][]string{chain.CheckpointVersion: nil, chain.CompactVersion: feature.Own()} {
+		simulate(t, x, func(ctx context.Context, c *cluster) {
+			c.mu.Lock()
+			c.features = features
+			c.mu.Unlock()
+			life, end := context.WithCancel(ctx)
+			wait := c.worker(life, c.bus.Connect(), "w", nil)
+			c.finish(coordinator.Done)
+			end()
+			if err := wait(); err != nil {
+				t.Error(err)
+			}
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			for _, raw := range c.contents {
+				if m, err := transport.Decode(raw); err != nil || m.(*transport.Content).StateVersion != want {
+					t.Fatalf("with the features %q, a checkpoint is not of version %d: %v", features, want, err)
+				}
+			}
 		})
 	}
 }

@@ -42,7 +42,7 @@ func (w *worker) sampleRun(l *lease, r *run) error {
 		return err
 	}
 	defer func() { w.logError(l, p.close()) }()
-	p.selfContained = w.cfg.Own
+	p.selfContained, p.compact = w.cfg.Own, w.cfg.Own || writesCompact(l, r.manifest, end)
 	if l.adopt {
 		if err := r.program.Adopt(p.chains); err != nil {
 			return err
@@ -70,6 +70,16 @@ func (w *worker) sampleRun(l *lease, r *run) error {
 		previous = x.block.Digest
 		l.add(x)
 	}
+}
+
+// writesCompact reports whether a lease's checkpoints are compact, which earlier versions can't read. A run may go to
+// workers of its coordinator's version, or of any class that it lists. A pack keeps the format of its first block, so
+// that a block that is recomputed has the same digest.
+func writesCompact(l *lease, m *transport.Manifest, end *transport.Content) bool {
+	if end != nil {
+		return end.StateVersion == chain.CompactVersion
+	}
+	return l.compact && len(m.Classes) == 0
 }
 
 // crossBarrier waits for the decision that a cursor needs, if any, and applies it to p unless p is nil.

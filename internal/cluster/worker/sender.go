@@ -39,9 +39,9 @@ func (w *worker) send(l *lease) error {
 
 // next returns the first block to publish, or nil. The caller holds mu.
 func (l *lease) next() *outgoingBlock {
-	if l.hasUncommitted() && l.pending[0].sent && time.Since(l.lastProgress) >= resendTimeout {
+	if l.hasUncommitted() && l.pending[0].sent && l.overdue(l.pending[0]) {
 		for _, p := range l.pending {
-			p.resent, p.sent = p.resent || p.sent, false
+			p.resent, p.sent, p.doubted = p.resent || p.sent, false, time.Time{}
 		}
 	}
 	for _, p := range l.pending {
@@ -50,6 +50,22 @@ func (l *lease) next() *outgoingBlock {
 		}
 	}
 	return nil
+}
+
+// overdue reports whether a block that was sent should have been committed by now. The caller holds mu.
+func (l *lease) overdue(p *outgoingBlock) bool {
+	return time.Since(l.lastProgress) >= resendTimeout || !p.doubted.IsZero() && time.Since(p.doubted) >= doubtTimeout
+}
+
+// doubtSent records that the blocks sent so far may be lost, because the coordinator has restarted or changed.
+func (l *lease) doubtSent() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, p := range l.pending {
+		if p.sent {
+			p.doubted = time.Now()
+		}
+	}
 }
 
 // publish sends a block's report, if it has one, and then the block, which is committed at once if its report has

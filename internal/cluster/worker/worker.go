@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -154,10 +156,16 @@ func ask[R transport.Message](ctx context.Context, w *worker, m transport.Sealed
 // register announces the worker, retrying until a coordinator responds.
 func (w *worker) register(ctx context.Context) error {
 	_, err := retry(ctx, func(ctx context.Context) (*transport.Done, error) {
-		return ask[*transport.Done](ctx, w, &transport.Register{
+		m := &transport.Register{
 			Command: w.command(), Class: w.class, Engine: w.cfg.Engine.Name(), Drey: w.cfg.Version, Host: w.cfg.Host, Slots: uint32(w.cfg.Slots),
-			Width: uint32(w.cfg.Width),
-		})
+			Width: uint32(w.cfg.Width), Features: strings.Join(feature.Own(), ","),
+		}
+		done, err := ask[*transport.Done](ctx, w, m)
+		if transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the features
+			m.Features = ""
+			return ask[*transport.Done](ctx, w, m)
+		}
+		return done, err
 	})
 	return err
 }
@@ -180,9 +188,9 @@ func (w *worker) find(ref transport.LeaseRef) *lease {
 }
 
 // startLease starts work on a new lease.
-func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.Time, duration time.Duration, adopt bool) {
-	l := newLease(ctx, g, asked, duration, func() { signal(w.signals.acquire) })
-	l.adopt = adopt
+func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.Time, reply *transport.LeaseReply) {
+	l := newLease(ctx, g, asked, time.Duration(reply.DurationMillis)*time.Millisecond, func() { signal(w.signals.acquire) })
+	l.adopt, l.compact = slices.Contains(reply.Moved, g.Lease.Run), slices.Contains(reply.Features, feature.CompactCheckpoints)
 	w.mu.Lock()
 	if i := slices.IndexFunc(w.leases, func(x *lease) bool { return x.Run == l.Run }); i >= 0 {
 		l.backlog = w.leases[i].backlog

@@ -26,16 +26,17 @@ export function runs(main) {
   /** @param {any} r */
   const make = (r) => h('tr', {},
     h('th', { scope: 'row' }, h('a', { href: '#/run/' + encodeURIComponent(r.id) }, r.name || r.id), h('small', {}, !here && r.name && r.name !== r.id ? r.id : r.model)),
-    h('td', { 'data-name': 'State' }, badge(), h('span.bar', { role: 'img' }, h('span'))),
+    h('td', { 'data-name': 'State' }, badge(), h('span.bar', { role: 'img' }, h('span')), h('small.stall')),
     h('td', { 'data-name': 'By' }), ...heads.slice(3).map((name) => h('td.number', { 'data-name': name })));
 
   /** @param {HTMLTableRowElement} row @param {any} r */
   const update = (row, r) => {
     const [, state, by, ...cells] = row.children;
-    const [word, bar] = state.children;
+    const [word, bar, stall] = state.children;
     const part = r.progress !== null && !r.ended && !r.fit ? ' ' + percent(r.progress) : '';
     word.className = badgeOf(r).classes;
     say(word, r.turn > 1 ? `waiting, after ${r.turn - 1}` : badgeOf(r).text + part);
+    say(stall, r.notice || '');
     say(by, r.by);
     /** @type {HTMLElement} */ (bar).hidden = r.ended || r.progress === null || r.fit;
     set(bar, { 'aria-label': percent(r.progress) });

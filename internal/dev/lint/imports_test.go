@@ -87,9 +87,10 @@ var below = map[string][]string{
 	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
 	"internal/analysis/bridge":    {"internal/numeric", "internal/sampler/modesearch", "pkg/diag"},
 
-	"internal/cluster":        {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
-	"internal/cluster/image":  {},
-	"internal/cluster/worker": {"internal/sampler/job"},
+	"internal/cluster":         {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
+	"internal/cluster/image":   {},
+	"internal/cluster/worker":  {"internal/sampler/job", "internal/cluster/feature"},
+	"internal/cluster/feature": {"pkg/store"},
 
 	"internal/analysis": {"internal/analysis/bridge", "internal/sampler", "internal/frontend"},
 

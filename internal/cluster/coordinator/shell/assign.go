@@ -78,6 +78,7 @@ func (c *reservations) backOff(run coordinator.RunID) {
 func (d *leaseService) assign(ctx context.Context, cmd *coordinator.Acquire) ([]coordinator.Grant, error) {
 	terms := coordinator.SchedulerInput{Slots: d.workers.slots, Claims: d.policy.claims(ctx)}
 	d.placement.restrict(cmd.Worker, &terms)
+	d.excludeUnsupported(ctx, cmd.Worker, terms.Claims)
 	var held []coordinator.Grant
 	var take []coordinator.PackRef
 	var end map[coordinator.WorkerID][]coordinator.Tenure

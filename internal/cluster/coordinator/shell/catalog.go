@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -27,7 +28,7 @@ type catalog struct {
 
 func newBook(cfg *Config) *catalog {
 	return &catalog{
-		view: cfg.Machine.View, inputs: cfg.Transport.Objects(transport.Inputs), verify: cfg.Verify, manifests: map[transport.RunID]*submission{},
+		view: cfg.Machine.View, inputs: cfg.Backups.Over(cfg.Transport.Objects(transport.Inputs)), verify: cfg.Verify, manifests: map[transport.RunID]*submission{},
 		decisions: map[transport.RunID][]*transport.Decision{}, fetched: map[transport.RunID][]transport.Digest{},
 	}
 }
@@ -36,8 +37,10 @@ func newBook(cfg *Config) *catalog {
 type submission struct {
 	submit   *transport.Submit
 	manifest *transport.Manifest
-	by       string // the submitter
-	weight   uint64 // scheduling weight
+	by       string   // the submitter
+	weight   uint64   // scheduling weight
+	version  string   // of the drey that submitted it
+	needs    []string // the features that a worker must have
 }
 
 // anonymous is the party name of clients that have a shared certificate or none.
@@ -51,7 +54,7 @@ func newSubmission(m *transport.Submit, manifest *transport.Manifest) *submissio
 	if by == anonymous {
 		by = strings.ToValidUTF8(about.SubmittedBy[:min(len(about.SubmittedBy), transport.MaxName)], "")
 	}
-	return &submission{m, manifest, by, about.Priority.Share()}
+	return &submission{m, manifest, by, about.Priority.Share(), about.Versions.Drey, feature.Needs(manifest.Kernel.Name, &about.Schema)}
 }
 
 // submission returns a run's submission, or a NotFound error.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
@@ -45,6 +46,7 @@ type cluster struct {
 	command uint64
 	disk    [][]byte // the log of commands, which outlives the coordinator
 	journal *journal
+	shell   *shell.Shell
 	link    *faulty.Transport // the coordinator's
 	end     func()            // of the coordinator
 	workers map[string]func()
@@ -150,6 +152,9 @@ func (c *cluster) start() {
 	c.link = faulty.Wrap(c.bus.Connect(), c.faults())
 	cfg := shell.Config{Name: "coordinator", Version: c.version, Machine: j, Transport: &slowly{c.link, c.slow}, Sink: s, Decide: c.decider.Decide, Verify: c.verify, Log: log}
 	cfg.Keep, cfg.Archived = c.keep, c.archived
+	if cfg.Backups, err = backup.Open(filepath.Join(c.dir, "objects"), shelltest.Unsynced{}); err != nil {
+		c.t.Fatal(err)
+	}
 	cfg.Restricted = func(p transport.PartyID) bool { return p == "stranger" }
 	if c.members != nil {
 		cfg.Membership = c.members
@@ -167,7 +172,7 @@ func (c *cluster) start() {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- sh.Alone(ctx) }()
-	c.journal = j
+	c.journal, c.shell = j, sh
 	c.end = func() {
 		cancel()
 		<-done

@@ -25,7 +25,9 @@ func (r *leaderTerm) Commit(ctx context.Context, entries []transport.LedgerEntry
 	cmd := &coordinator.Commit{}
 	blocks, ready := make([]coordinator.Entry, len(entries)), make([]bool, len(entries))
 	err := concurrent.For(maxRoundTrips, len(entries), func(_, i int) (err error) {
-		blocks[i], ready[i], err = r.ledgerEntry(ctx, &entries[i])
+		if blocks[i], ready[i], err = r.ledgerEntry(ctx, &entries[i]); err != nil {
+			r.stalls.failed(entries[i].Lease.Run, err)
+		}
 		return err
 	})
 	if err != nil {
@@ -49,7 +51,7 @@ func (r *leaderTerm) Commit(ctx context.Context, entries []transport.LedgerEntry
 		i := at[k]
 		out[i] = verdicts[code]
 		if code == coordinator.Duplicate || code == coordinator.OK {
-			reported = append(reported, r.reports.dropCommitted(&entries[i])...)
+			reported = append(reported, r.reports.drop(&entries[i])...)
 		} else if out[i] != transport.Wait {
 			e := &entries[i]
 			r.cfg.Log.Info("block refused by the ledger", "run", string(e.Lease.Run), "pack", uint32(e.Lease.Pack), "block", e.Index,

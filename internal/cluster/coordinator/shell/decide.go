@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -38,6 +39,7 @@ type decisionService struct {
 	sink         *sink.Sink // computes the stop rule's diagnostics
 	outcome      transport.Objects
 	out          *outbox
+	stalls       *stalls
 	decideWarmup func(*Barrier) (*Answer, error) // Config.Decide
 
 	mu       sync.Mutex                               // guards the fields below
@@ -66,6 +68,7 @@ func (w *decisionService) decide(ctx context.Context, a coordinator.DecisionDue)
 				w.out.log.Info("a decision without late packs was not taken", "run", string(a.Run), "block", a.K, "reason", err.Error())
 			}
 		} else if err != nil && wanted {
+			w.stalls.failed(transport.RunID(a.Run), err)
 			w.out.log.Error("a decision can't be taken yet", "run", string(a.Run), "block", a.K, "reason", err.Error())
 		}
 		if again {
@@ -179,7 +182,7 @@ func (w *decisionService) decision(ctx context.Context, b *Barrier, x *Answer, r
 		return d, nil
 	}
 	d.Metric = transport.Payload{Size: uint64(len(x.Metric)), Digest: transport.DigestOf(x.Metric), Inline: x.Metric}
-	if len(x.Metric) <= maxInlineMetric {
+	if len(x.Metric) <= cmp.Or(w.reports.maxInline, maxInlineMetric) {
 		return d, nil
 	}
 	d.Metric.Inline = nil

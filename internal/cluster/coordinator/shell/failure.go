@@ -30,6 +30,33 @@ func (d *leaseService) failHopeless(ctx context.Context, grants []coordinator.Gr
 	return slices.DeleteFunc(grants, func(g coordinator.Grant) bool { return failed[g.Run] }), nil
 }
 
+// maxRejected is the number of refused blocks at which a run fails, counting those of each pack since its last commit.
+const maxRejected = 3
+
+// Refused implements sink.Ledger. Only blocks from a lease's holder count, so that nobody else can fail a run.
+func (r *leaderTerm) Refused(ctx context.Context, b *transport.Block, reason error) {
+	t := leaseID(b.Lease)
+	var standing coordinator.Standing
+	r.proposer.View(func(m *coordinator.Machine) { standing, _ = m.Standing(t) })
+	if standing.Holder != coordinator.WorkerID(b.Worker) {
+		return
+	}
+	rejected := 0
+	r.leases.placement.change(t.Run, func(h *history) {
+		h.rejected[t.Pack]++
+		for _, n := range h.rejected {
+			rejected += n
+		}
+	})
+	reason = fmt.Errorf("block %d of pack %d was refused: %w", b.Index, t.Pack, reason)
+	if r.stalls.failed(b.Lease.Run, reason); rejected < maxRejected {
+		return
+	}
+	text := fmt.Sprintf("its blocks are refused again and again; %v. The worker is of class %q: if that is not the version of drey "+
+		"that submitted the run, upgrade the workers and submit it again", reason, b.Class)
+	_, _ = r.proposer.propose(ctx, &coordinator.Fail{Tenure: t, Reason: r.leases.locate(text, b.Worker)}) // otherwise the next refusal does
+}
+
 // recordRefusal remembers why a worker releases packs, if it cannot run them.
 func (d *leaseService) recordRefusal(m *transport.Release) {
 	s, ok := transport.ParseShortage(m.Reason)

@@ -220,15 +220,37 @@ func TestPartition(t *testing.T) {
 	}
 }
 
-// TestBusLosesItsTail restarts the transport without its messages and objects, which must be recreated as needed.
+// undecided is a state machine that accepts no decision, like that of a coordinator that dies before it proposes one.
+type undecided struct{ shell.Machine }
+
+func (u undecided) Propose(ctx context.Context, cmd coordinator.Command) (coordinator.Result, error) {
+	if timed, ok := cmd.(*coordinator.Timed); ok {
+		if _, ok := timed.Command.(*coordinator.Decide); ok {
+			return coordinator.Result{}, errDead
+		}
+	}
+	return u.Machine.Propose(ctx, cmd)
+}
+
+// TestBusLosesItsTail restarts the transport without its messages and objects, which must be recreated as needed. That
+// includes the moment at which a decision is due, whose reports are committed.
 func TestBusLosesItsTail(t *testing.T) {
-	for _, blocks := range []uint64{1, 2, 5} {
-		faulted(t, nil, func(c *cluster, run transport.RunID) {
+	for _, x := range []struct {
+		blocks uint64
+		due    bool
+	}{{1, false}, {2, false}, {2, true}, {5, false}} {
+		faulted(t, func(c *cluster) {
+			if x.due {
+				c.wrap = func(m shell.Machine) shell.Machine { return undecided{m} }
+			}
+		}, func(c *cluster, run transport.RunID) {
 			for range 2 {
 				c.work(shelltest.WorkerConfig{})
 			}
-			c.within(run, blocks)
-			synctest.Wait() // a run does not recover if a decision that is due loses both its reports and its leader
+			if c.within(run, x.blocks); x.due {
+				c.until(run, "at the barrier", func(s *transport.RunStatus) bool { return s.Window == 2 })
+			}
+			c.wrap = nil
 			c.wipe()
 			for range 2 {
 				c.work(shelltest.WorkerConfig{})

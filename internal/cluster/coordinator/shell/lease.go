@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -27,6 +29,7 @@ type leaseService struct {
 	renewals  chan *renewal
 	policy    *quotaPolicy
 	placement *placement
+	stalls    *stalls
 	reserved  reservations
 	members   Membership   // nil for a standalone coordinator
 	useAssign atomic.Bool  // every coordinator can decode Assign
@@ -46,7 +49,13 @@ func (d *leaseService) register(ctx context.Context, m *transport.Register) (tra
 	if err != nil {
 		return nil, err
 	}
-	d.workers.update(m.Command.Party, func(i *workerInfo) { *i = workerInfo{host: m.Host, slots: m.Slots} })
+	d.workers.update(m.Command.Party, func(i *workerInfo) {
+		if out.Code == coordinator.OK { // a new process
+			*i = workerInfo{}
+		}
+		i.host, i.slots, i.registered = m.Host, m.Slots, true
+		i.features = strings.FieldsFunc(m.Features, func(c rune) bool { return c == ',' })
+	})
 	if out.Code == coordinator.OK {
 		d.out.event(transport.NoRun, "worker registered", "worker", string(m.Command.Party), "class", m.Class, "host", m.Host)
 	}
@@ -57,6 +66,10 @@ func (d *leaseService) register(ctx context.Context, m *transport.Register) (tra
 func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport.Message, error) {
 	worker := coordinator.WorkerID(m.Command.Party)
 	d.workers.update(m.Command.Party, func(i *workerInfo) { i.capacity = m.Slots })
+	info := d.workers.info(worker)
+	if !info.registered {
+		return nil, transport.Errorf(transport.NotFound, "lease", "this coordinator does not know the features of worker %s: register first", worker)
+	}
 	grants, err := d.acquire(ctx, &coordinator.Acquire{Worker: worker, Incarnation: m.Command.Incarnation, Number: m.Command.Sequence, Want: m.Slots})
 	if err != nil {
 		return nil, err
@@ -79,12 +92,7 @@ func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport
 			continue
 		}
 		if err != nil { // the pack cannot resume until the store is repaired
-			d.out.log.Error("a pack can't be leased", "run", string(g.Run), "pack", g.Pack, "reason", err.Error())
-			if d.faulty != nil {
-				d.faulty(transport.RunID(g.Run), err)
-			}
-			d.reserved.backOff(g.Run)
-			if _, err := d.proposer.propose(ctx, &coordinator.Release{Worker: worker, Leases: []coordinator.Tenure{g.Tenure}}); err != nil {
+			if err := d.withdraw(ctx, worker, g.Tenure, err); err != nil {
 				return nil, err
 			}
 			continue
@@ -99,8 +107,22 @@ func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport
 			reply.Moved = append(reply.Moved, run)
 		}
 	}
-	reply.DurationMillis = millis
+	if reply.DurationMillis = millis; len(reply.Grants) > 0 && len(info.features) > 0 { // earlier versions can't decode them
+		reply.Features = feature.Own()
+	}
 	return reply, nil
+}
+
+// withdraw releases a lease whose grant could not be built, and pauses the scheduling of its run.
+func (d *leaseService) withdraw(ctx context.Context, worker coordinator.WorkerID, t coordinator.Tenure, why error) error {
+	d.out.log.Error("a pack can't be leased", "run", string(t.Run), "pack", t.Pack, "reason", why.Error())
+	d.stalls.failed(transport.RunID(t.Run), why)
+	if d.faulty != nil {
+		d.faulty(transport.RunID(t.Run), why)
+	}
+	d.reserved.backOff(t.Run)
+	_, err := d.proposer.propose(ctx, &coordinator.Release{Worker: worker, Leases: []coordinator.Tenure{t}})
+	return err
 }
 
 // isGone reports whether a lease's pack no longer exists.
@@ -391,7 +413,7 @@ func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 		if beat, ok := m.(*transport.Heartbeat); ok {
 			d.workers.update(beat.Worker, func(i *workerInfo) {
 				i.rate, i.left, i.pressing = beat.LeapfrogRate, beat.Leaving, pressingRuns(beat, i.memory)
-				i.packs = beat.Packs
+				i.packs, i.compiled = beat.Packs, beat.Compiled
 				if beat.Slots > 0 { // older workers report this only when they register
 					i.host, i.slots = beat.Host, beat.Slots
 				}

@@ -23,16 +23,13 @@ type candidates struct {
 	silent         int // workers without a recent heartbeat
 }
 
-// notice explains why a run is not progressing and what to do about it, or returns "" if nothing blocks it.
-func (d *statusService) notice(ctx context.Context, run transport.RunID, p *coordinator.Progress) string {
-	if p.Status != coordinator.Running {
-		return ""
-	}
+// notice explains why a run is not progressing and what to do about it, if something is known to block it.
+func (d *statusService) notice(ctx context.Context, run transport.RunID, p *coordinator.Progress) wait {
 	if err := d.sink.Fault(run); err != nil {
-		return fmt.Sprintf("its draws wait, for coordinator %s can't store them: %v", d.name, err)
+		return wait{forStorage, fmt.Sprintf("its draws wait, for coordinator %s can't store them: %v", d.name, err)}
 	}
 	if text := d.placement.notice(coordinator.RunID(run), p.Leases); text != "" || p.Leases > 0 {
-		return text
+		return wait{forWorkers, text}
 	}
 	refused := d.workers.rejectionReason(run)
 	c := candidates{byClass: map[string]int{}}
@@ -46,16 +43,16 @@ func (d *statusService) notice(ctx context.Context, run transport.RunID, p *coor
 	})
 	d.workers.count(&c, workers, suits)
 	if text := d.policy.blockedBy(ctx, coordinator.RunID(run)); text != "" && c.eligible > 0 {
-		return text
+		return wait{forQuota, text}
 	}
 	if p.Times.Idle < uint64(schedulingGrace.Milliseconds()) { // it is about to be scheduled
 		c.busy = 0
 	}
-	text := c.notice()
+	text := cmp.Or(d.unsupported(ctx, run, workers, suits), c.notice())
 	if text != "" && d.coming != nil {
 		text = cmp.Or(d.coming(), text)
 	}
-	return cmp.Or(text, refused)
+	return wait{forWorkers, cmp.Or(text, refused)}
 }
 
 // count classifies the workers into c.

@@ -3,6 +3,7 @@ package shell
 import (
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/concurrent"
@@ -134,6 +135,18 @@ func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 			r.out.put(status.(*transport.RunStatus))
 		}
 	})
+}
+
+// noteEnded finishes the directories of runs that ended just before the previous term did.
+func (r *leaderTerm) noteEnded(ctx context.Context) error {
+	for {
+		err := r.cfg.Sink.NoteEnded(ctx, r)
+		if err == nil || ctx.Err() != nil {
+			return nil
+		}
+		r.cfg.Log.Error("how a run ended can't be written down yet", "reason", err.Error())
+		_ = concurrent.Sleep(ctx, time.Minute) // the next attempt checks ctx
+	}
 }
 
 func stateOf(s coordinator.Status) transport.RunState {

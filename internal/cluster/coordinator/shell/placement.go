@@ -31,6 +31,8 @@ type history struct {
 	refused map[coordinator.WorkerID]time.Time // when a worker last had no memory for a pack
 	nowhere time.Time                          // since when no worker has been large enough; zero if one is
 
+	rejected map[uint32]int // by pack, the blocks that were refused since its last commit
+
 	excluded    []coordinator.WorkerID // those that cannot compile it (fallback.go)
 	notCompiled string                 // the last one's reason
 
@@ -68,6 +70,7 @@ func (p *placement) change(run coordinator.RunID, f func(*history)) {
 	if p.runs[run] == nil {
 		p.runs[run] = &history{
 			granted: map[uint32]time.Time{}, refused: map[coordinator.WorkerID]time.Time{}, joined: map[coordinator.WorkerID]int{},
+			rejected: map[uint32]int{},
 		}
 	}
 	f(p.runs[run])
@@ -79,7 +82,10 @@ func (p *placement) observe(a coordinator.Action) {
 	case coordinator.LeaseGranted:
 		p.change(a.Run, func(h *history) { h.granted[a.Pack], h.joined[a.Worker] = time.Now(), h.round })
 	case coordinator.BlockCommitted:
-		p.change(a.Run, func(h *history) { h.losses = nil })
+		p.change(a.Run, func(h *history) {
+			h.losses = nil
+			delete(h.rejected, a.Pack)
+		})
 	case coordinator.LeaseEnded:
 		if a.Why != coordinator.Expired {
 			return

@@ -13,7 +13,8 @@ import (
 // registry holds soft state that workers report about themselves. It is not replicated, and is lost when the
 // coordinator exits.
 type registry struct {
-	view func(func(*coordinator.Machine))
+	view    func(func(*coordinator.Machine))
+	version string // Config.Version
 
 	mu         sync.Mutex // guards the fields below
 	workers    map[transport.PartyID]*workerInfo
@@ -29,9 +30,13 @@ type workerInfo struct {
 	rate     float64 // leapfrog steps per second, from its last heartbeat
 	left     bool    // it has announced its exit
 
+	registered bool     // with this coordinator
+	features   []string // as it announced them then; empty for earlier versions
+
 	pressing []coordinator.RunID // the runs that it held at its last heartbeat, if it was then short of memory
 	lastSeen time.Time
 	packs    []transport.PackProgress     // at its last heartbeat
+	compiled []transport.Compilation      // likewise
 	rows     map[transport.RunID]heldRows // its data shards, for runs with data-parallel passes
 }
 

@@ -1,11 +1,13 @@
 package shell
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"math"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -28,17 +30,15 @@ type report struct {
 // reportBuffer holds the moments that packs report at the end of an adaptation window until they are committed with
 // their block.
 type reportBuffer struct {
-	view func(func(*coordinator.Machine))
-	bus  transport.Transport
-	log  *slog.Logger
+	view      func(func(*coordinator.Machine))
+	bus       transport.Transport
+	backups   *backup.Store // Config.Backups
+	maxInline int           // Config.MaxInline
+	log       *slog.Logger
 
 	mu      sync.Mutex // guards the fields below
 	held    map[blockKey]*report
 	arrived uint64 // total received
-	// backups holds the report contents that this leader has stored and no decision has read yet. NATS acknowledges
-	// before it syncs, so a full disk can lose them.
-	backups     map[transport.Digest][]byte
-	backupBytes int
 }
 
 // Limits on buffered reports. An evicted report arrives again, because a worker resends a block and its moments until
@@ -47,9 +47,6 @@ const (
 	maxReports    = 512 // half of the transport's limit on unacknowledged messages
 	maxDeliveries = 8   // per report; older deliveries are acknowledged when they are redelivered
 )
-
-// maxBackupBytes bounds the backups, which stopped runs can leak.
-const maxBackupBytes = 32 << 20
 
 // collect receives reports and buffers them until they are committed with their block. Messages are acknowledged only
 // then, so that a new leader receives them again.
@@ -129,9 +126,9 @@ func (r *reportBuffer) evictOldest(ctx context.Context) {
 	delete(r.held, oldest)
 }
 
-// dropCommitted drops the report of a committed block, and the pack's other reports at the same or an earlier index. It
+// drop drops a block's report, and the pack's other reports at the same or an earlier index. It
 // returns their messages, for the caller to acknowledge.
-func (r *reportBuffer) dropCommitted(e *transport.LedgerEntry) (over []transport.Received) {
+func (r *reportBuffer) drop(e *transport.LedgerEntry) (over []transport.Received) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for at, x := range r.held {
@@ -152,7 +149,8 @@ const digestBytes = len(transport.Digest{})
 // takes seven round trips per pack. A full batch of such reports makes a command of 8 MB.
 const maxInlineReport = 16 << 10
 
-// encode returns a block's report for the state machine, or nil if it has not arrived.
+// encode returns a block's report for the state machine, or nil if it has not arrived. The objects that the report
+// refers to are then durable.
 func (r *reportBuffer) encode(ctx context.Context, e *transport.LedgerEntry) ([]byte, error) {
 	r.mu.Lock()
 	x := r.held[blockKey{e.Lease.Run, e.Lease.Pack, e.Index, e.Digest}]
@@ -162,19 +160,31 @@ func (r *reportBuffer) encode(ctx context.Context, e *transport.LedgerEntry) ([]
 	}
 	m := *x.moments
 	m.Worker, m.Lease.Epoch = "_", 0
-	if len(m.Content.Inline) > maxInlineReport {
-		if _, err := r.bus.Objects(transport.Outcome).Put(ctx, m.Content.Inline); err != nil {
-			return nil, err
-		}
-		r.swapBackup(m.Content.Digest, m.Content.Inline)
-		m.Content.Inline = nil
+	var err error
+	if c := &m.Content; c.IsObject() {
+		err = r.backups.Copy(ctx, r.bus.Objects(transport.Results), transport.Object{Digest: c.Digest, Size: c.Size})
+	} else if len(c.Inline) > cmp.Or(r.maxInline, maxInlineReport) {
+		_, err = r.objects(transport.Outcome).Put(ctx, c.Inline)
+		c.Inline = nil
+	}
+	if err != nil && transport.KindOf(err) != transport.Unavailable { // the bus has lost the content, and its worker will resend both
+		r.acknowledge(ctx, r.drop(e)...)
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
 	}
 	text, err := transport.Encode(&m)
 	if err != nil || len(text) <= coordinator.MaxReport {
 		return text, err
 	}
-	digest, err := r.bus.Objects(transport.Outcome).Put(ctx, text)
+	digest, err := r.objects(transport.Outcome).Put(ctx, text)
 	return digest[:], err
+}
+
+// objects returns a bucket whose objects are backed up.
+func (r *reportBuffer) objects(b transport.Bucket) transport.Objects {
+	return r.backups.Over(r.bus.Objects(b))
 }
 
 // decodeReport decodes a report from the state machine, without its content.
@@ -190,17 +200,11 @@ func decodeReport(ctx context.Context, outcome transport.Objects, report []byte)
 
 // load decodes a report and fetches its content.
 func (r *reportBuffer) load(ctx context.Context, report []byte) (*transport.Moments, []byte, error) {
-	moments, err := decodeReport(ctx, r.bus.Objects(transport.Outcome), report)
+	moments, err := decodeReport(ctx, r.objects(transport.Outcome), report)
 	if err != nil || moments.Content.Size == 0 {
 		return moments, nil, err
 	}
-	content, err := moments.Content.Unpack(ctx, r.bus.Objects(bucketOf(&moments.Content)), transport.MaxContent)
-	if spare := r.swapBackup(moments.Content.Digest, nil); err != nil && spare != nil {
-		if _, err = r.bus.Objects(transport.Outcome).Put(ctx, spare); err != nil {
-			r.swapBackup(moments.Content.Digest, spare)
-		}
-		content = spare
-	}
+	content, err := moments.Content.Unpack(ctx, r.objects(bucketOf(&moments.Content)), transport.MaxContent)
 	return moments, content, err
 }
 
@@ -212,19 +216,4 @@ func bucketOf(content *transport.Payload) transport.Bucket {
 		return transport.Results
 	}
 	return transport.Outcome
-}
-
-// swapBackup stores a backup, or deletes it if content is nil, and returns the previous one.
-func (r *reportBuffer) swapBackup(name transport.Digest, content []byte) []byte {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	before := r.backups[name]
-	delete(r.backups, name)
-	if r.backupBytes += len(content) - len(before); r.backups == nil || r.backupBytes > maxBackupBytes {
-		r.backups, r.backupBytes = map[transport.Digest][]byte{}, len(content)
-	}
-	if content != nil {
-		r.backups[name] = content
-	}
-	return before
 }

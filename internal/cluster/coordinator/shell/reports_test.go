@@ -1,43 +1,11 @@
 package shell
 
 import (
-	"bytes"
 	"testing"
 
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
-
-// TestReportLost checks that a decision, and a retry of it, still has the content of a report whose object has
-// disappeared.
-func TestReportLost(t *testing.T) {
-	bus, err := memory.New(transport.DefaultLimits())
-	if err != nil {
-		t.Fatal(err)
-	}
-	leader := bus.Connect()
-	defer leader.Close()
-	outcome := leader.Objects(transport.Outcome)
-	content, err := transport.Pack(t.Context(), outcome, bytes.Repeat([]byte("sums"), maxInlineReport))
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := &transport.Moments{Content: content}
-	m.Lease.Run = "run"
-	r := &reportBuffer{bus: leader, held: map[blockKey]*report{{run: "run"}: {moments: m}}}
-	entered, err := r.encode(t.Context(), &transport.LedgerEntry{Lease: m.Lease})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := outcome.Delete(t.Context(), content.Digest); err != nil {
-		t.Fatal(err)
-	}
-	for attempt := range 2 {
-		if _, got, err := r.load(t.Context(), entered); err != nil || !bytes.Equal(got, content.Inline) || r.backupBytes != 0 {
-			t.Errorf("attempt %d: %d bytes, %v; %d are still kept", attempt, len(got), err, r.backupBytes)
-		}
-	}
-}
 
 // asking is a transport that records which buckets are requested.
 type asking struct {
@@ -89,7 +57,6 @@ func TestLargeReport(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.swapBackup(content.Digest, nil)
 		leader.buckets = nil
 		// One is for the report itself, which may be an object too.
 		if _, got, err := r.load(t.Context(), entered); err != nil || len(got) != size || len(leader.buckets) != 2 {

@@ -102,11 +102,7 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.Runs:
 		return r.status.list(ctx, m)
 	case *transport.Workers:
-		list := r.workers.list(m.Ended)
-		if m.About {
-			list.Version, list.Autoscales = r.cfg.Version, r.cfg.Autoscales
-		}
-		return list, nil
+		return r.listWorkers(m), nil
 	case *transport.Join:
 		return r.join(ctx, m)
 	case *transport.OpenPage:
@@ -122,6 +118,18 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 		return &transport.Pulled{Files: files}, err
 	}
 	return nil, transport.Errorf(transport.Invalid, "coordinator", "%s is no request to a coordinator", transport.NameOf(m))
+}
+
+// listWorkers returns the workers, with as much as the request asks for.
+func (r *leaderTerm) listWorkers(m *transport.Workers) *transport.WorkerList {
+	list := r.workers.list(m.Ended)
+	if m.About {
+		list.Version, list.Autoscales = r.cfg.Version, r.cfg.Autoscales
+	}
+	if m.Classes {
+		list.Classes = r.workers.classFeatures(list.Workers)
+	}
+	return list
 }
 
 // dashboardLink returns a link to the dashboard.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/concurrent"
@@ -42,6 +43,10 @@ type Config struct {
 	Machine   Machine
 	Transport transport.Transport
 	Sink      *sink.Sink
+	// Backups holds copies of the objects that the ledger refers to. It is nil for a transport that loses none.
+	Backups *backup.Store
+	// MaxInline, if not 0, is the size in bytes above which reports and metrics are objects instead of log entries.
+	MaxInline int
 	// Decide computes a pooled warmup decision, and must be a pure function. If it is nil, runs with pooled warmup are
 	// rejected.
 	Decide func(b *Barrier) (*Answer, error)
@@ -82,8 +87,9 @@ type Config struct {
 type Shell struct {
 	cfg Config
 
-	*catalog // outlives a term, as do the next two fields
+	*catalog // outlives a term, as do the next three fields
 	workers  *registry
+	stalls   stalls
 	sequence atomic.Uint64 // numbers the log records
 	leads    atomic.Bool
 }
@@ -99,7 +105,7 @@ func New(cfg Config) (*Shell, error) {
 	if cfg.Restricted == nil {
 		cfg.Restricted = func(transport.PartyID) bool { return false }
 	}
-	workers := &registry{view: cfg.Machine.View, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
+	workers := &registry{view: cfg.Machine.View, version: cfg.Version, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
 	return &Shell{cfg: cfg, catalog: newBook(&cfg), workers: workers}, nil
 }
 
@@ -124,7 +130,13 @@ const (
 func (s *Shell) Alone(ctx context.Context) error {
 	var term uint64
 	s.cfg.Machine.View(func(m *coordinator.Machine) { term = m.Term() + 1 })
-	return errors.Join(s.Lead(ctx, term), s.cfg.Sink.Close())
+	ctx, end := context.WithCancel(ctx)
+	var keeping sync.WaitGroup
+	keeping.Go(func() { s.reconcileBackups(ctx) })
+	err := s.Lead(ctx, term)
+	end()
+	keeping.Wait()
+	return errors.Join(err, s.cfg.Sink.Close())
 }
 
 // Follow leads whenever r is the leader, until ctx ends. In a group it stores copies of the draws throughout.
@@ -135,6 +147,7 @@ func (s *Shell) Follow(ctx context.Context, r Replica) error {
 			_ = s.supervise(ctx, "copies", func(ctx context.Context) error { return s.cfg.Sink.Replicate(ctx, s) })
 		})
 	}
+	keeping.Go(func() { s.reconcileBackups(ctx) })
 	keeping.Go(func() { s.cfg.Sink.CopyInputs(ctx, s) })
 	keeping.Go(func() { s.cfg.Sink.CompactAll(ctx, s) })
 	keeping.Go(func() { s.cfg.Sink.DiscardAll(ctx, s.removals) })
@@ -201,23 +214,23 @@ type leaderTerm struct {
 // newTerm creates the services for a term.
 func (s *Shell) newTerm(number uint64) *leaderTerm {
 	bus, keeps, log := s.cfg.Transport, s.cfg.Sink, s.cfg.Log
-	outcome := bus.Objects(transport.Outcome)
+	outcome := s.cfg.Backups.Over(bus.Objects(transport.Outcome))
 	t := &proposer{Machine: s.cfg.Machine, term: number, began: time.Now()}
 	out := &outbox{name: s.cfg.Name, bus: bus, log: log, sequence: &s.sequence, ready: make(chan struct{}, 1)}
 	passing := &tempObjects{states: map[coordinator.Tenure][]transport.Digest{}}
 	people := &quotaPolicy{view: t.View, catalog: s.catalog, limits: s.cfg.Limits}
 	places := &placement{view: t.View, workers: s.workers, coming: s.cfg.Coming, began: t.began, runs: map[coordinator.RunID]*history{}}
-	reports := &reportBuffer{view: t.View, bus: bus, log: log, held: map[blockKey]*report{}}
+	reports := &reportBuffer{view: t.View, bus: bus, backups: s.cfg.Backups, maxInline: s.cfg.MaxInline, log: log, held: map[blockKey]*report{}}
 	r := &leaderTerm{
 		Shell: s, proposer: t, out: out, temp: passing, reports: reports,
 		leases: &leaseService{
 			proposer: t, catalog: s.catalog, workers: s.workers, temp: passing, sink: keeps, bus: bus, out: out,
 			version: s.cfg.Version, faulty: s.cfg.Faulty, renewals: make(chan *renewal),
-			policy: people, placement: places, members: s.cfg.Membership,
+			policy: people, placement: places, members: s.cfg.Membership, stalls: &s.stalls,
 		},
 		decider: &decisionService{
 			proposer: t, catalog: s.catalog, reports: reports, temp: passing, sink: keeps, outcome: outcome, out: out,
-			decideWarmup: s.cfg.Decide, deciding: map[coordinator.RunID]context.CancelFunc{},
+			decideWarmup: s.cfg.Decide, stalls: &s.stalls, deciding: map[coordinator.RunID]context.CancelFunc{},
 		},
 		storage: &storageService{
 			proposer: t, catalog: s.catalog, temp: passing, sink: keeps, bus: bus, out: out,
@@ -226,7 +239,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 		status: &statusService{name: s.cfg.Name, view: t.View, catalog: s.catalog, workers: s.workers, policy: people, placement: places, coming: s.cfg.Coming, sink: keeps, out: out},
 	}
 	t.perform = r.perform
-	r.status.convergence = s.cfg.Convergence
+	r.status.convergence, r.status.stalls = s.cfg.Convergence, &s.stalls
 	r.storage.archived = s.cfg.Archived
 	r.storage.retention, r.storage.peersUpgraded = s.cfg.Keep, r.leases.useAssign.Load
 	t.View(func(m *coordinator.Machine) { r.leases.useAssign.Store(s.cfg.Membership == nil || m.UsesAssign()) })
@@ -262,6 +275,7 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	begin(r.out.send)
 	begin(r.status.publish)
 	begin(r.storage.collectGarbage)
+	begin(r.noteEnded)
 	begin(func(ctx context.Context) error {
 		return r.supervise(ctx, "moments", r.withReclaim(transport.Statistics, r.reports.collect))
 	})

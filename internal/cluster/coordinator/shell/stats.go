@@ -18,6 +18,7 @@ type RunStats struct {
 	Run    transport.RunID
 	State  transport.RunState // Waiting if it has no leases
 	Blocks uint64             // committed
+	Stall  string             // the cause of its wait, if it has made no progress for a minute
 }
 
 // Stats returns the current state of the cluster.
@@ -27,7 +28,7 @@ func (s *Shell) Stats() Stats {
 		out.Term = m.Term()
 		for _, id := range m.Runs() {
 			p, _ := m.Progress(id)
-			x := RunStats{transport.RunID(id), progressState(p), p.Blocks}
+			x := RunStats{transport.RunID(id), progressState(p), p.Blocks, s.stalls.waitOf(transport.RunID(id)).cause}
 			if p.Leases == 0 && !x.State.Ended() {
 				x.State = transport.Waiting
 			}

@@ -34,6 +34,7 @@ type statusService struct {
 	sink      *sink.Sink    // for diagnostics and sizes
 	out       *outbox
 	live      liveRuns
+	stalls    *stalls
 
 	convergence func(context.Context, []transport.RunSummary) []transport.RunConvergence // Config.Convergence
 }
@@ -50,14 +51,10 @@ func (d *statusService) publish(ctx context.Context) error {
 		}
 		var running []coordinator.RunID
 		d.view(func(m *coordinator.Machine) {
-			all := m.Runs()
-			d.live.keep(all)
-			for _, id := range all {
-				if p, ok := m.Progress(id); ok && p.Status == coordinator.Running {
-					running = append(running, id)
-				}
-			}
+			d.live.keep(m.Runs())
+			running = m.Running()
 		})
+		d.stalls.keep(running)
 		for _, id := range running {
 			if status, err := d.runStatus(ctx, transport.RunID(id)); err == nil {
 				d.out.put(status.(*transport.RunStatus))
@@ -84,8 +81,11 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 	if err != nil {
 		return nil, err
 	}
-	notice := d.notice(ctx, run, &p)
-	if p.Status == coordinator.Stopped {
+	notice, rounds := "", d.workers.rounds(run, &state)
+	switch p.Status {
+	case coordinator.Running:
+		notice = d.explain(&state, headway{p.Blocks, len(decisions), rounds}, d.notice(ctx, run, &p))
+	case coordinator.Stopped:
 		notice = stoppedNotice(s.manifest, &state, &p)
 	}
 	took := seconds(p.Times)
@@ -113,8 +113,8 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 	} else if out.State == transport.Warming {
 		out.SecondsLeft = secondsLeftInWarmup(out, &state, s.manifest.Thin, perTransition)
 	}
-	if n := d.workers.rounds(run, &state); n > 0 {
-		out.Window, out.Windows, out.SecondsLeft = n, 0, math.NaN()
+	if rounds > 0 {
+		out.Window, out.Windows, out.SecondsLeft = rounds, 0, math.NaN()
 	}
 	return out, nil
 }
@@ -255,7 +255,9 @@ func (d *statusService) list(ctx context.Context, request *transport.Runs) (tran
 		}
 	}
 	if people && request.Convergence {
-		out.Convergence = d.convergenceOf(ctx, out.Runs)
+		if out.Convergence = d.convergenceOf(ctx, out.Runs); request.Stalls {
+			out.Stalls = d.stalls.list(out.Runs)
+		}
 	}
 	return out, nil
 }

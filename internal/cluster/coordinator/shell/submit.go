@@ -27,6 +27,9 @@ func (r *leaderTerm) submit(ctx context.Context, m *transport.Submit) (transport
 	if err := r.check(ctx, s.manifest); err != nil {
 		return nil, err
 	}
+	if err := r.backUpInputs(ctx, s); err != nil {
+		return nil, err
+	}
 	text, err := transport.Encode(m)
 	if err != nil {
 		return nil, err

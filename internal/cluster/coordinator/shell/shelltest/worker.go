@@ -3,6 +3,7 @@ package shelltest
 import (
 	"cmp"
 	"context"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -29,6 +30,7 @@ type WorkerConfig struct {
 	Slots       uint32
 	Packs       uint32        // maximum held, all sampled concurrently; 0 means Slots
 	Class       string        // defaults to "arithmetic"
+	Features    []string      // that it announces
 	Block       time.Duration // time per block
 	// More, if not nil, returns the extra time that the block at index takes.
 	More  func(index uint64) time.Duration
@@ -125,7 +127,9 @@ func (w *Worker) command() transport.Command {
 }
 
 func (w *Worker) register(ctx context.Context) bool {
-	_, err := ask[*transport.Done](ctx, w.t, &transport.Register{Command: w.command(), Class: w.cfg.Class, Engine: "arithmetic", Slots: w.cfg.Slots})
+	_, err := ask[*transport.Done](ctx, w.t, &transport.Register{
+		Command: w.command(), Class: w.cfg.Class, Engine: "arithmetic", Slots: w.cfg.Slots, Features: strings.Join(w.cfg.Features, ","),
+	})
 	if err != nil {
 		concurrent.Sleep(ctx, 200*time.Millisecond)
 	}

@@ -1,0 +1,208 @@
+package shell
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/backup"
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// The bus is disposable. Workers resend or recompute what is not committed, and the objects that the ledger refers to
+// are also on the coordinators' disks: inputs, large reports and large metrics. The leader writes its copy before it
+// proposes the command that names the object. The others take theirs from the bus soon after, and whichever has a
+// copy puts it back when the bus lacks it.
+
+const (
+	// backupInterval is the time between reconciliations. Workers wait six times as long for a lost input.
+	backupInterval = 5 * time.Second
+	// promptBackup is the size in bytes up to which a run's inputs are durable before its submission is answered, and up
+	// to which the bus's copy of an object is compared with the backup. Both take about a second.
+	promptBackup = 64 << 20
+	// maxBackup bounds the backups of a run's inputs in bytes. Larger data would fill the disk twice.
+	maxBackup = 1 << 30
+)
+
+// sizedObject is an object that the ledger refers to, with its size or a bound on it.
+type sizedObject struct {
+	bucket transport.Bucket
+	transport.Object
+}
+
+// inputsWithin returns the inputs of a run that fit in a budget of bytes: manifest, program, data, and then files.
+func inputsWithin(s *submission, budget uint64) (out []sizedObject) {
+	var all []transport.Object
+	if p := &s.submit.Manifest; p.IsObject() {
+		all = append(all, transport.Object{Digest: p.Digest, Size: p.Size})
+	}
+	all = append(append(all, s.manifest.Program), s.manifest.Columns...)
+	for _, f := range s.manifest.Files {
+		all = append(all, f.Object)
+	}
+	for _, x := range all {
+		if x.Digest != (transport.Digest{}) && x.Size <= budget {
+			out, budget = append(out, sizedObject{transport.Inputs, x}), budget-x.Size
+		}
+	}
+	return out
+}
+
+// backUpInputs makes the inputs of a submission durable.
+func (s *Shell) backUpInputs(ctx context.Context, sub *submission) error {
+	inputs := inputsWithin(sub, promptBackup)
+	return concurrent.For(maxRoundTrips, len(inputs), func(_, i int) error {
+		return s.cfg.Backups.Copy(ctx, s.cfg.Transport.Objects(transport.Inputs), inputs[i].Object)
+	})
+}
+
+// reconciler keeps a coordinator's backups and the bus in step with the ledger, on the leader and on followers.
+type reconciler struct {
+	catalog *catalog
+	disk    *backup.Store
+	bus     transport.Transport
+	log     *slog.Logger
+	reasons LogThrottle
+
+	clock   uint64    // the state machine's, at the previous pass
+	current time.Time // since when that clock has advanced, and every run was readable, in every pass
+	idle    map[coordinator.RunID]idleRun
+}
+
+// idleRun counts the passes in which a run that has workers, or has begun, has kept a number of blocks.
+type idleRun struct {
+	blocks uint64
+	passes uint
+}
+
+// reconcileBackups runs a reconciler until ctx ends.
+func (s *Shell) reconcileBackups(ctx context.Context) {
+	r := &reconciler{catalog: s.catalog, disk: s.cfg.Backups, bus: s.cfg.Transport, log: s.cfg.Log, current: time.Now()}
+	for r.disk != nil && concurrent.Sleep(ctx, backupInterval) == nil {
+		if err := r.pass(ctx); err != nil && ctx.Err() == nil && r.reasons.Allow(err.Error()) {
+			r.log.Warn("objects are not backed up or restored yet", "reason", err.Error())
+		}
+	}
+}
+
+// pass reconciles the objects of all runs, and deletes the backups that none has referred to for a while. It returns
+// the last error.
+func (r *reconciler) pass(ctx context.Context) (last error) {
+	began, clock, progress := time.Now(), r.clock, map[coordinator.RunID]coordinator.Progress{}
+	r.catalog.view(func(m *coordinator.Machine) {
+		r.clock = m.Now()
+		for _, id := range m.Runs() {
+			progress[id], _ = m.Progress(id)
+		}
+	})
+	if r.clock == clock { // without a leader the log may not have been replayed, and then no object seems needed
+		r.current = began
+	}
+	r.countIdle(progress)
+	checked := map[transport.Digest]bool{}
+	for run, p := range progress {
+		objects, err := r.objectsOf(ctx, run)
+		if err != nil && transport.KindOf(err) != transport.NotFound {
+			r.current, last = began, err
+		}
+		for _, x := range objects {
+			switch passes := r.idle[run].passes; {
+			case !r.disk.Touch(x.Digest) && p.Status == coordinator.Running:
+				err = r.copy(ctx, x)
+			case passes > 0 && !checked[x.Digest]:
+				checked[x.Digest] = true
+				err = r.restore(ctx, run, x, passes)
+			default:
+				continue
+			}
+			if err != nil {
+				last = err
+			}
+		}
+	}
+	if before := began.Add(-releasedTTL); r.current.Before(before) {
+		if err := r.disk.Prune(before); err != nil {
+			return err
+		}
+	}
+	return last
+}
+
+// countIdle updates the idle runs. Only these can be waiting for an object, so the others cost no request.
+func (r *reconciler) countIdle(progress map[coordinator.RunID]coordinator.Progress) {
+	before := r.idle
+	r.idle = map[coordinator.RunID]idleRun{}
+	for run, p := range progress {
+		if p.Status != coordinator.Running || p.Leases == 0 && p.Blocks == 0 {
+			continue
+		}
+		x := idleRun{blocks: p.Blocks}
+		if was, ok := before[run]; ok && was.blocks == p.Blocks {
+			x.passes = was.passes + 1
+		}
+		r.idle[run] = x
+	}
+}
+
+// objectsOf returns the objects of a run that are backed up. After an error it returns those that it has found.
+func (r *reconciler) objectsOf(ctx context.Context, run coordinator.RunID) ([]sizedObject, error) {
+	s, err := r.catalog.submission(ctx, transport.RunID(run))
+	if err != nil {
+		return nil, err
+	}
+	out := inputsWithin(s, maxBackup)
+	add := func(b transport.Bucket, p *transport.Payload) {
+		if p.IsObject() {
+			out = append(out, sizedObject{b, transport.Object{Digest: p.Digest, Size: p.Size}})
+		}
+	}
+	decisions, err := r.catalog.warmupDecisions(transport.RunID(run))
+	for _, d := range decisions {
+		add(transport.Outcome, &d.Metric)
+	}
+	var reports [][]byte
+	r.catalog.view(func(m *coordinator.Machine) { reports = m.Reports(run) })
+	for _, report := range reports {
+		if report == nil {
+			continue
+		}
+		if len(report) == digestBytes {
+			add(transport.Outcome, &transport.Payload{Digest: transport.Digest(report), Size: transport.MaxMessage})
+		}
+		if m, unread := decodeReport(ctx, r.disk.Over(r.bus.Objects(transport.Outcome)), report); unread == nil {
+			add(bucketOf(&m.Content), &m.Content)
+		} else {
+			err = unread
+		}
+	}
+	return out, err
+}
+
+// copy backs up an object, unless the bus lacks it too. Another coordinator may then restore it.
+func (r *reconciler) copy(ctx context.Context, x sizedObject) error {
+	if bucket := r.bus.Objects(x.bucket); !transport.Lacks(ctx, bucket, x.Object) {
+		return r.disk.Copy(ctx, bucket, x.Object)
+	}
+	return nil
+}
+
+// restore puts an object of an idle run back if the bus lacks it. Damage shows only in the bytes, which Put compares, so
+// it also puts small objects after 2, 4, 8, … idle passes.
+func (r *reconciler) restore(ctx context.Context, run coordinator.RunID, x sizedObject, passes uint) error {
+	bucket := r.bus.Objects(x.bucket)
+	lost := transport.Lacks(ctx, bucket, x.Object)
+	if compare := passes > 1 && passes&(passes-1) == 0 && x.Size <= promptBackup; !lost && !compare {
+		return nil
+	}
+	data, ok := r.disk.Read(x.Digest)
+	if !ok {
+		return nil
+	}
+	_, err := bucket.Put(ctx, data)
+	if err == nil && lost {
+		r.log.Info("object restored from its backup", "run", string(run), "object", x.Digest.String())
+	}
+	return err
+}

@@ -1,0 +1,92 @@
+package shell
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Workers announce their features when they register. That is soft state, so a leader that has not seen a worker
+// register asks it to do so again before it leases it a pack.
+
+// features returns what a worker supports, and whether this coordinator has seen it register.
+func (r *registry) features(w *coordinator.WorkerState) (has []string, known bool) {
+	i := r.info(w.Worker)
+	switch {
+	case len(i.features) > 0:
+		has = i.features
+	case feature.HasVersion(w.Class, r.version):
+		has = feature.Own()
+	default:
+		has = feature.Assumed(w.Class)
+	}
+	return has, i.registered
+}
+
+// lacks returns the features that a run needs and a worker with the given ones does not have. A worker of the version
+// that submitted the run, or of one that has sampled it, has them all, even if it has announced nothing.
+func (r *registry) lacks(run coordinator.RunID, s *submission, class string, has []string) (missing []string) {
+	if missing = feature.Missing(s.needs, has); len(missing) == 0 || feature.HasVersion(class, s.version) {
+		return nil
+	}
+	r.view(func(m *coordinator.Machine) {
+		state, _ := m.Run(run)
+		if p, _ := m.Progress(run); state.Class == class && p.Sampled > 0 {
+			missing = nil
+		}
+	})
+	return missing
+}
+
+// classFeatures returns the features of the replay classes of the listed workers.
+func (r *registry) classFeatures(workers []transport.WorkerSummary) (out []transport.ClassFeatures) {
+	for _, w := range workers {
+		has, known := r.features(&coordinator.WorkerState{Worker: coordinator.WorkerID(w.Worker), Class: w.Class})
+		if known && !slices.ContainsFunc(out, func(c transport.ClassFeatures) bool { return c.Class == w.Class }) {
+			out = append(out, transport.ClassFeatures{Class: w.Class, Features: has})
+		}
+	}
+	return out
+}
+
+// excludeUnsupported keeps the runs that a worker does not support away from it.
+func (d *leaseService) excludeUnsupported(ctx context.Context, worker coordinator.WorkerID, claims map[coordinator.RunID]coordinator.Claim) {
+	if len(claims) == 0 {
+		return
+	}
+	var w coordinator.WorkerState
+	d.proposer.View(func(m *coordinator.Machine) { w, _ = m.Worker(worker) })
+	has, _ := d.workers.features(&w)
+	for run, claim := range claims {
+		if s, err := d.catalog.submission(ctx, transport.RunID(run)); err == nil && len(d.workers.lacks(run, s, w.Class, has)) > 0 {
+			claim.Fit = coordinator.Unfit
+			claims[run] = claim
+		}
+	}
+}
+
+// unsupported says what the live workers that otherwise suit a run lack, or returns "" if one of them supports it.
+func (d *statusService) unsupported(ctx context.Context, run transport.RunID, workers []coordinator.WorkerState, suits []coordinator.WorkerID) (text string) {
+	s, err := d.catalog.submission(ctx, run)
+	if err != nil {
+		return ""
+	}
+	for _, w := range d.workers.alive(workers, d.placement.began) {
+		if !slices.Contains(suits, w.Worker) {
+			continue
+		}
+		has, known := d.workers.features(&w)
+		missing := d.workers.lacks(coordinator.RunID(run), s, w.Class, has)
+		if !known || len(missing) == 0 {
+			return ""
+		}
+		text = fmt.Sprintf("no worker supports the run: %s (%s) lacks %s. Upgrade the workers to the version of drey that submitted it",
+			d.workers.info(w.Worker).describe(transport.PartyID(w.Worker)), w.Class, phrase.List(missing))
+	}
+	return text
+}

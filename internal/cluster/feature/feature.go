@@ -1,0 +1,56 @@
+// Package feature names what a version of drey supports and what a run needs, so that a cluster of mixed versions
+// gives a run only to workers that can sample it. Versions have no order, so they are compared by their features.
+package feature
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// CompactCheckpoints is the ability to read checkpoints of version chain.CompactVersion.
+const CompactCheckpoints = "checkpoint 4"
+
+// Kernel returns the feature of sampling with a kernel.
+func Kernel(name string) string { return "kernel " + name }
+
+// Statistic returns the feature of recording a sampler statistic.
+func Statistic(name string) string { return "statistic " + name }
+
+// Own returns the features of this version. The caller must not modify the slice.
+func Own() []string { return own() }
+
+var own = sync.OnceValue(func() []string {
+	out := []string{CompactCheckpoints}
+	for _, k := range settings.KernelTable() {
+		out = append(out, Kernel(k.Name))
+	}
+	for _, s := range scalar.Statistics[scalar.Common:] {
+		out = append(out, Statistic(s.Name))
+	}
+	return slices.Clip(out)
+})
+
+// Needs returns the features that a worker needs for a run with a kernel and a schema. It omits those that this version
+// does not know, since it cannot tell how they are named.
+func Needs(kernel string, schema *store.Schema) []string {
+	out := []string{Kernel(kernel)}
+	for _, s := range schema.Stats {
+		out = append(out, Statistic(s.Name))
+	}
+	return slices.DeleteFunc(out, func(f string) bool { return !slices.Contains(Own(), f) })
+}
+
+// Missing returns the needed features that are not among those given.
+func Missing(needs, has []string) []string {
+	return slices.DeleteFunc(slices.Clone(needs), func(f string) bool { return slices.Contains(has, f) })
+}
+
+// HasVersion reports whether a replay class is that of a version of drey.
+func HasVersion(class, version string) bool {
+	return version != "" && strings.HasSuffix(class, " "+version)
+}

@@ -1,0 +1,78 @@
+package remote
+
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// fleet is what a cluster says about its workers.
+type fleet struct {
+	*transport.WorkerList
+	current bool   // as from client.About
+	own     string // this program's version
+}
+
+// features returns what the workers of a replay class support.
+func (f fleet) features(class string) []string {
+	switch i := slices.IndexFunc(f.Classes, func(c transport.ClassFeatures) bool { return c.Class == class }); {
+	case feature.HasVersion(class, f.own):
+		return feature.Own()
+	case i >= 0:
+		return f.Classes[i].Features
+	case f.current && feature.HasVersion(class, f.Version):
+		return append(feature.Assumed(class), feature.Lockstep()...)
+	}
+	return feature.Assumed(class)
+}
+
+// live returns the workers that may take a run with an engine, or with any if it is "".
+func (f fleet) live(engine string) []transport.WorkerSummary {
+	return slices.DeleteFunc(slices.Clone(f.Workers), func(w transport.WorkerSummary) bool {
+		return w.Draining || w.Lost() || !coordinator.HasEngine(w.Class, engine)
+	})
+}
+
+// noLockstep returns why the cluster can't run the lockstep kernel on all of its workers, or "".
+func (f fleet) noLockstep() string {
+	if !f.current {
+		return "the cluster's coordinator has an older version of drey"
+	}
+	for _, w := range f.live("") {
+		if len(feature.Missing(feature.Lockstep(), f.features(w.Class))) > 0 {
+			return "the worker " + string(w.Worker) + " has an older version of drey"
+		}
+	}
+	return ""
+}
+
+// check refuses a job that the cluster's workers do not support.
+func (f fleet) check(j *job.Job, m *transport.Manifest) error {
+	about, err := store.ParseDescription(m.About)
+	if err != nil {
+		return err
+	}
+	return f.supports(feature.Needs(string(j.Config.Kernel), &about.Schema), m.Engine)
+}
+
+// supports returns an error if a run would go to a worker that lacks a feature, or could go to no other. A coordinator
+// that reports features keeps runs away from such workers; an older one does not.
+func (f fleet) supports(needs []string, engine string) (err error) {
+	for _, w := range f.live(engine) {
+		missing := feature.Missing(needs, f.features(w.Class))
+		if len(f.Classes) > 0 && (len(missing) == 0 || f.Autoscales) {
+			return nil
+		}
+		if len(missing) > 0 {
+			err = message.Errorf("the worker %s (%s) is too old for this run: it lacks %s. Upgrade the workers, or submit with their version of drey",
+				w.Worker, w.Class, phrase.List(missing))
+		}
+	}
+	return err
+}
