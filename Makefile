@@ -31,7 +31,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
 .PHONY: docs reference test-site test-manual test-libraries
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: evidence samplers soak bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
+.PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret bench-scaling lint-python
 
 help: ## list the targets
@@ -159,7 +159,13 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-soak: ## run a cluster for SOAK while killing its workers every 20 s
+test-versions: ## every combination of client, coordinator and worker from this version and the commit RELEASE
+	rm -rf bin/release && mkdir -p bin/release && git archive $(or $(RELEASE),6c5d99cf) | tar -x -C bin/release
+	cd bin/release && go build -o ../drey-release ./cmd/drey && rm -rf ../release
+	go test -count=1 -v -run '^TestVersions' ./integration/cluster -release $(CURDIR)/bin/drey-release
+
+soak: ## SCHEDULES (10,000) simulated fault schedules, then a cluster for SOAK whose workers are killed every 20 s
+	go test -count=1 -v -timeout 2h -run '^TestSchedules$$' ./integration/simulation -schedules $(or $(SCHEDULES),10000)
 	go test -count=1 -v -timeout 2h -run '^TestSoak$$' ./integration/cluster -soak $(SOAK)
 
 test-load: ## load tests: 10,000 chains with changing workers, large fetches during elections, 10 users at once; 15 minutes
