@@ -133,12 +133,8 @@ func (s *Store) Prune(before time.Time) error {
 	return nil
 }
 
-// Over returns a bucket whose Put also writes to the store, and whose Get prefers the store's copy. A nil store returns
-// the bucket itself.
+// Over returns a bucket whose Put also writes to the store, and whose Get prefers the store's copy.
 func (s *Store) Over(bucket transport.Objects) transport.Objects {
-	if s == nil {
-		return bucket
-	}
 	return backedUp{bucket, s}
 }
 
@@ -161,9 +157,9 @@ func (b backedUp) Get(ctx context.Context, name transport.Digest, limit int64) (
 	return b.Objects.Get(ctx, name, limit)
 }
 
-// Copy makes an object of a bucket durable, unless the store has it or is nil.
+// Copy makes an object of a bucket durable, unless the store has it.
 func (s *Store) Copy(ctx context.Context, bucket transport.Objects, x transport.Object) error {
-	if s == nil || s.Touch(x.Digest) {
+	if s.Touch(x.Digest) {
 		return nil
 	}
 	data, err := bucket.Get(ctx, x.Digest, int64(x.Size))

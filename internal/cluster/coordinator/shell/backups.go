@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -15,6 +14,24 @@ import (
 // are also on the coordinators' disks: inputs, large reports and large metrics. The leader writes its copy before it
 // proposes the command that names the object. The others take theirs from the bus soon after, and whichever has a
 // copy puts it back when the bus lacks it.
+
+// Backups is a coordinator's durable store of objects. It is a *backup.Store, which documents the methods.
+type Backups interface {
+	Over(bucket transport.Objects) transport.Objects
+	Copy(ctx context.Context, bucket transport.Objects, x transport.Object) error
+	Touch(name transport.Digest) bool
+	Read(name transport.Digest) ([]byte, bool)
+	Prune(before time.Time) error
+}
+
+// noBackups keeps nothing.
+type noBackups struct{}
+
+func (noBackups) Over(bucket transport.Objects) transport.Objects                 { return bucket }
+func (noBackups) Copy(context.Context, transport.Objects, transport.Object) error { return nil }
+func (noBackups) Touch(transport.Digest) bool                                     { return false }
+func (noBackups) Read(transport.Digest) ([]byte, bool)                            { return nil, false }
+func (noBackups) Prune(time.Time) error                                           { return nil }
 
 const (
 	// backupInterval is the time between reconciliations. Workers wait six times as long for a lost input.
@@ -61,7 +78,7 @@ func (s *Shell) backUpInputs(ctx context.Context, sub *submission) error {
 // reconciler keeps a coordinator's backups and the bus in step with the ledger, on the leader and on followers.
 type reconciler struct {
 	catalog *catalog
-	disk    *backup.Store
+	disk    Backups
 	bus     transport.Transport
 	log     *slog.Logger
 	reasons LogThrottle
@@ -80,7 +97,7 @@ type idleRun struct {
 // reconcileBackups runs a reconciler until ctx ends.
 func (s *Shell) reconcileBackups(ctx context.Context) {
 	r := &reconciler{catalog: s.catalog, disk: s.cfg.Backups, bus: s.cfg.Transport, log: s.cfg.Log, current: time.Now()}
-	for r.disk != nil && concurrent.Sleep(ctx, backupInterval) == nil {
+	for r.disk != (noBackups{}) && concurrent.Sleep(ctx, backupInterval) == nil {
 		if err := r.pass(ctx); err != nil && ctx.Err() == nil && r.reasons.Allow(err.Error()) {
 			r.log.Warn("objects are not backed up or restored yet", "reason", err.Error())
 		}

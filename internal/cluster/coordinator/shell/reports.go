@@ -7,7 +7,6 @@ import (
 	"math"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -32,8 +31,8 @@ type report struct {
 type reportBuffer struct {
 	view      func(func(*coordinator.Machine))
 	bus       transport.Transport
-	backups   *backup.Store // Config.Backups
-	maxInline int           // Config.MaxInline
+	backups   Backups // Config.Backups
+	maxInline int     // Config.MaxInline
 	log       *slog.Logger
 
 	mu      sync.Mutex // guards the fields below

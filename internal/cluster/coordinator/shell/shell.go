@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/concurrent"
@@ -44,7 +43,7 @@ type Config struct {
 	Transport transport.Transport
 	Sink      *sink.Sink
 	// Backups holds copies of the objects that the ledger refers to. It is nil for a transport that loses none.
-	Backups *backup.Store
+	Backups Backups
 	// MaxInline, if not 0, is the size in bytes above which reports and metrics are objects instead of log entries.
 	MaxInline int
 	// Decide computes a pooled warmup decision, and must be a pure function. If it is nil, runs with pooled warmup are
@@ -101,6 +100,9 @@ func New(cfg Config) (*Shell, error) {
 	}
 	if cfg.Machine == nil || cfg.Transport == nil || cfg.Sink == nil || cfg.Log == nil {
 		return nil, errors.New("shell: no machine, transport, sink or log")
+	}
+	if cfg.Backups == nil {
+		cfg.Backups = noBackups{}
 	}
 	if cfg.Restricted == nil {
 		cfg.Restricted = func(transport.PartyID) bool { return false }
