@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/text/charset"
+	"github.com/drey-sampler/drey/internal/text/delimited"
 )
 
 // ParseGraph reads the contents of an adjacency file. It recognises four formats:
@@ -21,10 +21,7 @@ import (
 //
 // Errors name the line. A graph that is not symmetric, has weights or makes an area its own neighbour is an error.
 func ParseGraph(text string) (*Graph, error) {
-	lines := strings.Split(string(charset.Newlines(charset.Decode([]byte(text)))), "\n")
-	first := slices.IndexFunc(lines, func(line string) bool {
-		return strings.Trim(line, " \t\r,;") != "" && line[0] != '#' && !strings.HasPrefix(line, "sep=")
-	})
+	lines, first := delimited.Lines(text)
 	if first < 0 {
 		return nil, errors.New("the file is empty")
 	}
@@ -63,16 +60,12 @@ type arc struct {
 	line     int
 }
 
-func atLine(line int, format string, args ...any) error {
-	return fmt.Errorf("line %d: %s", line, fmt.Sprintf(format, args...))
-}
-
 // graph checks the arcs for self-loops and symmetry, and builds the graph.
 func (l *listing) graph() (*Graph, error) {
 	pairs, listed := make([][2]string, len(l.arcs)), make(map[[2]string]bool, len(l.arcs))
 	for i, a := range l.arcs {
 		if a.from == a.to {
-			return nil, atLine(a.line, "area %q is its own neighbour: remove that entry", a.from)
+			return nil, delimited.AtLine(a.line, "area %q is its own neighbour: remove that entry", a.from)
 		}
 		pairs[i] = [2]string{a.from, a.to}
 		listed[pairs[i]] = true
@@ -86,7 +79,7 @@ func (l *listing) graph() (*Graph, error) {
 	if l.oneSided {
 		hint = fmt.Sprintf("; list each pair once, or all in both directions like that of line %d", l.arcs[both].line)
 	}
-	return nil, atLine(a.line, "the graph is not symmetric: %q has the neighbour %q, but not the reverse%s", a.from, a.to, hint)
+	return nil, delimited.AtLine(a.line, "the graph is not symmetric: %q has the neighbour %q, but not the reverse%s", a.from, a.to, hint)
 }
 
 // areaCount reads the first line of a neighbour list: the number of areas, or GeoDa's "0 number layer variable".
@@ -120,13 +113,13 @@ func (l *listing) readNeighbourLists(lines []string, header, n int) error {
 			}
 		}
 		if count < 0 {
-			return atLine(area.line, "area %q must be followed by its number of neighbours and as many names", area.text)
+			return delimited.AtLine(area.line, "area %q must be followed by its number of neighbours and as many names", area.text)
 		}
 		if last := words[1+count]; len(words) > 2+count && words[2+count].line == last.line {
-			return atLine(last.line, "area %q does not have the %d neighbours that line %d announces", area.text, count, area.line)
+			return delimited.AtLine(last.line, "area %q does not have the %d neighbours that line %d announces", area.text, count, area.line)
 		}
 		if hasRecord[area.text] {
-			return atLine(area.line, "area %q is listed twice", area.text)
+			return delimited.AtLine(area.line, "area %q is listed twice", area.text)
 		}
 		hasRecord[area.text], l.areas = true, append(l.areas, area.text)
 		for _, w := range words[2 : 2+count] {
@@ -135,11 +128,11 @@ func (l *listing) readNeighbourLists(lines []string, header, n int) error {
 		words = words[2+count:]
 	}
 	if len(l.areas) != n {
-		return atLine(header+1, "the file announces %d areas, but lists %d", n, len(l.areas))
+		return delimited.AtLine(header+1, "the file announces %d areas, but lists %d", n, len(l.areas))
 	}
 	for _, a := range l.arcs {
 		if !hasRecord[a.to] {
-			return atLine(a.line, "%q has the neighbour %q, which is not among the file's areas", a.from, a.to)
+			return delimited.AtLine(a.line, "%q has the neighbour %q, which is not among the file's areas", a.from, a.to)
 		}
 	}
 	return nil

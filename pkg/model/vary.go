@@ -19,6 +19,7 @@ type varying struct {
 	starts        []int          // the first effect of each linear predictor after the first
 	others        []Groups
 	shares        []tensor.Value // membership weights of others
+	related       *Covariance    // between the groups; nil if they are independent
 	concentration float64
 	independent   bool
 	centred       bool
@@ -57,6 +58,11 @@ func Called(name string) VaryOption { return func(v *varying) { v.name = name } 
 func AlsoIn(other Groups, share any) VaryOption {
 	return func(v *varying) { v.others, v.shares = append(v.others, other), append(v.shares, tensor.Lift(share)) }
 }
+
+// Related correlates the groups by a known matrix A, like gr(species, cov = A) in brms: each random effect has the
+// covariance sd²·A over the groups, which are matched to the matrix by name. The effects are non-centred. Predictions
+// draw those of new groups, which must be in the matrix too, conditional on the fitted ones.
+func Related(a *Covariance) VaryOption { return func(v *varying) { v.related = a } }
 
 // NextPredictor separates the effects of one linear predictor from those of the next, in VaryJointly.
 func NextPredictor() VaryOption {
@@ -104,6 +110,8 @@ func (c *Context) vary(by Groups, sd dist.Distribution, options []VaryOption) (s
 		tensor.Fail("Vary", "a linear predictor has no effect that varies by %q: remove its NextPredictor", by.plate)
 	case v.centred && v.standardised:
 		tensor.Fail("Vary", "effects of %q are Centred or Standardised, not both", by.plate)
+	case v.centred && v.related != nil:
+		tensor.Fail("Vary", "effects of %q are Related, which are always non-centred: remove Centred", by.plate)
 	case slices.ContainsFunc(v.others, func(g Groups) bool { return g.plate != by.plate }):
 		tensor.Fail("Vary", "the columns of AlsoIn have different groups from %q: give all their tags the same groups=", by.plate)
 	}
@@ -165,6 +173,8 @@ func (v *varying) effects(c *Context, by Groups, prior dist.Distribution) tensor
 	}
 	groups, name := c.Plate(by.plate, by.Len()), "r_"+v.name
 	switch {
+	case v.related != nil:
+		return groups.Deterministic(name, v.relatedEffects(groups, by, sd, factor, dims), dims...)
 	case !v.centred && !v.standardised && k == 1:
 		return groups.Sample(name, around(sd), movedBy(v.steps(by, prior, sd)))
 	case !v.centred && !v.standardised:
@@ -177,6 +187,22 @@ func (v *varying) effects(c *Context, by Groups, prior dist.Distribution) tensor
 		return groups.SampleAs(multiple{around(sd.Div(unit)), unit}, name, around(sd), dims...)
 	}
 	return groups.Sample(name, around(sd), dims...)
+}
+
+// relatedEffects returns L·Z·(diag(sd)·factor)ᵀ, where L is the Cholesky factor of the groups' covariance and Z is a
+// standard normal site. New groups come last and L is lower triangular, so they leave the fitted effects unchanged.
+func (v *varying) relatedEffects(groups *Context, by Groups, sd, factor tensor.Value, dims []SiteOption) tensor.Value {
+	l, err := v.related.factorOf(by.names)
+	if err != nil {
+		tensor.Fail("Vary", "effects of %q: %v", by.plate, err)
+	}
+	standard := dist.ToEvent(dist.Normal(0.0, tensor.In(sd, tensor.Full(1.0, sd.Shape()...))), sd.Rank())
+	z := groups.visit(&Site{Name: "r_" + v.name + "_base", Kind: Auxiliary, Dist: standard}, dims)
+	related := tensor.In(z, l).Reshape(by.Len(), by.Len()).MatMul(z)
+	if len(v.names) == 1 || v.independent {
+		return related.Mul(sd)
+	}
+	return related.MatMul(sd.ExpandDims(-1).Mul(factor).Transpose())
 }
 
 // unitOf returns the prior scale of the standard deviations if it is far below 1, where chains are initialised, and an

@@ -24,9 +24,9 @@ type builder struct {
 	joint       []*jointEffects
 	expansions  int // of the functions in definitions
 
-	graphs []adjacency
-	times  map[string]bool    // the columns that latent series run over
-	steps  map[string]float64 // of the time axes so far, by name
+	files attachments
+	times map[string]bool    // the columns that latent series run over
+	steps map[string]float64 // of the time axes so far, by name
 
 	current     *response
 	imputed     map[*column]expr  // the variables of columns whose missing values are imputed
@@ -65,7 +65,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 		program:    program{idents: map[string]bool{}, defined: map[string]expr{}}, significantDigits: f.digits,
 		centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]expr{},
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
-		references: map[string]string{}, graphs: f.graphs, times: timeColumns(responses), steps: map[string]float64{},
+		references: map[string]string{}, files: f.files, times: timeColumns(responses), steps: map[string]float64{},
 		rescor: f.rescor, rescaled: f.rescaledSmooths || !f.stored,
 	}
 	if dot != nil {

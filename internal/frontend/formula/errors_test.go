@@ -51,7 +51,7 @@ var badFormulas = [][2]string{
 	{"y ~ cs(x)", "cs() is not supported with family gaussian"}, {"three ~ x + cs(x); family acat" + ordered, "both inside and outside"},
 	{"y ~ s(x, g, bs = 'fs')", `bs = "fs" is not supported: s(x, by = g)`}, {"y ~ s(x, bs = 'cc')", "has 10 knots, but x has only 4"},
 	{"y ~ s(x, bs = 'cc', k = 4, knots = c(1, 5))", "must enclose x"}, {"y ~ t2(x, y, bs = 'cc')", "use te("}, {"y ~ s(x, fx = TRUE)", "the argument fx of s() is not supported"},
-	{"y ~ (1 | gr(g, cov = A))", "the argument cov of gr() is not supported"}, {"y ~ (1 | gr(three, by = g))", "occurs with several levels of g"},
+	{"y ~ (1 | gr(g, pw = x))", "the argument pw of gr() is not supported"}, {"y ~ (1 | gr(three, by = g))", "occurs with several levels of g"},
 	{"y ~ (1 | p | g) + (1 + x | p | g)", "have Intercept twice"}, {"y ~ ar(y) + ma(y)", "arma(time, p = 1, q = 1)"}, {"y ~ ma(y, cov = TRUE)", "cov = TRUE is not supported"},
 	{"Surv(y, x) ~ 1", "name the event, as in x == 3"}, {"Surv(x, y, type = 'interval2') ~ 1", "cens(how, upper)"}, {"y | subset(g) ~ x", "subset() is not supported"},
 	{"little | weights(y) ~ x; family binomial", "no whole number of successes"}, {"x | weights(y) ~ 1; family binomial", "a proportion with weights() must be in [0, 1]"},

@@ -17,7 +17,7 @@ type Formula struct {
 	families   []*node // one for all responses, or one for each
 	priors     []priorSpec
 	orders     []levelOrder
-	graphs     []adjacency
+	files      attachments
 	centring   string            // the parameterisation of random effects: "centred", "noncentred" or "" (automatic)
 	defaults   string            // the rule for default priors; "" if the text names none
 	digits     significantDigits // of default priors
@@ -69,14 +69,14 @@ type levelOrder struct {
 const priorDigits = 4
 
 // Read parses a formula. Further statements follow on their own lines or after a semicolon: "sigma ~ x", "family
-// poisson", "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good". It reads the adjacency files
-// of car(), relative to the working directory.
+// poisson", "prior price ~ Normal(0, 1)", "prior bambi", "levels taste = bad|fair|good". It reads the files of car()
+// and gr(), relative to the working directory.
 func Read(text string) (*Formula, error) { return read(text, false) }
 
 func read(text string, stored bool) (_ *Formula, err error) {
 	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits, stored: stored}
 	defer f.recovered(&err)
-	f.cutGraphs()
+	f.cutFiles()
 	all := []rune(f.Text)
 	for at := 0; at < len(all); {
 		end := endOf(all, at)
@@ -87,7 +87,7 @@ func read(text string, stored bool) (_ *Formula, err error) {
 		fail(-1, "a formula has a ~ between the response and its predictors: y ~ x")
 	}
 	for _, s := range f.statements {
-		f.loadGraphs(s.right, stored)
+		f.loadFiles(s.right, stored)
 	}
 	return f, nil
 }
@@ -102,7 +102,7 @@ func ReadStored(text string) (*Formula, error) {
 }
 
 // Stored returns the text to store with a run. It names the rule for default priors and the parameterisation of
-// smooths, so that the run keeps them if the defaults change, and includes the graphs.
+// smooths, so that the run keeps them if the defaults change, and includes the files.
 func (f *Formula) Stored() string {
 	text := f.Text
 	if f.defaults == "" {
@@ -111,8 +111,8 @@ func (f *Formula) Stored() string {
 	if !f.stored && !f.rescaledSmooths && slices.ContainsFunc(f.statements, func(s statement) bool { return hasSpline(s.right) }) {
 		text += "\n" + rescaledLine
 	}
-	for _, g := range f.graphs {
-		text += "\n" + g.line()
+	for _, a := range f.files {
+		text += "\n" + a.line()
 	}
 	return text
 }

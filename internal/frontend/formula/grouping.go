@@ -29,9 +29,14 @@ func groupingColumns(by term) (columns term) {
 	return columns
 }
 
+// groupArguments returns the arguments of a call of gr().
+func (n *node) groupArguments() arguments {
+	return n.arguments(1, "group", "by", "cor", "id", "dist", "cov")
+}
+
 // withOptions returns the random effect with the options of gr(), and the grouping terms inside that call.
 func (g randomEffect) withOptions(gr *node) (randomEffect, termList) {
-	a := gr.arguments(1, "group", "by", "cor", "id", "dist")
+	a := gr.groupArguments()
 	if d := a["dist"]; d != nil && d.word() != "gaussian" {
 		fail(d.at, "dist = %s is not supported: random effects are gaussian; drey init --formula writes the model as Go, "+
 			"where they can have any distribution", d)
@@ -39,7 +44,9 @@ func (g randomEffect) withOptions(gr *node) (randomEffect, termList) {
 	if g.correlated = g.correlated && a.booleanOr("cor", true); a["id"] != nil {
 		g.id = a["id"].word()
 	}
-	g.strata = a["by"]
+	if g.strata, g.cov = a["by"], a["cov"]; g.strata != nil && g.cov != nil {
+		fail(g.cov.at, "cov is not supported together with by: remove one of them")
+	}
 	return g, expand(a["group"])
 }
 
@@ -94,13 +101,16 @@ func (b *builder) declareJoint(p *linearPredictor, g randomEffect, v varyCall, t
 	if i < 0 {
 		groups := cmp.Or(v.by.field.Index, v.by.field.Name)
 		v.name = b.randomEffectName(groups, g.id)
-		if b.centring != "" {
+		if b.centring != "" && v.related.Covariance == nil {
 			v.parameterisation, _ = b.parameterisation(p, v.by, terms)
 		}
 		b.comment("Random effects by %s, correlated across linear predictors.", groups)
 		i, b.joint = len(b.joint), append(b.joint, &jointEffects{varyCall: v, id: g.id, at: g.at, variable: b.define("by "+v.name, lifted(0))})
 	}
 	j := b.joint[i]
+	if j.related.Covariance != v.related.Covariance {
+		fail(g.at, "the random effects with the id %s differ in cov: give all of them the same matrix", g.id)
+	}
 	coefficients, widths, _ := b.randomCoefficients(p, g, terms, p.prefix)
 	for _, c := range coefficients {
 		label := "Intercept"
@@ -160,15 +170,19 @@ type varyCall struct {
 	correlated       bool
 	memberships      []expr
 	parameterisation expr
+	related          relatedness // zero if the groups are independent
 }
 
 // vary returns a call of Context.Vary or VaryJointly, and records its priors.
 func (b *builder) vary(function string, v varyCall) expr {
+	options := slices.Clone(v.memberships)
+	if v.related.Covariance != nil {
+		options, v.widths = append(options, call("model.Related", v.related.variable)), b.relativeTo(v.related, v.by, v.widths)
+	}
 	prior, _ := b.priorOf(parameter{
 		name: "sd_" + v.name, aliases: []string{"sd"}, prior: call("dist.HalfNormal", array(v.widths, []int{len(v.widths)})),
 		description: "standard deviation of the random effects", support: positive, plates: rootContext(),
 	})
-	options := slices.Clone(v.memberships)
 	if len(v.widths) > 1 && !v.correlated {
 		options = append(options, call("model.Uncorrelated"))
 	} else if len(v.widths) > 1 {

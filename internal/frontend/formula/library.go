@@ -49,7 +49,7 @@ func newLibrary() map[string]any {
 
 		"model.Coords": model.Coords, "model.Dims": model.Dims, "model.Level": model.Level, "model.Slope": model.Slope,
 		"model.Uncorrelated": model.Uncorrelated, "model.LKJ": model.LKJ, "model.Centred": model.Centred,
-		"model.Called": model.Called,
+		"model.Called": model.Called, "model.Related": model.Related,
 		"model.AlsoIn": model.AlsoIn, "model.Standardised": model.Standardised, "model.NextPredictor": model.NextPredictor,
 
 		"regress.Treatment": regress.Treatment, "regress.Sum": regress.Sum, "regress.Helmert": regress.Helmert,

@@ -222,7 +222,7 @@ func (b *builder) declareRandomEffects(p *linearPredictor, g randomEffect) {
 		fail(g.at, "%s is %q in all rows: a grouping factor needs at least two levels", groups, by.levels[0])
 	}
 	terms := b.codeTerms(g.terms, p)
-	v := varyCall{by: by, correlated: g.correlated, memberships: options}
+	v := varyCall{by: by, correlated: g.correlated, memberships: options, related: b.relatednessOf(g, by)}
 	if g.strata != nil {
 		b.declareStratified(p, g, by, terms)
 		return
@@ -231,7 +231,9 @@ func (b *builder) declareRandomEffects(p *linearPredictor, g randomEffect) {
 		return
 	}
 	var why, first string
-	v.parameterisation, why = b.parameterisation(p, by, terms)
+	if v.related.Covariance == nil {
+		v.parameterisation, why = b.parameterisation(p, by, terms)
+	}
 	b.comment("Random effects by %s.%s", groups, why)
 	v.coefficients, v.widths, first = b.randomCoefficients(p, g, terms, "")
 	v.name = b.randomEffectName(p.prefix+groups, first)

@@ -30,6 +30,9 @@ func TestSource(t *testing.T) {
 	for _, c := range fieldFormulas {
 		all = append(all, c[0]+withGraph)
 	}
+	for _, text := range relatedFormulas {
+		all = append(all, text+withMatrix)
+	}
 	data := fewWithTimes()
 	data["type"], data["d"], data["1st"] = data["x"], data["price"], []string{"\"\n", "\\", "*/", "*/"}
 	var program, want strings.Builder
@@ -56,7 +59,7 @@ func TestSource(t *testing.T) {
 			}
 		}
 		own = strings.NewReplacer("type Rows", fmt.Sprint("type Rows", i), "d Rows", fmt.Sprint("d Rows", i), "func Model", fmt.Sprint("func Model", i),
-			"threeGraph", fmt.Sprint("threeGraph", i)).Replace(own)
+			"threeGraph", fmt.Sprint("threeGraph", i), "threeMatrix", fmt.Sprint("threeMatrix", i)).Replace(own)
 		fmt.Fprintf(&program, "//%s\nfunc init() { show(%d, Model%[2]d, model.Data{%s}) }\n", own, i, literals(m.Columns))
 	}
 	path := filepath.Join(t.TempDir(), "main.go")

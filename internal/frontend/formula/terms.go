@@ -95,6 +95,7 @@ type randomEffect struct {
 	at         int
 	id         string // effects with the same id are correlated across linear predictors
 	strata     *node  // a factor whose levels have their own covariance matrices; nil for one matrix
+	cov        *node  // names the file of a known covariance between the groups; nil if they are independent
 }
 
 var (

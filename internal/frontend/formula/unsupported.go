@@ -68,10 +68,7 @@ var unsupportedBases = []alternative{
 
 // unsupportedArguments lists named arguments by function.
 var unsupportedArguments = map[string][]alternative{
-	"gr": {
-		{"cov", "groups are independent; car() and gp() give correlated ones"},
-		{"pw", "y | weights(w) weights the rows"},
-	},
+	"gr": {{"pw", "y | weights(w) weights the rows"}},
 	"mm": {{"by cor id cov dist pw scale", "mm() takes columns and weights, which it scales to sum to 1"}},
 	"mo": {{"id", "all terms of one monotonic variable in a formula share their simplex"}},
 	"me": {{"gr", "each row has its own true value"}},

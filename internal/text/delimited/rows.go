@@ -1,0 +1,112 @@
+// Package delimited reads small tables and labelled square matrices as R, pandas and spreadsheets write them.
+package delimited
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/charset"
+)
+
+// Lines decodes the contents of a file. first is the first line that is neither blank nor a comment, or -1.
+func Lines(text string) (lines []string, first int) {
+	lines = strings.Split(string(charset.Newlines(charset.Decode([]byte(text)))), "\n")
+	return lines, slices.IndexFunc(lines, func(line string) bool {
+		return strings.Trim(line, " \t\r,;") != "" && line[0] != '#' && !strings.HasPrefix(line, "sep=")
+	})
+}
+
+// AtLine returns an error that begins with a line number.
+func AtLine(line int, format string, args ...any) error {
+	return fmt.Errorf("line %d: %s", line, fmt.Sprintf(format, args...))
+}
+
+// Row is a line of a table.
+type Row struct {
+	Cells []string
+	Line  int // from 1
+}
+
+// Cell returns "" for a column that the row lacks.
+func (r Row) Cell(column int) string {
+	if column < 0 || column >= len(r.Cells) {
+		return ""
+	}
+	return r.Cells[column]
+}
+
+// Filled returns the number of cells that are not empty.
+func (r Row) Filled() (n int) {
+	for _, cell := range r.Cells {
+		n += min(1, len(cell))
+	}
+	return n
+}
+
+// Split returns the table in the lines from first on, without its empty rows and columns.
+func Split(lines []string, first int) ([]Row, error) {
+	r := csv.NewReader(strings.NewReader(strings.Join(lines[first:], "\n")))
+	r.Comma, r.FieldsPerRecord, r.LazyQuotes = separatorOf(lines[first:]), -1, true
+	r.TrimLeadingSpace = r.Comma != '\t'
+	var rows []Row
+	for {
+		cells, err := r.Read()
+		if errors.Is(err, io.EOF) {
+			return WithoutEmptyColumns(rows), nil
+		} else if err != nil {
+			return nil, err
+		}
+		for i := range cells {
+			cells[i] = strings.TrimSpace(cells[i])
+		}
+		if line, _ := r.FieldPos(0); (Row{Cells: cells}).Filled() > 0 {
+			rows = append(rows, Row{cells, first + line})
+		}
+	}
+}
+
+// WithoutEmptyColumns removes the columns that are empty in all rows, in place.
+func WithoutEmptyColumns(rows []Row) []Row {
+	used := map[int]bool{}
+	for _, r := range rows {
+		for column, cell := range r.Cells {
+			if cell != "" {
+				used[column] = true
+			}
+		}
+	}
+	for i, r := range rows {
+		rows[i].Cells = r.Cells[:0]
+		for column, cell := range r.Cells {
+			if used[column] {
+				rows[i].Cells = append(rows[i].Cells, cell)
+			}
+		}
+	}
+	return rows
+}
+
+// separatorOf returns the separator that most of the first lines have outside quotes, or a space if none has any.
+func separatorOf(lines []string) rune {
+	best, most := ' ', 0
+	for _, separator := range "\t;|," { // names are more likely to contain the later ones
+		n := 0
+		for _, line := range lines[:min(len(lines), 20)] {
+			parts := strings.Split(line, `"`)
+			for i := 0; i < len(parts); i += 2 {
+				if strings.ContainsRune(parts[i], separator) {
+					n++
+					break
+				}
+			}
+		}
+		if n > most {
+			best, most = separator, n
+		}
+	}
+	return best
+}
