@@ -77,7 +77,8 @@ var below = map[string][]string{
 	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
 	"internal/sampler/dense":     {"internal/numeric", "pkg/lanes"},
-	"internal/sampler/lockstep":  {"internal/numeric", "internal/sampler/dense", "pkg/adapt", "pkg/kernels"},
+	"internal/sampler/fisher":    {"internal/numeric", "internal/sampler/dense", "pkg/adapt"},
+	"internal/sampler/lockstep":  {"internal/numeric", "internal/sampler/fisher", "pkg/adapt", "pkg/kernels"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
 

@@ -33,12 +33,12 @@ type evaluation struct {
 // density evaluates a model on the host, by programs whose results are a log density and its gradient. After the
 // first failure, which err records, every value is NaN.
 type density struct {
-	ctx      context.Context
-	engine   engine.Engine
-	full     *compiled.Session
-	detached *compiled.Session   // see structure.Structure.Detached; nil if there is none
-	changed  []*compiled.Session // the results of change
-	position []byte
+	ctx              context.Context
+	engine           engine.Engine
+	full             *compiled.Session
+	detached         *compiled.Session   // see structure.Structure.Detached; nil if there is none
+	changed          []*compiled.Session // the results of change and open
+	position, buffer []byte
 	// count is that of the gradients so far. It may not exceed the limit of the current part, or the budget of all parts.
 	count, limit, budget int
 	given                [][]float64 // the user's distinct starts, in the coordinates of the structure
@@ -101,11 +101,56 @@ func inCoordinates(run *bundle.Reduced, coordinates *tensor.Func, columns []data
 
 // pullCoordinates returns the gradient in v of the log density of v, given the model's gradient in its position.
 func pullCoordinates(env bundle.Env, coordinates *tensor.Func, v, gradient tensor.Value) tensor.Value {
-	_, pulled := grad.Of(func(v tensor.Value) tensor.Value {
+	return pullBack(func(v tensor.Value) (position, logDet tensor.Value) {
 		changed := env.Apply(coordinates, v)
-		return changed[0].Mul(gradient).Sum().Add(changed[1])
+		return changed[0], changed[1]
+	}, v, gradient)
+}
+
+// pullBack is pullCoordinates for a change of coordinates that is yet to be traced.
+func pullBack(change func(tensor.Value) (position, logDet tensor.Value), v, gradient tensor.Value) tensor.Value {
+	_, pulled := grad.Of(func(v tensor.Value) tensor.Value {
+		position, logDet := change(v)
+		return position.Mul(gradient).Sum().Add(logDet)
 	}, v)
 	return pulled
+}
+
+// open compiles a further program. Closing d frees it.
+func (d *density) open(f *tensor.Func, columns []dataset.Column) *compiled.Session {
+	s, err := compiled.Open(d.engine, f, columns)
+	d.changed, d.err = append(d.changed, s), cmp.Or(d.err, err)
+	return s
+}
+
+// call runs a program on vectors, and returns its first results, which have the given sizes.
+func (d *density) call(f *compiled.Session, sizes []int, args ...[]float64) (results [][]float64) {
+	d.err = cmp.Or(d.err, context.Cause(d.ctx))
+	for i, arg := range args {
+		d.buffer = d.buffer[:0]
+		for _, v := range arg {
+			d.buffer = binary.LittleEndian.AppendUint64(d.buffer, math.Float64bits(v))
+		}
+		if d.err == nil {
+			d.err = f.Put(i, d.buffer)
+		}
+	}
+	if d.err == nil {
+		d.err = f.Run()
+	}
+	for i, size := range sizes {
+		if d.buffer = slices.Grow(d.buffer[:0], 8*size)[:8*size]; d.err == nil {
+			d.err = f.Get(i, d.buffer)
+		}
+		result := make([]float64, size)
+		for j := range result {
+			result[j] = math.Float64frombits(binary.LittleEndian.Uint64(d.buffer[8*j:]))
+		}
+		if results = append(results, result); d.err != nil {
+			scale(result, math.NaN())
+		}
+	}
+	return results
 }
 
 func (d *density) close() (err error) {

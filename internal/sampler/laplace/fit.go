@@ -39,6 +39,9 @@ type Result struct {
 	Multimodal bool
 	// Rough says that some trajectories still had large energy errors after the last refit, so that a run may diverge.
 	Rough bool
+	// Stiffness is the ratio of the posterior's widest to its narrowest direction under a diagonal metric, to which the steps
+	// of NUTS are proportional. Only FitBlocks estimates it.
+	Stiffness float64
 	// Gradients is the number that the fit took.
 	Gradients int
 }
@@ -108,7 +111,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 		return nil, modes, j.refuse(d, cmp.Or(d.err, refusal), multimodal)
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, d.count}
+	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, 0, d.count}
 	if err == nil && o.Accept != nil {
 		if reason := o.Accept(result); reason != nil {
 			return nil, modes, j.refuse(d, reason, multimodal)

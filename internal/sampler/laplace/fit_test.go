@@ -144,7 +144,7 @@ func TestModeOfStudentModel(t *testing.T) {
 	})
 	s := firstGlobal(3, groups)
 	p := newProblem(open(t, run, s), &run.Manifest, s)
-	if g, converged := p.meanField(p.start(1e-3)); !converged || !(math.Abs(g.theta[0]-intercept) < 0.1) {
+	if g, converged := p.meanField(p.start(1e-3), maxQuasiNewton); !converged || !(math.Abs(g.theta[0]-intercept) < 0.1) {
 		t.Errorf("L-BFGS ends at %v; converged: %v", g.theta, converged)
 	}
 	m, err := p.findMode()

@@ -46,6 +46,38 @@ func dataEnv(columns []dataset.Column, values []tensor.Value) bundle.Env {
 	return manifest.DataEnv(values)
 }
 
+// A body traces a program, given its arguments before the columns.
+type body func(env bundle.Env, args []tensor.Value) []tensor.Value
+
+// traceWith traces a program whose last parameters are some columns.
+func traceWith(name string, in []tensor.Param, columns []dataset.Column, f body) (*tensor.Func, error) {
+	return tensor.Trace(name, tensor.F64, slices.Concat(in, dataParams(columns)), func(args []tensor.Value) []tensor.Value {
+		return f(dataEnv(columns, args[len(in):]), args[:len(in)])
+	})
+}
+
+// newMap traces the programs of a Map, which may read the run's columns and its own.
+func newMap(run *bundle.Reduced, own []dataset.Column, forward, pullback body) (_ *Map, err error) {
+	m, q, columns := &Map{}, run.LogDensity.In[0], slices.Concat(run.Columns, own)
+	if m.forward, err = traceWith("forward", []tensor.Param{q}, columns, forward); err != nil {
+		return nil, err
+	}
+	m.forward, _ = simplify.Used(m.forward, 1)
+	in := []tensor.Param{q, {Name: "gradient", DType: q.DType, Shape: q.Shape}}
+	for i, out := range m.forward.Out[2:] {
+		in = append(in, tensor.Param{Name: fmt.Sprint("saved", i), DType: out.DType, Shape: out.Shape})
+	}
+	if m.pullback, err = traceWith("pullback", in, columns, pullback); err != nil {
+		return nil, err
+	}
+	m.pullback, _ = simplify.Used(m.pullback, len(in))
+	m.columns = own
+	return m, nil
+}
+
+// Pullback returns the program for the gradient. That of a block map computes the position too, and so has its whole cost.
+func (m *Map) Pullback() *tensor.Func { return m.pullback }
+
 // Numbers returns the number of array elements that the map reads for each gradient, which determines its cost.
 func (m *Map) Numbers() (count int) {
 	for _, c := range m.columns {

@@ -19,8 +19,8 @@ const (
 )
 
 // meanField returns a normal distribution with independent elements that is near a mode, and whether the search for it
-// converged.
-func (p *problem) meanField(guess *normal) (_ *normal, converged bool) {
+// converged within some iterations.
+func (p *problem) meanField(guess *normal, iterations int) (_ *normal, converged bool) {
 	k, n := len(guess.theta), len(guess.mean)
 	at := slices.Concat(guess.theta, guess.mean)
 	for _, from := range p.groups[:len(p.groups)-1] {
@@ -29,7 +29,7 @@ func (p *problem) meanField(guess *normal) (_ *normal, converged bool) {
 	value, gradient := p.meanFieldBound(at)
 	var history curvaturePairs
 	var values []float64
-	for i := 0; i < maxQuasiNewton && finite(value) && !converged; i++ {
+	for i := 0; i < iterations && finite(value) && !converged; i++ {
 		step := history.solve(gradient)
 		longest := 1.0 // logarithms move by at most 1
 		for j, s := range step {

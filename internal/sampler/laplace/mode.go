@@ -80,7 +80,7 @@ func (p *problem) search(guess *normal, known func(*normal) bool) *mode {
 			return m
 		}
 	}
-	nearer, _ := p.meanField(guess)
+	nearer, _ := p.meanField(guess, maxQuasiNewton)
 	return p.climb(nearer, known)
 }
 

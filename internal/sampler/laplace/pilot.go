@@ -39,27 +39,40 @@ type pilot struct {
 type state struct {
 	q, gradient []float64
 	value       float64
+	position    []float64 // the model's; only a blockPilot sets it
 }
 
 func (c *pilot) state(q []float64) state {
 	k := len(c.transformed)
 	theta, logDet, pull := c.global.at(q[:k])
 	e := c.mapped(c.local, theta, q[k:])
-	return state{q, append(pull(e.global), e.local...), e.value + logDet}
+	return state{q, append(pull(e.global), e.local...), e.value + logDet, nil}
 }
 
 // trajectory returns a proposal and its energy error.
 func (c *pilot) trajectory(from state) (to state, energyError float64) {
-	steps := max(1, int(quarterPeriod/c.step+c.Float64()))
-	kick, drift := rotation(quarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*c.Float64())) / float64(steps))
-	momentum := c.normals(len(from.q))
+	return c.random.trajectory(from, c.step, math.MaxInt, nil, c.state)
+}
+
+// trajectory is that of kernels.Split on the density at, cut short after the most steps. If m is not nil, the states are
+// its values, and the momentum is that of its arguments.
+func (r random) trajectory(from state, step float64, most int, m *affineMap, at func([]float64) state) (to state, energyError float64) {
+	steps := max(1, int(min(quarterPeriod/step, 1e9)+r.Float64()))
+	kick, drift := rotation(quarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*r.Float64())) / float64(steps))
+	momentum := r.normals(len(from.q))
+	push, pull := func(x []float64) []float64 { return x }, func(x []float64) []float64 { return x }
+	if m != nil {
+		push, pull = m.push, m.pull
+	}
 	to, energyError = from, from.value-dot(momentum, momentum)/2
-	for range steps {
-		addScaled(momentum, kick, to.gradient)
-		if to = c.state(plus(to.q, drift, momentum)); !finite(to.value) {
+	force := pull(to.gradient)
+	for range min(steps, most) {
+		addScaled(momentum, kick, force)
+		if to = at(plus(to.q, drift, push(momentum))); !finite(to.value) {
 			return to, math.Inf(1)
 		}
-		addScaled(momentum, kick, to.gradient)
+		force = pull(to.gradient)
+		addScaled(momentum, kick, force)
 	}
 	if energyError += dot(momentum, momentum)/2 - to.value; !finite(energyError) {
 		return to, math.Inf(1)
@@ -125,16 +138,22 @@ func (c *pilot) run(draws int, gain float64) report {
 		if j < k {
 			r.mean[j], r.variance[j] = sums[j]/n, variance
 		}
-		// The largest of many estimates exceeds the truth by about √(2 log count) standard errors.
-		count, estimate := float64(len(jumps)), 1-jumps[j]/n/(2*variance)
+		count := len(jumps)
 		if j < k {
-			count = float64(k)
+			count = k
 		}
-		if estimate > r.correlation {
-			r.correlation = max(r.correlation, estimate-math.Sqrt(2*log(count)*max(0, 1-square(estimate))/n))
+		if least := leastCorrelation(jumps[j]/n, variance, count, n); least > r.correlation {
+			r.correlation = least
 		}
 	}
 	return r
+}
+
+// leastCorrelation returns the lag-one autocorrelation of n draws with a mean squared jump, less the √(2 log count) standard
+// errors by which the largest of count estimates exceeds the truth.
+func leastCorrelation(jump, variance float64, count int, n float64) float64 {
+	estimate := 1 - jump/(2*variance)
+	return estimate - math.Sqrt(2*log(float64(count))*max(0, 1-square(estimate))/n)
 }
 
 // reachesTails reports whether trajectories are accepted from far out in each tail of the given elements of u. By

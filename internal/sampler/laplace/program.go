@@ -9,7 +9,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // This file traces the maps of globalmap.go and localmap.go, and their gradients, for the chains.
@@ -33,28 +32,7 @@ func (c *pilot) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]
 	}
 	t.selectFeatures()
 	t.addColumns(states)
-	columns := slices.Concat(run.Columns, t.columns)
-	program := func(name string, in []tensor.Param, body func(env bundle.Env, args []tensor.Value) []tensor.Value) (*tensor.Func, error) {
-		f, err := tensor.Trace(name, tensor.F64, slices.Concat(in, dataParams(columns)), func(args []tensor.Value) []tensor.Value {
-			return body(dataEnv(columns, args[len(in):]), args[:len(in)])
-		})
-		if err != nil {
-			return nil, err
-		}
-		f, _ = simplify.Used(f, len(in))
-		return f, nil
-	}
-	q := run.LogDensity.In[0]
-	forward, err := program("forward", []tensor.Param{q}, t.forward)
-	if err != nil {
-		return nil, err
-	}
-	in := []tensor.Param{q, {Name: "gradient", DType: q.DType, Shape: q.Shape}}
-	for i, out := range forward.Out[2:] {
-		in = append(in, tensor.Param{Name: fmt.Sprint("saved", i), DType: out.DType, Shape: out.Shape})
-	}
-	pullback, err := program("pullback", in, t.pullback)
-	return &Map{forward, pullback, t.columns}, err
+	return newMap(run, t.columns, t.forward, t.pullback)
 }
 
 func (t *tracer) parts() map[string]expansions {

@@ -166,7 +166,7 @@ func (c *census) descend(guess *normal) (*normal, *optimum) {
 	var m *mode
 	if c.standard == nil {
 		m = c.search(guess, c.isKnown)
-	} else if nearer, converged := c.meanField(guess); converged { // climb would not move x
+	} else if nearer, converged := c.meanField(guess, maxQuasiNewton); converged { // climb would not move x
 		m = new(*c.found[0].mode)
 		m.normal = nearer
 	}

@@ -66,7 +66,7 @@ func (j *job) fitSpectral(p *problem) (*pilot, report, error) {
 	if len(f.given) > 0 {
 		start = f.userStart(0)
 	}
-	start, _ = f.meanField(start)
+	start, _ = f.meanField(start, maxQuasiNewton)
 	unit := each(units(f.components, start.theta), func(u float64) float64 { return 1 / u })
 	f.theta, f.effects, f.sd = start.theta, multiply(slices.Clone(start.mean), unit), multiply(start.sd, unit)
 	q, m, err := f.settle(j.run)

@@ -77,16 +77,22 @@ func (p *problem) dispersed(r random, avoid *normal) *normal {
 		}
 		return s.guess(s.model.dispersed(r, avoid))
 	}
-	at := make([]float64, len(p.order))
-	for i := range at {
-		at[i] = startRadius * (float64(2*r.Float64()) - 1)
-	}
+	at := r.uniforms(len(p.order))
 	if avoid != nil {
 		for i, v := range slices.Concat(avoid.theta, avoid.mean) {
 			at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
 		}
 	}
 	return p.rprop(at)
+}
+
+// uniforms returns a dispersed start with n elements.
+func (r random) uniforms(n int) []float64 {
+	at := make([]float64, n)
+	for i := range at {
+		at[i] = startRadius * (float64(2*r.Float64()) - 1)
+	}
+	return at
 }
 
 // rprop moves θ and x towards the typical set by Rprop (Riedmiller & Braun 1993), which follows the gradient's signs with

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/internal/sampler/fisher"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -144,8 +144,7 @@ func centre(points []point, part func(point) []float64) (rows [][]float64, varia
 	return rows, variances
 }
 
-// The variances of a metric stay within these bounds, which single precision can square.
-const minVariance, maxVariance = 1e-30, 1e30
+const minVariance, maxVariance = fisher.MinVariance, fisher.MaxVariance
 
 // refit returns the metric for a sample, given the one under which it was drawn.
 func (s Shape) refit(before *metric, from sample) (m *metric) {
@@ -165,7 +164,7 @@ func (s Shape) refit(before *metric, from sample) (m *metric) {
 	if !before.fitted {
 		before = s.newMetric(variances, nil)
 	}
-	if inverseMass := refineDense(before.factor, from); inverseMass != nil {
+	if inverseMass := fisher.Dense(before.factor, from.x, from.g); inverseMass != nil {
 		return s.newMetric(inverseMass, nil)
 	}
 	return s.newMetric(before.inverseMass, nil)
@@ -173,90 +172,3 @@ func (s Shape) refit(before *metric, from sample) (m *metric) {
 
 // lowRankSample is the number of points in which directions are sought. Half of them validate the fit.
 const lowRankSample = 256
-
-// refineDense returns the dense estimate, or nil if it is degenerate. It works in the coordinates of the previous metric,
-// whose lower triangular factor is given, and shrinks towards that with the weight D/n. So a few points at a time refine
-// the metric, which shrinking towards a diagonal would undo.
-func refineDense(factor []float64, from sample) []float64 {
-	d := len(from.xVariance)
-	cx, cg := whitenedMoments(factor, from)
-	for i, weight := 0, min(1, float64(d)/float64(len(from.x))); i < len(cx); i += d + 1 {
-		ridge := float64(math.Sqrt(float64(cx[i]*cg[i])) * weight)
-		cx[i], cg[i] = cx[i]+ridge, cg[i]+ridge
-	}
-	// With cx = L·Lᵀ, the geometric mean of cx and the inverse of cg is L·(Lᵀ·cg·L)^(-1/2)·Lᵀ.
-	l := adapt.PooledFactor(cx, d)
-	inner := product(transposed(l, d), transposed(product(transposed(l, d), cg, d), d), d)
-	if slices.ContainsFunc(inner, numeric.NotFinite) {
-		return nil
-	}
-	values, vectors := dense.Eigen(d, inner)
-	both, out, axis := product(factor, l, d), make([]float64, d*d), make([]float64, d)
-	for k, v := range vectors {
-		for i := range axis {
-			axis[i] = numeric.Dot(both[i*d:i*d+i+1], v) / math.Sqrt(math.Sqrt(values[k]))
-		}
-		addOuter(out, axis)
-	}
-	for i := range d {
-		if v := out[i*(d+1)]; !(v > minVariance && v < maxVariance) {
-			return nil
-		}
-	}
-	return symmetric(out, d, 1)
-}
-
-// whitenedMoments returns the covariances of a sample's positions and gradients in the coordinates of a lower triangular
-// factor.
-func whitenedMoments(factor []float64, from sample) (cx, cg []float64) {
-	d := len(from.xVariance)
-	cx, cg = make([]float64, d*d), make([]float64, d*d)
-	x, shape, m := make([]float64, d), Shape{d, adapt.MetricDenseGradients}, &metric{factor: factor}
-	for n := range from.x {
-		for i := range d {
-			row := factor[i*d : i*d+i+1]
-			x[i] = (from.x[n][i] - numeric.Dot(row[:i], x)) / row[i]
-		}
-		addOuter(cx, x)
-		addOuter(cg, shape.whiten(m, from.g[n]))
-	}
-	share := 1 / float64(len(from.x))
-	return symmetric(cx, d, share), symmetric(cg, d, share)
-}
-
-// addOuter adds x·xᵀ to the lower triangle of a matrix.
-func addOuter(a, x []float64) {
-	for i, v := range x {
-		numeric.AddScaled(a[i*len(x):i*len(x)+i+1], v, x[:i+1])
-	}
-}
-
-// symmetric scales the lower triangle of a matrix and mirrors it, in place.
-func symmetric(a []float64, d int, scale float64) []float64 {
-	for i := range d {
-		for j := range i + 1 {
-			a[i*d+j] *= scale
-			a[j*d+i] = a[i*d+j]
-		}
-	}
-	return a
-}
-
-func transposed(a []float64, d int) []float64 {
-	out := make([]float64, d*d)
-	for i, x := range a {
-		out[i%d*d+i/d] = x
-	}
-	return out
-}
-
-// product returns a·b. It skips the zeros of a.
-func product(a, b []float64, d int) []float64 {
-	out := make([]float64, d*d)
-	for i, x := range a {
-		if row, k := i/d*d, i%d*d; x != 0 {
-			numeric.AddScaled(out[row:row+d], x, b[k:k+d])
-		}
-	}
-	return out
-}

@@ -255,7 +255,7 @@ func (p *Plan) mapSuitsAutoChains() error {
 	return first(
 		unless(c.cores() < lockstep.MinChains, "its fit would use one of %d cores", c.cores()),
 		unless(p.nutsSeconds(hierarchicalSteps) >= minMapSeconds, "a lockstep warmup ends sooner than its fit would"),
-		unless(s == nil || s.Local > 0, "the model has no local parameters"),
+		unless(s == nil || s.Local > 0 || s.Effects > 0, "the model has no local parameters"),
 	)
 }
 

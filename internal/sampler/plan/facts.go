@@ -37,6 +37,7 @@ type Facts struct {
 	Structure  *Structure
 	Pilot      *Pilot
 	Map        *MapFit
+	BlockMap   *MapFit
 	Separation *Separation
 	Expansion  *Expansion
 }
@@ -50,13 +51,17 @@ const (
 	AnalyseStructure
 	RunPilot
 	FitMap
+	FitBlockMap
 	SeparateRows
 	ExpandRows
 )
 
 // Structure is the division of the parameters into global ones, such as coefficients and scales, and local ones, such as
 // random effects. If the Hessian is dense, all are global.
-type Structure struct{ Local, Global int }
+type Structure struct {
+	Local, Global int
+	Effects       int // the elements that a block map would draw given the others; 0 if no parameter scales any
+}
 
 // Pilot describes a short NUTS chain after its warmup.
 type Pilot struct {
@@ -71,10 +76,12 @@ type MapFit struct {
 	OverBudget bool  // it was refused for exceeding Plan.MapBudget
 	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
 	StepSize, Steps, Correlation float64
-	Numbers                      int // that a leapfrog step reads from the map
+	Seconds                      float64 // a bound on what the map adds to a leapfrog step
+	Stiffness                    float64 // of the posterior under a diagonal metric, as in laplace.Result; 0 if it is unknown
 
-	Rough   bool // a few of its trajectories had large energy errors
-	OneMode bool // the search for modes ran to its end, and found only one that matters
+	Rough      bool // a few of its trajectories had large energy errors
+	OneMode    bool // the search for modes ran to its end, and found only one that matters
+	Multimodal bool // it found several, or new ones to its end
 	// Starts and Variances say that a refusal has left initial values in that mode, and the variances of the best mode found.
 	Starts, Variances bool
 }

@@ -15,8 +15,9 @@ type Plan struct {
 	// measurement finds nothing of use.
 	Next Measurement
 
-	Form    Form
-	UsesMap bool // the chains move in the coordinates of a transport map
+	Form         Form
+	UsesMap      bool // the chains move in the coordinates of a transport map
+	UsesBlockMap bool // that is Facts.BlockMap, not Facts.Map
 	// MapBudget is the most gradients that the fit of a map may take; 0 for its own limits.
 	MapBudget int
 	// StartsAtMode and MetricFromMode say that the chains use what a refused map has left: see MapFit.

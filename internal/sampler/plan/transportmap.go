@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -27,6 +28,10 @@ const (
 	// A map must beat the gradients that NUTS needs per effective draw: about nutsPerParameter for each parameter, from
 	// nutsLeast to nutsMost, and the most in a funnel.
 	nutsPerParameter, nutsLeast, nutsMost = 3, 12, 100
+	// With a measured stiffness it needs at least nutsPerStiffness times that.
+	nutsPerStiffness = 8
+	// A block map is tried beside a map that needs more than poorMap gradients per effective draw.
+	poorMap = 12
 	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
 	burnIn = 50
 	// Chains are thinned until the autocorrelation of their draws is below maxCorrelation, but by at most maxThin. A
@@ -57,14 +62,17 @@ func (p *Plan) chooseMap() {
 		}
 		return
 	}
-	p.adoptPilot(p.Facts.Map)
-	s := p.Facts.Structure
-	what := phrase.Count(s.Global, "parameter")
-	if s.Local > 0 {
-		what = fmt.Sprintf("%d local and %d global parameters", s.Local, s.Global)
+	s, fit := p.Facts.Structure, p.Facts.Map
+	what := "transport map for " + phrase.Count(s.Global, "parameter")
+	if p.UsesBlockMap {
+		fit = p.Facts.BlockMap
+		what = fmt.Sprintf("block transport map for %d effects and %s", s.Effects, phrase.Count(p.Facts.Dimension-s.Effects, "other parameter"))
+	} else if s.Local > 0 {
+		what = fmt.Sprintf("transport map for %d local and %d global parameters", s.Local, s.Global)
 	}
-	p.mapping = store.PlanChoice{Topic: "map", Value: "transport map", Reason: fmt.Sprintf("%sa transport map for %s needs %.1f gradients per draw",
-		motive, what, p.Facts.Map.Steps*float64(p.Config.Thin))}
+	p.adoptPilot(fit)
+	p.mapping = store.PlanChoice{Topic: "map", Value: "transport map", Reason: fmt.Sprintf("%sa %s needs %.1f gradients per draw",
+		motive, what, fit.Steps*float64(p.Config.Thin))}
 }
 
 // mapVerdict returns why the run has no map, as a clause that can stand alone; nil if it has one. motive leads the reason.
@@ -76,7 +84,7 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 	if f.Structure == nil {
 		return "", p.measure(AnalyseStructure, "the structure is unknown")
 	}
-	if n := f.Structure.Global; n > laplace.MaxGlobal {
+	if n := f.Structure.Global; n > laplace.MaxGlobal && !p.hasBlocks() {
 		return "", fmt.Errorf("no transport map is tried, because %d parameters affect all others, and the limit is %d", n, laplace.MaxGlobal)
 	}
 	if p.auto() {
@@ -85,19 +93,58 @@ func (p *Plan) mapVerdict() (motive string, _ error) {
 		}
 		p.MapBudget = p.mapBudget()
 	}
-	if f.Map == nil {
-		return "", p.measure(FitMap, "a transport map is fitted when the run starts, and used if it passes its checks")
-	}
-	if err := p.secondOpinion(); err != nil {
-		return "", err
+	err := p.fittedVerdict()
+	if !errors.As(err, new(pending)) && p.wantsBlockMap(err) {
+		err = p.blockVerdict(err)
 	}
 	if f.Pilot.showsFunnel() {
 		motive = "a pilot chain of NUTS met a funnel or a wall, and "
 	}
-	if err := f.Map.Refusal; err != nil {
+	if err != nil && !errors.As(err, new(pending)) {
 		return "", fmt.Errorf("%sa transport map was tried and rejected, because %w", motive, err)
 	}
-	return motive, nil
+	return motive, err
+}
+
+const fitPending = "a transport map is fitted when the run starts, and used if it passes its checks"
+
+var errTooGlobal = errors.New("too many parameters affect all others")
+
+// fittedVerdict returns why the map from laplace.Fit is of no use. It comes first because it searches for modes.
+func (p *Plan) fittedVerdict() error {
+	switch f := &p.Facts; {
+	case f.Structure.Global > laplace.MaxGlobal:
+		return errTooGlobal
+	case f.Map == nil:
+		return p.measure(FitMap, fitPending)
+	default:
+		return cmp.Or(p.secondOpinion(f.Map), f.Map.Refusal)
+	}
+}
+
+func (p *Plan) hasBlocks() bool {
+	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= laplace.MaxBlockElements
+}
+
+// wantsBlockMap reports whether a block map is tried, given the verdict on the other. It describes one mode.
+func (p *Plan) wantsBlockMap(refusal error) bool {
+	fit := p.Facts.Map
+	return p.hasBlocks() && (fit == nil || !fit.Multimodal) && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap)
+}
+
+// blockVerdict sets UsesBlockMap if that is the better map, and returns nil if there is any.
+func (p *Plan) blockVerdict(refusal error) error {
+	fit, other := p.Facts.BlockMap, p.Facts.Map
+	if fit == nil {
+		return p.measure(FitBlockMap, fitPending)
+	}
+	err := cmp.Or(fit.Refusal, p.secondOpinion(fit))
+	if refusal == nil && !errors.As(err, new(pending)) {
+		p.UsesBlockMap = err == nil && (other.Rough && !fit.Rough || p.mapCost(fit) < p.mapCost(other))
+		return nil
+	}
+	p.UsesBlockMap = err == nil
+	return err
 }
 
 // mapPossible returns what rules a map out. Tuning does not: see dropUnused.
@@ -126,7 +173,7 @@ func (p *Plan) mapWorthTrying() error {
 	switch {
 	case p.nutsSeconds(TypicalSteps) >= minMapSeconds:
 		return nil
-	case f.Structure.Local == 0:
+	case f.Structure.Local == 0 && !p.hasBlocks():
 		return quick
 	case p.nutsSeconds(hierarchicalSteps) >= minMapSeconds:
 		return nil
@@ -140,8 +187,8 @@ func (p *Plan) mapWorthTrying() error {
 
 // secondOpinion lets a pilot chain of NUTS settle a doubtful fit, if NUTS is affordable. A funnel, where NUTS would end with
 // a warning, is worth a fit without a budget. A healthy NUTS is better than a map that may warn of a few divergences.
-func (p *Plan) secondOpinion() error {
-	switch fit, pilot := p.Facts.Map, p.Facts.Pilot; {
+func (p *Plan) secondOpinion(fit *MapFit) error {
+	switch pilot := p.Facts.Pilot; {
 	case !p.auto() || !fit.Rough && !fit.OverBudget || p.nutsSeconds(hierarchicalSteps) >= affordableSeconds:
 	case pilot == nil:
 		return p.measure(RunPilot, "the transport map is doubtful")
@@ -149,13 +196,23 @@ func (p *Plan) secondOpinion() error {
 		p.MapBudget = 0
 		return p.measure(FitMap, "the transport map is fitted again")
 	case fit.Rough && pilot.Divergences == 0 && pilot.BFMI >= healthyBFMI:
-		return errors.New("a transport map was tried and rejected, because it may diverge, and a pilot chain of NUTS was healthy")
+		return errors.New("it may diverge, and a pilot chain of NUTS was healthy")
 	}
 	return nil
 }
 
 func (x *Pilot) showsFunnel() bool {
 	return x != nil && (x.BFMI < funnelBFMI || x.Divergences > 0)
+}
+
+// gradientsPerESS returns the leapfrog steps of an effective draw, if the chain is autoregressive.
+func (x *MapFit) gradientsPerESS() float64 {
+	return x.Steps * (1 + x.Correlation) / (1 - x.Correlation)
+}
+
+// mapCost returns the time of an effective draw under a map, in leapfrog steps without it.
+func (p *Plan) mapCost(fit *MapFit) float64 {
+	return fit.gradientsPerESS() * (1 + fit.Seconds/p.stepSeconds(p.gradientSeconds()))
 }
 
 // MapPays returns an error unless a map was asked for, or promises more effective draws per second than NUTS.
@@ -165,12 +222,11 @@ func (p *Plan) MapPays(fit *MapFit) error {
 	if f.Pilot.showsFunnel() {
 		limit = nutsMost
 	}
-	step := p.stepSeconds(p.gradientSeconds())
-	cost := fit.Steps * (1 + PlainSeconds*float64(fit.Numbers)/step) * (1 + fit.Correlation) / (1 - fit.Correlation)
+	limit = max(limit, nutsPerStiffness*fit.Stiffness)
 	return first(
 		// Clients of CmdStan make a run of each chain. Only their own R-hat warns of modes, and it needs dispersed chains.
 		unless(!p.auto() || p.given.Chains > 1 || fit.OneMode, "the posterior has several modes"),
-		unless(!p.auto() || cost < limit, "its pilot chain was no faster"),
+		unless(!p.auto() || p.mapCost(fit) < limit, "its pilot chain was no faster"),
 	)
 }
 

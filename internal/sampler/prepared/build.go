@@ -82,6 +82,9 @@ func (b *builder) applyMap() (err error) {
 	if b.Config.Stored {
 		b.fitted, err = b.storedMap()
 	} else {
+		if b.UsesBlockMap {
+			b.fitted = b.blockMap
+		}
 		b.Config.Map.Text, err = b.fitted.Encode()
 	}
 	if err != nil {

@@ -55,6 +55,8 @@ type builder struct {
 	rows      func() (*surrogate.Rows, error) // out-of-core rows, read on first use; nil if they fit in memory
 	structure *structure.Structure
 	fitted    *laplace.Map
+	cut       *structure.Cut
+	blockMap  *laplace.Map
 	fromMode  modeStart
 	separated *model.Reduced
 	expanded  *model.Reduced
@@ -136,14 +138,14 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 func (b *builder) decide() (err error) {
 	measurements := map[plan.Measurement]func() error{
 		plan.AnalyseStructure: b.analyseStructure, plan.RunPilot: b.runPilot, plan.FitMap: b.fitMap,
-		plan.SeparateRows: b.separateRows, plan.ExpandRows: b.expandRows,
+		plan.FitBlockMap: b.fitBlockMap, plan.SeparateRows: b.separateRows, plan.ExpandRows: b.expandRows,
 	}
 	for {
 		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil || b.Next == plan.Nothing {
 			return err
 		}
 		err := chain.Guard(measurements[b.Next])
-		interruptible := b.Next == plan.FitMap || b.Next == plan.ExpandRows // and their failure would then be no fact
+		interruptible := b.Next == plan.FitMap || b.Next == plan.FitBlockMap || b.Next == plan.ExpandRows // and their failure would then be no fact
 		if cause := context.Cause(b.given.Context); cause != nil && interruptible {
 			return fmt.Errorf("interrupted: %w", cause)
 		} else if err != nil {

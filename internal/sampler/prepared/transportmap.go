@@ -29,51 +29,84 @@ func (b *builder) analyseStructure() (err error) {
 		}
 	}
 	b.facts.Structure = &plan.Structure{Local: len(b.structure.Local), Global: len(b.structure.Global)}
+	if b.cut, err = structure.FindCut(b.Bundle); err == nil && len(b.Bundle.LogDensity.In) == 1+len(b.Model.Columns) {
+		for _, site := range b.cut.Sites {
+			b.facts.Structure.Effects += site.Size
+		}
+	}
 	return nil
 }
 
-// fitMap fits a transport map. Unless one was asked for, any failure is a refusal: NUTS may well work where the fit could
-// not even be compiled.
-func (b *builder) fitMap() error {
+// attempt runs the fit of a map, and sets the fact that it measures. Unless a map was asked for, any failure is a refusal:
+// NUTS may well work where the fit could not even be compiled.
+func (b *builder) attempt(fact **plan.MapFit, fit func(*model.Reduced, laplace.Options) error) (refusal *laplace.Refusal, _ error) {
 	c := &b.given
 	run, err := b.inChains()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if c.OnMapFit != nil {
+	if c.OnMapFit != nil && b.facts.Map == nil && b.facts.BlockMap == nil {
 		c.OnMapFit()
 	}
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
 	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: b.MapChains(), Sites: schema.Sites, Budget: b.MapBudget}
 	if o.Engine, err = b.watched(run); err != nil {
-		return err
+		return nil, err
 	}
 	o.Accept = func(r *laplace.Result) error {
-		b.fitted, b.facts.Map = r.Map, &plan.MapFit{
-			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Numbers: r.Map.Numbers(),
-			Rough: r.Rough, OneMode: !r.Multimodal,
+		*fact = &plan.MapFit{
+			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Seconds: plan.PlainSeconds * float64(r.Map.Numbers()),
+			Stiffness: r.Stiffness, Rough: r.Rough, OneMode: !r.Multimodal, Multimodal: r.Multimodal,
 		}
-		return b.MapPays(b.facts.Map)
+		if fact != &b.facts.BlockMap {
+			b.fitted = r.Map
+		} else if w, bounded := workOf(r.Map.Pullback().Body); bounded {
+			b.blockMap, (*fact).Seconds = r.Map, w.all
+		} else {
+			b.blockMap, (*fact).Seconds = r.Map, plan.UnknownSeconds
+		}
+		return b.MapPays(*fact)
 	}
 	if err = chain.Guard(func() (err error) {
-		if o.Starts, err = b.givenPositions(); err == nil {
-			_, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
+		if o.Starts, err = b.givenPositions(); err != nil {
+			return err
 		}
-		return err
+		return fit(run, o)
 	}); err == nil {
-		return nil
+		return nil, nil
 	}
-	refusal := &laplace.Refusal{}
-	if !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto {
+	if refusal = new(laplace.Refusal); !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto && fact != &b.facts.BlockMap {
+		return nil, err
+	}
+	*fact = &plan.MapFit{Refusal: err, Multimodal: refusal.Multimodal}
+	return refusal, nil
+}
+
+// fitBlockMap fits a block map.
+func (b *builder) fitBlockMap() error {
+	_, err := b.attempt(&b.facts.BlockMap, func(run *model.Reduced, o laplace.Options) error {
+		_, err := laplace.FitBlocks(b.given.Context, run, b.cut, o)
+		return err
+	})
+	return err
+}
+
+// fitMap searches for modes, and fits a map to the heaviest.
+func (b *builder) fitMap() error {
+	c := &b.given
+	refusal, err := b.attempt(&b.facts.Map, func(run *model.Reduced, o laplace.Options) (err error) {
+		_, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
+		return err
+	})
+	if refusal == nil {
 		return err
 	}
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
-	b.facts.Map = &plan.MapFit{
-		Refusal: err, OverBudget: o.Budget > 0 && errors.Is(err, laplace.ErrTooLong),
-		OneMode: refusal.Starts != nil, Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil,
-	}
+	fit := b.facts.Map
+	fit.OverBudget, fit.OneMode = b.MapBudget > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong), refusal.Starts != nil
+	fit.Starts, fit.Variances = b.fromMode.starts != nil, b.fromMode.inverseMass.Text != nil
 	return nil
 }
 

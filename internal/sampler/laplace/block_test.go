@@ -1,0 +1,215 @@
+package laplace
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// A blockCase is a linear predictor of blockRows normal observations, and the forms of its stages.
+type blockCase struct {
+	predictor func(c *model.Context, g generator) tensor.Value
+	forms     []stageForm
+	// exact says that x is normal given θ and that the map can follow it, so that z is standard normal.
+	exact bool
+}
+
+const blockRows = 240
+
+func standard(c *model.Context, name string, shape ...int) tensor.Value {
+	return c.Plate(name+"s", tensor.NumElements(shape)).Sample(name, dist.Normal(0, 1)).Reshape(shape...)
+}
+
+func (g generator) matrix(rows, columns int) *tensor.Array {
+	return tensor.ArrayOf(tensor.F64, []int{rows, columns}, g.normals(rows*columns, 1))
+}
+
+// levels assigns the rows to groups.
+func (g generator) levels(groups int) []int32 {
+	out := make([]int32, blockRows)
+	for i := range out {
+		out[i] = int32(g.IntN(groups))
+	}
+	return out
+}
+
+// slopes returns the predictor of correlated random slopes.
+func slopes(c *model.Context, g generator, name string, terms, groups int) tensor.Value {
+	sd := c.Plate(name+"term", terms).Sample(name+"sd", dist.LogNormal(0, 0.3))
+	effects := c.Sample(name+"L", dist.LKJCholesky(terms, 2)).Mul(sd.ExpandDims(1)).MatMul(standard(c, name, terms, groups))
+	return effects.Take(g.levels(groups), 1).Mul(g.matrix(terms, blockRows)).Sum(0)
+}
+
+func scaled(c *model.Context, name string, size int) tensor.Value {
+	return standard(c, name, size).Mul(c.Sample(name+"sd", dist.LogNormal(0, 0.3)))
+}
+
+var blockCases = map[string]blockCase{
+	"correlated slopes": {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 3, 20) }, []stageForm{manyBlocks}, true},
+	"few groups":        {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 6) }, []stageForm{denseBlock}, true},
+	"one group":         {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 1) }, []stageForm{denseBlock}, true},
+	"two levels": {func(c *model.Context, g generator) tensor.Value {
+		return scaled(c, "z", 2).Take(g.levels(2), 0)
+	}, []stageForm{denseBlock}, true},
+	"centred": {func(c *model.Context, g generator) tensor.Value {
+		prior := dist.Normal(c.Sample("mu", dist.Normal(0, 1)), c.Sample("tau", dist.LogNormal(0, 0.3)))
+		return c.Plate("group", 30).Sample("x", prior).Take(g.levels(30), 0)
+	}, []stageForm{manyBlocks}, true},
+	"lognormal": {func(c *model.Context, g generator) tensor.Value {
+		prior := dist.LogNormal(c.Sample("mu", dist.Normal(0, 1)), c.Sample("tau", dist.LogNormal(0, 0.3)))
+		return c.Plate("group", 30).Sample("x", prior).Take(g.levels(30), 0)
+	}, []stageForm{manyBlocks}, false},
+	"separate sites of the same groups": {func(c *model.Context, g generator) tensor.Value {
+		levels := g.levels(30)
+		return scaled(c, "a", 30).Take(levels, 0).Add(scaled(c, "b", 30).Take(levels, 0).Mul(g.normals(blockRows, 1)))
+	}, []stageForm{manyBlocks}, true},
+	"smooths": {func(c *model.Context, g generator) tensor.Value {
+		design := func(columns int) tensor.Value { return tensor.Lift(g.matrix(blockRows, columns)) }
+		return design(8).MatMul(scaled(c, "a", 8)).Add(design(30).MatMul(scaled(c, "b", 30)))
+	}, []stageForm{denseBlock}, true},
+	"relatedness matrix": {func(c *model.Context, g generator) tensor.Value {
+		root := tensor.Lift(g.matrix(50, 50)).Tril(0).Mul(0.2)
+		return root.MatMul(standard(c, "z", 50)).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(50), 0)
+	}, []stageForm{eigenBlock}, true},
+	"Gaussian process": {func(c *model.Context, g generator) tensor.Value {
+		x := tensor.Lift(g.normals(14, 2))
+		kernel := x.ExpandDims(1).Sub(x).Abs().Neg().Div(c.Sample("length", dist.LogNormal(0, 0.3))).Exp()
+		return kernel.Cholesky().MatMul(standard(c, "z", 14)).Take(g.levels(14), 0)
+	}, []stageForm{denseBlock}, true},
+	"crossed slopes and coefficients": {func(c *model.Context, g generator) tensor.Value {
+		return slopes(c, g, "a", 2, 14).Add(slopes(c, g, "b", 2, 18)).Add(tensor.Lift(g.matrix(blockRows, 2)).MatMul(standard(c, "beta", 2)))
+	}, []stageForm{denseBlock, manyBlocks, manyBlocks}, false},
+	"relatedness matrix and groups": {func(c *model.Context, g generator) tensor.Value {
+		root := tensor.Lift(g.matrix(50, 50)).Tril(0).Mul(0.2)
+		related := root.MatMul(standard(c, "z", 50)).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(50), 0)
+		return related.Add(scaled(c, "a", 30).Take(g.levels(30), 0)).Add(c.Sample("intercept", dist.Normal(0, 1)))
+	}, []stageForm{denseBlock, eigenBlock, manyBlocks}, false},
+}
+
+func (b blockCase) run() *bundle.Reduced {
+	return runOf(func(c *model.Context) {
+		g := generator{rand.New(rand.NewPCG(1, 2))}
+		mean := b.predictor(c, g)
+		c.Factor("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))).LogProb(tensor.Lift(g.normals(blockRows, 1.5))).Sum())
+	})
+}
+
+func tunedPilot(t *testing.T, run *bundle.Reduced) (*blockPilot, *Result) {
+	t.Helper()
+	d := open(t, run, &structure.Structure{})
+	b := must(openBlockModel(d, run, must(structure.FindCut(run.Bundle)), random{rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
+	c := &blockPilot{blockModel: b, run: run, target: blockAcceptance}
+	r, err := c.tune()
+	if err != nil || d.err != nil {
+		t.Fatal(err, d.err)
+	}
+	return c, r
+}
+
+// TestBlockMap checks each form of stage: its inverse, its stored program against the pilot's, its determinant against
+// differences, and that it marginalises a normal model.
+func TestBlockMap(t *testing.T) {
+	for name, b := range blockCases {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run := b.run()
+			c, r := tunedPilot(t, run)
+			var forms []stageForm
+			for _, s := range c.stages {
+				forms = append(forms, s.form)
+			}
+			if !slices.Equal(forms, b.forms) || r.Steps > 5 {
+				t.Errorf("the stages have the forms %v, want %v; a draw takes %.1f steps", forms, b.forms, r.Steps)
+			}
+			fresh := must(c.trace(4))
+			m := must(Decode(must(fresh.Encode())))
+			mapped, unstored := must(m.Apply(run)), must(fresh.Apply(run))
+			density, forward := evaluator(mapped.LogDensity, mapped.Columns), evaluator(m.forward, slices.Concat(run.Columns, m.columns))
+			var valueErrors, logDetErrors []float64
+			for range 3 {
+				q := c.normals(run.Manifest.Dimension)
+				s := c.state(plus(c.metric.centre, 1, c.metric.push(q)))
+				value, gradient := density(q)
+				if want := c.metric.pull(s.gradient); !(norm(plus(gradient, -1, want)) < 1e-7*norm(want)) {
+					t.Errorf("the program's gradient is %v, and the pilot's %v", gradient, want)
+				}
+				if _, before := evaluator(unstored.LogDensity, unstored.Columns)(q); !slices.Equal(before, gradient) {
+					t.Error("storing the map changes the bits of the gradient")
+				}
+				if back := c.moved([]state{s})[0].q; !(norm(plus(back, -1, s.q)) < 1e-6) {
+					t.Errorf("the inverse gives %v, want %v", back, s.q)
+				}
+				if k := len(c.globals); b.exact && !(norm(plus(s.gradient[k:], 1, s.q[k:])) < 0.01) {
+					t.Errorf("z is not standard normal: the gradient at %v is %v", s.q[k:], s.gradient[k:])
+				}
+				valueErrors, logDetErrors = append(valueErrors, value[0]-s.value), append(logDetErrors, logDetError(forward, q))
+			}
+			if !(slices.Max(valueErrors)-slices.Min(valueErrors) < 1e-7 && slices.Max(logDetErrors)-slices.Min(logDetErrors) < 1e-5) {
+				t.Errorf("the errors of the density, %v, and of the log determinant, %v, are not constant", valueErrors, logDetErrors)
+			}
+		})
+	}
+}
+
+func TestBlockMapIsRepeatable(t *testing.T) {
+	run := blockCases["centred"].run()
+	fit := func() []byte {
+		return must(must(FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1))).Map.Encode())
+	}
+	if !bytes.Equal(fit(), fit()) {
+		t.Error("two fits of the same model differ")
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := FitBlocks(ctx, run, must(structure.FindCut(run.Bundle)), options(run, 1)); !errors.Is(err, context.Canceled) || errors.As(err, new(*Refusal)) {
+		t.Errorf("a cancelled fit returned %v", err)
+	}
+}
+
+// TestBlockMapOfTwoModes adds ten parameters with a narrow mode at −1 and a wide one at 1. Chains in the wide one have a far
+// lower density. They may be replaced only if its mass is negligible too.
+func TestBlockMapOfTwoModes(t *testing.T) {
+	for _, logMassRatio := range []float64{0, -200} {
+		run := runOf(func(c *model.Context) {
+			side, rest := c.Sample("side", dist.Normal(0, 3)), c.Plate("rest", 10).Sample("others", dist.Normal(0, 3))
+			sd := tensor.Select(side.Lt(0.0), 0.005, 1.0)
+			c.Factor("modes", dist.Normal(0, sd).LogProb(rest).Sum().Add(tensor.Select(side.Lt(0.0), 0.0, logMassRatio)).Sub(side.Abs().Sub(3.0).Square().Mul(200.0)))
+			c.Factor("y", dist.Normal(scaled(c, "z", 30), 1).LogProb(tensor.Full(0.5, 30)).Sum())
+		})
+		refused := 0
+		for seed := range uint64(4) {
+			if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, seed)); errors.As(err, new(*Refusal)) {
+				refused++
+			} else if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if (refused == 4) != (logMassRatio == 0) {
+			t.Errorf("with a log mass ratio of %v, %d of 4 maps were refused", logMassRatio, refused)
+		}
+	}
+}
+
+func TestSkew(t *testing.T) {
+	g := generator{rand.New(rand.NewPCG(1, 2))}
+	s := fitSkew(each(g.normals(2000, 1), func(x float64) float64 { return log(math.Abs(x)) }))
+	for x, want := range map[float64]float64{-2: -3.557, 0: -0.394, 2: 0.823} { // the quantiles of a half-normal's logarithm
+		if got, _, _ := s.at(x); math.Abs(got-want) > 0.2 || math.Abs(s.invert(got)-x) > 1e-8 {
+			t.Errorf("at %v the fit gives %v, want %v; its inverse gives %v", x, got, want, s.invert(got))
+		}
+	}
+	if s := fitSkew(make([]float64, 100)); s != (skew{b: 1}) {
+		t.Errorf("constant draws give %v", s)
+	}
+}

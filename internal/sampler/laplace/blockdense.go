@@ -1,0 +1,239 @@
+package laplace
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// This file traces the stages that are one block.
+
+// denseShape divides the rows of a dense block. A lone row, as of a prior, has one entry and is coupled to no other.
+type denseShape struct {
+	lone, loneColumns, coupled []int32
+	loneEntries                []entry
+	// entries is S in the coupled rows, and an entry's row is its index among them. If S has few entries in each column, as
+	// for smooths and slopes, they form layers with one for each column. Otherwise layers is 0, and entries is all of S.
+	entries []entry
+	layers  int
+}
+
+func (q *quadratic) denseShape(s *blockStage) (d denseShape) {
+	n, m := len(s.columns), len(s.rows)
+	columns, count, members := q.design(s, []int{0}, slices.Repeat([]float64{1}, len(q.factors))), make([]int, m), make([]int, m)
+	for _, e := range slices.Concat(columns...) {
+		count[e.row]++
+	}
+	for _, clique := range s.clique {
+		members[clique]++
+	}
+	isLone := func(e entry) bool { return count[e.row] == 1 && members[s.clique[e.row]] == 1 }
+	index := map[int32]int32{}
+	for i, column := range columns {
+		columns[i] = nil
+		for k, e := range column {
+			if isLone(e) && (i > 0 || k > 0) { // so that there is a coupled row
+				d.lone, d.loneColumns, d.loneEntries = append(d.lone, e.row), append(d.loneColumns, int32(i)), append(d.loneEntries, e)
+				continue
+			}
+			if _, known := index[e.row]; !known {
+				index[e.row], d.coupled = int32(len(d.coupled)), append(d.coupled, e.row)
+			}
+			e.row = index[e.row]
+			columns[i] = append(columns[i], e)
+		}
+		d.layers = max(d.layers, len(columns[i]))
+	}
+	// Layers take layers²·n² operations, and products of matrices about 2n³ that are several times as fast.
+	if d.layers > 1 && 2*d.layers*d.layers > n {
+		d.layers = 0
+	}
+	d.entries = make([]entry, n*cmp.Or(d.layers, len(d.coupled)))
+	for i, column := range columns {
+		for l, e := range column {
+			if d.layers == 0 {
+				l = int(e.row)
+			}
+			d.entries[l*n+i] = e
+		}
+	}
+	return d
+}
+
+// entryRows returns the row of each of entries.
+func (d denseShape) entryRows() (rows []int32) {
+	for _, e := range d.entries {
+		rows = append(rows, e.row)
+	}
+	return rows
+}
+
+func (q *quadratic) addDenseArrays(s *blockStage, w []float64, add func(string, *tensor.Array)) {
+	d, rows := q.denseShape(s), slices.Collect(slices.Chunk(w, len(s.rows)))
+	part := func(of [][]float64, kept []int32) [][]float64 { return permuted(transpose(permuted(of, kept)), kept) }
+	coupled := part(rows, d.coupled)
+	if add("curvature", matrix(coupled)); d.layers > 0 {
+		add("layers", matrix(part(coupled, d.entryRows())))
+	}
+	var lone []float64
+	for _, a := range d.lone {
+		lone = append(lone, rows[a][a])
+	}
+	if len(lone) > 0 {
+		add("lone", vector(lone))
+	}
+}
+
+func (t *blockTracer) denseBlock(s *blockStage, array func(string) tensor.Value, in tensor.Value) stageValues {
+	d, n, m := t.denseShape(s), len(s.columns), len(s.rows)
+	weights, slots, gradient := t.atOrigin(array("moments"), 0, slices.Concat(s.rows...))
+	if weights = weights.BroadcastTo(m); len(s.linked) > 0 {
+		gradient = gradient.ScatterAdd(0, integers(s.linked), array("coupling").MatMul(t.earlierSlots(s)).Neg())
+	}
+	coupled, w, rows := integers(d.coupled), array("curvature"), integers(permuted(d.coupled, d.entryRows()))
+	design, residual := t.entries(d.entries).BroadcastTo(len(d.entries)), gradient.Take(coupled, 0).Sub(w.MatMul(slots.Take(coupled, 0)))
+	var precision, linear tensor.Value
+	if d.layers > 0 {
+		design = design.Mul(weights.Take(rows, 0))
+		precision = array("layers").Mul(design.Outer(design)).Reshape(d.layers, n, d.layers, n).Sum(0).Sum(1)
+		linear = design.Mul(residual.Take(integers(d.entryRows()), 0)).Reshape(d.layers, n).Sum(0)
+	} else {
+		design = design.Reshape(len(d.coupled), n).Mul(weights.Take(coupled, 0).ExpandDims(1))
+		precision, linear = design.Transpose(1, 0).MatMul(w.MatMul(design)), residual.MatMul(design)
+	}
+	var loneDesign tensor.Value
+	if lone, columns := integers(d.lone), integers(d.loneColumns); len(d.lone) > 0 {
+		loneDesign = t.entries(d.loneEntries).Mul(weights.Take(lone, 0))
+		precision = precision.Add(tensor.ZerosLike(in).ScatterAdd(0, columns, array("lone").Mul(loneDesign.Square())).Diag())
+		linear = linear.ScatterAdd(0, columns, gradient.Take(lone, 0).Sub(array("lone").Mul(slots.Take(lone, 0))).Mul(loneDesign))
+	}
+	l := precision.Cholesky()
+	mean := l.TriangularSolve(linear.Reshape(n, 1), true, false)
+	x := l.TriangularSolve(mean.Add(in.Reshape(n, 1)), true, true).Reshape(n)
+	out := x
+	if t.inverse {
+		x, out = in, in.MatMul(l).Sub(mean.Reshape(n))
+	}
+	if d.layers > 0 {
+		slots = slots.ScatterAdd(0, rows, design.Reshape(d.layers, n).Mul(x).Reshape(d.layers*n))
+	} else {
+		slots = slots.ScatterAdd(0, coupled, design.MatMul(x))
+	}
+	if len(d.lone) > 0 {
+		slots = slots.ScatterAdd(0, integers(d.lone), loneDesign.Mul(x.Take(integers(d.loneColumns), 0)))
+	}
+	return stageValues{out, slots, l.Diagonal().Log().Sum().Neg()}
+}
+
+// An eigenBlock has two effects, so its precision is ψ₀²·B₀ + ψ₁²·B₁ with scalars ψ(θ). The generalised eigenvectors V of that
+// pencil make it diagonal for every θ (as in Kang et al. 2008, "Efficient control of population structure in model organism
+// association mapping"). The map draws y = V⁻¹x.
+
+// eigenParts returns the rows of each effect of an eigenBlock, and the factor of its entries.
+func (q *quadratic) eigenParts(s *blockStage) (rows [2][]int32, factors [2]int32) {
+	partOf := func(effect int32) int {
+		if q.effectOf[effect] == q.effectOf[s.rows[0][0]] {
+			return 0
+		}
+		return 1
+	}
+	for a, row := range s.rows {
+		rows[partOf(row[0])] = append(rows[partOf(row[0])], int32(a))
+	}
+	for _, column := range s.columns {
+		for _, e := range q.columns[column[0]] {
+			factors[partOf(e.row)] = e.factor
+		}
+	}
+	return rows, factors
+}
+
+func (q *quadratic) addEigenArrays(s *blockStage, w []float64, add func(string, *tensor.Array)) {
+	n, m := len(s.columns), len(s.rows)
+	rows, factors := q.eigenParts(s)
+	var designs [2][][]entry // without their factors
+	var precisions [2][]float64
+	for p := range designs {
+		designs[p] = q.design(s, []int{0}, slices.Repeat([]float64{1}, len(q.factors)))
+		for i, column := range designs[p] {
+			designs[p][i] = slices.DeleteFunc(column, func(e entry) bool { _, own := slices.BinarySearch(rows[p], e.row); return !own })
+		}
+		precisions[p] = scale(precisionOf(designs[p], w, m), square(q.factors[factors[p]]))
+	}
+	l := plus(precisions[0], 1, precisions[1])
+	lanes.Factor(l, n)
+	whitened := slices.Collect(slices.Chunk(precisions[0], n))
+	forwardSubstitute(l, whitened)
+	whitened = transpose(whitened)
+	forwardSubstitute(l, whitened)
+	shares, vectors := dense.Eigen(n, slices.Concat(whitened...))
+	var inverse [][]float64
+	for _, v := range vectors { // V = L⁻ᵀ·U, and its inverse is Uᵀ·Lᵀ
+		row := make([]float64, n)
+		for i := range n {
+			row[i] = dot(l[i*n:][:i+1], v)
+		}
+		for i := n - 1; i >= 0; i-- {
+			v[i] /= l[i*n+i]
+			addScaled(v[:i], -v[i], l[i*n:][:i])
+		}
+		inverse = append(inverse, row)
+	}
+	add("vectors", matrix(vectors))
+	add("inverse", matrix(inverse))
+	offsets, terms := q.offsets[s.first:][:m], make([][]float64, m) // for each row: the gradient at x = 0, then the coupling
+	for a, coupling := range q.coupling(s, int32s(m)) {
+		terms[a] = append([]float64{q.linear[s.first+a] - dot(offsets, w[a*m:])}, scale(coupling, -1)...)
+	}
+	for p, design := range designs {
+		values := each(shares, func(share float64) float64 {
+			return max(math.Abs(float64(p)-clamp(share, 0, 1)), 1e-14) / square(q.factors[factors[p]])
+		})
+		rotated := [][]float64{values}
+		for _, term := range transpose(project(design, terms)) {
+			rotated = append(rotated, make([]float64, n))
+			for i, v := range vectors {
+				rotated[len(rotated)-1][i] = dot(v, term)
+			}
+		}
+		add("part"+string(rune('a'+p)), matrix(rotated))
+	}
+	add("offsets", vector(offsets))
+}
+
+func (t *blockTracer) eigenBlock(s *blockStage, array func(string) tensor.Value, in tensor.Value) stageValues {
+	rows, factors := t.eigenParts(s)
+	precision, linear := tensor.In(in, 0.0), tensor.In(in, 0.0)
+	for p, name := range []string{"parta", "partb"} {
+		part, weight := array(name), t.weightsOf(s.rows[rows[p][0]])
+		coefficients := weight.Reshape(1)
+		if len(s.earlier) > 0 {
+			coefficients = join(coefficients, t.earlierSlots(s))
+		}
+		psi := t.factors.At(int(factors[p])).Mul(weight)
+		precision, linear = precision.Add(part.At(0).Mul(psi.Square())), linear.Add(coefficients.Mul(psi).MatMul(part.Slice(0, 1, part.Dim(0))))
+	}
+	sd := precision.Rsqrt()
+	x := linear.Mul(sd).Add(in).Mul(sd).MatMul(array("vectors"))
+	out := x
+	if t.inverse {
+		x, out = in, array("inverse").MatMul(in).Div(sd).Sub(linear.Mul(sd))
+	}
+	effects, columns := slices.Concat(s.rows...), slices.Concat(s.columns...)
+	source := x.Pad(0.0, []int{0}, []int{1}).Take(integers(inverted(columns, t.position.Size(), int32(len(columns)))), 0)
+	slots := t.env.Apply(t.inner, t.position, source)[0].Sub(t.offsets).Take(integers(effects), 0).Add(array("offsets"))
+	return stageValues{out, slots.Mul(t.weightsOf(effects)), sd.Log().Sum()}
+}
+
+// int32s returns the numbers below n.
+func int32s(n int) []int32 {
+	out := make([]int32, n)
+	for i := range out {
+		out[i] = int32(i)
+	}
+	return out
+}

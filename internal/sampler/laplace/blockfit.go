@@ -1,0 +1,217 @@
+package laplace
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/kernels"
+	"github.com/drey-sampler/drey/pkg/rng"
+)
+
+// This file fits and checks a block map.
+
+// MaxBlockElements bounds the parameters of a block map. Measuring its Jacobian takes a time that is quadratic in them.
+const MaxBlockElements = 20_000
+
+const (
+	blockAcceptance = 0.87
+	// The elements of θ are the least normal and mix worst, so their trajectories are longer by the factor globalStretch.
+	globalStretch = 1.2
+	// checkRounds are made with a fixed map and step size. Their chains must have an R-hat below maxPilotRHat.
+	checkRounds, maxPilotRHat = 32, 1.3
+	// checkedTails bounds the elements of θ whose tails are checked.
+	checkedTails = 32
+)
+
+// blockSchedule has, for each phase of the pilot, the latest draws that its map is fitted to, its rounds, and the most steps
+// of a trajectory.
+var blockSchedule = []struct{ draws, rounds, steps int }{{2 * pilotChains, 8, 6}, {40, 12, 10}, {80, 20, 16}, {192, 20, maxBlockSteps}}
+
+var (
+	errDisagree     = errors.New("the pilot chains did not agree")
+	errPoorBlockMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxBlockSteps)
+)
+
+// FitBlocks fits and checks the block map of a run in f64. It returns a Refusal if there is no good one. It uses neither
+// Options.Budget nor Options.Sites.
+func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o Options) (_ *Result, err error) {
+	plain := &structure.Structure{}
+	d, err := openDensity(ctx, o.Engine, run, plain)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if closed := d.close(); closed != nil {
+			err = closed
+		}
+	}()
+	if err := d.setStarts(run, nil, o.Starts); err != nil {
+		return nil, err
+	}
+	d.limit = math.MaxInt // the schedule bounds the work
+	model, err := openBlockModel(d, run, cut, random{rng.NewStream(o.Seed, 0, 3, rng.PurposeInit, 0)})
+	if err != nil {
+		return nil, err
+	}
+	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance)}
+	r, refusal := c.tune()
+	if d.err != nil {
+		return nil, d.err
+	}
+	if refusal == nil {
+		if r.Map, err = c.trace(o.Chains); err != nil {
+			return nil, err
+		}
+		if r.Gradients = d.count; o.Accept != nil {
+			refusal = o.Accept(r)
+		}
+	}
+	if refusal != nil {
+		return nil, &Refusal{Reason: refusal, Gradients: d.count}
+	}
+	return r, nil
+}
+
+// tune runs the pilot, and returns its result without the map.
+func (c *blockPilot) tune() (*Result, error) {
+	if !c.start() {
+		return nil, errNoMode
+	}
+	for i, phase := range blockSchedule {
+		if err := c.remap(phase.draws, i%2 == 0); err != nil {
+			return nil, err
+		}
+		c.step = max(c.step, 0.2)
+		c.adapt(phase.rounds, phase.steps)
+		if i == 1 || i == 2 {
+			if err := c.rescue(); err != nil {
+				return nil, err
+			}
+		}
+		if i >= 2 && quarterPeriod/c.step > 2*maxBlockSteps {
+			return nil, errPoorBlockMap
+		}
+	}
+	scale(c.metric.sd[:len(c.globals)], globalStretch)
+	for r := range 6 { // the last refit has changed the best step size
+		c.advance(maxBlockSteps, 1/math.Sqrt(float64(r+1)), false, &tally{})
+	}
+	return c.check()
+}
+
+// check shortens the step until the chains don't diverge, agree, and reach the tails of θ. A chain that sticks, or has large
+// energy errors, is in a narrow region, and a shorter step is tried once for that too.
+func (c *blockPilot) check() (*Result, error) {
+	refusal := errPoorBlockMap
+	for retried := false; quarterPeriod/c.step <= maxBlockSteps && c.err == nil; c.step *= 0.7 {
+		var t tally
+		c.window = nil
+		for r := 0; r < checkRounds && t.divergences == 0; r++ {
+			c.advance(maxBlockSteps, 0, false, &t)
+		}
+		if t.divergences > 0 {
+			refusal = errDivergent
+			continue
+		}
+		rHat, correlation := c.mixing()
+		if agree := rHat < maxPilotRHat; !agree && retried {
+			return nil, errDisagree
+		} else if !retried && (!agree || t.troubles > 0) {
+			retried = true
+			continue
+		}
+		for ; quarterPeriod/c.step <= maxBlockSteps && c.err == nil; c.step *= 0.7 {
+			if c.reachesTails() {
+				r := &Result{StepSize: c.step, Steps: max(1, quarterPeriod/c.step), Correlation: correlation, Rough: t.troubles > 0, Stiffness: c.stiffness()}
+				return r, nil
+			}
+		}
+		return nil, errPoorTails
+	}
+	return nil, refusal
+}
+
+// mixing returns the largest R-hat in the window, and the largest lag-one autocorrelation less its sampling error.
+func (c *blockPilot) mixing() (rHat, correlation float64) {
+	dim, n := len(c.chains[0].q), float64(len(c.window))
+	draws, means := make([][]float64, len(c.window)), make([][]float64, pilotChains)
+	jumps := make([]float64, dim)
+	for i, s := range c.window {
+		if draws[i] = s.q; i < pilotChains {
+			means[i] = make([]float64, dim)
+		} else {
+			addScaled(jumps, 1/(n-pilotChains), each(plus(s.q, -1, draws[i-pilotChains]), square))
+		}
+		addScaled(means[i%pilotChains], pilotChains/n, s.q)
+	}
+	_, total := columnMoments(draws)
+	_, between := columnMoments(means)
+	for j, variance := range total {
+		count := dim
+		if j < len(c.globals) {
+			count = 1 // too little thinning costs more than too much
+		}
+		rHat, correlation = max(rHat, math.Sqrt(variance/(variance-between[j]))), max(correlation, leastCorrelation(jumps[j], variance, count, n))
+	}
+	return rHat, correlation
+}
+
+// reachesTails is pilot.reachesTails for the transformed elements of θ.
+func (c *blockPilot) reachesTails() bool {
+	checked := 0
+	for k := 0; k < len(c.globals) && checked < checkedTails; k++ {
+		if !c.transformed[k] {
+			continue
+		}
+		checked++
+		axis := c.metric.pull(moved(make([]float64, len(c.metric.sd)), k, 1)) // in q, of the element's sd
+		direction, sd := c.metric.push(axis), norm(axis)
+		for _, sign := range []float64{-1, 1} {
+			accepted := 0.0
+			for i := 0; i < pilotChains && (i == 0 || accepted < min(tailAcceptance*pilotChains, 0.6*float64(i))); i++ {
+				from := c.chains[(i+k)%pilotChains].q
+				from = plus(from, (float64(sign*tailDistance*sd)+c.metric.centre[k]-from[k])/square(sd), direction)
+				_, energyError := c.trajectory(c.state(from), c.step, maxBlockSteps, c.metric, c.state)
+				if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < tailAcceptance*pilotChains {
+					return false
+				}
+			}
+		}
+	}
+	return true
+}
+
+// stiffness estimates Result.Stiffness from the largest eigenvalues of the covariances of the positions and their gradients,
+// in the coordinates of a diagonal metric.
+func (c *blockPilot) stiffness() float64 {
+	xs := positionsOf(c.window[len(c.window)/2:])
+	var gs [][]float64
+	for _, x := range xs {
+		gs = append(gs, c.call(c.full, []int{1, len(x)}, x)[1])
+	}
+	c.count += len(xs)
+	sd := each(fisherVariances(xs, gs), math.Sqrt)
+	widest := func(rows [][]float64, unit []float64) float64 {
+		mean, _ := columnMoments(rows)
+		rows = slices.Clone(rows)
+		for i, row := range rows {
+			rows[i] = multiply(plus(row, -1, mean), unit)
+		}
+		v := c.normals(len(unit))
+		for range 10 { // power iteration
+			next := make([]float64, len(v))
+			for _, row := range rows {
+				addScaled(next, dot(row, v)/norm(v)/float64(len(rows)), row)
+			}
+			v = next
+		}
+		return math.Sqrt(norm(v))
+	}
+	return widest(xs, each(sd, func(sd float64) float64 { return 1 / sd })) * widest(gs, sd)
+}

@@ -1,0 +1,250 @@
+package laplace
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/fisher"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// This file has the constant parts of a block map, which are fitted to the pilot's draws: an affine map from q to (t, z),
+// and a skewed function from each element of t to that of θ.
+
+// affineMap takes q to centre + R·(sd ∘ (q + Σ stretch·u·uᵀq)). R is root in the first elements, and the identity in the others.
+type affineMap struct {
+	centre, sd []float64
+	root       [][]float64 // the rows of a lower triangular matrix
+	directions [][]float64 // u
+	stretches  []float64
+}
+
+// The root covers all elements if they are at most denseElements, and otherwise θ if that is.
+const denseElements = 64
+
+// lowRankDraws is the least number of draws in which directions are sought.
+const lowRankDraws = 96
+
+func newAffineMap(dim, globals int) *affineMap {
+	m := &affineMap{centre: make([]float64, dim), sd: slices.Repeat([]float64{1}, dim)}
+	if dim <= denseElements {
+		globals = dim
+	}
+	for i := 0; i < globals && globals <= denseElements; i++ {
+		m.root = append(m.root, moved(make([]float64, globals), i, 1))
+	}
+	return m
+}
+
+func (m *affineMap) stretch(x []float64) []float64 {
+	out := slices.Clone(x)
+	for k, u := range m.directions {
+		addScaled(out, m.stretches[k]*dot(u, x), u)
+	}
+	return out
+}
+
+// push returns the linear part times a vector.
+func (m *affineMap) push(q []float64) []float64 {
+	v := multiply(m.stretch(q), m.sd)
+	for i, row := range slices.Backward(m.root) {
+		v[i] = dot(row[:i+1], v)
+	}
+	return v
+}
+
+// pull returns the transposed linear part times a gradient.
+func (m *affineMap) pull(gradient []float64) []float64 {
+	return m.stretch(multiply(m.pullRoot(gradient), m.sd))
+}
+
+func (m *affineMap) pullRoot(gradient []float64) []float64 {
+	out := slices.Clone(gradient)
+	clear(out[:len(m.root)])
+	for i, row := range m.root {
+		addScaled(out[:i+1], gradient[i], row)
+	}
+	return out
+}
+
+func (m *affineMap) solveRoot(v []float64) []float64 {
+	out := slices.Clone(v)
+	for i, row := range m.root {
+		out[i] = (v[i] - dot(row[:i], out)) / row[i]
+	}
+	return out
+}
+
+// invert returns the q that the map takes to v.
+func (m *affineMap) invert(v []float64) []float64 {
+	x := multiply(m.solveRoot(plus(v, -1, m.centre)), each(m.sd, func(sd float64) float64 { return 1 / sd }))
+	q := slices.Clone(x)
+	for k, u := range m.directions {
+		addScaled(q, (1/(1+m.stretches[k])-1)*dot(u, x), u)
+	}
+	return q
+}
+
+// refit returns the map under which some states are most nearly standard normal. With fresh, they are in other coordinates
+// than m was fitted to. New directions, which cost most, are sought only with lowRank.
+func (m *affineMap) refit(states []state, fresh, lowRank bool) *affineMap {
+	if !lowRank && len(m.directions) > 0 {
+		return m
+	}
+	xs, gs := make([][]float64, len(states)), make([][]float64, len(states))
+	for i, s := range states {
+		xs[i], gs[i] = s.q, s.gradient
+	}
+	out, k := &affineMap{root: m.root}, len(m.root)
+	out.centre, _ = columnMoments(xs)
+	meanGradient, _ := columnMoments(gs)
+	headX, headG := make([][]float64, len(xs)), make([][]float64, len(xs))
+	for i := range xs {
+		xs[i], gs[i] = plus(xs[i], -1, out.centre), plus(gs[i], -1, meanGradient)
+		headX[i], headG[i] = xs[i][:k], gs[i][:k]
+	}
+	if fresh {
+		out.root = nil
+		for i, variance := range fisherVariances(headX, headG) {
+			out.root = append(out.root, moved(make([]float64, k), i, math.Sqrt(variance)))
+		}
+	}
+	if k > 1 {
+		out.root = slices.Collect(slices.Chunk(fisher.DenseFactor(slices.Concat(out.root...), headX, headG), k))
+	}
+	for i := range xs {
+		xs[i], gs[i] = out.solveRoot(xs[i]), out.pullRoot(gs[i])
+	}
+	variances := fisherVariances(xs, gs)
+	if lowRank && len(xs) >= lowRankDraws && k < len(variances) {
+		variances, out.directions, out.stretches = fisher.LowRank(xs, gs, variances)
+	}
+	out.sd = each(variances, math.Sqrt)
+	return out
+}
+
+// fisherVariances returns the diagonal estimate for draws and their gradients; 1 where they say nothing.
+func fisherVariances(xs, gs [][]float64) []float64 {
+	_, variances := columnMoments(xs)
+	_, slopes := columnMoments(gs)
+	for i, slope := range slopes {
+		if variances[i] = math.Sqrt(variances[i] / slope); !(variances[i] > fisher.MinVariance && variances[i] < fisher.MaxVariance) {
+			variances[i] = 1
+		}
+	}
+	return variances
+}
+
+// skew gives an element of θ as a + b·t − left·softplus(−t)² + right·softplus(t)². For standard normal t that has the
+// exponential tails of the logarithm of a scale that may be 0, or of a correlation's inverse hyperbolic tangent.
+type skew struct{ a, b, left, right float64 }
+
+// softplusAt returns softplus(t) and its derivative.
+func softplusAt(t float64) (value, slope float64) {
+	value = max(t, 0) + log(1+exp(-math.Abs(t)))
+	return value, exp(t - value)
+}
+
+// at returns θ and its first two derivatives.
+func (s skew) at(t float64) (theta, slope, bend float64) {
+	if s.left == 0 && s.right == 0 {
+		return s.a + float64(s.b*t), s.b, 0
+	}
+	up, p := softplusAt(t)
+	down, q := up-t, 1-p
+	return s.a + float64(s.b*t) - float64(s.left*square(down)) + float64(s.right*square(up)),
+		s.b + float64(2*s.left*down*q) + float64(2*s.right*up*p),
+		float64(2*s.right*p*(p+float64(up*q))) - float64(2*s.left*q*(q+float64(down*p)))
+}
+
+// invert finds t by Newton's method, which converges since the slope is at least b and grows away from one point.
+func (s skew) invert(theta float64) (t float64) {
+	for range 60 {
+		at, slope, _ := s.at(t)
+		change := (theta - at) / slope
+		if t += change; !(math.Abs(change) > 1e-10) {
+			break
+		}
+	}
+	return t
+}
+
+// skewEvidence is the least fall in the squared error of the quantiles, in variances of the draws, that earns a tail its term.
+const skewEvidence = 1.5
+
+// fitSkew regresses the order statistics of some draws on those of a normal distribution.
+func fitSkew(draws []float64) skew {
+	draws = slices.Sorted(slices.Values(draws))
+	terms := make([][]float64, 4)
+	for i := range draws {
+		p := (float64(i) + 0.625) / (float64(len(draws)) + 0.25)
+		t := 4.91 * (exp(0.14*log(p)) - exp(0.14*log(1-p))) // Tukey's approximation of the normal quantile
+		up, _ := softplusAt(t)
+		for k, term := range []float64{1, t, -square(up - t), square(up)} {
+			terms[k] = append(terms[k], term)
+		}
+	}
+	best, least, variance := skew{b: 1}, math.Inf(1), 0.0
+	for _, used := range [][]int32{{0, 1}, {0, 1, 2}, {0, 1, 3}, {0, 1, 2, 3}} {
+		var gram, products []float64
+		for _, x := range permuted(terms, used) {
+			products = append(products, dot(x, draws))
+			for _, y := range permuted(terms, used) {
+				gram = append(gram, dot(x, y))
+			}
+		}
+		var c [4]float64
+		residuals, inverseGram := slices.Clone(draws), inverse(len(used), gram)
+		for i, k := range used {
+			c[k] = dot(products, inverseGram[i*len(used):])
+			addScaled(residuals, -c[k], terms[k])
+		}
+		if len(used) == 2 {
+			variance = square(c[1])
+		}
+		score := dot(residuals, residuals) + float64(skewEvidence*variance*float64(len(used)))
+		if score < least && c[1] > 0.1*math.Sqrt(variance) && c[2] >= 0 && c[3] >= 0 {
+			best, least = skew{c[0], c[1], c[2], c[3]}, score
+		}
+	}
+	return best
+}
+
+// constantArrays returns the columns of traceConstant.
+func constantArrays(m *affineMap, skews []skew) (columns []dataset.Column) {
+	add := func(name string, rows ...[]float64) {
+		if len(rows) > 0 && len(rows[0]) > 0 {
+			columns = append(columns, dataset.ColumnOf(columnPrefix+name, matrix(rows)))
+		}
+	}
+	var coefficients [][]float64
+	for _, s := range skews {
+		coefficients = append(coefficients, []float64{s.a, s.b, s.left, s.right})
+	}
+	add("affine", m.centre, m.sd)
+	add("root", m.root...)
+	add("directions", m.directions...)
+	add("skews", transpose(coefficients)...)
+	return columns
+}
+
+// traceConstant returns (θ, z) for q, and the log determinant up to a constant.
+func traceConstant(env bundle.Env, m *affineMap, globals int, q tensor.Value) (v, logDet tensor.Value) {
+	if len(m.directions) > 0 {
+		directions := column(env, "directions")
+		q = q.Add(directions.MatMul(q).Mul(vector(m.stretches)).MatMul(directions))
+	}
+	v = q.Mul(column(env, "affine").At(1))
+	if k := len(m.root); k > 0 {
+		v = join(column(env, "root").MatMul(v.Slice(0, 0, k)), v.Slice(0, k, v.Size()))
+	}
+	v = v.Add(column(env, "affine").At(0))
+	t, c := v.Slice(0, 0, globals), column(env, "skews")
+	up, p := t.Softplus(), t.Sigmoid()
+	left, right := c.At(2).Mul(up.Sub(t)), c.At(3).Mul(up)
+	theta := c.At(0).Add(c.At(1).Mul(t)).Sub(left.Mul(up.Sub(t))).Add(right.Mul(up))
+	slope := c.At(1).Add(left.Mul(tensor.Sub(1.0, p)).Add(right.Mul(p)).Mul(2.0))
+	return join(theta, v.Slice(0, globals, v.Size())), slope.Log().Sum()
+}

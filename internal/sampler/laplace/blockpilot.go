@@ -1,0 +1,260 @@
+package laplace
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/kernels"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// This file runs the chains to whose draws a block map is fitted.
+
+const (
+	pilotChains = 8
+	// maxBlockSteps bounds the leapfrog steps per draw.
+	maxBlockSteps = 32
+	// After a trajectory with an acceptance probability below hopeless, each further one has steps that are shorter by the
+	// factor retreat.
+	hopeless, retreat = 0.01, 0.4
+	// The affine map is refitted every metricRounds, to at most metricDraws. The quadratic is fitted to quadraticDraws.
+	metricRounds, metricDraws, quadraticDraws = 4, 400, 64
+)
+
+// blockPilot is a set of chains in lockstep. Their states are in (t, z), or in the model's coordinates before the first fit.
+type blockPilot struct {
+	*blockModel
+	run               *bundle.Reduced
+	fit               *quadratic
+	forward, backward *compiled.Session
+	skews             []skew
+	metric            *affineMap
+
+	chains       []state
+	originals    int     // the first chains, which are no copies
+	failures     []int   // for each chain, the latest trajectories that were hopeless
+	window       []state // recent states in the present coordinates, round by round
+	step, target float64
+}
+
+// state evaluates the density.
+func (c *blockPilot) state(q []float64) state {
+	if c.count++; c.fit == nil {
+		out := c.call(c.full, []int{1, len(q)}, q)
+		return state{q, out[1], out[0][0], q}
+	}
+	v, slopes, bends := slices.Clone(q), make([]float64, len(c.skews)), make([]float64, len(c.skews))
+	for k, s := range c.skews {
+		v[k], slopes[k], bends[k] = s.at(q[k])
+	}
+	out := c.call(c.forward, []int{1, len(q), len(q)}, v)
+	s := state{q, out[1], out[0][0], out[2]}
+	for k, slope := range slopes {
+		s.gradient[k], s.value = float64(s.gradient[k]*slope)+bends[k]/slope, s.value+log(slope)
+	}
+	return s
+}
+
+func (s state) isFinite() bool { return finite(s.value + dot(s.gradient, s.gradient)) }
+
+// firstMetric returns a diagonal map from the curvature in each element of θ, for the states are not yet spread out.
+func (c *blockPilot) firstMetric() *affineMap {
+	m := newAffineMap(len(c.chains[0].q), len(c.globals))
+	for k := range c.globals {
+		at := c.window[k%len(c.window)]
+		curvature := math.Abs(c.state(moved(at.q, k, scaleStep)).gradient[k]-at.gradient[k]) / scaleStep
+		if c.transformed[k] || !(curvature > 0) {
+			curvature = max(curvature, 1)
+		}
+		if k < len(m.root) {
+			m.root[k][k] = 1 / math.Sqrt(curvature)
+		} else {
+			m.sd[k] = 1 / math.Sqrt(curvature)
+		}
+	}
+	return m
+}
+
+// tally describes some rounds.
+type tally struct {
+	divergences, troubles int // trajectories with an energy error beyond kernels.MaxEnergyError, and largeEnergyError
+}
+
+// advance makes a trajectory of at most so many steps in each chain, and adapts the step size with a gain. If climbing, a gain in log
+// density that no typical state has is always accepted.
+func (c *blockPilot) advance(steps int, gain float64, climbing bool, t *tally) {
+	rate, counted := 0.0, 0.0
+	for i, from := range c.chains {
+		step := c.step
+		for range min(c.failures[i], 12) - 1 {
+			step *= retreat
+		}
+		to, energyError := c.trajectory(from, step, steps, c.metric, c.state)
+		acceptance := exp(min(0, -energyError))
+		if c.Float64() < acceptance || climbing && finite(energyError) && to.value > from.value+float64(len(to.q)+20) {
+			c.chains[i] = to
+		}
+		if c.failures[i] < 2 { // the others' shorter steps say nothing about the common step size
+			rate, counted = rate+acceptance, counted+1
+		}
+		if c.failures[i]++; acceptance >= hopeless || !climbing {
+			c.failures[i] = 0
+		}
+		if energyError > largeEnergyError {
+			t.troubles++
+		}
+		if energyError > kernels.MaxEnergyError {
+			t.divergences++
+		}
+	}
+	c.window = append(c.window, c.chains...)
+	c.step = min(c.step*exp(float64(gain*(rate/max(1, counted)-c.target))), quarterPeriod)
+}
+
+// adapt makes rounds in which the affine map and the step size are adapted.
+func (c *blockPilot) adapt(rounds, steps int) {
+	for r := 1; r <= rounds && c.err == nil; r++ {
+		c.advance(steps, 2/math.Sqrt(float64(max(1, r-metricRounds))), true, &tally{})
+		if r%metricRounds == 0 {
+			c.metric = c.metric.refit(c.typical(min(metricDraws, 2*len(c.window)/3)), false, r == rounds || r == 2*metricRounds)
+		}
+	}
+}
+
+// typical returns those of the latest states that are not far below the best. A straggler would spoil a fit.
+func (c *blockPilot) typical(count int) []state {
+	latest := slices.Clone(c.window[max(0, len(c.window)-count):])
+	values := make([]float64, len(latest))
+	for i, s := range latest {
+		values[i] = s.value
+	}
+	slices.Sort(values)
+	least := min(values[len(values)*7/8]-stragglerGap(len(latest[0].q)), values[len(values)*3/4])
+	return slices.DeleteFunc(latest, func(s state) bool { return s.value < least })
+}
+
+func positionsOf(states []state) (positions [][]float64) {
+	for _, s := range states {
+		positions = append(positions, s.position)
+	}
+	return positions
+}
+
+// remap fits the map to the latest states, and moves those and the chains to its coordinates. Where the outer density
+// is quadratic, only the centre of θ changes the fit, and it is kept unless refit.
+func (c *blockPilot) remap(count int, refit bool) error {
+	states := c.typical(count)
+	isFirst := c.stages == nil
+	if refit || !c.quadratic {
+		if err := c.refit(states); err != nil {
+			return err
+		}
+	}
+	columns := transpose(positionsOf(states))
+	c.skews = slices.Repeat([]skew{{b: 1}}, len(c.globals))
+	for k, i := range c.globals {
+		if len(states) >= lowRankDraws {
+			c.skews[k] = fitSkew(columns[i])
+		}
+	}
+	c.window = slices.DeleteFunc(c.moved(states), func(s state) bool { return !s.isFinite() })
+	c.chains = c.moved(c.chains)
+	if len(c.window) < 2 || slices.ContainsFunc(c.chains, func(s state) bool { return !finite(s.value) }) {
+		return cmp.Or(c.err, errConditional)
+	}
+	if isFirst {
+		c.metric, c.window = c.firstMetric(), nil
+		return c.err
+	}
+	c.metric = newAffineMap(len(columns), len(c.globals)).refit(c.window, true, false)
+	c.metric = c.metric.refit(c.window, false, true)
+	return c.err
+}
+
+// refit fits the quadratic to some of the states. The first fit finds the structure.
+func (c *blockPilot) refit(states []state) error {
+	var positions [][]float64 // spread over the chains and the rounds, the latest first
+	for i := range min(len(states), quadraticDraws) {
+		positions = append(positions, states[len(states)-1-i*(len(states)/quadraticDraws|1)%len(states)].position)
+	}
+	points := c.probePoints(positions)
+	if c.stages == nil {
+		if err := c.analyse(points); err != nil {
+			return err
+		}
+	}
+	fit := c.fitQuadratic(points)
+	if fit == nil {
+		return cmp.Or(c.err, errConditional)
+	}
+	return c.load(fit)
+}
+
+// moved returns the states of the same positions in the present coordinates.
+func (c *blockPilot) moved(states []state) (out []state) {
+	for _, s := range states {
+		v := c.call(c.backward, []int{len(s.position)}, s.position)[0]
+		for k, skew := range c.skews {
+			v[k] = skew.invert(v[k])
+		}
+		out = append(out, c.state(v))
+	}
+	return out
+}
+
+// load makes the programs those of a quadratic. The first one compiles them.
+func (c *blockPilot) load(fit *quadratic) error {
+	arrays := fit.arrays()
+	if c.fit != nil {
+		for i, a := range arrays {
+			at := 1 + len(c.run.Columns) + i
+			c.err = cmp.Or(c.err, c.forward.Put(at, a.Bytes), c.backward.Put(at, a.Bytes))
+		}
+		c.fit = fit
+		return c.err
+	}
+	columns := slices.Concat(c.run.Columns, arrays)
+	open := func(body func(env bundle.Env, v tensor.Value) []tensor.Value) *compiled.Session {
+		f, err := traceWith("block map", c.run.LogDensity.In[:1], columns, func(env bundle.Env, args []tensor.Value) []tensor.Value { return body(env, args[0]) })
+		if c.err = cmp.Or(c.err, err); c.err != nil {
+			return nil
+		}
+		return c.open(f, columns)
+	}
+	c.forward = open(func(env bundle.Env, v tensor.Value) []tensor.Value {
+		forward := func(v tensor.Value) (position, logDet tensor.Value) { return fit.traceMap(env, v, false) }
+		position, logDet := forward(v)
+		out := env.Apply(c.run.LogDensity, position)
+		return []tensor.Value{out[0].Add(logDet), pullBack(forward, v, out[1]), position}
+	})
+	c.backward = open(func(env bundle.Env, position tensor.Value) []tensor.Value {
+		v, _ := fit.traceMap(env, position, true)
+		return []tensor.Value{v}
+	})
+	c.fit = fit
+	return c.err
+}
+
+// trace returns the map. Each chain of the run starts from a state of another pilot chain, as long as there is one.
+func (c *blockPilot) trace(chains int) (*Map, error) {
+	var starts [][]float64
+	for i := range min(max(pilotChains, chains), MaxSearches) {
+		starts = append(starts, c.metric.invert(c.window[len(c.window)-pilotChains*(1+4*(i/pilotChains))+i%pilotChains].q))
+	}
+	own := slices.Concat(c.fit.arrays(), constantArrays(c.metric, c.skews), []dataset.Column{dataset.ColumnOf(columnPrefix+startsColumn, matrix(starts))})
+	forward := func(env bundle.Env, q tensor.Value) (position, logDet tensor.Value) {
+		v, constant := traceConstant(env, c.metric, len(c.globals), q)
+		position, logDet = c.fit.traceMap(env, v, false)
+		return position, logDet.Add(constant)
+	}
+	return newMap(c.run, own, func(env bundle.Env, args []tensor.Value) []tensor.Value {
+		position, logDet := forward(env, args[0])
+		return []tensor.Value{position, logDet}
+	}, func(env bundle.Env, args []tensor.Value) []tensor.Value {
+		return []tensor.Value{pullBack(func(q tensor.Value) (_, _ tensor.Value) { return forward(env, q) }, args[0], args[1])}
+	})
+}

@@ -1,0 +1,208 @@
+package laplace
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/vmap"
+)
+
+// This file traces a block map, from (θ, z) to the position or back. With Ŝ = w∘S, each stage in turn has
+//
+//	L·Lᵀ = ŜᵀWŜ,   x = L⁻ᵀ(L⁻¹·Ŝᵀ·(the quadratic's gradient at x = 0, given the earlier stages) + z).
+//
+// The fitted numbers are data columns, so one compiled program serves all fits of a model.
+
+// blockTracer traces the map of a quadratic.
+type blockTracer struct {
+	*quadratic
+	env     bundle.Env
+	inverse bool
+
+	position                  tensor.Value // θ, with x = 0
+	factors, offsets, weights tensor.Value // offsets: of the effects; weights: of the classes
+	known                     tensor.Value // the weighted slots so far, less their centres
+}
+
+// stageValues are the results of a stage.
+type stageValues struct {
+	out    tensor.Value // x, or z for the inverse
+	slots  tensor.Value
+	logDet tensor.Value
+}
+
+// arrays returns the columns that the map's program reads.
+func (q *quadratic) arrays() (columns []dataset.Column) {
+	add := func(name string, a *tensor.Array) { columns = append(columns, dataset.ColumnOf(columnPrefix+name, a)) }
+	if len(q.direct) > 0 {
+		add("centre", vector(q.centre[:len(q.direct)]))
+		add("powers", matrix(q.powers))
+	}
+	for k, s := range q.stages {
+		add := func(name string, a *tensor.Array) { add(fmt.Sprint(name, k), a) }
+		if s.form == eigenBlock {
+			q.addEigenArrays(s, q.stageBlocks[k][0], add)
+			continue
+		}
+		slots := len(s.rows) * s.blocks()
+		add("moments", matrix([][]float64{q.centre[s.first:][:slots], q.linear[s.first:][:slots], q.offsets[s.first:][:slots]}))
+		if len(s.linked) > 0 {
+			add("coupling", matrix(q.coupling(s, s.linked)))
+		}
+		if s.form == manyBlocks {
+			add("curvature", matrix(packCliques(s, q.stageBlocks[k])))
+		} else {
+			q.addDenseArrays(s, q.stageBlocks[k][0], add)
+		}
+	}
+	return columns
+}
+
+// coupling returns the curvature between some rows of a stage's blocks and its earlier slots.
+func (q *quadratic) coupling(s *blockStage, rows []int32) (out [][]float64) {
+	for _, a := range rows {
+		for g := range s.blocks() {
+			out = append(out, permuted(q.curvature[s.slot(int(a), g)], s.earlier))
+		}
+	}
+	return out
+}
+
+// order returns the index in the position of each element of (θ, z).
+func (b *blockModel) order() []int32 {
+	order := slices.Clone(b.globals)
+	for _, s := range b.stages {
+		order = append(order, slices.Concat(s.columns...)...)
+	}
+	return order
+}
+
+// inverted returns the place in a list of each number below n, or fill for those that it lacks.
+func inverted(list []int32, n int, fill int32) []int32 {
+	places := slices.Repeat([]int32{fill}, n)
+	for i, at := range list {
+		places[at] = int32(i)
+	}
+	return places
+}
+
+// traceMap returns the position for (θ, z) and the log determinant, or for the inverse (θ, z) for a position.
+func (q *quadratic) traceMap(env bundle.Env, v tensor.Value, inverse bool) (out, logDet tensor.Value) {
+	t, order, k := &blockTracer{quadratic: q, env: env, inverse: inverse}, q.order(), len(q.globals)
+	if inverse {
+		v = v.Take(integers(order), 0)
+	}
+	theta := v.Slice(0, 0, k)
+	t.traceFactors(theta.Pad(0.0, []int{0}, []int{1}).Take(integers(inverted(q.globals, len(order), int32(k))), 0))
+	t.weights, t.known = tensor.In(v, vector([]float64{1})), v.Slice(0, 0, 0)
+	if len(q.direct) > 0 {
+		t.known = theta.Take(integers(q.direct), 0).Sub(column(env, "centre"))
+		t.weights = column(env, "powers").MatMul(t.known).Exp()
+	}
+	parts, logDet := []tensor.Value{theta}, tensor.In(v, 0.0)
+	for i, s := range q.stages {
+		array := func(name string) tensor.Value { return column(env, fmt.Sprint(name, i)) }
+		trace := []func(*blockStage, func(string) tensor.Value, tensor.Value) stageValues{t.manyBlocks, t.denseBlock, t.eigenBlock}[s.form]
+		r := trace(s, array, v.Slice(0, k, k+s.size()))
+		parts, logDet, t.known, k = append(parts, r.out), logDet.Add(r.logDet), join(t.known, r.slots), k+s.size()
+	}
+	if out = join(parts...); !inverse {
+		out = out.Take(integers(inverted(order, len(order), 0)), 0)
+	}
+	return out, logDet
+}
+
+// maxInlinedProbes is the number of probes beyond which they are vectorised, as for a Gaussian process.
+const maxInlinedProbes = 6
+
+// traceFactors is factorsAt.
+func (t *blockTracer) traceFactors(position tensor.Value) {
+	t.position = position
+	t.offsets = t.env.Apply(t.inner, position, tensor.ZerosLike(position))[0]
+	t.factors = tensor.In(position, vector([]float64{1}))
+	probes, effects := len(t.probes), len(t.effectOf)
+	if probes == 0 {
+		return
+	}
+	var all tensor.Value
+	at := make([]int32, len(t.factorRow)-1)
+	if probes > maxInlinedProbes {
+		batched := make([]bool, len(t.inner.In))
+		batched[1] = true
+		f, err := vmap.Of(t.inner, probes, batched)
+		if err != nil {
+			tensor.Fail("block map", "%v", err)
+		}
+		all = t.env.Apply(f, position, tensor.In(position, matrix(transpose(t.probes))))[0].Reshape(effects * probes)
+		for i := range at {
+			at[i] = t.factorRow[i+1]*int32(probes) + t.factorProbe[i+1]
+		}
+	} else {
+		var each []tensor.Value
+		for _, probe := range t.probes {
+			each = append(each, t.env.Apply(t.inner, position, tensor.In(position, vector(probe)))[0])
+		}
+		all = join(each...)
+		for i := range at {
+			at[i] = t.factorProbe[i+1]*int32(effects) + t.factorRow[i+1]
+		}
+	}
+	factors := all.Take(integers(at), 0)
+	if slices.ContainsFunc(t.factorRow[1:], func(row int32) bool { return t.hasOffset[row] }) {
+		factors = factors.Sub(t.offsets.Take(integers(t.factorRow[1:]), 0))
+	}
+	t.factors = join(t.factors, factors)
+}
+
+// gather returns some elements of a vector, or a scalar if they are all the same one.
+func gather(x tensor.Value, indices []int32) tensor.Value {
+	if slices.Min(indices) == slices.Max(indices) {
+		return x.At(int(indices[0]))
+	}
+	return x.Take(integers(indices), 0)
+}
+
+// entries returns the values of some entries of S, or a scalar if they are all the same.
+func (t *blockTracer) entries(entries []entry) tensor.Value {
+	factors, scales, uniform := make([]int32, len(entries)), make([]float64, len(entries)), true
+	for i, e := range entries {
+		factors[i], scales[i] = e.factor, e.scale
+		uniform = uniform && math.Abs(e.scale-scales[0]) <= sameFactor*math.Abs(e.scale)
+	}
+	var value tensor.Value
+	if value = tensor.In(t.factors, scales[0]); !uniform {
+		value = tensor.In(t.factors, vector(scales))
+	}
+	if slices.Max(factors) == 0 {
+		return value
+	}
+	return value.Mul(gather(t.factors, factors))
+}
+
+// weightsOf returns the weights of some effects, or a scalar if they are all the same.
+func (t *blockTracer) weightsOf(effects []int32) tensor.Value {
+	if classes := permuted(t.class, effects); slices.Max(classes) > 0 {
+		return gather(t.weights, classes)
+	}
+	return tensor.In(t.weights, 1.0)
+}
+
+// atOrigin returns, for the slots of a stage from an index on, the weights, the weighted slots at x = 0, and the weighted
+// linear term.
+func (t *blockTracer) atOrigin(moments tensor.Value, from int, effects []int32) (weights, slots, linear tensor.Value) {
+	moments = moments.Slice(1, from, from+len(effects))
+	weights, slots = t.weightsOf(effects), moments.At(2)
+	if slices.ContainsFunc(effects, func(e int32) bool { return t.shifts[e] }) {
+		slots = t.offsets.Take(integers(effects), 0).Sub(moments.At(0))
+	}
+	return weights, slots.Mul(weights), moments.At(1).Mul(weights)
+}
+
+// earlierSlots returns the slots that a stage is coupled to.
+func (t *blockTracer) earlierSlots(s *blockStage) tensor.Value {
+	return t.known.Take(integers(s.earlier), 0)
+}

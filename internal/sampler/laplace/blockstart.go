@@ -1,0 +1,145 @@
+package laplace
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/sparse"
+)
+
+// This file leads the chains of a blockPilot from dispersed points into the posterior, and replaces those that end in an
+// optimum of negligible mass. Any other stays where it is, so that the chains disagree where those of NUTS would.
+
+const (
+	// Each chain begins with at most firstQuasiNewton iterations of L-BFGS, and one that is behind gets laterQuasiNewton.
+	firstQuasiNewton, laterQuasiNewton = 60, 250
+	// With fewer chains than minOriginals in the heaviest mode, a still heavier one may have been missed.
+	minOriginals = 3
+)
+
+var errStragglers = errors.New("most pilot chains ended in other optima")
+
+// meanFieldProblem returns a problem for meanField, in which x has a group for each site of the cut.
+func (b *blockModel) meanFieldProblem() *problem {
+	p := &problem{density: b.density, order: slices.Clone(b.globals), transformed: b.transformed, layout: &sparse.Layout{}, groups: []int{0}}
+	for _, s := range b.cut.Sites {
+		for i := range s.Size {
+			p.order = append(p.order, int32(s.Offset+i))
+		}
+		p.groups = append(p.groups, len(p.order)-len(b.globals))
+	}
+	p.z = b.signs(len(p.order) - len(b.globals))
+	return p
+}
+
+// side returns the position at one of the two points of a mean-field bound.
+func (p *problem) side(g *normal, sign float64) []float64 {
+	return p.joined(g.theta, plus(g.mean, sign, multiply(slices.Clone(g.sd), p.z)))
+}
+
+// start climbs from a dispersed point, or the user's, for each chain. It reports whether all have a finite density.
+func (c *blockPilot) start() bool {
+	c.failures, c.originals = make([]int, pilotChains), pilotChains
+	for attempt := 0; len(c.chains) < pilotChains && attempt < 8*pilotChains && c.err == nil; attempt++ {
+		p, k := c.meanFieldProblem(), len(c.globals)
+		at := c.uniforms(len(p.order))
+		if len(c.given) > 0 {
+			at = plus(permuted(c.given[len(c.chains)%len(c.given)], p.order), 1e-3, at)
+		}
+		if !finite(p.at(at[:k], at[k:]).value) {
+			continue
+		}
+		g, _ := p.meanField(p.rprop(at), firstQuasiNewton)
+		if a, b := c.state(p.side(g, -1)), c.state(p.side(g, 1)); a.isFinite() && b.isFinite() {
+			c.chains, c.window = append(c.chains, a), append(c.window, a, b)
+		}
+	}
+	if len(c.chains) < pilotChains {
+		return false
+	}
+	// The best climbs first, and then each chain that is far behind the best so far.
+	order := indices(pilotChains)
+	slices.SortStableFunc(order, func(i, j int) int { return byValue(c.chains[j], c.chains[i]) })
+	for _, i := range order {
+		behind := c.chains[i]
+		if i == order[0] {
+			behind = c.chains[order[pilotChains-1]]
+		}
+		if behind.value < slices.MaxFunc(c.chains, byValue).value-stragglerGap(len(behind.q)) {
+			p := c.meanFieldProblem()
+			g := p.climbFrom(c.chains[i].position)
+			if a, b := c.state(p.side(g, -1)), c.state(p.side(g, 1)); a.isFinite() && b.isFinite() {
+				c.chains[i], c.window[2*i], c.window[2*i+1] = a, a, b
+			}
+		}
+	}
+	return true
+}
+
+func byValue(a, b state) int { return cmp.Compare(a.value, b.value) }
+
+// climbFrom maximises the mean-field bound from a position.
+func (p *problem) climbFrom(position []float64) *normal {
+	at, k := permuted(position, p.order), len(p.transformed)
+	g, _ := p.meanField(&normal{theta: at[:k], mean: at[k:], sd: slices.Repeat([]float64{0.1}, len(p.z))}, laterQuasiNewton)
+	return g
+}
+
+// stragglerGap returns the difference in log density, or in log mass, beyond which one of two states is not typical.
+func stragglerGap(dim int) float64 { return 20 + float64(4*math.Sqrt(float64(dim))) }
+
+// weighFrom climbs from a position, and returns a position near the optimum and the log of its mass, up to a constant. A
+// wide mode has a low density, so that would not do.
+func (p *problem) weighFrom(position []float64) (end []float64, logMass float64) {
+	g := p.climbFrom(position)
+	at := slices.Concat(g.theta, g.mean)
+	for _, from := range p.groups[:len(p.groups)-1] {
+		at = append(at, log(g.sd[from]))
+	}
+	logMass, gradient := p.meanFieldBound(at)
+	for i := range g.theta {
+		_, next := p.meanFieldBound(moved(at, i, scaleStep))
+		logMass -= log(math.Abs(next[i]-gradient[i])/scaleStep+1e-4) / 2
+	}
+	return p.side(g, 1), logMass
+}
+
+// rescue lets each chain that is far below the best climb on. If the mass where it ends is negligible, the chain becomes a
+// copy of another, and moves behind the originals.
+func (c *blockPilot) rescue() error {
+	best := slices.MaxFunc(c.chains, byValue)
+	gap := stragglerGap(len(best.q))
+	isBehind := func(s state) bool { return s.value < best.value-gap }
+	if !slices.ContainsFunc(c.chains, isBehind) {
+		return nil
+	}
+	p := c.meanFieldProblem()
+	_, heaviest := p.weighFrom(best.position)
+	var kept []state
+	originals := 0
+	for i, s := range c.chains {
+		if isBehind(s) {
+			end, logMass := p.weighFrom(s.position)
+			if logMass < heaviest-gap {
+				continue
+			}
+			if next := c.moved([]state{{position: end}})[0]; next.isFinite() {
+				s = next
+			}
+		}
+		if kept = append(kept, s); i < c.originals {
+			originals++
+		}
+	}
+	if c.originals = originals; originals < minOriginals {
+		return errStragglers
+	}
+	for i := 0; len(kept) < pilotChains; i++ {
+		kept = append(kept, kept[i])
+	}
+	c.chains = kept
+	clear(c.failures)
+	return nil
+}
