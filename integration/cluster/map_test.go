@@ -31,10 +31,17 @@ func answers(t *testing.T) string {
 // TestTransportMap: a run that gets a transport map by default has the draws of one machine on a cluster, with pooled
 // warmup and shared rows, although a worker is killed. Extending it, there or locally, gives those of one longer run.
 func TestTransportMap(t *testing.T) {
+	t.Run("fitted", func(t *testing.T) { sampleWithMap(t, "y ~ x + (1 | person) + (1 | item)", "a transport map for") })
+	t.Run("block", func(t *testing.T) {
+		sampleWithMap(t, "y ~ x + (1 + x + I(x^2) | person) + (1 + x | item)", "a block transport map for")
+	})
+}
+
+func sampleWithMap(t *testing.T, formula, plan string) {
 	u, worker, _ := open(t)
 	first := worker()
 	half := schools{seed: 51, draws: 400, warmup: 60, batch: 2, of: []string{
-		"y ~ x + (1 | person) + (1 | item)", "--data", answers(t), "--adapt", "pooled", "--share-rows", "yes", "--no-reduce",
+		formula, "--data", answers(t), "--adapt", "pooled", "--share-rows", "yes", "--no-reduce",
 	}}
 	whole := half
 	whole.draws *= 2
@@ -53,7 +60,7 @@ func TestTransportMap(t *testing.T) {
 	user{}.must(t, slices.Concat([]string{"run", "--quiet", "--out", dir}, half.args())...)
 	user{}.must(t, append([]string{"extend", dir}, more...)...)
 	whole.compare(t, dir)
-	if about, err := os.ReadFile(filepath.Join(dir, "run.json")); err != nil || !strings.Contains(string(about), `"transport.json"`) {
-		t.Errorf("the run has no map: %v\n%s", err, about)
+	if about, err := os.ReadFile(filepath.Join(dir, "run.json")); err != nil || !strings.Contains(string(about), `"transport.json"`) || !strings.Contains(string(about), plan) {
+		t.Errorf("the run has not %s…: %v\n%s", plan, err, about)
 	}
 }

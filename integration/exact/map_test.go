@@ -42,7 +42,7 @@ func drawsUnder(t *testing.T, cfg plan.Config, m *model.Model, draws int, quanti
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%s: %d leapfrogs, %d divergences", p.Config.Kernel, run.Leapfrogs, run.Divergences)
+	t.Logf("%s: %d leapfrogs, %d divergences", p.Record().Summary, run.Leapfrogs, run.Divergences)
 	return run.Draws
 }
 
@@ -145,7 +145,7 @@ func multilevelData() model.Data {
 	return model.Data{"g": g, "region": region, "item": item, "x": x, "y": y, "success": success, "count": count, "day": day}
 }
 
-// TestMapAgainstNUTS compares the 1 % and 99 % quantiles of every scale with a long run of NUTS with short steps.
+// TestMapAgainstNUTS compares the 1 % and 99 % quantiles of every scale and correlation with a long run of NUTS with short steps.
 func TestMapAgainstNUTS(t *testing.T) {
 	if !*every {
 		t.Skip("skipped: make accuracy has it")
@@ -155,6 +155,8 @@ func TestMapAgainstNUTS(t *testing.T) {
 		"y ~ x + (1 | region) + (1 | g)",
 		"y ~ x + (1 + x | g)",
 		"success ~ x + (1 | g) + (1 | item); family bernoulli",
+		"y ~ x + (1 + x | g) + (1 + x | item) + (1 + x | region)", // this and the next get a block map
+		"count ~ s(x) + s(day) + (1 + x | g) + (1 + x | item); family poisson",
 		"count ~ x + (1 | g) + rw1(day); family poisson",
 	}
 	for _, text := range formulas {
@@ -182,7 +184,7 @@ func TestMapAgainstNUTS(t *testing.T) {
 	}
 }
 
-// withScales returns the model of a formula, and the elements of its standard deviations.
+// withScales returns the model of a formula, and the elements of its standard deviations and correlations.
 func withScales(t *testing.T, text string) (m *model.Model, scales []sampling.Quantity) {
 	t.Helper()
 	f, err := formula.Read(text)
@@ -196,7 +198,9 @@ func withScales(t *testing.T, text string) (m *model.Model, scales []sampling.Qu
 	if err != nil {
 		t.Fatal(err)
 	}
-	scales = slices.DeleteFunc(all, func(q sampling.Quantity) bool { return q.Site != "sigma" && !strings.HasPrefix(q.Site, "sd_") })
+	scales = slices.DeleteFunc(all, func(q sampling.Quantity) bool {
+		return q.Site != "sigma" && !strings.HasPrefix(q.Site, "sd") && !strings.HasPrefix(q.Site, "L_")
+	})
 	if len(scales) < 2 {
 		t.Fatalf("the scales are %v", scales)
 	}

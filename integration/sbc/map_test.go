@@ -77,12 +77,18 @@ func planWithMap(m *model.Model) (*prepared.Sampler, error) {
 	return p, nil
 }
 
-// planWithWrongJacobian is planWithMap with a log determinant that is half as large again.
-func planWithWrongJacobian(m *model.Model) (*prepared.Sampler, error) {
-	p, err := planWithMap(m)
-	if p == nil {
-		return nil, err
+// withWrongJacobian returns a Case.Plan whose maps have a log determinant that is half as large again.
+func withWrongJacobian(planner func(*model.Model) (*prepared.Sampler, error)) func(*model.Model) (*prepared.Sampler, error) {
+	return func(m *model.Model) (*prepared.Sampler, error) {
+		p, err := planner(m)
+		if p == nil {
+			return nil, err
+		}
+		return spoilJacobian(p)
 	}
+}
+
+func spoilJacobian(p *prepared.Sampler) (*prepared.Sampler, error) {
 	var stored map[string]any
 	if err := json.Unmarshal(p.Config.Map.Text, &stored); err != nil {
 		return nil, err
@@ -156,7 +162,7 @@ func TestMap(t *testing.T) {
 func TestMapWithWrongJacobian(t *testing.T) {
 	skipIfShort(t)
 	t.Parallel()
-	c := Case{Model: centredFunnel(t), Quantities: ofHierarchy, Plan: planWithWrongJacobian, Simulations: *simulations / 8}
+	c := Case{Model: centredFunnel(t), Quantities: ofHierarchy, Plan: withWrongJacobian(planWithMap), Simulations: *simulations / 8}
 	if p := calibrateMap(t, c); p > caughtLevel {
 		t.Errorf("a planted bug passes calibration: p = %.3g", p)
 	}

@@ -34,12 +34,16 @@ func solver(f *Facts, _ *Config)      { f.GradientSeconds = math.Inf(1) }
 // The structure of a model, and what a pilot chain and the fit of a map would find.
 func parameters(local, global int) edit {
 	return func(f *Facts, _ *Config) {
-		f.Dimension, f.LongestAxis, f.Structure = local+global, local, &Structure{local, global}
+		f.Dimension, f.LongestAxis, f.Structure = local+global, local, &Structure{Local: local, Global: global}
 	}
 }
 
-func pilot(x Pilot) edit { return func(f *Facts, _ *Config) { f.Pilot = &x } }
-func fit(x MapFit) edit  { return func(f *Facts, _ *Config) { f.Map = &x } }
+// effects says that a block map could draw all but three of the parameters.
+func effects(f *Facts, _ *Config) { f.Structure.Effects = f.Dimension - 3 }
+
+func blockFit(x MapFit) edit { return func(f *Facts, _ *Config) { f.BlockMap = &x } }
+func pilot(x Pilot) edit     { return func(f *Facts, _ *Config) { f.Pilot = &x } }
+func fit(x MapFit) edit      { return func(f *Facts, _ *Config) { f.Map = &x } }
 
 var (
 	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
@@ -48,6 +52,7 @@ var (
 	rough      = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
 	overBudget = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, OverBudget: true})
 	refused    = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
+	poor       = fit(MapFit{Steps: 14, StepSize: 0.1, OneMode: true})
 	twoModes   = fit(MapFit{Refusal: errors.New("poor tails")})
 )
 
@@ -102,6 +107,24 @@ var cases = []struct {
 	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure map"},
 	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map"},
 	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+
+	// Block maps.
+	{"effects, good map", all(multilevel, effects, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
+	{"effects, refused map", all(multilevel, effects, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, two modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), Multimodal: true})),
+		"nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"effects, both refused", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Refusal: errors.New("disagree")})),
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
+	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, poorer block map", all(multilevel, effects, rows(2000), poor, blockFit(MapFit{Steps: 20, StepSize: 0.1})), "split, all rows, unit, 50, map", "structure map blocks"},
+	{"effects, costly block map", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.02})),
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
+	{"effects, costly block map, stiff", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.02, Stiffness: 100})),
+		"split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, rough map, slow model", all(multilevel, effects, rows(2000), rough), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"dense effects", all(parameters(0, 500), effects, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
+	{"few dense effects", all(parameters(0, 20), effects, rows(1)), "nuts, all rows, low-rank-diag, 1000", "structure pilot"},
+	{"too many effects", all(parameters(50_000, 3), effects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
 
 	// Many rows.
 	{"many rows", all(regression, rows(150_000)), "split, all rows, unit, 50, map", "structure map"},
@@ -247,6 +270,7 @@ func TestSingleChain(t *testing.T) {
 // world returns all facts of a case, with a healthy pilot chain and a good map unless it says otherwise.
 func world(e edit) (Facts, Config) {
 	f, c := Facts{F64: true, Pilot: &Pilot{Steps: 7, BFMI: 1}, Map: &MapFit{Steps: 2, StepSize: 0.8, OneMode: true}}, DefaultConfig()
+	f.BlockMap = new(*f.Map)
 	e(&f, &c)
 	return f, c
 }
@@ -254,8 +278,8 @@ func world(e edit) (Facts, Config) {
 // decide plans as package prepared does, but looks the costly facts up instead of measuring them.
 func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 	f := truth
-	f.Structure, f.Pilot, f.Map, f.Separation, f.Expansion = nil, nil, nil, nil, nil
-	for range 6 {
+	f.Structure, f.Pilot, f.Map, f.BlockMap, f.Separation, f.Expansion = nil, nil, nil, nil, nil, nil
+	for range 8 {
 		p, err := Decide(c, f)
 		switch p.Next {
 		case Nothing:
@@ -270,6 +294,9 @@ func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 				f.Map.Refusal = errors.New("too many gradients")
 			}
 			f.Map.Refusal = cmp.Or(f.Map.Refusal, p.MapPays(f.Map))
+		case FitBlockMap:
+			f.BlockMap, measured = new(*truth.BlockMap), measured+" blocks"
+			f.BlockMap.Refusal = cmp.Or(f.BlockMap.Refusal, p.MapPays(f.BlockMap))
 		case SeparateRows:
 			f.Separation, measured = truth.Separation, measured+" separation"
 		case ExpandRows:
@@ -291,7 +318,8 @@ func describe(p Plan, err error) string {
 		}
 	}
 	add(!c.Traits().Lockstep, "%d", c.Warmup)
-	add(p.UsesMap, "map")
+	add(p.UsesMap && !p.UsesBlockMap, "map")
+	add(p.UsesBlockMap, "block map")
 	add(c.Thin > 1, "thin %d", c.Thin)
 	add(p.Reasons["target_accept"] == "", "target %v", c.TargetAccept)
 	add(c.MaxTreeDepth != 10, "depth %d", c.MaxTreeDepth)
