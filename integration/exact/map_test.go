@@ -199,7 +199,7 @@ func withScales(t *testing.T, text string) (m *model.Model, scales []sampling.Qu
 		t.Fatal(err)
 	}
 	scales = slices.DeleteFunc(all, func(q sampling.Quantity) bool {
-		return q.Site != "sigma" && !strings.HasPrefix(q.Site, "sd") && !strings.HasSuffix(q.Site, "_factor")
+		return q.Site != "sigma" && !strings.HasPrefix(q.Site, "sd") && !strings.HasPrefix(q.Site, "cor_")
 	})
 	if len(scales) < 2 {
 		t.Fatalf("the scales are %v", scales)
