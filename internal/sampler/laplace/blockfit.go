@@ -94,7 +94,7 @@ func (c *blockPilot) tune() (*Result, error) {
 				return nil, err
 			}
 		}
-		if i >= 2 && quarterPeriod/c.step > 2*maxBlockSteps {
+		if i >= 2 && quarterPeriod/c.step > maxBlockSteps {
 			return nil, errPoorBlockMap
 		}
 	}
@@ -109,7 +109,7 @@ func (c *blockPilot) tune() (*Result, error) {
 // energy errors, is in a narrow region, and a shorter step is tried once for that too.
 func (c *blockPilot) check() (*Result, error) {
 	refusal := errPoorBlockMap
-	for retried := false; quarterPeriod/c.step <= maxBlockSteps && c.err == nil; c.step *= 0.7 {
+	for retried, least := false, max(c.step/4, quarterPeriod/maxBlockSteps); c.step >= least && c.err == nil; c.step *= 0.7 {
 		var t tally
 		c.window = nil
 		for r := 0; r < checkRounds && t.divergences == 0; r++ {

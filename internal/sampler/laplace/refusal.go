@@ -28,8 +28,6 @@ type Refusal struct {
 	// Variances are those of the position's elements under the Laplace approximation of the heaviest known mode. They are
 	// nil if no mode was found, or only a joint mode far from the posterior's mass, as in the neck of a funnel.
 	Variances []float64
-	// Multimodal is as in Result.
-	Multimodal bool
 	// Gradients is the number that the attempt took.
 	Gradients int
 }
@@ -41,7 +39,7 @@ func (r *Refusal) Unwrap() error { return r.Reason }
 
 // refuse returns a Refusal, or the error that prevented it. multimodal is as in Result.
 func (j *job) refuse(d *density, reason error, multimodal bool) (err error) {
-	r, c := &Refusal{Reason: reason, Multimodal: multimodal}, j.census
+	r, c := &Refusal{Reason: reason}, j.census
 	d.err, d.limit, d.budget = nil, d.count+refusalGradients, d.count+refusalGradients
 	if c != nil {
 		best := c.found[0].mode

@@ -79,9 +79,9 @@ type MapFit struct {
 	Seconds                      float64 // a bound on what the map adds to a leapfrog step
 	Stiffness                    float64 // of the posterior under a diagonal metric, as in laplace.Result; 0 if it is unknown
 
-	Rough      bool // a few of its trajectories had large energy errors
-	OneMode    bool // the search for modes ran to its end, and found only one that matters
-	Multimodal bool // it found several, or new ones to its end
+	Rough       bool // a few of its trajectories had large energy errors
+	OneMode     bool // the search for modes ran to its end, and found only one that matters
+	OtherOptima bool // it found several, whether or not they matter
 	// Starts and Variances say that a refusal has left initial values in that mode, and the variances of the best mode found.
 	Starts, Variances bool
 }

@@ -111,8 +111,10 @@ var cases = []struct {
 	// Block maps.
 	{"effects, good map", all(multilevel, effects, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
 	{"effects, refused map", all(multilevel, effects, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"effects, two modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), Multimodal: true})),
+	{"effects, two modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true})),
 		"nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"effects, negligible modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, Starts: true})),
+		"split, all rows, unit, 50, block map", "structure map blocks"},
 	{"effects, both refused", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Refusal: errors.New("disagree")})),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
 	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure map blocks"},

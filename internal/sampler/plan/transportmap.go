@@ -126,10 +126,11 @@ func (p *Plan) hasBlocks() bool {
 	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= laplace.MaxBlockElements
 }
 
-// wantsBlockMap reports whether a block map is tried, given the verdict on the other. It describes one mode.
+// wantsBlockMap reports whether a block map is tried, given the verdict on the other. It describes one mode, and its
+// chains must not be left to find the right one among known optima.
 func (p *Plan) wantsBlockMap(refusal error) bool {
 	fit := p.Facts.Map
-	return p.hasBlocks() && (fit == nil || !fit.Multimodal) && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap)
+	return p.hasBlocks() && (fit == nil || !fit.OtherOptima || fit.Starts) && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap)
 }
 
 // blockVerdict sets UsesBlockMap if that is the better map, and returns nil if there is any.
@@ -143,7 +144,9 @@ func (p *Plan) blockVerdict(refusal error) error {
 		p.UsesBlockMap = err == nil && (other.Rough && !fit.Rough || p.mapCost(fit) < p.mapCost(other))
 		return nil
 	}
-	p.UsesBlockMap = err == nil
+	if p.UsesBlockMap = err == nil; err != nil && other != nil && !errors.As(err, new(pending)) {
+		return fmt.Errorf("%w, and a block map because %w", refusal, err)
+	}
 	return err
 }
 

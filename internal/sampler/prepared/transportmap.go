@@ -56,7 +56,7 @@ func (b *builder) attempt(fact **plan.MapFit, fit func(*model.Reduced, laplace.O
 	o.Accept = func(r *laplace.Result) error {
 		*fact = &plan.MapFit{
 			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Seconds: plan.PlainSeconds * float64(r.Map.Numbers()),
-			Stiffness: r.Stiffness, Rough: r.Rough, OneMode: !r.Multimodal, Multimodal: r.Multimodal,
+			Stiffness: r.Stiffness, Rough: r.Rough, OneMode: !r.Multimodal,
 		}
 		if fact != &b.facts.BlockMap {
 			b.fitted = r.Map
@@ -78,17 +78,26 @@ func (b *builder) attempt(fact **plan.MapFit, fit func(*model.Reduced, laplace.O
 	if refusal = new(laplace.Refusal); !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto && fact != &b.facts.BlockMap {
 		return nil, err
 	}
-	*fact = &plan.MapFit{Refusal: err, Multimodal: refusal.Multimodal}
+	*fact = &plan.MapFit{Refusal: err}
 	return refusal, nil
 }
 
-// fitBlockMap fits a block map.
+// fitBlockMap fits a block map. If the search has found several optima, its pilot chains start in the one that matters.
 func (b *builder) fitBlockMap() error {
-	_, err := b.attempt(&b.facts.BlockMap, func(run *model.Reduced, o laplace.Options) error {
-		_, err := laplace.FitBlocks(b.given.Context, run, b.cut, o)
+	_, err := b.attempt(&b.facts.BlockMap, func(run *model.Reduced, o laplace.Options) (err error) {
+		if b.hasOtherOptima() {
+			if o.Starts, err = b.positionsOf(b.fromMode.starts); err != nil {
+				return err
+			}
+		}
+		_, err = laplace.FitBlocks(b.given.Context, run, b.cut, o)
 		return err
 	})
 	return err
+}
+
+func (b *builder) hasOtherOptima() bool {
+	return b.modeSearch != nil && (b.modeSearch.Optima > 1 || len(b.modeSearch.Others) > 0)
 }
 
 // fitMap searches for modes, and fits a map to the heaviest.
@@ -98,13 +107,16 @@ func (b *builder) fitMap() error {
 		_, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
 		return err
 	})
-	if refusal == nil {
+	if err != nil {
 		return err
+	}
+	fit := b.facts.Map
+	if fit.OtherOptima = b.hasOtherOptima(); refusal == nil {
+		return nil
 	}
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
-	fit := b.facts.Map
 	fit.OverBudget, fit.OneMode = b.MapBudget > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong), refusal.Starts != nil
 	fit.Starts, fit.Variances = b.fromMode.starts != nil, b.fromMode.inverseMass.Text != nil
 	return nil
@@ -128,11 +140,15 @@ func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 }
 
 // givenPositions returns the initial positions that the user has asked for, if any.
-func (b *builder) givenPositions() (positions [][]float64, err error) {
+func (b *builder) givenPositions() ([][]float64, error) {
 	if !b.given.HasStart() {
 		return nil, nil
 	}
-	for i, start := range b.Starts[:min(len(b.Starts), laplace.MaxSearches)] {
+	return b.positionsOf(b.Starts)
+}
+
+func (b *builder) positionsOf(starts []chain.Start) (positions [][]float64, err error) {
+	for i, start := range starts[:min(len(starts), laplace.MaxSearches)] {
 		key := [][]byte{binary.LittleEndian.AppendUint64(nil, *b.given.Seed), binary.LittleEndian.AppendUint32(nil, uint32(i)), make([]byte, 4)}
 		in, init := slices.Concat(key, start.Given), newHostProgram(start.Init, len(key)+len(start.Given))
 		for _, k := range init.columns {
