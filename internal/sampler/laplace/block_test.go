@@ -201,6 +201,18 @@ func TestBlockMapOfTwoModes(t *testing.T) {
 	}
 }
 
+// TestBlockMapOfHiddenNeck has 3 % of its mass at scales below 0.4, spread over 60 orders of magnitude. Chains under a map
+// that is fitted to the rest would rarely go there.
+func TestBlockMapOfHiddenNeck(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		prior := dist.Normal(c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.Gamma(0.05, 0.05)))
+		c.Factor("y", dist.Normal(c.Plate("group", 8).Sample("x", prior), 1).LogProb(tensor.Lift([]float64{1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22})).Sum())
+	})
+	if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1)); !errors.Is(err, errFarMass) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestSkew(t *testing.T) {
 	g := generator{rand.New(rand.NewPCG(1, 2))}
 	s := fitSkew(each(g.normals(2000, 1), func(x float64) float64 { return log(math.Abs(x)) }))

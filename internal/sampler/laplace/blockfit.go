@@ -10,7 +10,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/rng"
 )
 
@@ -25,8 +24,6 @@ const (
 	globalStretch = 1.2
 	// checkRounds are made with a fixed map and step size. Their chains must have an R-hat below maxPilotRHat.
 	checkRounds, maxPilotRHat = 32, 1.3
-	// checkedTails bounds the elements of θ whose tails are checked.
-	checkedTails = 32
 )
 
 // blockSchedule has, for each phase of the pilot, the latest draws that its map is fitted to, its rounds, and the most steps
@@ -126,6 +123,9 @@ func (c *blockPilot) check() (*Result, error) {
 			retried = true
 			continue
 		}
+		if c.hasFarMass() {
+			return nil, errFarMass
+		}
 		for ; quarterPeriod/c.step <= maxBlockSteps && c.err == nil; c.step *= 0.7 {
 			if c.reachesTails() {
 				r := &Result{StepSize: c.step, Steps: max(1, quarterPeriod/c.step), Correlation: correlation, Rough: t.troubles > 0, Stiffness: c.stiffness()}
@@ -160,31 +160,6 @@ func (c *blockPilot) mixing() (rHat, correlation float64) {
 		rHat, correlation = max(rHat, math.Sqrt(variance/(variance-between[j]))), max(correlation, leastCorrelation(jumps[j], variance, count, n))
 	}
 	return rHat, correlation
-}
-
-// reachesTails is pilot.reachesTails for the transformed elements of θ.
-func (c *blockPilot) reachesTails() bool {
-	checked := 0
-	for k := 0; k < len(c.globals) && checked < checkedTails; k++ {
-		if !c.transformed[k] {
-			continue
-		}
-		checked++
-		axis := c.metric.pull(moved(make([]float64, len(c.metric.sd)), k, 1)) // in q, of the element's sd
-		direction, sd := c.metric.push(axis), norm(axis)
-		for _, sign := range []float64{-1, 1} {
-			accepted := 0.0
-			for i := 0; i < pilotChains && (i == 0 || accepted < min(tailAcceptance*pilotChains, 0.6*float64(i))); i++ {
-				from := c.chains[(i+k)%pilotChains].q
-				from = plus(from, (float64(sign*tailDistance*sd)+c.metric.centre[k]-from[k])/square(sd), direction)
-				_, energyError := c.trajectory(c.state(from), c.step, maxBlockSteps, c.metric, c.state)
-				if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < tailAcceptance*pilotChains {
-					return false
-				}
-			}
-		}
-	}
-	return true
 }
 
 // stiffness estimates Result.Stiffness from the largest eigenvalues of the covariances of the positions and their gradients,

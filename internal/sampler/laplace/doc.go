@@ -13,7 +13,7 @@
 // gives the map of x in nearly closed form.
 //
 // FitBlocks, in the files block*.go, builds a map that factorises a fixed quadratic in each step instead, for models with
-// many scales or dense effects: see docs/adr/0080-block-maps.md.
+// many scales or dense effects: see docs/adr/0081-block-maps.md.
 //
 // Sources: Osmundsen, Kleppe & Liesenfeld (2021), "Importance sampling-based transport map Hamiltonian Monte Carlo for
 // Bayesian hierarchical models"; Rue, Martino & Chopin (2009), "Approximate Bayesian inference for latent Gaussian models

@@ -1,0 +1,131 @@
+package laplace
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/kernels"
+)
+
+// This file checks the tails of a block map's scales. Chains can't be trusted to find an error there: they would avoid it.
+
+const (
+	// checkedScales bounds the elements of θ whose tails are checked.
+	checkedScales = 32
+	// At most maxFarMass may lie more than farDistance standard deviations out, on either side.
+	farDistance, maxFarMass = 6.0, 0.002
+	// farPoints of a profile lead there, in equal steps.
+	farPoints = 4
+	// A profile ends once it has fallen by profileFall, or has moved profileRange on the unconstrained scale.
+	profileFall, profileRange = 50, 60
+)
+
+var errFarMass = errors.New("a scale has mass far beyond its pilot chains")
+
+// scales returns the transformed elements of θ that are checked: those of the smallest sites.
+func (c *blockPilot) scales() (elements []int) {
+	siteSize := func(k int) int {
+		at := slices.IndexFunc(c.run.Manifest.Sites, func(s bundle.SiteInfo) bool {
+			return s.IsLatent() && s.Offset <= int(c.globals[k]) && int(c.globals[k]) < s.Offset+s.UnconstrainedSize
+		})
+		return c.run.Manifest.Sites[at].UnconstrainedSize
+	}
+	elements = slices.DeleteFunc(indices(len(c.globals)), func(k int) bool { return !c.transformed[k] })
+	slices.SortStableFunc(elements, func(a, b int) int { return cmp.Compare(siteSize(a), siteSize(b)) })
+	return elements[:min(len(elements), checkedScales)]
+}
+
+// axis returns the change in all elements that goes with a unit change of element k under the affine map, and its sd.
+func (m *affineMap) axis(k int) (direction []float64, sd float64) {
+	inQ := m.pull(moved(make([]float64, len(m.sd)), k, 1))
+	return scale(m.push(inQ), 1/dot(inQ, inQ)), norm(inQ)
+}
+
+// reachesTails is pilot.reachesTails for the scales.
+func (c *blockPilot) reachesTails() bool {
+	for _, k := range c.scales() {
+		direction, sd := c.metric.axis(k)
+		for _, sign := range []float64{-1, 1} {
+			accepted := 0.0
+			for i := 0; i < pilotChains && (i == 0 || accepted < min(tailAcceptance*pilotChains, 0.6*float64(i))); i++ {
+				from := c.chains[(i+k)%pilotChains].q
+				from = plus(from, float64(sign*tailDistance*sd)+c.metric.centre[k]-from[k], direction)
+				_, energyError := c.trajectory(c.state(from), c.step, maxBlockSteps, c.metric, c.state)
+				if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < tailAcceptance*pilotChains {
+					return false
+				}
+			}
+		}
+	}
+	return true
+}
+
+// A profile is the density of one element of t on a grid, given the other coordinates of a state. The map has integrated x
+// out, so that is nearly its marginal density, and shows a neck or a second mode.
+type profile struct{ t, mass []float64 } // mass: below each point
+
+// profileOf returns a profile that is centred at mean, with points sd apart at first.
+func (c *blockPilot) profileOf(k int, from state, mean, sd float64) (p profile) {
+	direction, _ := c.metric.axis(k)
+	at := func(distance float64) float64 { // the others follow only as far as the affine map is known to hold
+		q := plus(from.q, mean+float64(sd*clamp(distance, -tailDistance, tailDistance))-from.q[k], direction)
+		q[k] = mean + float64(sd*distance)
+		if value := c.state(q).value - from.value; finite(value) {
+			return value
+		}
+		return math.Inf(-1)
+	}
+	distances, values := []float64{0}, []float64{at(0)}
+	centre, _, _ := c.skews[k].at(mean)
+	for _, sign := range []float64{-1, 1} {
+		slices.Reverse(distances) // so that the left side ends up first, and rising
+		slices.Reverse(values)
+		for distance := farDistance / farPoints; ; distance = max(distance+farDistance/farPoints, 1.25*distance) {
+			distances, values = append(distances, sign*distance), append(values, at(sign*distance))
+			theta, _, _ := c.skews[k].at(mean + float64(sign*distance*sd))
+			if distance >= farDistance && !(values[len(values)-1] > slices.Max(values)-profileFall && math.Abs(theta-centre) < profileRange) {
+				break
+			}
+		}
+	}
+	top := slices.Max(values)
+	p.t, p.mass = plus(slices.Repeat([]float64{mean}, len(distances)), sd, distances), []float64{0}
+	for i := 1; i < len(values); i++ { // the log density is linear between the points
+		high, fall := max(values[i], values[i-1])-top, max(math.Abs(values[i]-values[i-1]), 1e-6)
+		area := exp(high) * (1 - exp(-fall)) / fall * (distances[i] - distances[i-1])
+		if !finite(area) {
+			area = 0
+		}
+		p.mass = append(p.mass, p.mass[i-1]+area)
+	}
+	scale(p.mass, 1/p.mass[len(p.mass)-1])
+	return p
+}
+
+// farMass returns the mass of element k beyond farDistance below and above the window's draws.
+func (c *blockPilot) farMass(k int) (below, above float64) {
+	var draws [][]float64
+	for _, s := range c.window {
+		draws = append(draws, s.q[k:k+1])
+	}
+	means, variances := columnMoments(draws)
+	mean, sd := means[0], math.Sqrt(variances[0])
+	states := min(max(2, checkedScales/len(c.scales())), pilotChains)
+	for i := range states {
+		p := c.profileOf(k, c.chains[(i+k)%pilotChains], mean, sd)
+		middle := slices.Index(p.t, mean) 
+		below, above = below+p.mass[middle-farPoints]/float64(states), above+(1-p.mass[middle+farPoints])/float64(states)
+	}
+	return below, above
+}
+
+// hasFarMass reports whether a scale has mass where the chains would rarely go.
+func (c *blockPilot) hasFarMass() bool {
+	return slices.ContainsFunc(c.scales(), func(k int) bool {
+		below, above := c.farMass(k)
+		return !(max(below, above) < maxFarMass)
+	})
+}
