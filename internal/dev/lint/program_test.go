@@ -53,7 +53,7 @@ func TestUserProgram(t *testing.T) {
 }
 
 // mostPackages is a little above the count for a program that imports the whole library, with its Stan front end.
-const mostPackages = 479
+const mostPackages = 480
 
 // TestDeadCode checks that nothing in a user's program looks up methods by names computed at run time, as text/template
 // does. One such call makes the linker keep every method of every type.

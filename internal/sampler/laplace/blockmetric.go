@@ -180,7 +180,7 @@ func fitSkew(draws []float64) skew {
 	terms := make([][]float64, 4)
 	for i := range draws {
 		p := (float64(i) + 0.625) / (float64(len(draws)) + 0.25)
-		t := 4.91 * (exp(0.14*log(p)) - exp(0.14*log(1-p))) // Tukey's approximation of the normal quantile
+		t := float64(4.91 * (exp(0.14*log(p)) - exp(0.14*log(1-p)))) // Tukey's approximation of the normal quantile
 		up, _ := softplusAt(t)
 		for k, term := range []float64{1, t, -square(up - t), square(up)} {
 			terms[k] = append(terms[k], term)
