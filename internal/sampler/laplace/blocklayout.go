@@ -225,3 +225,12 @@ func (u union) join(i, j int) {
 	i, j = u.find(i), u.find(j)
 	u[max(i, j)] = min(i, j)
 }
+
+// int32s returns the numbers below n.
+func int32s(n int) []int32 {
+	out := make([]int32, n)
+	for i := range out {
+		out[i] = int32(i)
+	}
+	return out
+}

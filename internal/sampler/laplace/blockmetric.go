@@ -10,8 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// This file has the constant parts of a block map, which are fitted to the pilot's draws: an affine map from q to (t, z),
-// and a skewed function from each element of t to that of θ.
+// This file has the affine map from q to (t, z), which is fitted to the draws of a blockPilot.
 
 // affineMap takes q to centre + R·(sd ∘ (q + Σ stretch·u·uᵀq)). R is root in the first elements, and the identity in the others.
 type affineMap struct {
@@ -137,81 +136,6 @@ func fisherVariances(xs, gs [][]float64) []float64 {
 	return variances
 }
 
-// skew gives an element of θ as a + b·t − left·softplus(−t)² + right·softplus(t)². For standard normal t that has the
-// exponential tails of the logarithm of a scale that may be 0, or of a correlation's inverse hyperbolic tangent.
-type skew struct{ a, b, left, right float64 }
-
-// softplusAt returns softplus(t) and its derivative.
-func softplusAt(t float64) (value, slope float64) {
-	value = max(t, 0) + log(1+exp(-math.Abs(t)))
-	return value, exp(t - value)
-}
-
-// at returns θ and its first two derivatives.
-func (s skew) at(t float64) (theta, slope, bend float64) {
-	if s.left == 0 && s.right == 0 {
-		return s.a + float64(s.b*t), s.b, 0
-	}
-	up, p := softplusAt(t)
-	down, q := up-t, 1-p
-	return s.a + float64(s.b*t) - float64(s.left*square(down)) + float64(s.right*square(up)),
-		s.b + float64(2*s.left*down*q) + float64(2*s.right*up*p),
-		float64(2*s.right*p*(p+float64(up*q))) - float64(2*s.left*q*(q+float64(down*p)))
-}
-
-// invert finds t by Newton's method, which converges since the slope is at least b and grows away from one point.
-func (s skew) invert(theta float64) (t float64) {
-	for range 60 {
-		at, slope, _ := s.at(t)
-		change := (theta - at) / slope
-		if t += change; !(math.Abs(change) > 1e-10) {
-			break
-		}
-	}
-	return t
-}
-
-// skewEvidence is the least fall in the squared error of the quantiles, in variances of the draws, that earns a tail its term.
-const skewEvidence = 1.5
-
-// fitSkew regresses the order statistics of some draws on those of a normal distribution.
-func fitSkew(draws []float64) skew {
-	draws = slices.Sorted(slices.Values(draws))
-	terms := make([][]float64, 4)
-	for i := range draws {
-		p := (float64(i) + 0.625) / (float64(len(draws)) + 0.25)
-		t := float64(4.91 * (exp(0.14*log(p)) - exp(0.14*log(1-p)))) // Tukey's approximation of the normal quantile
-		up, _ := softplusAt(t)
-		for k, term := range []float64{1, t, -square(up - t), square(up)} {
-			terms[k] = append(terms[k], term)
-		}
-	}
-	best, least, variance := skew{b: 1}, math.Inf(1), 0.0
-	for _, used := range [][]int32{{0, 1}, {0, 1, 2}, {0, 1, 3}, {0, 1, 2, 3}} {
-		var gram, products []float64
-		for _, x := range permuted(terms, used) {
-			products = append(products, dot(x, draws))
-			for _, y := range permuted(terms, used) {
-				gram = append(gram, dot(x, y))
-			}
-		}
-		var c [4]float64
-		residuals, inverseGram := slices.Clone(draws), inverse(len(used), gram)
-		for i, k := range used {
-			c[k] = dot(products, inverseGram[i*len(used):])
-			addScaled(residuals, -c[k], terms[k])
-		}
-		if len(used) == 2 {
-			variance = square(c[1])
-		}
-		score := dot(residuals, residuals) + float64(skewEvidence*variance*float64(len(used)))
-		if score < least && c[1] > 0.1*math.Sqrt(variance) && c[2] >= 0 && c[3] >= 0 {
-			best, least = skew{c[0], c[1], c[2], c[3]}, score
-		}
-	}
-	return best
-}
-
 // constantArrays returns the columns of traceConstant.
 func constantArrays(m *affineMap, skews []skew) (columns []dataset.Column) {
 	add := func(name string, rows ...[]float64) {
@@ -221,7 +145,7 @@ func constantArrays(m *affineMap, skews []skew) (columns []dataset.Column) {
 	}
 	var coefficients [][]float64
 	for _, s := range skews {
-		coefficients = append(coefficients, []float64{s.a, s.b, s.left, s.right})
+		coefficients = append(coefficients, append([]float64{s.a, s.b}, s.tails[:]...))
 	}
 	add("affine", m.centre, m.sd)
 	add("root", m.root...)
@@ -241,10 +165,6 @@ func traceConstant(env bundle.Env, m *affineMap, globals int, q tensor.Value) (v
 		v = join(column(env, "root").MatMul(v.Slice(0, 0, k)), v.Slice(0, k, v.Size()))
 	}
 	v = v.Add(column(env, "affine").At(0))
-	t, c := v.Slice(0, 0, globals), column(env, "skews")
-	up, p := t.Softplus(), t.Sigmoid()
-	left, right := c.At(2).Mul(up.Sub(t)), c.At(3).Mul(up)
-	theta := c.At(0).Add(c.At(1).Mul(t)).Sub(left.Mul(up.Sub(t))).Add(right.Mul(up))
-	slope := c.At(1).Add(left.Mul(tensor.Sub(1.0, p)).Add(right.Mul(p)).Mul(2.0))
+	theta, slope := traceSkews(column(env, "skews"), v.Slice(0, 0, globals))
 	return join(theta, v.Slice(0, globals, v.Size())), slope.Log().Sum()
 }

@@ -148,7 +148,12 @@ func positionsOf(states []state) (positions [][]float64) {
 // is quadratic, only the centre of θ changes the fit, and it is kept unless refit.
 func (c *blockPilot) remap(count int, refit bool) error {
 	states := c.typical(count)
-	isFirst := c.stages == nil
+	isFirst, quantiles := c.stages == nil, map[int][2]float64{}
+	if len(states) >= lowRankDraws {
+		for _, k := range c.scales() {
+			quantiles[k] = c.farQuantiles(k, states)
+		}
+	}
 	if refit || !c.quadratic {
 		if err := c.refit(states); err != nil {
 			return err
@@ -159,6 +164,9 @@ func (c *blockPilot) remap(count int, refit bool) error {
 	for k, i := range c.globals {
 		if len(states) >= lowRankDraws {
 			c.skews[k] = fitSkew(columns[i])
+		}
+		if q, ok := quantiles[k]; ok {
+			c.skews[k] = c.skews[k].reach(q)
 		}
 	}
 	c.window = slices.DeleteFunc(c.moved(states), func(s state) bool { return !s.isFinite() })

@@ -65,7 +65,10 @@ func (c *blockPilot) reachesTails() bool {
 
 // A profile is the density of one element of t on a grid, given the other coordinates of a state. The map has integrated x
 // out, so that is nearly its marginal density, and shows a neck or a second mode.
-type profile struct{ t, mass []float64 } // mass: below each point
+type profile struct {
+	t, mass []float64 // mass: below each point
+	middle  int
+}
 
 // profileOf returns a profile that is centred at mean, with points sd apart at first.
 func (c *blockPilot) profileOf(k int, from state, mean, sd float64) (p profile) {
@@ -92,6 +95,7 @@ func (c *blockPilot) profileOf(k int, from state, mean, sd float64) (p profile) 
 		}
 	}
 	top := slices.Max(values)
+	p.middle = slices.Index(distances, 0)
 	p.t, p.mass = plus(slices.Repeat([]float64{mean}, len(distances)), sd, distances), []float64{0}
 	for i := 1; i < len(values); i++ { // the log density is linear between the points
 		high, fall := max(values[i], values[i-1])-top, max(math.Abs(values[i]-values[i-1]), 1e-6)
@@ -105,21 +109,47 @@ func (c *blockPilot) profileOf(k int, from state, mean, sd float64) (p profile) 
 	return p
 }
 
-// farMass returns the mass of element k beyond farDistance below and above the window's draws.
-func (c *blockPilot) farMass(k int) (below, above float64) {
+// profiles returns those of element k from some of the chains, which are centred at the mean of some states.
+func (c *blockPilot) profiles(k int, states []state) (profiles []profile) {
 	var draws [][]float64
-	for _, s := range c.window {
+	for _, s := range states {
 		draws = append(draws, s.q[k:k+1])
 	}
 	means, variances := columnMoments(draws)
-	mean, sd := means[0], math.Sqrt(variances[0])
-	states := min(max(2, checkedScales/len(c.scales())), pilotChains)
-	for i := range states {
-		p := c.profileOf(k, c.chains[(i+k)%pilotChains], mean, sd)
-		middle := slices.Index(p.t, mean) 
-		below, above = below+p.mass[middle-farPoints]/float64(states), above+(1-p.mass[middle+farPoints])/float64(states)
+	for i := range min(max(2, checkedScales/len(c.scales())), pilotChains) {
+		profiles = append(profiles, c.profileOf(k, c.chains[(i+k)%pilotChains], means[0], math.Sqrt(variances[0])))
+	}
+	return profiles
+}
+
+// farMass returns the mass of element k beyond farDistance below and above the window's draws.
+func (c *blockPilot) farMass(k int) (below, above float64) {
+	profiles := c.profiles(k, c.window)
+	for _, p := range profiles {
+		below, above = below+p.mass[p.middle-farPoints]/float64(len(profiles)), above+(1-p.mass[p.middle+farPoints])/float64(len(profiles))
 	}
 	return below, above
+}
+
+// farQuantiles returns the values of element k of θ beyond which its profiles have the mass reachMass.
+func (c *blockPilot) farQuantiles(k int, states []state) (quantiles [2]float64) {
+	profiles := c.profiles(k, states)
+	for side, sign := range []int{-1, 1} {
+		for step, inner := 0, 0.5; ; step++ { // the profiles share their points, as far as each goes
+			beyond, t, before := 0.0, 0.0, 0.0
+			for _, p := range profiles {
+				if i := p.middle + sign*(step+1); i >= 0 && i < len(p.t) {
+					beyond, t, before = beyond+math.Abs(float64(side)-p.mass[i])/float64(len(profiles)), p.t[i], p.t[i-sign]
+				}
+			}
+			if !(beyond > reachMass) { // the mass beyond a point is log-linear between the points
+				quantiles[side], _, _ = c.skews[k].at(before + float64((t-before)*log(inner/reachMass)/log(inner/max(beyond, 1e-12))))
+				break
+			}
+			inner = beyond
+		}
+	}
+	return quantiles
 }
 
 // hasFarMass reports whether a scale has mass where the chains would rarely go.
