@@ -208,8 +208,22 @@ func TestBlockMapOfHiddenNeck(t *testing.T) {
 		prior := dist.Normal(c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.Gamma(0.05, 0.05)))
 		c.Factor("y", dist.Normal(c.Plate("group", 8).Sample("x", prior), 1).LogProb(tensor.Lift([]float64{1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22})).Sum())
 	})
-	if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1)); !errors.Is(err, errFarMass) {
+	if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1)); !errors.As(err, new(*Refusal)) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// TestFarMass shrinks the draws of a pilot, as if its chains had avoided the tails.
+func TestFarMass(t *testing.T) {
+	c, _ := tunedPilot(t, blockCases["centred"].run())
+	if c.hasFarMass() {
+		t.Error("a good map has far mass")
+	}
+	for i, s := range c.window {
+		c.window[i].q = plus(c.metric.centre, 0.25, plus(s.q, -1, c.metric.centre))
+	}
+	if !c.hasFarMass() {
+		t.Error("the profiles don't show the mass beyond the draws")
 	}
 }
 
@@ -220,6 +234,9 @@ func TestSkew(t *testing.T) {
 		if got, _, _ := s.at(x); math.Abs(got-want) > 0.2 || math.Abs(s.invert(got)-x) > 1e-8 {
 			t.Errorf("at %v the fit gives %v, want %v; its inverse gives %v", x, got, want, s.invert(got))
 		}
+	}
+	if got, _, _ := s.reach([2]float64{-20, 0}).at(-reachDistance); math.Abs(got+20) > 1e-9 {
+		t.Errorf("the lengthened tail reaches %v, want -20", got)
 	}
 	if s := fitSkew(make([]float64, 100)); s != (skew{b: 1}) {
 		t.Errorf("constant draws give %v", s)
