@@ -49,7 +49,7 @@ func TestUpWithJSONLogs(t *testing.T) {
 	t.Setenv(provision.HomeVariable, t.TempDir())
 	t.Setenv("DREY_LOG_FORMAT", "json")
 	n := newcomer{t, drey}
-	t.Cleanup(func() { _, _, _ = n.tries("down", "--yes") })
+	defer n.must("down", "--yes") // the test's context has ended by the time of a cleanup
 	if out := n.must("up", "local"); !strings.Contains(out, "runs at tls://127.0.0.1:") {
 		t.Errorf("drey up local prints %s", out)
 	}

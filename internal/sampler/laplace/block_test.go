@@ -227,6 +227,19 @@ func TestFarMass(t *testing.T) {
 	}
 }
 
+// TestLargeGaussianProcessHasNoCut: each of its gradients may take minutes, and drey submit must not compute any.
+func TestLargeGaussianProcessHasNoCut(t *testing.T) {
+	for n, want := range map[int]bool{structure.MaxDenseEffects: true, structure.MaxDenseEffects + 1: false} {
+		run := runOf(func(c *model.Context) {
+			root := tensor.Eye(n).Add(c.Sample("share", dist.LogNormal(0, 1))).Cholesky()
+			c.Factor("y", root.MatMul(standard(c, "z", n)).Square().Sum().Neg())
+		})
+		if _, err := structure.FindCut(run.Bundle); (err == nil) != want {
+			t.Errorf("%d points: %v", n, err)
+		}
+	}
+}
+
 func TestSkew(t *testing.T) {
 	g := generator{rand.New(rand.NewPCG(1, 2))}
 	s := fitSkew(each(g.normals(2000, 1), func(x float64) float64 { return log(math.Abs(x)) }))

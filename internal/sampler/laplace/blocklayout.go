@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 )
 
 // This file divides x into blocks, and the blocks into stages that are drawn in turn.
@@ -20,7 +22,7 @@ const (
 const (
 	// maxUnrolled bounds the size of manyBlocks' blocks, maxDenseBlock that of a denseBlock, and maxEarlier the effects that
 	// don't belong to a last stage of independent blocks.
-	maxUnrolled, maxDenseBlock, maxEarlier = 16, 160, 2500
+	maxUnrolled, maxDenseBlock, maxEarlier = 16, structure.MaxDenseEffects, 2500
 	// Sites of up to smallSite elements join the dense block while that has at most cheapDense.
 	smallSite, cheapDense = 24, 96
 	// maxCross bounds the matrix that couples the last stage to the others.

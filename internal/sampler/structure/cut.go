@@ -29,9 +29,13 @@ type CutSite struct{ Offset, Size int }
 // Effect is an array of the cut: a range of its vector of effects, which is affine in one of its sites.
 type Effect struct{ Site, From, To int }
 
+// MaxDenseEffects bounds the order of a dense block that is factorised in each step.
+const MaxDenseEffects = 160
+
 var errNoEffects = errors.New("no parameters are scaled by others")
 
-// FindCut returns the cut of an unreduced bundle, or an error if no site has coefficients that depend on θ.
+// FindCut returns the cut of an unreduced bundle, or an error if no site has coefficients that depend on θ. A large
+// Gaussian process is refused here, before anything evaluates it.
 func FindCut(b *bundle.Bundle) (_ *Cut, err error) {
 	defer catch(&err)
 	density, err := b.PlainDensity()
@@ -209,6 +213,9 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 	addsCoefficients := out.cuttable && !multiplies && new(big.Int).And(coefficients, f.constrained).Sign() == 0
 	if !linear || out.scaled && (n.Op == tensor.OpTake || n.Op == tensor.OpDot && !out.cuttable || addsCoefficients) {
 		return nil
+	}
+	if (n.Op == tensor.OpDot || n.Op == tensor.OpTriangularSolve) && out.cuttable && n.In[1-operands[0]].Size() > MaxDenseEffects*MaxDenseEffects {
+		panic(refusal("a large matrix that depends on parameters multiplies the effects"))
 	}
 	out.scaled = out.scaled || multiplies && out.cuttable
 	f.demoted.Or(f.demoted, coefficients)
