@@ -45,7 +45,7 @@ const (
 	Predictions           = "predictions"              // run directory of predictions for other rows
 	LogLikelihood         = "log_likelihood"           // run directory of the log likelihood in each draw
 
-	// JobFolder is where the tasks of a parallel job meet. It is no part of the run, and this package leaves it alone.
+	// JobFolder is where the tasks of a parallel job meet. It is not part of the run, and this package ignores it.
 	JobFolder = ".drey-job"
 )
 

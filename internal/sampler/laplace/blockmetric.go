@@ -156,11 +156,7 @@ func constantArrays(m *affineMap, skews []skew) (columns []dataset.Column) {
 
 // traceConstant returns (θ, z) for q, and the log determinant up to a constant.
 func traceConstant(env bundle.Env, m *affineMap, globals int, q tensor.Value) (v, logDet tensor.Value) {
-	if len(m.directions) > 0 {
-		directions := column(env, "directions")
-		q = q.Add(directions.MatMul(q).Mul(vector(m.stretches)).MatMul(directions))
-	}
-	v = q.Mul(column(env, "affine").At(1))
+	v = traceStretch(env, m.stretches, q).Mul(column(env, "affine").At(1))
 	if k := len(m.root); k > 0 {
 		v = join(column(env, "root").MatMul(v.Slice(0, 0, k)), v.Slice(0, k, v.Size()))
 	}

@@ -84,8 +84,8 @@ type tally struct {
 	divergences, troubles int // trajectories with an energy error beyond kernels.MaxEnergyError, and largeEnergyError
 }
 
-// advance makes a trajectory of at most so many steps in each chain, and adapts the step size with a gain. If climbing, a gain in log
-// density that no typical state has is always accepted.
+// advance makes one trajectory in each chain, limited to the given number of steps, and adapts the step size at the rate gain.
+// If climbing, it always accepts a proposal that raises the log density by more than the dimension plus 20.
 func (c *blockPilot) advance(steps int, gain float64, climbing bool, t *tally) {
 	rate, counted := 0.0, 0.0
 	for i, from := range c.chains {

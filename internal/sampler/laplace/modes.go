@@ -105,8 +105,8 @@ func (p *problem) toPosition(run *bundle.Reduced, coordinates *tensor.Func) (*te
 
 // openPosition compiles f as a function of some coordinates. Either may be nil, for the identity.
 func openPosition(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column, f *tensor.Func) (*compiled.Session, error) {
-	program, err := tensor.Trace("values", tensor.F64, slices.Concat(run.LogDensity.In[:1], dataParams(columns)), func(args []tensor.Value) []tensor.Value {
-		env, position := dataEnv(columns, args[1:]), args[0]
+	program, err := traceWith("values", run.LogDensity.In[:1], columns, func(env bundle.Env, args []tensor.Value) []tensor.Value {
+		position := args[0]
 		if coordinates != nil {
 			position = env.Apply(coordinates, position)[0]
 		}

@@ -132,7 +132,7 @@ func (t *tracer) forward(env bundle.Env, args []tensor.Value) []tensor.Value {
 		features := t.featureValues(v)
 		logSD := t.expand(env, "log_sd", features)
 		sd := logSD.Exp()
-		y := t.stretch(env, q.Slice(0, k, q.Dim(0))).Mul(sd)
+		y := traceStretch(env, t.local.stretches, q.Slice(0, k, q.Dim(0))).Mul(sd)
 		w := y
 		saved = []tensor.Value{sd, y}
 		if t.entries > 0 {
@@ -172,7 +172,7 @@ func (t *tracer) pullback(env bundle.Env, args []tensor.Value) []tensor.Value {
 			a = sparse.Substitute(a, args[6], row, col, t.levels, false)
 			toVectors["lower"] = args[5].Take(row, 0).Mul(a.Take(col, 0)).Neg()
 		}
-		toVectors["log_sd"], toZ = a.Mul(args[4]).Add(1.0), t.stretch(env, a.Mul(args[3]))
+		toVectors["log_sd"], toZ = a.Mul(args[4]).Add(1.0), traceStretch(env, t.local.stretches, a.Mul(args[3]))
 	}
 	if k == 0 {
 		return []tensor.Value{toZ}
@@ -315,11 +315,11 @@ func (t *tracer) contract(env bundle.Env, name string, features, with tensor.Val
 	return total
 }
 
-// stretch is localMap.stretch.
-func (t *tracer) stretch(env bundle.Env, z tensor.Value) tensor.Value {
-	if len(t.local.directions) == 0 {
+// traceStretch is the stretch of a localMap or an affineMap, whose directions are a column.
+func traceStretch(env bundle.Env, stretches []float64, z tensor.Value) tensor.Value {
+	if len(stretches) == 0 {
 		return z
 	}
 	directions := column(env, "directions")
-	return z.Add(directions.MatMul(z).Mul(vector(t.local.stretches)).MatMul(directions))
+	return z.Add(directions.MatMul(z).Mul(vector(stretches)).MatMul(directions))
 }

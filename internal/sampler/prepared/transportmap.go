@@ -37,13 +37,13 @@ func (b *builder) analyseStructure() (err error) {
 	return nil
 }
 
-// attempt runs the fit of a map, and sets the fact that it measures. Unless a map was asked for, any failure is a refusal:
-// NUTS may well work where the fit could not even be compiled.
-func (b *builder) attempt(fact **plan.MapFit, fit func(*model.Reduced, laplace.Options) error) (refusal *laplace.Refusal, _ error) {
+// attempt runs the fit of a map, and sets the fact that it measures. keep takes a map that has passed its checks, and returns
+// its MapFit.Seconds. Any failure of the fit is a refusal: NUTS may well work where the fit could not even be compiled.
+func (b *builder) attempt(fact **plan.MapFit, keep func(*laplace.Map) float64, fit func(*model.Reduced, laplace.Options) error) error {
 	c := &b.given
 	run, err := b.inChains()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if c.OnMapFit != nil && b.facts.Map == nil && b.facts.BlockMap == nil {
 		c.OnMapFit()
@@ -51,19 +51,12 @@ func (b *builder) attempt(fact **plan.MapFit, fit func(*model.Reduced, laplace.O
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
 	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: b.MapChains(), Sites: schema.Sites, Budget: b.MapBudget}
 	if o.Engine, err = b.watched(run); err != nil {
-		return nil, err
+		return err
 	}
 	o.Accept = func(r *laplace.Result) error {
 		*fact = &plan.MapFit{
-			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Seconds: plan.PlainSeconds * float64(r.Map.Numbers()),
+			StepSize: r.StepSize, Steps: r.Steps, Correlation: r.Correlation, Seconds: keep(r.Map),
 			Stiffness: r.Stiffness, Rough: r.Rough, OneMode: !r.Multimodal,
-		}
-		if fact != &b.facts.BlockMap {
-			b.fitted = r.Map
-		} else if w, bounded := workOf(r.Map.Pullback().Body); bounded {
-			b.blockMap, (*fact).Seconds = r.Map, w.all
-		} else {
-			b.blockMap, (*fact).Seconds = r.Map, plan.UnknownSeconds
 		}
 		return b.MapPays(*fact)
 	}
@@ -72,19 +65,22 @@ func (b *builder) attempt(fact **plan.MapFit, fit func(*model.Reduced, laplace.O
 			return err
 		}
 		return fit(run, o)
-	}); err == nil {
-		return nil, nil
+	}); err != nil {
+		*fact = &plan.MapFit{Refusal: err}
 	}
-	if refusal = new(laplace.Refusal); !errors.As(err, &refusal) && c.Kernel != plan.KernelAuto && fact != &b.facts.BlockMap {
-		return nil, err
-	}
-	*fact = &plan.MapFit{Refusal: err}
-	return refusal, nil
+	return nil
 }
 
 // fitBlockMap fits a block map. If the search has found several optima, its pilot chains start in the one that matters.
 func (b *builder) fitBlockMap() error {
-	_, err := b.attempt(&b.facts.BlockMap, func(run *model.Reduced, o laplace.Options) (err error) {
+	keep := func(m *laplace.Map) float64 {
+		b.blockMap = m
+		if w, bounded := workOf(m.Pullback().Body); bounded {
+			return w.all
+		}
+		return plan.UnknownSeconds
+	}
+	return b.attempt(&b.facts.BlockMap, keep, func(run *model.Reduced, o laplace.Options) (err error) {
 		if b.hasOtherOptima() {
 			if o.Starts, err = b.positionsOf(b.fromMode.starts); err != nil {
 				return err
@@ -93,7 +89,6 @@ func (b *builder) fitBlockMap() error {
 		_, err = laplace.FitBlocks(b.given.Context, run, b.cut, o)
 		return err
 	})
-	return err
 }
 
 func (b *builder) hasOtherOptima() bool {
@@ -103,7 +98,11 @@ func (b *builder) hasOtherOptima() bool {
 // fitMap searches for modes, and fits a map to the heaviest.
 func (b *builder) fitMap() error {
 	c := &b.given
-	refusal, err := b.attempt(&b.facts.Map, func(run *model.Reduced, o laplace.Options) (err error) {
+	keep := func(m *laplace.Map) float64 {
+		b.fitted = m
+		return plan.PlainSeconds * float64(m.Numbers())
+	}
+	err := b.attempt(&b.facts.Map, keep, func(run *model.Reduced, o laplace.Options) (err error) {
 		_, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
 		return err
 	})
@@ -111,8 +110,12 @@ func (b *builder) fitMap() error {
 		return err
 	}
 	fit := b.facts.Map
-	if fit.OtherOptima = b.hasOtherOptima(); refusal == nil {
+	if fit.OtherOptima = b.hasOtherOptima(); fit.Refusal == nil {
 		return nil
+	}
+	refusal := &laplace.Refusal{}
+	if !errors.As(fit.Refusal, &refusal) && c.Kernel != plan.KernelAuto { // a map was asked for
+		return fit.Refusal
 	}
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
