@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// gibbsKeys are omitted when unset, since few runs have Gibbs blocks.
-var gibbsKeys = []string{"gibbs", "discrete_proposal", "block_sums", "own_elements"}
+// rareKeys are omitted when unset, since few runs have them.
+var rareKeys = []string{"gibbs", "discrete_proposal", "block_sums", "own_elements", "leapfrog_steps"}
 
 // plain is Settings without methods.
 type plain Settings
@@ -20,7 +20,7 @@ func (s Settings) MarshalJSON() ([]byte, error) {
 	}
 	b = b[:len(b)-1]
 	for _, d := range All() {
-		if len(d.Of) == 0 || !s.Has(&d) || slices.Contains(gibbsKeys, d.Key) && d.Unset(&s) {
+		if len(d.Of) == 0 || !s.Has(&d) || slices.Contains(rareKeys, d.Key) && d.Unset(&s) {
 			continue
 		}
 		value, err := json.Marshal(d.Field(&s))

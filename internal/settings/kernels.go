@@ -23,7 +23,7 @@ var kernelTable = []KernelTraits{
 	{
 		Name: "hmc", Summary: "Hamiltonian Monte Carlo with a fixed integration time",
 		Method:       "Hamiltonian Monte Carlo with a fixed integration time",
-		Settings:     []string{"trajectory-length", "trajectory-jitter", "shorten-steps", "share-rows"},
+		Settings:     []string{"trajectory-length", "trajectory-jitter", "leapfrog-steps", "shorten-steps", "share-rows"},
 		TargetAccept: StandardTargetAccept, ShortensSteps: true, Gibbs: true,
 		Trajectory: FixedTrajectory, DivergesBelow: stanTargetAccept,
 	},

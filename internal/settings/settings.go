@@ -55,6 +55,7 @@ type Kernels struct {
 	// TrajectoryLength is 2π by default, as in Stan and NumPyro.
 	TrajectoryLength float64 `json:"trajectory_length" blocks:"too" default:"6.283185307179586" in:"(0,)" help:"integration time of HMC"`
 	TrajectoryJitter float64 `json:"trajectory_jitter" blocks:"too" in:"[0,1)" help:"random variation of the integration time, as a fraction of it"`
+	LeapfrogSteps    int     `json:"leapfrog_steps" blocks:"too" in:"[1,65535]" auto:"as many as the trajectory length takes" help:"fixed number of leapfrog steps of HMC"`
 	ShortenSteps     bool    `json:"shorten_steps" help:"reduce the step size if divergences persist late in warmup"`
 	// HalveSteps is Yes or No.
 	HalveSteps  string `json:"halve_steps" help:"split a leapfrog step with a large energy error into smaller ones, as in the neck of a funnel"`

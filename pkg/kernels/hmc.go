@@ -23,6 +23,9 @@ type HMC struct {
 	// step sizes. A trajectory that hits the bound keeps the requested step size and is shorter than L. 1 to 2^24 - 1;
 	// default 65,536.
 	MaxSteps int
+	// Steps, if positive, is the number of leapfrog steps of every trajectory, and replaces TrajectoryLength and Jitter.
+	// At most MaxSteps. Default 0.
+	Steps int
 }
 
 // DefaultHMC returns the defaults.
@@ -39,6 +42,12 @@ func (h HMC) Validate() error {
 	}
 	if h.MaxSteps < 1 || h.MaxSteps >= 1<<24 {
 		problems = append(problems, fmt.Errorf("at most %d leapfrog steps, want 1 … 2^24 - 1", h.MaxSteps))
+	}
+	if h.Steps < 0 || h.Steps > h.MaxSteps {
+		problems = append(problems, fmt.Errorf("%d leapfrog steps, want 1 … %d", h.Steps, h.MaxSteps))
+	}
+	if h.Steps > 0 && (h.Jitter > 0 || h.TrajectoryLength != DefaultHMC().TrajectoryLength) {
+		problems = append(problems, errors.New("give either the number of leapfrog steps, or the trajectory length and its jitter"))
 	}
 	return errors.Join(problems...)
 }
@@ -85,6 +94,9 @@ func (h HMC) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) HMCS
 	steps := length.Div(p.StepSize).Ceil().Max(1.0)
 	s.Step = tensor.Select(steps.Gt(h.MaxSteps), p.StepSize, length.Div(steps))
 	s.Left = steps.Min(h.MaxSteps).Convert(tensor.I32)
+	if h.Steps > 0 {
+		s.Step, s.Left = p.StepSize, tensor.In(energy, h.Steps)
+	}
 	s.Steps = tensor.In(energy, 0)
 	s.Moving, s.StartEnergy, s.Chain.Energy = z, energy, energy
 	s.Accept, s.Diverging = tensor.ZerosLike(energy), tensor.In(energy, false)

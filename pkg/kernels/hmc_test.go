@@ -19,6 +19,7 @@ func TestHMCMatchesNeal(t *testing.T) {
 		{kernels.HMC{TrajectoryLength: 2, MaxSteps: 1000}, banana(3)},
 		{kernels.HMC{TrajectoryLength: 2, Jitter: 0.7, MaxSteps: 1000}, banana(3)},
 		{kernels.HMC{TrajectoryLength: 3, MaxSteps: 4}, banana(3)},
+		{kernels.HMC{TrajectoryLength: 2 * math.Pi, MaxSteps: 1000, Steps: 5}, banana(3)},
 		{kernels.HMC{TrajectoryLength: 20, MaxSteps: 1000}, walled(3)},
 	} {
 		h, d := c.h, c.d
@@ -67,6 +68,9 @@ func plainHMC(h kernels.HMC, r *recursive, q, p []float64) step {
 	eps := length / float64(n)
 	if n > h.MaxSteps {
 		n, eps = h.MaxSteps, r.eps
+	}
+	if h.Steps > 0 {
+		n, eps = h.Steps, r.eps
 	}
 	z, taken := start, 0
 	for taken < n && !math.IsInf(z.energy, 1) {

@@ -104,7 +104,7 @@ func MaxSteps() int { return kernels.DefaultHMC().MaxSteps }
 // CheckTrajectory returns an error if an HMC trajectory would need more than MaxSteps steps of the fixed step size.
 func (c Config) CheckTrajectory() error {
 	longest := c.TrajectoryLength * (1 + c.TrajectoryJitter)
-	if c.Kernel.Traits().Trajectory != settings.FixedTrajectory || c.StepSize <= 0 || longest/c.StepSize <= float64(MaxSteps()) {
+	if c.Kernel.Traits().Trajectory != settings.FixedTrajectory || c.StepSize <= 0 || c.LeapfrogSteps > 0 || longest/c.StepSize <= float64(MaxSteps()) {
 		return nil
 	}
 	return fmt.Errorf("a trajectory of length %.4g takes %.4g leapfrog steps of size %g, and hmc makes at most %d: want a step size of at least %.2g, or a shorter trajectory",

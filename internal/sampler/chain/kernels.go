@@ -61,5 +61,5 @@ func nutsOf(s settings.Kernels) kernels.NUTS { return kernels.NUTS{MaxTreeDepth:
 func sliceOf(s settings.Kernels) kernels.Slice { return kernels.Slice{MaxExpansions: s.MaxExpansions} }
 
 func hmcOf(s settings.Kernels) kernels.HMC {
-	return kernels.HMC{TrajectoryLength: s.TrajectoryLength, Jitter: s.TrajectoryJitter, MaxSteps: kernels.DefaultHMC().MaxSteps}
+	return kernels.HMC{TrajectoryLength: s.TrajectoryLength, Jitter: s.TrajectoryJitter, MaxSteps: MaxSteps(), Steps: s.LeapfrogSteps}
 }
