@@ -2,9 +2,12 @@ package cli
 
 import (
 	"io"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -16,8 +19,9 @@ const progressJSON = "json"
 
 // event is a line of --progress json.
 type event struct {
-	Event string `json:"event"` // begin, note, stage or progress
-	Text  string `json:"text"`  // as shown to users
+	Event string       `json:"event"`          // begin, note, stage or progress
+	Text  string       `json:"text"`           // as shown to users
+	Kind  message.Kind `json:"kind,omitempty"` // of a note
 	// Seconds is a stage's duration so far, or for progress the time since the chains started.
 	Seconds store.Float `json:"seconds"`
 	*progressEvent
@@ -50,7 +54,13 @@ func (e *events) write(x any) {
 func (e *events) Begin(title string) { e.write(event{Event: "begin", Text: title}) }
 
 // Note reports a line that is neither a result nor an error.
-func (e *events) Note(line string) { e.write(event{Event: "note", Text: line}) }
+func (e *events) Note(line string) {
+	note := event{Event: "note", Text: line}
+	if strings.HasPrefix(line, prepared.PlanLabel) {
+		note.Kind = message.Plan
+	}
+	e.write(note)
+}
 
 // Stage reports a slow step before sampling. An empty text means that the step has ended.
 func (e *events) Stage(text string, took time.Duration) {

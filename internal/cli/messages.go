@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -29,7 +30,8 @@ func (c *command) reportError(err error, status int) {
 	if status == ExitUsage {
 		kind = message.InvalidInput
 	}
-	if source := sourceLine(err); source != "" {
+	source := sourceLine(err)
+	if err = chain.WithStartFields(err); source != "" {
 		err = message.Errorf("%w\n%s", err, source)
 	}
 	for _, line := range c.vocabulary().Error(kind, err).Lines() {

@@ -227,8 +227,19 @@ func (s *starter) explain(c *Chain, position []byte, attempts int) error {
 	if why != "" {
 		return fmt.Errorf(noStart+" at %s %s (position %s)", c.index, tried, why, p.describePosition(position))
 	}
-	return message.Errorf(noStart+" at %s %s (position %s): check the data and the priors there, or start elsewhere: --init feasible, --init prior, or a file of values",
-		c.index, tried, where, p.describePosition(position))
+	return message.Errorf(noStart+" at %s %s (position %s)"+startAdvice, c.index, tried, where, p.describePosition(position))
+}
+
+const startAdvice = ": check the data and the priors there, or start elsewhere: --init feasible, --init prior, or a file of values"
+
+// WithStartFields restores the message fields that the error of a chain without an initial point lost in transport.
+// It returns other errors unchanged.
+func WithStartFields(err error) error {
+	before, after, found := strings.Cut(err.Error(), startAdvice)
+	if !found {
+		return err
+	}
+	return message.Errorf("%s"+startAdvice+"%s", before, after)
 }
 
 // noStart begins the error of a chain that finds no initial point. Even in a local run it crosses the transport as text.

@@ -80,6 +80,9 @@ func New(cfg plan.Config, m Model) (*Sampler, error) {
 	return p, nil
 }
 
+// PlanLabel begins the notice that summarises the plan.
+const PlanLabel = "plan: "
+
 // announce reports what the user should know before the chains start, and last the plan.
 func (p *Sampler) announce() {
 	m, c := p.Model, &p.Config
@@ -91,7 +94,7 @@ func (p *Sampler) announce() {
 	if r := p.Record(); r != nil && c.OnPlan != nil {
 		c.OnPlan(r)
 	} else if r != nil && m.Notice != nil && !c.DryRun && !c.Series {
-		m.Notice("plan: " + r.Summary)
+		m.Notice(PlanLabel + r.Summary)
 	}
 }
 

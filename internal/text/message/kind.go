@@ -15,6 +15,7 @@ const (
 	Failure      Kind = "failure"       // a task could not be done
 	InvalidInput Kind = "invalid_input" // an option, an argument or a file is wrong
 	Note         Kind = "note"          // neither a result nor an error
+	Plan         Kind = "plan"          // a note that says how drey will sample
 )
 
 // Kinds of errors in a model's data.
