@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from drey import meridian as meridian
 from drey import pymc as pymc
+from drey import warnings as warnings
 from drey.blackbox import BlackBox
 from drey.cluster import Run, submit
 from drey.each import sample_each

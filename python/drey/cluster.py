@@ -7,7 +7,7 @@ import tempfile
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from drey import flags, messages, process, task
+from drey import flags, notes, process, task
 from drey import progress as displays
 from drey.errors import OptionError, briefly
 
@@ -41,7 +41,7 @@ def _submit(todo: task.Task) -> Run:
     run = Run(outcome.check().strip(), todo.options.get("cluster"), todo.options.get("certs"))
     run._origin = todo.origin
     for note in outcome.notes:
-        todo.display.note(messages.phrase(note))
+        notes.of_event(note, todo.display)
     return run
 
 
@@ -51,7 +51,7 @@ def sample_there(todo: task.Task) -> Posterior:
     run = _submit(todo)
     if not run._follow(todo.display):
         run.stop()
-    return run._fetch(todo.directory, todo.display)
+    return run._fetch(todo.directory, todo.display, todo.diagnosed)
 
 
 class _Enough(Exception):
@@ -115,7 +115,7 @@ class Run:
         outcome.check()
         return True
 
-    def _fetch(self, directory: str | os.PathLike[str] | None, display: displays.Display) -> Posterior:
+    def _fetch(self, directory: str | os.PathLike[str] | None, display: displays.Display, diagnosed: bool = True) -> Posterior:
         with task.place(directory) as path:
             process.call(*self._command("pull"), path)
-            return task.posterior(path, directory is None, display, self._origin)
+            return task.posterior(path, directory is None, display, self._origin, diagnosed=diagnosed)

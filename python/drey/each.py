@@ -10,7 +10,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from drey import files, messages, models, process, task
+from drey import files, messages, models, process, task, warnings
 from drey import progress as displays
 from drey.errors import InputError, OptionError, briefly
 
@@ -56,7 +56,8 @@ def sample_each(model: Any, datasets: Any, /, **options: Any) -> DataFrame:
     result["problem"] = [" ".join(problems.get(file, ())) for file in result["file"]]
     result["dataset"] = [keys[file] for file in result.pop("file")]
     if troubled := len(problems):
-        todo.display.note(f"{troubled} of {len(named)} data sets have warnings or errors: see the column problem.")
+        text = f"{troubled} of {len(named)} data sets have warnings or errors: see the column problem."
+        warnings.warn(warnings.DataSetWarning, text)
     return result.set_index(["dataset", "parameter"])
 
 

@@ -12,7 +12,6 @@ import sys
 import tempfile
 import threading
 import time
-import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Any
@@ -20,6 +19,7 @@ from typing import Any
 from drey import flags, models, sampling, task
 from drey import progress as displays
 from drey.errors import InputError, ModelError, OptionError, briefly
+from drey.warnings import FallbackWarning, IgnoredOptionWarning, warn
 
 __all__ = ["as_default", "sample"]
 
@@ -33,14 +33,17 @@ _IGNORED = frozenset({
 _UNSUPPORTED = {
     "callback": "the chains run in another process",
     "trace": "dir= stores the draws on disk as they come",
-    "data": "the model has its data already",
 }
+
+_NEEDS_PYMC = "needs_pymc"
 
 _RENAMED = {"max_treedepth": "max_tree_depth", "maxdepth": "max_tree_depth", "target_accept_prob": "target_accept"}
 """drey's names for the options of PyMC's, nutpie's and NumPyro's NUTS."""
 
 _JITTERED_INITS = ("auto", "jitter+adapt_diag", "jitter+adapt_diag_grad", "jitter+adapt_full")
 _EXACT_INITS = ("adapt_diag", "adapt_full")
+_OWN_INITS = ("feasible", "prior")
+"""The values of drey's option init that its errors advise."""
 
 
 @briefly
@@ -96,16 +99,16 @@ def sample(
 
 
 def _export(model: Any, directory: str, options: Mapping[str, Any], **what: Any) -> str:
-    """Writes the model's program file. Only a run that is kept gets the programs for `drey predict` and `drey loo`."""
+    """Writes the model's program file. Only a run that is kept, or starts from the prior, gets programs that draw."""
     models._require("jax", "numpyro")
     import drey_export
 
     path = os.path.join(directory, "model.drey")
-    kept = options.get("dir") is not None
+    whole = options.get("dir") is not None or options.get("init") == "prior"
     with models.tracing():
         try:
             drey_export.pymc_model(
-                model, path, name=models._name(model), drawn=models.drawn(options), predictive=kept, **what
+                model, path, name=models._name(model), drawn=models.drawn(options), predictive=whole, **what
             )
         except drey_export.ExportError as e:
             raise ModelError(str(e)) from None
@@ -116,24 +119,28 @@ def _options(keywords: Mapping[str, Any], init: str) -> dict[str, Any]:
     """Returns the options of drey that the remaining keywords of pymc.sample stand for."""
     given = {name: value for name, value in keywords.items() if value is not None}
     if not given.pop("return_inferencedata", True):
-        raise OptionError("return_inferencedata=False is not supported: drey has no MultiTrace")
+        raise _needs_pymc("return_inferencedata=False is not supported: drey has no MultiTrace")
     nuts = {**_of_step(given.pop("step", None)), **given.pop("nuts_sampler_kwargs", {}), **given.pop("nuts", {})}
     known = flags.known("run")
     options = {}
-    if not nuts.pop("jitter", True) or init in _EXACT_INITS:
+    jitter = nuts.pop("jitter", True)
+    if init in _OWN_INITS:
+        options["init"] = init
+    elif not jitter or init in _EXACT_INITS:
         options["init"] = "feasible"
     elif init not in _JITTERED_INITS:
-        warnings.warn(
-            f"drey ignores init={init!r}: chains start near the model's initial point, or near initvals", stacklevel=4
-        )
+        text = f"drey ignores init={init!r}: chains start near the model's initial point, or near initvals"
+        warn(IgnoredOptionWarning, text)
     for name, value in nuts.items():
         if name in ("target_accept", *_RENAMED):
             options[_RENAMED.get(name, name)] = value
         elif name not in _IGNORED:
-            warnings.warn(f"drey ignores the NUTS option {name!r}", stacklevel=4)
+            warn(IgnoredOptionWarning, f"drey ignores the NUTS option {name!r}")
     for name, value in given.items():
         if name in _UNSUPPORTED:
-            raise OptionError(f"{name}= is not supported: {_UNSUPPORTED[name]}")
+            raise _needs_pymc(f"{name}= is not supported: {_UNSUPPORTED[name]}")
+        if name == "data":
+            raise OptionError("data= is not supported: the model has its data already")
         if name not in _IGNORED:
             options[_RENAMED.get(name, name)] = value
     for name in options.keys() - (known.names - {"progress"}):
@@ -141,12 +148,19 @@ def _options(keywords: Mapping[str, Any], init: str) -> dict[str, Any]:
     return options
 
 
+def _needs_pymc(text: str) -> OptionError:
+    """Returns the error for a keyword that is valid, but only for PyMC's own sampler."""
+    error = OptionError(text)
+    error.kind = _NEEDS_PYMC
+    return error
+
+
 def _of_step(step: Any) -> dict[str, Any]:
     """Returns the options of a pymc.NUTS, the only step method that drey can stand in for."""
     steps = [] if step is None else list(step) if isinstance(step, (list, tuple)) else [step]
     for method in steps:
         if type(method).__name__ != "NUTS":
-            raise OptionError(
+            raise _needs_pymc(
                 f"step={type(method).__name__} is not supported: leave it out, or choose a sampler with kernel=. "
                 "A model without a JAX version needs PyMC's own pymc.sample"
             )
@@ -186,12 +200,17 @@ def _starts(initvals: Any, options: dict[str, Any]) -> list[Mapping[Any, Any]]:
 
 
 @contextmanager
-def as_default(**keywords: Any) -> Iterator[None]:
+def as_default(*, fallback: bool | None = None, **keywords: Any) -> Iterator[None]:
     """Makes pymc.sample call drey.pymc.sample, so that a library's own fit() samples with drey.
 
     The keywords are those of drey.pymc.sample, such as cluster="nats://HOST:PORT", and override the library's. The
     context applies to all threads of this process. Contexts may be nested: inner keywords override outer ones.
+
+    With fallback=True, a model that drey refuses goes to PyMC's own sampler, with a FallbackWarning. So does a call
+    that needs that sampler, as for another step method. PyMC gets the keywords of the call, not those of the context.
     """
+    if fallback is not None:
+        keywords["fallback"] = fallback
     _default.enter(keywords)
     try:
         yield
@@ -228,10 +247,17 @@ class _Default:
             contexts = list(self._open)
             if not contexts:  # a reference that outlived the context
                 return original(draws, **given)
-            given["draws"] = draws
+            merged = {**given, "draws": draws}
             for keywords in contexts:
-                given |= keywords
-            return sample(**given)
+                merged |= keywords
+            fallback = merged.pop("fallback", False)
+            try:
+                return sample(**merged)
+            except (ModelError, OptionError) as e:
+                if not fallback or isinstance(e, OptionError) and e.kind != _NEEDS_PYMC:
+                    raise
+                warn(FallbackWarning, f"PyMC samples this model, because drey can't: {e}")
+            return original(draws, **given)
 
         return replacement
 

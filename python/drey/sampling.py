@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from typing import TYPE_CHECKING, Any, Literal
 
-from drey import messages, process, task
+from drey import notes, process, task
 from drey import progress as displays
 from drey.cluster import sample_there
 from drey.errors import Error, briefly
@@ -41,7 +41,7 @@ def sample(
 
     Without options there are 4 chains of 1000 kept draws after at most 1000 of warmup, with a seed that is drawn. The run's files are in
     dir, which may be "s3://…" or "gs://…", or else in a temporary directory that goes with the result. With cluster="nats://HOST:PORT" the
-    run is made there. progress=False shows nothing.
+    run is made there. progress=False hides the progress display, but not warnings.
 
     chains="auto" uses all cores, or all slots of the cluster, and stops once the run has converged with an ESS of 400 (or stop_ess).
     draws is then the most that a chain makes.
@@ -85,7 +85,7 @@ def _make(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str, 
 def run(todo: task.Task) -> Posterior:
     """Runs a task here, or on the cluster that its options name."""
     with displays.shown(todo.display):
-        return sample_there(todo) if todo.command == "run" and "cluster" in todo.options else _sample_here(todo)
+        return sample_there(todo) if todo.command == "run" and todo.options.get("cluster") is not None else _sample_here(todo)
 
 
 @briefly
@@ -107,7 +107,7 @@ def _sample_here(todo: task.Task) -> Posterior:
     with task.place(todo.directory) as path:
         arguments = todo.arguments("--json", "--progress=json", f"--out={path}")
         with ExitStack() as stack:
-            environment = stack.enter_context(todo.evaluator.serving(todo.display.note)) if todo.evaluator else None
+            environment = stack.enter_context(todo.evaluator.serving(lambda text: notes.of_event({"text": text}, todo.display))) if todo.evaluator else None
             outcome = process.run(arguments, lambda event: _tell(todo.display, event), environment=environment)
         todo.display.close()
         if outcome.status == process.INTERRUPTED:
@@ -118,7 +118,7 @@ def _sample_here(todo: task.Task) -> Posterior:
             raise todo.error(outcome)
         else:
             summary = json.loads(outcome.output)
-        return task.posterior(path, todo.directory is None, todo.display, todo.origin, summary)
+        return task.posterior(path, todo.directory is None, todo.display, todo.origin, summary, todo.diagnosed)
 
 
 def _kept(path: str) -> Any:
@@ -142,4 +142,4 @@ def _tell(display: displays.Display, event: process.Event) -> None:
         case "progress":
             display.show(event["text"], event["share"])
         case "note":
-            display.note(messages.phrase(event))
+            notes.of_event(event, display)

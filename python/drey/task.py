@@ -11,9 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import blackbox, flags, guides, messages, models, process, stan
+from drey import blackbox, flags, guides, models, notes, process, stan
 from drey import progress as displays
-from drey.errors import InputError, OptionError
+from drey.errors import Error, InputError, OptionError
 from drey.origins import Origin
 
 if TYPE_CHECKING:
@@ -29,6 +29,7 @@ class Task:
         self.directory: str | None = os.fspath(given["dir"]) if given.get("dir") is not None else None
         self.origin: Origin | None = None  # of a model in Python
         self.evaluator: blackbox.Evaluator | None = None  # of a black box
+        self.diagnosed = True  # whether the summary's warnings are issued
         self.display = display or displays.display(given.get("progress", True))
 
     def arguments(self, *more: str) -> list[str]:
@@ -84,18 +85,22 @@ def _black_box(command: str, model: blackbox.BlackBox, args: Sequence[Any], keyw
 
 @contextmanager
 def place(directory: str | os.PathLike[str] | None) -> Iterator[str]:
-    """Yields the directory for a run's files: the one given, or a new one that is removed if something goes wrong."""
+    """Yields the directory for a run's files: the one given, or a new one that is removed if something goes wrong.
+
+    It stays if the program's error names it, as the advice to resume the run does.
+    """
     path = os.fspath(directory) if directory is not None else tempfile.mkdtemp(prefix="drey-run-")
     try:
         yield path
-    except BaseException:
-        if directory is None:
+    except BaseException as e:
+        if directory is None and not (isinstance(e, Error) and path in str(e)):
             shutil.rmtree(path, ignore_errors=True)
         raise
 
 
 def posterior(
-    path: str, temporary: bool, display: displays.Display, origin: Origin | None, summary: Mapping[str, Any] | None = None
+    path: str, temporary: bool, display: displays.Display, origin: Origin | None, summary: Mapping[str, Any] | None = None,
+    diagnosed: bool = True,
 ) -> Posterior:
     """Returns the posterior in a directory, which goes with it if it is a temporary one, and says what is wrong with the draws.
 
@@ -113,11 +118,8 @@ def posterior(
             pairs = [f'{column} = "{level}"' for column, level in summary[key].items()]
             display.note(f"{name}{'s' if len(pairs) > 1 else ''}: {', '.join(pairs)}.")
     out.told.update(summary["advice"])
-    warnings = {warning["text"]: warning for warning in summary.get("warnings", ())}
-    for sentence in summary["advice"]:
-        display.note(messages.phrase(warnings.get(sentence, {"text": sentence})))
-    if sections := dict.fromkeys(warning["section"] for warning in warnings.values()):
-        display.note(f"For details, in a shell: drey help diagnostics {' '.join(sections)}")
+    if diagnosed:
+        notes.of_summary(summary)
     return out
 
 

@@ -11,14 +11,15 @@ from drey import models
 
 models._require("jax", "numpyro")
 
+import numpyro.infer  # noqa: E402
+
 from drey.numpyro.mcmc import MCMC  # noqa: E402
 
 __all__ = ["MCMC"]
+__all__ += [name for name in numpyro.infer.__all__ if name != "MCMC" and hasattr(numpyro.infer, name)]
 
 
 def __getattr__(name: str) -> Any:
-    import numpyro.infer
-
     if name.startswith("_"):
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return getattr(numpyro.infer, name)

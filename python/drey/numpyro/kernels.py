@@ -40,7 +40,7 @@ def samples_discrete(kernel: Any) -> bool:
     return _kind(kernel) in _WRAPPERS
 
 
-def options(kernel: Any) -> dict[str, Any]:
+def options(kernel: Any, warmup: int) -> dict[str, Any]:
     """Returns the options for a kernel, apart from its initial values and mass matrix."""
     inner = continuous(kernel)
     kind = _kind(inner)
@@ -49,7 +49,7 @@ def options(kernel: Any) -> dict[str, Any]:
         return out
     if inner._target_accept_prob != _DEFAULT_TARGET[kind]:
         out["target_accept"] = float(inner._target_accept_prob)
-    if not inner._adapt_step_size:
+    if not inner._adapt_step_size or warmup == 0:
         out["step_size"] = float(inner._step_size)
     if not inner._adapt_mass_matrix:
         out["metric"] = "unit"
@@ -57,11 +57,16 @@ def options(kernel: Any) -> dict[str, Any]:
         out["metric"] = "dense-grad" if out["kernel"] in (None, "barker") else "dense"
     if kind == "NUTS" and (depth := int(np.ravel(inner._max_tree_depth)[-1])) != _DEFAULT_DEPTH:
         out["max_tree_depth"] = depth  # of a pair, the one after warmup
-    if kind == "HMC" and inner._trajectory_length is not None:
-        out["trajectory_length"] = float(inner._trajectory_length)
-    elif kind == "HMC":
-        out["trajectory_length"] = float(inner._num_steps * inner._step_size)
-    return out
+    return out | _trajectory(inner, mixed=out["kernel"] == "mixedhmc") if kind == "HMC" else out
+
+
+def _trajectory(hmc: Any, mixed: bool) -> dict[str, Any]:
+    """Returns the options for the length of an HMC trajectory. MixedHMC does not read num_steps."""
+    steps, length = hmc._num_steps, hmc._trajectory_length
+    if steps is None or mixed:
+        return {"trajectory_length": float(steps * hmc._step_size if length is None else length)}
+    # Given both, NumPyro divides the length into that many steps, whatever the step size. It has a length by default.
+    return {"leapfrog_steps": int(steps)} | ({} if length is None else {"step_size": float(length) / int(steps)})
 
 
 def inverse_mass_matrix(kernel: Any, sizes: Mapping[str, int]) -> dict[str, Any] | None:

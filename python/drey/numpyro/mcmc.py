@@ -16,7 +16,7 @@ from numpyro.infer.hmc_util import HMCAdaptState
 
 from drey import flags, models, progress, sampling, task
 from drey.errors import Error, InputError, OptionError, briefly
-from drey.numpyro import kernels, targets
+from drey.numpyro import kernels, metric, targets
 
 if TYPE_CHECKING:
     from drey.results import Posterior
@@ -67,7 +67,8 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
                 raise flags.known("run").unknown(name)
         lengths = {"num_warmup": num_warmup, "num_samples": num_samples, "num_chains": num_chains, "thinning": thinning}
         super().__init__(sampler, **lengths, postprocess_fn=postprocess_fn, chain_method="sequential")
-        self.progress_bar, self._options = progress_bar, options
+        self.progress_bar = progress_bar
+        self._options = {name: value for name, value in options.items() if value is not None}
         self.posterior: Posterior | None = None
         self._latent: list[str] = []
         self._last_state: Any = None
@@ -104,7 +105,7 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
 
     @property
     def last_state(self) -> Any:
-        """The HMCState of the last draw. Its momentum and mass matrices are None."""
+        """The HMCState of the last draw. Its momentum is None, and drey.numpyro.metric describes its mass matrix."""
         if self._make_last_state is not None:  # it needs the model compiled by JAX
             self._last_state, self._make_last_state = self._make_last_state(), None
         return self._last_state
@@ -131,7 +132,8 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
         target = self._target(z)
         given = dict(self._options)
         labels = {name: given.pop(name) for name in models.LABELS if name in given}
-        options = kernels.options(self.sampler) | {"chains": self.num_chains, "warmup": self.num_warmup, "seed": seed}
+        options = kernels.options(self.sampler, self.num_warmup)
+        options |= {"chains": self.num_chains, "warmup": self.num_warmup, "seed": seed}
         options |= {"draws": self.num_samples // self.thinning, "thin": self.thinning}
         if warmup_only:
             options |= {"draws": 1, "save_warmup": True}
@@ -146,9 +148,9 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
                     strategy = kernels.continuous(self.sampler)._init_strategy
                     options["init"] = target.init(strategy, self.num_chains, jax.random.key(seed % 2**31))
                 options["inverse_mass_matrix"] = kernels.inverse_mass_matrix(self.sampler, target.sizes())
-            # One draw has no diagnostics to report.
             todo = task.Task("run", path, options | given, inputs, progress.display(False) if warmup_only else display)
             todo.origin = origin
+            todo.diagnosed = not warmup_only  # one draw has no diagnostics to report
             self.posterior = sampling.run(todo)
             display.close()
         self._collect(target, fields, "warmup_" if warmup_only else "", seed)
@@ -193,10 +195,11 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
         states = jax.tree.map(lambda x: x.reshape(*shape, *x.shape[1:]), states)
         states |= {field: _FIELDS[field](stats) for field in ("diverging", *fields) if field in _FIELDS}
         self._states, self._states_flat, self._latent = jax.tree.map(_array, states), None, list(target.latent)
-        last = {name: np.array(x[:, -1]) for name, x in draws.items()}
+        settled = {name: x[:, shape[1] // 2 if phase else 0 :] for name, x in draws.items()}  # early warmup drifts
+        kernel, warmup = kernels.continuous(self.sampler), self.num_warmup
         ends = {field: value(stats)[:, -1] for field, value in _FIELDS.items()}
         ends["i"] = np.full(shape[0], self.num_warmup + (0 if phase else shape[1] * self.thinning))
-        self._make_last_state = lambda: _state(target, last, ends, seed)
+        self._make_last_state = lambda: _state(target, settled, ends, seed, (kernel, warmup))
 
 
 def _original(model: Any) -> Any:
@@ -211,11 +214,23 @@ def _array(x: Any) -> Any:
 
 
 def _state(
-    target: targets.Model | targets.Potential, last: Mapping[str, Any], ends: Mapping[str, Any], seed: int
+    target: targets.Model | targets.Potential,
+    draws: Mapping[str, Any],
+    ends: Mapping[str, Any],
+    seed: int,
+    adaptation_of: tuple[Any, int],
 ) -> Any:
-    """Returns the state with the given values of sites and fields, without the leading axis for a single chain."""
-    chains, z = len(ends["i"]), target.unconstrained(last)
-    known = jax.tree.map(_array, {**ends, "z": z, "z_grad": target.gradient(z)})
+    """Returns the state after the last of some draws, without the leading axis for a single chain.
+
+    ends has the last values of fields, and adaptation_of the kernel and the length of its warmup.
+    """
+    chains, length = next(iter(draws.values())).shape[:2]
+    flat = target.unconstrained({name: x.reshape(chains * length, *x.shape[2:]) for name, x in draws.items()})
+    points = jax.tree.map(lambda x: x.reshape(chains, length, *x.shape[1:]), flat)
+    z = jax.tree.map(lambda x: x[:, -1], points)
+    sites = list(target.sizes()) if isinstance(target, targets.Model) else None
+    matrices = {f"adapt_state.{field}": x for field, x in metric.fields(*adaptation_of, points, sites).items()}
+    known = jax.tree.map(_array, {**ends, **matrices, "z": z, "z_grad": target.gradient(z)})
     known["rng_key"] = jax.random.split(jax.random.fold_in(jax.random.key(seed % 2**31), seed >> 32), chains)
     known = jax.tree.map(lambda x: x[0], known) if chains == 1 else known
     adaptation = HMCAdaptState(*(known.get(f"adapt_state.{field}") for field in HMCAdaptState._fields))

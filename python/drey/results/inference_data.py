@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import drey
 from drey.errors import InputError
 from drey.results import labelled
+from drey.warnings import IgnoredOptionWarning, warn
 
 if TYPE_CHECKING:
     from drey.results.posterior import Posterior
@@ -32,7 +33,7 @@ class Layout(NamedTuple):
     def of(cls, model: Any, var_names: Sequence[str] | None, keywords: Mapping[str, Any]) -> Layout:
         """Checks the arguments before anything is sampled."""
         if ignored := [name for name in keywords if name not in _KEYWORDS]:
-            warnings.warn(f"drey ignores {', '.join(ignored)} in idata_kwargs", stacklevel=4)
+            warn(IgnoredOptionWarning, f"drey ignores {', '.join(ignored)} in idata_kwargs")
         known = [v.name for v in (*model.free_RVs, *model.deterministics)]
         unconstrained = [v.name for v in model.value_vars if v.name not in known]
         names = known if var_names is None else [var_names] if isinstance(var_names, str) else list(var_names)
@@ -61,7 +62,9 @@ def convert(posterior: Posterior, model: Any, layout: Layout, seconds: float) ->
         "dims": {**dims, **layout.keywords.get("dims", {})},
     }
     settings = posterior.run["settings"]
-    tuning = 0 if settings.get("kernel") == "lockstep" else settings["warmup"]  # its warmup has no iterations
+    tuning = (posterior.run.get("warmup") or {}).get("transitions", settings["warmup"])  # pooled warmup may end early
+    if settings.get("kernel") == "lockstep":  # its warmup has no iterations
+        tuning = 0
     attrs = {"sampling_time": seconds, "tuning_steps": tuning}
     groups = {}
     for name in ("posterior", "sample_stats", "warmup_posterior", "warmup_sample_stats"):

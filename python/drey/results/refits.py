@@ -16,6 +16,7 @@ from drey.results import frames
 from drey.results.analysis import Look, _names
 from drey.results.commands import Commands
 from drey.results.figures import Plot
+from drey.warnings import LOOWarning, warn
 
 if TYPE_CHECKING:
     from pandas import DataFrame
@@ -187,7 +188,10 @@ class _Refits:
         names = pd.Index([row.get("label", row["name"]) for row in rows], name="observation")
         pointwise = pd.DataFrame(rows, names, ["elpd", "pareto_k", "refit"] if method == "loo" else ["elpd", "fold"])
         elpd, se, p = (float("nan" if result[key] is None else result[key]) for key in ("elpd", "se", "p"))
-        return CrossValidation(method, elpd, se, p, refits, _warnings(result), pointwise)
+        problems = _warnings(result)
+        for text in problems:
+            warn(LOOWarning, text)
+        return CrossValidation(method, elpd, se, p, refits, problems, pointwise)
 
 
 @briefly
@@ -231,6 +235,9 @@ def compare(
         output = Commands(last, set()).run("cross-validating", "compare", *arguments, *others, scratch=scratch)
     rows = [{**_without_suffix(row), "warnings": " ".join(_warnings(row))} for row in json.loads(output)["models"]]
     index = pd.Index([names[row["run"]] for row in rows], name="model")
+    for name, row in zip(index, rows, strict=True):
+        if row["warnings"]:
+            warn(LOOWarning, f"{name}: {row['warnings']}")
     return pd.DataFrame(rows, index, ["elpd", "se", "p", "elpd_diff", "dse", "weight", "warnings"])
 
 

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 SNAPSHOT = Path(__file__).with_name("api.txt")
-MODULES = ["drey", "drey.meridian", "drey.numpyro", "drey.pymc", "drey.results", "drey_export"]
+MODULES = ["drey", "drey.meridian", "drey.numpyro", "drey.pymc", "drey.results", "drey.warnings", "drey_export"]
 PROTOCOLS = {"__init__", "__call__", "__getitem__", "__iter__", "__len__", "__contains__", "__enter__", "__exit__"}
 
 
@@ -52,7 +52,9 @@ def features(path, value):
 
 def module_features(name):
     module = importlib.import_module(name)
-    return {f for public in module.__all__ for f in features(f"{name}.{public}", getattr(module, public))}
+    borrowed = set(sys.modules["numpyro.infer"].__all__) - {"MCMC"} if name == "drey.numpyro" else set()
+    own = set(module.__all__) - borrowed
+    return {f for public in own for f in features(f"{name}.{public}", getattr(module, public))}
 
 
 def broken(recorded, current):

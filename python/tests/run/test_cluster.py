@@ -42,11 +42,11 @@ def daemon(*arguments):
     return process
 
 
-def test_sample_there(cluster, capfd):
+def test_sample_there(cluster, recwarn):
     there = drey.sample("eight-schools", chains=2, draws=100, seed=3, engine="wasm", cluster=cluster)
+    assert any("chains" in str(w.message) for w in recwarn)  # 200 draws are few, which the summary says
     here = drey.sample("eight-schools", chains=2, draws=100, seed=3, engine="wasm", progress=False)
     assert np.array_equal(there["theta"], here["theta"])
-    assert "chains" in capfd.readouterr().err  # 200 draws are few, which the summary says
 
 
 def test_submit_watch_and_fetch(cluster, tmp_path):

@@ -52,9 +52,9 @@ def test_names_in_the_data_are_not_taken_for_options():
         post.predict({"g": ["use --chains 4"]})
 
 
-def test_advice_has_keywords(capfd):
+def test_advice_has_keywords(recwarn):
     post = drey.sample("eight-schools", chains=1, draws=50, seed=1)
-    said = capfd.readouterr().err
+    said = " ".join(str(w.message) for w in recwarn)
     assert "(chains=4)" in said and "--" not in said
     (single,) = (w for w in post.summary().run["warnings"] if "--chains 4" in w["text"])
     assert single["kind"] == "r_hat" and {"text": "--chains 4", "option": "chains", "value": 4} in single["parts"]

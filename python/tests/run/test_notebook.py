@@ -40,10 +40,13 @@ def run(kernel, code, interrupt_at=None):
 
 def test_progress_is_one_display(kernel):
     messages = run(kernel, "import drey; post = drey.sample('eight-schools', chains=1, draws=20000, seed=1)")
+    warned = "".join(content["text"] for kind, content in messages if kind == "stream")
+    assert "RHatWarning: There is only one chain" in warned
+    messages = [message for message in messages if message[0] != "stream"]
     kinds = [kind for kind, _ in messages]
     assert set(kinds) == {"display_data", "update_display_data"} and kinds.count("display_data") == 1
     last = messages[-1][1]["data"]
-    assert last["text/plain"].startswith("done: 100 % of 1 chain") and "There is only one chain" in last["text/plain"]
+    assert last["text/plain"].startswith("done: 100 % of 1 chain") and "plan: nuts" in last["text/plain"]
     assert '<progress value="1.000"' in last["text/html"]
 
 

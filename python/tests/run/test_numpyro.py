@@ -62,6 +62,51 @@ def test_potential_from_a_state():
     assert np.allclose(mcmc.get_samples(group_by_chain=True)["x"], [[-50], [50]], atol=6)
 
 
+def normals():
+    numpyro.sample("b", dist.Normal(0, 10))
+    numpyro.sample("a", dist.LogNormal(np.zeros(2), 0.1))
+
+
+def ran(kernel, warmup=100, draws=10, **options):
+    mcmc = infer.MCMC(kernel, num_warmup=warmup, num_samples=draws, progress_bar=False, **options)
+    mcmc.run(1, extra_fields=("num_steps", "adapt_state.step_size"))
+    return mcmc, *(set(mcmc.get_extra_fields()[field].tolist()) for field in ("num_steps", "adapt_state.step_size"))
+
+
+def test_steps_and_step_sizes():
+    _, steps, sizes = ran(infer.HMC(normals, num_steps=5, trajectory_length=None))
+    assert steps == {5} and sizes != {1.0}
+    _, steps, sizes = ran(infer.HMC(normals, num_steps=5, trajectory_length=0.35, adapt_step_size=False))
+    assert steps == {5} and list(sizes) == [pytest.approx(0.07)]
+    assert ran(infer.NUTS(normals, step_size=0.03125), warmup=0)[2] == {0.03125}
+
+
+@pytest.mark.parametrize("dense", [False, [("b", "a")]])
+def test_mass_matrix_of_the_last_state(dense):
+    """It has NumPyro's layout, and a further run can start from it without warmup."""
+    state = ran(infer.NUTS(normals, dense_mass=dense), warmup=200, draws=2000)[0].last_state.adapt_state
+    ((sites, inverse),) = state.inverse_mass_matrix.items()
+    variances = np.diag(inverse) if dense else inverse
+    assert sites == (("b", "a") if dense else ("a", "b"))
+    assert np.allclose(variances, [100, 0.01, 0.01] if dense else [0.01, 0.01, 100], rtol=0.25)  # 5 MCSE at ESS 800
+    given = {"step_size": 0.5, "inverse_mass_matrix": state.inverse_mass_matrix, "dense_mass": dense}
+    kernel = infer.NUTS(normals, adapt_mass_matrix=False, **given)
+    theirs = kernel.init(jax.random.key(0), 0).adapt_state
+    assert np.allclose(state.mass_matrix_sqrt[sites], theirs.mass_matrix_sqrt[sites])
+    assert np.allclose(state.mass_matrix_sqrt_inv[sites], theirs.mass_matrix_sqrt_inv[sites])
+    again, steps, _ = ran(kernel, warmup=0, draws=50)
+    assert max(steps) <= 15 and np.allclose(again.last_state.adapt_state.inverse_mass_matrix[sites], inverse)
+    assert not again.get_extra_fields()["diverging"].any()
+
+
+def test_cluster_none_and_import_of_everything(monkeypatch):
+    monkeypatch.setattr(drey.sampling, "sample_there", lambda _: pytest.fail("the run went to a cluster"))
+    ran(infer.NUTS(normals), cluster=None)
+    names = {}
+    exec("from drey.numpyro import *", names)
+    assert names["NUTS"] is numpyro.infer.NUTS and names["MCMC"] is infer.MCMC is not numpyro.infer.MCMC
+
+
 def test_mcmc_refuses():
     lengths = {"num_warmup": 1, "num_samples": 1}
     with pytest.raises(drey.InputError, match="no equivalent of the kernel HMCGibbs"):

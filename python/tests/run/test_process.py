@@ -94,10 +94,11 @@ def test_terminal(tmp_path):
         text += chunk
     assert python.wait() == 0
     lines = text.decode().split("\r\n")
-    assert "plan: nuts" in lines[0] and all(len(row) < 60 for line in lines for row in line.split("\r"))
-    lines = lines[next(i for i, line in enumerate(lines) if "done: " in line) :]
+    done = next(i for i, line in enumerate(lines) if "done: " in line)
+    assert "plan: nuts" in lines[0] and all(len(row) < 60 for line in lines[: done + 1] for row in line.split("\r"))
+    lines = lines[done:]
     assert re.search(r"\rdone: 100 % of 1 chain, 0 divergences, [0-9.]+ s *$", lines[0])
-    assert " ".join(lines[1:]).startswith("There is only one chain: R-hat can't be computed")
+    assert lines[1].startswith("<string>:1: RHatWarning: There is only one chain: R-hat can't be computed")
 
 
 def read(terminal):

@@ -5,6 +5,7 @@ import json
 import subprocess
 import sys
 import types
+import warnings
 
 import numpy as np
 import pytest
@@ -13,6 +14,7 @@ import drey
 from drey import binary
 
 pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+pytensor = pytest.importorskip("pytensor", reason="skipped: no PyMC")
 pd = pytest.importorskip("pandas", reason="skipped: no pandas")
 
 HOURS = pd.date_range("2024-03-31", periods=4, freq="h", tz="Europe/Vienna")  # daylight saving time begins
@@ -94,7 +96,7 @@ def test_refusals(model, keywords, message):
         drey.pymc.sample(model=model, **keywords)
 
 
-def test_as_default(model, monkeypatch, capfd):
+def test_as_default(model, monkeypatch, recwarn):
     original = pm.sample
     library = types.ModuleType("library")
     library.sample = original  # from pymc import sample
@@ -108,7 +110,40 @@ def test_as_default(model, monkeypatch, capfd):
         raise ZeroDivisionError
     assert pm.sample is pm.sampling.mcmc.sample is library.sample is original
     assert idata["posterior"].attrs["inference_library"] == "drey" and idata["posterior"]["pull"].shape == (1, 50)
-    assert "only one chain" in capfd.readouterr().err  # warnings are shown without a progress bar, too
+    assert "only one chain" in str(recwarn.pop(drey.warnings.RHatWarning).message)  # without a progress bar, too
+
+
+def test_fallback():
+    """PyTensor runs an operation in Python, which drey can't."""
+    from pytensor.compile import ops
+    from pytensor.tensor import dscalar
+
+    doubled = (getattr(ops, "wrap_py", None) or ops.as_op)([dscalar], [dscalar])(lambda x: np.asarray(2 * x))
+    with pm.Model(), drey.pymc.as_default(fallback=True, kernel="nuts"):
+        pm.Normal("y", doubled(pm.Normal("x")), observed=1.0)
+        own = {"draws": 20, "tune": 5, "chains": 1, "progressbar": False, "compute_convergence_checks": False}
+        with drey.pymc.as_default(fallback=False), pytest.raises(drey.ModelError):
+            pm.sample(**own)
+        with pytest.raises(drey.OptionError, match="did you mean 'chains'"):
+            pm.sample(chians=2)
+        with pytensor.config.change_flags(mode="FAST_COMPILE"):
+            with pytest.warns(drey.warnings.FallbackWarning, match="PyMC samples this model.*in JAX"):
+                idata = pm.sample(**own)
+            with pytest.warns(drey.warnings.FallbackWarning, match="step=Metropolis"):
+                pm.sample(step=pm.Metropolis(), **own)
+    assert idata["posterior"].attrs["inference_library"] == "pymc" and idata["posterior"]["x"].shape == (1, 20)
+
+
+def test_tuning_steps_and_advised_starts():
+    """The density is finite only near the initial point, which the jitter of eight coordinates leaves."""
+    with pm.Model():
+        x = pm.Normal("x", 0, 0.01, shape=8)
+        pm.Potential("near", pm.math.switch(abs(x) < 0.1, 0, -np.inf))
+        for init in ("feasible", "prior"):
+            with warnings.catch_warnings():
+                warnings.simplefilter("error", drey.warnings.IgnoredOptionWarning)
+                idata = drey.pymc.sample(20, init=init, discard_tuned_samples=False, random_seed=1, quiet=True)
+            assert idata["posterior"].attrs["tuning_steps"] == idata["warmup_posterior"].sizes["draw"] < 1000
 
 
 def test_run_directory_keeps_data_and_coordinate_types(model, tmp_path):

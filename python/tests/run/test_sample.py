@@ -101,11 +101,11 @@ def test_errors_are_the_programs():
         drey.open("no-such-run")
 
 
-def test_notes_are_shown_once(capfd):
+def test_notes_are_shown_once(capfd, recwarn):
     drey.sample("eight-schools", chains=1, draws=200, seed=1)
-    said = capfd.readouterr()
-    assert said.out == "" and said.err.count("There is only one chain") == 1
-    assert "drey help diagnostics r-hat" in said.err
+    said, warned = capfd.readouterr(), "".join(str(w.message) for w in recwarn)
+    assert said.out == "" and (said.err + warned).count("There is only one chain") == 1
+    assert "drey help diagnostics r-hat" in warned and "plan: nuts" in said.err
     assert "%" not in said.err  # progress is for terminals
 
 
