@@ -245,8 +245,8 @@ def user_line(eqn):
 
 
 def _outside(frame):
-    """Whether a frame is no model's: further out is who exports it, or a program that PyTensor has written."""
-    return frame.file_name == __file__ or frame.function_name == "jax_funcified_fgraph"
+    """Whether a frame is no model's: further out is who exports it, or the evaluation of a PyTensor graph."""
+    return frame.file_name == __file__ or frame.function_name == "evaluate_graph"
 
 
 def _used(closed):

@@ -1,7 +1,9 @@
 """pymc_model: a PyMC model with its data as a program file."""
 
+import os
 from dataclasses import replace
 from functools import partial
+from itertools import takewhile
 
 import jax
 import jax.numpy as jnp
@@ -25,6 +27,8 @@ _WORDS = {
     "cholesky-cov-packed": "a packed Cholesky factor",
 }
 
+_EXPORTER = os.path.dirname(__file__) + os.sep
+
 _NOT_SUMMED = "in PyMC the model has to do that, with pymc.Mixture for labels or pymc_extras.marginalize"
 
 
@@ -34,7 +38,7 @@ def pymc_model(
 ):
     """Writes a pymc.Model as the program file `path`.
 
-    The log density is the one that PyMC samples, by PyMC's own way to JAX, with JAX's gradient. Sites, dims, coords and deterministic
+    The log density is the one that PyMC samples, and its gradient is finite wherever PyMC's is. Sites, dims, coords and deterministic
     values are the model's. precision is 'f64', which needs jax_enable_x64, or 'f32', which needs pytensor's floatX to be float32. shifts
     has variables of the model, by names of latent sites, that are added to the values of these where they are stored; without names
     deterministic sites that are not stored. Chains draw all discrete latent sites, and a run says so of those that drawn doesn't name.
@@ -117,7 +121,7 @@ class _Model:
         programs.data |= observations.columns_of_pymc(model)
         scored = [*model.free_RVs, *self.observed, *model.potentials]
         with self.replaceable.in_model():
-            density = _jaxified([*inputs, *self.replaceable.inputs], [checks.total_log_density(model, scored)])
+            density = _jaxified([*inputs, *self.replaceable.inputs], [checks.total_log_density(model, scored)], inputs)
         programs.add("log_density", layout.with_gradient(partial(self._log_density, density), self.layout, False), [position])
         stored = [*model.free_RVs, *self.deterministics]
         constrain = _jaxified(inputs, [*model.replace_rvs_by_values(self._stored(stored)), *self.unconstrained])
@@ -362,17 +366,18 @@ def _length(variable):
     return None if known is None else int(known)
 
 
-def _jaxified(inputs, outputs):
-    """The function inputs → outputs in JAX."""
-    from pymc.sampling.jax import get_jaxified_graph
+def _jaxified(inputs, outputs, sampled=()):
+    """The function inputs → outputs in JAX; sampled has the inputs that it will be differentiated in."""
     from pytensor.graph.traversal import ancestors
+
+    from drey_export import pymc_graph
 
     special.register()
     made = [v for v in ancestors(outputs) if v.owner]
     drawn = _drawn(outputs)
     try:
         with conversions.in_use(inputs, outputs):
-            return get_jaxified_graph(inputs=inputs, outputs=outputs)
+            return pymc_graph.jaxified(inputs, outputs, _place, sampled)
     except NotImplementedError as e:
         said = str(e).strip().splitlines()[0]
         place = next((_place(v) for v in made if str(v.owner.op) in said), "")
@@ -391,7 +396,8 @@ def _jaxified(inputs, outputs):
 def _place(variable):
     """' (FILE:LINE)' of what made a variable, as PyTensor has noted it, or ''."""
     stacks = getattr(variable.tag, "trace", None) or []
-    found = located([(file, line) for stack in stacks for file, line, *_ in reversed(stack)])
+    stacks = [takewhile(lambda frame: not frame[0].startswith(_EXPORTER), reversed(stack)) for stack in stacks]  # further out is who exports
+    found = located([(file, line) for stack in stacks for file, line, *_ in stack])
     return f" ({found})" if found else ""
 
 
