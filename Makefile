@@ -98,7 +98,7 @@ test-browser: ## test the dashboard in Chromium
 docs: ## build the manual as a site in bin/site, with MkDocs; warnings are errors
 	sh scripts/docs/mkdocs.sh build --strict
 
-reference: ## regenerate the CLI, Go, Python and distribution pages of docs/reference
+reference: ## regenerate the CLI, Go and distribution pages of docs/reference
 	go run ./integration/reference
 
 test-manual: ## the manual's examples; with PYTHON set, also those in Python

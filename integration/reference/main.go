@@ -1,5 +1,5 @@
-// Command reference writes the generated pages of docs/reference: the command line from its cobra commands, the Go API
-// and the distributions from doc comments, and the Python API from docstrings. Run it from the repository's root.
+// Command reference writes the generated pages of docs/reference: the command line from its cobra commands, and the Go
+// API and the distributions from doc comments. Run it from the repository's root.
 package main
 
 import (
@@ -23,7 +23,7 @@ type pages map[string]string
 
 // generators make the pages from the repository at root.
 var generators = map[string]func(root string) (pages, error){
-	"cli": cliPages, "go": goPages, "distributions": distributionPages, "python": pythonPages,
+	"cli": cliPages, "go": goPages, "distributions": distributionPages,
 }
 
 func main() {

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
 const root = "../.."
@@ -18,13 +15,9 @@ func TestPagesAreCurrent(t *testing.T) {
 		"go.md":            {"### Sample\n", "[pkg/model](go/model.md)"},
 		"go/model.md":      {"### Context.Observe\n"},
 		"distributions.md": {"| `normal`, ", "| `MvNormal` |", "`BernoulliProbs`", "`weibull(a, b)` is `Weibull(b, a)`"},
-		"python.md":        {"### drey.options\n", "    chains: int | None = None,\n", "#### Posterior.predict\n"},
 	}
 	for name, generate := range generators {
 		t.Run(name, func(t *testing.T) {
-			if name == "python" && exec.Command(interpreter(), "-c", "import sys; sys.exit(sys.version_info < (3, 10))").Run() != nil {
-				require.Skip(t, "python", "no Python 3.10 or later")
-			}
 			p, err := generate(root)
 			if err != nil {
 				t.Fatal(err)
