@@ -18,7 +18,7 @@ PLAIN   += github.com/aws/ github.com/docker/ github.com/google/go-containerregi
 QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,$(PLAIN),'-gcflags=$(prefix)...=$(COMPILER) -N -l')
 USER_GOFLAGS := $(shell go env GOFLAGS)
 export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
-image wheel dist reference: export GOFLAGS := $(USER_GOFLAGS)
+image wheel dist reference test-extras: export GOFLAGS := $(USER_GOFLAGS)
 
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
@@ -29,7 +29,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 # With RECORD=1, a benchmark writes its tables into the manual.
 RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
-.PHONY: docs reference test-site test-manual test-libraries
+.PHONY: docs reference test-site test-manual test-libraries test-extras
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret bench-scaling lint-python
@@ -75,6 +75,9 @@ test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 
 test-libraries: build ## pymc-marketing, CausalPy, HSSM, Bambi, pymc-extras, Meridian and Jupyter; CASES=hssm selects some
 	DREY_BINARY=$(CURDIR)/bin/drey $(RECORDER) sh python/tests/libraries/run.sh $(CASES)
+
+test-extras: ## install the wheel with each documented extra alone, and sample there; needs uv; CASES=pymc selects some
+	sh python/tests/extras/run.sh $(CASES)
 
 image: ## build the container image as dist/image and dist/image.tar, without Docker; TAG=2 sets its tag
 	mkdir -p dist

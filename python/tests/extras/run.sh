@@ -1,0 +1,21 @@
+#!/bin/sh
+# Builds the wheel, installs it into an empty environment without extras and with each extra alone, and samples a model there.
+# It needs uv. The arguments select extras; "none" is the package without any.
+set -eu
+cd "$(dirname "$0")/../../.."
+examples=$PWD/python/tests/extras/examples.py
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+PYTHONPATH=python/backend python3 -m drey_build "$work" here
+documented=$(sed -n '/^| extra /,/^$/s/^| `\([a-z]*\)`.*/\1/p' docs/start/install.md)
+[ -n "$documented" ] || { echo "docs/start/install.md has no table of extras" >&2; exit 1; }
+cd "$work"
+unset PYTHONPATH DREY_BINARY
+for extra in ${*:-none $documented}; do
+	[ "$extra" = none ] && suffix= || suffix="[$extra]"
+	uv venv --quiet "$extra"
+	uv pip install --quiet --python "$extra" "$(echo ./drey-*.whl)$suffix"
+	"$extra/bin/python" "$examples" "$extra"
+	rm -rf "$extra"
+done
