@@ -50,6 +50,7 @@ nav:
   - Models:
       - models/formulas.md
       - models/multilevel.md
+      - models/survival.md
       - models/go.md
       - models/stan.md
       - models/python.md

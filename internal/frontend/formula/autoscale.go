@@ -63,6 +63,8 @@ func (b *builder) autoscale(o *response) priorScale {
 	case o.family.support == categories || o.family.isCompositional() && name != logisticNormal:
 		// thresholds or logRatioScale set the level
 		return b.scaleFromWorkingResponse(o.mean, nil, 1)
+	case o.baseline == breslowSteps: // the baseline hazard is that at the mean of the linear predictor
+		return b.scaleFromWorkingResponse(o.mean, nil, 1)
 	case name == "cox": // the baseline hazard integrates to 1 over the range of the times
 		events := b.uncensoredFraction(o) * slices.Max(y) / momentsOf(y).mean
 		return b.scaleFromWorkingResponse(o.mean, b.constantColumn(logarithms(events)[0]), 1)

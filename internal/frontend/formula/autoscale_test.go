@@ -76,8 +76,10 @@ var farFromOne = []struct {
 	{"y | cens(-(y == 0)) ~ x", func(r row) float64 { return max(0, -25+10*r.x+10*r.NormFloat64()) }, at{"Intercept": {-25}, "x": {10}, "sigma": {10}}},
 	{"y ~ a * exp(b * x); a ~ 0 + factor(g); b ~ 1; prior a ~ Normal(500, 50); prior b ~ Normal(0, 1)",
 		func(r row) float64 { return (480+40*r.g)*math.Exp(0.2*r.x) + 100*r.NormFloat64() }, at{"a_g": {480, 520}}},
-	// The baseline hazard integrates to 1 between the outer knots, 0 and 1.02 times the censoring time.
 	{"y | cens(y == 5000) ~ x + g; family cox",
+		func(r row) float64 { return min(5000, r.ExpFloat64()/math.Exp(-3+r.x-6*r.g)) }, at{"x": {1}, "g": {-6}}},
+	// M-splines integrate to 1 between the outer knots, 0 and 1.02 times the censoring time.
+	{"y | cens(y == 5000) ~ x + g; family cox; prior sbhaz ~ Dirichlet(1)",
 		func(r row) float64 { return min(5000, r.ExpFloat64()/math.Exp(-3+r.x-6*r.g)) },
 		at{"Intercept": {math.Log(5100) - 3}, "x": {1}, "g": {-6}}},
 	// Reaction times in milliseconds, then in hours.

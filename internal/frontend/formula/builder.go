@@ -24,6 +24,8 @@ type builder struct {
 	joint       []*jointEffects
 	expansions  int // of the functions in definitions
 
+	eventBaseline bool // see breslowLine
+
 	files attachments
 	times map[string]bool    // the columns that latent series run over
 	steps map[string]float64 // of the time axes so far, by name
@@ -66,7 +68,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 		centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]expr{},
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
 		references: map[string]string{}, files: f.files, times: timeColumns(responses), steps: map[string]float64{},
-		rescor: f.rescor, rescaled: f.rescaledSmooths || !f.stored,
+		rescor: f.rescor, rescaled: f.rescaledSmooths || !f.stored, eventBaseline: f.eventBaseline || !f.stored,
 	}
 	if dot != nil {
 		b.note("the dot stands for " + phrase.Names(slices.DeleteFunc(dot, func(name string) bool { return b.column(name) == nil })))

@@ -30,7 +30,8 @@ func (b *builder) censored(o *response, d expr) expr {
 		fail(n.at, "%s marks %s as interval-censored: name the column of upper bounds, as in cens(%[1]s, upper)",
 			a["x"], o.column.rowName(slices.Index(codes, most)))
 	case most == intervalCensored:
-		return call("dist.Marked", d, indicator, b.upperBounds(o, a["y2"], codes))
+		upper, _ := b.upperBounds(o, a["y2"], codes)
+		return call("dist.Marked", d, indicator, upper)
 	case least < 0 && most > 0:
 		return call("dist.Marked", d, indicator, nil)
 	case least < 0:
@@ -61,8 +62,7 @@ func (b *builder) censoringCodes(n *node) (indicator expr, rows []float64) {
 }
 
 // upperBounds returns the upper bounds of the interval-censored rows. They may be missing in other rows.
-func (b *builder) upperBounds(o *response, n *node, codes []float64) (upper expr) {
-	var values []float64
+func (b *builder) upperBounds(o *response, n *node, codes []float64) (upper expr, values []float64) {
 	if c := b.column(n.name); n.op == "column" && c != nil && c.partial() {
 		upper, values = method(c.expr(), "Fill", floatLiteral(0)), c.numbers
 	} else {
@@ -77,5 +77,5 @@ func (b *builder) upperBounds(o *response, n *node, codes []float64) (upper expr
 			fail(n.at, "%s is not above %s in %s, which is interval-censored", n, o.node, o.column.rowName(i))
 		}
 	}
-	return upper
+	return upper, values
 }

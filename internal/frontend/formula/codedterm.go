@@ -30,7 +30,7 @@ func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
 	var out []*codedTerm
 	whole := !terms.has(nil)
 	for k, t := range terms {
-		if len(t) == 0 {
+		if len(t) == 0 || t.isStrata() && p.name == "" {
 			continue
 		}
 		e := &codedTerm{at: t[0].at}

@@ -16,7 +16,7 @@ import (
 // effects.
 
 // interactionCalls are the functions that combine factors into one.
-var interactionCalls = []string{"interaction", "paste", "paste0"}
+var interactionCalls = []string{"interaction", "paste", "paste0", "strata"}
 
 // maxComputedLevels limits the levels of a computed factor, since each row is compared with each.
 const maxComputedLevels = 1000
@@ -34,6 +34,8 @@ func (b *builder) computedFactor(n *node) *column {
 	switch {
 	case n.isCall("cut"):
 		return b.occurringLevels(b.cut(n), n)
+	case n.isCall("strata") && len(n.args) == 1:
+		return b.asFactor(n.soleArgument())
 	case n.isCall(interactionCalls...):
 		return b.occurringLevels(b.crossed(n), n)
 	case n.isCall(conditionalCalls...) && hasTextBranch(n):
@@ -235,7 +237,7 @@ func (b *builder) conditional(n *node) categorical {
 // and slowest in those of the latter.
 func (b *builder) crossed(n *node) categorical {
 	parts, named := n.split("sep", "drop")
-	separator := map[string]string{"interaction": ".", "paste": " "}[n.name]
+	separator := map[string]string{"interaction": ".", "paste": " ", "strata": "."}[n.name]
 	if named["sep"] != nil {
 		separator = named["sep"].word()
 	}

@@ -22,7 +22,7 @@ type family struct {
 //	exceedance       for ordinal families, the log odds of exceeding each threshold
 //	eta, cuts        the linear predictor and the thresholds of an ordinal family
 //	softmax          the distribution of a categorical response
-//	baseline, knots  the M-spline weights and knots of Cox's baseline hazard
+//	baseline         the parameters of Cox's baseline hazard, which comes with knots, or with stratum and steps
 //	trials, dec      the addition terms of these names
 //	sigma, shape, …  the distributional parameters
 type familyInputs map[string]expr
@@ -108,7 +108,7 @@ var families = []family{
 	{"shifted_lognormal", "identity inverse", positive, direct{"regress.ShiftedLogNormal", "mu sigma ndt"}},
 	{"wiener", "identity log softplus squareplus", positive, direct{"regress.Wiener", "dec mu bs ndt bias"}},
 	{"frechet", positiveLinks, positive, direct{"regress.Frechet", "mu nu"}},
-	{"cox", "log", positive, direct{"regress.Cox", "mu baseline knots"}},
+	{"cox", "log", nonNegative, reparameterised{"mu baseline", coxLikelihood}},
 	{"gamma", positiveLinks, positive, gammaLikelihood},
 	{"exponential", positiveLinks, nonNegative, reparameterised{"mu", func(in familyInputs) expr {
 		return call("dist.Exponential", method(in["mu"], "Reciprocal"))

@@ -29,6 +29,7 @@ type Formula struct {
 	// rescaledSmooths is set if the text has the line rescaledLine. A stored run without it sampled the weights of its
 	// smooths non-centred, and keeps doing so.
 	rescaledSmooths bool
+	eventBaseline   bool // the text has the line breslowLine
 
 	rescor  residualCorrelation
 	objects int // calls of bf() so far
@@ -101,8 +102,8 @@ func ReadStored(text string) (*Formula, error) {
 	return f, err
 }
 
-// Stored returns the text to store with a run. It names the rule for default priors and the parameterisation of
-// smooths, so that the run keeps them if the defaults change, and includes the files.
+// Stored returns the text to store with a run. It names the rule for default priors, the parameterisation of smooths
+// and the kind of baseline hazard, so that the run keeps them if the defaults change, and includes the files.
 func (f *Formula) Stored() string {
 	text := f.Text
 	if f.defaults == "" {
@@ -110,6 +111,9 @@ func (f *Formula) Stored() string {
 	}
 	if !f.stored && !f.rescaledSmooths && slices.ContainsFunc(f.statements, func(s statement) bool { return hasSpline(s.right) }) {
 		text += "\n" + rescaledLine
+	}
+	if !f.stored && !f.eventBaseline && f.hasCox() {
+		text += "\n" + breslowLine
 	}
 	for _, a := range f.files {
 		text += "\n" + a.line()
@@ -174,6 +178,8 @@ func (f *Formula) line(p *parser) {
 		f.centring = strings.NewReplacer("-", "", "centered", "centred").Replace(line)
 	case line == rescaledLine:
 		f.rescaledSmooths = true
+	case line == breslowLine:
+		f.eventBaseline = true
 	case word == "family":
 		p.at += len(word)
 		f.families = readFamilies(p)

@@ -166,6 +166,9 @@ func (b *builder) truncated(o *response, d expr) expr {
 	if len(a) == 0 {
 		fail(n.at, "trunc needs a bound: trunc(lb = 0), or ub")
 	}
+	if o.baseline == breslowSteps {
+		return method(d, "After", bounds[0])
+	}
 	return call("dist.Truncated", d, bounds[0], bounds[1])
 }
 

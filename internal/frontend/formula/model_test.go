@@ -198,7 +198,7 @@ var features = []struct {
 		return math.Log(math.Pi/4*sum) - 2*drift*w - drift*drift*t/2
 	}},
 	// Shares as wide as their splines, which reach from 0.92 over 2.5 to 5.08, make the hazard constant.
-	{"y | cens(x > 2) ~ 0 + price; family cox", at{"price": {0.5}, "sbhaz": {1.58 / 16.64, 0.25, 0.25, 0.25, 2.58 / 16.64}}, "y", func(i int) float64 {
+	{"y | cens(x > 2) ~ 0 + price; family cox; prior sbhaz ~ Dirichlet(1)", at{"price": {0.5}, "sbhaz": {1.58 / 16.64, 0.25, 0.25, 0.25, 2.58 / 16.64}}, "y", func(i int) float64 {
 		hazard := math.Exp(0.5*price[i]) / 4.16
 		if x[i] > 2 {
 			return -hazard * (y[i] - 0.92)

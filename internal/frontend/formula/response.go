@@ -44,6 +44,7 @@ func (b *builder) inspect(o *response) {
 	o.column.field.Levels = o.column.levels
 	o.spread() // fails for a constant response
 	b.checkFamilyTerms(o)
+	b.chooseBaseline(o)
 	b.noteEvent(o)
 	if b.bambi {
 		o.scale = o.bambiScale()
@@ -220,7 +221,7 @@ func (b *builder) emitPredictors(o *response) familyInputs {
 		}
 	}
 	if o.family.has("baseline") {
-		in["baseline"], in["knots"] = b.baselineHazard(o)
+		b.declareBaseline(o, in)
 	}
 	b.declareDistParams(o, in)
 	var etas []expr

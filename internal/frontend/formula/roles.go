@@ -20,7 +20,7 @@ const (
 	RoleFamily                       // a distributional parameter without a formula, or one of the residuals
 	RoleHyperparameter               // of a smooth, Gaussian process, latent field, mo() or me()
 	RoleGroupEffect                  // the effects of each group
-	RoleLatent                       // basis weights, a field's values, and true or imputed values of a column
+	RoleLatent                       // basis weights, a baseline hazard, a field's values, and true or imputed values of a column
 )
 
 // RoleOf returns the role of a site, given the names of all sites of its run and of the data's columns.
@@ -55,6 +55,8 @@ func RoleOf(site string, sites, columns []string) Role {
 	switch last := strings.TrimRight(site[strings.LastIndex(site, "_")+1:], "0123456789"); {
 	case last == "Intercept", last == "threshold":
 		return RoleIntercept
+	case last == "bhaz", last == "sbhaz":
+		return RoleLatent
 	case isDistParam(last), last == "ar", last == "ma", last == "theta":
 		return RoleFamily
 	}

@@ -31,6 +31,7 @@ type response struct {
 
 	interpretation interpretation
 	column         *column
+	baseline       baselineKind
 	scale          priorScale
 }
 

@@ -122,6 +122,7 @@ func parseTerms(n *node) rightSide {
 	if s.add(n, true); s.named {
 		s.fixed = s.fixed.plus(termList{nil})
 	}
+	s.fixed = s.fixed.plus(s.fixed.strataTerms())
 	slices.SortStableFunc(s.fixed, func(a, b term) int { return len(a) - len(b) })
 	for _, t := range s.fixed {
 		if isField(t) {

@@ -23,7 +23,6 @@ var unsupportedFunctions = []alternative{
 	{"diag", "(1 + x || group) gives uncorrelated effects"},
 	{"dummy", `I(g == "level") is the indicator of a level`},
 	{"Error", "write Error(subject/a) as (1 | subject/a)"},
-	{"strata", "all rows share one baseline hazard; (1 | stratum) scales it for each stratum"},
 	{"cluster frailty", "(1 | group) is a shared log-normal frailty"},
 	{"tt", "split each subject's time into intervals, as in Surv(start, stop, event)"},
 	{"is.na", "rows with missing values are dropped, and mi(x) imputes them instead"},
@@ -40,7 +39,7 @@ var unsupportedAdditions = []alternative{
 	{"subset index", "fit the responses separately, each to its own rows"},
 	{"thres cat", "the response's levels determine the thresholds, and --levels may list some that no row has"},
 	{"vint vreal", "there are no custom families; drey init --formula writes the model as Go, where you can add one"},
-	{"bhaz", "all rows share one baseline hazard of five M-splines"},
+	{"bhaz", "the baseline hazard follows the event times, and the term strata(g) gives each level its own"},
 }
 
 var unsupportedFamilies = []alternative{
