@@ -91,10 +91,13 @@ func (b *Bound) number(raws map[string]*raw) error {
 			continue
 		}
 		b.Groups[set.name] = names
-		if note := alikeNote(set.columns[0].name, names); note != "" && set.levels == nil {
+		first := set.columns[0]
+		if note := alikeNote(first.name, names); note != "" && !set.levelsInTag(b.Fields) {
 			b.Notes = append(b.Notes, note)
 		}
-		for _, note := range []string{equalNumbersNote(set.columns[0].name, names), orderNote(set, names, b.Fields, raws)} {
+		for _, note := range []string{
+			equalNumbersNote(first.name, names), first.raw.declared.sharedLabelNote(first.name, names), orderNote(set, names, b.Fields, raws),
+		} {
 			if note != "" {
 				b.Notes = append(b.Notes, note)
 			}
@@ -124,7 +127,7 @@ func (b *Bound) column(f Field, r *raw, float tensor.DType, firstDay float64) (C
 	if c.Transform = done; err != nil || f.IndexOf() == "" {
 		return c, err
 	}
-	if c.Groups, c.ordered = b.Groups[f.Name], f.Levels != nil; c.Groups != nil {
+	if c.Groups, c.ordered, c.Declared = b.Groups[f.Name], f.Levels != nil, f.Declared; c.Groups != nil {
 		return c, nil
 	}
 	return c, b.checkIndex(f, r)

@@ -25,6 +25,7 @@ type Column struct {
 	ordered bool // Groups are the levels declared by the model's field
 	// Transform is the preprocessing applied to the values; nil for none.
 	Transform *Transform
+	Declared  *Declaration `json:"-"` // see Field.Declared
 }
 
 // ColumnOf returns a column with the given name and the elements of a.
@@ -95,7 +96,7 @@ func (c Column) Shared() *tensor.Array {
 // Values returns the column as an Array of floats, booleans or integers. U64 values of 2⁶³ and above become negative.
 // It shares the column's memory where possible.
 func (c Column) Values() Array {
-	out := Array{Shape: c.Shape, Groups: c.Groups, Done: c.Transform}
+	out := Array{Shape: c.Shape, Groups: c.Groups, Done: c.Transform, Declared: c.Declared}
 	size := c.DType.Size()
 	n := len(c.Bytes) / size
 	word := func(i int) uint64 { return readElement(c.Bytes[i*size:], size) }

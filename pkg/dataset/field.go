@@ -36,6 +36,9 @@ type Field struct {
 	Missing string   // the fill value for missing elements; "" for none
 	Scaling Scaling
 	Tagged  bool // declared by a Go struct tag, so errors may suggest changes to the Go code as well as the data
+	// Declared is the file's declaration of a Groups column, if the model was built from it. A run stores it with its
+	// data, so that it rebuilds the same model.
+	Declared *Declaration `json:"-"`
 
 	// Type and Tag are the Go type and the struct tag of the field, for programs that use model.DataField. Bind ignores them.
 	Type, Tag string `json:"-"`

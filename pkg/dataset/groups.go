@@ -25,6 +25,9 @@ type groupSet struct {
 	columns []groupColumn
 }
 
+// levelsInTag reports whether the author of a Go model listed the levels. Those of other front ends come from the data.
+func (s groupSet) levelsInTag(fields []Field) bool { return s.levels != nil && fields[0].Tagged }
+
 type groupColumn struct {
 	name  string
 	raw   *raw
@@ -191,7 +194,9 @@ func (s groupSet) names() ([]string, error) {
 func (s groupSet) lookUp(names []string) error {
 	places := make(map[string]int64, len(names))
 	for i, name := range names {
-		places[name] = int64(i)
+		if places[name] = int64(i); s.levels != nil { // a model may list them as the file does
+			places[printable(name)] = int64(i)
+		}
 	}
 	var problems []error
 	for _, c := range s.columns {

@@ -49,6 +49,9 @@ func (f *Field) read(x any) (r *raw, note string, err error) {
 			return nil, "", f.refused(gaps)
 		}
 	}
+	if a, ok := x.(Array); ok && a.Declared != nil {
+		x = a.NamedAs(f.Levels)
+	}
 	if a, ok := x.(Array); ok && a.Called != nil {
 		x, note = f.called(a)
 	}
@@ -113,7 +116,7 @@ func (f *Field) called(a Array) (out Array, note string) {
 		}
 	}
 	if f.Scaling.Date && areDates(a.Called) || f.IndexOf() != "" && indices < len(a.Called) {
-		return Array{Shape: a.Shape, Text: a.Called, Place: a.Place, Categories: a.Categories, Bytewise: a.Bytewise}, ""
+		return Array{Shape: a.Shape, Text: a.Called, Place: a.Place, Categories: a.Categories, Bytewise: a.Bytewise, Declared: a.Declared}, ""
 	}
 	if f.Tagged && a.Note != "" && areDates(a.Called) {
 		return a, a.Note + " (the option date of the field's tag makes days of them)"

@@ -38,7 +38,7 @@ func SortGroups(names, categories []string) {
 // whoever sorted the names in another program has listed the values in that order. It is "" otherwise.
 func orderNote(set groupSet, names []string, fields []Field, raws map[string]*raw) string {
 	first := set.columns[0]
-	if first.raw.size() == len(names) || slices.IsSorted(names) || set.levels != nil && fields[0].Tagged ||
+	if first.raw.size() == len(names) || slices.IsSorted(names) || set.levelsInTag(fields) ||
 		!slices.ContainsFunc(names, func(name string) bool { return digitsOf(name) != name }) {
 		return ""
 	}
@@ -66,8 +66,8 @@ func sortKeys(names []string) []sortKey {
 	keys, first := make([]sortKey, len(names)), make(map[string]string, len(names))
 	sections, numbers := false, true
 	for i, name := range names {
-		value, err := strconv.ParseFloat(name, 64)
-		keys[i], numbers = sortKey{value: value, natural: naturalKey(name, true), name: name}, numbers && err == nil
+		value, ok := decimalValue(name)
+		keys[i], numbers = sortKey{value: value, natural: naturalKey(name, true), name: name}, numbers && ok
 		if other, tied := first[keys[i].natural]; !tied {
 			first[keys[i].natural] = name
 		} else if strings.ContainsAny(name, ".,") && strings.ContainsAny(other, ".,") {
@@ -83,6 +83,12 @@ func sortKeys(names []string) []sortKey {
 		}
 	}
 	return keys
+}
+
+// decimalValue returns the number that a name spells. Go's own syntax does not count: 1_12 and 0x1p2 are identifiers.
+func decimalValue(name string) (x float64, ok bool) {
+	x, err := strconv.ParseFloat(name, 64)
+	return x, err == nil && !strings.ContainsAny(name, "_xX")
 }
 
 // naturalKey returns a string whose byte order is the natural order of names. Numbers keep all their digits, so long

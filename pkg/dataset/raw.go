@@ -30,6 +30,7 @@ type raw struct {
 	spelled    []string // numeric labels as written in the file; otherwise nil
 	categories []string // see Array.Categories
 	bytewise   bool     // see Array.Bytewise
+	declared   *Declaration
 }
 
 // Array is a data value as read from a file. Its elements are in one of the slices, in row-major order. They must not
@@ -59,6 +60,12 @@ type Array struct {
 	// by unlisted ones in sorted order. Unlike Groups, it adds no levels that don't occur.
 	Categories []string
 	Ordinal    bool // the file declares the categories ordered
+	// Declared is the column's type and levels as its file declares them; nil for plain numbers, and in files without
+	// types, such as CSV.
+	Declared *Declaration
+	// List returns the variables of the R list that holds the column's data frame, which are the data of a Stan
+	// program. It is nil if there is no such list.
+	List func() Data
 	// Bytewise sorts labels by their bytes, V10 before V2, for runs stored before natural sorting was introduced.
 	Bytewise bool
 	// Spelled returns each number as written in the file. Categorical fields call it to distinguish 1.1 from 1.10. It
@@ -69,7 +76,7 @@ type Array struct {
 // elements returns the elements of a, sharing them where it can.
 func (a Array) elements() *raw {
 	r := &raw{shape: a.Shape, floats: a.F64, ints: a.I64, texts: a.Text, groups: a.Groups, grows: a.grows, own: true, done: a.Done, as: a.As, place: a.Place, nan: a.NotNumber}
-	r.categories, r.bytewise = a.Categories, a.Bytewise
+	r.categories, r.bytewise, r.declared = a.Categories, a.Bytewise, a.Declared
 	if a.Words[1] != "" { // booleans with missing values are stored as numbers
 		r.words = a.Words[:]
 	}

@@ -93,7 +93,9 @@ func (b *Bound) completed(data Data, newGroups bool) (all Data, rows map[int]boo
 		if !ok || c.Groups == nil && c.Transform == nil {
 			continue
 		}
-		r, note, err := b.Field(c.Name).read(data[name])
+		field := *b.Field(c.Name)
+		field.Levels = c.Groups // by which value labels are named
+		r, note, err := field.read(data[name])
 		if err != nil {
 			problems = append(problems, err)
 		} else if c.Groups != nil {

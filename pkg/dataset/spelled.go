@@ -3,7 +3,6 @@ package dataset
 import (
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 )
 
@@ -82,8 +81,8 @@ func (r *raw) nameBySpelling(known []string, matters, grows bool) {
 func equalNumbersNote(column string, names []string) string {
 	first := map[float64]string{}
 	for _, name := range names {
-		x, err := strconv.ParseFloat(strings.Replace(name, ",", ".", 1), 64)
-		if err != nil || math.Abs(x) >= exactIntegers {
+		x, ok := decimalValue(strings.Replace(name, ",", ".", 1))
+		if !ok || math.Abs(x) >= exactIntegers {
 			continue
 		}
 		if other, ok := first[x]; ok {

@@ -129,7 +129,10 @@ func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
 	case arrow.Bool:
 		c.Bool = []bool{}
 		return dims, nil
-	case arrow.Text, arrow.LargeText, arrow.TextView, arrow.Date, arrow.Timestamp, arrow.Time:
+	case arrow.Text, arrow.LargeText, arrow.TextView:
+		c.Strings, c.Declared = []string{}, declaredText
+		return dims, nil
+	case arrow.Date, arrow.Timestamp, arrow.Time:
 		c.Strings = []string{}
 		return dims, nil
 	}
@@ -288,6 +291,12 @@ func (t *arrowTable) columns() (Columns, error) {
 		if names, ok := t.schema.Fields[t.fields[k]].Meta.Get(groupsKey); ok {
 			if err := json.Unmarshal([]byte(names), &c.Groups); err != nil {
 				return nil, fmt.Errorf("damaged copy of data: names of groups of column %s: %w", c.Name, err)
+			}
+		}
+		if text, ok := t.schema.Fields[t.fields[k]].Meta.Get(declaredKey); ok {
+			var err error
+			if c.Declared, err = decodeDeclaration(text); err != nil {
+				return nil, fmt.Errorf("damaged copy of data: declaration of column %s: %w", c.Name, err)
 			}
 		}
 	}

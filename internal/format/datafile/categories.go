@@ -2,15 +2,71 @@ package datafile
 
 import (
 	"encoding/json"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
+	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// Categories that files declare, in their order: Arrow's dictionaries, which pandas and R write to Feather and Parquet,
-// Stata's value labels, and the member "_categories" of a JSON object.
+// The types and categories that files declare: Arrow's dictionaries, which pandas and R write to Feather and Parquet,
+// and the member "_categories" of a JSON object.
+
+// declaredText is the declaration of every column of strings.
+var declaredText = &dataset.Declaration{Type: dataset.DeclaredText}
+
+// Declaration returns what the file declares about the column, or nil. A column with categories is a factor, unless its
+// reader knows more.
+func (c *Column) Declaration() *dataset.Declaration {
+	if c.Categories != nil && (c.Declared == nil || c.Declared.Is(dataset.DeclaredText)) {
+		return &dataset.Declaration{Type: dataset.DeclaredFactor, Levels: c.Categories}
+	}
+	return c.Declared
+}
+
+// joinDeclarations returns the declaration of a column whose rows come from two files. Levels are matched by name.
+func joinDeclarations(a, b *dataset.Declaration) *dataset.Declaration {
+	switch {
+	case a == nil || a.Is(dataset.DeclaredText) && b != nil:
+		return b
+	case !b.Is(a.Type) || slices.Equal(a.Levels, b.Levels) && slices.Equal(a.Values, b.Values):
+		return a
+	}
+	d := &dataset.Declaration{Type: a.Type, Levels: slices.Clip(a.Levels), Values: slices.Clip(a.Values), Labels: slices.Clip(a.Labels)}
+	index, agree := make(map[string]int, len(a.Levels)), a.Values != nil && b.Values != nil
+	for i, level := range a.Levels {
+		index[level] = i
+	}
+	for k, level := range b.Levels {
+		if i, ok := index[level]; ok {
+			agree = agree && a.Values[i] == b.Values[k]
+			continue
+		}
+		if d.Levels = append(d.Levels, level); agree {
+			d.Values = append(d.Values, b.Values[k])
+		}
+		if a.Labels != nil && b.Labels != nil {
+			d.Labels = append(d.Labels, b.Labels[k])
+		}
+	}
+	if !agree {
+		d.Values = nil
+	}
+	return d
+}
+
+// declareQuotedNumbers declares as text the columns of a JSON file whose strings would become numbers. Other strings
+// stay undeclared, since JSON has no other way to write dates.
+func declareQuotedNumbers(cols Columns, err error) (Columns, error) {
+	for i := range cols {
+		if c := cols[i].known(); len(c.Strings) > 0 {
+			if _, _, notNumbers := c.numbers(); notNumbers == nil {
+				c.Declared = declaredText
+			}
+		}
+	}
+	return cols, err
+}
 
 // addCategories marks the column as categorical and appends the categories that are new.
 func (c *Column) addCategories(names []string) {
@@ -57,26 +113,6 @@ func (c *Column) addDictionary(f *arrow.Field, a *arrow.Array) {
 		}
 	}
 	c.addCategories(names)
-}
-
-// addValueLabels makes a Stata variable categorical, in the order of its codes, if any of its values has a label. names
-// holds the values that occur; the remaining labels are added to it.
-func (c *Column) addValueLabels(labels map[int]string, names map[float64]string) {
-	labelled := false
-	for x, name := range names {
-		labelled = labelled || labels[int(x)] == name
-	}
-	if !labelled {
-		return
-	}
-	for code, label := range labels { // other files of the table may have them
-		names[float64(code)] = label
-	}
-	var categories []string
-	for _, x := range slices.Sorted(maps.Keys(names)) {
-		categories = append(categories, names[x])
-	}
-	c.addCategories(categories)
 }
 
 // categoriesKey names the member of a JSON object that declares categorical columns, as drey's Python package writes

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
 // Column is one named array of a data file, in row-major order. Exactly one of the four value slices is non-nil. An
@@ -26,6 +28,8 @@ type Column struct {
 	Categories []string                 // in order, if the file declares the column categorical; empty if it gives no order
 	Ordinal    bool                     // the file declares the categories ordered
 	Spelled    func() ([]string, error) // returns the original text of the numbers; nil if the values suffice
+	Declared   *dataset.Declaration     // see Declaration
+	List       func() Columns           // returns the elements of the R list that holds the column's data frame; or nil
 
 	Err error // why the column has no elements, such as missing values; nil if it is usable
 	// Partial is set if missing values are the only reason for Err. It is the column with NaN or "" in their place;

@@ -5,18 +5,21 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
+	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
 // The metadata of a run's copy of its data. The schema has copyKey, whose value is the layout's version. A field has
-// shapeKey for its shape, groupsKey for its level names, and doneKey for Column.Done.
+// shapeKey for its shape, groupsKey for its level names, doneKey for Column.Done, and declaredKey for Column.Declared.
 const (
 	copyKey     = "drey-data"
 	copyVersion = "1"
 	shapeKey    = "shape"
 	groupsKey   = "groups"
 	doneKey     = "done"
+	declaredKey = "declared"
 )
 
 // Encode writes columns as an Arrow IPC file with a single row. Each column is one LargeList of all its elements, so
@@ -44,6 +47,13 @@ func Encode(w io.Writer, cols Columns) error {
 			}
 			f.Meta = append(f.Meta, [2]string{groupsKey, string(names)})
 		}
+		if c.Declared != nil {
+			text, err := json.Marshal(c.Declared)
+			if err != nil {
+				return fmt.Errorf("%s: %w", c.Name, err)
+			}
+			f.Meta = append(f.Meta, [2]string{declaredKey, string(text)})
+		}
 		f.Meta = append(f.Meta, [2]string{shapeKey, string(shape)})
 		values := c.arrow()
 		f.Name, f.Type = c.Name, arrow.LargeListOf(*values.Type)
@@ -58,6 +68,24 @@ func Encode(w io.Writer, cols Columns) error {
 		return err
 	}
 	return f.Close()
+}
+
+// decodeDeclaration parses the value of declaredKey.
+func decodeDeclaration(text string) (*dataset.Declaration, error) {
+	d := new(dataset.Declaration)
+	if err := json.Unmarshal([]byte(text), d); err != nil {
+		return nil, err
+	}
+	n := len(d.Levels)
+	fits := d.Values == nil || len(d.Values) == n && len(d.Labels) == n
+	if c := d.Contrasts; c != nil {
+		fits = fits && (c.Names == nil || len(c.Names) == len(c.Columns)) &&
+			!slices.ContainsFunc(c.Columns, func(weights []float64) bool { return len(weights) != n })
+	}
+	if !fits {
+		return nil, fmt.Errorf("its values, labels or contrasts do not match its %d levels", n)
+	}
+	return d, nil
 }
 
 // arrow returns the elements as an Arrow array.

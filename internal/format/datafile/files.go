@@ -188,7 +188,7 @@ func (c *Column) append(other *Column, floats bool) {
 		c.I64 = append(c.I64, other.I64...)
 	}
 	c.Bool, c.Strings = append(c.Bool, other.Bool...), append(c.Strings, other.Strings...)
-	if other.Categories != nil {
+	if c.Declared = joinDeclarations(c.Declared, other.Declared); other.Categories != nil {
 		c.addCategories(other.Categories)
 		c.Ordinal = c.Ordinal || other.Ordinal
 	}

@@ -25,18 +25,18 @@ func parseJSON(path string, data []byte) (Columns, error) {
 		c := p.peek()
 		p.pos = start
 		if c == '{' {
-			return p.records()
+			return declareQuotedNumbers(p.records())
 		}
 		if c == '[' {
 			return nil, p.fail(`the rows have no column names: write objects, [{"y": 1}, {"y": 2}], as pandas' to_json(orient="records") does`)
 		}
 	}
-	return p.object()
+	return declareQuotedNumbers(p.object())
 }
 
 // parseJSONLines reads one record per line.
 func parseJSONLines(path string, data []byte) (Columns, error) {
-	return (&jsonParser{path: path, data: charset.Decode(data)}).records()
+	return declareQuotedNumbers((&jsonParser{path: path, data: charset.Decode(data)}).records())
 }
 
 type jsonParser struct {

@@ -113,7 +113,7 @@ func TestKindsOfColumns(t *testing.T) {
 		wantCells(t, file, cols, map[string]string{
 			"flag": "true||false", "id": "9007199254740993|-1|2", "row": "1|2|3", "gears": "8|4|6 [8 6 4]", "digits": "10|2.5|3",
 			"sorted": "1|2|3", "latin": "ä|é|x", "x": "1|4|2|5|3|6",
-			"nested": "kinds.rds: column nested: a list can't be read: make it numbers, logical values, a factor or text",
+			"nested": "1|2|3",
 		})
 	}
 }
@@ -165,9 +165,10 @@ func TestSPSSSettings(t *testing.T) {
 	if _, err := edited(utf8, "\xa4\x03\x00\x00"); err == nil || !strings.Contains(err.Error(), `encoding "932"`) {
 		t.Errorf("Shift JIS: %v", err)
 	}
-	// Without a label for the middle code, dose is a factor if it is nominal, and numeric if it is a scale.
+	// Without a label for the middle code, dose keeps its other labels at any measurement level, as Stata's and haven's
+	// columns do, which have none.
 	const display = "\x0b\x00\x00\x00\x04\x00\x00\x00\x12\x00\x00\x00"
-	for measure, want := range map[string]string{"\x01": "none|2|high|", "\x03": "1|2|3|"} {
+	for measure, want := range map[string]string{"\x01": "none|2|high|", "\x03": "none|2|high|"} {
 		cols, err := edited("\x03low", "\x03   ", display+"\x01", display+measure)
 		if got := cellsText(cols.Get("dose")); err != nil || !strings.HasPrefix(got, want) {
 			t.Errorf("measure %q: %s, %v", measure, got, err)

@@ -99,7 +99,7 @@ func (p *parquetLeaf) physicalDecoder() func(x *parquet.Page, i int) error {
 			return nil
 		}
 	case parquet.ByteArray:
-		c.Strings = []string{}
+		c.Strings, c.Declared = []string{}, declaredText
 		return func(x *parquet.Page, i int) error {
 			if !utf8.Valid(x.Texts[i]) {
 				return fmt.Errorf("row %d holds bytes that are not text", p.before+p.rows)

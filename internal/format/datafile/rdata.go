@@ -7,11 +7,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/mikelolasagasti/xz"
@@ -20,8 +19,8 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// The files of R's saveRDS, which hold one object, and of save, which hold several by name: their compression, the
-// choice of the object, and its conversion to columns.
+// The files of R's saveRDS, which hold one object, and of save, which hold several by name: their compression, and
+// the choice of the object.
 
 // The first bytes of the compressed files that R writes.
 const (
@@ -97,7 +96,7 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 	if version == 3 {
 		r.native = newTextDecoder(string(r.take(r.int32())))
 	}
-	object := r.object()
+	all := r.object()
 	if over := (overrun{}); errors.As(r.err, &over) {
 		return nil, over.error
 	} else if r.err != nil {
@@ -107,7 +106,7 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 		return nil, err
 	}
 	name, _, _ := strings.Cut(filepath.Base(path), ".")
-	name, object, about, err := o.chooseRObject(path, name, object, workspace)
+	name, object, about, err := o.chooseRObject(path, name, all, workspace)
 	if err != nil {
 		return nil, err
 	}
@@ -119,11 +118,21 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 		return nil, fmt.Errorf("%s: holds %s, not data: save a data frame, or a named list of vectors and arrays",
 			path, object.describe())
 	}
-	return finishTyped(path, cols, about), nil
+	if cols = finishTyped(path, cols, about); object != all && object.is("data.frame") && o.Sheet == "" {
+		list := sync.OnceValue(func() Columns {
+			elements, _ := finishColumns(path, finishTyped(path, all.columns(name), ""), nil)
+			return elements
+		})
+		for i := range cols {
+			cols[i].known().List = list
+		}
+	}
+	return cols, nil
 }
 
 // chooseRObject returns the object that has the data: among several, the one that o.Sheet names, or else the only data
-// frame. If there is none, the objects themselves are the columns. about is a note on the choice.
+// frame. If there is none, the objects themselves are the columns, and so they are in a list of several data frames and
+// some numbers, which is the data of a Stan program. about is a note on the choice.
 func (o Options) chooseRObject(path, name string, all *rObject, workspace bool) (_ string, _ *rObject, about string, _ error) {
 	names := all.names()
 	if o.Sheet != "" {
@@ -146,6 +155,8 @@ func (o Options) chooseRObject(path, name string, all *rObject, workspace bool) 
 	switch {
 	case workspace && len(names) == 1:
 		return names[0], all.item(0), "", nil
+	case len(frames) > 1 && !workspace && slices.ContainsFunc(all.items, (*rObject).isNumeric):
+		return name, all, "", nil
 	case len(frames) > 1:
 		return "", nil, "", message.Errorf("%s: has the data frames %s: --sheet NAME says which to read", path, phrase.Some(frames, 12))
 	case len(frames) == 1 && len(names) > 1:
@@ -179,151 +190,4 @@ func (o *rObject) names() []string {
 		return names
 	}
 	return nil
-}
-
-// describe names the class or type of an object that is not data.
-func (o *rObject) describe() string {
-	switch {
-	case o == nil:
-		return "nothing"
-	case o.class() != "":
-		return "an object of class " + quote(o.class())
-	}
-	return cmp.Or(map[int]string{rList: "a list", rPairlist: "a list", rClosure: "a function", rEnvironment: "an environment",
-		rComplex: "a complex vector", rRaw: "a raw vector"}[o.kind], "an object of R's type "+strconv.Itoa(o.kind))
-}
-
-// columns returns the columns of a data frame, the elements of a plain list, the named columns of a matrix, or else
-// the object itself under the given name.
-func (o *rObject) columns(name string) (cols Columns) {
-	if frame := o.is("data.frame"); frame || o.names() != nil && (o.class() == "" || o.is("list")) {
-		for i, name := range o.names() {
-			c := o.item(i).column(name)
-			if !frame && slices.Equal(c.Shape, []int{1}) && o.item(i).attribute("dim").numbers == nil {
-				c.Shape = nil // R has no scalars; as in RStan, as.array keeps a vector of one element
-			}
-			if name != "" {
-				cols = append(cols, c)
-			}
-		}
-		return cols
-	}
-	shape, names := o.attribute("dim").numbers, o.attribute("dimnames").item(1)
-	if o == nil || o.kind != rInteger && o.kind != rDouble || names == nil || names.kind != rString || len(shape) != 2 ||
-		shape[1] != float64(len(names.texts)) || shape[0]*shape[1] != float64(len(o.numbers)) || len(o.numbers) == 0 {
-		return Columns{o.column(name)}
-	}
-	rows := len(o.numbers) / len(names.texts)
-	for k, name := range names.texts {
-		cols = append(cols, numberColumn(name, o.numbers[k*rows:][:rows]))
-	}
-	return cols
-}
-
-// column converts a vector or an array.
-func (o *rObject) column(name string) Column {
-	switch {
-	case o != nil && o.unreadable != "":
-		return unusableColumn(name, "%s", o.unreadable)
-	case o.is("POSIXlt"):
-		return unusableColumn(name, "POSIXlt times can't be read: convert them with as.POSIXct")
-	case o == nil || !slices.Contains([]int{rLogical, rInteger, rDouble, rString}, o.kind):
-		return unusableColumn(name, "%s can't be read: make it numbers, logical values, a factor or text", o.describe())
-	}
-	var shape []int
-	for _, n := range o.attribute("dim").numbers {
-		shape = append(shape, int(max(-1, min(n, 1<<40))))
-	}
-	if shape == nil {
-		return o.vector(name)
-	}
-	if len(shape) > maxAxes || !sizeIs(shape, len(o.numbers)+len(o.texts)) {
-		return unusableColumn(name, "its dimensions do not match its length, or are more than %d", maxAxes)
-	}
-	reordered := *o
-	reordered.numbers, reordered.texts = toRowMajor(o.numbers, shape), toRowMajor(o.texts, shape)
-	c := reordered.vector(name)
-	if c.Err == nil {
-		c.Shape = shape
-	}
-	return c
-}
-
-// toRowMajor reorders the elements of a column-major array.
-func toRowMajor[T any](x []T, shape []int) []T {
-	if len(x) == 0 {
-		return x
-	}
-	out, at := make([]T, len(x)), fortranIndex(shape)
-	for i := range out {
-		out[i] = x[at(i)]
-	}
-	return out
-}
-
-// vector converts the elements of an object according to its class.
-func (o *rObject) vector(name string) (c Column) {
-	// haven keeps the value labels and user-defined missing values of SPSS, Stata and SAS in attributes.
-	codes, values := o.attribute("labels"), o.attribute("na_values")
-	labels := codes.attribute("names").texts
-	missing := userMissing{numbers: values.numbers, texts: values.texts, between: o.attribute("na_range").numbers}
-	switch {
-	case o.kind == rString:
-		missing.clearTexts(o.texts)
-		return labelledText(name, o.texts, zipped(codes.texts, labels))
-	case o.kind == rLogical:
-		c = Column{Name: name, Shape: []int{len(o.numbers)}, Bool: make([]bool, len(o.numbers))}
-		for i, x := range o.numbers {
-			if c.Bool[i] = x != 0; x != x {
-				c.gaps = append(c.gaps, i)
-			}
-		}
-	case o.is("factor"):
-		return o.factor(name)
-	case o.is("Date"):
-		return dateColumn(name, o.numbers, 86400, 0)
-	case o.is("POSIXct"):
-		c = dateColumn(name, o.numbers, 1, 0)
-		if zone := o.attribute("tzone").text(); !slices.Contains([]string{"UTC", "Etc/UTC", "GMT"}, zone) {
-			c.Note = fmt.Sprintf("column %s of the data: times are in UTC, not in %s", name, cmp.Or(zone, "local time"))
-		}
-	case o.is("integer64"): // package bit64 stores integers in the bits of doubles
-		c = Column{Name: name, Shape: []int{len(o.numbers)}, I64: make([]int64, len(o.numbers))}
-		for i, x := range o.numbers {
-			if c.I64[i] = int64(math.Float64bits(x)); c.I64[i] == math.MinInt64 {
-				c.I64[i], c.gaps = 0, append(c.gaps, i)
-			}
-		}
-	default:
-		missing.clearNumbers(o.numbers)
-		if c = labelledColumn(name, o.numbers, zipped(codes.numbers, labels)); o.is("difftime") {
-			c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", name, o.attribute("units").text())
-		}
-	}
-	return c
-}
-
-func (o *rObject) factor(name string) Column {
-	levels, texts := o.attribute("levels").texts, make([]string, len(o.numbers))
-	for i, code := range o.numbers {
-		if code < 1 || code > float64(len(levels)) {
-			return unusableColumn(name, "row %d has a code that is not a level of the factor", i+1)
-		}
-		if code == code {
-			texts[i] = levels[int(code)-1]
-		}
-	}
-	c := textColumn(name, texts)
-	c.addCategories(slices.DeleteFunc(slices.Clone(levels), func(level string) bool { return level == "" }))
-	c.Ordinal = o.is("ordered")
-	return c
-}
-
-// zipped returns a map from keys to the values at the same indices.
-func zipped[K comparable](keys []K, values []string) map[K]string {
-	out := map[K]string{}
-	for i, key := range keys[:min(len(keys), len(values))] {
-		out[key] = values[i]
-	}
-	return out
 }

@@ -200,11 +200,8 @@ func (f *spssFile) numbers(name string, v *spssVariable, slots []byte, text *tex
 	for _, l := range v.labels {
 		labels[number(l.value)] = text.decode(bytes.TrimSpace(l.text))
 	}
-	if v.measure == spssScale && slices.ContainsFunc(x, func(v float64) bool { return v == v && labels[v] == "" }) {
-		labels = nil // they only mark points of the scale, such as its ends
-	}
-	c := labelledColumn(name, x, labels)
-	if slices.Contains(spssDurations, v.format) {
+	c := numberColumn(name, x)
+	if c.labelNumbers(x, labels); slices.Contains(spssDurations, v.format) {
 		c.Note = fmt.Sprintf("column %s of the data: durations are numbers of seconds", name)
 	}
 	return c

@@ -26,11 +26,8 @@ type spssVariable struct {
 
 type spssLabel struct{ value, text []byte }
 
-// Measurement levels.
-const (
-	spssOrdinal = 2
-	spssScale   = 3
-)
+// spssOrdinal is the measurement level of ordered categories.
+const spssOrdinal = 2
 
 // spssFile is a system file whose dictionary has been read. The cursor is at the data.
 type spssFile struct {

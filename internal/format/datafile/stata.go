@@ -33,8 +33,8 @@ type stata struct {
 
 	types          []int
 	names, formats []string
-	labelled       []string                  // each variable's value label name, or ""
-	labels         map[string]map[int]string // the value label tables by name
+	labelled       []string                      // each variable's value label name, or ""
+	labels         map[string]map[float64]string // the value label tables by name
 }
 
 // Variable types in release 117 and later. The type of a fixed-length string is its length.
@@ -46,6 +46,9 @@ const (
 	stataByte
 	stataStrL = 32768
 )
+
+// stataMaxLong is the largest value of the type long. Those above it are missing values.
+const stataMaxLong = 2147483620
 
 func parseStata(path string, data []byte) (Columns, error) {
 	if !isStata(data) {
@@ -253,7 +256,7 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 			c.F64 = append(c.F64, float64(x))
 		case stataLong:
 			x := int32(s.order.Uint32(b))
-			gone = x > 2147483620
+			gone = x > stataMaxLong
 			c.I64 = append(c.I64, int64(x))
 		case stataInt:
 			x := int16(s.order.Uint16(b))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ import (
 // readLabels reads the value labels, which follow size bytes of data. Corrupt labels are ignored, since the numbers are
 // still usable.
 func (s *stata) readLabels(size int) {
-	s.labels = map[string]map[int]string{}
+	s.labels = map[string]map[float64]string{}
 	s.take(size)
 	tagged, name := s.version >= 117, 33
 	if tagged {
@@ -48,43 +49,50 @@ func (s *stata) readLabels(size int) {
 	}
 }
 
-// labelSet reads a value label table.
-func (s *stata) labelSet() map[int]string {
+// labelSet reads a value label table, without the labels of missing values.
+func (s *stata) labelSet() map[float64]string {
 	n, size := int(int32(s.order.Uint32(s.take(4)))), int(int32(s.order.Uint32(s.take(4))))
 	if s.err == nil && (n < 0 || n > len(s.data)/8) {
 		return nil
 	}
 	places, numbers, texts := s.take(4*n), s.take(4*n), s.take(size)
-	out := map[int]string{}
+	out := map[float64]string{}
 	for i := 0; i < n && s.err == nil; i++ {
-		if at := int(s.order.Uint32(places[4*i:])); at < len(texts) {
+		at, value := int(s.order.Uint32(places[4*i:])), int32(s.order.Uint32(numbers[4*i:]))
+		if at < len(texts) && value <= stataMaxLong {
 			text, _, _ := bytes.Cut(texts[at:], []byte{0})
-			out[int(int32(s.order.Uint32(numbers[4*i:])))] = string(charset.Decode(text))
+			out[float64(value)] = string(charset.Decode(text))
 		}
 	}
 	return out
 }
 
-// label sets Called for variable k if it has value labels or a date format.
+// label decodes variable k if it has value labels or a date format.
 func (s *stata) label(c *Column, k int, missing []int) {
-	call := stataTime(s.formats[k])
-	var labels map[int]string
-	if call != nil {
-		c.Note = fmt.Sprintf("column %s of the data has dates, which as numbers count from 1960, as in Stata", c.Name)
-	} else if labels = s.labels[s.labelled[k]]; len(labels) > 0 {
-		call = func(x float64) string { return labels[int(x)] }
+	format, labels := stataTime(s.formats[k]), s.labels[s.labelled[k]]
+	if c.Strings != nil {
+		c.Declared = declaredText
 	}
-	numbers, err := c.Float64s()
-	if call == nil || err != nil {
+	if c.Strings != nil || format == nil && len(labels) == 0 {
 		return
 	}
+	numbers, _ := c.Float64s() // cannot fail for numbers
+	numbers = slices.Clone(numbers)
+	for _, row := range missing {
+		numbers[row] = math.NaN()
+	}
+	if format == nil {
+		c.labelNumbers(numbers, labels)
+		return
+	}
+	c.Note = fmt.Sprintf("column %s of the data has dates, which as numbers count from 1960, as in Stata", c.Name)
 	known := map[float64]string{}
 	c.Called = make([]string, len(numbers))
 	for i, x := range numbers {
 		name, ok := known[x]
-		if !ok {
+		if !ok && x == x {
 			if x == math.Trunc(x) && math.Abs(x) < 1<<52 {
-				name = call(x)
+				name = format(x)
 			}
 			if name == "" {
 				name = strconv.FormatFloat(x, 'f', -1, 64)
@@ -93,10 +101,6 @@ func (s *stata) label(c *Column, k int, missing []int) {
 		}
 		c.Called[i] = name
 	}
-	for _, row := range missing {
-		delete(known, numbers[row])
-	}
-	c.addValueLabels(labels, known)
 }
 
 // stataEpoch is 1 January 1960 in days since 1970.

@@ -2,7 +2,6 @@ package datafile
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -13,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
-// Columns from the typed vectors of SPSS and R. They get the types that the same values have in a CSV file.
+// Columns from the typed vectors of SPSS and R. Their elements get the types that the same values have in a CSV file.
 
 // numberColumn returns a column of numbers in which NaN is missing. SPSS stores integers as floats, and so does R
 // by default, so integral values become integers.
@@ -63,54 +62,6 @@ func dateColumn(name string, x []float64, unit, epoch float64) Column {
 		}
 	}
 	return textColumn(name, texts)
-}
-
-// labelledColumn returns numbers with their value labels. It is categorical, in the order of the codes, if any of its
-// values has a label.
-func labelledColumn(name string, x []float64, labels map[float64]string) Column {
-	c := numberColumn(name, x)
-	if !slices.ContainsFunc(x, func(v float64) bool { return labels[v] != "" }) {
-		return c
-	}
-	names := maps.Clone(labels)
-	maps.DeleteFunc(names, func(code float64, label string) bool { return label == "" })
-	c.Called = make([]string, len(x))
-	for i, v := range x {
-		if v == v && names[v] == "" {
-			names[v] = strconv.FormatFloat(v, 'f', -1, 64)
-		}
-		c.Called[i] = names[v]
-	}
-	var categories []string
-	for _, code := range slices.Sorted(maps.Keys(names)) {
-		if code == code {
-			categories = append(categories, names[code])
-		}
-	}
-	c.addCategories(categories)
-	return c
-}
-
-// labelledText is labelledColumn for codes that are strings. It replaces them with their labels.
-func labelledText(name string, codes []string, labels map[string]string) Column {
-	if !slices.ContainsFunc(codes, func(code string) bool { return code != "" && labels[code] != "" }) {
-		return textColumn(name, codes)
-	}
-	names := map[string]string{}
-	for i, code := range codes {
-		if code != "" && labels[code] != "" {
-			codes[i] = labels[code]
-		}
-		names[code] = codes[i]
-	}
-	delete(names, "")
-	var categories []string
-	for _, code := range slices.Sorted(maps.Keys(names)) {
-		categories = append(categories, names[code])
-	}
-	c := textColumn(name, codes)
-	c.addCategories(categories)
-	return c
 }
 
 // userMissing holds a variable's user-defined missing values, such as 99 for "refused".

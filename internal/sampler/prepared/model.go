@@ -76,7 +76,7 @@ func (m Model) DataColumns() (out datafile.Columns) {
 			continue
 		}
 		x := c.Values()
-		copied := datafile.Column{Name: c.Name, Shape: slices.Clone(c.Shape), F64: x.F64, I64: x.I64, Bool: x.Bool, Groups: x.Groups}
+		copied := datafile.Column{Name: c.Name, Shape: slices.Clone(c.Shape), F64: x.F64, I64: x.I64, Bool: x.Bool, Groups: x.Groups, Declared: x.Declared}
 		if c.Transform != nil {
 			copied.Done = c.Transform.String()
 		}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -33,6 +34,8 @@ type column struct {
 	Ordinal    bool     `json:"ordinal,omitempty"`
 	Bytewise   bool     `json:"bytewise,omitempty"`
 	Spelled    *int     `json:"spelled,omitempty"` // for requestSpelled
+
+	Declared *dataset.Declaration `json:"declared,omitempty"`
 }
 
 // addData adds data to a message.
@@ -53,7 +56,7 @@ func (c *conn) addData(m *message, data model.Data) {
 		}
 		out := column{Name: name, Problem: textOf(err), Missing: missing, Shape: a.Shape, Text: a.Text, Called: a.Called,
 			Groups: a.Groups, Words: a.Words, Note: a.Note, About: a.About, NaN: textOf(a.NotNumber)}
-		out.Categories, out.Ordinal, out.Bytewise = a.Categories, a.Ordinal, a.Bytewise
+		out.Categories, out.Ordinal, out.Bytewise, out.Declared = a.Categories, a.Ordinal, a.Bytewise, a.Declared
 		if a.Done != nil {
 			out.Done = a.Done.String()
 		}
@@ -121,7 +124,7 @@ func (c *conn) data(m *message) (model.Data, error) {
 			continue
 		}
 		a := model.Array{Shape: x.Shape, Text: x.Text, Called: x.Called, Groups: x.Groups, Words: x.Words, Note: x.Note,
-			About: x.About, NotNumber: errorOf(x.NaN)}
+			About: x.About, NotNumber: errorOf(x.NaN), Declared: x.Declared}
 		var err error
 		if a.Done, err = model.ParseTransform(x.Done); err != nil {
 			return nil, err
