@@ -19,15 +19,16 @@ import (
 // read assigns the variables of the data block.
 func (b *boundProgram) read(data model.Data) error {
 	list := declarations(b.tree.Data)
-	data = SplitComplex(data, namesOf(list))
+	data = SplitComplex(withListElements(data), namesOf(list))
 	m := b.newInterpreter(&values.State{Float: tensor.F64})
 	return m.catch(func() {
 		b.notes = append(b.Notes(), inferSizes(list, data)...)
 		for _, d := range list {
 			m.pos = d.Pos
 			v := dataValue(m, d, data)
-			if a, _ := data[d.Name].(dataset.Array); d.Type.Kind == syntax.Int && len(v.Shape) > 0 && v.Size() > 0 {
+			if a, _ := data[d.Name].(dataset.Array); len(v.Shape) > 0 && v.Size() > 0 {
 				b.levels[d.Name] = levelsOf(a)
+				b.notes = append(b.notes, codesNote(d.Name, a)...)
 			}
 			m.declare(d.Name, v, false)
 			b.keep(m, d)
@@ -111,34 +112,10 @@ func suggestName(name string, data model.Data) string {
 	return ": they have " + strings.Join(names[:min(len(names), 12)], ", ")
 }
 
-// levelsOf returns the ordered levels of a categorical column, or nil for a numeric one.
-func levelsOf(a dataset.Array) []string {
-	if a.Groups != nil {
-		return a.Groups
-	}
-	names := slices.Compact(slices.Sorted(slices.Values(a.Text)))
-	dataset.SortGroups(names, a.Categories)
-	return names
-}
-
 // elements returns the data of a variable as numbers. Factor levels are numbered from 1.
 func elements(d *syntax.Declaration, a dataset.Array) []float64 {
-	if a.Text != nil {
-		if d.Type.Kind != syntax.Int {
-			panic(syntax.Errorf(d.Pos, "%s has texts in the data, as %q, and is declared as %s", d.Name, a.Text[0], d.Type.Type()))
-		}
-		names := levelsOf(a)
-		out := make([]float64, len(a.Text))
-		number := map[string]float64{}
-		for i, name := range names {
-			number[name] = float64(i + 1)
-		}
-		for i, t := range a.Text {
-			if out[i] = number[t]; t == "" || out[i] == 0 {
-				panic(syntax.Errorf(d.Pos, "%s is empty in the data: Stan's language has no missing values", elementName(d.Name, a.Shape, i)))
-			}
-		}
-		return out
+	if a.Text != nil || isFactor(a) {
+		return levelCodes(d, a)
 	}
 	var out []float64
 	switch {

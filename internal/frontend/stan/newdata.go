@@ -14,14 +14,18 @@ import (
 // values, except for sizes that the new data imply. An outcome that appears only on the left of ~ may be omitted too,
 // since it is what is predicted.
 func (b *boundProgram) completeData(other model.Data) (model.Data, error) {
-	list, all := declarations(b.tree.Data), other.Plain()
+	list, all := declarations(b.tree.Data), withListElements(other).Plain()
 	given := 0
 	for _, d := range list {
 		a, ok := all[d.Name].(dataset.Array)
 		if !ok {
 			continue
 		}
-		if given++; levelsOf(a) != nil && d.Type.Kind == syntax.Int {
+		if given++; b.levels[d.Name] == nil && a.Text == nil && len(a.Shape) > 0 {
+			a.Declared = nil // the run has numbers, to which a factor's labels correspond, not its codes
+			all[d.Name] = a
+		}
+		if levelsOf(a) != nil && (d.Type.Kind == syntax.Int || isFactor(a) || b.levels[d.Name] != nil) {
 			known, err := mapToLevels(d, a, b.levels[d.Name])
 			if err != nil {
 				return nil, err
@@ -52,7 +56,7 @@ func (b *boundProgram) completeData(other model.Data) (model.Data, error) {
 
 // mapToLevels expresses a categorical column in the levels of the fitted run, so that each level keeps its number.
 func mapToLevels(d *syntax.Declaration, a dataset.Array, groups []string) (dataset.Array, error) {
-	names := a.Text
+	names := a.NamedAs(groups).Names()
 	if names == nil {
 		for _, n := range elements(d, a) {
 			names = append(names, a.Groups[int(n)-1])
