@@ -38,13 +38,13 @@ func Helmert(b tensor.Value, axis int) tensor.Value {
 		}
 		weights[j*(n+1)+j+1] = float64(j + 1)
 	}
-	return contrasted(b, axis, weights)
+	return Contrasts(b, axis, weights)
 }
 
 // Polynomial applies orthogonal polynomial contrasts (R's contr.poly): the linear, quadratic and higher trends over
 // equally spaced levels.
 func Polynomial(b tensor.Value, axis int) tensor.Value {
-	return contrasted(b, axis, slices.Concat(PolynomialContrasts(b.Dim(axis)+1)...))
+	return Contrasts(b, axis, slices.Concat(PolynomialContrasts(b.Dim(axis)+1)...))
 }
 
 // PolynomialContrasts returns the columns of R's contr.poly(levels). They are accurate for up to 20 levels.
@@ -61,10 +61,14 @@ func PolynomialContrasts(levels int) (columns [][]float64) {
 	return columns
 }
 
-// contrasted multiplies an axis of b by a contrast matrix, given column by column.
-func contrasted(b tensor.Value, axis int, columns []float64) tensor.Value {
-	n, last := b.Dim(axis), b.Rank()-1
-	return b.SwapAxes(axis, last).MatMul(tensor.Lift(columns).Reshape(n, n+1)).SwapAxes(axis, last)
+// Contrasts applies any contrast matrix along an axis of b, as R's contrasts<- does. The matrix is given column by column:
+// for each element along that axis, a weight for each level.
+func Contrasts(b tensor.Value, axis int, columns []float64) tensor.Value {
+	n, last, levels := b.Dim(axis), b.Rank()-1, 1
+	if n > 0 {
+		levels = len(columns) / n
+	}
+	return b.SwapAxes(axis, last).MatMul(tensor.Lift(columns).Reshape(n, levels)).SwapAxes(axis, last)
 }
 
 // Interval returns for each element of x the index of its interval among increasing breaks: 0 below the first break,

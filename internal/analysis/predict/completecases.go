@@ -29,7 +29,7 @@ type Complete struct {
 func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, error) {
 	var c Complete
 	var keep []bool
-	data := maps.Clone(table.Plain())
+	data := formula.WithVectors(table.Plain())
 	for _, name := range slices.Sorted(maps.Keys(data)) {
 		a, ok := withGaps(data[name])
 		if !ok || len(a.Shape) != 1 {

@@ -3,7 +3,6 @@ package formula
 import (
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
@@ -68,9 +67,6 @@ func (b *builder) operand(n *node) expr {
 	return b.number(n)
 }
 
-// trueLabels are the levels of a two-level factor that count as 1 in arithmetic.
-var trueLabels = strings.Fields("true t yes y ja j wahr oui vrai si sí sì upper")
-
 func (b *builder) columnNumber(n *node) expr {
 	if p := b.current.nonlinearParam(n.name); p != nil && p.value != nil {
 		return p.value
@@ -90,15 +86,8 @@ func (b *builder) columnNumber(n *node) expr {
 		fail(n.at, "%s has imputed values: write mi(%[1]s), as a term of its own or in an interaction", n.name)
 	case c.levels == nil:
 		return c.expr()
-	case len(c.levels) == 2 && slices.Contains(trueLabels, strings.ToLower(c.levels[0])): // as in Stata's 1 Yes, 2 No
-		c.field.Levels = c.levels
-		return method(c.expr(), "Eq", 0).then("Float")
-	case len(c.levels) != 2 || !slices.Contains(trueLabels, strings.ToLower(c.levels[1])):
-		fail(n.at, "%s is a factor, with levels such as %q, not a number; %[1]s == '%[2]s' is that level's indicator",
-			n.name, c.levels[0])
 	}
-	c.field.Levels = c.levels
-	return method(c.expr(), "Float")
+	return b.factorNumber(c, n)
 }
 
 // compute evaluates an expression without parameters on the model frame, in row-major order. It fails unless all

@@ -60,6 +60,7 @@ func (f *Formula) New(p model.Precision, name string, data model.Data) (*model.M
 // build compiles the formula.
 func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err error) {
 	defer f.recovered(&err)
+	data = WithVectors(data)
 	f, dot := f.resolved(data)
 	responses := f.responses(func(name string) bool { return hasColumn(data, name) })
 	b := &builder{

@@ -45,7 +45,7 @@ func (b *builder) censoringCodes(n *node) (indicator expr, rows []float64) {
 	c := b.column(n.name)
 	isLabel := func(level string) bool { return slices.Contains(censoringLabels, level) }
 	if n.op != "column" || c == nil || !slices.ContainsFunc(c.levels, isLabel) {
-		indicator = b.number(n)
+		indicator = b.indicator(n)
 		return indicator, b.compute(indicator, n)
 	}
 	var codes []float64

@@ -45,6 +45,8 @@ func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
 			}
 			if whole || len(t) > 1 && !slices.ContainsFunc(terms[:k], t.without(i).within) {
 				c.contrast = cellMeans
+			} else if len(c.levels) > 1 {
+				c = b.withFileContrasts(c, f)
 			}
 			if whole = false; len(c.labels()) == 0 {
 				fail(f.at, "%s is %q in all rows: a factor needs at least two levels", c.name, c.levels[0])
@@ -213,7 +215,7 @@ func (e *codedTerm) platesIn(context expr) expr {
 		context = labelledPlate(context, fmt.Sprintf("%s_basis%d", e.basis.name, len(e.basis.labels)), e.basis.labels)
 	}
 	suffixes := map[string]string{treatment: "compared", sumToZero: "sum", helmert: "helmert", polynomial: "degree",
-		cellMeans: "level"}
+		fileMatrix: "contrast", cellMeans: "level"}
 	for _, c := range slices.Backward(e.factors) {
 		name := c.name + "_" + suffixes[c.contrast]
 		if c.contrast == treatment && c.reference > 0 {
@@ -233,6 +235,8 @@ func (e *codedTerm) contribution(x expr) expr {
 			x = call("regress.Treatment", x, axis, c.reference)
 		case sumToZero, helmert, polynomial:
 			x = call("regress."+c.contrast, x, axis)
+		case fileMatrix:
+			x = call("regress.Contrasts", x, axis, slices.Concat(c.data.Declared.Contrasts.Columns...))
 		}
 		indices = append(indices, c.expr())
 	}

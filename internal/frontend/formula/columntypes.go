@@ -2,10 +2,12 @@ package formula
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // Deciding whether a column is numeric or categorical when its file leaves doubt, and reporting the decision.
@@ -13,14 +15,69 @@ import (
 // manyValues is a number of distinct values that rating scales do not exceed.
 const manyValues = 10
 
-// declaredCategorical reports whether a column is a factor because its file says so. A Stata variable of many numbers
-// with a few labels, such as an age with "99 or more", is not.
-func declaredCategorical(a dataset.Array) bool {
-	if a.Categories == nil {
-		return false
+// declaredCategorical reports whether a column is a factor because its file says so. Labelled numbers are one if all
+// have a label, as after haven's as_factor(), unless the formula only computes with them. Text that looks like numbers
+// or dates is one, as in R, if it is a variable of a term and its values repeat.
+func declaredCategorical(u *columnUse, a dataset.Array) bool {
+	switch d := a.Declared; {
+	case a.Groups != nil: // a run's copy
+		return true
+	case d.Is(dataset.DeclaredLabelled):
+		return allLabelled(a) && (u.asNumber < u.count || hasNumericLabels(d))
+	case d.Is(dataset.DeclaredText):
+		distinct, _ := countDistinct(a.Names(), func(string) bool { return true })
+		return u.isTerm && distinct <= max(manyValues, a.Shape[0]/2)
 	}
-	numbers, labels := countDistinct(a.Called, isNumber)
-	return labels == 0 || numbers <= max(manyValues, labels)
+	return a.Categories != nil
+}
+
+// allLabelled reports whether every value of a labelled column has a label.
+func allLabelled(a dataset.Array) bool {
+	labelled := map[string]bool{"": true}
+	for i, label := range a.Declared.Labels {
+		labelled[a.Declared.Levels[i]] = label != ""
+	}
+	return !slices.ContainsFunc(a.Called, func(name string) bool { return !labelled[name] })
+}
+
+// holdsDates reports whether the model sees a column as dates. A factor whose levels look like dates counts only where R
+// would refuse it, as in ar1(day).
+func holdsDates(u *columnUse, a dataset.Array) bool {
+	switch d := a.Declared; {
+	case a.Done != nil && a.Done.Date:
+		return true
+	case !areDates(a.Names()) || d.Is(dataset.DeclaredLabelled):
+		return false
+	case d.Is(dataset.DeclaredFactor):
+		return !u.isTerm && !u.converted && !u.isResponse
+	}
+	return !declaredCategorical(u, a)
+}
+
+// withoutStrayLabels drops the labels of a partly labelled column that factor() takes, so that its levels are all named
+// by their values, as in R.
+func withoutStrayLabels(u *columnUse, a dataset.Array) dataset.Array {
+	if a.Declared.Is(dataset.DeclaredLabelled) && u.byValue && u.levels == nil && !allLabelled(a) {
+		a.Called, a.Categories, a.Declared = nil, nil, nil
+	}
+	return a
+}
+
+// WithVectors returns data in which each matrix of one column, such as R's scale() returns, is a vector.
+func WithVectors(data model.Data) model.Data {
+	data = maps.Clone(data)
+	isColumn := func(a dataset.Array) bool { return len(a.Shape) == 2 && a.Shape[1] == 1 }
+	for name, x := range data {
+		if a, ok := x.(dataset.Array); ok && isColumn(a) {
+			a.Shape = a.Shape[:1]
+			data[name] = a
+		} else if gaps, ok := x.(*dataset.MissingError); ok && isColumn(gaps.Known) {
+			vector := *gaps
+			vector.Known.Shape = gaps.Known.Shape[:1]
+			data[name] = &vector
+		}
+	}
+	return data
 }
 
 func isNumber(text string) bool { return areNumbers([]string{text}) }
@@ -50,12 +107,20 @@ func countDistinct(texts []string, holds func(string) bool) (yes, no int) {
 
 // typeNote says how a column was read if its type was guessed, and returns "" otherwise.
 func typeNote(u *columnUse, c *column) string {
-	a := c.data
+	a, isFactor := c.data, c.field.Kind == dataset.Groups
+	isText := a.Declared.Is(dataset.DeclaredText) && u.isTerm && (a.Called != nil || areDates(a.Text))
 	switch {
-	case u.asFactor == u.count || u.levels != nil || c.field.Scaling.Date:
-	case c.field.Kind != dataset.Groups && a.Categories != nil:
-		return fmt.Sprintf("%s has value labels for only a few of its numbers, and is taken as numeric", u.name)
-	case c.field.Kind != dataset.Groups:
+	case u.asFactor == u.count || u.levels != nil:
+	case isText && isFactor:
+		return fmt.Sprintf("%s is text in its file, and so a factor; as.numeric(%[1]s) takes its values as numbers", u.name)
+	case isText:
+		return fmt.Sprintf("%s is text in its file, but few of its values repeat, and it is taken as numeric; factor(%[1]s) makes it a factor", u.name)
+	case c.field.Scaling.Date:
+	case !isFactor && a.Declared.Is(dataset.DeclaredLabelled) && allLabelled(a):
+		return valuesNote(u.name, a.Declared)
+	case !isFactor && a.Declared.Is(dataset.DeclaredLabelled):
+		return fmt.Sprintf("%s has value labels for only some of its values, and is taken as numeric; as_factor(%[1]s) makes it a factor", u.name)
+	case !isFactor:
 		unit := func(text string) bool { return beginsWithNumber(text) && !isNumber(text) }
 		if a.Note != "" && slices.ContainsFunc(a.Called, unit) {
 			return fmt.Sprintf("%s is taken as numeric; factor(%[1]s) takes its values as categories", u.name)
@@ -103,6 +168,7 @@ func spelledRows(spelled func() ([]string, error), rows []int) func() ([]string,
 func (c *column) groupsIn(data dataset.Data) (dataset.Array, bool) {
 	x, _ := lookUp(data, c.field.Name)
 	if a, ok := x.(dataset.Array); ok {
+		a = a.NamedAs(c.levels)
 		if a.Categories = c.levels; c.levels == nil && !c.field.Scaling.Date {
 			a.Called, a.Spelled = nil, nil
 		}

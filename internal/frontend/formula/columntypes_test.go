@@ -46,6 +46,8 @@ func TestColumnTypes(t *testing.T) {
 		{"y ~ factor(x)", "2|.|1|2", []float64{1, 0, 1}, "1|2", ""},
 		{"y ~ x", "V10|V2|V1|V2", []float64{2, 1, 0, 1}, "V1|V2|V10", ""},
 		{"y ~ x", "1|2|?|3|1", []float64{0, 1, 3, 2, 0}, "1|2|3|?", "though it looks numeric"},
+		{"y ~ x", "DRUG|drug|placebo", []float64{0, 1, 2}, "DRUG|drug|placebo", `"DRUG" and "drug" are two groups of x`},
+		{"y ~ x", "11_2|1_12|2_1", []float64{2, 0, 1}, "1_12|2_1|11_2", ""},
 		{"y ~ (1 | x)", "1.10||1.1|1.2", []float64{2, 0, 1}, "1.1|1.2|1.10", "equal as numbers"},
 	} {
 		_, b := built(t, c.formula, tableWith(t, c.cells))
@@ -55,7 +57,8 @@ func TestColumnTypes(t *testing.T) {
 			t.Fatal(err)
 		}
 		x, notes := b.column("x"), strings.Join(slices.Concat(bound.Notes, data.Notes), "\n")
-		if !slices.Equal(x.numbers, c.numbers) || strings.Join(x.levels, "|") != c.levels || !strings.Contains(notes, c.note) {
+		if !slices.Equal(x.numbers, c.numbers) || strings.Join(x.levels, "|") != c.levels || !strings.Contains(notes, c.note) ||
+			c.note == "" && strings.Contains(notes, "equal as numbers") {
 			t.Errorf("%s of %s: numbers %v, levels %q, notes %q", c.formula, c.cells, x.numbers, x.levels, notes)
 		}
 	}
@@ -76,15 +79,30 @@ func TestDeclaredCategories(t *testing.T) {
 	if got := b.column("gears").levels; !slices.Equal(got, []string{"8", "6", "4"}) || !strings.Contains(b.describe().Lines()[0], "cumulative") {
 		t.Errorf("levels %q, outcome %q", got, b.describe().Lines())
 	}
-	age := dataset.Array{Shape: []int{12}, Categories: []string{}}
-	for i := range 12 {
-		age.F64, age.Called = append(age.F64, float64(88+i)), append(age.Called, fmt.Sprint(88+i))
-	}
-	age.Called[11] = "99 or more"
-	data := tableWith(t, strings.Repeat("1|", 11)+"1")
-	data["x"] = age
-	if _, b := built(t, "y ~ x", data); b.column("x").levels != nil || len(b.notes) != 1 {
-		t.Errorf("an age with one label: levels %q, notes %q", b.column("x").levels, b.notes)
+}
+
+// TestQuotedNumbers checks that strings of digits in JSON, which is how pandas' text arrives, are a factor unless they
+// hardly repeat. Dates stay dates, since JSON has no type for them.
+func TestQuotedNumbers(t *testing.T) {
+	for _, c := range []struct {
+		format         string
+		values, levels int
+		note           string
+	}{
+		{"%d", 3, 3, "and so a factor"}, {"%d", 12, 12, "and so a factor"}, {"%d.5", 13, 0, "taken as numeric"}, {"2024-03-%02d", 3, 0, ""},
+	} {
+		var y, x []string
+		for i := range 24 {
+			y, x = append(y, fmt.Sprint(i*i%7)), append(x, fmt.Sprintf(`"`+c.format+`"`, 1+i%c.values))
+		}
+		columns, err := datafile.Parse("d.json", fmt.Appendf(nil, `{"y": [%s], "x": [%s]}`, strings.Join(y, ","), strings.Join(x, ",")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, b := built(t, "y ~ x", shards.DataOf(columns))
+		if notes := strings.Join(b.notes, "\n"); len(b.column("x").levels) != c.levels || !strings.Contains(notes, c.note) || (notes == "") != (c.note == "") {
+			t.Errorf("%s: levels %q, notes %q", x[:3], b.column("x").levels, notes)
+		}
 	}
 }
 

@@ -2,7 +2,6 @@ package formula
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -39,7 +38,7 @@ func (t *modelFrame) data() model.Data {
 // complete prepares new data for prediction. It adds the derived columns, and fills in those that only describe how the
 // fitted rows were observed, such as weights. Missing values are reported later, when the columns are bound.
 func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
-	rows = maps.Clone(rows)
+	rows = WithVectors(rows)
 	n := 0
 	for _, c := range t.columns {
 		x, ok := lookUp(rows, c.field.Name)

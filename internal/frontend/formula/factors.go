@@ -2,7 +2,6 @@ package formula
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,7 +17,8 @@ const (
 	sumToZero  = "Sum"
 	helmert    = "Helmert"
 	polynomial = "Polynomial"
-	cellMeans  = "" // no contrasts: one coefficient per level
+	fileMatrix = "Contrasts" // the matrix in the column's declaration
+	cellMeans  = ""          // no contrasts: one coefficient per level
 )
 
 // factor is a categorical variable of a term, with its contrasts.
@@ -36,6 +36,8 @@ func (c factor) labels() []string {
 		return c.levels
 	case sumToZero:
 		return c.levels[:len(c.levels)-1]
+	case fileMatrix:
+		return c.matrixLabels()
 	case polynomial: // R's names
 		labels := []string{"L", "Q", "C"}
 		for len(labels) < len(c.levels)-1 {
@@ -60,6 +62,12 @@ func (c factor) weights(j int, f func(level int, weight float64)) {
 	case c.contrast == polynomial:
 		for level, weight := range regress.PolynomialContrasts(len(c.levels))[j] {
 			f(level, weight)
+		}
+	case c.contrast == fileMatrix:
+		for level, weight := range c.data.Declared.Contrasts.Columns[j] {
+			if weight != 0 {
+				f(level, weight)
+			}
 		}
 	case c.contrast == treatment && j >= c.reference:
 		f(j+1, 1)
@@ -107,7 +115,7 @@ func (b *builder) factor(n *node) (_ factor, ok bool) {
 	if how := a["contrast"]; how != nil {
 		b.setContrast(&c, how)
 	} else if a.boolean("ordered") && len(c.levels) > 2 {
-		b.note(fmt.Sprintf("%s has treatment contrasts; C(%s, poly) gives the polynomial ones that R would use", n, x))
+		b.noteOrdered(n.String(), x.String())
 	}
 	if ref := a["ref"]; ref != nil && c.contrast != treatment {
 		fail(ref.at, "only treatment contrasts have a reference level")
@@ -227,7 +235,8 @@ func (b *builder) level(c *column, n *node) int {
 
 // requireOrdered fails if the order of a factor's levels matters but is merely alphabetical.
 func requireOrdered(c *column, at int, what string) {
-	if !c.ordinal() && !c.hasCustomOrder() && !increasing(c.levels) && len(c.levels) > 2 {
+	if !c.ordinal() && !c.hasCustomOrder() && !c.data.Declared.Is(dataset.DeclaredLabelled) &&
+		!increasing(c.levels) && len(c.levels) > 2 {
 		fail(at, "%s needs the order of the levels of %s, lowest first, as in --levels '%[2]s=%s'", what, c.field.Name,
 			strings.Join(c.levels[:min(len(c.levels), 7)], "|"))
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/text/spelling"
+	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
 // The functions that a term or a nonlinear formula may call, with the names of R and of Stan.
@@ -144,29 +145,38 @@ func (b *builder) scaled(n *node) expr {
 	return method(x, "Div", spread*math.Sqrt(float64(b.rows)/float64(b.rows-1)))
 }
 
-// asNumeric compiles as.numeric(x). As in R, a factor becomes its codes from 1, and a logical column 0 or 1.
+// asNumeric compiles as.numeric(x). As in R, a factor becomes its codes from 1, a logical column 0 or 1, and labelled
+// numbers or numeric text their values.
 func (b *builder) asNumeric(n *node) expr {
-	x := n.soleArgument()
+	x, values := n.soleArgument(), expr(nil)
 	if x.isCall("as.character") { // the idiom for a factor whose labels are numbers
 		x = x.soleArgument()
 		if c, ok := b.factor(x); ok && areNumbers(c.levels) {
 			return call("tensor.Lift", parseNumbers(c.levels)).then("At", c.expr())
 		}
-	} else if c, ok := b.factor(x); ok && !slices.EqualFunc(c.levels, []string{"false", "true"}, strings.EqualFold) {
+	} else if c, ok := b.factor(x); ok {
 		if c.reference != 0 {
 			fail(x.at, "%s() of relevel() is not supported: set the order with factor(g, levels = c(…))", n.name)
 		}
-		return method(c.expr(), "Float").then("Add", 1)
+		if x.op == "column" {
+			values = b.levelValues(c.column, x.at)
+		}
+		if values == nil && (!isLogical(c.levels) || c.data.Declared.Is(dataset.DeclaredFactor)) {
+			return b.factorCodes(c.column, x)
+		}
+	}
+	if values == nil {
+		values = b.number(x)
 	}
 	if n.isCall("as.integer") {
-		return method(b.number(x), "Trunc")
+		return method(values, "Trunc")
 	}
-	return b.number(x)
+	return values
 }
 
 // truth compiles a condition. As in R, every number but 0 is true.
 func (b *builder) truth(n *node) expr {
-	x := b.number(n)
+	x := b.indicator(n)
 	if c := asCall(x, "Float"); c != nil && asCall(c.receiver, "Eq", "Ne", "Lt", "Le", "Gt", "Ge", "Or", "Not") != nil {
 		return c.receiver
 	}

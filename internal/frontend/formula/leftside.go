@@ -47,7 +47,7 @@ func (n *node) positional() *node {
 // censoredByStatus returns 1 for the rows without an event. As in Surv(), the status is 0 or 1, or else 1 or 2, and the
 // larger code is the event.
 func (b *builder) censoredByStatus(status *node) expr {
-	x := b.number(status)
+	x := b.indicator(status)
 	values, event := b.compute(x, status), 1.0
 	if slices.Max(values) == 2 {
 		event = 2

@@ -53,8 +53,8 @@ func newLibrary() map[string]any {
 		"model.AlsoIn": model.AlsoIn, "model.Standardised": model.Standardised, "model.NextPredictor": model.NextPredictor,
 
 		"regress.Treatment": regress.Treatment, "regress.Sum": regress.Sum, "regress.Helmert": regress.Helmert,
-		"regress.TensorProduct": regress.TensorProduct,
-		"regress.Powers":        regress.Powers, "regress.Poly": regress.Poly, "regress.BSpline": regress.BSpline,
+		"regress.TensorProduct": regress.TensorProduct, "regress.Contrasts": regress.Contrasts,
+		"regress.Powers": regress.Powers, "regress.Poly": regress.Poly, "regress.BSpline": regress.BSpline,
 		"regress.NaturalSpline": regress.NaturalSpline,
 		"regress.Smooth":        regress.Smooth, "regress.Intercept": regress.Intercept,
 		"regress.SampleRescaled": regress.SampleRescaled, "regress.Monotonic": regress.Monotonic,

@@ -41,7 +41,7 @@ func (b *builder) applyAdditionTerms(o *response, in familyInputs) {
 		}
 	}
 	if n := o.additions["dec"]; n != nil {
-		in["dec"] = b.number(n.soleArgument())
+		in["dec"] = b.indicator(n.soleArgument())
 		b.require(in["dec"], n.soleArgument(), binary, "a decision")
 	}
 	if n := o.additions["rate"]; n != nil {

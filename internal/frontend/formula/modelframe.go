@@ -90,7 +90,7 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 	var gaps []string
 	var keep []bool
 	for _, u := range all {
-		c := &column{data: arrayOf(u, data), ordered: u.levels != nil, needed: u.needed}
+		c := &column{data: withoutStrayLabels(u, arrayOf(u, data)), ordered: u.levels != nil, needed: u.needed}
 		if keep == nil {
 			keep = slices.Repeat([]bool{true}, c.data.Shape[0])
 		}
@@ -191,7 +191,8 @@ func didYouMean(name string, data model.Data) string {
 // markMissing clears keep for the rows in which a is missing, and reports whether there are any.
 func markMissing(a dataset.Array, keep []bool) (found bool) {
 	for i := range keep {
-		if a.F64 != nil && math.IsNaN(a.F64[i]) || a.Text != nil && a.Text[i] == "" {
+		isLevel := a.Categories != nil && a.Called != nil && a.Called[i] != "" // even if it is called NaN
+		if a.F64 != nil && math.IsNaN(a.F64[i]) && !isLevel || a.Text != nil && a.Text[i] == "" {
 			keep[i], found = false, true
 		}
 	}
@@ -228,11 +229,7 @@ func gather[T any](x []T, rows []int) []T {
 // field as the original.
 func fieldOf(u *columnUse, a dataset.Array) dataset.Field {
 	f := dataset.Field{Name: u.name, Optional: u.isResponse && !u.needed, Levels: u.levels, Index: u.sharedIndex}
-	texts := a.Text
-	if texts == nil {
-		texts = a.Called
-	}
-	date := a.Done != nil && a.Done.Date || areDates(texts)
+	date := holdsDates(u, a)
 	switch {
 	case u.asFactor == u.count || u.levels != nil || u.sharedIndex != "":
 		f.Kind = dataset.Groups
@@ -241,7 +238,7 @@ func fieldOf(u *columnUse, a dataset.Array) dataset.Field {
 			u.name)
 	case date:
 		f.Scaling.Date = true
-	case a.Text != nil || a.Groups != nil || a.Bool != nil || a.Words[1] != "" || declaredCategorical(a):
+	case a.Text != nil || a.Bool != nil || a.Words[1] != "" || declaredCategorical(u, a):
 		rejectStrayText(u, a)
 		f.Kind = dataset.Groups
 	case u.partial:
@@ -265,7 +262,7 @@ func areDates(texts []string) bool {
 func areNumbers(texts []string) bool {
 	return !slices.ContainsFunc(texts, func(text string) bool {
 		_, err := strconv.ParseFloat(text, 64)
-		return err != nil && text != ""
+		return err != nil && text != "" || strings.ContainsAny(text, "_xX") // 1_12 is a number only in Go
 	})
 }
 

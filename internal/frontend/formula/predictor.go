@@ -163,7 +163,7 @@ func (e *codedTerm) describe() string {
 	return map[string]string{
 		treatment: "difference from " + c.levels[c.reference], sumToZero: "difference from the mean of all levels",
 		helmert: "each level against the earlier ones", cellMeans: "one coefficient per level",
-		polynomial: "linear, quadratic and higher trends over the levels",
+		polynomial: "linear, quadratic and higher trends over the levels", fileMatrix: "the contrasts that the file gives",
 	}[c.contrast]
 }
 

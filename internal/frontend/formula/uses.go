@@ -11,8 +11,12 @@ import (
 type columnUse struct {
 	name        string
 	at          int
-	count       int // occurrences in the formula
-	asFactor    int // occurrences as a factor or grouping factor
+	count       int  // occurrences in the formula
+	asFactor    int  // occurrences as a factor or grouping factor
+	asNumber    int  // occurrences where only a number can stand
+	isTerm      bool // it is a variable of a term by itself, so that its type decides what the term means
+	converted   bool // as.numeric() takes it
+	byValue     bool // factor() takes it, which in R ignores value labels
 	isResponse  bool
 	needed      bool     // new data must have it for predictions
 	partial     bool     // rows in which it is missing are kept
@@ -71,6 +75,7 @@ func usesOf(responses []*response, r interpretation) (all columnUses) {
 			for _, g := range p.random {
 				all.groups(g.by, o)
 			}
+			all.markTerms(p)
 		}
 	}
 	all.fields(responses)
@@ -85,10 +90,47 @@ func usesOf(responses []*response, r interpretation) (all columnUses) {
 			u.logged = o.node.isLogOfColumn() && u.count == 1
 			if o.familySpec != nil && o.node.op == "column" && findFamily(o.familySpec).support == categories {
 				u.asFactor++
+			} else if o.node.op == "column" && o.mustBeNumeric() {
+				u.asNumber++
 			}
 		}
 	}
 	return all
+}
+
+// markTerms marks the columns that are variables of a linear predictor's terms.
+func (all columnUses) markTerms(p *linearPredictor) {
+	variables := slices.Concat(slices.Concat(p.fixed...), slices.Concat(p.specific...))
+	for _, g := range p.random {
+		variables = append(variables, slices.Concat(g.terms...)...)
+	}
+	for _, n := range variables {
+		if u := all.bare(n); u != nil {
+			u.isTerm = true
+		}
+	}
+}
+
+// bare returns the use of the column that n is, or nil if n is anything else.
+func (all columnUses) bare(n *node) *columnUse {
+	if i := slices.IndexFunc(all, func(u *columnUse) bool { return u.name == n.name }); n.op == "column" && i >= 0 {
+		return all[i]
+	}
+	return nil
+}
+
+// mustBeNumeric reports whether the family or the addition terms of a response rule out a factor.
+func (o *response) mustBeNumeric() bool {
+	if o.familySpec != nil && findFamily(o.familySpec).name() != "binomial" {
+		return findFamily(o.familySpec).support != binary
+	}
+	return o.survival || slices.ContainsFunc([]string{"trials", "rate", "mi", "se"}, func(name string) bool { return o.additions[name] != nil })
+}
+
+// takesNumbers reports whether the operands of n are numbers, and neither conditions nor levels.
+func (n *node) takesNumbers() bool {
+	return !slices.Contains([]string{"censored", "!", "|", "||"}, n.op) && !n.isCall("dec") && !n.isCall(conditionalCalls...) &&
+		!(comparisons[n.op] != "" && slices.ContainsFunc(n.args, func(a *node) bool { return a.op == "text" }))
 }
 
 // expressions returns all expressions in a response's formulas, except the grouping factors.
@@ -119,6 +161,9 @@ func (all *columnUses) find(n *node, o *response) {
 		x, a := unwrapFactor(n)
 		if all.findFactor(x, o); a["levels"] != nil && x.op == "column" {
 			all.named(x.name).levels = a["levels"].words()
+		}
+		if u := all.bare(x); u != nil && !strings.Contains(n.String(), "as_factor(") {
+			u.byValue = true
 		}
 	case n.isCall(interactionCalls...):
 		parts, _ := n.split("sep", "drop")
@@ -174,6 +219,11 @@ func (all *columnUses) findInArguments(n *node, o *response) {
 		case slices.Contains(optionNames, a.key), isScaling && i > 0 && a.isBoolean():
 		default:
 			all.findInVector(a, o)
+			if u := all.bare(a); u != nil && a.key == "by" {
+				u.isTerm = true
+			} else if u != nil && n.takesNumbers() {
+				u.asNumber, u.converted = u.asNumber+1, u.converted || n.isCall(conversionCalls...)
+			}
 		}
 	}
 }
