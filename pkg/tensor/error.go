@@ -53,8 +53,16 @@ func own(file string) bool {
 	return !nested || dir == "pkg" || dir == "internal" || dir == "cmd"
 }
 
+// callsModels reports whether a source file is in one of drey's internal packages. A model never calls these, so the
+// stack frames beyond one belong to whatever started drey, such as cobra.
+func callsModels(file string) bool {
+	name, ok := strings.CutPrefix(file, root+"internal/")
+	return ok && own(file) && !strings.HasPrefix(name, "memo/") && !strings.HasPrefix(name, "sampler/sparse/")
+}
+
 // CallerOutside returns the file and line of the innermost stack frame that is neither in drey's own packages nor in
-// the Go runtime: the position in a model that an error message should report.
+// the Go runtime: the position in a model that an error message should report. The file is "" if drey itself made the
+// call, with no user's code in between.
 func CallerOutside() (string, int) {
 	var pcs [64]uintptr
 	for skip := 2; ; skip += len(pcs) {
@@ -65,7 +73,9 @@ func CallerOutside() (string, int) {
 		frames := runtime.CallersFrames(pcs[:n])
 		for more := true; more; {
 			var f runtime.Frame
-			f, more = frames.Next()
+			if f, more = frames.Next(); callsModels(f.File) {
+				return "", 0
+			}
 			if !own(f.File) && !strings.HasPrefix(f.Function, "runtime.") && !strings.HasPrefix(f.Function, "reflect.") && f.Function != "" {
 				return f.File, f.Line
 			}
