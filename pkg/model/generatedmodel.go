@@ -51,6 +51,9 @@ type Description struct {
 	Families []FamilyDescription
 	Links    []ParameterLink
 	Priors   []PriorDescription
+	// NullDirection is nil unless some coefficients are aliased. It is then a change of the sites' elements that leaves the
+	// likelihood as it is, and moves every quantity that is not estimable.
+	NullDirection map[string][]float64
 }
 
 // FamilyDescription is the family of a response, or of a mixture component.

@@ -29,7 +29,8 @@ type Model struct {
 	Events, References map[string]string
 	// Dropped describes the rows that such a model dropped; nil for none.
 	Dropped *DroppedRows
-	// EmptyCells has a note for each term with a factor level, or a combination of levels, that no row has.
+	// EmptyCells has a note for each term with a factor level, or a combination of levels, that no row has,
+	// and for other aliased coefficients.
 	EmptyCells []string
 	// Responses describes the observed sites of such a model, by name.
 	Responses map[string]Response

@@ -93,7 +93,8 @@ type Run struct {
 	StoppedAfter string `json:"stopped_after,omitempty"`
 	// DroppedRows is nil where the model uses all rows of its data.
 	DroppedRows *DroppedRows `json:"dropped_rows,omitempty"`
-	// EmptyCells has a note for each term of a formula with a level, or a combination of levels, that no row has.
+	// EmptyCells has a note for each term of a formula with a level, or a combination of levels, that no row has,
+	// and for other aliased coefficients.
 	EmptyCells []string `json:"empty_cells,omitempty"`
 	// PriorCheck is nil until the draws have been checked: see CurrentPriorCheck.
 	PriorCheck *PriorCheck `json:"prior_data_conflict,omitempty"`

@@ -24,8 +24,9 @@ const (
 )
 
 // setScales sets the scales and inflations of some terms. If the design spans a constant, columns are centred first,
-// except those of levels, the cell-means term that replaces the intercept (nil if there is none).
-func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTerm) {
+// except those of levels, the cell-means term that replaces the intercept (nil if there is none). It reports
+// whether some column is aliased.
+func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTerm) (aliased bool) {
 	for _, e := range effects {
 		e.centred, e.scale = constant && e != levels, slices.Clone(e.sd)
 		for i := range e.scale {
@@ -35,14 +36,9 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 		}
 		e.inflation = slices.Repeat([]float64{1}, len(e.sd))
 	}
-	compared, columns := []*codedTerm{}, 0
-	for _, e := range effects {
-		if columns+len(e.sd) <= maxVIFColumns {
-			compared, columns = append(compared, e), columns+len(e.sd)
-		}
-	}
+	compared, columns := comparedTerms(effects)
 	if columns < 2 {
-		return
+		return false
 	}
 	products, rows := crossProducts(compared, columns, b.rows)
 	factors, rank := varianceInflation(products)
@@ -50,7 +46,7 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 		rank, columns = rank+1, columns+1
 	}
 	if rank >= rows && rank < columns { // more coefficients than rows: only the priors identify them
-		return
+		return false
 	}
 	chance := float64(rows) / float64(max(1, rows-rank+1)) // the VIF expected of independent columns
 	for _, e := range compared {
@@ -59,6 +55,17 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 		}
 		factors = factors[len(e.sd):]
 	}
+	return rank < columns
+}
+
+// comparedTerms returns the terms that fit within maxVIFColumns, and the number of their columns.
+func comparedTerms(effects []*codedTerm) (compared []*codedTerm, columns int) {
+	for _, e := range effects {
+		if columns+len(e.sd) <= maxVIFColumns {
+			compared, columns = append(compared, e), columns+len(e.sd)
+		}
+	}
+	return compared, columns
 }
 
 // entry is a structural nonzero in a row of the design matrix.

@@ -13,7 +13,7 @@ import (
 // declareFixedEffects declares the fixed (population-level) effects of a linear predictor. intercept is false if
 // thresholds or ordered intercepts replace its intercept.
 func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
-	effects := b.codeTerms(p.fixed, p)
+	effects, notes := b.codeTerms(p.fixed, p), len(b.emptyCells)
 	for _, e := range effects {
 		if len(e.sd) == 1 && e.sd[0] == 0 && e.factors == nil && p.fixed.has(nil) {
 			fail(e.at, "%s is %v in all rows, so it is collinear with the intercept", e.name, e.mean[0])
@@ -25,13 +25,17 @@ func (b *builder) declareFixedEffects(p *linearPredictor, intercept bool) {
 	}
 	p.fixedEffects = effects
 	var levels *codedTerm // replaces the intercept, as in 0 + g
+	mayBeAliased := true
 	if !b.bambi {
 		if i := slices.IndexFunc(effects, (*codedTerm).isCellMeans); i >= 0 && !p.fixed.has(nil) {
 			levels = effects[i]
 		} else if !p.fixed.has(nil) { // the terms must account for the response's mean, too
 			p.scale = priorScale{unit: moments{p.scale.centre, p.scale.unit}.rms()}
 		}
-		b.setScales(effects, levels != nil || p.fixed.has(nil), levels)
+		mayBeAliased = b.setScales(effects, levels != nil || p.fixed.has(nil), levels)
+	}
+	if explained := len(b.emptyCells) > notes; mayBeAliased || explained {
+		b.findAliases(p, intercept, explained)
 	}
 	for _, e := range effects {
 		if e != levels {
