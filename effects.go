@@ -46,6 +46,10 @@ type Scale string
 const (
 	ResponseScale Scale = effects.ResponseScale // the units of the data; for binomial counts, the share of the trials
 	LinkScale     Scale = effects.LinkScale     // the linear predictor
+
+	GeometricScale  Scale = effects.GeometricScale  // the geometric mean of log(y) or of a lognormal outcome
+	CumulativeScale Scale = effects.CumulativeScale // P(Y ≥ k) of an ordinal outcome
+	ScoreScale      Scale = effects.ScoreScale      // the mean score of an ordinal outcome
 )
 
 // Effects are the average marginal effects of one column. They print as the tables of drey effects.
@@ -64,6 +68,8 @@ type ExpectedValue struct {
 	Value    string
 	Expected Estimate
 	Change   Estimate // from the first value, for which it is zero
+	// NotEstimable and ChangeNotEstimable say that only the priors determine Expected or Change, because coefficients are aliased.
+	NotEstimable, ChangeNotEstimable bool
 }
 
 // Slope is the average change of the expected response if the column is increased by Step in every row.
@@ -93,12 +99,13 @@ func (p *Posterior) Effects(ctx context.Context, column string, o EffectOptions)
 	}
 	values, slopes := out.result.Estimates()
 	for _, v := range values {
-		out.Values = append(out.Values, ExpectedValue{v.Outcome, v.By, v.Value, estimateOf(v.Expected), estimateOf(v.Change)})
+		out.Values = append(out.Values, ExpectedValue{v.Outcome, v.By, v.Value, estimateOf(v.Expected), estimateOf(v.Change),
+			v.Expected.NotEstimable, v.Change != nil && v.Change.NotEstimable})
 	}
 	for _, s := range slopes {
 		out.Slopes = append(out.Slopes, Slope{s.Outcome, s.By, s.Step, estimateOf(s.Change)})
 	}
-	out.Notes = out.result.Notes()
+	out.Notes = out.result.AllNotes()
 	return out, nil
 }
 

@@ -31,6 +31,8 @@ type Quantity struct {
 	// Probability is the posterior probability that a hypothesis holds, that a difference or slope is above 0, or that a
 	// ratio is above 1.
 	Probability float64
+	// NotEstimable says that only the priors determine the quantity, because coefficients are aliased.
+	NotEstimable bool
 }
 
 // Hypothesis evaluates expressions of parameters for each draw, as drey hypothesis does: "b > 0", "exp(a) / exp(b)".
@@ -109,7 +111,7 @@ func (p *Posterior) quantities(prob float64, compute func(*fitted.Run, float64) 
 		for k, key := range out.table.Keys {
 			labels[key.Name] = r.Labels[k]
 		}
-		out.Rows = append(out.Rows, Quantity{labels, r.Mean, r.SD, r.Median, r.QLow, r.QHigh, r.MCSEMean, r.Probability})
+		out.Rows = append(out.Rows, Quantity{labels, r.Mean, r.SD, r.Median, r.QLow, r.QHigh, r.MCSEMean, r.Probability, r.NotEstimable})
 	}
 	out.Notes = out.table.AllNotes()
 	return out, nil

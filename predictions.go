@@ -85,7 +85,7 @@ type PredictionOptions struct {
 	NewGroups bool
 	// Expected predicts the expected response instead of a new observation, like posterior_epred of brms.
 	Expected bool
-	// Scale is that of the expected response. LinkScale implies Expected.
+	// Scale is that of the expected response. Any but ResponseScale implies Expected.
 	Scale Scale
 	// Population sets the group-level effects to 0, as with re_formula = NA in brms.
 	Population bool

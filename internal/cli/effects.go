@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"io"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -39,16 +38,16 @@ func (c *command) effects() *cobra.Command {
 					return effects.Compare(cmd.Context(), run, f.Options, f.compare)
 				})
 			}
-			toCSV := strings.EqualFold(filepath.Ext(f.file.to), ".csv")
-			f.Curve = !toCSV && (f.file.to != "" || !f.json && lineLength(c.Out) > 0)
+			toTable := export.IsTablePath(f.file.to)
+			f.Curve = !toTable && (f.file.to != "" || !f.json && lineLength(c.Out) > 0)
 			return cluster.withOpenRun(cmd, args, func(run *fitted.Run) error {
 				r, err := effects.Compute(cmd.Context(), run, f.Options)
 				if err == nil {
 					err = c.printEffects(r, f.json)
 				}
 				switch {
-				case err == nil && toCSV:
-					return export.WriteFile(f.file.to, r.WriteCSV)
+				case err == nil && toTable:
+					return export.SaveTable(f.file.to, r)
 				case err == nil && f.Curve:
 					return c.writePlot(runplot.Effects(r), f.file)
 				}
@@ -92,5 +91,5 @@ func (c *command) printEffects(r *effects.Result, asJSON bool) error {
 	if _, err := io.WriteString(c.Out, r.Tables()); err != nil {
 		return err
 	}
-	return say(c.Out, strings.Join(r.Notes(), "\n")+"\n")
+	return say(c.Out, strings.Join(r.AllNotes(), "\n")+"\n")
 }

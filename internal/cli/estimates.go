@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"io"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -28,11 +27,11 @@ func (f *estimateFlags) add(flags *pflag.FlagSet) {
 	addProb(flags, &f.prob)
 	flags.BoolVar(&f.json, "json", false, "print one JSON object")
 	f.file.add(flags)
-	flags.Lookup("to").Usage = "`file` for the plot (.svg or .png) or the table (.csv)"
+	flags.Lookup("to").Usage = "`file` for the plot (.svg or .png) or the table (.csv, .xlsx or .json)"
 }
 
 func (f *estimateFlags) check() error {
-	return errors.Join(probability(f.prob), runplot.CheckPath(f.file.to))
+	return errors.Join(probability(f.prob), runplot.CheckPlotOrTablePath(f.file.to))
 }
 
 func addProb(flags *pflag.FlagSet, prob *float64) {
@@ -41,7 +40,7 @@ func addProb(flags *pflag.FlagSet, prob *float64) {
 
 func addScale(flags *pflag.FlagSet, scale *string) {
 	*scale = effects.ResponseScale
-	flags.Var(&choiceFlag{scale, effects.Scales()}, "scale", "scale of the expected response; link is the linear predictor")
+	flags.Var(&choiceFlag{scale, effects.Scales()}, "scale", "of the expected response: link is the linear predictor, geometric is for log(y), cumulative and score for ordinal outcomes")
 }
 
 // estimates prints the table that compute returns for the run in args.
@@ -59,8 +58,8 @@ func (c *command) estimates(cmd *cobra.Command, cluster *clusterFlags, args []st
 		}
 		if err != nil || f.file.to == "" {
 			return err
-		} else if strings.EqualFold(filepath.Ext(f.file.to), ".csv") {
-			return export.WriteFile(f.file.to, t.WriteCSV)
+		} else if export.IsTablePath(f.file.to) {
+			return export.SaveTable(f.file.to, t)
 		}
 		return c.writePlot(runplot.Estimates(t), f.file)
 	})

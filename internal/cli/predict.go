@@ -175,7 +175,7 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 	kind, where := "posterior predictive draw", "summarised in "+f.to
 	if f.Prior {
 		kind = "prior predictive draw"
-	} else if f.kind.Expected || f.kind.Scale == effects.LinkScale {
+	} else if f.kind.Expected || f.kind.Scale != effects.ResponseScale {
 		kind = "posterior draw"
 	}
 	if !temporary {

@@ -58,13 +58,16 @@ func inputName(name string) bool {
 // owned reports whether a run directory may hold a file of that name.
 func owned(name string) bool {
 	name = strings.TrimSuffix(name, tempSuffix)
-	if name == runFile || name == lockFile || name == checkpointFile || name == ledgerFile || name == catalogFile || name == logFile || name == snapshotFile || name == OutcomeFile || inputName(name) {
+	if name == runFile || name == lockFile || name == checkpointFile || name == ledgerFile || name == catalogFile || name == logFile || name == snapshotFile || name == OutcomeFile || name == EstimatesFile || inputName(name) {
 		return true
 	}
 	_, segment := numbered(name, segmentName)
 	_, index := numbered(name, indexName)
 	return segment || index || gathered(name)
 }
+
+// EstimatesFile holds the tables of marginal effects, contrasts and hypotheses that were computed from a run, for its report.
+const EstimatesFile = "estimates.json"
 
 // IsRunFile reports whether a slash-separated path within a run directory names a part of the run, or of draws derived
 // from it. The lock and temporary files do not count.

@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -31,6 +33,7 @@ type Outcome struct {
 	Draws    [][][]float64 // changes × chains × draws
 
 	probability bool // it is between 0 and 1
+	ordinal     bool // it is the probability of one category of an ordinal outcome
 }
 
 // Averages are the outcomes after each of several changes, and how they were computed.
@@ -46,6 +49,8 @@ type Averages struct {
 
 	Grid  *ReferenceGrid // nil for an average over the rows
 	links []string       // on whose scales the grid was averaged
+
+	definitions []string // sentences that say which means the outcomes are
 }
 
 // Method says how expected outcomes are averaged. The zero value averages them over the rows, on the response scale,
@@ -74,13 +79,21 @@ func Average(ctx context.Context, d results.Draws, m prepared.Model, changes []C
 	if err != nil {
 		return nil, err
 	}
-	in, err := newIntervention(m.Model, p.Bundle, changes, how.FittedGroups)
+	return average(ctx, p, m.Model, changes, how)
+}
+
+func average(ctx context.Context, p *predict.Bound, m *model.Model, changes []Change, how Method) (*Averages, error) {
+	in, err := newIntervention(m, p.Bundle, changes, how.FittedGroups)
 	if err != nil {
 		return nil, err
 	}
 	var grid *ReferenceGrid
 	if how.MarginalMeans {
-		if grid, err = in.balance(); err != nil {
+		predictors, err := in.predictorsOfMeans(how)
+		if err != nil {
+			return nil, err
+		}
+		if grid, err = in.balance(predictors); err != nil {
 			return nil, changeError{err}
 		}
 	}
@@ -101,7 +114,7 @@ func Average(ctx context.Context, d results.Draws, m prepared.Model, changes []C
 	}
 	out.Grid = grid
 	for i := range out.Outcomes {
-		out.finish(&out.Outcomes[i], targets, how.Scale)
+		out.finish(&out.Outcomes[i], targets)
 	}
 	return out, nil
 }
@@ -110,6 +123,7 @@ func Average(ctx context.Context, d results.Draws, m prepared.Model, changes []C
 type target struct {
 	outcome
 	response
+	scale  string
 	value  rowValues // nil for the mean
 	trials rowValues // nil unless the value is a share, which counts once for each trial
 	link   string    // of the value, if it has to be inverted after averaging
@@ -121,13 +135,22 @@ func (in *intervention) targets(how Method) (all []target, err error) {
 		if in.isSet(o.column) {
 			continue
 		}
-		t := target{outcome: o, response: responseOf(in.m, o.site)}
-		of, err := t.on(how.Scale)
-		if in.cells > 1 && how.Scale != LinkScale && inverseLinks[t.meanLink()] != nil {
+		t := target{outcome: o, response: responseOf(in.m, o.site), scale: cmp.Or(how.Scale, ResponseScale)}
+		if how.MarginalMeans && t.scale == ResponseScale && t.logged() { // emmeans back-transforms the mean of log(y)
+			t.scale = GeometricScale
+		}
+		of, err := t.on(t.scale)
+		if t.scale == GeometricScale {
+			t.link = "log"
+		} else if in.cells > 1 && t.scale == ResponseScale && inverseLinks[t.meanLink()] != nil {
 			of, t.link = t.linked, t.meanLink()
 		}
-		if of != nil {
+		ordinal := t.scale == CumulativeScale || t.scale == ScoreScale
+		if err == nil && (of != nil || ordinal) {
 			t.value, err = in.traceQuantity(o, of, in.zeroed())
+		}
+		if err == nil && ordinal {
+			t.onOrdinalScale(t.value, in.cells > 1)
 		}
 		if err == nil && t.hasTrials() {
 			t.trials, err = in.traceQuantity(o, trials, in.zeroed())
@@ -141,9 +164,14 @@ func (in *intervention) targets(how Method) (all []target, err error) {
 }
 
 // finish labels an outcome, and returns it to the response scale if it was averaged on that of a link.
-func (a *Averages) finish(o *Outcome, targets []target, scale string) {
+func (a *Averages) finish(o *Outcome, targets []target) {
 	t := targets[slices.IndexFunc(targets, func(t target) bool { return t.Column == o.Column })]
-	if o.Label, o.probability = t.label(scale, o.Category), t.isProbability(); t.link == "" {
+	o.Label, o.probability = t.label(t.scale, o.Category), t.isProbability() && t.scale != ScoreScale
+	o.ordinal = t.ordinal() && t.scale == ResponseScale
+	if text := t.definition(t.scale); text != "" && !slices.Contains(a.definitions, text) {
+		a.definitions = append(a.definitions, text)
+	}
+	if t.link == "" {
 		return
 	}
 	if !slices.Contains(a.links, t.link) {
@@ -151,7 +179,9 @@ func (a *Averages) finish(o *Outcome, targets []target, scale string) {
 	}
 	for _, draws := range slices.Concat(o.Draws...) {
 		for i, x := range draws {
-			draws[i] = inverseLinks[t.link](x)
+			if draws[i] = inverseLinks[t.link](x); t.scale == CumulativeScale { // the link is that of P(Y < k)
+				draws[i] = 1 - draws[i]
+			}
 		}
 	}
 }

@@ -77,23 +77,42 @@ func Compare(ctx context.Context, run *fitted.Run, o Options, c Comparison) (*es
 	if err != nil {
 		return nil, err
 	}
+	unfit := make([]error, len(r.Outcomes))
+	for i, out := range r.Outcomes {
+		unfit[i] = c.applies(out)
+	}
+	t := r.tabulate(c, unfit)
+	if t.Rows == nil {
+		return nil, unfit[len(unfit)-1]
+	}
+	if r.probes != nil {
+		t.MarkNotEstimable(r.probes[0].tabulate(c, unfit), r.probes[1].tabulate(c, unfit))
+	}
+	if c.Measure == OddsRatio && slices.ContainsFunc(r.Outcomes, func(o Outcome) bool { return o.ordinal }) {
+		t.Notef("These are the odds of single categories. --scale cumulative gives cumulative odds ratios.")
+	}
+	t.Notes = append(r.notes(""), t.Notes...)
+	what := "Contrasts (" + t.Axis + ")"
+	if c.Slope {
+		what = "Slopes"
+	}
+	estimate.Keep(run, r.title(what), t.Formatted(), t.AllNotes())
+	return t, nil
+}
+
+// tabulate compares the outcomes, except those that have an error in unfit.
+func (r *Result) tabulate(c Comparison, unfit []error) *estimate.Table {
 	t := r.emptyTable(c)
-	var unfit error
-	for _, out := range r.Outcomes {
-		if err := c.applies(out); err != nil {
-			unfit = err
-			t.Notef("Left out: %v.", err)
+	for i, out := range r.Outcomes {
+		if unfit[i] != nil {
+			t.Notef("Left out: %v.", unfit[i])
 		} else if c.Slope {
 			r.addSlopes(t, out, c)
 		} else {
 			r.addContrasts(t, out, c)
 		}
 	}
-	if t.Rows == nil {
-		return nil, unfit
-	}
-	t.Notes = append(r.notes(""), t.Notes...)
-	return t, nil
+	return t
 }
 
 // prepare keeps the part of a grid that a comparison needs.

@@ -16,11 +16,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -42,13 +46,20 @@ type Result struct {
 	Prob float64
 
 	grid
-	scale      string
-	emptyCells []string
+	scale  string
+	probes []*Result // the same at two points of equal likelihood; nil unless coefficients are aliased
 }
 
 // Compute returns the marginal effect of a column of a run that was fitted from a formula.
 func Compute(ctx context.Context, run *fitted.Run, o Options) (*Result, error) {
-	return compute(ctx, run, o, func(*grid) error { return nil })
+	r, err := compute(ctx, run, o, func(*grid) error { return nil })
+	if err != nil {
+		return nil, err
+	}
+	if values, _ := r.Estimates(); len(values) > 0 {
+		estimate.Keep(run, r.title("Expected values"), r.formatted(values, true), r.AllNotes())
+	}
+	return r, nil
 }
 
 // formulaOf returns the model of a posterior sample, which must be a formula. command and remedy are for the error.
@@ -83,13 +94,35 @@ func compute(ctx context.Context, run *fitted.Run, o Options, adjust func(*grid)
 	}
 	ctx, end := run.Busy(ctx, "computing effects")
 	defer end()
-	averages, err := Average(ctx, run.Draws, m, g.changes(), o.Method)
+	r := &Result{Prob: o.Prob, grid: g, scale: cmp.Or(o.Scale, ResponseScale)}
+	p, err := predict.Bind(run.Draws, m)
+	if err == nil {
+		r.Averages, err = average(ctx, p, m.Model, g.changes(), o.Method)
+	}
+	if err == nil {
+		err = r.probe(ctx, run, *p, m.Model, o.Method)
+	}
 	if errors.Is(err, ErrChange) {
 		return nil, fitted.Invalidf("effects: %w", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("effects: %w", err)
 	}
-	return &Result{Averages: averages, Prob: o.Prob, grid: g, scale: cmp.Or(o.Scale, ResponseScale), emptyCells: m.EmptyCells}, nil
+	return r, nil
+}
+
+// title names a table of the varied column.
+func (r *Result) title(what string) string {
+	if what += " by " + r.of.Name; r.by.Name != "" {
+		what += " and " + r.by.Name
+	}
+	var held []string
+	for _, name := range slices.Sorted(maps.Keys(r.atText)) {
+		held = append(held, name+" = "+r.atText[name])
+	}
+	if held != nil {
+		what += ", at " + phrase.List(held)
+	}
+	return what
 }
 
 // Of returns the name of the varied column.
@@ -103,6 +136,8 @@ type Interval struct {
 	Mean store.Float `json:"mean"`
 	Low  store.Float `json:"low"`
 	High store.Float `json:"high"`
+
+	NotEstimable bool `json:"not_estimable,omitempty"` // only the priors determine it
 }
 
 // Estimate is the expected response at one value or, if it has a Step, a slope.
@@ -117,32 +152,50 @@ type Estimate struct {
 
 // Estimates returns the expected responses by outcome, value of By and value of Of, and the slopes, if there are any.
 func (r *Result) Estimates() (values, slopes []Estimate) {
-	for _, o := range r.Outcomes {
+	for o := range r.Outcomes {
 		v, s := r.estimates(o)
 		values, slopes = append(values, v...), append(slopes, s...)
 	}
 	return values, slopes
 }
 
-func (r *Result) estimates(o Outcome) (values, slopes []Estimate) {
+// estimates is Estimates for the outcome with index o.
+func (r *Result) estimates(o int) (values, slopes []Estimate) {
 	for k, by := range r.by.values {
-		draws, base := r.block(o, k), Estimate{Outcome: o.Label}
+		base := Estimate{Outcome: r.Outcomes[o].Label}
 		if r.by.Name != "" {
 			base.By = r.by.label(by)
 		}
 		for i, x := range r.of.values {
 			e := base
-			if e.Value, e.Expected = r.of.label(x), r.interval(draws[i], nil); i > 0 {
-				e.Change = r.interval(draws[i], draws[0])
+			if e.Value, e.Expected = r.of.label(x), r.summary(o, k, i, noBaseline); i > 0 {
+				e.Change = r.summary(o, k, i, 0)
 			}
 			values = append(values, e)
 		}
-		if r.step != 0 {
-			base.Step, base.Change = r.step, r.interval(draws[len(draws)-1], draws[len(draws)-2])
+		if n := len(r.block(r.Outcomes[o], k)); r.step != 0 {
+			base.Step, base.Change = r.step, r.summary(o, k, n-1, n-2)
 			slopes = append(slopes, base)
 		}
 	}
 	return values, slopes
+}
+
+const noBaseline = -1
+
+// summary summarises the i-th change in the block of an outcome and a value of By, or its difference from another change.
+func (r *Result) summary(o, by, i, baseline int) *Interval {
+	block := r.block(r.Outcomes[o], by)
+	var from [][]float64
+	if baseline != noBaseline {
+		from = block[baseline]
+	}
+	out := r.interval(block[i], from)
+	if r.probes != nil {
+		before, after := r.probes[0].summary(o, by, i, baseline), r.probes[1].summary(o, by, i, baseline)
+		out.NotEstimable = estimate.Changed(float64(before.Mean), float64(after.Mean), float64(out.High-out.Low))
+	}
+	return out
 }
 
 // block returns an outcome's draws for the k-th value of By, in the order of grid.changes.
@@ -164,7 +217,7 @@ func (r *Result) interval(draws, baseline [][]float64) *Interval {
 		}
 	}
 	quantile := func(p float64) store.Float { return store.Float(diag.Quantile([][]float64{all}, p)) }
-	return &Interval{store.Float(sum / float64(len(all))), quantile((1 - r.Prob) / 2), quantile((1 + r.Prob) / 2)}
+	return &Interval{Mean: store.Float(sum / float64(len(all))), Low: quantile((1 - r.Prob) / 2), High: quantile((1 + r.Prob) / 2)}
 }
 
 // Curves are the expected responses along the varied column, for a plot.
@@ -217,6 +270,9 @@ func (r *Result) Curves() Curves {
 	}[r.level()]
 	if r.Grid != nil {
 		level = "marginal means"
+	}
+	if r.anyNotEstimable() {
+		level += " (not all estimable)"
 	}
 	out.Title = fmt.Sprintf("%s, %s, with %.4g %% intervals", strings.Join(slices.Compact(responses), ", "), level, 100*r.Prob)
 	return out

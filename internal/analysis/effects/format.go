@@ -36,12 +36,39 @@ func (r *Result) level() string {
 	return noGroups
 }
 
-// Notes returns sentences that say which effect was computed.
-func (r *Result) Notes() []string {
-	return r.notes(" Changes are relative to the first value of " + r.of.Name + ".")
+// AllNotes returns sentences that say which effect was computed.
+func (r *Result) AllNotes() []string {
+	notes := r.notes(" Changes are relative to the first value of " + r.of.Name + ".")
+	if r.anyNotEstimable() {
+		notes = append(notes, estimate.NotEstimableNote)
+	}
+	return notes
 }
 
-// notes is Notes with another end of the first line.
+func (r *Result) anyNotEstimable() bool {
+	if r.probes == nil {
+		return false
+	}
+	values, slopes := r.Estimates()
+	return slices.ContainsFunc(slices.Concat(values, slopes), func(e Estimate) bool { return e.mark() != "" })
+}
+
+// notEstimable is false for a nil interval.
+func (i *Interval) notEstimable() bool { return i != nil && i.NotEstimable }
+
+// mark says which numbers of a row are not estimable.
+func (e Estimate) mark() string {
+	switch mean, change := e.Expected.notEstimable(), e.Change.notEstimable(); {
+	case mean && !change && e.Change != nil:
+		return "mean " + estimate.Mark(true)
+	case change && !mean && e.Expected != nil:
+		return "change " + estimate.Mark(true)
+	default:
+		return estimate.Mark(mean || change)
+	}
+}
+
+// notes is the beginning of AllNotes, with another end of the first line.
 func (r *Result) notes(end string) (notes []string) {
 	add := func(format string, args ...any) {
 		notes = append(notes, screen.Printable(fmt.Sprintf(format, args...)))
@@ -53,8 +80,8 @@ func (r *Result) notes(end string) (notes []string) {
 		add("Averages over all %d rows.%s", r.Rows, end)
 		keep = " --fitted-groups keeps them."
 	}
-	if r.Grid != nil && len(r.emptyCells) > 0 {
-		add("Some combinations of levels have no rows, so a mean that includes one depends on the prior.")
+	for _, text := range r.definitions {
+		add("%s", text)
 	}
 	switch r.level() {
 	case populationLevel:
@@ -94,49 +121,54 @@ func (r *Result) unaffected(response string) bool {
 	return len(slices.Compact(slices.Clone(r.of.values))) > 1
 }
 
-// rounded formats an interval to about a hundredth of its width.
+// rounded formats an interval to about a hundredth of its width; a nil one has empty cells.
 func rounded(i *Interval) []string {
-	return i.format('f', estimate.Decimals(float64(i.High-i.Low)))
-}
-
-func exact(i *Interval) []string { return i.format('g', -1) }
-
-func (i *Interval) format(verb byte, precision int) (cells []string) {
-	for _, x := range []store.Float{i.Mean, i.Low, i.High} {
-		cells = append(cells, strconv.FormatFloat(float64(x), verb, precision, 64))
+	cells := make([]string, 3)
+	if i != nil {
+		for k, x := range []store.Float{i.Mean, i.Low, i.High} {
+			cells[k] = strconv.FormatFloat(float64(x), 'f', estimate.Decimals(float64(i.High-i.Low)), 64)
+		}
 	}
 	return cells
 }
 
-// numberColumns is how many columns at the right of a table are numbers: two intervals.
-const numberColumns = 6
+// formatted returns the columns of a table of estimates, with a first one for the outcome if that is asked for.
+func (r *Result) formatted(values []Estimate, outcome bool) (columns []screen.Column) {
+	add := func(name string, right bool, cell func(Estimate) string) {
+		c := screen.Column{Name: screen.Printable(name), Right: right}
+		for _, e := range values {
+			c.Cells = append(c.Cells, screen.Printable(cell(e)))
+		}
+		columns = append(columns, c)
+	}
+	if outcome {
+		add("outcome", false, func(e Estimate) string { return e.Outcome })
+	}
+	if r.by.Name != "" {
+		add(r.by.Name, false, func(e Estimate) string { return e.By })
+	}
+	add(r.of.Name, false, func(e Estimate) string { return e.Value })
+	low, high := r.quantileNames()
+	for k, name := range []string{"mean", low, high, "change", low, high} {
+		add("  "+name, true, func(e Estimate) string { return slices.Concat(rounded(e.Expected), rounded(e.Change))[k] })
+	}
+	if slices.ContainsFunc(values, func(e Estimate) bool { return e.mark() != "" }) {
+		add("", false, Estimate.mark)
+	}
+	return columns
+}
 
-// table returns a header and a row for each estimate. changePrefix starts the names of the change's quantiles.
-func (r *Result) table(values []Estimate, format func(*Interval) []string, changePrefix string) [][]string {
-	low, high := fmt.Sprintf("q%.4g", 50*(1-r.Prob)), fmt.Sprintf("q%.4g", 50*(1+r.Prob))
-	rows := [][]string{{r.by.Name, r.of.Name, "mean", low, high, "change", changePrefix + low, changePrefix + high}}
-	for _, e := range values {
-		change := make([]string, 3)
-		if e.Change != nil {
-			change = format(e.Change)
-		}
-		rows = append(rows, slices.Concat([]string{e.By, e.Value}, format(e.Expected), change))
-	}
-	if r.by.Name == "" {
-		for i := range rows {
-			rows[i] = rows[i][1:]
-		}
-	}
-	return rows
+func (r *Result) quantileNames() (low, high string) {
+	return fmt.Sprintf("q%.4g", 50*(1-r.Prob)), fmt.Sprintf("q%.4g", 50*(1+r.Prob))
 }
 
 // Tables returns a table for each outcome, followed by its slopes. Notes belong below them.
 func (r *Result) Tables() string {
 	var b strings.Builder
-	for _, o := range r.Outcomes {
+	for i, o := range r.Outcomes {
 		switch {
 		case !r.unaffected(o.Column):
-			r.writeOutcome(&b, o)
+			r.writeOutcome(&b, i)
 		case o.Category <= 0:
 			text := fmt.Sprintf("By the formula, the expected value of %s is the same for these values of %s", o.Column, r.of.Name)
 			if r.Zeroed != nil {
@@ -148,20 +180,10 @@ func (r *Result) Tables() string {
 	return b.String()
 }
 
-func (r *Result) writeOutcome(b *strings.Builder, o Outcome) {
-	values, slopes := r.estimates(o)
-	rows := r.table(values, rounded, "")
-	columns := make([]screen.Column, len(rows[0]))
-	for k, header := range rows[0] {
-		c := &columns[k]
-		if c.Name, c.Right = screen.Printable(header), k >= len(columns)-numberColumns; c.Right {
-			c.Name = "  " + c.Name
-		}
-		for _, row := range rows[1:] {
-			c.Cells = append(c.Cells, screen.Printable(row[k]))
-		}
-	}
-	b.WriteString(screen.Printable(o.Label) + "\n" + screen.Table(columns))
+func (r *Result) writeOutcome(b *strings.Builder, outcome int) {
+	o := r.Outcomes[outcome]
+	values, slopes := r.estimates(outcome)
+	b.WriteString(screen.Printable(o.Label) + "\n" + screen.Table(r.formatted(values, false)))
 	for _, s := range slopes {
 		step, where, x := fmt.Sprintf("Increasing %s by %g", r.of.Name, s.Step), "", rounded(s.Change)
 		if r.of.isDate() {
@@ -170,34 +192,50 @@ func (r *Result) writeOutcome(b *strings.Builder, o Outcome) {
 		if r.by.Name != "" {
 			where = fmt.Sprintf(" where %s is %s", r.by.Name, s.By)
 		}
+		if mark := s.mark(); mark != "" {
+			where += ", which is " + mark
+		}
 		line := fmt.Sprintf("%s changes %s by %s (%s to %s)%s.", step, o.Label, x[0], x[1], x[2], where)
 		b.WriteString(screen.Printable(line) + "\n")
 	}
 	b.WriteString("\n")
 }
 
-// WriteCSV writes the tables of all outcomes as one, at full precision.
-func (r *Result) WriteCSV(w io.Writer) error {
+// Cells returns the tables of all outcomes as one, at full precision.
+func (r *Result) Cells() (header []string, rows [][]any) {
+	low, high := r.quantileNames()
+	header = []string{"outcome", r.by.Name, r.of.Name, "mean", low, high, "change", "change_" + low, "change_" + high,
+		"groups", "not_estimable", "change_not_estimable"}
+	marked := r.anyNotEstimable()
+	absent := map[int]bool{1: r.by.Name == "", 9: r.level() == noGroups, 10: !marked, 11: !marked}
 	values, _ := r.Estimates()
-	var b strings.Builder
-	for i, row := range r.table(values, exact, "change_") {
-		outcome, groups := "outcome", "groups"
-		if i > 0 {
-			outcome, groups = values[i-1].Outcome, r.level()
-		}
-		row = slices.Insert(row, 0, outcome)
-		for j := range row[:len(row)-numberColumns] {
-			if _, err := strconv.ParseFloat(row[j], 64); err != nil {
-				row[j] = store.CSVCell(row[j])
+	for _, e := range values {
+		row := []any{e.Outcome, e.By, e.Value}
+		for _, i := range []*Interval{e.Expected, e.Change} {
+			if i == nil {
+				row = append(row, nil, nil, nil)
+			} else {
+				row = append(row, float64(i.Mean), float64(i.Low), float64(i.High))
 			}
 		}
-		if r.level() != noGroups {
-			row = append(row, groups)
-		}
-		b.WriteString(strings.Join(row, ",") + "\n")
+		rows = append(rows, without(append(row, r.level(), e.Expected.notEstimable(), e.Change.notEstimable()), absent))
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return without(header, absent), rows
+}
+
+func without[T any](cells []T, absent map[int]bool) (out []T) {
+	for k, cell := range cells {
+		if !absent[k] {
+			out = append(out, cell)
+		}
+	}
+	return out
+}
+
+// WriteCSV writes Cells.
+func (r *Result) WriteCSV(w io.Writer) error {
+	header, rows := r.Cells()
+	return estimate.WriteCSV(w, header, rows)
 }
 
 // MarshalJSON returns the object that drey effects --json prints.
@@ -218,5 +256,6 @@ func (r *Result) MarshalJSON() ([]byte, error) {
 		Mediators []string       `json:"mediators,omitempty"`
 		Values    []Estimate     `json:"values"`
 		Slopes    []Estimate     `json:"slopes,omitempty"`
-	}{r.of.Name, r.by.Name, r.Prob, r.scale, r.Grid, r.Rows, r.Draws, r.level(), r.Zeroed, r.Fitted, r.Nested, r.Mediators, values, slopes})
+		Notes     []string       `json:"notes"`
+	}{r.of.Name, r.by.Name, r.Prob, r.scale, r.Grid, r.Rows, r.Draws, r.level(), r.Zeroed, r.Fitted, r.Nested, r.Mediators, values, slopes, r.AllNotes()})
 }

@@ -67,6 +67,7 @@ type grid struct {
 	curve  []float64 // the fine grid, or nil
 	step   float64   // of the slope; 0 for none
 	at     map[string]float64
+	atText map[string]string // the same as it was given
 }
 
 const (
@@ -112,7 +113,7 @@ func newGrid(m prepared.Model, o Options) (g grid, err error) {
 				"--at '%[1]s=…' selects one level", o.By, maxLevels)
 		}
 	}
-	g.at = map[string]float64{}
+	g.at, g.atText = map[string]float64{}, o.At
 	for _, name := range slices.Sorted(maps.Keys(o.At)) {
 		col, err := predictor(m, "at", name)
 		if err != nil {

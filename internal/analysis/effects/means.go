@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // Estimated marginal means (Searle, Speed and Milliken 1980), with the defaults of R's emmeans. The other predictors
@@ -26,14 +27,39 @@ type ReferenceGrid struct {
 	covariates []string // the same in order, as "age = 41.2"
 }
 
-// balance replaces each change with one for each cell of the reference grid. The cells of a change are consecutive.
-func (in *intervention) balance() (*ReferenceGrid, error) {
+// predictorsOfMeans returns the columns that the averaged quantities depend on. The others stay out of the reference
+// grid: numbers of trials, or predictors of a residual scale.
+func (in *intervention) predictorsOfMeans(how Method) (columns []int, err error) {
+	targets, err := in.targets(how)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range in.mediators { // they are simulated, so their whole distributions count
+		columns = append(columns, o.inputs...)
+	}
+	_, err = tensor.TraceLike(in.f, func(args []tensor.Value) []tensor.Value {
+		all := in.f.ApplyWith(nil, args...)
+		for _, t := range targets {
+			x := all[t.first+meanResult]
+			if t.value != nil {
+				x = t.value(args)
+			}
+			columns = append(columns, inputsOf(args[firstColumn:], x)...)
+		}
+		return all
+	})
+	return columns, err
+}
+
+// balance replaces each change with one for each cell of the reference grid of some columns. The cells of a change are
+// consecutive.
+func (in *intervention) balance(predictors []int) (*ReferenceGrid, error) {
 	grid, levels := &ReferenceGrid{Factors: []string{}, Covariates: map[string]float64{}}, map[int][]float64{}
 	var open []int
 	for column, c := range in.m.Columns {
 		predictor := slices.Contains(in.m.Terms, c.Name) || in.sources(column) != nil
 		simulated := slices.ContainsFunc(in.outcomes, func(o outcome) bool { return o.column == column }) && len(in.mediators) > 0
-		if !predictor || !in.used(column) || in.isSet(column) || simulated {
+		if !predictor || !slices.Contains(predictors, column) || in.isSet(column) || simulated {
 			continue
 		}
 		open = append(open, column)

@@ -1,6 +1,7 @@
 package effects
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -17,7 +18,7 @@ import (
 // Prediction says what is predicted. The zero value is a new observation, given the row's own groups.
 type Prediction struct {
 	Expected   bool   // the expected response, as from posterior_epred of brms
-	Scale      string // of the expected response; LinkScale implies Expected, and is brms's posterior_linpred
+	Scale      string // of the expected response; any but ResponseScale implies Expected, and LinkScale is brms's posterior_linpred
 	Population bool   // set the group-level effects to 0, as with re_formula = NA
 }
 
@@ -26,7 +27,7 @@ func Predict(ctx context.Context, run *fitted.Run, o predict.Options, kind Predi
 	if err := checkScale(kind.Scale); err != nil {
 		return nil, err
 	}
-	if kind.Expected = kind.Expected || kind.Scale == LinkScale; !kind.Expected && !kind.Population {
+	if kind.Expected = kind.Expected || cmp.Or(kind.Scale, ResponseScale) != ResponseScale; !kind.Expected && !kind.Population {
 		return predict.Draw(ctx, run, o)
 	}
 	if o.Prior || o.MostLikely || kind.Population && o.NewGroups {
@@ -88,10 +89,14 @@ func expecting(v *predict.Variant, m *model.Model, scale string) error {
 		if err != nil {
 			return err
 		}
-		e := expectation{of: of, Site: predict.RowSite{Name: r.Column + "_expected"}}
+		e := expectation{response: r, scale: scale, of: of, Site: predict.RowSite{Name: r.Column + "_expected"}}
 		switch {
 		case scale == LinkScale:
 			e.Site.Name = r.Column + "_link"
+		case scale == GeometricScale || scale == ScoreScale:
+			e.Site.Name = r.Column + "_" + scale
+		case scale == CumulativeScale:
+			e.Site.Name, e.Site.Categories = r.Column+"_at_least", r.column.Groups[1:]
 		case r.categorical():
 			e.Site.Categories = r.column.Groups
 		case r.hasTrials():
@@ -110,8 +115,10 @@ func expecting(v *predict.Variant, m *model.Model, scale string) error {
 
 // expectation is the site that replaces an observed one.
 type expectation struct {
-	Site predict.RowSite
-	of   quantity // nil for the mean
+	response
+	Site  predict.RowSite
+	scale string
+	of    quantity // nil for the mean
 }
 
 // replacing declares expectations in the outer context. An observed site takes its mean, so that outcomes which are
@@ -129,18 +136,21 @@ func (h replacing) Process(s *model.Site) {
 	d := uncensored(s.Dist)
 	rows := slices.Concat(s.Batch, d.Event())
 	var expected, value tensor.Value
-	if e.Site.Categories == nil {
+	if !e.categorical() {
 		value = dist.Mean(d).BroadcastTo(rows...)
 		if expected = value; e.of != nil {
 			expected = e.of(d).BroadcastTo(rows...)
 		}
+		if e.scale == GeometricScale {
+			expected = expected.Exp()
+		}
 	} else {
-		each := make([]any, len(e.Site.Categories))
+		each := make([]any, len(e.column.Groups))
 		for k := range each {
 			each[k] = d.LogProb(tensor.Lift(int32(k))).Exp().BroadcastTo(rows...)
 		}
-		expected = tensor.Stack(1, each...)
-		value = expected.Take(0, -1)
+		probabilities := tensor.Stack(1, each...)
+		expected, value = e.fromCategories(e.scale, probabilities, 1), probabilities.Take(0, -1)
 	}
 	h.outer.Deterministic(e.Site.Name, expected)
 	s.Kind, s.Dist, s.Value = model.Deterministic, nil, value

@@ -18,14 +18,20 @@ import (
 const (
 	ResponseScale = "response" // the units of the data; for binomial counts, the share of the trials
 	LinkScale     = "link"     // the linear predictor
+
+	GeometricScale  = "geometric"  // exp of the mean of log(y)
+	CumulativeScale = "cumulative" // P(Y ≥ k), for each category of an ordinal outcome but the first
+	ScoreScale      = "score"      // the mean score of an ordinal outcome
 )
 
 // Scales lists the scales, the default first.
-func Scales() []string { return []string{ResponseScale, LinkScale} }
+func Scales() []string {
+	return []string{ResponseScale, LinkScale, GeometricScale, CumulativeScale, ScoreScale}
+}
 
 func checkScale(scale string) error {
 	if scale != "" && !slices.Contains(Scales(), scale) {
-		return fitted.Invalidf("--scale %s: want %s", scale, strings.Join(Scales(), " or "))
+		return fitted.Invalidf("--scale %s: want one of %s", scale, strings.Join(Scales(), ", "))
 	}
 	return nil
 }
@@ -49,7 +55,7 @@ func (r response) is(families string) bool {
 }
 
 func (r response) categorical() bool {
-	return r.is("cumulative hurdle_cumulative sratio cratio acat categorical")
+	return r.ordinal() || r.is("categorical")
 }
 
 func (r response) hasTrials() bool {
@@ -70,11 +76,14 @@ func (r response) exponentiated() bool {
 	return r.logged() && r.is("gaussian") && r.Link == "identity" && !r.Truncated && !r.Joint
 }
 
+// lognormal reports whether the family is lognormal, with the mean of log(y) as its linear predictor.
+func (r response) lognormal() bool { return r.is("lognormal") && r.Link == "identity" && !r.Truncated }
+
 // meanLink returns the link that makes the expected response linear in the predictors; "" if none does.
 func (r response) meanLink() string {
 	switch {
 	case r.Truncated:
-	case r.exponentiated() || r.is("lognormal") && r.Link == "identity":
+	case r.exponentiated() || r.lognormal():
 		return "log"
 	case r.is("gaussian student skew_normal laplace exgaussian frechet gamma exponential weibull inverse.gaussian beta " +
 		"bernoulli binomial beta_binomial poisson negbinomial geometric"):
@@ -88,6 +97,12 @@ func (r response) meanLink() string {
 func (r response) label(scale string, category int) string {
 	name := r.Column
 	switch c := r.column; {
+	case scale == GeometricScale:
+		return "geometric mean(" + name + ")"
+	case scale == ScoreScale:
+		return "mean score(" + name + ")"
+	case scale == CumulativeScale:
+		return "P(" + name + " ≥ " + c.Groups[category+1] + ")"
 	case c.Groups != nil && category < 0:
 		name = "P(" + name + " = " + c.Groups[1] + ")"
 	case c.Groups != nil:
@@ -106,9 +121,33 @@ func (r response) label(scale string, category int) string {
 // quantity is a function of a site's distribution, with a value for each row.
 type quantity func(dist.Distribution) tensor.Value
 
-// on returns the expected response on a scale; nil if that is what model.Expectations calls the mean.
+// definition returns a sentence that says which mean a scale gives, where there is a choice; otherwise "".
+func (r response) definition(scale string) string {
+	switch {
+	case scale == GeometricScale:
+		return "The geometric mean is exp of the mean of log(" + r.Column + ")."
+	case scale == ScoreScale:
+		_, text := r.scores()
+		return "The categories of " + r.Column + " are scored " + text + "."
+	case scale != LinkScale && (r.exponentiated() || r.lognormal()):
+		return "The mean of " + r.Column + " is the arithmetic one, exp(μ + σ²/2). --scale geometric gives geometric means."
+	}
+	return ""
+}
+
+// on returns the expected response on a scale; nil if that is what model.Expectations calls the mean. The caller has to
+// exponentiate that of GeometricScale, and to apply fromCategories to the probabilities of an ordinal outcome.
 func (r response) on(scale string) (quantity, error) {
 	switch link := r.meanLink(); {
+	case (scale == CumulativeScale || scale == ScoreScale) && !r.ordinal():
+		return nil, fitted.Invalidf("--scale %s: %s (%s) is not ordinal: use the response scale", scale, r.Column, r.describe())
+	case scale == GeometricScale && r.logged():
+		return nil, nil
+	case scale == GeometricScale && r.lognormal():
+		return r.on(LinkScale)
+	case scale == GeometricScale:
+		return nil, fitted.Invalidf("--scale geometric: %s (%s) is neither modelled as log(%[1]s) nor lognormal: use the response scale",
+			r.Column, r.describe())
 	case scale != LinkScale && (r.exponentiated() || r.hasTrials()):
 		return r.expected, nil
 	case scale != LinkScale || link == "identity" || r.exponentiated():
@@ -117,9 +156,7 @@ func (r response) on(scale string) (quantity, error) {
 		return nil, fitted.Invalidf("--scale link: the mean of %s (%s) is not a function of one linear predictor: use the response scale",
 			r.Column, r.describe())
 	case r.is("lognormal"):
-		return func(d dist.Distribution) tensor.Value { // log(mean) − σ²/2
-			return r.linked(d).Sub(dist.Variance(d).Div(dist.Mean(d).Square()).Log1p().Div(2))
-		}, nil
+		return func(d dist.Distribution) tensor.Value { return d.(dist.LogNormalDist).Loc }, nil
 	}
 	return r.linked, nil
 }
@@ -132,14 +169,27 @@ func (r response) describe() string {
 }
 
 func (r response) expected(d dist.Distribution) tensor.Value {
-	switch mean := dist.Mean(d); {
+	switch {
 	case r.exponentiated():
-		return mean.Add(dist.Variance(d).Div(2)).Exp()
+		return dist.Mean(d).Add(dist.Variance(d).Div(2)).Exp()
 	case r.hasTrials():
-		return mean.Div(trials(d))
+		return share(d)
 	default:
-		return mean
+		return dist.Mean(d)
 	}
+}
+
+// share returns the expected share of the trials, where possible without their number, which is no predictor.
+func share(d dist.Distribution) tensor.Value {
+	switch d := d.(type) {
+	case dist.BinomialDist:
+		return d.Probs()
+	case dist.BetaBinomialDist:
+		return d.Concentration1.Div(d.Concentration1.Add(d.Concentration0))
+	case dist.ZeroInflatedDist:
+		return share(d.Base).Mul(d.Gate().Neg().Add(1))
+	}
+	return dist.Mean(d).Div(trials(d))
 }
 
 // linked returns the meanLink of the expected response.

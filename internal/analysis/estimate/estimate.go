@@ -40,7 +40,8 @@ type Key struct {
 type Row struct {
 	Labels []string // one for each key
 	diag.Summary
-	Probability float64 // the share of draws in which an event holds
+	Probability  float64 // the share of draws in which an event holds
+	NotEstimable bool    // only the priors determine it: see MarkNotEstimable
 }
 
 // manyRows stands for the number of rows, which is not known in advance, in the R-hat of many chains.
@@ -49,7 +50,7 @@ const manyRows = 1000
 // Add appends the summary of draws [chain][draw], which may be nil for a row that has only a probability.
 func (t *Table) Add(draws [][]float64, probability float64, labels ...string) {
 	t.workspace.Columns = manyRows
-	t.Rows = append(t.Rows, Row{labels, t.workspace.Summarise(draws, t.Prob), probability})
+	t.Rows = append(t.Rows, Row{Labels: labels, Summary: t.workspace.Summarise(draws, t.Prob), Probability: probability})
 }
 
 // Notef appends a note.
@@ -108,8 +109,10 @@ func Decimals(width float64) int {
 }
 
 // Text returns the table for a terminal, without the notes.
-func (t *Table) Text() string {
-	var out []screen.Column
+func (t *Table) Text() string { return screen.Table(t.Formatted()) }
+
+// Formatted returns the columns of Text.
+func (t *Table) Formatted() (out []screen.Column) {
 	for k, key := range t.Keys {
 		c := screen.Column{Name: screen.Printable(key.Header)}
 		for _, r := range t.Rows {
@@ -135,7 +138,14 @@ func (t *Table) Text() string {
 			out = append(out, c)
 		}
 	}
-	return screen.Table(out)
+	if t.anyNotEstimable() {
+		var marks screen.Column
+		for _, r := range t.Rows {
+			marks.Cells = append(marks.Cells, Mark(r.NotEstimable))
+		}
+		out = append(out, marks)
+	}
+	return out
 }
 
 // probabilityText never rounds to 0 or 1, which a finite sample can't establish.
@@ -152,9 +162,12 @@ func probabilityText(p float64) string {
 // maxRHat is the R-hat above which a table says that its chains disagree (Vehtari et al. 2021 call 1.01 the aim).
 const maxRHat = 1.05
 
-// AllNotes returns Notes, followed by one about convergence if the chains disagree on some row.
+// AllNotes returns Notes, followed by those on rows that are not estimable or on which the chains disagree.
 func (t *Table) AllNotes() []string {
 	notes := append([]string{}, t.Notes...)
+	if t.anyNotEstimable() {
+		notes = append(notes, NotEstimableNote)
+	}
 	if i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.RHat > maxRHat }); i >= 0 {
 		notes = append(notes, screen.Printable(fmt.Sprintf(
 			"The chains disagree on %s (R-hat %.2f), so these numbers are unreliable: see the run's summary.", t.Name(i), t.Rows[i].RHat)))
@@ -170,53 +183,86 @@ func (t *Table) Footer() string {
 	return ""
 }
 
-// WriteCSV writes the table at full precision. Statistics that do not apply are empty.
-func (t *Table) WriteCSV(w io.Writer) error {
-	var header []string
+// Cells returns the table at full precision. Statistics that do not apply are nil. If some row is not estimable, a last
+// column says which.
+func (t *Table) Cells() (header []string, rows [][]any) {
 	for _, key := range t.Keys {
 		header = append(header, key.Name)
 	}
-	columns := t.columns()
+	columns, marked := t.columns(), t.anyNotEstimable()
 	for _, c := range columns {
 		header = append(header, c.name)
 	}
-	lines := []string{strings.Join(header, ",")}
-	for i := range t.Rows {
-		var cells []string
-		for _, label := range t.Rows[i].Labels {
-			if _, err := strconv.ParseFloat(label, 64); err != nil { // a number may begin with a minus sign
-				label = store.CSVCell(label)
-			}
+	if marked {
+		header = append(header, "not_estimable")
+	}
+	for i, r := range t.Rows {
+		var cells []any
+		for _, label := range r.Labels {
 			cells = append(cells, label)
 		}
 		for _, c := range columns {
-			cell := ""
-			if x := c.of(&t.Rows[i]); !math.IsNaN(x) {
-				cell = strconv.FormatFloat(x, 'g', -1, 64)
+			if x := c.of(&t.Rows[i]); math.IsNaN(x) {
+				cells = append(cells, nil)
+			} else {
+				cells = append(cells, x)
 			}
-			cells = append(cells, cell)
 		}
-		lines = append(lines, strings.Join(cells, ","))
+		if marked {
+			cells = append(cells, r.NotEstimable)
+		}
+		rows = append(rows, cells)
 	}
-	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
+	return header, rows
+}
+
+// WriteCSV writes Cells.
+func (t *Table) WriteCSV(w io.Writer) error {
+	header, rows := t.Cells()
+	return WriteCSV(w, header, rows)
+}
+
+// WriteCSV writes a table of strings, numbers, booleans and empty cells, so that a spreadsheet takes no text for a formula.
+func WriteCSV(w io.Writer, header []string, rows [][]any) error {
+	var b strings.Builder
+	line := func(n int, cell func(int) any) {
+		for k := range n {
+			if k > 0 {
+				b.WriteByte(',')
+			}
+			switch x := cell(k).(type) {
+			case string:
+				if _, err := strconv.ParseFloat(x, 64); err != nil { // a number may begin with a minus sign
+					x = store.CSVCell(x)
+				}
+				b.WriteString(x)
+			case float64:
+				b.WriteString(strconv.FormatFloat(x, 'g', -1, 64))
+			case bool:
+				b.WriteString(strconv.FormatBool(x))
+			}
+		}
+		b.WriteByte('\n')
+	}
+	line(len(header), func(k int) any { return header[k] })
+	for _, row := range rows {
+		line(len(row), func(k int) any { return row[k] })
+	}
+	_, err := io.WriteString(w, b.String())
 	return err
 }
 
 // MarshalJSON returns an object with prob, rows and notes. A row has the columns of the CSV file, in their order;
 // statistics that do not apply are null.
 func (t *Table) MarshalJSON() ([]byte, error) {
-	rows, columns := make([]json.RawMessage, len(t.Rows)), t.columns()
-	for i := range t.Rows {
-		var names []string
-		var values []any
-		for k, key := range t.Keys {
-			names, values = append(names, key.Name), append(values, t.Rows[i].Labels[k])
-		}
-		for _, c := range columns {
-			names, values = append(names, c.name), append(values, store.Float(c.of(&t.Rows[i])))
-		}
+	names, cells := t.Cells()
+	rows := make([]json.RawMessage, len(cells))
+	for i, values := range cells {
 		var b bytes.Buffer
 		for k, name := range names {
+			if x, ok := values[k].(float64); ok {
+				values[k] = store.Float(x)
+			}
 			text, err := json.Marshal(values[k])
 			if err != nil {
 				return nil, err

@@ -34,19 +34,39 @@ func Evaluate(ctx context.Context, run *fitted.Run, expressions []string, prob f
 	if err := run.Draws.Damage(); err != nil {
 		return nil, err
 	}
+	known := newParameters(run)
+	t, err := tabulate(ctx, known, expressions, prob)
+	if err != nil {
+		return nil, err
+	}
+	if known.shift = run.NullDirection(); known.shift != nil {
+		// An expression may have no value there, as the logarithm of an aliased coefficient hasn't.
+		if moved, err := tabulate(ctx, known, expressions, prob); err == nil {
+			t.MarkNotEstimable(t, moved)
+		} else {
+			t.Notef("Some coefficients are aliased, so only the priors may determine these numbers: see the run's summary.")
+		}
+	}
+	estimate.Keep(run, "Hypotheses", t.Formatted(), t.AllNotes())
+	return t, nil
+}
+
+func tabulate(ctx context.Context, known *parameters, expressions []string, prob float64) (*estimate.Table, error) {
 	t := &estimate.Table{Keys: []estimate.Key{{Name: "hypothesis", Header: "hypothesis"}}, Prob: prob, Event: "probability"}
-	if notice := run.Draws.Notice(store.Sampling); notice != "" {
+	if notice := known.draws.Notice(store.Sampling); notice != "" {
 		t.Notef("Note: %s.", notice)
 	}
-	known := newParameters(run)
 	for _, text := range expressions {
 		if len(text) > maxLength {
 			return nil, fitted.Invalidf("hypothesis: an expression has %d bytes: the limit is %d", len(text), maxLength)
 		}
 		p := &parser{ctx: ctx, text: strings.TrimSpace(text), known: known}
 		v, err := p.whole()
+		for _, sentence := range p.resolved {
+			t.Notef("%s", sentence)
+		}
 		if err == nil {
-			err = addRows(t, p.text, v, run.Draws.Len(store.Sampling))
+			err = addRows(t, p.text, v, known.draws.Len(store.Sampling))
 		}
 		if err != nil {
 			return nil, fmt.Errorf("hypothesis: %w", err)

@@ -3,6 +3,7 @@ package hypothesis
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
@@ -21,14 +22,23 @@ type reference struct {
 	element int
 }
 
+// String returns the name that the summary has for it.
+func (r reference) String() string {
+	if r.element < 0 {
+		return r.site.Name
+	}
+	return store.Labels(*r.site)[r.element]
+}
+
 // parameters are the stored sites of a run.
 type parameters struct {
 	draws results.Draws
 	names map[string]reference
+	shift map[string][]float64 // by site, what is added to the draws of each element; nil for nothing
 }
 
 func newParameters(run *fitted.Run) *parameters {
-	p, sites := &parameters{run.Draws, map[string]reference{}}, run.Info.Schema.Sites
+	p, sites := &parameters{draws: run.Draws, names: map[string]reference{}}, run.Info.Schema.Sites
 	for i := range sites {
 		if run.IsFormula() {
 			p.addBrmsNames(&sites[i])
@@ -79,20 +89,50 @@ func (p *parameters) siteNames() (names []string) {
 	return names
 }
 
-// element returns the element whose index in brackets begins text, and the length of that index; -1 if there is none.
+// referenceLevel returns the level that an axis of a formula's coefficients leaves out, if it has treatment contrasts.
+func (p *parameters) referenceLevel(site *store.Site, dim string) (level string, ok bool) {
+	factor, ok := strings.CutSuffix(strings.TrimRight(dim, "0123456789"), "_compared")
+	levels := p.draws.Run().ReferenceLevels
+	if own, differs := levels[factor+" in "+site.Name]; differs {
+		return own, ok
+	}
+	level, known := levels[factor]
+	return level, ok && known && !slices.Contains(site.Coords[dim], level)
+}
+
+// hasNumericLabels reports whether a number could be a label of one of a site's elements, or a reference level.
+func (p *parameters) hasNumericLabels(site *store.Site) bool {
+	return slices.ContainsFunc(site.Dims, func(dim string) bool {
+		labels := site.Coords[dim]
+		if level, ok := p.referenceLevel(site, dim); ok {
+			labels = append(slices.Clip(labels), level)
+		}
+		return slices.ContainsFunc(labels, func(label string) bool { _, err := strconv.ParseFloat(label, 64); return err == nil })
+	})
+}
+
+// The results of element that are no index.
+const (
+	noElement        = -1
+	referenceElement = -2 // the reference level of a factor, whose coefficient is 0
+)
+
+// element returns the element whose index in brackets begins text, and the length of that index.
 // An index is a label or a position. Where labels are numbers, such as groups 1 to 20, it is never a position.
 func (p *parameters) element(site *store.Site, text string) (element, length int) {
 	byName := map[string]int{}
+	if !p.hasNumericLabels(site) {
+		for i, name := range store.FlatNames(*site) {
+			byName[name] = i
+		}
+	}
+	if len(site.Dims) == 1 {
+		if level, ok := p.referenceLevel(site, site.Dims[0]); ok {
+			byName[site.Name+"["+level+"]"] = referenceElement
+		}
+	}
 	for i, label := range store.Labels(*site) {
 		byName[label] = i
-	}
-	positions, ambiguous := store.FlatNames(*site), false
-	for i, name := range positions {
-		other, found := byName[name]
-		ambiguous = ambiguous || found && other != i
-	}
-	for i := 0; i < len(positions) && !ambiguous; i++ {
-		byName[positions[i]] = i
 	}
 	for end := range len(text) {
 		if text[end] != ']' { // a label may contain one, too
@@ -108,7 +148,7 @@ func (p *parameters) element(site *store.Site, text string) (element, length int
 			}
 		}
 	}
-	return -1, 0
+	return noElement, 0
 }
 
 func (p *parameters) read(ctx context.Context, ref reference) (v value, err error) {
@@ -120,8 +160,14 @@ func (p *parameters) read(ctx context.Context, ref reference) (v value, err erro
 		}
 	}
 	all, err := p.draws.Elements(ctx, store.Sampling, p.draws.Len(store.Sampling), wanted)
-	for _, chains := range all {
-		v.elements = append(v.elements, slices.Concat(chains...))
+	for i, chains := range all {
+		draws := slices.Concat(chains...)
+		if shift := p.shift[ref.site.Name]; shift != nil {
+			for d := range draws {
+				draws[d] += shift[wanted[i].Index]
+			}
+		}
+		v.elements = append(v.elements, draws)
 	}
 	return v, err
 }

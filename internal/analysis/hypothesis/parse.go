@@ -24,6 +24,8 @@ type parser struct {
 	text  string
 	at    int // in bytes
 	known *parameters
+
+	resolved []string // sentences on the names that the summary spells differently
 }
 
 type failure struct{ err error }
@@ -241,22 +243,30 @@ func (p *parser) parameter(at int, name string) value {
 	if n := ref.site.Size(); ref.element < 0 && (n == 0 || n > maxElements) {
 		p.fail(at, "%s has %d elements: an expression takes from 1 to %d of a site at once", name, n, maxElements)
 	}
-	return p.read(ref)
+	return p.read(name, ref)
 }
 
 // element returns the draws of the element whose index begins text, and the length of that index.
 func (p *parser) element(at int, name, text string) (value, int) {
 	ref := p.known.names[name]
 	element, length := p.known.element(ref.site, text)
+	if element == referenceElement && ref.element < 0 {
+		p.resolved = append(p.resolved, name+text[:length]+" is the reference level, whose coefficient is 0.")
+		return p.known.constant(0), length
+	}
 	if element < 0 || ref.element >= 0 {
 		index, _, _ := strings.Cut(text, "]")
 		labels := store.Labels(*ref.site)
 		p.fail(at, "%s has no element %s]%s (elements: %s)", name, index, spelling.DidYouMean(ref.site.Name+index+"]", labels), phrase.Names(labels))
 	}
-	return p.read(reference{ref.site, element}), length
+	return p.read(name+text[:length], reference{ref.site, element}), length
 }
 
-func (p *parser) read(ref reference) value {
+// read returns the draws of a parameter, which the expression names as written.
+func (p *parser) read(written string, ref reference) value {
+	if name := ref.String(); name != written {
+		p.resolved = append(p.resolved, written+" is "+name+".")
+	}
 	v, err := p.known.read(p.ctx, ref)
 	if err != nil {
 		panic(failure{err})

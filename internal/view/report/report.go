@@ -82,6 +82,7 @@ func Build(ctx context.Context, run *fitted.Run, o Options) (*Document, error) {
 		{"Model", b.specification()},
 		{"Data", describeData(b.data)},
 		{"Estimates", estimates},
+		{"Effects and contrasts", b.computedTables()},
 		{"Posterior predictive checks", b.predictiveChecks(ctx)},
 		{"Diagnostics", append(diagnostics(b.summary), b.chainPlots(ctx)...)},
 		{"Methods", b.methods()},

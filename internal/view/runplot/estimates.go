@@ -15,6 +15,9 @@ func Estimates(t *estimate.Table) canvas.Figure {
 	rows := make([]plot.Interval, len(t.Rows))
 	for i, r := range t.Rows {
 		rows[i] = plot.Interval{Name: t.Name(i), Low: r.QLow, Middle: r.Median, High: r.QHigh, Observed: math.NaN()}
+		if r.NotEstimable {
+			rows[i].Name += " (" + estimate.Mark(true) + ")"
+		}
 	}
 	return plot.Intervals(rows, strings.TrimPrefix(fmt.Sprintf("%s: median and %.4g %% interval", t.Axis, 100*t.Prob), ": "))
 }

@@ -3,7 +3,7 @@ package runplot
 import (
 	"io"
 	"path/filepath"
-	"slices"
+	"regexp"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/export"
@@ -16,13 +16,21 @@ const (
 	pngScale = 2  // device pixels per CSS pixel, as on high-density screens
 )
 
-// unsupported are the extensions of image formats that users may ask for and drey does not write.
-var unsupported = []string{".pdf", ".jpg", ".jpeg", ".gif", ".webp", ".eps", ".tiff", ".bmp"}
+// formatName matches an extension that names a file format, unlike the end of fit.2 or /dev/stdout.
+var formatName = regexp.MustCompile(`^\.[a-z]+$`)
 
-// CheckPath rejects the name of an image format that Save does not write.
+// CheckPath rejects the name of a format that Save does not write.
 func CheckPath(path string) error {
-	if slices.Contains(unsupported, strings.ToLower(filepath.Ext(path))) {
+	if ext := strings.ToLower(filepath.Ext(path)); formatName.MatchString(ext) && ext != ".svg" && ext != ".png" {
 		return fitted.Invalidf("--to %s: plots are written as .svg or .png", path)
+	}
+	return nil
+}
+
+// CheckPlotOrTablePath is CheckPath for a result that can also be written by export.SaveTable.
+func CheckPlotOrTablePath(path string) error {
+	if !export.IsTablePath(path) && CheckPath(path) != nil {
+		return fitted.Invalidf("--to %s: the table is written as .csv, .xlsx or .json, and plots are written as .svg or .png", path)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 PlotKind = Literal["interval", "trace", "rank", "pair", "energy", "density", "forecast", "check", "loss"]
 Look = Literal["light", "dark"]
-Scale = Literal["response", "link"]
+Scale = Literal["response", "link", "geometric", "cumulative", "score"]
 Contrast = Literal["pairwise", "first", "consecutive", "interaction"]
 Measure = Literal["difference", "ratio", "odds-ratio"]
 

@@ -63,6 +63,12 @@ def effects(result: Mapping[str, Any], slopes: bool) -> DataFrame:
     for interval in ["change"] if slopes else names:
         for key, name in zip(("mean", "low", "high"), names[interval], strict=True):
             columns.append(pd.Series([row.get(interval, {}).get(key) for row in rows], name=name, dtype=float))
+    marks = {"change": "change_not_estimable"} if slopes else {"expected": "not_estimable", "change": "change_not_estimable"}
+    marked = [
+        pd.Series([row.get(interval, {}).get("not_estimable", False) for row in rows], name=name) for interval, name in marks.items()
+    ]
+    if any(column.any() for column in marked):
+        columns += marked
     table = pd.concat(columns, axis=1)
     table.attrs.update({key: value for key, value in result.items() if key not in ("values", "slopes")})
     return table
@@ -76,7 +82,7 @@ def estimates(result: Mapping[str, Any], names: Mapping[str, str] | None = None)
         values = [row[key] for row in result["rows"]]
         name = (names or {}).get(key, key)
         if not isinstance(first, str):
-            columns.append(pd.Series(values, name=name, dtype=float))
+            columns.append(pd.Series(values, name=name, dtype=bool if isinstance(first, bool) else float))
         else:
             columns.append(_labels(values, name) if key == "by" else pd.Series(values, name=name))
     table = pd.concat(columns, axis=1)
