@@ -20,6 +20,7 @@ from typing import Any
 import jax
 import jax.numpy as jnp
 import numpy as np
+import pytensor
 from jax.custom_derivatives import SymbolicZero
 
 
@@ -339,3 +340,5 @@ _RULES = {
     **dict.fromkeys(["Maximum", "ScalarMaximum"], functools.partial(_extremum, jnp.greater_equal)),
     **dict.fromkeys(["Minimum", "ScalarMinimum"], functools.partial(_extremum, jnp.less_equal)),
 }
+if pytensor.__version__.startswith("2."):
+    _RULES["Softplus"] = functools.partial(_with_slope, jax.nn.sigmoid)

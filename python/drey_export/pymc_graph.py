@@ -89,6 +89,7 @@ class Graph:
     """A PyTensor graph as a function of JAX arrays, which returns a tuple."""
 
     def __init__(self, graph: Any, **_: Any) -> None:
+        graph = pymc_rewrites.unfused(graph)
         self.inputs, self.outputs, self.nodes = list(graph.inputs), list(graph.outputs), list(graph.toposort())
         self._scope, self._origins = _scope.get(), getattr(graph, "origins", {})
         used = [*self.outputs, *(x for node in self.nodes for x in node.inputs)]

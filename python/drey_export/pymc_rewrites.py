@@ -12,6 +12,8 @@ from pytensor.graph.features import Feature
 from pytensor.graph.fg import FunctionGraph
 from pytensor.graph.replace import clone_replace
 from pytensor.graph.traversal import graph_inputs
+from pytensor.scalar.basic import Composite
+from pytensor.tensor.elemwise import Elemwise
 from pytensor.tensor.random.type import RandomType
 
 
@@ -39,6 +41,25 @@ def rewritten(inputs: Sequence[Any], outputs: Sequence[Any]) -> Any:
     outputs = clone_replace(list(outputs), replace={x: pt.constant(x.get_value(borrow=True)) for x in shared})
     graph, origins = FunctionGraph(list(inputs), outputs, clone=True), _Origins()
     graph.attach_feature(origins)
-    mode.JAX.optimizer.rewrite(graph)
+    mode.JAX.excluding("fusion").optimizer.rewrite(graph)
     graph.origins = origins.of
+    return graph
+
+
+def unfused(graph: Any) -> Any:
+    """Returns a graph with a node for each elementwise operation. PyTensor 2 fuses them in the bodies of scans."""
+
+    def is_fused(node: Any) -> bool:
+        return isinstance(node.op, Elemwise) and isinstance(node.op.scalar_op, Composite)
+
+    if not any(map(is_fused, graph.toposort())):
+        return graph
+    graph = FunctionGraph(graph.inputs, graph.outputs, clone=True)
+    while node := next(filter(is_fused, graph.toposort()), None):
+        scalars = node.op.scalar_op.fgraph
+        arrays = dict(zip(scalars.inputs, node.inputs, strict=True))
+        for inner in scalars.toposort():
+            operands = [arrays[x] if x in arrays else pt.constant(x.data, dtype=x.dtype) for x in inner.inputs]
+            arrays.update(zip(inner.outputs, Elemwise(inner.op)(*operands, return_list=True), strict=True))
+        graph.replace_all([(old, arrays[x]) for old, x in zip(node.outputs, scalars.outputs, strict=True)])
     return graph
