@@ -20,7 +20,6 @@ from typing import Any
 import jax
 import jax.numpy as jnp
 import numpy as np
-import pytensor
 from jax.custom_derivatives import SymbolicZero
 
 
@@ -333,12 +332,26 @@ def _with_slope(slope: Any, function: Any, dtype: Any, x: Any) -> Any:
     return unary(jnp.asarray(x, dtype))
 
 
+def _sigmoid(_: Any, dtype: Any, x: Any) -> Any:
+    return jax.lax.logistic(jnp.asarray(x, dtype))
+
+
+def _softplus(_: Any, dtype: Any, x: Any) -> Any:
+    def slope(x: Any) -> Any:
+        e = jnp.exp(-jnp.abs(x))  # shared with the value, and with softplus(-x)
+        return jnp.where(x >= 0, 1, e) / (1 + e)
+
+    return _with_slope(slope, lambda x: jnp.maximum(x, 0) + jnp.log1p(jnp.exp(-jnp.abs(x))), dtype, x)
+
+
 # PyTensor's derivatives, where JAX's differ at a tie, or come from a formula with a branch that overflows.
 _RULES = {
     "Abs": functools.partial(_with_slope, jnp.sign),
     "Log1mexp": functools.partial(_with_slope, lambda x: -1 / jnp.expm1(-x)),
     **dict.fromkeys(["Maximum", "ScalarMaximum"], functools.partial(_extremum, jnp.greater_equal)),
     **dict.fromkeys(["Minimum", "ScalarMinimum"], functools.partial(_extremum, jnp.less_equal)),
+    # drey differentiates a log density itself once it has rewritten it. PyTensor's formulas for these then have a wrong
+    # derivative at 0, where bounded parameters start, because they rely on JAX's derivative of |x| there.
+    "Sigmoid": _sigmoid,
+    "Softplus": _softplus,
 }
-if pytensor.__version__.startswith("2."):
-    _RULES["Softplus"] = functools.partial(_with_slope, jax.nn.sigmoid)

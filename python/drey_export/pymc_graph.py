@@ -65,7 +65,7 @@ def _registered() -> Iterator[None]:
     """Replaces PyTensor's conversion of graphs, and of the operations that it allows only constant sizes."""
     conversions: dict[Any, Any] = {kind: Graph for kind in FunctionGraph.__mro__[:-1] if kind in jax_funcify.registry}
     conversions[ARange] = lambda op, **_: lambda start, stop, step: jnp.arange(start, stop, step, dtype=op.dtype)
-    conversions[Reshape] = lambda op, **_: lambda x, shape: jnp.reshape(x, [int(n) for n in shape])
+    conversions[Reshape] = lambda op, **_: lambda x, shape: jnp.reshape(x, np.asarray(shape).tolist())
     before = {kind: jax_funcify.dispatch(kind) for kind in conversions}
     try:
         for kind, conversion in conversions.items():

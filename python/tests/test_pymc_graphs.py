@@ -76,7 +76,7 @@ def test_finite_models_get_no_guards(tmp_path, monkeypatch):
         pm.Potential("y", pt.switch(held_out, 0, pm.logp(pm.Normal.dist(eta, pm.HalfNormal("s")), x[:, 0])))
         pm.Bernoulli("k", logit_p=eta, observed=held_out)
         drey_export.pymc_model(model, tmp_path / "with.drey", predictive=False)
-        monkeypatch.setattr("drey_export.pymc_gradient.protected", lambda node, function, masks: function)
+        monkeypatch.setattr("drey_export.pymc_gradient.Masks.needs_guard", lambda masks, node: False)
         drey_export.pymc_model(model, tmp_path / "without.drey", predictive=False)
     with zipfile.ZipFile(tmp_path / "with.drey") as a, zipfile.ZipFile(tmp_path / "without.drey") as b:
         (name,) = [name for name in a.namelist() if "log_density" in name]
