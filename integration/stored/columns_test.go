@@ -1,7 +1,11 @@
 package main
 
 import (
+	"math"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -27,4 +31,42 @@ func TestColumns(t *testing.T) {
 	if first := strings.Index(got, "$12.00"); first < 0 || strings.Index(got, "$4.50") < first {
 		t.Errorf("price is not the factor that it was:\n%s", got)
 	}
+}
+
+// TestDeclaredColumns: a run gives the predictions and effects that its release gave, though new runs read its file in
+// another way, and it resumes.
+func TestDeclaredColumns(t *testing.T) {
+	t.Parallel()
+	all := unpack(t, "declared")
+	for _, c := range []struct{ name, data, of string }{
+		{"sav", "labels.sav", "dose"}, {"dta", "labels.dta", "pain"}, {"rds", "factors.rds", "gap"}, {"stan", "factors.rds", ""},
+		{"values", "labels.sav", "dose"}, {"contrasts", "factors.rds", "gap"},
+	} {
+		dir := filepath.Join(all, c.name)
+		must(t, "drey", "predict", dir, "--data", filepath.Join(all, c.data))
+		if got, _ := must(t, "drey", "export", filepath.Join(dir, "predictions"), "--format", "csv"); got != read(t, dir+".predictions.csv") {
+			t.Errorf("%s: the predictions have changed:\n%.400s", c.name, got)
+		}
+		if c.of != "" {
+			text, _ := must(t, "drey", "effects", dir, "--of", c.of, "--json")
+			if got, want := meansIn(text), meansIn(read(t, dir+".effects.json")); len(want) == 0 || !near(got, want) {
+				t.Errorf("%s: the effects are %v, and were %v", c.name, got, want)
+			}
+		}
+		must(t, "drey", "extend", dir, "--draws", "5")
+		stays(t, dir, read(t, dir+".draws.csv"), 15)
+	}
+}
+
+// meansIn returns the posterior means in the JSON of drey effects.
+func meansIn(text string) (means []float64) {
+	for _, match := range regexp.MustCompile(`"mean": *([-+.e0-9]+)`).FindAllStringSubmatch(text, -1) {
+		x, _ := strconv.ParseFloat(match[1], 64) // a JSON number parses
+		means = append(means, x)
+	}
+	return means
+}
+
+func near(got, want []float64) bool {
+	return slices.EqualFunc(got, want, func(x, y float64) bool { return math.Abs(x-y) < 1e-9 })
 }

@@ -88,15 +88,20 @@ func (a Array) Names() []string {
 	return names
 }
 
-// NamedAs returns a column that has value labels with its levels named as in known, such as the levels of a fitted run.
-// A level that known lacks goes by its plain label or by its value, if known has that and it names no other level.
+// NamedAs returns a declared column with its levels named as in known, such as the levels of a fitted run. A level that
+// known lacks goes by its plain label or by its value, if known has that and it names no other level. Spellings of yes
+// and no that known does not tell apart are merged.
 func (a Array) NamedAs(known []string) Array {
 	d := a.Declared
-	if d == nil || d.Values == nil || known == nil {
+	if d == nil || known == nil || d.Values == nil && a.Words[1] == "" {
 		return a
 	}
-	isKnown, own, renamed := levelIndex(known), levelIndex(d.Levels), map[string]string{}
-	for i, level := range d.Levels {
+	isKnown := levelIndex(known)
+	if a.Words[1] != "" && slices.ContainsFunc(a.Called, func(name string) bool { _, ok := isKnown[name]; return !ok && name != "" }) {
+		a.Called = nil
+	}
+	own, renamed := levelIndex(d.Levels), map[string]string{}
+	for i, level := range d.Levels[:len(d.Values)] {
 		for _, name := range []string{level, d.Labels[i], d.Values[i]} {
 			_, ok := isKnown[name]
 			if k, taken := own[name]; ok && (!taken || k == i) {

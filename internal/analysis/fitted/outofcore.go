@@ -23,15 +23,19 @@ type dataReference struct {
 	Path    string `json:"path"`
 	Sheet   string `json:"sheet,omitempty"`
 	Decimal string `json:"decimal,omitempty"`
-	Order   string `json:"order,omitempty"` // of groups: naturalOrder, or "" in older runs, which sorted them bytewise
+	Order   string `json:"order,omitempty"` // the rule for the levels of groups; "" in the oldest runs, which sorted them bytewise
 }
 
-const naturalOrder = "natural"
+// The values of dataReference.Order.
+const (
+	declaredOrder = "declared"
+	naturalOrder  = "natural" // of earlier runs: see shards.Undeclared
+)
 
 // BindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
 // the free memory.
 func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64) (prepared.Model, error) {
-	return dataReference{path, how.Sheet, how.Decimal, naturalOrder}.bind(build, memory)
+	return dataReference{path, how.Sheet, how.Decimal, declaredOrder}.bind(build, memory)
 }
 
 // ReopenOutOfCore returns the model of the run in dir, with the data at the path that the run recorded.
@@ -62,8 +66,11 @@ func (ref dataReference) bind(build PartsModel, memory int64) (prepared.Model, e
 		return prepared.Model{}, err
 	}
 	parts := shards.PartsOf(table)
-	if ref.Order == "" {
+	switch ref.Order {
+	case "":
 		parts = shards.Bytewise(parts)
+	case naturalOrder:
+		parts = shards.Undeclared(parts)
 	}
 	m, err := build(parts)
 	if err != nil {

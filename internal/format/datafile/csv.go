@@ -221,14 +221,9 @@ func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
 }
 
 // toBool converts a text column to booleans if it holds only the two words, in any case, and reports whether it did.
-// With missing values the result is 0, 1 and NaN. Declared categories that differ only in case stay text.
+// With missing values the result is 0, 1 and NaN. Declared categories that differ only in case keep their
+// names, in Called.
 func (c *Column) toBool(yes, no string) bool {
-	for _, word := range []string{yes, no} {
-		is := func(s string) bool { return strings.EqualFold(s, word) }
-		if i := slices.IndexFunc(c.Categories, is); i >= 0 && slices.ContainsFunc(c.Categories[i+1:], is) {
-			return false
-		}
-	}
 	b := make([]bool, len(c.Strings))
 	words := [2]string{no, yes}
 	var gaps []int
@@ -242,6 +237,12 @@ func (c *Column) toBool(yes, no string) bool {
 			return false
 		}
 		words[boolByte(b[i])] = s
+	}
+	for _, word := range words {
+		is := func(s string) bool { return strings.EqualFold(s, word) }
+		if i := slices.IndexFunc(c.Categories, is); i >= 0 && slices.ContainsFunc(c.Categories[i+1:], is) {
+			c.Called = c.Strings
+		}
 	}
 	if c.Bool, c.Words, c.Strings = b, words, nil; c.hasMissing {
 		c.toFloats()

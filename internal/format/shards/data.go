@@ -61,26 +61,3 @@ func (p fileParts) Part(i int, names []string) (dataset.Data, error) {
 	}
 	return DataOf(columns), nil
 }
-
-// Bytewise returns parts whose levels are ordered as they were before natural sorting: strings bytewise, ignoring the
-// file's order, and numbers by value. Runs from that time that have no copy of their data need it.
-func Bytewise(parts dataset.Parts) dataset.Parts { return bytewiseParts{parts} }
-
-type bytewiseParts struct{ dataset.Parts }
-
-func (p bytewiseParts) Part(i int, names []string) (dataset.Data, error) {
-	data, err := p.Parts.Part(i, names)
-	bytewise := func(a dataset.Array) dataset.Array {
-		a.Categories, a.Spelled, a.Bytewise = nil, nil, true
-		return a
-	}
-	for name, x := range data {
-		switch x := x.(type) {
-		case dataset.Array:
-			data[name] = bytewise(x)
-		case *dataset.MissingError:
-			x.Known = bytewise(x.Known)
-		}
-	}
-	return data, err
-}

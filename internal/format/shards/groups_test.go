@@ -178,3 +178,36 @@ func TestBytewise(t *testing.T) {
 		}
 	}
 }
+
+// TestLevelsOfEarlierRuns checks the levels with which streamed runs resume. Those of release 6c5d99cf were read from its
+// output.
+func TestLevelsOfEarlierRuns(t *testing.T) {
+	const typed = "../../frontend/formula/testdata/columns/"
+	for _, c := range []struct{ path, column, now, before string }{
+		{written(t, "a.csv", "g\n2_1\n11_3\n", "b.csv", "g\n1_12\n"), "g", "1_12|2_1|11_3", "2_1|1_12|11_3"},
+		{written(t, "a.csv", "g\n2_1\n1_12\n", "b.csv", "g\nz\n"), "g", "1_12|2_1|z", "1_12|2_1|z"},
+		{typed + "labels.dta", "site", "Home|Other (2)|Other (3)", "Home|Other"},
+	} {
+		table, err := datafile.Options{}.Open(c.path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, parts := range []dataset.Parts{PartsOf(table), Undeclared(PartsOf(table))} {
+			b, err := dataset.BindParts([]dataset.Field{{Name: c.column, Kind: dataset.Groups}}, parts, tensor.F64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, want := strings.Join(b.Columns[0].Groups, "|"), []string{c.now, c.before}[i]; got != want {
+				t.Errorf("the levels are %s, want %s", got, want)
+			}
+		}
+	}
+}
+
+// TestLabelsOfSeveralFiles joins the declarations of a table's files.
+func TestLabelsOfSeveralFiles(t *testing.T) {
+	site := dataAt(t, "../../frontend/formula/testdata/columns/labels.*")["site"].(dataset.Array)
+	if d := site.Declared; len(site.I64) != 72 || !d.Is(dataset.DeclaredLabelled) || !slices.Equal(d.Values, []string{"1", "2", "3"}) {
+		t.Errorf("%d rows, declared as %+v", len(site.I64), d)
+	}
+}

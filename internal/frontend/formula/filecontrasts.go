@@ -20,7 +20,7 @@ func (b *builder) withFileContrasts(c factor, n *node) factor {
 	case !keepsLevels(n) || !d.Is(dataset.DeclaredFactor):
 		return c
 	case d.Contrasts == nil:
-		if c.data.Ordinal && len(c.levels) > 2 {
+		if c.data.Ordinal && !c.ordered && len(c.levels) > 2 {
 			b.noteOrdered(c.name, c.name)
 		}
 		return c
