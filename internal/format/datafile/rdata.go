@@ -118,7 +118,7 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 		return nil, fmt.Errorf("%s: holds %s, not data: save a data frame, or a named list of vectors and arrays",
 			path, object.describe())
 	}
-	if cols = finishTyped(path, cols, about); object != all && object.is("data.frame") && o.Sheet == "" {
+	if cols = finishTyped(path, cols, about); !workspace && object != all && object.is("data.frame") && o.Sheet == "" {
 		list := sync.OnceValue(func() Columns {
 			elements, _ := finishColumns(path, finishTyped(path, all.columns(name), ""), nil)
 			return elements
