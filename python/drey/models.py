@@ -84,13 +84,13 @@ def program(
     import jax
 
     path = os.path.join(directory, "model.drey")
-    with tracing():
-        args, kwargs = jax.tree.map(_widened, (tuple(args), dict(kwargs)))  # a loop, for example, wants all numbers to have as many
+    with tracing() if pymc else running():
+        args, kwargs = jax.tree.map(_native, (tuple(args), dict(kwargs)))
         try:
             try:
                 return path, _export(model, (args, kwargs), labels, path, sites)
             except drey_export.ExportError:
-                arrays = as_arrays(args, kwargs)
+                arrays = _widened(as_arrays(args, kwargs) or (args, kwargs)) or as_arrays(args, kwargs)
                 if arrays is None:
                     raise
                 return path, _export(model, arrays, labels, path, sites)
@@ -127,12 +127,18 @@ def _require(*modules: str) -> None:
 
 
 @contextmanager
-def tracing() -> Iterator[None]:
-    """Within it a model may run in Python, with numbers of 64 bits, as drey has them."""
-    import jax
+def running() -> Iterator[None]:
+    """Within it a NumPyro model may run in Python. JAX keeps the user's x64 mode, on which its random numbers depend."""
+    with _tracing:
+        yield
 
-    x64 = jax.enable_x64 if hasattr(jax, "enable_x64") else jax.experimental.enable_x64  # the former since JAX 0.8
-    with _tracing, x64(True):
+
+@contextmanager
+def tracing() -> Iterator[None]:
+    """Within it a model may run in Python, with numbers of 64 bits, as PyMC has them."""
+    from drey_export.widening import x64
+
+    with running(), x64():
         yield
 
 
@@ -184,13 +190,23 @@ def _export(
     return NumPyro(model, args, kwargs, fixed)
 
 
-def _widened(x: Any) -> Any:
-    """Returns an array of 32-bit numbers with a fraction in 64, one with another byte order than this machine's in that, all else as it is."""
+def _widened(arguments: Any) -> Any:
+    """Returns arguments with float64 for float32, None if they have none or x64 is off. A loop can't carry a mixture of the two."""
+    import jax
+
+    def single(x: Any) -> bool:
+        return bool(getattr(x, "dtype", None) == "float32" and hasattr(x, "astype"))
+
+    if not (jax.config.jax_enable_x64 and any(map(single, jax.tree.leaves(arguments)))):
+        return None
+    return jax.tree.map(lambda x: x.astype("float64") if single(x) else x, arguments)
+
+
+def _native(x: Any) -> Any:
+    """Returns an array with another byte order than this machine's in that, all else as it is."""
     import numpy as np
 
     dtype = getattr(x, "dtype", None)
-    if dtype == "float32" and hasattr(x, "astype"):
-        return x.astype("float64")
     return x.astype(dtype.newbyteorder("=")) if isinstance(dtype, np.dtype) and not dtype.isnative else x
 
 

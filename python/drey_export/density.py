@@ -3,11 +3,11 @@
 import jax.numpy as jnp
 from numpyro.distributions.util import sum_rightmost
 
-from drey_export import betainc, circulant, constraint, file, index_guards, indices, sampled_indices
+from drey_export import betainc, circulant, constraint, file, index_guards, indices, sampled_indices, widening
 from drey_export import layout as _layout  # log_density has a parameter of that name
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, tracing
-from drey_export.lowering import Programs, spec
+from drey_export.lowering import spec
 
 
 def log_density(
@@ -35,12 +35,14 @@ def log_density(
     """
     name = name or getattr(f, "__name__", "model")
     file.check_name(name)
-    export = _Density(f, layout, data, deterministic, file.check_precision(precision))
+    export = _Density(f, layout, data, deterministic, precision)
     with tracing(), betainc.differentiable(), circulant.in_real_numbers():
         programs, outputs = export.trace_programs(forward_mode_differentiation)
     sites = export.sites(outputs)
-    notes = indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
-    index_guards.install(programs)
+    with widening.x64(precision == "f64"):
+        notes = indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
+        index_guards.install(programs)
+        lowered, _ = programs.lower()
     manifest = {
         "model": name,
         "float": precision,
@@ -49,7 +51,7 @@ def log_density(
         "sites": sites,
         **({"notes": notes} if notes else {}),
     }
-    file.write(path, manifest, programs.lower()[0], programs.data, programs.given)
+    file.write(path, manifest, lowered, programs.data, programs.given)
 
 
 def black_box(layout, path, *, name, dims=None, coords=None):
@@ -57,7 +59,7 @@ def black_box(layout, path, *, name, dims=None, coords=None):
 
     The file's own log density has only the Jacobians of the constraints.
     """
-    export = _Density(lambda values: 0.0, layout, None, None, file.check_precision("f64"))
+    export = _Density(lambda values: 0.0, layout, None, None, "f64")
     programs, outputs = export.trace_programs(False)
     programs.add("black_box", lambda position, _: {"values": export.flat_values(position)}, [export.layout.spec()])
     sites = export.sites(outputs)
@@ -69,9 +71,10 @@ def black_box(layout, path, *, name, dims=None, coords=None):
 class _Density:
     """A log density on its way into a file."""
 
-    def __init__(self, f, parameters, data, deterministic, float_dtype):
+    def __init__(self, f, parameters, data, deterministic, precision):
+        float_dtype = file.check_precision(precision, widens=True)
         self.f, self.deterministic = f, deterministic
-        self.columns = Arguments(f, (), data or {}).columns
+        self.arguments = Arguments(f, (), data or {}, precision)
         self.has_data = data is not None
         self.shapes, self.constraints, self.bijectors, unconstrained = {}, {}, {}, {}
         for k, given in parameters.items():
@@ -86,7 +89,8 @@ class _Density:
 
     def trace_programs(self, forward_mode):
         """The programs, and the results of the one that constrains."""
-        programs, position = Programs(self.columns), self.layout.spec()
+        position = self.layout.spec()
+        programs = self.arguments.programs(self.arguments.columns, self._everything, position)
         density = _layout.with_gradient(self._log_density, self.layout, forward_mode)
         programs.add("log_density", density, [position])
         outputs = programs.add("constrain", self._constrain, [position])
@@ -94,7 +98,7 @@ class _Density:
         return programs, outputs
 
     def _call(self, function, values, data):
-        return function(values, data) if self.has_data else function(values)
+        return function(values, self.arguments.call(data)[1]) if self.has_data else function(values)
 
     def _values(self, position):
         return {k: self.bijectors[k](u) for k, u in self.layout.split(position).items()}
@@ -110,6 +114,9 @@ class _Density:
             jacobian = self.bijectors[k].log_abs_det_jacobian(u, values[k])
             total = total + sum_rightmost(jacobian, jnp.ndim(jacobian))
         return total
+
+    def _everything(self, position, data):
+        return self._log_density(position, data), self._constrain(position, data)
 
     def _constrain(self, position, data):
         values = self._values(position)

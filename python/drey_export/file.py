@@ -31,19 +31,19 @@ def check_name(name):
         raise ExportError(f"the name {name!r}: want letters, digits, '.', '_' and '-', at most 64; give one with name=")
 
 
-def check_precision(precision):
-    """The float type of a model, as NumPy has it."""
+def check_precision(precision, widens=False):
+    """The float type that a model is traced in, as NumPy has it. widens says that its programs can be widened to f64 afterwards."""
     if precision not in ("f64", "f32"):
         raise ExportError(f"precision {precision!r}: want 'f64' or 'f32'")
     x64 = jax.config.jax_enable_x64
-    if precision == "f64" and not x64:
+    if precision == "f64" and not x64 and not widens:
         raise ExportError(
             "JAX computes in 32 bits: call jax.config.update('jax_enable_x64', True), or numpyro.enable_x64(), before anything else, "
             "or export in single precision with precision='f32'"
         )
     if precision == "f32" and x64:
         raise ExportError("JAX's 64-bit numbers are on, so that the model's would be too: turn jax_enable_x64 off for precision='f32'")
-    return np.dtype("float64" if precision == "f64" else "float32")
+    return np.dtype("float64" if x64 else "float32")
 
 
 def write(path, manifest, programs, data, given, dims=None, constant=()):

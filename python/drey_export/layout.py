@@ -80,7 +80,7 @@ def with_gradient(density, layout, forward_mode):
 def site(name, kind, value, dims, **more):
     """The manifest's description of a site; value has its shape and dtype."""
     shape = list(jnp.shape(value))
-    return {"name": name, "kind": kind, "dtype": dtype_name(widened(jnp.result_type(value))), "shape": shape, "dims": dims, **more}
+    return {"name": name, "kind": kind, "dtype": dtype_name(widened(value.dtype)), "shape": shape, "dims": dims, **more}
 
 
 def default_dims(name, shape):

@@ -66,9 +66,13 @@ class Programs:
 
     data maps the names of columns to arrays; given are those that functions get, whatever they hold. add traces a program; lower writes all of them, each a function of its own
     arguments and then every column in order, those that a program only closes over included.
+
+    Functions are traced in JAX's current mode. widening, a widening.Widening, then converts them to double precision, and
+    traced_as has the dtypes in which they get the columns.
     """
 
-    def __init__(self, data):
+    def __init__(self, data, widening=None, traced_as=None):
+        self._widening, self._traced_as = widening, traced_as or {}
         self.data = {name: np.asarray(x) for name, x in data.items()}
         self.given = list(self.data)
         self._traced = {}
@@ -83,7 +87,7 @@ class Programs:
 
     def given_data(self):
         """The types of the columns that functions get, by name."""
-        return {column: spec(self.data[column].shape, self.data[column].dtype) for column in self.given}
+        return {column: spec(self.data[column].shape, self._traced_as.get(column, self.data[column].dtype)) for column in self.given}
 
     def add(self, name, function, arguments):
         """Traces function(*arguments, data), which returns a dict of results, as the program `name`."""
@@ -96,6 +100,9 @@ class Programs:
 
         closed = jax.make_jaxpr(flat)(*arguments, self.given_data())
         closed = _used(closed)
+        if self._widening:
+            closed = self._widening.program(closed, sorted(self.given))
+            arguments = [spec(x.shape, x.dtype) for x in closed.in_avals[: len(arguments)]]
         constants = [self._hoist(np.asarray(c)) for c in closed.consts]
         self._traced[name] = (closed, constants, arguments, outputs)
         return dict(zip(outputs, closed.out_avals))

@@ -139,6 +139,14 @@ class DefaultKey(Messenger):
             message["value"] = jax.random.key(0)
 
 
+class Staged(Messenger):
+    """Puts deterministic values into the program that is being traced, even if they are NumPy arrays that nothing uses."""
+
+    def postprocess_message(self, message):
+        if message["type"] == "deterministic":
+            jax.lax.optimization_barrier(message["value"])
+
+
 class Unconditioned(_Nested):
     """Draws what the model observes, and leaves factors alone."""
 

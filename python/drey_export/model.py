@@ -11,12 +11,12 @@ from numpyro.distributions import biject_to
 from numpyro.infer import init_to_uniform
 from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy, unconstrain_fn
 
-from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole
+from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole, widening
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, place, tracing, words_of
 from drey_export.guide import Guide
-from drey_export.lowering import Programs, needed_by, spec
-from drey_export.messengers import Comparable, DefaultKey, Places, SteadyCarry, Unvalidated, distribution, is_factor
+from drey_export.lowering import needed_by, spec
+from drey_export.messengers import Comparable, DefaultKey, Places, Staged, SteadyCarry, Unvalidated, distribution, is_factor
 from drey_export.outline import outline
 from drey_export.points import Points
 from drey_export.predict import WHICH, Draws, key_of
@@ -46,7 +46,8 @@ def numpyro_model(
 
     Discrete latent sites are summed out where that can be done. Chains draw the others, and those that drawn names.
 
-    precision is 'f64', which needs jax_enable_x64, or 'f32'. forward_mode_differentiation is as in numpyro.infer.NUTS: for
+    The model is traced in JAX's current mode, so it has the dtypes and random numbers that it has in NumPyro. precision is that of the
+    file: 'f64', or 'f32', which needs jax_enable_x64 to be off. forward_mode_differentiation is as in numpyro.infer.NUTS: for
     models with loops of unknown length; None finds out. Raises ExportError for what can't be exported. Returns the values that sites of
     numpyro.param have, which are no part of what is sampled. With fit_params the file is for `drey fit`, which then finds the values of
     those that are arrays. guide is a NumPyro guide for `drey fit --guide own`; with fit_params a fit stores its parameters too.
@@ -54,7 +55,7 @@ def numpyro_model(
     kwargs = dict(kwargs or {})
     name = name or _name(model)
     file.check_name(name)
-    float_dtype = file.check_precision(precision)
+    float_dtype = file.check_precision(precision, widens=True)
     model = SteadyCarry(model)
     places = Places(model)
     trace = outline(places, args, kwargs) or _trace(places, args, kwargs)
@@ -62,7 +63,7 @@ def numpyro_model(
     for site, message in trace.items():
         with places.about(site):
             _check(site, message)
-    arguments = Arguments(model, args, kwargs)
+    arguments = Arguments(model, args, kwargs, precision)
     fixed = {k: s["value"] for k, s in trace.items() if s["type"] in ("param", "mutable")}
     guide = None if guide is None else Guide(guide, args, kwargs)
     params = {**trace, **{k: s for k, s in guide.stored.items() if k in fixed or k not in trace}} if guide else trace
@@ -78,14 +79,15 @@ def numpyro_model(
         export, notes = _divided(partial(_Model, points, trace, arguments, float_dtype), trace, places, drawn)
         programs, outputs = export.trace_programs(forward_mode_differentiation, guide)
         sites = export.sites(outputs, programs.given_data())
-    notes += indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
-    index_guards.install(programs)
 
     def elsewhere(operations):
         found = programs.scored_with(operations)
         return f"the density of {found[0]!r}, {places.of(found[0])}" if found else ""
 
-    lowered, refused = programs.lower(optional=("site_log_density", "predictive", "prior", "data_check", "start"), elsewhere=elsewhere)
+    with widening.x64(precision == "f64"):
+        notes += indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
+        index_guards.install(programs)
+        lowered, refused = programs.lower(optional=("site_log_density", "predictive", "prior", "data_check", "start"), elsewhere=elsewhere)
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
     manifest = {
         "model": name,
@@ -212,6 +214,7 @@ class _Model:
             if shapes[k] is None:
                 shapes[k] = jax.eval_shape(lambda x, t=biject_to(s["fn"].support): t.inv(x), s["value"]).shape
         self.layout = layout.Layout(shapes, float_dtype)
+        self._position_dtype = arguments.stored_dtype(float_dtype)
 
     def check_sums(self):
         """Raises Unsummable unless the log density with its sums over discrete sites is right, and of a size that can be computed."""
@@ -268,10 +271,10 @@ class _Model:
         return programs, outputs
 
     def _programs(self, given, forward_mode, guide):
-        programs = Programs(given)
+        programs = self.arguments.programs(given, self._everything, self.layout.spec())
         self.unavailable, self.untraced = {}, False
-        for name, x in self.arguments.columns.items():
-            programs.data.setdefault(name, x)  # arrays that are known: programs that close over one use its column
+        for name in self.arguments.columns:
+            programs.data.setdefault(name, self.arguments.stored(name))  # arrays that are known: programs that close over one use its column
         position = self.layout.spec()
         density = layout.with_gradient(self._log_density, self.layout, forward_mode)
         programs.add("log_density", density, [position])
@@ -322,8 +325,13 @@ class _Model:
         if self.points.origins:
             total -= self.points.log_jacobian(reals)
         for k, inside in self._inside(position, data).items():  # NumPyro's densities don't look, unless they validate
-            total += whole.barrier(self.layout.split(position)[k], inside)
+            total += whole.barrier(self.layout.split(position)[k], inside, self._position_dtype)
         return total
+
+    def _everything(self, position, data):
+        """The log density, in a program that also has the deterministic values that are constants."""
+        with Staged():
+            return self._log_density(position, data)
 
     def _parts(self, position):
         """The unconstrained values of the continuous sites, and the values of the discrete ones that chains draw.
@@ -332,7 +340,7 @@ class _Model:
         """
         parts = self.layout.split(position)
         parts |= {k: parts[k] + origin for k, origin in self.points.origins.items()}
-        return {k: x for k, x in parts.items() if k not in self.whole}, {k: whole.value(parts[k], dtype) for k, dtype in self.whole.items()}
+        return {k: x for k, x in parts.items() if k not in self.whole}, {k: whole.value(parts[k], dtype, self._position_dtype) for k, dtype in self.whole.items()}
 
     def _joined(self, parts):
         """The position that has such values."""
@@ -444,7 +452,7 @@ class _Model:
                 described = layout.site(k, kind, outputs[k], _dims(k, s, outputs[k].shape))
             elif s["type"] == "sample" and s["is_observed"] and not is_factor(s["fn"]):
                 value = np.asarray(s["value"])
-                value = value.astype(jax.dtypes.canonicalize_dtype(value.dtype))
+                value = spec(value.shape, self.arguments.stored_dtype(jax.dtypes.canonicalize_dtype(value.dtype)))
                 described = layout.site(k, "observed", value, _dims(k, s, value.shape))
             else:
                 continue

@@ -16,6 +16,7 @@ Values = dict[str, Any]
 
 # The largest values that a position holds: f32 tells no larger ones from their neighbours, and kernels count in 32 bits.
 _LARGEST = {"float32": 2**24 - 1, "float64": 2**31 - 2}
+_LARGEST_WIDENED = 2**31 - 2**7  # the nearest below that which float32 has
 
 # After so many attempts at a start, what is added to counts doubles.
 _ATTEMPTS = 4
@@ -30,9 +31,14 @@ def asked(drawn: Iterable[str] | str, discrete: Collection[str]) -> list[str]:
     return names
 
 
-def value(part: Any, dtype: Any) -> Any:
+def _largest(part: Any, in_file: Any) -> int:
+    """The largest value of a part of the position. in_file is the position's dtype after widening, if any."""
+    return _LARGEST_WIDENED if in_file is not None and in_file != part.dtype else _LARGEST[part.dtype.name]
+
+
+def value(part: Any, dtype: Any, in_file: Any = None) -> Any:
     """The values that a part of the position stands for."""
-    largest = _LARGEST[part.dtype.name]
+    largest = _largest(part, in_file)
     return jnp.clip(jnp.round(jax.lax.stop_gradient(part)), -largest, largest).astype(dtype)
 
 
@@ -41,9 +47,9 @@ def stored(dtype: Any) -> np.dtype[Any]:
     return np.dtype("int64" if np.dtype(dtype) == np.int64 else "int32")
 
 
-def barrier(part: Any, inside: Any = True) -> Any:
+def barrier(part: Any, inside: Any = True, in_file: Any = None) -> Any:
     """What is added to the log density: -inf unless all elements of a part of the position are inside, and small enough."""
-    legal = jnp.all(inside) & jnp.all(jnp.abs(jax.lax.stop_gradient(part)) <= _LARGEST[part.dtype.name])
+    legal = jnp.all(inside) & jnp.all(jnp.abs(jax.lax.stop_gradient(part)) <= _largest(part, in_file))
     return jnp.where(legal, 0.0, -jnp.inf).astype(part.dtype)
 
 

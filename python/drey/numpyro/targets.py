@@ -21,6 +21,7 @@ from drey import models
 from drey.errors import InputError
 from drey.origins import Origin
 from drey.results import program
+from drey_export import widening
 
 _POSITION = "z"
 """The only site of a potential energy."""
@@ -45,7 +46,7 @@ class Model:
 
     def _discrete(self) -> list[str]:
         """Returns the discrete latent sites that are not marked for enumeration."""
-        with models.tracing():
+        with models.running():
             trace = self._trace(jax.random.key(0), infer.init_to_uniform)
         hidden = {name: site for name, site in trace.items() if site["type"] == "sample" and not site["is_observed"]}
         discrete = {name: site for name, site in hidden.items() if site["fn"].support.is_discrete}
@@ -78,8 +79,8 @@ class Model:
             trace = self._trace(key, strategy)
             return {name: trace[name]["value"] for name in free}
 
-        with models.tracing():
-            return self.starts(jax.jit(jax.vmap(values))(jax.random.split(key, chains)))
+        with models.running():
+            return self.starts(widening.call(jax.vmap(values), jax.random.split(key, chains)))
 
     def starts(self, values: Mapping[str, Any]) -> list[dict[str, Any]]:
         """Returns the option init for values of sites, one for each chain."""
@@ -107,8 +108,8 @@ class Model:
             converted = convert(model, self._args, self._kwargs, reals)
             return counts | {name: converted[name] for name in reals}
 
-        with models.tracing():
-            return dict(jax.device_get(jax.jit(jax.vmap(one))(dict(points))))
+        with models.running():
+            return dict(widening.call(jax.vmap(one), dict(points)))
 
     def gradient(self, z: Any) -> Any:
         """Returns the gradient of the potential energy at unconstrained points, or None with discrete sites."""
@@ -123,11 +124,11 @@ class Model:
 
 
 def _gradient(energy: Any, z: Any) -> Any:
-    with models.tracing():
+    with models.running():
         try:
-            return jax.device_get(jax.jit(jax.vmap(jax.grad(energy)))(z))
+            return widening.call(jax.vmap(jax.grad(energy)), z)
         except ValueError:  # a loop of unknown length has no reverse mode
-            return jax.device_get(jax.jit(jax.vmap(jax.jacfwd(energy)))(z))
+            return widening.call(jax.vmap(jax.jacfwd(energy)), z)
 
 
 class Potential:

@@ -26,14 +26,14 @@ class NumPyro(Origin):
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
         import jax
         import numpy as np
-        from drey_export import indices
+        from drey_export import indices, widening
         from drey_export.arguments import names_of
         from drey_export.messengers import Unconditioned
         from numpyro import handlers
         from numpyro.infer import Predictive
 
         posterior = drawn["posterior"].arrays
-        with models.tracing():
+        with models.running():
             model = handlers.substitute(Unconditioned(self._model), data=self._fixed)
             (args, kwargs), sites = _sites(model, *self._arguments(data))
             latent = [name for name, site in sites.items() if site["type"] == "sample" and name in posterior]
@@ -55,7 +55,7 @@ class NumPyro(Origin):
             for bad in indices.of_function(predicted, inputs, named):
                 if not bad.is_update:
                     raise InputError(f"data: {bad}: predict only for groups that the model has")
-            found = predicted(inputs)
+            found = widening.call(predicted, inputs)
             return _group({name: np.asarray(found[name]).reshape(*shape, *found[name].shape[2:]) for name in wanted}, drawn)
 
     def _arguments(self, data: Any) -> Arguments:
