@@ -45,6 +45,23 @@ func (c *command) check() *cobra.Command {
 	return cmd
 }
 
+// density returns the hidden command with which the Python package checks its exports. It takes the flags of a run.
+func (c *command) density() *cobra.Command {
+	flags, request := &runFlags{command: "run"}, check.DensityRequest{}
+	cmd := c.modelCommand("density", "Print the log density and gradient at a few points", func(ctx context.Context, m *Model) error {
+		bound, err := c.bind(m, modelFlags{precision: model.F64})
+		if err = errors.Join(err, flags.resolve()); err != nil {
+			return err
+		}
+		return check.WriteDensities(ctx, c.Out, bound, flags.config, request)
+	})
+	flags.add(cmd.Flags(), c.Program)
+	cmd.Flags().StringVar(&request.Positions, "positions", "", "JSON `file` of unconstrained positions, instead of the initial points")
+	cmd.Flags().BoolVar(&request.Sites, "by-site", false, "also print the log density of each site")
+	cmd.Hidden = true
+	return cmd
+}
+
 // errCheck reports a failed check, whose details have been printed.
 var errCheck = errors.New("a gradient differs from finite differences")
 

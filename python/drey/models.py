@@ -15,7 +15,7 @@ from drey.blackbox import BlackBox, Evaluator
 from drey.errors import InputError, ModelError, OptionError
 from drey.files import number
 from drey.flags import FILE_OPTIONS, Options
-from drey.origins import Origin
+from drey.origins import Function, Origin
 
 
 _KINDS = "want the name of one of drey's own, the path of a .drey file, a model of NumPyro, PyMC or bambi, a drey.LogDensity or a drey.BlackBox"
@@ -181,7 +181,7 @@ def _export(
             forward_mode_differentiation=None,
             **model.labels,
         )
-        return Origin()
+        return Function(model, kwargs)
     from drey.origins.numpyro import NumPyro
 
     fixed = drey_export.numpyro_model(

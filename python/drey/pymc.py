@@ -72,6 +72,7 @@ def sample(
 
     Ctrl-C, or a notebook's stop button, ends the run and returns the draws so far.
     """
+    from drey.origins.pymc import PyMC
     from drey.results import inference_data
 
     model = models.current() if model is None else model
@@ -94,7 +95,9 @@ def sample(
                 model, inputs, options, initvals=starts, without=layout.omitted, transformed=layout.transformed
             )
         began = time.monotonic()
-        posterior = sampling.run(task.Task("run", path, options, inputs, display))
+        todo = task.Task("run", path, options, inputs, display)
+        todo.origin = PyMC(model)
+        posterior = sampling.run(todo)
     return inference_data.convert(posterior, model, layout, time.monotonic() - began)
 
 

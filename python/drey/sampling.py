@@ -85,7 +85,11 @@ def _make(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str, 
 def run(todo: task.Task) -> Posterior:
     """Runs a task here, or on the cluster that its options name."""
     with displays.shown(todo.display):
-        return sample_there(todo) if todo.command == "run" and todo.options.get("cluster") is not None else _sample_here(todo)
+        check = todo.check()
+        result = sample_there(todo) if todo.command == "run" and todo.options.get("cluster") is not None else _sample_here(todo)
+    if check is not None:
+        check.after(result, todo.directory)
+    return result
 
 
 @briefly

@@ -17,6 +17,7 @@ from drey.errors import Error, InputError, OptionError
 from drey.origins import Origin
 
 if TYPE_CHECKING:
+    from drey.agreement import Check
     from drey.results import Posterior
 
 
@@ -31,6 +32,16 @@ class Task:
         self.evaluator: blackbox.Evaluator | None = None  # of a black box
         self.diagnosed = True  # whether the summary's warnings are issued
         self.display = display or displays.display(given.get("progress", True))
+
+    def check(self) -> Check | None:
+        """Compares the program file of a Python model with the model, and returns what does so again at the draws."""
+        if self.origin is None:
+            return None
+        from drey.agreement import Check
+
+        check = Check(self.origin, self.model)
+        check.before(self.options)
+        return check
 
     def arguments(self, *more: str) -> list[str]:
         """Returns the program's arguments."""

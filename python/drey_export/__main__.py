@@ -22,7 +22,8 @@ def main(argv=None):
     parser.add_argument("--precision", choices=["f64", "f32"], default="f64", help="of the model's numbers (default: %(default)s)")
     parser.add_argument("--drawn", nargs="+", default=(), metavar="SITE", help="discrete sites that chains draw, though they could be summed out")
     options = parser.parse_args(argv)
-    jax.config.update("jax_enable_x64", options.precision == "f64")
+    if options.precision == "f32":  # otherwise the model's module decides, as it does for NumPyro
+        jax.config.update("jax_enable_x64", False)
     try:
         kwargs = _read(options.data) if options.data else {}
         model = _find(options.model)

@@ -78,7 +78,7 @@ class _Density:
         self.has_data = data is not None
         self.shapes, self.constraints, self.bijectors, unconstrained = {}, {}, {}, {}
         for k, given in parameters.items():
-            shape, limits = given if _is_pair(given) else (given, "real")
+            shape, limits = declared(given)
             self.shapes[k] = (shape,) if isinstance(shape, int) else tuple(shape)
             self.constraints[k], self.bijectors[k] = constraint.resolve(limits)
             try:
@@ -148,6 +148,6 @@ class _Density:
         return out
 
 
-def _is_pair(given):
-    """Whether a parameter's entry is (shape, constraint) and not a shape alone."""
-    return isinstance(given, tuple) and len(given) == 2 and not isinstance(given[1], int)
+def declared(given):
+    """(shape, constraint) of a parameter's entry, which may be a shape alone."""
+    return given if isinstance(given, tuple) and len(given) == 2 and not isinstance(given[1], int) else (given, "real")

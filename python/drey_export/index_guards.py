@@ -61,6 +61,13 @@ def install(programs: Programs, *, updates: bool = False) -> None:
             programs.adjust(name, functools.partial(_penalised, guards, jaxpr, name == "constrain"))
 
 
+def are_needed(closed: Any) -> bool:
+    """Reports whether a closed jaxpr looks up elements at indices that depend on its arguments."""
+    guards = _Guards(np.dtype(float), updates=False)
+    guards.find(closed.jaxpr, [False] * len(closed.consts) + [True] * len(closed.in_avals))
+    return bool(guards.guarded)
+
+
 def _penalised(guards: _Guards, jaxpr: Any, stored: bool, inputs: Sequence[Any], results: Sequence[Any]) -> list[Any]:
     """Applies the penalties of a jaxpr's results to the first results of a program that has the same inputs."""
     out = list(results)

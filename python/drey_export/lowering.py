@@ -99,7 +99,7 @@ class Programs:
             return [jnp.asarray(x).astype(widened(jnp.result_type(x))) for x in results.values()]
 
         closed = jax.make_jaxpr(flat)(*arguments, self.given_data())
-        closed = _used(closed)
+        closed = pruned(closed)
         if self._widening:
             closed = self._widening.program(closed, sorted(self.given))
             arguments = [spec(x.shape, x.dtype) for x in closed.in_avals[: len(arguments)]]
@@ -256,7 +256,7 @@ def _outside(frame):
     return frame.file_name == __file__ or frame.function_name == "evaluate_graph"
 
 
-def _used(closed):
+def pruned(closed):
     """The program without what no result needs, such as the checks of parameters that NumPyro makes, and what a model prints."""
     inputs = [False] * len(closed.consts) + [True] * len(closed.jaxpr.invars)
     silent = _silent(closed.jaxpr)

@@ -45,7 +45,8 @@ class Originals:
 
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
-            for value in _constants(jax.make_jaxpr(attempt)(*arguments)):
+            closed = jax.make_jaxpr(attempt)(*arguments)
+            for value in [*closed.consts, *inner_constants(closed.jaxpr)]:
                 if getattr(value, "dtype", None) == np.float64 or isinstance(value, float):
                     self._add(np.array(value, np.float64))
 
@@ -75,10 +76,9 @@ def _key(rounded: Any) -> tuple[Any, bytes]:
     return rounded.shape, rounded.tobytes()
 
 
-def _constants(closed: Any) -> Iterator[Any]:
-    """Yields the constants and literals of a closed jaxpr and of those that it calls."""
-    yield from closed.consts
-    for eqn in rules.equations(closed.jaxpr):
+def inner_constants(jaxpr: Any) -> Iterator[Any]:
+    """Yields the literals of a jaxpr, and the constants and literals of those that it calls."""
+    for eqn in rules.equations(jaxpr):
         yield from (v.val for v in eqn.invars if isinstance(v, Literal))
         for inner in jax.tree.leaves(list(eqn.params.values()), is_leaf=lambda x: hasattr(x, "eqns")):
             yield from getattr(inner, "consts", ())

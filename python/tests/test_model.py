@@ -209,9 +209,13 @@ def test_refused(tmp_path, model, options, message):
     assert list(tmp_path.iterdir()) == []
 
 
-def test_f64_needs_x64(tmp_path):
-    with single_precision(), pytest.raises(ExportError, match="jax_enable_x64"):
-        numpyro_model(schools, (3, SIGMA), {"y": Y}, tmp_path / "m.drey")
+def test_f64_without_x64(tmp_path):
+    with single_precision():
+        numpyro_model(schools, (3, SIGMA), {"y": Y + 0.1}, tmp_path / "m.drey")
+    manifest, entries = contents(tmp_path / "m.drey")
+    assert manifest["float"] == "f64" and {s["dtype"] for s in manifest["sites"]} == {"f64"}
+    assert np.array_equal(array(entries, next(c for c in manifest["columns"] if c["name"] == "y")), Y + 0.1)
+    assert b"f32" not in entries["constrain.mlir"]
 
 
 def test_single_precision(tmp_path):

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from drey.errors import InputError
 
 if TYPE_CHECKING:
+    from drey.agreement import Reference
     from drey.results.groups import Group, Groups
 
 WITHOUT_VALUES = "the run has no values for these data, which want others: new_groups=True draws them from the model"
@@ -24,6 +25,10 @@ class Origin:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
         raise InputError("a log density says nothing of observations: compute predictions from the draws")
 
+    def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
+        """Returns the model's log density in its own library, laid out as in a program file's manifest; None for a black box."""
+        return None
+
     def write_for_calibration(self, path: str, name: str) -> bool:
         """Writes a program file whose observations can be replaced, if those of the run's own file can't."""
         return False
@@ -35,6 +40,19 @@ class Origin:
     def prior(self, shape: tuple[int, int], seed: int) -> tuple[Group, Group]:
         """Returns so many chains × draws from the prior: of what was not observed, and of what was."""
         raise NotImplementedError
+
+
+class Function(Origin):
+    """A drey.LogDensity with its data."""
+
+    def __init__(self, density: Any, data: Mapping[str, Any]) -> None:
+        self._density, self._data = density, dict(data)
+
+    def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
+        """Returns the log density as JAX computes it."""
+        from drey_export.reference import OfFunction
+
+        return cast("Reference", OfFunction(self._density, self._data, manifest))
 
 
 def columns(data: Any, known: list[str], what: str) -> dict[str, Any]:

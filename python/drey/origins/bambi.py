@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, cast
 
 from drey.errors import InputError
 from drey.origins import Origin
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
+    from drey.agreement import Reference
     from drey.results.groups import Groups
 
 
@@ -52,6 +54,12 @@ class Bambi(Origin):
 
     def __init__(self, model: Any) -> None:
         self._model = model
+
+    def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
+        """Returns the log density as PyMC computes it, for the data that the model has now."""
+        from drey_export.reference_pymc import OfPyMC
+
+        return cast("Reference", OfPyMC(self._model.backend.model, manifest))
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns the parameters of each row, and observations, for other data and each draw of the posterior one."""

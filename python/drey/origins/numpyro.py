@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from drey import models
 from drey.errors import InputError, ModelError
@@ -11,6 +11,7 @@ from drey.origins import WITHOUT_VALUES, Origin, columns
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
+    from drey.agreement import Reference
     from drey.results.groups import Groups
 
 Arguments = tuple[Sequence[Any], Mapping[str, Any]]
@@ -21,6 +22,12 @@ class NumPyro(Origin):
 
     def __init__(self, model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], fixed: Mapping[str, Any]) -> None:
         self._model, self._args, self._kwargs, self._fixed = model, tuple(args), dict(kwargs), fixed
+
+    def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
+        """Returns the log density as NumPyro computes it."""
+        from drey_export.reference import OfNumPyro
+
+        return cast("Reference", OfNumPyro(self._model, (self._args, self._kwargs), self._fixed, manifest))
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""

@@ -8,7 +8,7 @@ import threading
 import warnings
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from drey.errors import InputError
 from drey.origins import WITHOUT_VALUES, Origin, columns
@@ -17,6 +17,7 @@ from drey.results.groups import DRAWN, Group
 if TYPE_CHECKING:
     import numpy.typing as npt
 
+    from drey.agreement import Reference
     from drey.results.groups import Groups
 
 _changing = threading.RLock()
@@ -46,6 +47,12 @@ class PyMC(Origin):
         self._model = model
         self._data = {v.name: v.get_value() for v in model.data_vars if hasattr(v, "get_value")}
         self._coords = {dim: labels for dim, labels in model.coords.items() if labels is not None}
+
+    def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
+        """Returns the log density as PyMC computes it, for the data that the model has now."""
+        from drey_export.reference_pymc import OfPyMC
+
+        return cast("Reference", OfPyMC(self._model, manifest))
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
