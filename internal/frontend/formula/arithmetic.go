@@ -9,7 +9,7 @@ import (
 )
 
 // operators maps binary operators and functions of two arguments to methods of tensor.Value.
-var operators = map[string]string{"+": "Add", "-": "Sub", "*": "Mul", "/": "Div", "^": "Pow", "&": "Mul", "pmin": "Min",
+var operators = map[string]string{"+": "Add", "-": "Sub", "*": "Mul", "/": "Div", "^": "Pow", "pmin": "Min",
 	"pmax": "Max", "fmin": "Min", "fmax": "Max", "pow": "Pow", "atan2": "Atan2"}
 
 var comparisons = map[string]string{"==": "Eq", "!=": "Ne", "<": "Lt", "<=": "Le", ">": "Gt", ">=": "Ge"}
@@ -31,6 +31,8 @@ func (b *builder) number(n *node) expr {
 		return method(b.truth(n.args[0]), "Not").then("Float")
 	case "|", "||":
 		return method(b.truth(n.args[0]), "Or", b.truth(n.args[1])).then("Float")
+	case "&":
+		return method(b.conjunct(n.args[0]), "Mul", b.conjunct(n.args[1]))
 	case "%in%":
 		return b.number(membership(n))
 	case "%/%":
@@ -57,6 +59,15 @@ func (b *builder) number(n *node) expr {
 		fail(n.at, "%s is not allowed inside a function", n.op)
 	}
 	return method(b.number(n.args[0]), operators[n.op], b.operand(n.args[1]))
+}
+
+// conjunct compiles an operand of &, which is a product and so takes only 0 and 1. A stored run keeps its product.
+func (b *builder) conjunct(n *node) expr {
+	x := b.indicator(n)
+	if !b.isStored && b.current.nonlinearParams == nil && !n.isLogical() {
+		b.require(x, n, binary, "an operand of &, unlike the comparison "+n.String()+" != 0,")
+	}
+	return x
 }
 
 // operand is number for the argument of a method, where a constant need not be lifted to a tensor.

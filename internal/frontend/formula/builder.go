@@ -18,6 +18,7 @@ type builder struct {
 	bambi       bool // use Bambi's default priors
 	unversioned bool // see Formula
 	rescaled    bool // see Formula.rescaledSmooths
+	isStored    bool // see Formula.stored
 	priors      []priorSpec
 	used        map[int]bool // by index into priors
 	rescor      residualCorrelation
@@ -69,7 +70,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 		centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]expr{},
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
 		references: map[string]string{}, files: f.files, times: timeColumns(responses), steps: map[string]float64{},
-		rescor: f.rescor, rescaled: f.rescaledSmooths || !f.stored, eventBaseline: f.eventBaseline || !f.stored,
+		rescor: f.rescor, isStored: f.stored, rescaled: f.rescaledSmooths || !f.stored, eventBaseline: f.eventBaseline || !f.stored,
 	}
 	if dot != nil {
 		b.note("the dot stands for " + phrase.Names(slices.DeleteFunc(dot, func(name string) bool { return b.column(name) == nil })))

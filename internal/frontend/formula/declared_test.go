@@ -118,6 +118,7 @@ func TestDeclaredErrors(t *testing.T) {
 	for _, c := range [][3]string{
 		{"labels.sav", "y ~ log(cyl)", "as.numeric(as.character(cyl)) the labels"},
 		{"labels.sav", "y ~ I(cyl == 6)", "numbers other than its values"},
+		{"labels.dta", "y ~ I(pain & x > 0)", "unlike the comparison pain != 0"},
 		{"factors.rds", "y ~ log(digits)", "digits is a factor"},
 		{"factors.rds", "y ~ sparse", "assign a plain matrix in R"},
 	} {

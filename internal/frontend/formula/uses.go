@@ -129,7 +129,7 @@ func (o *response) mustBeNumeric() bool {
 
 // takesNumbers reports whether the operands of n are numbers, and neither conditions nor levels.
 func (n *node) takesNumbers() bool {
-	return !slices.Contains([]string{"censored", "!", "|", "||"}, n.op) && !n.isCall("dec") && !n.isCall(conditionalCalls...) &&
+	return !slices.Contains([]string{"censored", "!", "&", "|", "||"}, n.op) && !n.isCall("dec") && !n.isCall(conditionalCalls...) &&
 		!(comparisons[n.op] != "" && slices.ContainsFunc(n.args, func(a *node) bool { return a.op == "text" }))
 }
 

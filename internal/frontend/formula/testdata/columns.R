@@ -33,6 +33,7 @@ labels <- list(
   design("dose + x:log1p(dose)", read, "as_factor(dose) + x:log1p(value(dose))"),
   design("I(smoker == 1) + I(died == 2)", read), design("smoker + x:I(smoker == 1)", read, "as_factor(smoker) + x:value(smoker == 1)"),
   design("ifelse(died, x, 0)", read, "ifelse(died == 1, x, 0)"), design("site", read, "factor(site)"),
+  design("I(died & x > 0)", read, "I(died == 1 & x > 0)"),
   design("as.numeric(cyl) + x:as.numeric(as.character(cyl))", read, "as.numeric(cyl) + x:as.numeric(as.character(as_factor(cyl)))")
 )
 
