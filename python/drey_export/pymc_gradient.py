@@ -22,6 +22,8 @@ import jax.numpy as jnp
 import numpy as np
 from jax.custom_derivatives import SymbolicZero
 
+from drey_export.pymc_known import dtype_in_jax
+
 
 def _names(text: str) -> frozenset[str]:
     return frozenset(text.split())
@@ -65,7 +67,7 @@ def protected(node: Any, function: Any, masks: Masks) -> Any:
     if not _is_float(node.outputs[0]):
         return function
     if _is_elementwise(node) and name in _RULES:
-        function = functools.partial(_RULES[name], function, jax.dtypes.canonicalize_dtype(node.outputs[0].dtype))
+        function = functools.partial(_RULES[name], function, dtype_in_jax(node.outputs[0].dtype))
     if not masks.needs_guard(node):
         return function
     if name in _PRODUCTS:
@@ -345,7 +347,7 @@ def _softplus(_: Any, dtype: Any, x: Any) -> Any:
 
 
 # PyTensor's derivatives, where JAX's differ at a tie, or come from a formula with a branch that overflows.
-_RULES = {
+_RULES: dict[str, Any] = {
     "Abs": functools.partial(_with_slope, jnp.sign),
     "Log1mexp": functools.partial(_with_slope, lambda x: -1 / jnp.expm1(-x)),
     **dict.fromkeys(["Maximum", "ScalarMaximum"], functools.partial(_extremum, jnp.greater_equal)),

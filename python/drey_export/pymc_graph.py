@@ -120,7 +120,7 @@ class Graph:
             if isinstance(values[x], pymc_padded.Padded):
                 with self.located(x.owner):
                     raise pymc_padded.UnsupportedUse
-        return tuple(values[x] for x in self.outputs)
+        return tuple(_widened(values[x], "float32") for x in self.outputs)
 
     def _apply(self, node: Any, operands: Sequence[Any]) -> list[Any]:
         if any(isinstance(x, pymc_padded.Padded) for x in operands):
@@ -150,10 +150,13 @@ class Graph:
 
 def _promoted(node: Any, operands: Sequence[Any]) -> Sequence[Any]:
     """Widens float32 operands where PyTensor does. JAX would not, because scalar constants have lost their type."""
-    if type(node.op).__name__ != "Elemwise" or node.outputs[0].dtype != "float64":
-        return operands
-    wide = jax.dtypes.canonicalize_dtype(np.float64)
-    return [x.astype(wide) if getattr(x, "dtype", None) == np.float32 else x for x in operands]
+    wide = type(node.op).__name__ == "Elemwise" and node.outputs[0].dtype == "float64"
+    return [_widened(x, "float64" if wide else "float32") for x in operands]
+
+
+def _widened(x: Any, dtype: str) -> Any:
+    wanted = pymc_known.dtype_in_jax(dtype)
+    return x.astype(wanted) if getattr(x, "dtype", None) == np.float32 and wanted != np.float32 else x
 
 
 def _message(error: Exception, place: str) -> str:

@@ -8,6 +8,7 @@ from typing import Any
 import jax
 import jax.numpy as jnp
 import numpy as np
+import pytensor
 from pytensor.raise_op import CheckAndRaise
 from pytensor.scalar.basic import ScalarOp, ScalarType
 from pytensor.tensor.basic import ARange, Join, MakeVector, ScalarFromTensor, TensorFromScalar
@@ -20,6 +21,11 @@ _FOLDED = (
     *(Elemwise, ScalarOp, CAReduce, DimShuffle, ScalarFromTensor, TensorFromScalar),
     *(ARange, Join, MakeVector, Reshape, Subtensor, AdvancedSubtensor),
 )
+
+
+def dtype_in_jax(dtype: Any) -> Any:
+    """Returns the dtype that JAX computes with. A model whose floatX is float32 gets the precision of its position."""
+    return jax.dtypes.canonicalize_dtype(np.float64 if dtype == pytensor.config.floatX else dtype)
 
 
 def is_known(x: Any) -> bool:

@@ -14,18 +14,20 @@ from typing import Any
 import jax
 import jax.numpy as jnp
 import numpy as np
+from pytensor.compile.builders import OpFromGraph
 from pytensor.graph.basic import Apply
 from pytensor.graph.fg import FunctionGraph
 from pytensor.graph.op import Op
+from pytensor.graph.replace import clone_replace
 from pytensor.graph.traversal import ancestors
 from pytensor.link.jax.dispatch import jax_funcify
 from pytensor.scan.op import Scan
-from pytensor.tensor.basic import AllocEmpty, ARange
+from pytensor.tensor.basic import Alloc, AllocEmpty, ARange
 from pytensor.tensor.shape import Shape, Shape_i
 from pytensor.tensor.subtensor import IncSubtensor, Subtensor, indices_from_subtensor
 
 from drey_export import pymc_known, pymc_rewrites
-from drey_export.pymc_known import for_jax, is_known
+from drey_export.pymc_known import dtype_in_jax, for_jax, is_known
 from drey_export.pymc_padded import Limit, Padded
 
 # The time of the export and the size of the program grow with each unrolled step.
@@ -49,7 +51,7 @@ class Loop(Op):
 
     def __init__(self, scan: Any) -> None:
         self.scan = scan
-        inner = scan.fgraph.unfreeze() if hasattr(scan.fgraph, "unfreeze") else scan.fgraph
+        inner = _inner_graph(scan)
         self.fgraph = pymc_rewrites.rewritten(inner.inputs, with_loops(inner.outputs))
 
     def perform(self, *_: Any) -> None:
@@ -65,12 +67,22 @@ def with_loops(outputs: Sequence[Any]) -> list[Any]:
         return list(outputs)
     graph = FunctionGraph(outputs=list(outputs), clone=True, copy_inputs=False, copy_orphans=False)
     for node in filter(_needs_loop, graph.toposort()):
-        inputs = list(node.inputs)
-        for i, taps in enumerate(node.op.info.tap_array, 1 + node.op.info.n_seqs):
-            inputs[i] = _initial(inputs[i], -min(taps))
-        loop = Apply(Loop(node.op), inputs, [v.clone() for v in node.outputs])
-        graph.replace_all(list(zip(node.outputs, loop.outputs, strict=True)), import_missing=True)
+        graph.replace_all(list(zip(node.outputs, _replacements(node), strict=True)), import_missing=True)
     return list(graph.outputs)
+
+
+def _replacements(node: Any) -> list[Any]:
+    inputs = list(node.inputs)
+    if isinstance(node.op, OpFromGraph):  # such as a CustomDist that is drawn from
+        inner = _inner_graph(node.op)
+        return clone_replace(with_loops(inner.outputs), dict(zip(inner.inputs, inputs, strict=True)))
+    for i, taps in enumerate(node.op.info.tap_array, 1 + node.op.info.n_seqs):
+        inputs[i] = _initial(inputs[i], -min(taps))
+    return Apply(Loop(node.op), inputs, [v.clone() for v in node.outputs]).outputs
+
+
+def _inner_graph(op: Any) -> Any:
+    return op.fgraph.unfreeze() if hasattr(op.fgraph, "unfreeze") else op.fgraph  # immutable since PyTensor 3
 
 
 def _initial(buffer: Any, n: int) -> Any:
@@ -83,6 +95,8 @@ def _initial(buffer: Any, n: int) -> Any:
 
 
 def _needs_loop(node: Any) -> bool:
+    if isinstance(node.op, OpFromGraph):
+        return any(map(_needs_loop, node.op.fgraph.toposort()))
     if not isinstance(node.op, Scan) or node.op.info.n_mit_mot:  # only the gradient of a scan has such outputs
         return False
     varying = set(node.op.fgraph.inputs)
@@ -95,9 +109,11 @@ def _needs_loop(node: Any) -> bool:
 
 
 def _bounds(node: Any) -> list[Any]:
-    """Returns the operands of a node that are the start, stop or step of a slice or a range."""
-    if isinstance(node.op, ARange):
-        return list(node.inputs)
+    """Returns the operands of a node that its shape depends on, such as the start, stop and step of a slice."""
+    if isinstance(node.op, (ARange, AllocEmpty, Alloc)):
+        return list(node.inputs[isinstance(node.op, Alloc) :])
+    if isinstance(node.op, (Scan, Loop)):
+        return [node.inputs[0]]
     if not isinstance(node.op, (Subtensor, IncSubtensor)):
         return []
     slices = [s for s in _index(node, node.inputs) if isinstance(s, slice)]
@@ -234,7 +250,7 @@ def _without_value(x: Any) -> Any:
 
 def _typed(x: Any, variable: Any) -> Any:
     """Gives a value the dtype of its variable, as the carry of a loop needs. A random generator has none."""
-    return jnp.asarray(x, jax.dtypes.canonicalize_dtype(variable.dtype)) if hasattr(variable, "dtype") else x
+    return jnp.asarray(x, dtype_in_jax(variable.dtype)) if hasattr(variable, "dtype") else x
 
 
 def _in_step(known: dict[Any, list[Any]], step: Any, node: Any, operands: Sequence[Any]) -> list[Any] | None:
@@ -242,11 +258,9 @@ def _in_step(known: dict[Any, list[Any]], step: Any, node: Any, operands: Sequen
     if all(x in known for x in node.outputs):
         return [_looked_up(known[x], step) for x in node.outputs]
     moving = {x for x, value in zip(node.inputs, operands, strict=True) if not is_known(value)} & set(_bounds(node))
-    if isinstance(node.op, Loop) and node.inputs[0] in known and not is_known(operands[0]):
-        raise Ragged  # an inner scan whose number of steps varies
     if not moving:
         return None
-    if not moving <= known.keys() or isinstance(node.op, ARange):
+    if not moving <= known.keys() or not isinstance(node.op, (Subtensor, IncSubtensor)):
         raise Ragged
     x = jnp.asarray(operands[0])
     index, starts, sizes = _index(node, operands), [0] * x.ndim, list(x.shape)
