@@ -45,7 +45,7 @@ func configOf(r *fitted.Run) (plan.Config, error) {
 		}
 	}
 	if r.Info.Defaults["init"]+r.Info.Defaults["inverse_mass_matrix"] != "" || r.Info.Like != "" || len(cfg.Transport.Text)+len(cfg.Map.Text) > 0 ||
-		cfg.Traits().Likelihood != settings.FullLikelihood {
+		cfg.Traits().FitsMap || cfg.Traits().Likelihood != settings.FullLikelihood { // draws in memory keep no map
 		seed, init := cfg.Seed, cfg.Init
 		cfg = plan.DefaultConfig()
 		cfg.Seed, cfg.Chains, cfg.Funnel, cfg.InitStrategy = seed, was.Chains, true, was.InitStrategy
