@@ -56,6 +56,10 @@ type SiteInfo struct {
 	UnconstrainedSize int `json:"unconstrained_size"`
 	// Weighted says that the log density of an observed site is multiplied by weights.
 	Weighted bool `json:"weighted,omitempty"`
+	// Series names the factor whose groups are the independent series of an observed site: see model.Panel.
+	Series string `json:"series,omitempty"`
+	// Measure says what a deterministic site that holds a log likelihood is the log of, if that is known.
+	Measure Measure `json:"measure,omitempty"`
 	// Point marks a parameter without a prior, for which a fit returns a point estimate.
 	Point bool `json:"point,omitempty"`
 	// Centred marks a latent site whose distribution depends on other latent sites and that has a non-centred
@@ -73,6 +77,15 @@ type SiteInfo struct {
 	Drawn  bool `json:"drawn,omitempty"`
 	Lowest int  `json:"lowest,omitempty"`
 }
+
+// Measure says whether a likelihood is a probability or a density.
+type Measure string
+
+// The measures.
+const (
+	Probability Measure = "probability"
+	Density     Measure = "density"
+)
 
 // ColumnInfo describes a data column.
 type ColumnInfo struct {

@@ -63,12 +63,13 @@ func (d ARDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.path(tensor.In(k.Seed, d.Initial.BroadcastTo(append(slices.Clone(lead), order)...)), noise)
 }
 
-// Mean returns 0 if the constant and the initial values are known to be 0, and fails otherwise.
+// Mean returns the series without noise.
 func (d ARDist) Mean() tensor.Value {
 	constant, known := tensor.Static(d.Constant)
 	initial, both := tensor.Static(d.Initial)
 	if !known || !both || slices.ContainsFunc(slices.Concat(constant, initial), func(x float64) bool { return x != 0 }) {
-		tensor.Fail("AR", "the mean is not known")
+		before := d.Initial.BroadcastTo(append(slices.Clone(d.batch), d.Coefficients.Dim(-1))...)
+		return d.path(before, tensor.In(before, tensor.Full(0.0, append([]int{d.event[0]}, d.batch...)...)))
 	}
 	return tensor.Full(0.0, slices.Concat(d.batch, d.event)...)
 }

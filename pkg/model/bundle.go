@@ -277,7 +277,10 @@ func (k *compiler) describe(t *Trace, f *tensor.Func) (err error) {
 		info := SiteInfo{Name: s.Name, Kind: s.Kind, DType: out.DType.String(), Shape: out.Shape}
 		k.layout.discrete.describe(&info)
 		if s.Kind == Observed {
-			info.Shape, info.Weighted = s.shape(), s.scales.IsValid()
+			info.Shape, info.Weighted, info.Series = s.shape(), s.scales.IsValid(), s.series().plate
+			k.label(s.series())
+		} else if s.Name == k.m.likelihood {
+			info.Measure = k.m.measure
 		}
 		info.Dims, info.FromOne, info.Generated, info.Point = s.dimNames(info.Shape), s.fromOne, s.generated, s.isPoint()
 		if s.Kind == Latent && s.countable && !k.layout.slots[s.Name].drawn {
@@ -313,6 +316,17 @@ func (k *compiler) describe(t *Trace, f *tensor.Func) (err error) {
 		k.notes = append(k.notes, note)
 	}
 	return nil
+}
+
+// label records the levels of a factor, unless it is the zero Groups.
+func (k *compiler) label(g Groups) {
+	if g.plate == "" {
+		return
+	}
+	if k.manifest.Coords == nil {
+		k.manifest.Coords = map[string][]string{}
+	}
+	k.manifest.Coords[g.plate] = g.names
 }
 
 // nameGroups labels a dimension with the levels of the factor of the same name, if its size matches in every site.

@@ -8,10 +8,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Design traces the program that says how the data were observed, which a posterior predictive check has to take into
-// account. Its last parameters are the columns; the results do not depend on the others. A site with weights or a mask has
-// the result "weight:SITE", and a censored one "lower:SITE" and "upper:SITE" (see dist.MarkedDist.Bounds), all of the site's
-// shape. The program is nil if no site has any, and for imported models, whose programs don't tell.
+// Design traces the program that says how the data were observed, which posterior predictive checks and model comparisons
+// have to take into account. Its last parameters are the columns; the results do not depend on the others. They are named
+// PREFIX:SITE, and have the shape of the site's pointwise log likelihood:
+//
+//   - mass: see dist.IsMass;
+//   - scale: the factor of the log density, if the site has one;
+//   - weight: a scalar site's weights and mask, if it has either;
+//   - lower and upper: the bounds of a censored site, see dist.MarkedDist.Bounds;
+//   - series: the group of each row of a Panel.
+//
+// The program is nil if no site has any, and for imported models, whose programs don't tell.
 func (m *Model) Design() (f *tensor.Func, err error) {
 	defer m.recovered(&err)
 	if m.imported != nil {
@@ -36,12 +43,14 @@ func (m *Model) Design() (f *tensor.Func, err error) {
 		random := dependentsOf(lead)
 		var out []result
 		for _, s := range t.Sites {
-			if s.Kind != Observed || s.inner != nil || s.Dist == nil || len(s.Dist.Event()) > 0 {
+			if s.Kind != Observed || s.inner != nil || s.Dist == nil {
 				continue
 			}
-			if some := s.design(); !slices.ContainsFunc(some, func(r result) bool { return random.has(r.value) }) {
+			isRandom := func(r result) bool { return random.has(r.value) }
+			if some := s.design(); !slices.ContainsFunc(some, isRandom) {
 				out = append(out, some...)
 			}
+			out = append(out, slices.DeleteFunc(s.scores(), isRandom)...)
 		}
 		if empty = len(out) == 0; empty {
 			return []result{{"none", lead[0]}} // a program needs a result
@@ -54,8 +63,28 @@ func (m *Model) Design() (f *tensor.Func, err error) {
 	return f, nil
 }
 
-// design returns the results of Design for an observed site.
+// scores returns the results mass, scale and series of Design for an observed site.
+func (s *Site) scores() (out []result) {
+	shape, by := s.Batch, s.series()
+	if by.plate != "" {
+		shape, out = s.shape(), []result{{"series:" + s.Name, by.Value}}
+	}
+	add := func(prefix string, v tensor.Value) {
+		out = append(out, result{prefix + s.Name, tensor.In(s.context.anchor, v).Float().BroadcastTo(shape...)})
+	}
+	if add("mass:", dist.IsMass(s.Dist, s.Value)); s.scales.IsValid() {
+		add("scale:", s.scales.Mul(s.scale))
+	} else if s.scale != 1 {
+		add("scale:", tensor.Lift(s.scale))
+	}
+	return out
+}
+
+// design returns the results weight, lower and upper of Design for an observed site.
 func (s *Site) design() (out []result) {
+	if len(s.Dist.Event()) > 0 {
+		return nil
+	}
 	add := func(prefix string, v tensor.Value) {
 		out = append(out, result{prefix + s.Name, tensor.In(s.context.anchor, v).BroadcastTo(s.shape()...)})
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -27,6 +28,7 @@ type Bound struct {
 	Complete func(other Data) (Data, error)
 	// Likelihood names a deterministic site that holds the pointwise log likelihood; "" for none.
 	Likelihood string
+	Measure    bundle.Measure // of that likelihood; "" if it is not known
 	// Derive adds to new rows the derived columns that Data has for the training rows; nil if there are none.
 	Derive func(rows Data) (Data, error)
 	Priors func() []string // for Model.Priors
@@ -42,6 +44,7 @@ type Bound struct {
 
 	Dropped    *DroppedRows // for Model.Dropped
 	EmptyCells []string     // for Model.EmptyCells
+	Weights    []Weights    // for Model.Weights
 
 	Responses map[string]Response // for Model.Responses
 }
@@ -121,7 +124,7 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 		return nil, err
 	}
 	m.Notes = append(m.Notes, b.Notes...)
-	m.complete, m.likelihood = b.Complete, b.Likelihood
+	m.complete, m.likelihood, m.measure, m.Weights = b.Complete, b.Likelihood, b.Measure, b.Weights
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms
 	if m.Describe = b.Describe; b.Describe != nil {
 		m.Priors = func() []string { return b.Describe().Lines() }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -25,6 +26,22 @@ type Groups struct {
 	tensor.Value // i32
 	names        []string
 	plate        string // the groups' plate name: the column's name, or the name that several columns share
+}
+
+// Panel is a joint distribution of rows that form independent series, one for each group, such as the visits of each
+// patient. Cross-validation leaves out whole series.
+type Panel interface {
+	dist.Sequential
+	// By returns the group of each row, or the zero Groups if all rows form one series.
+	By() Groups
+}
+
+// series returns the groups of an observed site with a Panel distribution, and otherwise the zero Groups.
+func (s *Site) series() Groups {
+	if p, ok := s.Dist.(Panel); ok && s.Kind == Observed && s.inner == nil && !s.mask.IsValid() && !s.scales.IsValid() {
+		return p.By()
+	}
+	return Groups{}
 }
 
 // Len returns the number of groups.

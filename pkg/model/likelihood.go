@@ -43,7 +43,7 @@ func (m *Model) LogLikelihood(b *Bundle) (f *tensor.Func, err error) {
 		for s, x := range eachLatent(b, lead[0]) {
 			values[s.Name] = x
 		}
-		t := Record(p.With(handle(allRows{}), handle(discrete.valuing(trail)), handle(giving{values: values, usage: newUsage(origin{}, nil)})))
+		t := Record(p.With(handle(allRows{}), handle(splittingPanels{}), handle(discrete.valuing(trail)), handle(giving{values: values, usage: newUsage(origin{}, nil)})))
 		return append(t.givenLikelihood(m.likelihood), t.likelihoods(lead[0], trail)...)
 	}); err != nil {
 		return nil, err

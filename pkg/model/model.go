@@ -32,6 +32,8 @@ type Model struct {
 	// EmptyCells has a note for each term with a factor level, or a combination of levels, that no row has,
 	// and for other aliased coefficients.
 	EmptyCells []string
+	// Weights describes each response of a formula that has weights.
+	Weights []Weights
 	// Responses describes the observed sites of such a model, by name.
 	Responses map[string]Response
 	// Unnormalised names priors that the model's text shows not to integrate to 1.
@@ -61,6 +63,7 @@ type Model struct {
 
 	complete   func(other Data) (Data, error) // see Bound
 	likelihood string                         // see Bound
+	measure    bundle.Measure                 // see Bound
 
 	normalised func(columns []tensor.Value, statics map[string]int) Program // program of Bound.Normalised, or nil
 }

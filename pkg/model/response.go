@@ -8,4 +8,5 @@ type Response struct {
 	Censored  bool
 	Truncated bool
 	Joint     bool // its residuals are correlated between rows, or with those of another response
+	Serial    bool // its residuals are correlated between rows
 }

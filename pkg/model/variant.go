@@ -107,11 +107,8 @@ func indexOfSite(sites []SiteShape, name string) int {
 }
 
 func (h *variantHandler) Process(s *Site) {
-	if h.Stepwise && s.Kind == Observed && len(s.Dist.Event()) == 1 && !s.mask.IsValid() && !s.scales.IsValid() {
-		if terms := dist.StepLogProb(s.Dist); terms != nil {
-			s.Batch = s.shape()
-			s.Dist = stepwise{s.Dist, s.Batch, terms}
-		}
+	if h.Stepwise {
+		s.splitSteps()
 	}
 	switch i := indexOfSite(h.HeldOut, s.Name); {
 	case i >= 0 && s.Kind == Observed:
@@ -128,6 +125,26 @@ func (h *variantHandler) Process(s *Site) {
 			value = value.Convert(s.dtype)
 		}
 		s.Value = value
+	}
+}
+
+// splitSteps turns an observed series with a dist.Sequential distribution into one observation per step.
+func (s *Site) splitSteps() {
+	if s.Kind != Observed || len(s.Dist.Event()) != 1 || s.mask.IsValid() || s.scales.IsValid() {
+		return
+	}
+	if terms := dist.StepLogProb(s.Dist); terms != nil {
+		s.Batch = s.shape()
+		s.Dist = stepwise{s.Dist, s.Batch, terms}
+	}
+}
+
+// splittingPanels gives each row of a Panel its own log density. Their sums within groups are independent terms.
+type splittingPanels struct{ passive }
+
+func (splittingPanels) Process(s *Site) {
+	if s.series().plate != "" {
+		s.splitSteps()
 	}
 }
 

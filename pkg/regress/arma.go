@@ -14,6 +14,8 @@ type arma struct {
 	group, time, mean, sd tensor.Value // of each row
 	ar, ma                tensor.Value // padded with zeros to the same number of lags
 	initial               tensor.Value // [groups, lags]: the states before a group's first row, latest first
+	continued             bool         // initial need not be 0
+	by                    model.Groups // zero for a single series
 }
 
 // ARMA returns the distribution of a series whose residuals follow an ARMA(p, q) process that starts at 0: brms's ma()
@@ -25,7 +27,7 @@ func ARMA(time, mean, ar, ma, sd tensor.Value) dist.Distribution {
 
 // PanelARMA is ARMA with one series per group. Groups may be interleaved.
 func PanelARMA(by model.Groups, time, mean, ar, ma, sd tensor.Value) dist.Distribution {
-	return newARMA(arma{group: by.Value, time: time, mean: mean, sd: sd, ar: ar, ma: ma}, by.Len())
+	return newARMA(arma{by: by, group: by.Value, time: time, mean: mean, sd: sd, ar: ar, ma: ma}, by.Len())
 }
 
 func newARMA(d arma, groups int) arma {
@@ -41,6 +43,7 @@ func newARMA(d arma, groups int) arma {
 func (arma) Batch() []int             { return nil }
 func (d arma) Event() []int           { return []int{d.time.Dim(0)} }
 func (arma) Support() dist.Constraint { return dist.RealVector }
+func (d arma) By() model.Groups       { return d.by }
 
 // sorted returns each row's index after a stable counting sort by group, and its index within its group. They depend
 // only on the data, so they are computed once.
@@ -70,9 +73,11 @@ func (d arma) filter(x, weights tensor.Value) (states, found tensor.Value) {
 	return found.Dot(weights).Add(x), found
 }
 
-func (d arma) LogProb(x tensor.Value) tensor.Value {
+func (d arma) LogProb(x tensor.Value) tensor.Value { return d.StepLogProb(x).Sum() }
+
+func (d arma) StepLogProb(x tensor.Value) tensor.Value {
 	states, found := d.filter(x.Sub(d.mean), d.ma.Neg())
-	return dist.Normal(found.Dot(d.ar), d.sd).LogProb(states).Sum()
+	return dist.Normal(found.Dot(d.ar), d.sd).LogProb(states)
 }
 
 func (d arma) Sample(k rng.Key, sample ...int) tensor.Value {
@@ -82,7 +87,12 @@ func (d arma) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.path(k.Normal(d.time.Dim(0)).Mul(d.sd))
 }
 
-func (d arma) Mean() tensor.Value { return d.path(tensor.ZerosLike(d.time)) }
+func (d arma) Mean() tensor.Value {
+	if !d.continued {
+		return d.mean
+	}
+	return d.path(tensor.ZerosLike(d.time))
+}
 
 // path returns the series that result from the given innovations.
 func (d arma) path(noise tensor.Value) tensor.Value {
@@ -100,5 +110,6 @@ func (d arma) Given(old dist.Distribution, x tensor.Value) dist.Distribution {
 	until := zeros.Scatter(0, was.group, was.time)
 	overlaps := zeros.ScatterAdd(0, d.group, d.time.Le(until.At(d.group)).Float()).Gt(0.0)
 	d.initial = tensor.Select(overlaps.ExpandDims(-1), 0.0, d.initial.Scatter(0, was.group, after))
+	d.continued = true
 	return d
 }

@@ -47,6 +47,8 @@ type withSupport struct {
 
 func (d withSupport) Support() dist.Constraint { return d.support }
 
+func (d withSupport) IsMass(x tensor.Value) tensor.Value { return dist.IsMass(d.Distribution, x) }
+
 // OrderedIntercepts is Intercept for the components of a mixture, with one centre each. The centred intercepts are
 // constrained to increase, which prevents label switching. They are sampled in multiples of unit, the scale of the
 // response, so that the initial components differ.

@@ -12,6 +12,7 @@ type panel struct {
 	by                           model.Groups
 	time, mean, coefficients, sd tensor.Value
 	initial                      tensor.Value // [groups, lags]: the residuals before a group's first row, latest first
+	continued                    bool         // initial need not be 0
 }
 
 // Panel is Autoregressive with one series per group: brms's ar(time, group). The rows of a group must be in time order,
@@ -19,12 +20,13 @@ type panel struct {
 // its last residuals.
 func Panel(by model.Groups, time, mean, coefficients, sd tensor.Value) dist.Distribution {
 	initial := tensor.In(coefficients, tensor.Full(0.0, by.Len(), coefficients.Dim(0)))
-	return panel{by, time, mean.BroadcastTo(by.Dim(0)), coefficients, sd.BroadcastTo(by.Dim(0)), initial}
+	return panel{by, time, mean.BroadcastTo(by.Dim(0)), coefficients, sd.BroadcastTo(by.Dim(0)), initial, false}
 }
 
 func (panel) Batch() []int             { return nil }
 func (d panel) Event() []int           { return []int{d.by.Dim(0)} }
 func (panel) Support() dist.Constraint { return dist.RealVector }
+func (d panel) By() model.Groups       { return d.by }
 
 // scan visits the rows in order, carrying each group's lagged values in kept, [groups, lags]. Each row pushes next(its
 // group's lags, its x). scan returns the final lags, the lags that each row found and the value that it pushed.
@@ -62,7 +64,12 @@ func (d panel) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.path(k.Normal(d.by.Dim(0)).Mul(d.sd))
 }
 
-func (d panel) Mean() tensor.Value { return d.path(tensor.ZerosLike(d.mean)) }
+func (d panel) Mean() tensor.Value {
+	if !d.continued {
+		return d.mean
+	}
+	return d.path(tensor.ZerosLike(d.mean))
+}
 
 // path returns the series that result from the given innovations.
 func (d panel) path(noise tensor.Value) tensor.Value {
@@ -78,6 +85,6 @@ func (d panel) Given(old dist.Distribution, x tensor.Value) dist.Distribution {
 	last, _, _ := was.scan(d.initial, x.Sub(was.mean), pushInput)
 	until := zeros.Scatter(0, was.by.Value, was.time)
 	overlaps := zeros.ScatterAdd(0, d.by.Value, d.time.Le(until.At(d.by.Value)).Float()).Gt(0.0)
-	d.initial = tensor.Select(overlaps.ExpandDims(-1), 0.0, last)
+	d.initial, d.continued = tensor.Select(overlaps.ExpandDims(-1), 0.0, last), true
 	return d
 }

@@ -45,6 +45,10 @@ func (d inflated) LogProb(x tensor.Value) tensor.Value {
 	return tensor.Select(atEnd, which.Neg(), d.between.LogProb(tensor.Select(atEnd, 0.5, x)).Sub(d.end.Softplus()))
 }
 
+func (d inflated) IsMass(x tensor.Value) tensor.Value {
+	return x.Eq(0.0).Or(x.Eq(1.0).And(d.one.IsValid()))
+}
+
 func (d inflated) Mean() tensor.Value {
 	return d.end.Sigmoid().Mul(d.ones()).Add(d.end.Neg().Sigmoid().Mul(dist.Mean(d.between))).BroadcastTo(d.batch...)
 }
@@ -70,6 +74,8 @@ func ExtendedBeta(mean, precision, beyond tensor.Value) dist.Distribution {
 
 func (d extended) Support() dist.Constraint               { return dist.Interval(0.0, 1.0) }
 func (d extended) ExpandTo(batch []int) dist.Distribution { d.batch = batch; return d }
+
+func (extended) IsMass(x tensor.Value) tensor.Value { return x.Eq(0.0).Or(x.Eq(1.0)) }
 
 func (d extended) width() tensor.Value { return d.beyond.Mul(2.0).Add(1.0) }
 

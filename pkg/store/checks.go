@@ -65,6 +65,16 @@ type DroppedRows struct {
 	Columns []string `json:"columns"` // in which values are missing
 }
 
+// Weights records a model.Weights.
+type Weights struct {
+	Response  string  `json:"response"`
+	Column    string  `json:"column,omitempty"`
+	Rows      int     `json:"rows"`
+	Sum       float64 `json:"sum"`
+	Effective float64 `json:"effective_sample_size"`
+	Whole     bool    `json:"integers"`
+}
+
 // CurrentPriorCheck returns the run's PriorCheck if it was made with the given number of draws per chain, else nil.
 func (r *Run) CurrentPriorCheck(draws int) *PriorCheck {
 	if r.PriorCheck == nil || r.PriorCheck.Draws != draws {

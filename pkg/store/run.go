@@ -96,6 +96,8 @@ type Run struct {
 	// EmptyCells has a note for each term of a formula with a level, or a combination of levels, that no row has,
 	// and for other aliased coefficients.
 	EmptyCells []string `json:"empty_cells,omitempty"`
+	// Weights describes each response of a formula that has weights.
+	Weights []Weights `json:"weights,omitempty"`
 	// PriorCheck is nil until the draws have been checked: see CurrentPriorCheck.
 	PriorCheck *PriorCheck `json:"prior_data_conflict,omitempty"`
 	// TailCheck is nil if the check was not made. It is valid while the chains have the number of draws that it records.

@@ -119,7 +119,7 @@ func (b *boundProgram) model() *model.Bound {
 	fields, columns := b.columns()
 	return &model.Bound{
 		Fields: fields, Data: columns, Notes: b.notes, Function: b.run, Anew: true, Complete: b.completeData, Likelihood: b.likelihood(),
-		Language: model.Stan, NonCentred: b.nonCentred(),
+		Language: model.Stan, NonCentred: b.nonCentred(), Measure: likelihoodMeasure(b.tree, b.likelihood()),
 		Normalised: b.normalised().run, Unnormalised: unnormalisedPriors(b.tree),
 	}
 }
