@@ -13,8 +13,8 @@ __all__ = [
     "CollinearityWarning", "DataSetWarning", "DivergencesWarning", "DreyWarning", "EBFMIWarning", "ESSWarning",
     "FallbackWarning", "IgnoredOptionWarning", "LOOWarning", "LogEvidenceWarning", "LowAcceptanceWarning",
     "MultimodalityWarning", "NonFiniteDrawsWarning", "NoteWarning", "PoorAdaptationWarning",
-    "PriorDataConflictWarning", "RHatWarning", "SeparationWarning", "StepHalvingWarning", "StuckChainsWarning",
-    "SubsamplingWarning", "TemperingWarning", "TreeDepthWarning", "UnexploredTailsWarning",
+    "PriorDataConflictWarning", "RHatWarning", "SamplingWeightsWarning", "SeparationWarning", "StepHalvingWarning",
+    "StuckChainsWarning", "SubsamplingWarning", "TemperingWarning", "TreeDepthWarning", "UnexploredTailsWarning",
     "VariationalAccuracyWarning", "VariationalConvergenceWarning", "WarmupDeadlineWarning",
 ]  # fmt: skip
 
@@ -119,6 +119,12 @@ class PriorDataConflictWarning(DreyWarning):
     """A prior conflicts with the data."""
 
     kind = "prior_data_conflict"
+
+
+class SamplingWeightsWarning(DreyWarning):
+    """A formula's weights look like sampling weights, but count as observations."""
+
+    kind = "sampling_weights"
 
 
 class TemperingWarning(DreyWarning):

@@ -37,7 +37,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if s.Superchains > 0 {
 		superchains = s.Superchains
 	}
-	var priorCheck, dropped, emptyCells, plan any
+	var priorCheck, dropped, emptyCells, weights, plan any
 	if run.Plan != nil {
 		plan = run.Plan
 	}
@@ -49,6 +49,9 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	}
 	if run.Schema.SampleStats && len(run.EmptyCells) > 0 {
 		emptyCells = run.EmptyCells
+	}
+	if run.Schema.SampleStats && len(run.Weights) > 0 {
+		weights = run.Weights
 	}
 	ebfmi := make([]store.Float, len(s.EBFMI))
 	for i, x := range s.EBFMI {
@@ -66,7 +69,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"timing_dependent", run.TimingDependent}, {"late_decisions", append([]store.LateDecision{}, s.Late()...)},
 		{"advice", append([]string{}, s.Advice...)}, {"warnings", append([]message.Warning{}, s.Warnings...)},
 		{"events", unlessEmpty(run.Events)}, {"reference_levels", unlessEmpty(run.ReferenceLevels)},
-		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped}, {"empty_cells", emptyCells},
+		{"prior_data_conflict", priorCheck}, {"dropped_rows", dropped}, {"empty_cells", emptyCells}, {"weights", weights},
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()}, {"lockstep", s.lockstepObject()},
 		{"kernel", run.Settings.Kernel}, {"thin", run.Settings.Thin}, {"plan", plan},

@@ -38,6 +38,7 @@ type builder struct {
 
 	events, references map[string]string // for the fields of model.Model
 	emptyCells         []string          // a note for each term that has any
+	weights            []model.Weights
 
 	observed map[string]model.Response // for Model.Responses
 }
@@ -165,7 +166,7 @@ func (b *builder) withField(c *column) *column {
 // bound returns the model function, which evaluates the program, together with its data.
 func (b *builder) bound() *model.Bound {
 	out := &model.Bound{Data: b.data(), Derive: b.complete, Describe: b.describe, Events: b.events,
-		References: b.references}
+		References: b.references, Weights: b.weights}
 	for _, c := range b.columns {
 		out.Fields = append(out.Fields, c.field)
 		if c.needed || b.imputed[c] != nil {

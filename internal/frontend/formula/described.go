@@ -12,7 +12,8 @@ func (b *builder) describeResponse(site string, o *response) {
 	r := model.Response{
 		Column: o.column.field.Name, Family: o.family.name(), Link: o.link,
 		Censored: o.additions["cens"] != nil, Truncated: o.additions["trunc"] != nil,
-		Joint: o.correlated || o.mean != nil && o.mean.autoregression != nil,
+		Joint:  o.correlated || o.mean != nil && o.mean.autoregression != nil,
+		Serial: o.mean != nil && o.mean.autoregression != nil,
 	}
 	if o.components != nil {
 		r.Family = "mixture"

@@ -86,7 +86,7 @@ func (b *builder) declareDistParams(o *response, in familyInputs) {
 		}
 		in[d.name] = b.declare(parameter{
 			name: name, aliases: []string{o.prefix + d.name}, prior: prior, description: d.description,
-			support: d.support, unit: unit,
+			support: d.support, unit: unit, plates: b.sigmaPlate(o, name),
 		})
 		if slices.Contains(gates, d.name) {
 			in[d.name] = call("regress.Logit", in[d.name])

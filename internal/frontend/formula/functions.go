@@ -38,7 +38,7 @@ var (
 	conditionalCalls = []string{"ifelse", "if_else"}
 	conversionCalls  = []string{"as.numeric", "as.double", "as.integer"}
 	// termCalls cannot be part of arithmetic.
-	termCalls = strings.Fields("poly bs ns me mi s t2 te gp ar ma arma cs offset")
+	termCalls = strings.Fields("poly bs ns me mi s t2 te gp ar ma arma unstr cs offset")
 )
 
 // function compiles a call that has a numeric value in each row.

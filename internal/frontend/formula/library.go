@@ -83,6 +83,8 @@ func newLibrary() map[string]any {
 		"regress.Penalised.Basis": regress.Penalised.Basis, "regress.Penalised.Scales": regress.Penalised.Scales,
 		"regress.SmoothWeights": regress.SmoothWeights,
 
+		"regress.Unstructured": regress.Unstructured, "regress.UnstructuredDist.WithPatterns": regress.UnstructuredDist.WithPatterns,
+
 		"gmrf.Areas": gmrf.Areas, "gmrf.Levels": gmrf.Levels, "gmrf.Times": gmrf.Times, "gmrf.Periods": gmrf.Periods,
 		"gmrf.BYM2": gmrf.BYM2, "gmrf.ICAR": gmrf.ICAR, "gmrf.CAR": gmrf.CAR, "gmrf.IID": gmrf.IID,
 		"gmrf.RW1": gmrf.RW1, "gmrf.RW2": gmrf.RW2, "gmrf.AR1": gmrf.AR1, "gmrf.Effect": gmrf.Effect,

@@ -18,7 +18,9 @@ func (b *builder) distributionOf(o *response) expr {
 // familyOf returns the distribution of a response's family for the given inputs.
 func (b *builder) familyOf(o *response, in familyInputs) expr {
 	b.applyAdditionTerms(o, in)
-	if o.mean != nil && o.mean.autoregression != nil {
+	if o.isUnstructured() {
+		return b.unstructured(o, in)
+	} else if o.mean != nil && o.mean.autoregression != nil {
 		return b.autoregressive(o, in)
 	}
 	return o.family.likelihoodFor(o.link).build(in)
@@ -59,6 +61,21 @@ func (b *builder) applyAdditionTerms(o *response, in familyInputs) {
 			scale = method(scale, "Square").then("Add", method(in["sigma"], "Square")).then("Sqrt")
 		}
 		in["sigma"] = scale
+	}
+}
+
+// checkAutocorrelation fails if a linear predictor has an autocorrelation term that its response does not support.
+func (o *response) checkAutocorrelation(p *linearPredictor) {
+	n := p.autoregression
+	plain := p == o.mean && o.family.name() == "gaussian" && len(o.additions) == 0 && !o.multivariate && o.number == ""
+	switch {
+	case n == nil:
+	case n.isCall("unstr") && !plain:
+		fail(n.at, "unstr() models the residuals of a single gaussian response without addition terms: "+
+			"(1 | group) and ar1(time, group) correlate the rows of any model")
+	case !n.isCall("unstr") && (!plain || o.distParams["sigma"] != nil):
+		fail(n.at, "%s() models the residuals of a single gaussian response without addition terms or a formula for sigma: "+
+			"ar1() is a latent series for any model", n.name)
 	}
 }
 
@@ -187,6 +204,7 @@ func (b *builder) observe(o *response, distribution expr, keep bool) expr {
 	if n := o.additions["weights"]; n != nil {
 		weights := b.number(n.soleArgument())
 		b.require(weights, n.soleArgument(), nonNegative, "a weight")
+		b.noteWeights(o, n.soleArgument(), b.compute(weights, n))
 		context = method(context, "Scale", weights)
 	}
 	name, verb := o.column.field.Name, "Observe"

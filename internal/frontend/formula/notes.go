@@ -2,13 +2,15 @@ package formula
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// What a reader needs to interpret the coefficients: events, reference levels and empty cells.
+// What a reader needs to interpret the coefficients: events, reference levels, weights and empty cells.
 
 // noteEvent records the event whose probability a binary response models, or the reference category of a categorical
 // response.
@@ -36,6 +38,23 @@ func (b *builder) noteReferences(e *codedTerm, prefix string) {
 		}
 		b.references[name] = level
 	}
+}
+
+// noteWeights records how many observations the weights of a response stand for. n is their source.
+func (b *builder) noteWeights(o *response, n *node, weights []float64) {
+	w, squares := model.Weights{Response: o.column.field.Name, Whole: true}, 0.0
+	if n.op == "column" {
+		w.Column = n.String()
+	}
+	for _, x := range weights {
+		if x > 0 {
+			w.Rows, w.Sum, squares, w.Whole = w.Rows+1, w.Sum+x, squares+float64(x*x), w.Whole && x == math.Trunc(x)
+		}
+	}
+	if w.Rows > 0 {
+		w.Effective = w.Sum * w.Sum / squares
+	}
+	b.weights, b.notes = append(b.weights, w), append(b.notes, w.Notes()...)
 }
 
 // noteEmptyCells adds a note if some level, or combination of levels, of a term's factors occurs in no row.

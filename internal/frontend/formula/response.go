@@ -152,13 +152,7 @@ func (b *builder) checkFamilyTerms(o *response) {
 			fail(p.at, "family %s has no parameter %s: choose another with --family", f.name(), p.name)
 		}
 		o.checkCategorySpecific(p)
-		if p.autoregression != nil &&
-			(p != o.mean || f.name() != "gaussian" || len(o.additions) > 0 || o.distParams["sigma"] != nil ||
-				o.multivariate || o.number != "") {
-			fail(p.autoregression.at,
-				"%s() models the residuals of a single gaussian response without addition terms or a formula for sigma: "+
-					"ar1() is a latent series for any model", p.autoregression.name)
-		}
+		o.checkAutocorrelation(p)
 	}
 	allowed := map[string]bool{
 		"trials": f.has("trials"), "dec": f.has("dec"), "rate": f.support == counts &&

@@ -57,7 +57,7 @@ func RoleOf(site string, sites, columns []string) Role {
 		return RoleIntercept
 	case last == "bhaz", last == "sbhaz":
 		return RoleLatent
-	case isDistParam(last), last == "ar", last == "ma", last == "theta":
+	case isDistParam(last), last == "ar", last == "ma", last == "cortime", last == "theta":
 		return RoleFamily
 	}
 	return RoleCoefficient

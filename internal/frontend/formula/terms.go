@@ -100,7 +100,7 @@ type randomEffect struct {
 
 var (
 	smoothCalls = []string{"s", "t2", "te", "gp"}
-	seriesCalls = []string{"ar", "ma", "arma"}
+	seriesCalls = []string{"ar", "ma", "arma", "unstr"}
 )
 
 // rightSide holds the terms on the right side of a formula, by kind.
@@ -161,7 +161,7 @@ func (s *rightSide) add(n *node, plus bool) {
 		s.smooths = append(s.smooths, n)
 	case n.isCall(seriesCalls...):
 		if s.autoregression != nil && !(n.isCall("ar") && s.autoregression.isCall("ar")) {
-			fail(n.at, "the residuals can have only one autocorrelation term: arma(time, p = 1, q = 1) has both parts")
+			fail(n.at, "the residuals can have only one autocorrelation term: arma(time, p = 1, q = 1) has both ar() and ma()")
 		}
 		s.autoregression = n
 	case n.isCall("cs"):

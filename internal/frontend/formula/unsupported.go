@@ -15,7 +15,7 @@ var unsupportedFunctions = []alternative{
 	{"rcs lo pspline", "ns(x, df = 4) is a natural cubic spline, and s(x) a penalised one"},
 	{"pol polym", "use poly(x, 2), and poly(x, 2) * poly(z, 2) for several columns"},
 	{"cosy corCompSymm", "(1 | group) gives positive compound symmetry"},
-	{"unstr us", "(0 + factor(time) | group) gives an unstructured covariance"},
+	{"us corSymm cor_unstr", "the term unstr(time, group) gives the residuals an unstructured covariance"},
 	{"corAR1 corARMA cor_ar cor_ma cor_arma", "add the term ar(time, group), ma(time, group) or arma(time, group)"},
 	{"sar cor_sar cor_car", `car(area, "neighbours.csv") is a conditional autoregressive field`},
 	{"fcor", "gp(x) models correlation that depends on distance"},

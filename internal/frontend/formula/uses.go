@@ -176,6 +176,9 @@ func (all *columnUses) find(n *node, o *response) {
 		all.find(n.soleArgument().soleArgument(), o)
 	case comparisons[n.op] != "" && n.args[0].op == "column" && n.args[1].op == "text" && !isNumber(n.args[1].word()):
 		all.of(n.args[0]).asFactor++ // dose == '5 mg'
+	case n.isCall("unstr"):
+		time, by := unstructuredArguments(n)
+		all.groups(append(term{time}, by...), o)
 	case n.isCall(seriesCalls...):
 		a := seriesArguments(n)
 		if all.find(a["time"], o); a["gr"] != nil {

@@ -62,6 +62,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		Defaults: maps.Clone(p.Reasons), Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
+		Weights:    p.Model.storedWeights(),
 		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.modeSearch,
 	}, err
 }

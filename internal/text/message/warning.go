@@ -24,6 +24,7 @@ const (
 	Separation             Kind = "separation"
 	Collinearity           Kind = "collinearity"
 	PriorDataConflict      Kind = "prior_data_conflict"
+	SamplingWeights        Kind = "sampling_weights"
 	Tempering              Kind = "tempering"
 	LogEvidence            Kind = "log_evidence"
 	Subsampling            Kind = "subsampling"

@@ -56,7 +56,10 @@ func (b *builder) modelSentences() string {
 		}
 		return fmt.Sprintf("We fitted the Bayesian model %s to %s of data.", b.modelName(), summary.Count(rows, "row"))
 	}
-	kind, grouped := "regression", ""
+	kind, grouped, unit := "regression", "", "observation"
+	if b.weightsSentences() != "" {
+		unit = "row"
+	}
 	if groups := b.groupingFactors(); groups != nil {
 		kind, grouped = "multilevel regression", ", grouped by "+phrase.List(groups)
 	}
@@ -69,8 +72,8 @@ func (b *builder) modelSentences() string {
 		families = append(families, text)
 	}
 	out := []string{
-		fmt.Sprintf("We fitted the Bayesian %s model %s to %s%s.", kind, formula.Equations(b.source), summary.Count(rows, "observation"), grouped),
-		summary.DroppedRows(b.summary),
+		fmt.Sprintf("We fitted the Bayesian %s model %s to %s%s.", kind, formula.Equations(b.source), summary.Count(rows, unit), grouped),
+		summary.DroppedRows(b.summary), b.weightsSentences(),
 	}
 	if families != nil {
 		out = append(out, "We used "+phrase.List(families)+".")
@@ -87,6 +90,17 @@ func (b *builder) modelSentences() string {
 		out = append(out, "The reference levels were "+assignments(levels)+".")
 	}
 	return sentences(out...)
+}
+
+// weightsSentences says how many observations weighted rows stand for.
+func (b *builder) weightsSentences() string {
+	var all []string
+	for i := 0; b.model != nil && i < len(b.model.Weights); i++ {
+		w := b.model.Weights[i]
+		all = append(all, fmt.Sprintf("Weights multiplied the log likelihood of %s, so that its %s counted as %s observations.",
+			w.Response, summary.Count(w.Rows, "row"), w.Observations()))
+	}
+	return sentences(all...)
 }
 
 // maxPriorText is the most characters of priors that the paragraph spells out.

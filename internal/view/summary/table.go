@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // View selects the part of a summary that is shown, and the layout.
@@ -125,6 +126,9 @@ func dataNotes(s *results.Summary) (all []string) {
 	if s.Run.Schema.SampleStats {
 		for _, note := range s.Run.EmptyCells {
 			all = append(all, "Note: "+note+".")
+		}
+		for _, w := range s.Run.Weights {
+			all = append(all, "Note: "+model.Weights(w).Notes()[0]+".")
 		}
 	}
 	return append(all, modeNotes(s)...)

@@ -64,6 +64,11 @@ func Warnings(s *results.Summary) []message.Warning {
 		}), warn(message.Multimodality, modes))
 	}
 	all = append(all, warn(message.PriorDataConflict, priorConflict(s)))
+	for _, w := range s.Run.Weights {
+		if s.Run.Schema.SampleStats {
+			all = append(all, warn(message.SamplingWeights, model.Weights(w).Warning()))
+		}
+	}
 	all = append(all, evidenceWarnings(s)...)
 	return slices.DeleteFunc(all, func(w message.Warning) bool { return w.Text == "" })
 }
