@@ -235,7 +235,7 @@ func (in *intervention) derive(column int) error {
 	}
 	factor := slices.ContainsFunc(sources, func(i int) bool { return in.m.Columns[i].Groups != nil })
 	stepped := slices.ContainsFunc(sources, func(i int) bool { return in.add[i] != nil })
-	if !in.used(column) && (!factor || stepped) {
+	if !in.affectsMean(column) && (!factor || stepped) {
 		return nil
 	}
 	if stepped {

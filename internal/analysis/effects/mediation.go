@@ -28,6 +28,7 @@ type outcome struct {
 	column int   // that it observes
 	logOf  int   // the column that it is the logarithm of, if other outcomes depend on that; else -1
 	inputs []int // the columns that its distribution depends on
+	ofMean []int // those that its mean depends on
 }
 
 // zeroing sets the sites of group-level effects to 0.
@@ -64,7 +65,7 @@ func (in *intervention) trace() (err error) {
 		for first := 0; first < len(all); first += resultsOfSite {
 			in.outcomes = append(in.outcomes, outcome{
 				site: in.f.Out[first].Name, first: first, column: inputsOf(columns, all[first+valueResult])[0], logOf: -1,
-				inputs: inputsOf(columns, all[first+meanResult], all[first+drawResult]),
+				inputs: inputsOf(columns, all[first+meanResult], all[first+drawResult]), ofMean: inputsOf(columns, all[first+meanResult]),
 			})
 		}
 		return all
@@ -99,6 +100,15 @@ func inputsOf(columns []tensor.Value, values ...tensor.Value) (out []int) {
 // used reports whether an outcome depends on a column.
 func (in *intervention) used(column int) bool {
 	return slices.ContainsFunc(in.outcomes, func(o outcome) bool { return slices.Contains(o.inputs, column) })
+}
+
+// affectsMean reports whether an expected outcome depends on a column. One that only shapes the residuals does not,
+// unless they may reach another outcome, or the outcome is exponentiated.
+func (in *intervention) affectsMean(column int) bool {
+	if len(in.outcomes) != 1 || responseOf(in.m, in.outcomes[0].site).exponentiated() {
+		return in.used(column)
+	}
+	return slices.Contains(in.outcomes[0].ofMean, column)
 }
 
 // usedByOthers reports whether another outcome than o depends on a column.

@@ -104,6 +104,9 @@ func expecting(v *predict.Variant, m *model.Model, scale string) error {
 		case r.logged() && !r.exponentiated():
 			e.Site.Name = "log_" + e.Site.Name
 		}
+		if r.Serial && of == nil {
+			e.Site.Replaces = site
+		}
 		all[site], v.Sites = e, append(v.Sites, e.Site)
 	}
 	replace := func(p model.Program) model.Program {
@@ -133,6 +136,10 @@ func (h replacing) Process(s *model.Site) {
 	if !ok || s.Kind != model.Observed {
 		return
 	}
+	if e.Site.Replaces != "" {
+		s.Dist = withoutNoise(s.Dist)
+		return
+	}
 	d := uncensored(s.Dist)
 	rows := slices.Concat(s.Batch, d.Event())
 	var expected, value tensor.Value
@@ -156,4 +163,8 @@ func (h replacing) Process(s *model.Site) {
 	s.Kind, s.Dist, s.Value = model.Deterministic, nil, value
 }
 
-func (replacing) Postprocess(*model.Site) {}
+func (h replacing) Postprocess(s *model.Site) {
+	if e := h.sites[s.Name]; e.Site.Replaces != "" && e.scale == GeometricScale {
+		s.Value = s.Value.Exp()
+	}
+}

@@ -1,6 +1,7 @@
 package predict
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -26,6 +27,7 @@ type Variant struct {
 type RowSite struct {
 	Name       string
 	Categories []string
+	Replaces   string // the observed site whose draws are these values; "" if the handlers declare the site
 }
 
 // fill replaces the ignored columns of a table, which may be absent or have missing values.
@@ -65,11 +67,12 @@ func lengthOf(column any) int {
 // mark describes the variant's sites as predictions, in the plate of the rows.
 func (v *Variant) mark(sites []store.Site) {
 	for i := 0; v != nil && i < len(sites); i++ {
-		k := slices.IndexFunc(v.Sites, func(s RowSite) bool { return s.Name == sites[i].Name })
+		k := slices.IndexFunc(v.Sites, func(s RowSite) bool { return cmp.Or(s.Replaces, s.Name) == sites[i].Name })
 		if k < 0 {
 			continue
 		}
 		s := &sites[i]
+		s.Name = v.Sites[k].Name
 		if s.Kind, s.Dims, s.Coords = store.Predictive, []string{"row"}, nil; v.Sites[k].Categories != nil {
 			dim := s.Name + "_category"
 			s.Dims, s.Coords = append(s.Dims, dim), map[string][]string{dim: v.Sites[k].Categories}
