@@ -92,27 +92,25 @@ func (c *command) compare() *cobra.Command {
 			if n := len(sites); n > 1 && n != len(args) {
 				return usage("compare: --site names %d sites for %d runs: name one for all, or one for each", n, len(args))
 			}
-			var estimates []*loo.Estimate
-			for i := range args {
+			estimates, err := v.RunAll(len(args), func(i int) (e *loo.Estimate, err error) {
 				site := ""
 				if len(sites) > 0 {
 					site = sites[min(i, len(sites)-1)]
 				}
 				others := strings.Join(slices.Delete(slices.Clone(args), i, i+1), " ")
-				err := cluster.locating(args[i:]).withDirectory(cmd.Context(), args[i:i+1], func(at runLocation) error {
-					return c.withRun("compare "+others, at, func(r *fitted.Run) error {
-						e, err := v.Run(cmd.Context(), r, site, c.pool(cluster))
-						if err != nil {
+				err = cluster.locating(args[i:]).withDirectory(cmd.Context(), args[i:i+1], func(at runLocation) error {
+					return c.withRun("compare "+others, at, func(r *fitted.Run) (err error) {
+						if e, err = v.Run(cmd.Context(), r, site, c.pool(cluster)); err != nil {
 							return suggestSite(err)
 						}
-						estimates = append(estimates, e)
 						e.Failed, err = summary.FailedDiagnostics(r.Draws)
 						return err
 					})
 				})
-				if err != nil {
-					return err
-				}
+				return e, err
+			})
+			if err != nil {
+				return err
 			}
 			compared, err := loo.Compare(args, estimates)
 			if err != nil {

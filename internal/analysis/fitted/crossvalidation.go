@@ -8,9 +8,12 @@ import (
 )
 
 // LOO estimates the predictive accuracy for an observed site by PSIS-LOO and WAIC; "" means the only observed site.
-func (r *Run) LOO(ctx context.Context, site string) (e *loo.Estimate, err error) {
+// groups, which may be nil, are those of another run: see loo.Source.Grouped.
+func (r *Run) LOO(ctx context.Context, site string, groups *loo.Groups) (e *loo.Estimate, err error) {
 	err = r.WithLikelihood(ctx, func(ctx context.Context, s *loo.Source) (err error) {
-		e, err = s.Estimate(ctx, r.Draws, site)
+		if s, err = s.Grouped(site, groups); err == nil {
+			e, err = s.Estimate(ctx, r.Draws, site)
+		}
 		return err
 	})
 	return e, err

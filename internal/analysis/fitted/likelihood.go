@@ -17,8 +17,20 @@ func (in *Inputs) Likelihood() (*loo.Source, error) {
 		return nil, err
 	}
 	if loo.Kept(in.Info) {
-		return loo.FromRun(in.Dir, in.Info)
+		s, err := loo.FromRun(in.Dir, in.Info)
+		if err != nil || !in.IsFormula() || s.HasDesign() {
+			return s, err
+		}
+		// An earlier version stored neither the series nor the censoring, which the formula still gives.
+		if rebuilt, err := in.modelLikelihood(); err == nil {
+			return rebuilt, nil
+		}
+		return s, nil
 	}
+	return in.modelLikelihood()
+}
+
+func (in *Inputs) modelLikelihood() (*loo.Source, error) {
 	if OutOfCore(in.Info) {
 		return nil, Invalidf("%s has more rows than fit in memory, so its pointwise log likelihood cannot be computed", in.Name)
 	}

@@ -9,24 +9,13 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/concurrent"
-	"github.com/drey-sampler/drey/internal/freemem"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-const (
-	// maxHeld is the number of log densities in memory at once: 512 MiB, or a quarter of the free memory if that is
-	// more. PSIS needs all draws of an observation, so more observations take more passes over the draws.
-	maxHeld = 64 << 20
-	// batchSize is the number of observations estimated together, for locality of memory access.
-	batchSize = 32
-	// evaluationShare is the approximate share of the time spent evaluating the model, for the progress display.
-	evaluationShare = 0.25
-	// maxHeldElements is about how many posterior values are in memory at once while computing their ESS.
-	maxHeldElements = 8 << 20
-)
+// maxHeldElements is about how many posterior values are in memory at once while computing their ESS.
+const maxHeldElements = 8 << 20
 
 // Estimate holds PSIS-LOO and WAIC for each observation of a site.
 type Estimate struct {
@@ -41,6 +30,9 @@ type Estimate struct {
 	// Failed lists the convergence diagnostics that the run fails. Callers set it for comparisons; "" if there are none.
 	Failed string
 	Refits *Refits // nil if the model was not refitted
+	Groups *Groups // nil unless the observations are groups of rows; Observed still has a value for each row
+
+	scoring scoring
 }
 
 // Estimate computes PSIS-LOO and WAIC for an observed site; "" means the only one.
@@ -49,81 +41,36 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 	if err != nil {
 		return nil, err
 	}
-	e, err := s.evaluation(d, at)
-	if err != nil {
-		return nil, err
-	}
-	defer e.close()
-	out, err := e.describe(d, at)
+	out, err := s.Observations(d, site)
 	if err != nil {
 		return nil, err
 	}
 	if out.RelativeESS, err = relativeESS(ctx, d); err != nil {
 		return nil, err
 	}
-	out.LOO, out.WAIC, err = e.estimate(ctx, out.Elements, out.RelativeESS, max(1, max(maxHeld, int(freemem.Bytes()/4/8))/out.Draws))
+	p, err := s.passes(d, at, max(1, usualHeld/out.Draws/batchSize)*batchSize)
+	if err != nil {
+		return nil, err
+	}
+	defer p.close()
+	out.LOO, out.WAIC, err = p.estimate(ctx, out.Elements, out.RelativeESS)
 	return out, err
 }
 
 // describe returns an Estimate with the observations of the site at an index.
 func (e *evaluation) describe(d results.Draws, at int) (out *Estimate, err error) {
-	out = &Estimate{Site: e.source.describe(at), Draws: e.chains * e.draws}
+	out = &Estimate{Site: e.source.describe(at), Draws: e.chains * e.draws, Groups: e.source.groups[at]}
 	if s := d.Run().Settings; settings.TraitsOf(s.Kernel).Variational {
 		out.Guide = s.Guide
 	}
 	if info := e.source.manifest.Site(out.Site.Name); info != nil {
 		out.Weighted = info.Weighted
 	}
-	out.Elements, out.Observed, err = e.observed(at)
+	if out.Elements, out.Observed, err = e.observed(at); err != nil {
+		return nil, err
+	}
+	out.scoring, err = e.source.scoring(out)
 	return out, err
-}
-
-// estimate computes the estimates for some elements, holding at most most of them in memory.
-func (e *evaluation) estimate(ctx context.Context, elements []int, relativeESS float64, most int) (loo, waic diag.Predictive, err error) {
-	var loos, waics []diag.Predictive
-	for some := range slices.Chunk(elements, most) {
-		l, w, err := e.pass(ctx, some, relativeESS, float64(len(some))/float64(len(elements)))
-		if err != nil {
-			return loo, waic, err
-		}
-		loos, waics = append(loos, l...), append(waics, w...)
-	}
-	return diag.Join(loos...), diag.Join(waics...), nil
-}
-
-// pass evaluates the model in every draw and returns the estimates for elements, in batches of batchSize. share is
-// their fraction of all the work.
-func (e *evaluation) pass(ctx context.Context, elements []int, relativeESS, share float64) (loo, waic []diag.Predictive, err error) {
-	rows := make([][]float64, e.chains*e.draws)
-	all := make([]float64, len(rows)*len(elements))
-	dtype := e.density.Out[0].DType
-	err = e.each(ctx, drawsPerTask, share*evaluationShare, func(c, draw int, densities *chain.Evaluator) error {
-		at, raw := c*e.draws+draw, densities.Raw(0)
-		row := all[at*len(elements) : (at+1)*len(elements)]
-		for k, i := range elements {
-			row[k] = dtype.Float(raw[i*dtype.Size():])
-		}
-		rows[at] = row
-		return nil
-	})
-	if err != nil {
-		return nil, nil, err
-	}
-	n := (len(elements) + batchSize - 1) / batchSize
-	loo, waic = make([]diag.Predictive, n), make([]diag.Predictive, n)
-	err = concurrent.For(runtime.GOMAXPROCS(0), n, func(_, i int) error {
-		if err := ctx.Err(); err != nil {
-			return context.Cause(ctx)
-		}
-		some := make([][]float64, len(rows))
-		for r, row := range rows {
-			some[r] = row[i*batchSize : min((i+1)*batchSize, len(elements))]
-		}
-		loo[i], waic[i] = diag.LOOAndWAIC([][][]float64{some}, relativeESS)
-		chain.AddProgress(ctx, share*(1-evaluationShare)/float64(n))
-		return nil
-	})
-	return loo, waic, err
 }
 
 // relativeESS returns the ESS of the mean per draw, averaged over the non-auxiliary parameters; 1 for a single chain.

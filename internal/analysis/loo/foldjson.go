@@ -32,6 +32,7 @@ type foldSummary struct {
 	SE           store.Float `json:"se"`
 	P            store.Float `json:"p"`
 	Weighted     bool        `json:"weighted,omitempty"`
+	GroupedBy    string      `json:"grouped_by,omitempty"`
 	refitCounts
 }
 
@@ -39,7 +40,7 @@ func (e *Estimate) foldSummary() foldSummary {
 	return foldSummary{
 		Method: e.Method(), Site: e.Site.Name, Column: e.Refits.Column, Observations: len(e.Elements), Draws: e.Draws,
 		ELPD: store.Float(e.LOO.ELPD), SE: store.Float(e.LOO.SE), P: store.Float(e.LOO.EffectiveParameters),
-		Weighted: e.Weighted, refitCounts: e.refitCounts(),
+		Weighted: e.Weighted, GroupedBy: e.GroupedBy(), refitCounts: e.refitCounts(),
 	}
 }
 

@@ -18,6 +18,7 @@ type summary struct {
 	GoodK        store.Float `json:"good_k"`
 	Warning      bool        `json:"warning"`
 	Weighted     bool        `json:"weighted,omitempty"`
+	GroupedBy    string      `json:"grouped_by,omitempty"`
 	refitCounts
 }
 
@@ -26,7 +27,7 @@ func (e *Estimate) summary() summary {
 	return summary{
 		Site: e.Site.Name, Observations: len(e.Elements), Draws: e.Draws,
 		ELPD: store.Float(l.ELPD), SE: store.Float(l.SE), P: store.Float(l.EffectiveParameters), GoodK: store.Float(l.GoodK), Warning: l.Unreliable,
-		Weighted: e.Weighted, refitCounts: e.refitCounts(),
+		Weighted: e.Weighted, GroupedBy: e.GroupedBy(), refitCounts: e.refitCounts(),
 	}
 }
 

@@ -50,7 +50,15 @@ func (s *Source) Observations(d results.Draws, site string) (*Estimate, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := s.evaluation(d, at)
+	f, err := s.results(resultsPerSite * at)
+	if err != nil {
+		return nil, err
+	}
+	threads := 0
+	if s.masked { // only inferring the mask runs the program
+		threads = 1
+	}
+	e, err := s.start(d, f, threads)
 	if err != nil {
 		return nil, err
 	}

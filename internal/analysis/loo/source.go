@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
@@ -30,6 +31,9 @@ type Source struct {
 	columns  []model.Column
 	data     func() datafile.Columns // nil if the run stores its data in a file
 	masked   bool                    // masks must be inferred from log densities of 0: imported programs don't declare them
+
+	design func() (*tensor.Func, error) // returns the program of model.Model.Design, or nil if it is not known
+	groups map[int]*Groups              // of the sites whose observations are groups of rows, by index
 
 	evaluators *evaluatorPool // may be nil; it is used only for program
 	digest     string         // of program, if it is known
@@ -60,7 +64,9 @@ func fromModel(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the model has no pointwise log likelihood: %w", err)
 	}
-	return &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}, nil
+	s := &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}
+	s.design = sync.OnceValues(func() (*tensor.Func, error) { return m.ScoreDesign(), nil })
+	return s.groupSeries()
 }
 
 // Kept reports whether a run's directory stores the likelihood that FromRun reads.
@@ -80,7 +86,7 @@ func FromRun(dir string, run *store.Run) (*Source, error) {
 	}) {
 		return nil, damaged(dir, store.LikelihoodFile)
 	}
-	s := &Source{}
+	s := &Source{design: sync.OnceValues(func() (*tensor.Func, error) { return job.DecodeDesign(text) })}
 	if s.manifest, s.program, err = job.DecodeLikelihood(text); err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, store.LikelihoodFile), err)
 	}
@@ -91,7 +97,13 @@ func FromRun(dir string, run *store.Run) (*Source, error) {
 	if err := m.SameData(run); err != nil {
 		return nil, damaged(dir, store.DataFile)
 	}
-	return s, nil
+	return s.groupSeries()
+}
+
+// HasDesign reports whether the source knows how its data were observed. The runs of earlier versions did not store that.
+func (s *Source) HasDesign() bool {
+	f, _ := s.design()
+	return f != nil
 }
 
 func damaged(dir, name string) error {
@@ -160,6 +172,10 @@ func (e *SiteError) Error() string { return e.msg }
 func (s *Source) describe(i int) store.Site {
 	out := s.program.Out[resultsPerSite*i]
 	site := store.Site{Name: out.Name, Shape: out.Shape, DType: store.DType(out.DType.String()), Kind: store.Deterministic}
+	if g := s.groups[i]; g != nil {
+		site.Dims, site.Coords = []string{g.Column}, map[string][]string{g.Column: g.Labels}
+		return site
+	}
 	if info := s.manifest.Site(out.Name); info != nil && len(info.Dims) >= len(out.Shape) {
 		site.Dims = info.Dims[:len(out.Shape)]
 	}

@@ -36,6 +36,25 @@ type Validation struct {
 	File    string           // a data file to read as Data; may be ""
 
 	column *column
+	groups *loo.Groups // that a compared run leaves out whole
+}
+
+// RunAll returns the estimates of n runs for a comparison. run validates the i-th with v. If one of them leaves out
+// whole groups, because its residuals are correlated within them, the others do so too.
+func (v *Validation) RunAll(n int, run func(i int) (*loo.Estimate, error)) (all []*loo.Estimate, err error) {
+	all = make([]*loo.Estimate, n)
+	for i := 0; i < n; i++ {
+		if all[i] != nil && all[i].Groups != nil {
+			continue
+		}
+		if all[i], err = run(i); err != nil {
+			return nil, err
+		}
+		if v.groups == nil && all[i].Groups != nil {
+			v.groups, i = all[i].Groups, -1 // the earlier runs again
+		}
+	}
+	return all, nil
 }
 
 // Validate returns an error for options that are out of range, or that exclude each other.
@@ -72,7 +91,7 @@ func (v *Validation) Run(ctx context.Context, r *fitted.Run, site string, pool P
 	if err := v.Validate(); err != nil {
 		return nil, err
 	}
-	c := &crossValidation{run: r, pool: pool, site: site}
+	c := &crossValidation{run: r, pool: pool, site: site, groups: v.groups}
 	if v.method() != loo.LeaveOneOut {
 		if err := c.open(v.method()); err != nil {
 			return nil, err
@@ -83,7 +102,7 @@ func (v *Validation) Run(ctx context.Context, r *fitted.Run, site string, pool P
 		return c.estimate, nil
 	}
 	var err error
-	if c.estimate, err = r.LOO(ctx, site); err != nil || !v.Refit || len(c.estimate.HighParetoK()) == 0 {
+	if c.estimate, err = r.LOO(ctx, site, v.groups); err != nil || !v.Refit || len(c.estimate.HighParetoK()) == 0 {
 		return c.estimate, err
 	}
 	if err := c.open(loo.LeaveOneOut); err != nil {
@@ -100,6 +119,7 @@ type crossValidation struct {
 	run      *fitted.Run
 	pool     Pool
 	site     string
+	groups   *loo.Groups
 	config   plan.Config
 	model    prepared.Model
 	variant  model.Variant
@@ -122,6 +142,8 @@ func (c *crossValidation) open(method loo.Method) (err error) {
 		if steps.Model, err = c.model.Variant(c.variant); err == nil {
 			c.source, err = loo.FromSampled(steps, r.Info)
 		}
+	} else if err == nil {
+		c.source, err = c.source.Grouped(c.site, c.groups)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", r.Name, err)
@@ -212,7 +234,8 @@ func (c *crossValidation) withScorer(f func(*loo.Scorer) error) error {
 // observations to pointwise.
 func (c *crossValidation) refit(ctx context.Context, scorer *loo.Scorer, pointwise []float64) (err error) {
 	e, m := c.estimate, c.model
-	c.variant.HeldOut = []model.SiteShape{{Site: e.Site.Name, Shape: e.Site.Shape}}
+	c.variant.HeldOut = []model.SiteShape{{Site: e.Site.Name, Shape: e.Rows()}}
+	c.variant.Stepwise = c.variant.Stepwise || e.Groups != nil
 	if m.Model, err = m.Variant(c.variant); err != nil {
 		return err
 	}
@@ -221,7 +244,7 @@ func (c *crossValidation) refit(ctx context.Context, scorer *loo.Scorer, pointwi
 	diagnostics := make([]Diagnostics, e.Refits.Count)
 	err = Batch{Config: c.config, Model: m, Fits: e.Refits.Count, Each: func(i int, fit func(...[]float64) (results.Draws, error)) error {
 		kept, places, elements := split(e, i)
-		d, err := fit(kept)
+		d, err := fit(e.ByRow(kept))
 		if err = Using(d, err, func(d results.Draws) error {
 			scores, err := scorer.Score(ctx, d, elements)
 			if err != nil {

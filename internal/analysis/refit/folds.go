@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 const (
@@ -120,9 +121,9 @@ func (c *column) times(name string) ([]float64, error) {
 
 // keys returns the group or the time of each observation. A row may have several observations.
 func (v *Validation) keys(m prepared.Model, e *loo.Estimate) ([]float64, error) {
-	name, size, rows := cmp.Or(v.By, v.Time), e.Site.Size(), 1
-	if len(e.Site.Shape) > 0 {
-		rows = e.Site.Shape[0]
+	name, size, rows := cmp.Or(v.By, v.Time), tensor.NumElements(e.Rows()), 1
+	if len(e.Rows()) > 0 {
+		rows = e.Rows()[0]
 	}
 	c, err := v.findColumn(m, rows)
 	if err != nil {
@@ -140,10 +141,29 @@ func (v *Validation) keys(m prepared.Model, e *loo.Estimate) ([]float64, error) 
 			return nil, err
 		}
 	}
+	if e.Groups != nil {
+		if values, err = perGroup(values, e.Groups, name); err != nil {
+			return nil, err
+		}
+		size = len(values)
+	}
 	out := make([]float64, len(e.Elements))
 	for k, at := range e.Elements {
 		if out[k] = values[at/(size/len(values))]; math.IsNaN(out[k]) {
 			return nil, fitted.Invalidf("%s is missing for %s: every observation needs a value", name, e.Labels()[k])
+		}
+	}
+	return out, nil
+}
+
+// perGroup returns the value that the rows of each group have in the named column.
+func perGroup(values []float64, g *loo.Groups, name string) (out []float64, _ error) {
+	for row, group := range g.Of {
+		if group == len(out) { // groups are numbered by their first rows
+			out = append(out, values[row])
+		} else if cmp.Compare(out[group], values[row]) != 0 {
+			return nil, fitted.Invalidf("--by %s: it varies within %s = %q, whose rows are correlated and are held out together: "+
+				"use --by %[2]s, or --time for later rows", name, g.Column, g.Labels[group])
 		}
 	}
 	return out, nil

@@ -18,23 +18,42 @@ const (
 	likelihoodFormat  = "drey log likelihood"
 	likelihoodVersion = 1
 	likelihoodName    = "log_likelihood"
+	designName        = "design" // optional, and ignored by earlier versions
 )
 
 // EncodeLikelihood returns the contents of that file. f comes from bundle.Bundle.LogLikelihood of the manifest's
-// bundle.
-func EncodeLikelihood(manifest *bundle.Manifest, f *tensor.Func) ([]byte, error) {
-	text, err := stablehlo.Print(f)
-	if err != nil {
+// bundle, and design from model.Model.Design; it may be nil.
+func EncodeLikelihood(manifest *bundle.Manifest, f, design *tensor.Func) (_ []byte, err error) {
+	programs := map[string]string{}
+	if programs[likelihoodName], err = stablehlo.Print(f); err != nil {
 		return nil, fmt.Errorf("program %s: %w", likelihoodName, err)
+	}
+	if design != nil {
+		if programs[designName], err = stablehlo.Print(design); err != nil {
+			return nil, fmt.Errorf("program %s: %w", designName, err)
+		}
 	}
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false) // StableHLO types contain <>
-	err = e.Encode(&object{Format: likelihoodFormat, Version: likelihoodVersion, Manifest: *manifest, Programs: map[string]string{likelihoodName: text}})
+	err = e.Encode(&object{Format: likelihoodFormat, Version: likelihoodVersion, Manifest: *manifest, Programs: programs})
 	return b.Bytes(), err
 }
 
-// DecodeLikelihood is the inverse of EncodeLikelihood.
+// DecodeDesign returns the design program of a file from EncodeLikelihood, or nil if it has none.
+func DecodeDesign(text []byte) (*tensor.Func, error) {
+	var o object
+	if err := json.Unmarshal(text, &o); err != nil || o.Programs[designName] == "" {
+		return nil, err
+	}
+	f, err := stablehlo.Parse(o.Programs[designName])
+	if err != nil {
+		return nil, fmt.Errorf("program %s: %w", designName, err)
+	}
+	return f, nil
+}
+
+// DecodeLikelihood returns the manifest and the log likelihood program of a file from EncodeLikelihood.
 func DecodeLikelihood(text []byte) (*bundle.Manifest, *tensor.Func, error) {
 	var o object
 	if err := json.Unmarshal(text, &o); err != nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // KeepLikelihood adds the model's log likelihood program to the files in a run's directory. Runs can then be compared
@@ -20,7 +21,7 @@ func (m Model) KeepLikelihood(b *model.Bundle, inputs []store.Input, copies []st
 	if err != nil {
 		return inputs, copies
 	}
-	text, err := job.EncodeLikelihood(&b.Manifest, f)
+	text, err := job.EncodeLikelihood(&b.Manifest, f, m.ScoreDesign())
 	if err != nil {
 		return inputs, copies
 	}
@@ -30,6 +31,19 @@ func (m Model) KeepLikelihood(b *model.Bundle, inputs []store.Input, copies []st
 	}
 	return append(inputs, store.Input{Role: "log_likelihood", Name: store.LikelihoodFile, SHA256: digestOf(text)}),
 		append(copies, store.Copy{Name: store.LikelihoodFile, Write: write})
+}
+
+// ScoreDesign returns the program of model.Model.Design, which tells comparisons what the log likelihood measures. It
+// is nil if it can't be traced, and for a Stan program, whose log_lik it would not describe.
+func (m Model) ScoreDesign() *tensor.Func {
+	if m.Language == model.Stan {
+		return nil
+	}
+	f, err := m.Design()
+	if err != nil {
+		return nil
+	}
+	return f
 }
 
 // SameData returns an error unless the model has the same data as a run.

@@ -42,6 +42,9 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	if place != "" {
 		about += ", in " + screen.Printable(place)
 	}
+	if e.Groups != nil {
+		about += ". " + groupsNote(e)
+	}
 	if e.Method() != loo.LeaveOneOut {
 		return foldEstimate(w, e, about)
 	}
@@ -67,6 +70,11 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// groupsNote says what an observation is if it is a group of rows.
+func groupsNote(e *loo.Estimate) string {
+	return fmt.Sprintf("An observation is a whole group of %s: its rows are left out and scored together.", screen.Printable(e.GroupedBy()))
 }
 
 // writeParetoK lists the observations with the highest Pareto k, or says that none is too high.
@@ -155,6 +163,9 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 	b.WriteByte('\n')
 	if method != loo.LeaveOneOut {
 		wrap(&b, describeFolds(estimates[0].Refits))
+	}
+	if estimates[0].Groups != nil {
+		wrap(&b, groupsNote(estimates[0]))
 	}
 	if len(order) > 1 {
 		wrap(&b, comparisonVerdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]]))
