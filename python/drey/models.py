@@ -129,7 +129,9 @@ def _require(*modules: str) -> None:
 @contextmanager
 def running() -> Iterator[None]:
     """Within it a NumPyro model may run in Python. JAX keeps the user's x64 mode, on which its random numbers depend."""
-    with _tracing:
+    from drey_export import array_cache
+
+    with _tracing, array_cache.bypassed():
         yield
 
 
