@@ -26,8 +26,8 @@ def sample_each(model: Any, datasets: Any, /, **options: Any) -> DataFrame:
     same shape. A data set that cannot be fitted does not stop the others.
 
     Args:
-        model: A formula such as `"orders ~ price"`, or any model that `sample` takes except PyMC's. For a NumPyro
-            model the data sets replace array arguments by name, and must all have the same shapes.
+        model: A formula such as `"orders ~ price"`, or any model that `sample` takes. The data sets replace a
+            NumPyro model's array arguments, or a PyMC model's `pm.Data`, by name and with the same shapes.
         datasets: A dict or a list of data sets, a pandas `groupby`, or a pattern of files such as `"shops/*.csv"`.
             A data set is a data frame, a dict of arrays or the path of a file.
         **options: The options of `sample`, such as `draws`, `seed` or `family`, and the arguments of a NumPyro model

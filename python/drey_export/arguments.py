@@ -39,6 +39,11 @@ class Arguments:
         x = self.columns[name]
         return np.asarray(self._leaves[self._places[name]], self.stored_dtype(x.dtype)) if x.dtype.kind == "f" else x
 
+    def types(self):
+        """What the programs depend on of each array, besides its shape: its type, its library, and whether JAX's integers hold it."""
+        leaves = {name: self._leaves[i] for name, i in self._places.items()}
+        return [(k, x.dtype, widening.source_of(x), x.dtype.kind == "f" or np.array_equal(self.columns[k], x)) for k, x in leaves.items()]
+
     def stored_dtype(self, dtype):
         """The dtype in the file of what has a dtype in the model."""
         return widening.wide(widened(dtype)) if self._double else widened(dtype)

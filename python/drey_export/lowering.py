@@ -120,7 +120,8 @@ class Programs:
             return lambda: jnp.full(constant.shape, constant.flat[0], constant.dtype)
         constant = constant.astype(widened(constant.dtype))
         for name, column in self.data.items():
-            if column.dtype == constant.dtype and np.array_equal(column, constant, equal_nan=constant.dtype.kind == "f"):
+            # A given column may get other values, and the constant must not follow it.
+            if name not in self.given and column.dtype == constant.dtype and np.array_equal(column, constant, equal_nan=constant.dtype.kind == "f"):
                 return name
         taken = [name for name in self.data if re.fullmatch(r"constant_\d+", name)]
         name = f"constant_{len(taken)}"

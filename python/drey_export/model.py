@@ -12,6 +12,7 @@ from numpyro.infer import init_to_uniform
 from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy, unconstrain_fn
 
 from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole, widening
+from drey_export import array_cache, numpyro_fingerprint, reuse
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, place, tracing, words_of
 from drey_export.guide import Guide
@@ -22,6 +23,7 @@ from drey_export.points import Points
 from drey_export.predict import WHICH, Draws, key_of
 
 
+@array_cache.bypassed()
 def numpyro_model(
     model,
     args=(),
@@ -65,6 +67,12 @@ def numpyro_model(
             _check(site, message)
     arguments = Arguments(model, args, kwargs, precision)
     fixed = {k: s["value"] for k, s in trace.items() if s["type"] in ("param", "mutable")}
+    options = dict(name=name, dims=dims, coords=coords, precision=precision, forward=forward_mode_differentiation, drawn=drawn)
+    reusable = guide is None and not (fit_params and fixed)
+    cache = numpyro_fingerprint.lookup(handlers.substitute(model, data=fixed), arguments, trace, options if reusable else None)
+    if earlier := cache.find():
+        earlier.write(path)
+        return fixed
     guide = None if guide is None else Guide(guide, args, kwargs)
     params = {**trace, **{k: s for k, s in guide.stored.items() if k in fixed or k not in trace}} if guide else trace
     points = Points(handlers.substitute(model, data=fixed), params if fit_params else {})
@@ -100,7 +108,9 @@ def numpyro_model(
         **({"summed_out": list(export.discrete)} if export.discrete else {}),
         **({"notes": notes} if notes else {}),
     }
-    file.write(path, manifest, lowered, programs.data, programs.given)
+    finished = reuse.Export(manifest, lowered, programs)
+    finished.write(path)
+    cache.keep(finished)
     return fixed
 
 

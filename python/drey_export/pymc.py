@@ -10,9 +10,10 @@ import jax.numpy as jnp
 import numpy as np
 
 from drey_export import betainc, checks, constants, conversions, file, index_guards, indices, layout, observations, sampled_indices, samplers, special, whole
+from drey_export import data_inputs, pymc_fingerprint, reuse
 from drey_export import initvals as starts
 from drey_export.errors import ExportError, located, tracing
-from drey_export.lowering import Programs, spec
+from drey_export.lowering import spec
 from drey_export.observed_inputs import ObservedInputs
 from drey_export.predict import WHICH, key_of
 
@@ -50,11 +51,26 @@ def pymc_model(
     """
     name = name or getattr(model, "name", "") or "model"
     file.check_name(name)
-    export = _Model(model, file.check_precision(precision), shifts or {}, without, transformed, calibration)
+    file.check_precision(precision)
+    options = dict(name=name, precision=precision, shifts=shifts or {}, without=list(without), drawn=drawn, transformed=transformed)
+    options |= dict(initvals=starts.resolved(model, initvals), predictive=predictive, calibration=calibration)
+    cache = pymc_fingerprint.lookup(model, None if calibration else options)
+    if earlier := cache.find():
+        pymc_fingerprint.relabelled(earlier, model).write(path)
+        return
+    finished = data_inputs.exported(partial(_exported, model, **options), [] if calibration else data_inputs.replaceable(model))
+    finished.write(path)
+    cache.keep(finished)
+
+
+def _exported(model, data, *, name, precision, shifts, without, drawn, initvals, transformed, predictive, calibration):
+    """The contents of the program file; data are the model's data that its programs take as inputs."""
+    export = _Model(model, file.check_precision(precision), shifts, without, transformed, calibration)
+    programs = data_inputs.DataInputs(model, data, export.replaceable.columns)
     asked = whole.asked(drawn, export.whole)
     unasked = [k for k in export.whole if k not in asked]
-    with tracing(), checks.enforced(model.check_bounds), betainc.differentiable():
-        programs, outputs = export.trace_programs(starts.resolved(model, initvals), predictive)
+    with tracing(), checks.enforced(model.check_bounds), betainc.differentiable(), programs.in_use():
+        outputs = export.trace_programs(programs, initvals, predictive)
     for bad in indices.of_programs(programs):  # PyMC raises for updates, too
         raise replace(bad, line=line_of_index(model, bad.index) or bad.line).error()
     index_guards.install(programs, updates=True)
@@ -74,7 +90,8 @@ def pymc_model(
         "unavailable": export.unavailable,
         **({"notes": notes} if notes else {}),
     }
-    file.write(path, manifest, lowered, programs.data, programs.given, dims, constants.of_pymc(model))
+    fixed = data_inputs.of_initial_point(model, initvals) if "start" in programs else ()
+    return reuse.Export(manifest, lowered, programs, dims, list(constants.of_pymc(model)), fixed)
 
 
 class _Model:
@@ -114,11 +131,9 @@ class _Model:
             shapes = {k: np.shape(start[v.name]) for k, v in self.values.items()}
         return shapes
 
-    def trace_programs(self, initvals, predictive):
-        """The programs, and the results of the one that constrains."""
+    def trace_programs(self, programs, initvals, predictive):
+        """Adds the programs, and returns the results of the one that constrains."""
         model, inputs, position = self.model, list(self.values.values()), self.layout.spec()
-        programs = Programs(self.replaceable.columns)
-        programs.data |= observations.columns_of_pymc(model)
         scored = [*model.free_RVs, *self.observed, *model.potentials]
         with self.replaceable.in_model():
             density = _jaxified([*inputs, *self.replaceable.inputs], [checks.total_log_density(model, scored)], inputs)
@@ -138,10 +153,11 @@ class _Model:
             self._add_start(programs, densities, initvals)
         if predictive:
             self._add_draws(programs)
-        programs.add("data_check", observations.of_pymc(model, self.replaceable.by_site), [])
+        seen = programs.observed(model, _jaxified)
+        programs.add("data_check", observations.of_pymc(model, lambda data: {k: f()[0] for k, f in seen.items()} | self.replaceable.by_site(data)), [])
         programs.drop_unused()
         programs.data |= observations.columns_of_pymc(model)
-        return programs, outputs
+        return outputs
 
     def _add_draws(self, programs):
         """The programs that draw from the posterior predictive distribution and from the prior."""
@@ -366,6 +382,7 @@ def _length(variable):
     return None if known is None else int(known)
 
 
+@data_inputs.with_inputs
 def _jaxified(inputs, outputs, sampled=()):
     """The function inputs → outputs in JAX; sampled has the inputs that it will be differentiated in."""
     from pytensor.graph.traversal import ancestors

@@ -1,4 +1,4 @@
-"""Samples the example of one extra, in an environment that has only that extra. Each posterior mean is known exactly."""
+"""Samples the example of one extra, in an environment that has only that extra, and checks the posterior mean."""
 
 import sys
 

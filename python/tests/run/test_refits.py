@@ -106,3 +106,23 @@ def test_pymc():
     result = right.calibrate(50)
     assert result.passed and (result.table.contraction[["mu", "rate"]] > 0.9).all()
     assert fit(-5).calibrate(30, generator=right).table.problem.to_dict()["mu"] == "too high"
+
+
+def test_other_values_of_pymc_data():
+    """Given x and y, the slope's posterior is normal with precision 1 + x·x and mean x·y / precision."""
+    pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+    sets = {k: {"x": np.linspace(-1, 1, 20) * k, "seen": np.linspace(-2, 3, 20) + k} for k in (1, 3)}
+    means = [data["x"] @ data["seen"] / (1 + data["x"] @ data["x"]) for data in sets.values()]
+    with pm.Model() as model:
+        x = pm.Data("x", np.zeros(20))
+        pm.Normal("y", pm.Normal("slope") * x, 1, observed=pm.Data("seen", np.zeros(20)), shape=x.shape)
+        for data, mean in zip(sets.values(), means, strict=True):
+            pm.set_data(data)
+            post = drey.sample(**QUICK | {"draws": 500})
+            assert post.summary()["slope"]["mean"] == pytest.approx(mean, abs=4 * post.summary()["slope"]["mcse_mean"])
+            assert np.array_equal(post.observed_data["y"], data["seen"])
+    table = drey.sample_each(model, sets, **QUICK)
+    assert np.all(np.abs(table["mean"] - means) < 4 * table["mcse_mean"])
+    pm.set_data({"x": np.zeros(20)}, model)  # calibration keeps the predictors of the run
+    result = post.calibrate(50)
+    assert result.passed and result.table.contraction["slope"] > 0.9

@@ -1,0 +1,158 @@
+"""Recognises a NumPyro model that has been exported before.
+
+The model is traced once, without a gradient, and the jaxpr is hashed with its constants. Globals, closures, Python
+numbers and flags then count by their effect, wherever the model finds them.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import hashlib
+import os
+import warnings
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any
+
+import jax
+import numpy as np
+import numpyro
+from jax.extend.core import Literal
+from numpyro import handlers
+from numpyro.infer import init_to_uniform
+
+from drey_export import constraint, layout, reuse, widening
+from drey_export.arguments import Arguments
+from drey_export.lowering import spec
+from drey_export.messengers import Comparable, distribution
+
+_LIBRARIES = tuple(os.path.dirname(package.__file__ or "") + os.sep for package in (jax, numpyro))
+
+
+def lookup(
+    model: Any, arguments: Arguments, trace: Mapping[str, Any], options: Mapping[str, Any] | None
+) -> reuse.Lookup:
+    """Returns the cache's view of a model. trace is a run with the real data; without options nothing is reused."""
+    columns = {name: arguments.stored(name) for name in arguments.columns}
+    try:
+        key = None if options is None else _key(arguments, trace, options)
+    except Exception:  # a parameter that is no array, or a mistake that the export reports
+        key = None
+    return reuse.Lookup(key, columns, lambda given: _fingerprint(model, arguments, given))
+
+
+def _key(arguments: Arguments, trace: Mapping[str, Any], options: Mapping[str, Any]) -> Any:
+    """Returns what the export takes from its options, from the types of the arguments, and from the trace."""
+    plain = {**options, "coords": layout.coordinates(options["coords"] or {})}
+    plain["dims"] = {name: x if isinstance(x, str) else list(x) for name, x in (options["dims"] or {}).items()}
+    return repr(plain), arguments.types(), [_described(name, site) for name, site in trace.items()]
+
+
+def _described(name: str, site: Mapping[str, Any]) -> Any:
+    leaves, tree = jax.tree.flatten(site["value"])
+    about = [name, site["type"], tree, [(np.shape(x), getattr(x, "dtype", type(x))) for x in leaves]]
+    about.append([(frame.name, frame.dim, frame.size) for frame in site.get("cond_indep_stack", ())])
+    if site["type"] in ("param", "mutable"):
+        about.append([reuse.digest(x) for x in leaves])
+    if site["type"] == "sample":
+        fn = site["fn"]
+        about += [site["is_observed"], repr(site["infer"])]
+        about += [distribution(fn), fn.event_dim, constraint.words(fn.support)]
+    return about
+
+
+def _fingerprint(model: Any, arguments: Arguments, given: Sequence[str]) -> bytes | None:
+    def run(seed: Any, data: Mapping[str, Any]) -> list[Any]:
+        args, kwargs = arguments.call(data)
+        started = handlers.substitute(handlers.seed(Comparable(model), seed), substitute_fn=init_to_uniform())
+        trace = handlers.trace(started).get_trace(*args, **kwargs)
+        key = jax.random.key(seed)
+        return [_uses(site, key) for site in trace.values()]
+
+    def attempt(seed: Any, data: Mapping[str, Any]) -> list[Any]:
+        with contextlib.suppress(Exception):  # valid float32 code may fail with x64 on
+            return run(seed, data)
+        return []
+
+    def traced(function: Callable[..., Any], columns: Mapping[str, Any]) -> Any:
+        types = {name: spec(x.shape, x.dtype) for name, x in columns.items()}
+        return jax.make_jaxpr(function)(spec((), np.uint32), types)
+
+    try:
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # the export has issued them
+            programs = [traced(run, {name: arguments.columns[name] for name in given})]
+            if not jax.config.jax_enable_x64:  # the export recovers the digits that float32 lacks from such a trace
+                with widening.x64():
+                    programs.append(traced(attempt, {name: arguments.stored(name) for name in given}))
+        return _Hasher().of(tuple(programs))
+    except Exception:  # a model that only the export's handlers can trace, or that _Hasher can't see through
+        return None
+
+
+def _uses(site: Mapping[str, Any], key: Any) -> list[Any]:
+    """Returns what the programs compute from a site. A user's distribution may read globals in any of its methods."""
+    if site["type"] != "sample":
+        return [site["value"]]
+    fn, value = site["fn"], site["value"]
+    uses = [value, site["scale"], fn.log_prob(value)]
+    for optional in (lambda: fn.support(value), lambda: fn.sample(key)):
+        with contextlib.suppress(Exception):  # the export does without it too
+            uses.append(optional())
+    return uses
+
+
+class _Hasher:
+    """Hashes jaxprs. Their text would not do, since it omits and abbreviates constants."""
+
+    def __init__(self) -> None:
+        self._done: dict[int, bytes] = {}  # JAX's own functions share their jaxprs among calls
+
+    def of(self, x: Any) -> bytes:
+        """Returns the hash of a jaxpr, or of a parameter or constant of one."""
+        if hasattr(x, "eqns"):
+            if id(x) not in self._done:
+                self._done[id(x)] = _joined(self._parts(getattr(x, "jaxpr", x), getattr(x, "consts", ())))
+            return self._done[id(x)]
+        if isinstance(x, (tuple, list)):
+            return _joined(map(self.of, x))
+        if hasattr(x, "dtype") and hasattr(x, "__array__") and not isinstance(x, type):
+            is_key = jax.dtypes.issubdtype(x.dtype, jax.dtypes.prng_key)
+            return reuse.digest(jax.random.key_data(x) if is_key else x)
+        return repr(x).encode()
+
+    def _parts(self, jaxpr: Any, consts: Sequence[Any]) -> Iterator[bytes]:
+        numbers: dict[Any, int] = {}
+
+        def named(variables: Sequence[Any]) -> bytes:
+            return _joined(
+                (self.of(v.val) if isinstance(v, Literal) else b"%d" % numbers.setdefault(v, len(numbers)))
+                + _type_name(v.aval.dtype, v.aval.shape, v.aval.weak_type)
+                for v in variables
+            )
+
+        yield from (named([*jaxpr.constvars, *jaxpr.invars]), self.of(list(consts)))
+        for eqn in jaxpr.eqns:
+            yield from (eqn.primitive.name.encode(), named(eqn.invars), named(eqn.outvars))
+            yield from (name.encode() + self.of(x) for name, x in _parameters(eqn))
+        yield named(jaxpr.outvars)
+
+
+def _parameters(eqn: Any) -> list[tuple[str, Any]]:
+    """Returns an equation's parameters. A custom derivative is Python code, so it must be a library's."""
+    if not eqn.primitive.name.startswith(("custom_jvp", "custom_vjp")):
+        return sorted(eqn.params.items())
+    programs = [(name, x) for name, x in sorted(eqn.params.items()) if hasattr(x, "eqns")]
+    source = getattr(programs[0][1], "jaxpr", programs[0][1]).debug_info.func_src_info
+    if not source.partition(" at ")[2].startswith(_LIBRARIES):
+        raise TypeError(f"{source} has a custom derivative")
+    return programs
+
+
+@functools.lru_cache(1024)  # formatting a dtype takes longer than all else in a hash
+def _type_name(*parts: Any) -> bytes:
+    return repr(parts).encode()
+
+
+def _joined(parts: Any) -> bytes:
+    return hashlib.sha256(b"".join(b"%d:%b" % (len(part), part) for part in parts)).digest()
