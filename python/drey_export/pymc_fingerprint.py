@@ -32,6 +32,15 @@ def relabelled(export: reuse.Export, model: Any) -> reuse.Export:
     return replace(export, manifest={**export.manifest, **layout.coordinates(labels)})
 
 
+def of_density(model: Any) -> Any:
+    """Describes the log density apart from the values of pymc.Data, or returns None if it has opaque operations."""
+    graphs = _Graphs(set(model.data_vars))
+    try:
+        return graphs.of(model.logp()), graphs.nodes
+    except Exception:  # as in _fingerprint
+        return None
+
+
 def _fingerprint(model: Any, options: Mapping[str, Any], columns: Collection[str]) -> Any:
     import pytensor
 

@@ -19,11 +19,12 @@ from pymc import pytensorf
 from pytensor.compile.mode import Mode, get_mode
 from pytensor.graph.replace import clone_replace
 
+from drey_export import pymc_fingerprint
 from drey_export.errors import located
 from drey_export.reference import Evaluator, Values, latent_sites, split
 
 # The functions of each model, with what they were made from. They read pymc.Data anew in each call.
-_functions: weakref.WeakKeyDictionary[Any, tuple[Any, dict[str, Any]]] = weakref.WeakKeyDictionary()
+_functions: weakref.WeakKeyDictionary[Any, tuple[Any, Any, dict[str, Any]]] = weakref.WeakKeyDictionary()
 
 
 @contextmanager
@@ -46,10 +47,11 @@ class OfPyMC:
         self._inputs = [model.rvs_to_values[model[name]] for name in self._sites]
         self._continuous = [v for v in self._inputs if v.dtype.startswith("float")]
         state = (*model.basic_RVs, *model.potentials, *model.rvs_to_values.values(), model.check_bounds)
-        known, self._functions = _functions.get(model, ((), {}))
-        if list(map(id, known)) != list(map(id, state)):
+        density = pymc_fingerprint.of_density(model)  # the logp of a CustomDist may read globals
+        known, known_density, self._functions = _functions.get(model, ((), None, {}))
+        if list(map(id, known)) != list(map(id, state)) or known_density != density:
             self._functions = {}
-            _functions[model] = state, self._functions
+            _functions[model] = state, density, self._functions
 
     @functools.cached_property
     def quick(self) -> Evaluator:

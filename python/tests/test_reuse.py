@@ -184,7 +184,7 @@ def test_pymc(exports, pm):
         pm.Poisson("y", pm.math.exp(a[group] + b * x + offsets), observed=pm.Data("seen", np.ones(20)), dims="row")
 
     def export(**options):
-        return lambda path: drey_export.pymc_model(model, path, **{"initvals": [{}], **options})
+        return lambda path: drey_export.pymc_model(model, path, **{"initvals": [{}], "predictive": False, **options})
 
     first = exports.fresh(export())
     new = {"x": offsets + 1, "group": np.arange(20) // 10, "seen": np.arange(20.0)}
@@ -197,7 +197,7 @@ def test_pymc(exports, pm):
         pm.set_data({name: value}, model)
         assert exports.reused(export()) is None, name
         pm.set_data({name: before}, model)
-    for options in ({"initvals": [{"b": 1}]}, {"initvals": []}, {"predictive": False}, {"transformed": True}):
+    for options in ({"initvals": [{"b": 1}]}, {"initvals": []}, {"predictive": True}, {"transformed": True}):
         assert exports.reused(export(**options)) is None, options
     for thing, attribute, value in ((STATE, "sd", 3.0), (model, "check_bounds", False)):
         before = getattr(thing, attribute)

@@ -121,8 +121,20 @@ def test_other_values_of_pymc_data():
             post = drey.sample(**QUICK | {"draws": 500})
             assert post.summary()["slope"]["mean"] == pytest.approx(mean, abs=4 * post.summary()["slope"]["mcse_mean"])
             assert np.array_equal(post.observed_data["y"], data["seen"])
+            assert np.allclose(post.predict()["y"].mean((0, 1)), mean * data["x"], atol=0.25)  # 5 MCSE
     table = drey.sample_each(model, sets, **QUICK)
     assert np.all(np.abs(table["mean"] - means) < 4 * table["mcse_mean"])
     pm.set_data({"x": np.zeros(20)}, model)  # calibration keeps the predictors of the run
     result = post.calibrate(50)
     assert result.passed and result.table.contraction["slope"] > 0.9
+
+
+def test_a_changed_global_of_a_pymc_model():
+    """Neither the export nor the log density that it is checked against may be that of the first fit."""
+    pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+    centre = [0.0]
+    with pm.Model():
+        pm.CustomDist("x", logp=lambda x: -0.5 * (x - centre[0]) ** 2)
+        for centre[0] in (0.0, 5.0, -5.0):
+            draws = drey.pymc.sample(200, random_seed=1, quiet=True)["posterior"]["x"]
+            assert abs(draws.mean() - centre[0]) < 0.3  # 4 MCSE at an ESS of 200
