@@ -63,9 +63,10 @@ def effects(result: Mapping[str, Any], slopes: bool) -> DataFrame:
     for interval in ["change"] if slopes else names:
         for key, name in zip(("mean", "low", "high"), names[interval], strict=True):
             columns.append(pd.Series([row.get(interval, {}).get(key) for row in rows], name=name, dtype=float))
-    marks = {"change": "change_not_estimable"} if slopes else {"expected": "not_estimable", "change": "change_not_estimable"}
+    marks = ({} if slopes else {"expected": "not_estimable"}) | {"change": "change_not_estimable"}
     marked = [
-        pd.Series([row.get(interval, {}).get("not_estimable", False) for row in rows], name=name) for interval, name in marks.items()
+        pd.Series([row.get(interval, {}).get("not_estimable", False) for row in rows], name=name)
+        for interval, name in marks.items()
     ]
     if any(column.any() for column in marked):
         columns += marked
