@@ -6,7 +6,7 @@ Data that decide a shape, or that PyTensor processes with more than simple opera
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from contextvars import ContextVar
 from typing import Any
@@ -64,7 +64,7 @@ def _operands(v: Any) -> Sequence[Any]:
     return v.owner.inputs if v.owner and type(v.owner.op).__name__ not in ("Shape", "Shape_i") else ()
 
 
-def _sources(variables: Sequence[Any]) -> set[Any]:
+def _sources(variables: Iterable[Any]) -> set[Any]:
     from pytensor.graph.traversal import walk
 
     return {v for v in walk(variables, _operands) if hasattr(v, "get_value")}

@@ -96,9 +96,9 @@ def _uses(site: Mapping[str, Any], key: Any) -> list[Any]:
         return [site["value"]]
     fn, value = site["fn"], site["value"]
     uses = [value, site["scale"], fn.log_prob(value)]
-    for optional in (lambda: fn.support(value), lambda: fn.sample(key)):
+    for method, argument in ((fn.support, value), (fn.sample, key)):
         with contextlib.suppress(Exception):  # the export does without it too
-            uses.append(optional())
+            uses.append(method(argument))
     return uses
 
 
