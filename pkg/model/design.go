@@ -97,6 +97,20 @@ func (s *Site) design() (out []result) {
 		lower, upper := d.Bounds(s.Value)
 		add("lower:", lower)
 		add("upper:", upper)
+		if entry := entryOf(d.Base); entry.IsValid() {
+			add("entry:", entry)
+		}
 	}
 	return out
+}
+
+// entryOf returns the value from which on a censored distribution is observed, which is absent without left truncation.
+func entryOf(d dist.Distribution) tensor.Value {
+	switch d := d.(type) {
+	case dist.TruncatedDist:
+		return d.Low
+	case interface{ EntryTime() tensor.Value }:
+		return d.EntryTime()
+	}
+	return tensor.Value{}
 }

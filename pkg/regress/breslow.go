@@ -67,6 +67,9 @@ func (d BreslowDist) After(entry any) BreslowDist {
 	return d
 }
 
+// EntryTime returns Entry, for predictive checks.
+func (d BreslowDist) EntryTime() tensor.Value { return d.Entry }
+
 // slots has the steps of all strata in one sequence. Each stratum begins with an empty slot, for the time before its
 // first event.
 type slots struct {

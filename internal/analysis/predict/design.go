@@ -11,6 +11,7 @@ import (
 type Design struct {
 	Weights      []float64
 	Lower, Upper []float64 // bounds of censored values; equal for exact ones
+	Entry        []float64 // the delayed entry (left truncation) of censored values
 }
 
 // DesignOf returns the weights and the censoring of an observed site.
@@ -26,6 +27,8 @@ func DesignOf(m *model.Model, site string) (d Design, err error) {
 			d.Weights = values.Float64s()
 		case "lower:" + site:
 			d.Lower = values.Float64s()
+		case "entry:" + site:
+			d.Entry = values.Float64s()
 		case "upper:" + site:
 			d.Upper = values.Float64s()
 		}

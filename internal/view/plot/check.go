@@ -19,6 +19,7 @@ type CheckData struct {
 	// Lower and Upper bound each censored observation. They are infinite at an open end, equal for an exact
 	// observation, and nil without censoring.
 	Lower, Upper []float64
+	Entry        []float64 // the time from which on each censored row was observed; nil without delayed entry
 }
 
 // Subset returns the given rows.
@@ -31,6 +32,7 @@ func (k *CheckData) Subset(rows []int) CheckData {
 	}
 	out := CheckData{
 		Name: k.Name, Levels: k.Levels, Observed: pick(k.Observed), Weights: pick(k.Weights), Lower: pick(k.Lower), Upper: pick(k.Upper),
+		Entry: pick(k.Entry),
 	}
 	for _, set := range k.Predicted {
 		out.Predicted = append(out.Predicted, pick(set))
@@ -86,7 +88,9 @@ func Check(y string, all []CheckData, prob float64) canvas.Figure {
 			if len(all) > 1 {
 				top = title(c, left, top, right-left, all[i].Name)
 			}
-			return all[i].weighted().draw(c, left, right, top, panelHeight(c, height), prob)
+			k := all[i].weighted()
+			k.Name = y // the title has the panel's name, and an axis gets the variable's
+			return k.draw(c, left, right, top, panelHeight(c, height), prob)
 		})
 	}}
 }

@@ -139,23 +139,79 @@ func (k *CheckData) survival(c *canvas.Canvas, p panel, left float64) float64 {
 	for i := range x {
 		x[i] = low + (high-low)*float64(i)/(gridPoints-1)
 	}
-	p.y = axisOf(p.y.from, p.y.to, []float64{0, 1})
+	name, rightOnly := "Kaplan-Meier", true
+	for i, upper := range k.Upper {
+		if upper != k.Lower[i] && finite(upper) {
+			name, rightOnly = "Turnbull", false
+		}
+	}
+	font, width := canvas.Font{Ink: canvas.Muted, Size: small}, p.right()-left
+	c.Text(left, p.top()+canvas.LineHeight-2, c.Truncate("survival probability ("+name+")", small, width), font)
+	p.y = axisOf(p.y.from, p.y.to+canvas.LineHeight+gap(c, 8), []float64{0, 1})
 	p.x = axisOf(left+yLabelWidth(c, p.y), p.x.to, []float64{low, high})
 	p.drawXAxis(c)
 	p.drawYAxis(c)
-	for _, set := range k.Predicted[:min(len(k.Predicted), maxOverlays)] {
-		c.Path(canvas.Style{Ink: canvas.FirstSeries, Width: 0.8, Alpha: 0.3}, p.polyline(x, k.fractionAbove(set, x))...)
+	observed, predicted := k.survivalCurves(x, rightOnly)
+	for _, curve := range predicted {
+		c.Path(canvas.Style{Ink: canvas.FirstSeries, Width: 0.8, Alpha: 0.3}, p.polyline(x, curve)...)
 	}
-	c.Path(canvas.Style{Ink: canvas.Text, Width: 2}, p.polyline(x, estimateSurvival(k.Lower, k.Upper, k.Weights).above(x))...)
-	name := "Kaplan-Meier"
-	for i, upper := range k.Upper {
-		if upper != k.Lower[i] && finite(upper) {
-			name = "Turnbull"
+	c.Path(canvas.Style{Ink: canvas.Text, Width: 2}, p.polyline(x, observed)...)
+	font.Anchor = canvas.Middle
+	c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.LineHeight, c.Truncate(k.Name, small, width), font)
+	return p.bottom() + 2*canvas.LineHeight + gap(c, 4)
+}
+
+// survivalCurves returns the survival functions of the data and of some replicates at sorted points. Replicates are
+// conditional on each row's entry, so with right censoring both estimates allow for it.
+func (k *CheckData) survivalCurves(places []float64, rightOnly bool) (observed []float64, predicted [][]float64) {
+	delayed := k.Entry != nil && rightOnly
+	for _, set := range k.Predicted[:min(len(k.Predicted), maxOverlays)] {
+		if delayed {
+			predicted = append(predicted, k.afterEntry(set, set, places))
+		} else {
+			predicted = append(predicted, k.fractionAbove(set, places))
 		}
 	}
-	font := canvas.Font{Ink: canvas.Muted, Size: small, Anchor: canvas.Middle}
-	c.Text((p.left()+p.right())/2, p.bottom()+2*canvas.LineHeight, "survival probability ("+name+")", font)
-	return p.bottom() + 2*canvas.LineHeight + gap(c, 4)
+	if delayed {
+		return k.afterEntry(k.Lower, k.Upper, places), predicted
+	}
+	return estimateSurvival(k.Lower, k.Upper, k.Weights).above(places), predicted
+}
+
+// afterEntry returns the product-limit estimate at sorted points, for rows that are at risk in (Entry, exit]. A row has
+// an event if its upper bound equals its exit.
+func (k *CheckData) afterEntry(exit, upper, places []float64) []float64 {
+	const event, leaves, enters = 0, 1, 2 // their order at one time
+	type change struct {
+		time, weight float64
+		kind         int
+	}
+	var all []change
+	for row, t := range exit {
+		if kind := leaves; t > k.Entry[row] {
+			if upper[row] == t {
+				kind = event
+			}
+			all = append(all, change{k.Entry[row], k.Weights[row], enters}, change{t, k.Weights[row], kind})
+		}
+	}
+	slices.SortFunc(all, func(a, b change) int { return cmp.Or(cmp.Compare(a.time, b.time), a.kind-b.kind) })
+	out, atRisk, alive := make([]float64, len(places)), 0.0, 1.0
+	for i, x := range places {
+		for ; len(all) > 0 && all[0].time <= x; all = all[1:] {
+			switch c := all[0]; c.kind {
+			case enters:
+				atRisk += c.weight
+			case event:
+				alive *= max(0, 1-c.weight/atRisk)
+				fallthrough
+			default:
+				atRisk -= c.weight
+			}
+		}
+		out[i] = alive
+	}
+	return out
 }
 
 // fractionAbove returns the weighted survival function of a replicated data set at sorted points.

@@ -65,3 +65,16 @@ func TestWeightedCheck(t *testing.T) {
 	}
 	wantNear(t, "mean of the density", []float64{mean}, []float64{2.5}, 1e-3) // the kernel is cut at 4 standard deviations
 }
+
+// TestDelayedEntry: splitting a subject into (start, stop] rows changes nothing, and one who enters at an event time is
+// not at risk then. The risk sets at 2, 4 and 6 have 3, 3 and 1 subjects.
+func TestDelayedEntry(t *testing.T) {
+	never := math.Inf(1)
+	k := CheckData{
+		Entry: []float64{0, 0, 2, 0, 2}, Lower: []float64{2, 2, 4, 4, 6}, Upper: []float64{2, never, 4, never, 6},
+		Weights: []float64{1, 1, 1, 1, 1}, Predicted: [][]float64{{1, 3, 5, 7, 9}},
+	}
+	observed, predicted := k.survivalCurves([]float64{1, 2, 4, 6}, true)
+	wantNear(t, "observed", observed, []float64{1, 2. / 3, 4. / 9, 0}, 1e-12)
+	wantNear(t, "predicted", predicted[0], []float64{2. / 3, 2. / 3, 1. / 2, 1. / 3}, 1e-12)
+}

@@ -93,6 +93,7 @@ func (b *builder) facts() (facts [][2]string) {
 	}
 	add("Other links", strings.Join(b.parameterLinks(), ", "))
 	add("Modelled event", assignments(b.run.Info.Events))
+	add("Events", strings.Join(b.eventCounts(), "; "))
 	add("Reference levels", assignments(b.run.Info.ReferenceLevels))
 	add("Groups", strings.Join(b.groupingFactors(), ", "))
 	if rows := rowCount(b.data); rows > 0 {

@@ -99,7 +99,7 @@ func checkOf(run *fitted.Inputs, data *fitted.Table, replicated results.Draws, s
 		return c, err
 	}
 	col, observed := data.Response(site)
-	c = plot.CheckData{Observed: observed, Weights: design.Weights, Lower: design.Lower, Upper: design.Upper}
+	c = plot.CheckData{Observed: observed, Weights: design.Weights, Lower: design.Lower, Upper: design.Upper, Entry: design.Entry}
 	if c.Predicted, err = thinnedReplicates(replicated, site, len(observed)); err != nil {
 		return c, err
 	}
@@ -110,7 +110,7 @@ func checkOf(run *fitted.Inputs, data *fitted.Table, replicated results.Draws, s
 	if transform == nil {
 		return c, nil
 	}
-	for _, set := range append([][]float64{c.Lower, c.Upper}, c.Predicted...) {
+	for _, set := range append([][]float64{c.Lower, c.Upper, c.Entry}, c.Predicted...) {
 		for row, y := range set {
 			if !math.IsInf(y, 0) { // the open end of a censoring interval
 				set[row] = transform.Back(row, y)
