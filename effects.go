@@ -28,6 +28,9 @@ type EffectOptions struct {
 	MarginalMeans bool
 	// Scale is that of the expected response; "" means ResponseScale.
 	Scale Scale
+	// Times asks for survival probabilities at these times, and the restricted mean survival time up to the last, instead
+	// of a mean. For family cox the default is round times within the follow-up.
+	Times []float64
 	// Prob is the probability of the credible intervals; 0 means 0.9.
 	Prob float64
 }
@@ -35,7 +38,7 @@ type EffectOptions struct {
 func (o EffectOptions) of(column string, prob float64) effects.Options {
 	return effects.Options{
 		Of: column, Values: o.Values, By: o.By, At: o.At, Prob: prob, Curve: true,
-		Method: effects.Method{FittedGroups: o.FittedGroups, MarginalMeans: o.MarginalMeans, Scale: string(o.Scale)},
+		Method: effects.Method{FittedGroups: o.FittedGroups, MarginalMeans: o.MarginalMeans, Scale: string(o.Scale), Times: o.Times},
 	}
 }
 

@@ -89,6 +89,8 @@ type PredictionOptions struct {
 	Scale Scale
 	// Population sets the group-level effects to 0, as with re_formula = NA in brms.
 	Population bool
+	// Times are as in EffectOptions, and imply Expected. The sites of a response y are y_survival_365 and y_rmst_365.
+	Times []float64
 	// Prob is the probability of a table's intervals; 0 means 0.9.
 	Prob float64
 }
@@ -98,7 +100,7 @@ func (o PredictionOptions) draw(ctx context.Context, run *fitted.Run) (*predict.
 	if o.Data != nil {
 		rows.Data = &predict.NewData{Name: "data", Data: o.Data}
 	}
-	return effects.Predict(ctx, run, rows, effects.Prediction{Expected: o.Expected, Scale: string(o.Scale), Population: o.Population})
+	return effects.Predict(ctx, run, rows, effects.Prediction{Expected: o.Expected, Scale: string(o.Scale), Population: o.Population, Times: o.Times})
 }
 
 // PredictWith returns the draws of any kind of prediction, as drey predict does. The expected value of a response y is

@@ -67,6 +67,7 @@ func (c *command) effects() *cobra.Command {
 	flags.Var(&choiceFlag{&f.compare.Measure, effects.Measures()}, "measure", "how a contrast compares two values (default: difference)")
 	flags.BoolVar(&f.compare.Slope, "slope", false, "the derivative with respect to the column; --contrast compares it between the values of --by")
 	addScale(flags, &f.Scale)
+	addTimes(flags, &f.Times)
 	f.estimateFlags.add(flags)
 	cluster.add(flags)
 	return cmd

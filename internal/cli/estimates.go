@@ -43,6 +43,10 @@ func addScale(flags *pflag.FlagSet, scale *string) {
 	flags.Var(&choiceFlag{scale, effects.Scales()}, "scale", "of the expected response: link is the linear predictor, geometric is for log(y), cumulative and score for ordinal outcomes")
 }
 
+func addTimes(flags *pflag.FlagSet, times *[]float64) {
+	flags.Float64SliceVar(times, "times", nil, "give survival probabilities at these `times`, and the restricted mean up to the last")
+}
+
 // estimates prints the table that compute returns for the run in args.
 func (c *command) estimates(cmd *cobra.Command, cluster *clusterFlags, args []string, f estimateFlags, compute func(*fitted.Run) (*estimate.Table, error)) error {
 	if err := f.check(); err != nil {

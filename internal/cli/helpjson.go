@@ -54,7 +54,7 @@ type flagDescription struct {
 
 // flagTypes maps pflag's type names to ours, for flags without a fixed set of values.
 var flagTypes = map[string]string{
-	"bool": "bool", "int": "int", "uint64": "uint", "float64": "float", "string": "text", "stringSlice": "list", "duration": "time",
+	"bool": "bool", "int": "int", "uint64": "uint", "float64": "float", "string": "text", "stringSlice": "list", "float64Slice": "list", "duration": "time",
 }
 
 // writeDescription writes the flags of a command as one JSON object.

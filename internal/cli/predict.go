@@ -93,6 +93,7 @@ func (f *predictFlags) add(flags *pflag.FlagSet, draws int) {
 	flags.BoolVar(&f.NewGroups, "new-groups", false, "allow unseen groups, and draw their effects from the model")
 	flags.BoolVar(&f.kind.Expected, "expected", false, "predict a formula's expected response instead of a new observation")
 	addScale(flags, &f.kind.Scale)
+	addTimes(flags, &f.kind.Times)
 	flags.BoolVar(&f.kind.Population, "population", false, "set a formula's group-level effects to 0, as with re_formula = NA in brms")
 	addProb(flags, &f.prob)
 	flags.StringVar(&f.to, "to", "", "CSV `file` for the rows of the data with their predictions")
@@ -106,7 +107,7 @@ func (f *predictFlags) add(flags *pflag.FlagSet, draws int) {
 // check rejects flags that do not go together. ofModel says that the prior of a model is wanted, without a run.
 func (f *predictFlags) check(c *command, ofModel bool) error {
 	switch {
-	case ofModel && (f.NewGroups || f.MostLikely || f.kind != effects.Prediction{Scale: effects.ResponseScale}):
+	case ofModel && (f.NewGroups || f.MostLikely || f.kind.IsExpected() || f.kind.Population):
 		return usage("--expected, --scale, --population, --new-groups and --most-likely are for predictions from a run")
 	case !ofModel && (f.flags.Changed("seed") || f.flags.Changed("draws")):
 		return usage("--seed and --draws are for the prior of a model: predictions from a run use its seed and number of draws")
@@ -175,7 +176,7 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 	kind, where := "posterior predictive draw", "summarised in "+f.to
 	if f.Prior {
 		kind = "prior predictive draw"
-	} else if f.kind.Expected || f.kind.Scale != effects.ResponseScale {
+	} else if f.kind.IsExpected() {
 		kind = "posterior draw"
 	}
 	if !temporary {

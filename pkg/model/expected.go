@@ -63,6 +63,13 @@ func (s *Site) expect() (means []tensor.Value, categorical bool) {
 	if m, ok := d.(dist.MarkedDist); ok {
 		d = m.Base
 	}
+	if several, ok := d.(interface{ Summaries() []tensor.Value }); ok {
+		for _, x := range several.Summaries() {
+			means = append(means, tensor.In(anchor, x).BroadcastTo(shape...))
+		}
+		s.Value = means[0]
+		return means, true
+	}
 	switch d.(type) {
 	case dist.OrderedDist, dist.CategoricalDist:
 		n, _ := dist.SupportSize(d)
@@ -80,7 +87,8 @@ func (s *Site) expect() (means []tensor.Value, categorical bool) {
 // vector with the values of all latent and auxiliary sites, a key (seed, chain, draw), and the columns. Each observed site
 // has four results, the first of which bears its name:
 //
-//   - the mean of each row, [rows], or the probabilities of its categories, [categories, rows];
+//   - the mean of each row, [rows], or the probabilities of its categories, [categories, rows], or likewise the results of
+//     its distribution's method Summaries() []tensor.Value;
 //   - a predictive draw;
 //   - the observed values, with missing ones replaced by their imputations;
 //   - the rows' weights.

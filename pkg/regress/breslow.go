@@ -200,6 +200,19 @@ func (d BreslowDist) Sample(k rng.Key, sample ...int) tensor.Value {
 	return d.constant(d.slots.until).At(survived).Add(beyond.Div(d.slots.meanRate))
 }
 
+// Survival returns the probability of surviving beyond a time of at most Baseline.End, without regard to Entry. It is
+// quicker than LogSF, which searches the steps for each row.
+func (d BreslowDist) Survival(t float64) tensor.Value {
+	s := d.slots
+	latest := slices.Clone(s.first)
+	for k := range latest {
+		for latest[k] < s.last[k] && s.time[latest[k]+1]*(1-TieTolerance) <= t {
+			latest[k]++
+		}
+	}
+	return d.cumulative().At(d.constant(latest)).At(d.stratum).Mul(d.Ratio).Neg().Exp()
+}
+
 // RestrictedMean returns the integral of the survival function from 0 to a horizon of at most Baseline.End, without
 // regard to Entry. If a stratum has more than 32 steps, neighbouring ones are merged at their mean cumulative hazard. The
 // error is of second order in the hazard within such a block: about 10⁻⁴ of the horizon.

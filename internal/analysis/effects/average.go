@@ -50,15 +50,19 @@ type Averages struct {
 	Grid  *ReferenceGrid // nil for an average over the rows
 	links []string       // on whose scales the grid was averaged
 
-	definitions []string // sentences that say which means the outcomes are
+	definitions []string        // sentences that say which means the outcomes are
+	curves      []survivalPoint // for a plot of a survival response
 }
 
 // Method says how expected outcomes are averaged. The zero value averages them over the rows, on the response scale,
 // with the group-level effects at 0 (re_formula = NA in brms) except for the groups that a change names.
 type Method struct {
-	FittedGroups  bool   // each row keeps the effects of its own groups
-	MarginalMeans bool   // average over a reference grid instead of the rows
-	Scale         string // one of Scales; "" for the response scale
+	FittedGroups  bool      // each row keeps the effects of its own groups
+	MarginalMeans bool      // average over a reference grid instead of the rows
+	Scale         string    // one of Scales; "" for the response scale
+	Times         []float64 // of survival probabilities; nil for round ones with family cox, and for the mean with others
+
+	curve bool // also evaluate a survival curve
 }
 
 const (
@@ -83,10 +87,15 @@ func Average(ctx context.Context, d results.Draws, m prepared.Model, changes []C
 }
 
 func average(ctx context.Context, p *predict.Bound, m *model.Model, changes []Change, how Method) (*Averages, error) {
-	in, err := newIntervention(m, p.Bundle, changes, how.FittedGroups)
+	survivals, err := survivalsOf(m, how.Times, how.Scale, how.curve)
 	if err != nil {
 		return nil, err
 	}
+	in, err := newIntervention(survivals.apply(m), p.Bundle, changes, how.FittedGroups)
+	if err != nil {
+		return nil, err
+	}
+	in.survivals = survivals
 	var grid *ReferenceGrid
 	if how.MarginalMeans {
 		predictors, err := in.predictorsOfMeans(how)
@@ -116,6 +125,7 @@ func average(ctx context.Context, p *predict.Bound, m *model.Model, changes []Ch
 	for i := range out.Outcomes {
 		out.finish(&out.Outcomes[i], targets)
 	}
+	out.Outcomes = slices.DeleteFunc(out.Outcomes, func(o Outcome) bool { return o.Label == "" }) // those that went into curves
 	return out, nil
 }
 
@@ -127,6 +137,8 @@ type target struct {
 	value  rowValues // nil for the mean
 	trials rowValues // nil unless the value is a share, which counts once for each trial
 	link   string    // of the value, if it has to be inverted after averaging
+
+	survival *survival // nil unless it has survival probabilities in place of a mean
 }
 
 // targets returns the outcomes that the changes don't set.
@@ -136,6 +148,10 @@ func (in *intervention) targets(how Method) (all []target, err error) {
 			continue
 		}
 		t := target{outcome: o, response: responseOf(in.m, o.site), scale: cmp.Or(how.Scale, ResponseScale)}
+		if t.survival = in.survivals[o.site]; t.survival != nil {
+			all = append(all, t)
+			continue
+		}
 		if how.MarginalMeans && t.scale == ResponseScale && t.logged() { // emmeans back-transforms the mean of log(y)
 			t.scale = GeometricScale
 		}
@@ -166,6 +182,10 @@ func (in *intervention) targets(how Method) (all []target, err error) {
 // finish labels an outcome, and returns it to the response scale if it was averaged on that of a link.
 func (a *Averages) finish(o *Outcome, targets []target) {
 	t := targets[slices.IndexFunc(targets, func(t target) bool { return t.Column == o.Column })]
+	if t.survival != nil {
+		t.survival.finish(a, o)
+		return
+	}
 	o.Label, o.probability = t.label(t.scale, o.Category), t.isProbability() && t.scale != ScoreScale
 	o.ordinal = t.ordinal() && t.scale == ResponseScale
 	if text := t.definition(t.scale); text != "" && !slices.Contains(a.definitions, text) {
@@ -197,7 +217,7 @@ func (a *Averages) thinning() string {
 // run returns the results of the program for each change and draw, as outcomes.
 func (a *averager) run(ctx context.Context) (*Averages, error) {
 	out, p := a.in.describe(), a.p
-	chains, wanted := p.Chains, max(minDraws, maxTerms/(out.Rows*a.repeats*a.in.cells))
+	chains, wanted := p.Chains, max(minDraws, maxTerms/(out.Rows*a.repeats*a.in.cells*a.in.survivals.cost()))
 	a.draws = min(p.Draws, (wanted+chains-1)/chains)
 	out.Draws, out.AllDraws = chains*a.draws, chains*p.Draws
 	for _, result := range a.program.Out {

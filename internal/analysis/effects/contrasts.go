@@ -73,6 +73,7 @@ func Compare(ctx context.Context, run *fitted.Run, o Options, c Comparison) (*es
 	if c.Measure = cmp.Or(c.Measure, Difference); !c.Slope {
 		c.Contrast = cmp.Or(c.Contrast, Pairwise)
 	}
+	o.Curve = false
 	r, err := compute(ctx, run, o, c.prepare)
 	if err != nil {
 		return nil, err

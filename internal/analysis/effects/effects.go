@@ -92,6 +92,11 @@ func compute(ctx context.Context, run *fitted.Run, o Options, adjust func(*grid)
 	if err != nil {
 		return nil, err
 	}
+	if survivals, err := survivalsOf(m.Model, o.Times, o.Scale, false); err != nil {
+		return nil, err
+	} else if len(survivals) > 0 { // the curve runs over time
+		o.curve, g.curve = o.Curve, nil
+	}
 	ctx, end := run.Busy(ctx, "computing effects")
 	defer end()
 	r := &Result{Prob: o.Prob, grid: g, scale: cmp.Or(o.Scale, ResponseScale)}
@@ -124,9 +129,6 @@ func (r *Result) title(what string) string {
 	}
 	return what
 }
-
-// Of returns the name of the varied column.
-func (r *Result) Of() string { return r.of.Name }
 
 // By returns the name of the conditioning column, or "".
 func (r *Result) By() string { return r.by.Name }
@@ -223,6 +225,7 @@ func (r *Result) interval(draws, baseline [][]float64) *Interval {
 // Curves are the expected responses along the varied column, for a plot.
 type Curves struct {
 	Title  string
+	Axis   string // the name of X
 	X      []float64
 	Levels []string // labels of X, if the column is a factor
 	Dates  bool     // X is in days since 1970
@@ -237,7 +240,10 @@ type Curve struct {
 
 // Curves returns the result on the fine grid, if there is one, and otherwise at the values of the table.
 func (r *Result) Curves() Curves {
-	out, first := Curves{X: r.of.values, Dates: r.of.isDate()}, 0
+	if r.curves != nil {
+		return r.survivalCurves()
+	}
+	out, first := Curves{Axis: r.of.Name, X: r.of.values, Dates: r.of.isDate()}, 0
 	if r.curve != nil {
 		out.X, first = r.curve, len(r.of.values)
 	} else if r.of.Groups != nil {
@@ -265,6 +271,12 @@ func (r *Result) Curves() Curves {
 	if len(r.Outcomes) == 1 {
 		responses[0] = r.Outcomes[0].Label
 	}
+	out.Title = r.plotTitle(strings.Join(slices.Compact(responses), ", "))
+	return out
+}
+
+// plotTitle says how a quantity was averaged.
+func (r *Result) plotTitle(what string) string {
 	level := map[string]string{
 		noGroups: "on average", populationLevel: "population level", fittedGroups: "fitted groups", namedGroups: "named groups",
 	}[r.level()]
@@ -274,6 +286,5 @@ func (r *Result) Curves() Curves {
 	if r.anyNotEstimable() {
 		level += " (not all estimable)"
 	}
-	out.Title = fmt.Sprintf("%s, %s, with %.4g %% intervals", strings.Join(slices.Compact(responses), ", "), level, 100*r.Prob)
-	return out
+	return fmt.Sprintf("%s, %s, with %.4g %% intervals", what, level, 100*r.Prob)
 }

@@ -31,6 +31,7 @@ type intervention struct {
 	outcomes  []outcome
 	mediators []outcome // in causal order
 	numbers   map[int][]float64
+	survivals survivals // the handler that m is under
 }
 
 // grouping is a grouping factor of the formula, with all its terms.

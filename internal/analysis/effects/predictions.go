@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -17,9 +18,15 @@ import (
 
 // Prediction says what is predicted. The zero value is a new observation, given the row's own groups.
 type Prediction struct {
-	Expected   bool   // the expected response, as from posterior_epred of brms
-	Scale      string // of the expected response; any but ResponseScale implies Expected, and LinkScale is brms's posterior_linpred
-	Population bool   // set the group-level effects to 0, as with re_formula = NA
+	Expected   bool      // the expected response, as from posterior_epred of brms
+	Scale      string    // of the expected response; any but ResponseScale implies Expected, and LinkScale is brms's posterior_linpred
+	Population bool      // set the group-level effects to 0, as with re_formula = NA
+	Times      []float64 // of survival probabilities, as in Method; they imply Expected
+}
+
+// IsExpected reports whether expected values are predicted, and not observations.
+func (p Prediction) IsExpected() bool {
+	return p.Expected || p.Times != nil || cmp.Or(p.Scale, ResponseScale) != ResponseScale
 }
 
 // Predict is predict.Draw for any kind of prediction. All but the default kind need a formula.
@@ -27,7 +34,7 @@ func Predict(ctx context.Context, run *fitted.Run, o predict.Options, kind Predi
 	if err := checkScale(kind.Scale); err != nil {
 		return nil, err
 	}
-	if kind.Expected = kind.Expected || cmp.Or(kind.Scale, ResponseScale) != ResponseScale; !kind.Expected && !kind.Population {
+	if kind.Expected = kind.IsExpected(); !kind.Expected && !kind.Population {
 		return predict.Draw(ctx, run, o)
 	}
 	if o.Prior || o.MostLikely || kind.Population && o.NewGroups {
@@ -39,20 +46,38 @@ func Predict(ctx context.Context, run *fitted.Run, o predict.Options, kind Predi
 	if err != nil {
 		return nil, err
 	}
-	o.Variant = new(predict.Variant)
-	if kind.Population {
-		p, err := predict.Bind(run.Draws, m)
-		if err != nil {
-			return nil, err
-		}
-		withoutGroups(o.Variant, &intervention{m: m.Model, bundle: p.Bundle, groupings: groupingsOf(m.Model, &p.Bundle.Manifest)})
-	}
-	if kind.Expected {
-		if err := expecting(o.Variant, m.Model, kind.Scale); err != nil {
-			return nil, err
-		}
+	if o.Variant, err = variantOf(run, m, kind); err != nil {
+		return nil, err
 	}
 	return predict.Draw(ctx, run, o)
+}
+
+// variantOf returns the changes to a formula's model that give a kind of prediction.
+func variantOf(run *fitted.Run, m prepared.Model, kind Prediction) (*predict.Variant, error) {
+	v := new(predict.Variant)
+	survivals, err := survivalsOf(m.Model, kind.Times, kind.Scale, false)
+	if err != nil {
+		return nil, err
+	}
+	var p *predict.Bound
+	if kind.Population || len(survivals) > 0 {
+		if p, err = predict.Bind(run.Draws, m); err != nil {
+			return nil, err
+		}
+	}
+	if kind.Population {
+		withoutGroups(v, &intervention{m: survivals.apply(m.Model), bundle: p.Bundle, groupings: groupingsOf(m.Model, &p.Bundle.Manifest)})
+	}
+	if !kind.Expected {
+		return v, nil
+	}
+	if len(survivals) > 0 {
+		survivals.predict(v)
+		if err := ignoreEntry(v, m.Model, &intervention{m: survivals.apply(m.Model), bundle: p.Bundle}); err != nil {
+			return nil, err
+		}
+	}
+	return v, expecting(v, m.Model, kind.Scale, survivals)
 }
 
 // withoutGroups sets the group-level effects to 0. The columns that only name groups then need not be in new data.
@@ -81,9 +106,12 @@ func (in *intervention) feedsUsed(column int) bool {
 }
 
 // expecting replaces each observed site with a deterministic one, its expected value on a scale.
-func expecting(v *predict.Variant, m *model.Model, scale string) error {
+func expecting(v *predict.Variant, m *model.Model, scale string, except survivals) error {
 	all := map[string]expectation{}
 	for _, site := range slices.Sorted(maps.Keys(m.Responses)) {
+		if except[site] != nil {
+			continue
+		}
 		r := responseOf(m, site)
 		of, err := r.on(scale)
 		if err != nil {

@@ -38,6 +38,9 @@ func R2(ctx context.Context, run *fitted.Run, prob float64) (*estimate.Table, er
 	if err != nil {
 		return nil, err
 	}
+	if survivals, _ := survivalsOf(m.Model, nil, "", false); len(survivals) > 0 { // the defaults can't fail
+		return nil, fitted.Invalidf("r2: family cox has no mean, and so no R²: compare models by cross-validation instead")
+	}
 	ctx, end := run.Busy(ctx, "computing R²")
 	defer end()
 	p, err := predict.Bind(run.Draws, m)

@@ -20,7 +20,7 @@ type Variant struct {
 	Handlers  []model.Handler   // are applied to the model with the predicted rows
 	Sites     []RowSite         // deterministic sites of the handlers that are the predictions; nil for the observed sites
 	AnyGroups bool              // the rows may be of unseen groups
-	Ignored   map[string]string // columns that don't matter, each with one valid label to use in all rows
+	Ignored   map[string]string // columns that don't matter, each with one valid label to use in all rows; "" for numbers
 }
 
 // RowSite is a site with a value for each row, or for each row and category.
@@ -49,6 +49,9 @@ func (v *Variant) fill(data model.Data) model.Data {
 	}
 	for name, label := range v.Ignored {
 		data[name] = dataset.Array{Shape: []int{rows}, Text: slices.Repeat([]string{label}, rows)}
+		if label == "" {
+			data[name] = make([]float64, rows)
+		}
 	}
 	return data
 }

@@ -144,5 +144,5 @@ func Effects(r *effects.Result) canvas.Figure {
 		}
 		all = append(all, s)
 	}
-	return plot.Curves(plot.XAxis{Name: r.Of(), Dates: curves.Dates, Groups: curves.Levels}, curves.Title, all)
+	return plot.Curves(plot.XAxis{Name: curves.Axis, Dates: curves.Dates, Groups: curves.Levels}, curves.Title, all)
 }

@@ -50,6 +50,7 @@ class _Analyses:
         fitted_groups: bool = False,
         marginal_means: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         slopes: bool = False,
         prob: float = 0.9,
     ) -> DataFrame:
@@ -69,6 +70,8 @@ class _Analyses:
                 levels of the other factors then have equal weights, and numeric columns are at their means.
             scale: `"response"` is in the units of the data, and a share for binomial counts. `"link"` is the linear
                 predictor.
+            times: For a survival time, return the survival probabilities at these times, and the restricted mean up
+                to the last. With family `cox` the default is round times within the follow-up.
             slopes: Return the average change in the outcome for one `step` of a numeric predictor instead.
             prob: The probability of the credible intervals.
 
@@ -78,7 +81,7 @@ class _Analyses:
             other keys of `drey effects --json`, such as `mediators`.
         """
         frames.pandas()
-        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale, times)
         return frames.effects(json.loads(self._call("computing effects", "effects", json=True, **options)), slopes)
 
     @briefly
@@ -92,11 +95,12 @@ class _Analyses:
         fitted_groups: bool = False,
         marginal_means: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         prob: float = 0.9,
         look: Look = "light",
     ) -> Plot:
         """Plots marginal effects, like `conditional_effects` of brms. See `effects` and `plot` for the arguments."""
-        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale, times)
         return self._estimates_plot("effects", look=look, **options)
 
     @briefly
@@ -112,6 +116,7 @@ class _Analyses:
         fitted_groups: bool = False,
         marginal_means: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         prob: float = 0.9,
     ) -> DataFrame:
         """Compares the expected outcomes that `effects` returns, like `contrast` of emmeans.
@@ -129,7 +134,7 @@ class _Analyses:
             A row for each outcome, value of `by` and `contrast`, with the statistics of `hypothesis`. `probability`
             is that of a difference above 0, or of a ratio above 1.
         """
-        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale, times)
         return self._estimates("effects", contrast=contrast, measure=measure, **options)
 
     @briefly
@@ -145,11 +150,12 @@ class _Analyses:
         fitted_groups: bool = False,
         marginal_means: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         prob: float = 0.9,
         look: Look = "light",
     ) -> Plot:
         """Returns a forest plot of contrasts. See `contrasts` and `plot` for the arguments."""
-        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        options = _effect_options(of, values, by, at, prob) | _averaging(fitted_groups, marginal_means, scale, times)
         return self._estimates_plot("effects", contrast=contrast, measure=measure, look=look, **options)
 
     @briefly
@@ -163,6 +169,7 @@ class _Analyses:
         fitted_groups: bool = False,
         marginal_means: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         prob: float = 0.9,
     ) -> DataFrame:
         """Returns the derivative of the expected outcome with respect to a numeric column, like `emtrends` of emmeans.
@@ -173,7 +180,7 @@ class _Analyses:
             of: The numeric column.
             contrast: Compare the slopes between the values of `by` instead.
         """
-        options = _effect_options(of, None, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        options = _effect_options(of, None, by, at, prob) | _averaging(fitted_groups, marginal_means, scale, times)
         return self._estimates("effects", slope=True, contrast=contrast, **options)
 
     @briefly
@@ -187,11 +194,12 @@ class _Analyses:
         fitted_groups: bool = False,
         marginal_means: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         prob: float = 0.9,
         look: Look = "light",
     ) -> Plot:
         """Returns a forest plot of slopes. See `slopes` and `plot` for the arguments."""
-        options = _effect_options(of, None, by, at, prob) | _averaging(fitted_groups, marginal_means, scale)
+        options = _effect_options(of, None, by, at, prob) | _averaging(fitted_groups, marginal_means, scale, times)
         return self._estimates_plot("effects", slope=True, contrast=contrast, look=look, **options)
 
     @briefly
@@ -241,6 +249,7 @@ class _Analyses:
         new_groups: bool = False,
         expected: bool = False,
         scale: Scale = "response",
+        times: float | Iterable[float] | None = None,
         population: bool = False,
         prob: float = 0.9,
     ) -> DataFrame:
@@ -253,6 +262,8 @@ class _Analyses:
             expected: Predict a formula's expected outcome instead of a new observation, like `posterior_epred` of
                 brms. The columns then begin with `y_expected`, or with `y_share` for binomial counts.
             scale: `"link"` predicts a formula's linear predictor, `y_link`, like `posterior_linpred` of brms.
+            times: Predict the survival probabilities at these times, as `y_survival_365`, and the restricted mean up to
+                the last, as `y_rmst_365`.
             population: Set a formula's group-level effects to 0, as with `re_formula = NA` in brms.
             prob: The probability of the intervals.
 
@@ -260,7 +271,7 @@ class _Analyses:
             The columns of the data, followed for an outcome `y` by `y_mean`, `y_sd`, `y_q5` and `y_q95` in the units
             of the data. A categorical outcome has the probability of each category instead, as `y=yes`.
         """
-        kind = prediction_kind(expected, scale, population)
+        kind = prediction_kind(expected, scale, population, times)
         return self._prediction_table(data=data, new_groups=new_groups or None, prob=prob, **kind)
 
     @briefly
@@ -429,13 +440,28 @@ def _effect_options(
     return {"of": of, "values": _names(values), "by": by, "at": held, "prob": prob}
 
 
-def _averaging(fitted_groups: bool, marginal_means: bool, scale: Scale) -> dict[str, Any]:
-    return {"fitted_groups": fitted_groups, "marginal_means": marginal_means, "scale": scale}
+def _times(times: float | Iterable[float] | None) -> list[float] | None:
+    if times is None:
+        return None
+    return [float(t) for t in times] if isinstance(times, Iterable) else [float(times)]
 
 
-def prediction_kind(expected: bool, scale: Scale, population: bool) -> dict[str, Any]:
+def _averaging(
+    fitted_groups: bool, marginal_means: bool, scale: Scale, times: float | Iterable[float] | None
+) -> dict[str, Any]:
+    return {"fitted_groups": fitted_groups, "marginal_means": marginal_means, "scale": scale, "times": _times(times)}
+
+
+def prediction_kind(
+    expected: bool, scale: Scale, population: bool, times: float | Iterable[float] | None
+) -> dict[str, Any]:
     """Returns the options of `drey predict` for anything but a new observation in the row's own groups."""
-    options = {"expected": expected, "scale": scale != "response" and scale, "population": population}
+    options = {
+        "expected": expected,
+        "scale": scale != "response" and scale,
+        "population": population,
+        "times": _times(times),
+    }
     return {name: value for name, value in options.items() if value}
 
 

@@ -10,7 +10,7 @@ import shutil
 import sys
 import tempfile
 import weakref
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from drey import flags, process
@@ -60,15 +60,16 @@ class Posterior(_Analyses, _Refits, Mapping[str, "npt.NDArray[Any]"]):
 
     @briefly
     def predict(
-        self, data: Any = None, new_groups: bool = False, *, expected: bool = False, scale: Scale = "response", population: bool = False
+        self, data: Any = None, new_groups: bool = False, *, expected: bool = False, scale: Scale = "response", population: bool = False,
+        times: float | Iterable[float] | None = None,
     ) -> Posterior:
         """Returns observations that the model predicts, one for each draw: its own again, or those of other rows of data.
 
         data are a dict of arrays, a table or a file; for a model in Python, a dict or a table of its arguments or of PyMC's data, and it
         predicts with the functions that NumPyro or PyMC have for that. What a group that the run hadn't has for itself is drawn from the
-        model with new_groups. For a formula, expected, scale and population are as in prediction_table.
+        model with new_groups. For a formula, expected, scale, population and times are as in prediction_table.
         """
-        kind = prediction_kind(expected, scale, population)
+        kind = prediction_kind(expected, scale, population, times)
         if kind and self._origin is not None:
             raise InputError("expected=, scale= and population= need a run of drey.formula: declare a deterministic site instead")
         if self._origin is not None and (data is not None or self._drawn.drawn_in_python("predictive")):

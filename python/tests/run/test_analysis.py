@@ -48,6 +48,16 @@ def test_effects(post, data):
         post.effects("prize")
 
 
+def test_survival_times():
+    # One subject dies each day, so both arms have about S(t) = 1 - t / 200.
+    rows = {"day": np.arange(1.0, 201), "arm": np.arange(200) % 2}
+    fit = drey.formula("Surv(day) ~ arm", rows, **QUICK)
+    table = fit.effects("arm", times=[50, 100])
+    assert list(table.outcome[::2]) == ["P(day > 50)", "P(day > 100)", "RMST(day, 100)"]
+    assert list(table["mean"][::2]) == pytest.approx([0.75, 0.5, 75], rel=0.05)
+    assert fit.prediction_table({"arm": [1]}, times=100).day_survival_100_mean[0] == pytest.approx(table["mean"][3])
+
+
 def test_contrasts_and_slopes(post, data):
     draws = post.to_pandas()
     table = post.contrasts("shop", prob=0.95)
