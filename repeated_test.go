@@ -2,6 +2,7 @@ package drey_test
 
 import (
 	"math"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
@@ -38,6 +39,30 @@ func TestUnstructuredOfGLS(t *testing.T) {
 	means := succeeded(post.Effects(t.Context(), "arm", drey.EffectOptions{MarginalMeans: true}))(t)
 	if notes := strings.Join(means.Notes, " "); !strings.Contains(notes, "the levels of visit.") {
 		t.Errorf("the reference grid should have only visit: %s", notes)
+	}
+}
+
+// TestUnstructuredHighCorrelations checks that the default prior leaves the intervals of complete data alone. Their
+// REML estimates are those of t tests.
+func TestUnstructuredHighCorrelations(t *testing.T) {
+	const patients, visits = 60, 7
+	random := rand.New(rand.NewPCG(1, 2))
+	var y, visit, patient []float64
+	first, change := make([]float64, patients), make([]float64, patients)
+	for i := range patients {
+		level := 4 * random.NormFloat64()
+		for k := range visits {
+			y, visit, patient = append(y, level+random.NormFloat64()), append(visit, float64(k)), append(patient, float64(i))
+		}
+		first[i], change[i] = y[i*visits], y[i*visits+1]-y[i*visits]
+	}
+	data := drey.Data{"y": y, "visit": visit, "patient": patient}
+	post := succeeded(drey.Formula(t.Context(), "y ~ factor(visit) + unstr(visit, patient)", data, drey.Seed(1), drey.Chains(2)))(t)
+	for site, values := range map[string][]float64{"Intercept": first, "visit": change} {
+		_, sd := meanAndSD(elementOf(post.Draws(site), 0))
+		if _, want := meanAndSD([][]float64{values}); math.Abs(sd*math.Sqrt(patients)/want-1) > 0.15 {
+			t.Errorf("%s has the sd %.3f, and the standard error %.3f", site, sd, want/math.Sqrt(patients))
+		}
 	}
 }
 

@@ -231,32 +231,3 @@ func (c *Context) SampleAs(r Reparameterization, name string, d dist.Distributio
 	Reparam(map[string]Reparameterization{name: r})(func(c *Context) { x = c.Sample(name, d, opts...) })(c)
 	return x
 }
-
-// Correlation declares the correlations of two or more named quantities with an LKJ prior (Lewandowski, Kurowicka & Joe
-// 2009), and returns the Cholesky factor of the correlation matrix. The site has one element per pair, labelled with
-// both names.
-func (c *Context) Correlation(name string, concentration float64, of ...string) tensor.Value {
-	if len(of) < 2 || !(concentration > 0) {
-		tensor.Fail("Correlation", "site %q: %d dimensions with concentration %v, want at least 2 dimensions and a positive concentration", name, len(of), concentration)
-	}
-	var pairs []string
-	var places []int32
-	for i := range of {
-		for j := i + 1; j < len(of); j++ {
-			pairs, places = append(pairs, of[i]+","+of[j]), append(places, int32(i*len(of)+j))
-		}
-	}
-	each := c.Plate(name+"_pair", len(pairs), Coords(pairs...))
-	if len(of) == 2 { // one number, whose density is proportional to (1 - r²)^(concentration - 1)
-		var prior dist.Distribution = dist.Uniform(-1.0, 1.0)
-		if concentration != 1 {
-			prior = dist.Transformed(dist.Beta(concentration, concentration), dist.AffineTransform(-1.0, 2.0))
-		}
-		r := each.Sample(name, prior)
-		rest := tensor.Sub(1.0, r).Mul(r.Add(1.0)).Sqrt()
-		return tensor.Concat(0, tensor.In(r, []float64{1, 0}), r, rest).Reshape(2, 2)
-	}
-	factor := c.visit(&Site{Name: name + "_factor", Kind: Auxiliary, Dist: dist.LKJCholesky(len(of), concentration)}, nil)
-	each.Deterministic(name, factor.MatMul(factor.Transpose()).Reshape(len(of)*len(of)).At(places))
-	return factor
-}

@@ -127,7 +127,8 @@ func newLibrary() map[string]any {
 		"*model.Context.Impute": (*model.Context).Impute, "*model.Context.Plate": (*model.Context).Plate,
 		"*model.Context.Scale": (*model.Context).Scale,
 		"*model.Context.Vary":  (*model.Context).Vary, "*model.Context.Correlation": (*model.Context).Correlation,
-		"*model.Context.VaryJointly": (*model.Context).VaryJointly,
-		"gp.Kernel.Scale":            gp.Kernel.Scale,
+		"*model.Context.VaryJointly":         (*model.Context).VaryJointly,
+		"*model.Context.UniformCorrelations": (*model.Context).UniformCorrelations,
+		"gp.Kernel.Scale":                    gp.Kernel.Scale,
 	}
 }

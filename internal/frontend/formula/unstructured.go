@@ -72,11 +72,21 @@ func (b *builder) unstructured(o *response, in familyInputs) expr {
 	if o.distParams["sigma"] == nil && b.sigmaPlate(o, o.prefix+"sigma") != nil {
 		sd = method(sd, "At", time.expr())
 	}
-	name := o.prefix + "cortime" // as in brms
 	b.comment("Correlated residuals. WithPatterns counts the patterns of gaps in these data: for other data, remove it.")
-	concentration := b.lkjConcentration(name, "correlations of the residuals between time points")
-	factor := b.define("factor", method(rootContext(), "Correlation", name, concentration, time.levels))
+	factor := b.define("factor", b.timeCorrelations(o.prefix+"cortime", time.levels)) // brms's name
 	return call("regress.Unstructured", by.expr(), time.expr(), in["mu"], factor, sd).then("WithPatterns", countGapPatterns(seen))
+}
+
+// timeCorrelations declares the correlations between time points, and returns their Cholesky factor. The default prior
+// is not brms's LKJ(1), which makes the intervals of between-group effects too narrow: by a fifth for 60 groups at 8
+// time points with correlations of 0.9.
+func (b *builder) timeCorrelations(name string, times []string) expr {
+	const about = "correlations of the residuals between time points"
+	if b.userPrior(name, "cor") != nil {
+		return method(rootContext(), "Correlation", name, b.lkjConcentration(name, about), times)
+	}
+	b.summaries = append(b.summaries, priorSummary{name, "Uniform(-1, 1)", about + ", jointly as in an inverse Wishart matrix", nil, false})
+	return method(rootContext(), "UniformCorrelations", name, times)
 }
 
 // countGapPatterns returns the number of distinct sets of time points that groups lack before their last one.

@@ -50,7 +50,7 @@ func TestUnstructuredDensity(t *testing.T) {
 				"cortime_factor": factor, "sigma_t": {math.Log(0.5), math.Log(2), math.Log(3)},
 			},
 		} {
-			if got := densities(t, text, data, values)["y"]; !(math.Abs(got-want) < 1e-9) {
+			if got := densities(t, text+"; prior cortime ~ LKJ(1)", data, values)["y"]; !(math.Abs(got-want) < 1e-9) {
 				t.Errorf("%s with the times %s: log likelihood %v, want %v", text, design, got, want)
 			}
 		}
