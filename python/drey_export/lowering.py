@@ -103,7 +103,7 @@ class Programs:
         if self._widening:
             closed = self._widening.program(closed, sorted(self.given))
             arguments = [spec(x.shape, x.dtype) for x in closed.in_avals[: len(arguments)]]
-        constants = [self._hoist(np.asarray(c)) for c in closed.consts]
+        constants = [self._hoist(c) for c in closed.consts]
         self._traced[name] = (closed, constants, arguments, outputs)
         return dict(zip(outputs, closed.out_avals))
 
@@ -114,6 +114,10 @@ class Programs:
 
     def _hoist(self, constant):
         """The column of a closed-over array, or a function that makes the array where it is small or of one number."""
+        if jax.dtypes.issubdtype(getattr(constant, "dtype", float), jax.dtypes.prng_key):
+            words, impl = np.asarray(jax.random.key_data(constant)), jax.random.key_impl(constant)
+            return lambda: jax.random.wrap_key_data(words, impl=impl)
+        constant = np.asarray(constant)
         if constant.size < HOISTED_ELEMENTS or widened(constant.dtype).name not in DTYPES:
             return lambda: constant
         if constant.tobytes() == constant.ravel()[:1].tobytes() * constant.size:

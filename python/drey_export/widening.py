@@ -92,6 +92,7 @@ class Widening:
     def __init__(self, originals: Originals, columns: Mapping[str, Source]) -> None:
         self._originals, self._columns = originals, columns
         self._done: dict[tuple[Any, ...], tuple[Any, Any, list[Source]]] = {}
+        self._pinned: dict[int, tuple[Any, Any]] = {}  # both keep the original, so that its id stays in use
 
     def program(self, closed: Any, given: Sequence[str] = ()) -> Any:
         """Returns a closed jaxpr in double precision. Its last arguments are the given columns."""
@@ -105,6 +106,20 @@ class Widening:
         if key not in self._done:  # JAX lowers a function once if all its calls share the jaxpr
             self._done[key] = (program, *self._widened(program, sources))
         return self._done[key][1:]
+
+    def pinned(self, program: Any) -> Any:
+        """Returns a jaxpr that stays as it is when x64 is on. JAX 0.6 would give its Python numbers 64 bits."""
+        if id(program) not in self._pinned:
+            jaxpr = getattr(program, "jaxpr", program)
+            eqns = [
+                eqn.replace(invars=list(map(_typed, eqn.invars)), params=_with_jaxprs(eqn.params, self.pinned))
+                for eqn in jaxpr.eqns
+            ]
+            new = jaxpr.replace(eqns=eqns, outvars=list(map(_typed, jaxpr.outvars)), debug_info=jaxpr.debug_info)
+            if hasattr(program, "consts"):
+                new = ClosedJaxpr(new, list(map(_array, program.consts, jaxpr.constvars)))
+            self._pinned[id(program)] = program, new
+        return self._pinned[id(program)][1]
 
     def _widened(self, program: Any, sources: Sequence[Source]) -> tuple[Any, list[Source]]:
         jaxpr = getattr(program, "jaxpr", program)
@@ -127,9 +142,7 @@ class Widening:
         return closed, [body.source(v) for v in jaxpr.outvars]
 
     def _constant(self, value: Any, var: Any) -> tuple[Any, Source]:
-        if _dtype(var) is None or jax.dtypes.issubdtype(_dtype(var), jax.dtypes.extended):
-            return value, Source.NONE
-        value = np.asarray(value, _dtype(var))  # JAX 0.6 keeps the 64 bits of a NumPy array until it is used
+        value = _array(value, var)
         if not _is_single(var):
             return value, Source.NONE
         original = self._originals.of(value)
@@ -160,7 +173,7 @@ class _Body:
         if not isinstance(atom, Literal):
             return self.wide.get(atom, atom)
         if not _is_single(atom):
-            return _literal(atom, atom.val, _dtype(atom))
+            return _typed(atom)
         value = np.asarray(atom.val, _dtype(atom))
         original = None if partner == Source.SINGLE else self._originals.of(value)
         return _literal(atom, value if original is None else original, wide(value.dtype))
@@ -186,19 +199,17 @@ class _Body:
                 self._add_long(eqn)
 
     def _add_narrow(self, eqn: Any) -> None:
-        operands = []
         for v in eqn.invars:
-            if isinstance(v, Literal):
-                v = _literal(v, v.val, _dtype(v))
-            elif v in self.wide and v not in self._narrow:
+            if not isinstance(v, Literal) and v in self.wide and v not in self._narrow:
                 self._narrow.add(self._convert(eqn, self.wide[v], v))
-            operands.append(v)
         self._narrow.update(eqn.outvars)
-        self.eqns.append(eqn.replace(invars=operands))
+        params = _with_jaxprs(eqn.params, self._widening.pinned)
+        self.eqns.append(eqn.replace(invars=list(map(_typed, eqn.invars)), params=params))
 
     def _add_wide(self, eqn: Any, source: Source, results: list[Any]) -> None:
         operands = [self.read(v, source) for v in eqn.invars]
-        params = {key: self._parameter(eqn, x) for key, x in eqn.params.items()}
+        params = {key: wide(x) if isinstance(x, np.dtype) else x for key, x in eqn.params.items()}
+        params = _with_jaxprs(params, functools.partial(self._called, eqn))
         self.wide.update({v: new for v, new in zip(eqn.outvars, results, strict=True) if _is_single(v)})
         self.eqns.append(eqn.replace(invars=operands, outvars=results, params=params))
 
@@ -225,15 +236,8 @@ class _Body:
         self.eqns.append(model.replace(invars=[old], outvars=[new], params=params, source_info=near.source_info))
         return new
 
-    def _parameter(self, eqn: Any, x: Any) -> Any:
-        """Widens a parameter of an equation: a dtype, a jaxpr, or a tuple of jaxprs."""
-        if isinstance(x, np.dtype):
-            return wide(x)
-        if isinstance(x, tuple) and any(hasattr(part, "eqns") for part in x):
-            parts = [self._parameter(eqn, part) for part in x]
-            return type(x)(*parts) if hasattr(x, "_fields") else tuple(parts)
-        if not hasattr(x, "eqns"):
-            return x
+    def _called(self, eqn: Any, x: Any) -> Any:
+        """Widens a jaxpr that an equation calls."""
         program, results = self._widening.called(x, self._passed(eqn, len(getattr(x, "jaxpr", x).invars)))
         if eqn.primitive.name in indices.CALLS:
             self.sources.update(zip(eqn.outvars, results, strict=True))
@@ -251,6 +255,17 @@ class _Body:
             a, b = indices.scan_offsets(eqn)
             return [*sources[:a], *[_joined(sources)] * (b - a), *sources[b:]]
         return [_joined(sources)] * count
+
+
+def _with_jaxprs(params: Mapping[str, Any], convert: Callable[[Any], Any]) -> dict[str, Any]:
+    """Returns the parameters of an equation with each jaxpr converted, also in tuples."""
+
+    def converted(x: Any) -> Any:
+        if isinstance(x, tuple) and any(hasattr(part, "eqns") for part in x):
+            return type(x)(*map(converted, x)) if hasattr(x, "_fields") else tuple(map(converted, x))
+        return convert(x) if hasattr(x, "eqns") else x
+
+    return {key: converted(x) for key, x in params.items()}
 
 
 @functools.cache
@@ -275,6 +290,15 @@ def _retyped(var: Any, dtype: Any) -> Any:
     new = copy.copy(var)
     new.aval = var.aval if dtype == _dtype(var) else var.aval.update(dtype=dtype)
     return new
+
+
+def _array(constant: Any, var: Any) -> Any:
+    """Returns a constant in its variable's dtype: JAX 0.6 keeps the 64 bits of a NumPy array until it is used."""
+    return np.asarray(constant, _dtype(var)) if isinstance(_dtype(var), np.dtype) else constant
+
+
+def _typed(atom: Any) -> Any:
+    return _literal(atom, atom.val, _dtype(atom)) if isinstance(atom, Literal) else atom
 
 
 def _literal(like: Any, value: Any, dtype: Any) -> Any:
