@@ -32,7 +32,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: docs reference test-site test-manual test-libraries test-extras
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients bench-stan bench-structured bench-regret bench-scaling lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-r bench-stan bench-structured bench-regret bench-scaling lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -60,6 +60,9 @@ test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTA
 
 test-clients: ## sample with drey from brms, cmdstanr and cmdstanpy: half an hour, or an hour the first time
 	$(RECORDER) sh integration/clients/run.sh
+
+test-r: ## whole analyses of DESIGNS (300) random designs against glm, lme4, glmmTMB, survival, nlme, ordinal and emmeans: 15 minutes
+	sh integration/differential/run.sh
 
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	go run ./cmd/drey xla install cpu --yes
