@@ -54,6 +54,7 @@ func (s *Source) Estimate(ctx context.Context, d results.Draws, site string) (*E
 	}
 	defer p.close()
 	out.LOO, out.WAIC, err = p.estimate(ctx, out.Elements, out.RelativeESS)
+	out.acceptCertain()
 	return out, err
 }
 

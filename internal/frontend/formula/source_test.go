@@ -23,7 +23,7 @@ func TestSource(t *testing.T) {
 		"y ~ C(three, helmert) * poly(x, 2) + S(g):ns(price, 2) + (1 + x + price | g); sigma ~ s(x, k = 4, by = g)", "y ~ t2(x, price, k = 4) + gp(x, price, k = 3)",
 		"y ~ te(x, price, bs = c('cc', 'cr'), k = c(4, 3), by = g) + C(factor(x), poly) + ifelse(x > 1, 'a', three) + round(price, 1)",
 		"g ~ I(1e6 * x) + (1 + three || g); family bernoulli(probit)", "three ~ bs(x); family categorical", "y ~ 0", "I(1e9 * y) ~ `type` + d + (1 | `1st`)",
-		"y ~ x + unstr(three, g)",
+		"y ~ x + unstr(three, g)", "Surv(little, y, x > 0) ~ price + strata(g)",
 	}
 	for _, c := range features {
 		all = append(all, c.formula)
