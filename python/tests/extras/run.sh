@@ -2,6 +2,7 @@
 # Builds the wheel, installs it into an empty environment without extras and with each extra alone, and samples a model there.
 # It needs uv. The arguments select extras; "none" is the package without any.
 set -eu
+command -v uv >/dev/null || { echo "uv is not installed: pip install uv" >&2; exit 1; }
 cd "$(dirname "$0")/../../.."
 examples=$PWD/python/tests/extras/examples.py
 work=$(mktemp -d)
