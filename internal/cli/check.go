@@ -45,7 +45,7 @@ func (c *command) check() *cobra.Command {
 	return cmd
 }
 
-// density returns the hidden command with which the Python package checks its exports. It takes the flags of a run.
+// density returns the hidden command with which the Python package checks its exports. It starts as a run does.
 func (c *command) density() *cobra.Command {
 	flags, request := &runFlags{command: "run"}, check.DensityRequest{}
 	cmd := c.modelCommand("density", "Print the log density and gradient at a few points", func(ctx context.Context, m *Model) error {
@@ -55,7 +55,11 @@ func (c *command) density() *cobra.Command {
 		}
 		return check.WriteDensities(ctx, c.Out, bound, flags.config, request)
 	})
-	flags.add(cmd.Flags(), c.Program)
+	ofRun := (&cobra.Command{}).Flags()
+	flags.add(ofRun, c.Program)
+	for _, name := range []string{"chains", "init", "init-strategy", "seed"} {
+		cmd.Flags().AddFlag(ofRun.Lookup(name))
+	}
 	cmd.Flags().StringVar(&request.Positions, "positions", "", "JSON `file` of unconstrained positions, instead of the initial points")
 	cmd.Flags().BoolVar(&request.Sites, "by-site", false, "also print the log density of each site")
 	cmd.Hidden = true

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"math/rand/v2"
 	"os"
 	"slices"
 
@@ -129,7 +128,11 @@ func readPositions(path string, dimension int) (out [][]float64, err error) {
 // around returns the starts and a Latin hypercube around them, in turns. Discrete sites keep the values of the starts.
 // With an adaptive solver, which may never finish at extreme parameters, the points stay within the starts' range.
 func (k *checker) around(starts [][]float64, solver bool) (out [][]float64) {
-	random := rand.New(rand.NewPCG(*k.plan.Config.Seed, 0))
+	u := 0.0
+	next := func() float64 { // a Weyl sequence in [0, 1): the points need only be irregular
+		u = math.Mod(u+math.Phi, 1)
+		return u
+	}
 	var near, far [][]float64
 	for i := range levels {
 		far = append(far, slices.Clone(starts[i%len(starts)]))
@@ -142,14 +145,15 @@ func (k *checker) around(starts [][]float64, solver bool) (out [][]float64) {
 			low, high := math.Inf(1), math.Inf(-1)
 			for _, x := range near {
 				low, high = min(low, x[j]), max(high, x[j])
-				x[j] = float64(float32(x[j] + nudge*(2*random.Float64()-1)))
+				x[j] = float64(float32(x[j] + nudge*(2*next()-1)))
 			}
 			width := cmp.Or(high-low, leastWidth)
 			if solver {
 				width /= 2
 			}
-			for i, level := range random.Perm(len(levels)) {
-				far[i][j] = float64(float32((low+high)/2 + width*levels[level] + nudge*(2*random.Float64()-1)))
+			shift := int(next() * float64(len(levels)))
+			for i, x := range far {
+				x[j] = float64(float32((low+high)/2 + width*levels[(i+shift)%len(levels)] + nudge*(2*next()-1)))
 			}
 		}
 	}
