@@ -232,7 +232,13 @@ def compare(
     options |= {"data": _column(data, by or time), "json": True}
     with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
         arguments = flags.arguments({**options, "site": _names(site), "cluster": cluster}, scratch, "compare")
-        output = Commands(last, set()).run("cross-validating", "compare", *arguments, *others, scratch=scratch)
+        try:
+            output = Commands(last, set()).run("cross-validating", "compare", *arguments, *others, scratch=scratch)
+        except InputError as e:  # the caller knows the runs by name, not by their temporary directories
+            for directory in sorted(names, key=len, reverse=True):
+                if Path(directory).is_absolute():
+                    e.args = (str(e).replace(directory, str(names[directory])),)
+            raise
     rows = [{**_without_suffix(row), "warnings": " ".join(_warnings(row))} for row in json.loads(output)["models"]]
     index = pd.Index([names[row["run"]] for row in rows], name="model")
     for name, row in zip(index, rows, strict=True):

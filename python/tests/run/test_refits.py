@@ -62,6 +62,13 @@ def test_compare(right, wrong):
         drey.compare({"right": right, "text": "runs/a"})
 
 
+def test_compare_refuses_unlike_scores():
+    data = pd.DataFrame({"y": [0, 1, 2, 3, 1, 0, 4, 2]})
+    fits = {family: drey.formula("y ~ 1", data, family=family, seed=1) for family in ["poisson", "gaussian"]}
+    with pytest.raises(drey.InputError, match=r"^poisson and gaussian can't be compared: .* by a probability"):
+        drey.compare(fits)
+
+
 def test_hypothesis_of_stan(right):
     assert right.hypothesis("mu > 1").probability[0] == pytest.approx(np.mean(right["mu"] > 1))
 
