@@ -130,6 +130,19 @@ func TestEstimability(t *testing.T) {
 	}
 }
 
+// TestEstimabilityInTheTails: the priors alone take a probit so far that probabilities round to 1, and their link is infinite.
+func TestEstimabilityInTheTails(t *testing.T) {
+	data := newTable(96)
+	for _, y := range data["y"] {
+		data["hits"] = append(data["hits"], math.Round(10*logistic(y/3)))
+	}
+	f := data.fit(t, "hits | trials(10) ~ feed + factor(pen); family binomial(probit); prior b ~ Normal(0, 50)")
+	o := effects.Options{Of: "feed", Method: effects.Method{MarginalMeans: true, Scale: effects.LinkScale}}
+	if table := f.compare(o, effects.Comparison{}); !table.Rows[0].NotEstimable {
+		t.Errorf("not marked:\n%s", table.Text())
+	}
+}
+
 // TestNearCollinearityIsNoAliasing: raw powers of a year are nearly collinear, but lm estimates them all.
 func TestNearCollinearityIsNoAliasing(t *testing.T) {
 	data := newTable(96)

@@ -24,20 +24,25 @@ func Mark(notEstimable bool) string {
 // Changed reports whether a quantity differs by more than rounding error between two points of equal likelihood. width
 // is that of its credible interval.
 func Changed(before, after, width float64) bool {
+	if !isFinite(before) || !isFinite(after) { // a probability has rounded to 0 or 1, as only a wide prior makes it
+		return true
+	}
 	// On a log scale, a wide prior makes the interval far wider than a typical value.
 	tolerance := 1e-4 * (math.Abs(before) + math.Abs(after))
 	if 1e-4*width < tolerance {
 		tolerance = 1e-4 * width
 	}
-	return math.IsNaN(before) != math.IsNaN(after) || math.Abs(after-before) > max(tolerance, 1e-11)
+	return math.Abs(after-before) > max(tolerance, 1e-11)
 }
+
+func isFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
 
 // MarkNotEstimable marks the rows that differ between two versions of the table, which were computed before and after a
 // move along the null direction of the design matrix.
 func (t *Table) MarkNotEstimable(before, after *Table) {
 	for i := range t.Rows {
 		r, a, b := &t.Rows[i], before.Rows[i], after.Rows[i]
-		if math.IsNaN(r.Mean) { // the row has only a probability
+		if r.onlyProbability {
 			r.NotEstimable = Changed(a.Probability, b.Probability, 1)
 		} else {
 			r.NotEstimable = Changed(a.Mean, b.Mean, r.QHigh-r.QLow)

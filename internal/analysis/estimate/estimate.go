@@ -42,6 +42,8 @@ type Row struct {
 	diag.Summary
 	Probability  float64 // the share of draws in which an event holds
 	NotEstimable bool    // only the priors determine it: see MarkNotEstimable
+
+	onlyProbability bool
 }
 
 // manyRows stands for the number of rows, which is not known in advance, in the R-hat of many chains.
@@ -50,7 +52,8 @@ const manyRows = 1000
 // Add appends the summary of draws [chain][draw], which may be nil for a row that has only a probability.
 func (t *Table) Add(draws [][]float64, probability float64, labels ...string) {
 	t.workspace.Columns = manyRows
-	t.Rows = append(t.Rows, Row{Labels: labels, Summary: t.workspace.Summarise(draws, t.Prob), Probability: probability})
+	t.Rows = append(t.Rows, Row{Labels: labels, Summary: t.workspace.Summarise(draws, t.Prob), Probability: probability,
+		onlyProbability: len(draws) == 0})
 }
 
 // Notef appends a note.
