@@ -78,11 +78,24 @@ func (d ARDist) Mean() tensor.Value {
 func (d ARDist) path(before, noise tensor.Value) tensor.Value {
 	order := d.Coefficients.Dim(-1)
 	weights := d.Coefficients.Reverse(-1) // in time order
-	_, path := tensor.Scan(before, noise, func(before, e tensor.Value) (tensor.Value, tensor.Value) {
+	step := func(before, e tensor.Value) (tensor.Value, tensor.Value) {
 		x := before.Mul(weights).Sum(-1).Add(d.Constant).Add(e)
 		return tensor.Concat(-1, before.Slice(-1, 1, order), x.ExpandDims(-1)), x
-	})
+	}
+	if !slices.ContainsFunc([]tensor.Value{before, noise, weights, d.Constant}, isTraced) { // Scan needs an input
+		values := make([]any, noise.Dim(0))
+		for t := range values {
+			before, values[t] = step(before, noise.Take(t, 0))
+		}
+		return firstToLast(tensor.Stack(0, values...))
+	}
+	_, path := tensor.Scan(before, noise, step)
 	return firstToLast(path)
+}
+
+func isTraced(v tensor.Value) bool {
+	_, constant := tensor.Static(v)
+	return !constant
 }
 
 // firstToLast moves the first (time) axis to the end.
