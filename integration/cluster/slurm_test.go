@@ -26,10 +26,10 @@ func TestSlurmScript(t *testing.T) {
 	cmd := exec.Command("env", "PATH="+filepath.Dir(drey)+":/usr/bin:/bin", "SLURM_CPUS_PER_TASK=3", "sh", "../../deploy/slurm/workers.sh", "--cluster", "nats://"+address)
 	w := begin(t, cmd)
 	w.says(t, "ready")
-	out, said, err := user{}.runs(t, drey, "workers", "--cluster", "nats://"+address, "--json")
-	if err != nil || !strings.Contains(out, `"slots":3`) {
-		t.Errorf("drey workers prints %s%s (%v), want one with 3 slots", out, said, err)
-	}
+	await(t, "a worker with 3 slots", func() bool { // it registers just after it is ready
+		out, _, err := user{}.runs(t, drey, "workers", "--cluster", "nats://"+address, "--json")
+		return err == nil && strings.Contains(out, `"slots":3`)
+	})
 	w.signal(t, syscall.SIGTERM)
 	<-w.exited
 	if status := w.cmd.ProcessState.ExitCode(); status != 0 {
