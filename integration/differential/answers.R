@@ -53,9 +53,11 @@ ask_predictions <- function(m, fit, d, rows) {
   wald("predictions", arguments, eta, sqrt(rowSums((columns %*% k$v) * columns)), inverse_link(m, fit))
 }
 
+marginal_means <- c("effects", "--of", "a", "--marginal-means")
+
 from_emmeans <- function(name, arguments, grid, inverse = identity) {
   s <- summary(grid, type = "link")
-  wald(name, c("effects", "--of", "a", "--marginal-means", arguments), s[[attr(s, "estName")]], s$SE, inverse)
+  wald(name, c(marginal_means, arguments), s[[attr(s, "estName")]], s$SE, inverse)
 }
 
 ask_means <- function(m, fit, d) {
@@ -67,8 +69,10 @@ ask_means <- function(m, fit, d) {
   if (inherits(fit, "clm")) {
     thresholds <- length(fit$alpha)
     odds <- first(means(~a, mode = "latent"))
+    # On the logit scale, since the Wald interval of a rare category's probability would reach below 0.
+    p <- summary(means(~ a | y, mode = "prob"))
     return(list(
-      from_emmeans("probabilities", NULL, means(~ a | y, mode = "prob")),
+      wald("probabilities", marginal_means, qlogis(p$prob), p$SE / (p$prob * (1 - p$prob)), plogis),
       from_emmeans("mean scores", c("--scale", "score"), means(~a, mode = "mean.class")),
       if (fit$link == "logit") {
         from_emmeans("odds ratios", c("--scale", "cumulative", "--contrast", "first", "--measure", "odds-ratio"), odds, function(x) rep(exp(x), thresholds))
