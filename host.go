@@ -30,7 +30,7 @@ func (p *Posterior) analyse(f func(*fitted.Run) error) error {
 }
 
 func (p *Posterior) asRun() *fitted.Run {
-	host := &fitted.Host{Command: "drey", Load: loadModel}
+	host := &fitted.Host{Command: "drey", Load: loadModel, Estimates: &p.estimates}
 	if notice := p.model.Notice; notice != nil {
 		host.Notes = func(format string, args ...any) { notice(fmt.Sprintf(format, args...)) }
 	}

@@ -8,6 +8,7 @@ import (
 	"math"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
@@ -24,6 +25,8 @@ type Posterior struct {
 
 	parent *Posterior // that the draws were derived from, or nil
 	role   string     // in parent, such as store.PosteriorPredictive
+
+	estimates atomic.Pointer[[]byte] // see fitted.Host.Estimates
 
 	mu  sync.Mutex // guards what follows
 	err error

@@ -171,7 +171,8 @@ func compareReports(t *testing.T, posteriors []*drey.Posterior) {
 		must(0, p.Report(t.Context(), "library.html", o))
 		same(t, "report", results("library.html"), results("command.html"))
 	}
-	if text := results("command.html"); !strings.Contains(text, "<h3>Forecast") || !strings.Contains(text, "<h2>Posterior predictive checks") {
-		t.Error("the report lacks the forecast or the predictive checks")
+	if text := results("command.html"); !strings.Contains(text, "<h3>Forecast") || !strings.Contains(text, "<h2>Posterior predictive checks") ||
+		!strings.Contains(text, "Contrasts (ratio) by shop") {
+		t.Error("the report lacks the forecast, the predictive checks or the contrasts")
 	}
 }

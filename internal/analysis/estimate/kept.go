@@ -39,13 +39,20 @@ const (
 	maxKept    = 30 // tables; older ones are dropped
 )
 
+// readFile returns the contents of a run's store.EstimatesFile.
+func readFile(run *fitted.Run) ([]byte, error) {
+	if run.Dir != "" {
+		return os.ReadFile(filepath.Join(run.Dir, store.EstimatesFile))
+	} else if run.Estimates == nil || run.Estimates.Load() == nil {
+		return nil, fs.ErrNotExist
+	}
+	return *run.Estimates.Load(), nil
+}
+
 // ReadKept returns the tables that were computed from a run's present draws, oldest first.
 func ReadKept(run *fitted.Run) ([]Kept, error) {
-	if run.Dir == "" {
-		return nil, nil
-	}
-	path, file := filepath.Join(run.Dir, store.EstimatesFile), keptFile{}
-	text, err := os.ReadFile(path)
+	var file keptFile
+	text, err := readFile(run)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err == nil {
@@ -55,16 +62,16 @@ func ReadKept(run *fitted.Run) ([]Kept, error) {
 		err = fmt.Errorf("it has format %d, and this drey reads format %d", file.Format, keptFormat)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w: remove it, and compute the tables again", path, err)
+		return nil, fmt.Errorf("%s: %w: remove it, and compute the tables again", filepath.Join(run.Name, store.EstimatesFile), err)
 	}
 	return slices.DeleteFunc(file.Tables, func(k Kept) bool { return k.Draws != run.Draws.Len(store.Sampling) }), nil
 }
 
-// Keep adds a table to those of a run. It does nothing if the run has no directory that it may write: the analysis
-// itself has succeeded.
+// Keep adds a table to those of a run. It does nothing if the directory is a temporary copy or may not be written: the
+// analysis itself has succeeded.
 func Keep(run *fitted.Run, title string, columns []screen.Column, notes []string) {
 	all, err := ReadKept(run)
-	if err != nil || run.Dir == "" || run.Name != run.Dir {
+	if err != nil || run.Dir != "" && run.Name != run.Dir {
 		return
 	}
 	k := Kept{Title: title, Draws: run.Draws.Len(store.Sampling), Rows: make([][]string, len(columns[0].Cells)), Notes: notes}
@@ -77,8 +84,10 @@ func Keep(run *fitted.Run, title string, columns []screen.Column, notes []string
 	if slices.ContainsFunc(all, func(old Kept) bool { return old.Title == title && reflect.DeepEqual(old.Rows, k.Rows) }) {
 		return
 	}
-	all = append(all[max(0, len(all)+1-maxKept):], k)
-	_ = export.WriteFile(filepath.Join(run.Dir, store.EstimatesFile), func(w io.Writer) error {
-		return json.NewEncoder(w).Encode(keptFile{keptFormat, all})
-	})
+	text, _ := json.Marshal(keptFile{keptFormat, append(all[max(0, len(all)+1-maxKept):], k)}) // of strings and integers
+	if run.Dir != "" {
+		_ = export.WriteFile(filepath.Join(run.Dir, store.EstimatesFile), func(w io.Writer) error { _, err := w.Write(text); return err })
+	} else if run.Estimates != nil {
+		run.Estimates.Store(&text)
+	}
 }

@@ -3,6 +3,7 @@ package fitted
 import (
 	"context"
 	"os"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -26,6 +27,8 @@ type Host struct {
 	Progress func(ctx context.Context, task string) (_ context.Context, end func())
 	// Scratch makes a temporary directory, for front ends that remove those when they are interrupted.
 	Scratch func(pattern string) (dir string, remove func() error, err error)
+	// Estimates holds the contents of store.EstimatesFile for draws in memory. If it is nil, they keep no tables.
+	Estimates *atomic.Pointer[[]byte]
 }
 
 // Notef passes a note to the front end.

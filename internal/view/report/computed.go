@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
@@ -13,6 +14,7 @@ func (b *builder) computedTables() (out []Block) {
 	if err != nil {
 		b.run.Notef("Note: the report has no contrasts: %s", err)
 	}
+	slices.SortStableFunc(tables, func(a, b estimate.Kept) int { return strings.Compare(a.Title, b.Title) })
 	for _, t := range tables {
 		shown := min(len(t.Rows), maxListed)
 		out = append(out, Block{Table: &Table{Header: t.Header, Rows: t.Rows[:shown]}, Caption: t.Title + "."})
