@@ -33,8 +33,8 @@ drey_names <- function(terms, d) {
 
 ask_coefficients <- function(m, fit, d) {
   k <- coefficients_of(fit)
-  names <- drey_names(m$terms, d)
-  shown <- if (m$deficient) "x" else intersect(names(names), names(k$b))
+  names <- c(drey_names(m$terms, d), z = "z", rehab = "rehab")
+  shown <- intersect(if (m$deficient) c("x", "z", "rehab") else names(names), names(k$b))
   expressions <- names[shown]
   expressions[shown == "factor(week)20"] <- "week[20] - week[0]"
   wald("coefficients", c("hypothesis", expressions), k$b[shown], sqrt(diag(k$v))[shown])

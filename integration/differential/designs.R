@@ -110,6 +110,15 @@ awkward_times <- function(eta, shape) {
   edges[piece] + (target - cumulative[piece]) / rates[piece]
 }
 
+# Rows of (start, stop]. Half of the patients begin rehabilitation, which has no effect, as the early peak of the hazard
+# ends. A baseline hazard that misses the peak credits its end to the treatment.
+with_rehabilitation <- function(d) {
+  begins <- ifelse(runif(nrow(d)) < 0.5, round(runif(nrow(d), 20, 90), 2) + 0.005, Inf)
+  later <- begins < d$time
+  before <- transform(d, start = 0, time = pmin(time, begins), event = event * !later, rehab = 0)
+  rbind(before, transform(d, start = begins, rehab = 1)[later, ])
+}
+
 cox_model <- function(stratified) {
   function(d, eta) {
     d$centre <- factor(sample(c("north", "south"), nrow(d), replace = TRUE))
@@ -117,9 +126,10 @@ cox_model <- function(stratified) {
     end <- runif(nrow(d), 300, 1500)
     d$time <- round(pmin(time, end), 2) + 0.01
     d$event <- as.numeric(time <= end)
-    more <- if (stratified) "strata(centre)"
-    fit <- function(terms, d) coxph(reformulate(c(terms, more), "Surv(time, event)"), d)
-    model(d, "Surv(time, event)", "cox", fit, more = paste(more, collapse = ""), only_coefficients = TRUE)
+    left <- if (stratified) "Surv(time, event)" else "Surv(start, time, event)"
+    more <- if (stratified) "strata(centre)" else "rehab"
+    fit <- function(terms, d) coxph(reformulate(c(terms, more), left), d)
+    model(if (stratified) d else with_rehabilitation(d), left, "cox", fit, more, only_coefficients = TRUE)
   }
 }
 
