@@ -82,7 +82,7 @@ func (d ARDist) path(before, noise tensor.Value) tensor.Value {
 		x := before.Mul(weights).Sum(-1).Add(d.Constant).Add(e)
 		return tensor.Concat(-1, before.Slice(-1, 1, order), x.ExpandDims(-1)), x
 	}
-	if !slices.ContainsFunc([]tensor.Value{before, noise, weights, d.Constant}, isTraced) { // Scan needs an input
+	if !slices.ContainsFunc([]tensor.Value{before, noise, d.Coefficients, d.Constant}, isTraced) { // Scan needs an input
 		values := make([]any, noise.Dim(0))
 		for t := range values {
 			before, values[t] = step(before, noise.Take(t, 0))
