@@ -24,7 +24,6 @@ random_table <- function(n) {
     b = random_factor(n, pick(2:3), runif(1) < 0.4),
     x = round(rnorm(n, pick(c(0, 50)), pick(c(1, 10))), 2),
     week = sample(c(0, 10, 20), n, replace = TRUE),
-    # Balanced, since drey's reference grid has the labelled values and that of emmeans their mean.
     dose = sample(rep(c(0, 5, 20, 100), length.out = n)),
     pain = sample(0:10, n, replace = TRUE) + 0
   )
