@@ -251,14 +251,18 @@ func TestSettingsArrive(t *testing.T) {
 // TestSettingsOfCheckpoints checks that with every setting changed from its default, a run resumed from checkpoints has
 // the draws of an uninterrupted one.
 func TestSettingsOfCheckpoints(t *testing.T) {
-	for _, kernel := range append(chain.Kernels(), "gibbs") {
-		without := "gibbs" // blocks share no rows
-		if kernel == without {
-			kernel, without = "nuts", "share-rows"
+	for _, kernel := range append(chain.Kernels(), "gibbs", "leapfrog-steps") {
+		// Some settings exclude others, and so get a run of their own.
+		without := []string{"gibbs", "leapfrog-steps"}
+		switch kernel {
+		case "gibbs": // blocks share no rows
+			kernel, without[0] = "nuts", "share-rows"
+		case "leapfrog-steps":
+			kernel, without = "hmc", []string{"gibbs", "trajectory-length", "trajectory-jitter"}
 		}
 		args := kernelFlags(kernel)
 		for _, d := range settings.All() {
-			if d.Name == without || !d.Offered(false) || chain.Kernel(kernel).Lacks(d.Name) {
+			if slices.Contains(without, d.Name) || !d.Offered(false) || chain.Kernel(kernel).Lacks(d.Name) {
 				continue
 			}
 			if chain.Kernel(kernel).Traits().Lockstep && slices.Contains(notInLockstep, d.Name) {
