@@ -147,9 +147,7 @@ func (g *grid) chooseValues(requested []string) error {
 	case g.of.Groups != nil || len(x) <= maxValues:
 		g.of.values = x
 	default:
-		power := math.Pow10(int(math.Floor(math.Log10((high - low) / maxValues))))
-		steps := []float64{power, 2 * power, 5 * power, 10 * power}
-		step := steps[slices.IndexFunc(steps, func(s float64) bool { return s >= (high-low)/maxValues })]
+		step, power := roundStep((high - low) / maxValues)
 		for k := math.Ceil(low / step); k*step <= high; k++ {
 			g.of.values = append(g.of.values, k*step+0) // adding 0 turns -0 into 0
 		}
@@ -162,6 +160,13 @@ func (g *grid) chooseValues(requested []string) error {
 		}
 	}
 	return nil
+}
+
+// roundStep returns the smallest of 1, 2, 5 and 10 times a power of ten that is at least x, and that power.
+func roundStep(x float64) (step, power float64) {
+	power = math.Pow10(int(math.Floor(math.Log10(x))))
+	steps := []float64{power, 2 * power, 5 * power, 10 * power}
+	return steps[slices.IndexFunc(steps, func(s float64) bool { return s >= x })], power
 }
 
 // differentiate leaves only a slope, with a step so small that it gives the derivative.

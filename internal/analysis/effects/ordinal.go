@@ -2,10 +2,10 @@ package effects
 
 import (
 	"fmt"
-	"math"
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -17,7 +17,7 @@ func (r response) ordinal() bool { return r.is("cumulative hurdle_cumulative sra
 // scores returns the score of each category, and describes them: the labels if all are numbers, and otherwise 1, 2, ….
 func (r response) scores() (scores []float64, text string) {
 	for _, label := range r.column.Groups {
-		if x, err := strconv.ParseFloat(label, 64); err == nil && !math.IsNaN(x) && !math.IsInf(x, 0) {
+		if x, err := strconv.ParseFloat(label, 64); err == nil && numeric.IsFinite(x) {
 			scores = append(scores, x)
 		}
 	}

@@ -86,9 +86,7 @@ func (s *survival) chooseTimes(scale string, curve bool) error {
 // roundTimes returns two to five round numbers above low and up to high.
 func roundTimes(low, high float64) (times []float64) {
 	const most = 5
-	power := math.Pow10(int(math.Floor(math.Log10((high - low) / most))))
-	steps := []float64{power, 2 * power, 5 * power, 10 * power}
-	step := steps[slices.IndexFunc(steps, func(s float64) bool { return s >= (high-low)/most })]
+	step, _ := roundStep((high - low) / most)
 	for k := math.Floor(low/step) + 1; k*step <= high; k++ {
 		t, _ := strconv.ParseFloat(timeLabel(k*step), 64) // 0.3, and not 3 × 0.1
 		times = append(times, t)

@@ -3,6 +3,8 @@ package estimate
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // Estimability (Searle 1971, Linear Models, section 5.4). If a design matrix is rank deficient, its coefficients can move
@@ -24,7 +26,7 @@ func Mark(notEstimable bool) string {
 // Changed reports whether a quantity differs by more than rounding error between two points of equal likelihood. width
 // is that of its credible interval.
 func Changed(before, after, width float64) bool {
-	if !isFinite(before) || !isFinite(after) { // a probability has rounded to 0 or 1, as only a wide prior makes it
+	if numeric.NotFinite(before) || numeric.NotFinite(after) { // a probability has rounded to 0 or 1, as only a wide prior makes it
 		return true
 	}
 	// On a log scale, a wide prior makes the interval far wider than a typical value.
@@ -34,8 +36,6 @@ func Changed(before, after, width float64) bool {
 	}
 	return math.Abs(after-before) > max(tolerance, 1e-11)
 }
-
-func isFinite(x float64) bool { return !math.IsNaN(x) && !math.IsInf(x, 0) }
 
 // MarkNotEstimable marks the rows that differ between two versions of the table, which were computed before and after a
 // move along the null direction of the design matrix.

@@ -113,7 +113,7 @@ func (s *riskSets) maximise(columns []pilotColumn, eta []float64) {
 		risks := s.risks(eta)
 		gradient, keep := s.gradient(columns, beta, risks), 0.0
 		if before != nil {
-			keep = max(0, (innerProduct(gradient, gradient)-innerProduct(gradient, before))/innerProduct(before, before))
+			keep = max(0, (numeric.Dot(gradient, gradient)-numeric.Dot(gradient, before))/numeric.Dot(before, before))
 		}
 		change := make([]float64, len(eta))
 		for k, c := range columns {
@@ -122,14 +122,14 @@ func (s *riskSets) maximise(columns []pilotColumn, eta []float64) {
 				change[row] += float64(direction[k] * c.values[j])
 			}
 		}
-		slope, spread := innerProduct(gradient, direction), centreOnMean(change)
-		step := slope / (s.information(change, risks) + float64(pilotPrecision*innerProduct(direction, direction)))
+		slope, spread := numeric.Dot(gradient, direction), centreOnMean(change)
+		step := slope / (s.information(change, risks) + float64(pilotPrecision*numeric.Dot(direction, direction)))
 		if step != step || spread == 0 {
 			return
 		}
 		step = math.Copysign(min(math.Abs(step), furthest/spread), step)
-		addMultiple(beta, step, direction)
-		addMultiple(eta, step, change)
+		numeric.AddScaled(beta, step, direction)
+		numeric.AddScaled(eta, step, change)
 		if before, settled = gradient, settled+1; step*slope > tolerance {
 			settled = 0
 		}
@@ -173,21 +173,6 @@ func (s *riskSets) information(x, risks []float64) (total float64) {
 		total += float64(s.weight[j] * max(0, second.remaining(j, gone)/risk-float64(mean*mean)))
 	})
 	return total
-}
-
-// The explicit conversions below keep the compiler from fusing operations, which only some CPUs do.
-
-func innerProduct(x, y []float64) (sum float64) {
-	for i := range x {
-		sum += float64(x[i] * y[i])
-	}
-	return sum
-}
-
-func addMultiple(to []float64, factor float64, x []float64) {
-	for i := range to {
-		to[i] += float64(factor * x[i])
-	}
 }
 
 // centreOnMean subtracts the mean from some values, and returns the largest absolute value that results.
