@@ -224,7 +224,7 @@ func build(t *testing.T) string {
 
 func TestAgainstR(t *testing.T) {
 	if testing.Short() {
-		t.Skip("skipped: builds drey")
+		t.Skip("skipped: -short leaves out the comparison with R, which builds drey")
 	}
 	root, err := filepath.Abs(*designs)
 	if err != nil {

@@ -1,4 +1,4 @@
-"""The scans that PyTensor can't convert to JAX: those with `until`, and those whose slices move from step to step.
+"""Converts scans that PyTensor can't convert to JAX: scans with `until`, and scans over sliding windows.
 
 A first pass over the steps computes what the data determine, including the bounds of slices. If each slice keeps its
 length, the scan is a loop with dynamic slices; otherwise it is unrolled. If `until` depends on parameters, the loop

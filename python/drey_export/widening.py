@@ -2,7 +2,7 @@
 
 A model is traced with its author's dtypes, because with JAX's x64 mode on it would be another model: jax.random gives
 other numbers for the same key, and loops refuse to carry float32. The jaxpr is retyped afterwards. Operations keep
-their source information, and those whose result depends on the precision by more than rounding stay in float32:
+their source information. An operation stays in float32 if widening would change its result beyond rounding:
 
 - random number generators, and whatever reads or makes the bits of a float;
 - comparisons and rounding of values that no parameter enters, such as x <= 0.3 or floor(10 * x). An exception is

@@ -135,8 +135,8 @@ func (r riskSums) remaining(j int, gone float64) float64 {
 	return r.atRisk[j] - float64(gone*r.events[j])
 }
 
-// eachEvent calls f for each event, with its event time, the share of the tied events that are gone before it, and the
-// sum of the risks of those who remain.
+// eachEvent calls f for each event, with its event time, the fraction of the tied events that precede it, and the
+// sum of the hazard ratios over its risk set.
 func (s *riskSets) eachEvent(risks []float64, f func(j int, gone, total float64)) {
 	sums := s.sum(risks)
 	for j, n := range s.tied {

@@ -15,7 +15,7 @@ import numpy as np
 
 _FIELDS = ("inverse_mass_matrix", "mass_matrix_sqrt", "mass_matrix_sqrt_inv")
 
-# Stan and NumPyro shrink the covariance towards this multiple of the identity, with the weight of so many draws.
+# Stan and NumPyro shrink the covariance towards this multiple of the identity, weighted as this number of draws.
 _PRIOR_VARIANCE, _PRIOR_DRAWS = 1e-3, 5
 
 
