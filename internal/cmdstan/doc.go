@@ -1,6 +1,6 @@
 // Package cmdstan is a drop-in replacement for CmdStan 2.39, so that brms, cmdstanr and cmdstanpy can sample with drey.
 // It provides CmdStan's directory layout with a makefile and tools, model executables with CmdStan's command line, and
-// the Stan CSV format, as described in the CmdStan User's Guide. docs/adr/0041-in-the-place-of-cmdstan.md gives the
+// the Stan CSV format, as described in the CmdStan User's Guide. docs/adr/0041-cmdstan-interface.md gives the
 // reasons.
 //
 // Nothing is compiled by make. Each tool and each model is a small executable that calls drey, with a JSON description
