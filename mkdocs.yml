@@ -135,6 +135,7 @@ nav:
   - Benchmarks: benchmarks.md
   - Internals:
       - design.md
+      - Decisions: adr/README.md
       - internals/code-tour.md
       - internals/engine.md
       - internals/wasm.md

@@ -39,12 +39,11 @@ func (p page) has(language string) bool {
 // fenced is a fenced block, which may be indented as a part of a list.
 var fenced = regexp.MustCompile("(?ms)^( *)```([a-z]*)\n(.*?)^ *```$")
 
-// pages returns README.md and the pages under docs, except the ADRs, which are not updated.
+// pages returns README.md and the pages under docs.
 func pages(t *testing.T) []page {
 	t.Helper()
 	paths, err := filepath.Glob(root + "/docs/*.md")
 	inner, err2 := filepath.Glob(root + "/docs/*/*.md")
-	inner = slices.DeleteFunc(inner, func(path string) bool { return filepath.Base(filepath.Dir(path)) == "adr" })
 	if err := errors.Join(err, err2); err != nil || len(paths) == 0 || len(inner) < 10 {
 		t.Fatalf("%d pages under docs, %d in its folders: %v", len(paths), len(inner), err)
 	}
