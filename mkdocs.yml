@@ -115,6 +115,7 @@ nav:
           - reference/go/tensor.md
           - reference/go/linalg.md
           - reference/go/special.md
+          - reference/go/solve.md
           - reference/go/dataset.md
           - reference/go/regress.md
           - reference/go/gp.md
@@ -122,6 +123,7 @@ nav:
           - reference/go/ode.md
           - reference/go/network.md
           - reference/go/rng.md
+          - reference/go/records.md
       - reference/distributions.md
       - reference/formula-families.md
       - reference/stan-support.md

@@ -7,28 +7,31 @@ import (
 	"strings"
 )
 
-// modellingPackages are the packages that models and their programs import, besides the root package.
-var modellingPackages = []string{
-	"pkg/model", "pkg/dist", "pkg/tensor", "pkg/tensor/linalg", "pkg/tensor/special", "pkg/dataset", "pkg/regress", "pkg/gp",
-	"pkg/gmrf", "pkg/ode", "pkg/network", "pkg/rng",
+// userPackages are the packages that are meant for users, besides the root package. Only they may gain names freely:
+// integration/api reads this list from the pages.
+var userPackages = []string{
+	"pkg/model", "pkg/dist", "pkg/tensor", "pkg/tensor/linalg", "pkg/tensor/special", "pkg/tensor/solve", "pkg/dataset",
+	"pkg/regress", "pkg/gp", "pkg/gmrf", "pkg/ode", "pkg/network", "pkg/rng", "pkg/records",
 }
 
 const goIntroduction = `# Go API reference
 
 This page documents package drey, which samples a model and reads its draws. The packages in the table have a page each.
-[Models in Go](../models/go.md) is the guide to the language. For the other public packages, such as kernels, engines
-and diagnostics, use ` + "`go doc`" + `.
+[Models in Go](../models/go.md) is the guide to the language.
+
+These are all the packages that are meant for users. The others under pkg/, such as the kernels, the engines and the
+cluster's messages, are drey's implementation: their exported names keep working, but new features don't appear there.
 
 | package | contents |
 |---|---|
 `
 
-// goPages returns go.md, for the root package, and a page in go/ for each modelling package.
+// goPages returns go.md, for the root package, and a page in go/ for each other package for users.
 func goPages(root string) (pages, error) {
 	out := pages{}
 	var index strings.Builder
 	index.WriteString(goIntroduction)
-	for _, dir := range modellingPackages {
+	for _, dir := range userPackages {
 		p, err := loadPackage(root, dir)
 		if err != nil {
 			return nil, err

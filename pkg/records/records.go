@@ -1,5 +1,5 @@
-// Package records gives the draws of a run as records of arrow-go, for programs that hand them on: to DuckDB, over ADBC or Flight, or
-// to files of their own. drey.Open is for those that compute with them.
+// Package records reads the draws of a run as arrow-go records, to pass them to DuckDB, ADBC or Flight, or to write other
+// file formats. To compute with the draws, use drey.Open.
 package records
 
 import (
@@ -17,7 +17,14 @@ import (
 // mostRows is how many draws a record has at most.
 const mostRows = 4096
 
-// Reader reads records of up to 4,096 draws of a chain each, chain after chain. It is an array.RecordReader: a record is valid until the next
+// Selection says which draws to read. Its zero value selects the draws after warmup of all sites but auxiliary ones.
+// The field Sites, a []string, names the sites in order. Stats, a bool, adds the sampler's statistics. Phase can be Warmup.
+type Selection = store.Selection
+
+// Warmup is the Phase of a Selection that reads the warmup draws, if the run saved them.
+const Warmup = store.Warmup
+
+// Reader reads records of up to 4,096 draws of one chain, chain after chain. It is an array.RecordReader: a record is valid until the next
 // one is read, unless it is retained.
 type Reader struct {
 	references atomic.Int64
@@ -36,14 +43,14 @@ var _ array.RecordReader = (*Reader)(nil)
 // Open opens the draws of a run's directory. The columns are chain (int32) and draw (int64), then the statistics and sites that are
 // selected, with their own types. A site of several elements is a FixedSizeList of them in row-major order, whose field has the metadata
 // "shape" and "dims". Release closes the directory.
-func Open(dir string, selection store.Selection) (*Reader, error) {
+func Open(dir string, selection Selection) (*Reader, error) {
 	run, err := store.OpenWhole(dir)
 	if err != nil {
 		return nil, err
 	}
 	arrays, err := run.Selected(selection)
 	if err != nil {
-		_ = run.Close() // the error above is the one to tell
+		_ = run.Close() // the error above is the one to report
 		return nil, err
 	}
 	fields := []arrow.Field{{Name: "chain", Type: arrow.PrimitiveTypes.Int32}, {Name: "draw", Type: arrow.PrimitiveTypes.Int64}}
@@ -83,7 +90,7 @@ func elements(a *store.Array) int {
 // Schema returns the columns.
 func (r *Reader) Schema() *arrow.Schema { return r.schema }
 
-// Err returns what ended the records early.
+// Err returns the error that ended the reading, if any.
 func (r *Reader) Err() error { return r.err }
 
 // RecordBatch returns the record that Next has read.
@@ -94,10 +101,10 @@ func (r *Reader) RecordBatch() arrow.RecordBatch { return r.now }
 // Deprecated: RecordBatch has its name of today.
 func (r *Reader) Record() arrow.RecordBatch { return r.now }
 
-// Retain counts one more that needs the Reader.
+// Retain increments the reference count.
 func (r *Reader) Retain() { r.references.Add(1) }
 
-// Release counts one less, and closes the run's directory with the last.
+// Release decrements the reference count, and closes the run when it reaches zero.
 func (r *Reader) Release() {
 	if r.references.Add(-1) > 0 {
 		return
@@ -115,7 +122,7 @@ func (r *Reader) drop() {
 	}
 }
 
-// Next reads the next record. It returns false at the end, and where Err says why.
+// Next reads the next record. It returns false at the end, or after an error, which Err returns.
 func (r *Reader) Next() bool {
 	r.drop()
 	draws := r.run.Len(r.phase)

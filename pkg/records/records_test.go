@@ -34,7 +34,7 @@ func TestRecords(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	r, err := records.Open(dir, store.Selection{Stats: true})
+	r, err := records.Open(dir, records.Selection{Stats: true})
 	if err != nil {
 		t.Fatal(err)
 	}
