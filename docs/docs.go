@@ -1,4 +1,6 @@
 // Package docs embeds the pages of the manual that drey's messages refer to, so that an installed drey can show them.
+//
+// This package is part of drey's implementation, and not meant for users.
 package docs
 
 import (

@@ -1,2 +1,4 @@
-// Package grafana has a board for Grafana and alert rules for Prometheus, on the metrics of coordinators and workers.
+// Package grafana holds a Grafana dashboard and Prometheus alert rules for the metrics of coordinators and workers.
+//
+// This package is part of drey's implementation, and not meant for users.
 package grafana

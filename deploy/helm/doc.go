@@ -1,2 +1,4 @@
-// Package helm holds the chart of a cluster on Kubernetes, and renders it for tests of what is made of it.
+// Package helm holds the Helm chart of a cluster, and renders it for tests.
+//
+// This package is part of drey's implementation, and not meant for users.
 package helm

@@ -1,2 +1,4 @@
-// Package k8s holds the manifests of a cluster on Kubernetes for who does without Helm, as the chart makes them.
+// Package k8s holds the Kubernetes manifests that the Helm chart renders, for installations without Helm.
+//
+// This package is part of drey's implementation, and not meant for users.
 package k8s

@@ -1,4 +1,6 @@
-// Package manifests has the objects of a cluster that drey up k8s makes, as the chart makes them.
+// Package manifests embeds the Kubernetes objects that drey up k8s creates, as the Helm chart renders them.
+//
+// This package is part of drey's implementation, and not meant for users.
 package manifests
 
 import (

@@ -1,5 +1,7 @@
 // Package adapt implements warmup: step size adaptation and estimation of the mass matrix (the metric).
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // The step size is tuned by dual averaging toward a target acceptance rate (Hoffman & Gelman 2014, section 3.2): see
 // [DualAveraging]. The inverse mass matrix is estimated in a sequence of growing windows, as in Stan: see [Schedule].
 // It is either the sample variance or covariance of the draws, accumulated by [Welford]'s algorithm, or the matrix that

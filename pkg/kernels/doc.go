@@ -1,5 +1,7 @@
 // Package kernels implements MCMC transition kernels.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // As in BlackJAX, a kernel is a set of pure functions of a state, a random key and the parameters that warmup adapts
 // (see [Kernel]). It is written for one chain and traced once, together with the log density, into a compiled program
 // (see [Spec]). A transition is a finite-state machine: Begin, then Tick until it reports done, then End. Chains can

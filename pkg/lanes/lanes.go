@@ -1,4 +1,6 @@
-// Package lanes has sums of products in the order that defines a program's bits, and Cholesky factors made of them.
+// Package lanes computes dot products and Cholesky factors in the fixed order of summation that all engines follow.
+//
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
 package lanes
 
 import "math"

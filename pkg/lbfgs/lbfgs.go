@@ -1,7 +1,9 @@
-// Package lbfgs climbs a log density by limited-memory BFGS, as traced code.
+// Package lbfgs maximises a log density by limited-memory BFGS, as traced code.
 //
-// The caller evaluates the density: it reads State.Trial, and tells what the density is there, until State.Done. So a climb can stop and go on
-// anywhere, and needs one copy of the density in a program.
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
+// It uses reverse communication: the caller evaluates the density at State.Trial and reports it, until State.Done. An
+// optimisation can therefore be paused at any point, and a program needs only one copy of the density.
 package lbfgs
 
 import "github.com/drey-sampler/drey/pkg/tensor"

@@ -1,4 +1,6 @@
-// Package scalar has the types of numbers, and the statistics that kernels tell of each draw.
+// Package scalar defines the element types of arrays, and the statistics that kernels report for each draw.
+//
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
 package scalar
 
 import (

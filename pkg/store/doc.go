@@ -1,5 +1,7 @@
 // Package store keeps runs on disk: draws in Arrow segments, checkpoints to resume from, run metadata, and exports.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // A run is a directory with one writer at a time (.drey-lock) and any number of readers:
 //
 //	run.json                everything needed to repeat the run (type Run)

@@ -1,6 +1,8 @@
 // Package wasm is the embedded engine: it generates one WebAssembly module per program (fused loops in SIMD pairs, real
 // branches and loops, register-tiled linear algebra) and runs it with wazero's optimizing compiler. Nothing needs to be
 // installed, and a program and an input give the same bits on every machine.
+//
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
 package wasm
 
 import (

@@ -1,4 +1,6 @@
-// Package cost bounds the arithmetic of programs, for those who choose how to compile them and where to run them.
+// Package cost bounds the arithmetic cost of programs, which decides how they are compiled and where they run.
+//
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
 package cost
 
 import "github.com/drey-sampler/drey/pkg/tensor"

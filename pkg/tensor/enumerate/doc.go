@@ -1,6 +1,8 @@
 // Package enumerate marginalizes discrete latent variables by parallel enumeration and variable elimination, as NumPyro
 // and Pyro do.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // The input program computes the factors of a density for one value of each variable. Its enumerated form evaluates
 // every operation that depends on the variables for all combinations of their values. Such a Value gets one leading
 // enumeration axis per variable that it depends on, and has length 1 along those of its own axes on which it is

@@ -1,6 +1,8 @@
 // Package eval evaluates tensor programs directly, one instruction after the other, in plain Go: the oracle that every
 // engine is compared with, and the constant folder.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // What it computes is the definition of a program's result, bit for bit:
 //
 //   - Each operation rounds once, in the dtype of its operands. Nothing is fused: products are rounded before they are

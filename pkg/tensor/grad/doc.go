@@ -1,6 +1,8 @@
 // Package grad implements automatic differentiation of tensor programs: reverse mode, forward mode and Hessians, each a
 // map from Func to Func.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // A While of unknown length is differentiated in reverse mode by checkpointing.
 //
 // A derivative is itself a program, so the maps compose. Where no derivative exists, these conventions apply: min and

@@ -1,6 +1,8 @@
 // Package lower rewrites a program for a device of XLA's on which some operations are slow or missing: the same values, sums
 // in another order.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // # Sums into an array by index
 //
 // The gradient of a look-up x[index] is a scatter-add: rows of updates are added to the elements that they were taken from.

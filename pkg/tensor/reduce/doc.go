@@ -1,6 +1,8 @@
 // Package reduce makes log densities cheaper to evaluate. It replaces sums over data rows by sufficient statistics, and
 // hoists invariant computations out of the sampler's inner loop.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // # Sufficient statistics
 //
 // Run decomposes each sum over rows into addends of three kinds:

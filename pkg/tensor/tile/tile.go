@@ -1,5 +1,7 @@
 // Package tile bounds the memory of sums over many rows by loop tiling.
 //
+// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+//
 // A gradient keeps several arrays with an element per row, and a pack of chains has each of them once per chain. Sums
 // rewrites every long sum as a loop over tiles of rows. An iteration computes its tile of the operands from slices of
 // the data, so that only a tile of each intermediate array exists at a time. The values are the same, and the sums are in
