@@ -15,7 +15,8 @@ import (
 
 var checkout = flag.String("checkout", "../..", "the checkout whose Go API is compared with the snapshot")
 
-// TestGoAPI: the root package and pkg/ still have everything that a released version exported.
+// TestGoAPI: the root package and pkg/ still have everything that a released version exported, and the packages
+// that are not meant for users have gained nothing without a reason.
 func TestGoAPI(t *testing.T) {
 	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: *checkout}, ".", "./pkg/...")
 	if err != nil {
@@ -32,7 +33,7 @@ func TestGoAPI(t *testing.T) {
 	}
 	slices.SortFunc(public, func(a, b *types.Package) int { return strings.Compare(a.Path(), b.Path()) })
 	s := newSurface(public)
-	checkSnapshot(t, "go.txt", s.features, s.respell)
+	checkSnapshot(t, "go.txt", checkGrowth(t, s), s.respell)
 }
 
 func surfaceOf(t *testing.T, source string) *surface {
