@@ -49,23 +49,29 @@ func pages(t *testing.T) []page {
 	}
 	var out []page
 	for _, path := range slices.Concat(paths, inner, []string{root + "/README.md"}) {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		rel, err := filepath.Rel(root, path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p := page{path: filepath.ToSlash(rel), text: string(text)}
-		for _, m := range fenced.FindAllStringSubmatchIndex(p.text, -1) {
-			p.blocks = append(p.blocks, block{
-				language: p.text[m[4]:m[5]], text: p.text[m[6]:m[7]], at: m[6], line: 1 + strings.Count(p.text[:m[6]], "\n"),
-			})
-		}
-		out = append(out, p)
+		out = append(out, readPage(t, path))
 	}
 	return out
+}
+
+// readPage reads the page at a path that begins with root.
+func readPage(t *testing.T, path string) page {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rel, err := filepath.Rel(root, path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := page{path: filepath.ToSlash(rel), text: string(text)}
+	for _, m := range fenced.FindAllStringSubmatchIndex(p.text, -1) {
+		p.blocks = append(p.blocks, block{
+			language: p.text[m[4]:m[5]], text: p.text[m[6]:m[7]], at: m[6], line: 1 + strings.Count(p.text[:m[6]], "\n"),
+		})
+	}
+	return p
 }
 
 var (
@@ -75,7 +81,8 @@ var (
 
 // TestLinks: links between pages, and to files, lead to something that is there, to a heading too.
 func TestLinks(t *testing.T) {
-	for _, p := range pages(t) {
+	// The changelog is not among the pages, because it may name commands and flags that are gone.
+	for _, p := range append(pages(t), readPage(t, root+"/CHANGELOG.md")) {
 		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(p.text, ""), -1) {
 			if strings.Contains(m[1], "://") {
 				continue
