@@ -1,11 +1,14 @@
 # The manual as a site: make docs builds it, and sh scripts/docs/mkdocs.sh serve previews it.
 site_name: drey
 site_description: A distributed MCMC sampler for Stan programs, formulas, PyMC, NumPyro and Go
+repo_url: https://github.com/drey-sampler/drey
+repo_name: drey-sampler/drey
 site_dir: bin/site
 strict: true
 
 theme:
   name: material
+  custom_dir: scripts/docs/theme
   font: false # the site loads nothing from other hosts
   features: [content.code.copy, navigation.footer, navigation.tabs, navigation.top, search.highlight]
   palette:
@@ -135,6 +138,7 @@ nav:
           - reference/stablehlo.md
       - reference/glossary.md
   - Benchmarks: benchmarks.md
+  - Changelog: changelog.md # CHANGELOG.md, which scripts/docs/hooks.py adds
   - Internals:
       - design.md
       - Decisions: adr/README.md

@@ -52,7 +52,16 @@ func TestSiteSearch(t *testing.T) {
 	if found := p.search("pooled warmup"); slices.Index(found, "inference/warmup") != 0 {
 		t.Errorf("the title of a design record finds %v, want the manual first", found)
 	}
+	if found := p.search("683cf81"); !slices.Contains(found, "changelog") {
+		t.Errorf("the name of a release finds %v, want the changelog among them", found)
+	}
+	if url := p.eval(`document.querySelector("header a.md-source")?.href ?? ""`); url != "https://github.com/drey-sampler/drey" {
+		t.Errorf("the header links to %q, want the repository", url)
+	}
 	p.quiet(strings.TrimPrefix(server.URL, "http://"))
+	if html, err := os.ReadFile(site + "/models/multilevel/index.html"); !strings.Contains(string(html), "<td><code>(1 | shop)</code>") {
+		t.Errorf("the table of group-level terms does not show (1 | shop) as it is typed: %v", err)
+	}
 }
 
 // search replaces the text of the search box by a term, and returns the pages of the results in order.
