@@ -31,7 +31,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
 .PHONY: docs reference test-site test-manual test-libraries test-extras
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist test-browser check-page
+.PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist set-version test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-r bench-stan bench-structured bench-regret bench-scaling lint-python
 
 help: ## list the targets
@@ -82,9 +82,9 @@ test-libraries: build ## pymc-marketing, CausalPy, HSSM, Bambi, pymc-extras, Mer
 test-extras: ## install the wheel with each documented extra alone, and sample there; needs uv; CASES=pymc selects some
 	sh python/tests/extras/run.sh $(CASES)
 
-image: ## build the container image as dist/image and dist/image.tar, without Docker; TAG=2 sets its tag
+image: ## build the container image as dist/image and dist/image.tar, without Docker; its tag is the version, or TAG
 	mkdir -p dist
-	go run ./deploy/image -tag $(or $(TAG),1) dist/image
+	go run ./deploy/image -tag $(or $(TAG),$$(go run ./deploy/release version)) dist/image
 
 test-kubernetes: ## a cluster on real Kubernetes, with lost nodes and an upgrade: as root, about five minutes
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
@@ -95,8 +95,11 @@ test-objects: ## s3:// and gs:// against SeaweedFS (weed in the PATH) on loopbac
 wheel: ## build the Python wheels in dist/, for all platforms or with HERE=1 for this one
 	PYTHONPATH=python/backend python3 -m drey_build dist $(if $(HERE),here)
 
-dist: ## build a release in dist/: archives, wheels, image, chart and checksums; PLATFORMS=linux/amd64 for one platform
+dist: ## build a release in dist/: archives, wheels, R package, image, chart and checksums; PLATFORMS=linux/amd64 for one platform
 	PYTHONPATH=python/backend python3 -m drey_build.release dist $(PLATFORMS)
+
+set-version: ## set the version number everywhere: make set-version VERSION=0.3.0
+	go run ./deploy/release set-version '$(VERSION)'
 
 test-browser: ## test the dashboard in Chromium
 	DREY_REQUIRE=browser go run ./internal/dev/gotest $(TIMEOUT) ./integration/browser

@@ -13,7 +13,7 @@ import (
 
 func main() {
 	name := flag.String("name", "drey", "of the image")
-	tag := flag.String("tag", "1", "of the image")
+	tag := flag.String("tag", "", "of the image (required)")
 	machines := flag.String("machines", "amd64,arm64", "architectures of the nodes, separated by commas")
 	flag.Usage = func() {
 		fmt.Fprintln(os.Stderr, "usage, in the repository's root: go run ./deploy/image [flags] DIR\n"+
@@ -21,7 +21,7 @@ func main() {
 		flag.PrintDefaults()
 	}
 	flag.Parse()
-	if flag.NArg() != 1 {
+	if flag.NArg() != 1 || *tag == "" {
 		flag.Usage()
 		os.Exit(2)
 	}

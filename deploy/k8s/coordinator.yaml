@@ -33,7 +33,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: drey, app.kubernetes.io/component: coordinator}
       containers:
         - name: coordinator
-          image: "registry.invalid/drey:1"
+          image: "registry.invalid/drey:0.2.0"
           imagePullPolicy: IfNotPresent
           args:
             - coordinator

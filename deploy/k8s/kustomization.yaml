@@ -8,4 +8,4 @@ resources:
 images:
   - name: registry.invalid/drey # a reserved domain, from which nothing can be pulled
     newName: registry.invalid/drey # REGISTRY/drey, from drey image --registry
-    newTag: "1" # another one for each image: pods that start later would else get a newer drey, and only workers of one version share a run
+    newTag: "0.2.0" # another one for each image: pods that start later would else get a newer drey, and only workers of one version share a run

@@ -29,7 +29,7 @@ spec:
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
       containers:
         - name: worker
-          image: "registry.invalid/drey:1"
+          image: "registry.invalid/drey:0.2.0"
           imagePullPolicy: IfNotPresent
           args:
             - worker

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
@@ -31,7 +32,7 @@ func (p person) run(t *testing.T, args ...string) string {
 }
 
 // chart is where the chart lies, and chartTag the image's tag that it has unless it is told another.
-const chart, chartTag = "../../deploy/helm", "1"
+const chart, chartTag = "../../deploy/helm", build.Number
 
 func TestCluster(t *testing.T) {
 	m := start(t)
@@ -90,7 +91,7 @@ func inOneCommand(t *testing.T, m *machines, now person) {
 func losingNodes(t *testing.T, m *machines, now person) {
 	t.Setenv("DREY_HOME", t.TempDir())
 	m.secrets(t, now)
-	earlier, ok := build(t, m)
+	earlier, ok := buildEarlier(t, m)
 	if !ok {
 		earlier = now
 		now.run(t, fromManual(t, "drey image", "--tag 1")...)
@@ -149,8 +150,8 @@ func losingNodes(t *testing.T, m *machines, now person) {
 	m.ready(t)
 }
 
-// build returns drey of the earlier version, whose image the nodes have then; false where its source is not here.
-func build(t *testing.T, m *machines) (person, bool) {
+// buildEarlier returns drey of the earlier version, whose image the nodes have then; false where its source is not here.
+func buildEarlier(t *testing.T, m *machines) (person, bool) {
 	t.Helper()
 	dir := t.TempDir()
 	archive := exec.Command("git", "archive", "--output", filepath.Join(dir, "source.tar"), before)

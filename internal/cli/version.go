@@ -14,7 +14,7 @@ import (
 )
 
 func versionLine() string {
-	return fmt.Sprintf("drey %s, %s %s/%s", build.Drey(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return fmt.Sprintf("drey %s, %s %s/%s", build.Label(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }
 
 func (c *command) version() *cobra.Command {

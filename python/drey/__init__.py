@@ -27,7 +27,7 @@ from drey.sampling import fit, prior, sample
 if TYPE_CHECKING:
     from drey.results import Posterior
 
-__version__ = "0.1.0"
+__version__ = "0.2.0.dev0"
 
 __all__ = ["BlackBox", "Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "compare", "fit", "formula", "open", "options", "prior", "sample", "sample_each", "submit"]
 

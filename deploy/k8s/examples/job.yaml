@@ -23,7 +23,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: drey
-          image: registry.invalid/drey:1 # replace with the image of your workers
+          image: registry.invalid/drey:0.2.0 # replace with the image of your workers
           args:
             - run
             - eight-schools

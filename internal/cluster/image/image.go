@@ -1,5 +1,5 @@
-// Package image builds drey's container image without Docker. An image holds the executable, its software bill of
-// materials and root certificates. The same executables always give the same bytes.
+// Package image builds drey's container image without Docker. An image holds the executable, its licences, its software
+// bill of materials and root certificates. The same executables always give the same bytes.
 package image
 
 import (
@@ -59,6 +59,7 @@ const user = "65532:65532"
 type Program struct {
 	Architecture string // as in GOARCH
 	Data         []byte
+	Notices      []byte // drey's licence and those of what it links; empty if they are unknown
 }
 
 // Blob is a content-addressed part of an image.
@@ -124,11 +125,14 @@ func newVariant(p Program) (v Variant, err error) {
 	}
 	var packed bytes.Buffer
 	z, sum := gzip.NewWriter(&packed), sha256.New()
-	err = writeTar(io.MultiWriter(z, sum), []file{
+	files := []file{
 		{"drey", 0o755, p.Data}, {"drey.spdx.json", 0o644, bill},
 		{"etc/", 0o755, nil}, {"etc/ssl/", 0o755, nil}, {"etc/ssl/cert.pem", 0o644, rootCertificates()},
-	})
-	if err := errors.Join(err, z.Close()); err != nil {
+	}
+	if len(p.Notices) > 0 {
+		files = append(files, file{noticesFile, 0o644, p.Notices})
+	}
+	if err := errors.Join(writeTar(io.MultiWriter(z, sum), files), z.Close()); err != nil {
 		return v, err
 	}
 	c := config{platform: platform{p.Architecture, "linux"}}

@@ -16,8 +16,8 @@ import (
 	"testing"
 )
 
-// TestImage: an image holds the program, its bill of materials and roots; each blob matches its descriptor; and a second
-// build gives the same bytes.
+// TestImage: an image holds the program, its notices, its bill of materials and roots; each blob matches its descriptor;
+// and a second build gives the same bytes.
 func TestImage(t *testing.T) {
 	program, err := os.Executable()
 	if err != nil {
@@ -29,7 +29,7 @@ func TestImage(t *testing.T) {
 	}
 	dirs := []string{filepath.Join(t.TempDir(), "image"), filepath.Join(t.TempDir(), "elsewhere")}
 	for _, dir := range dirs {
-		m, err := New(Program{"amd64", data})
+		m, err := New(Program{"amd64", data, []byte("notices")})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestImage(t *testing.T) {
 		t.Errorf("another program than was given (%v)", err)
 	}
 	var parts document
-	if err := json.Unmarshal(contents["drey.spdx.json"], &parts); err != nil || len(contents) != 5 {
+	if err := json.Unmarshal(contents["drey.spdx.json"], &parts); err != nil || len(contents) != 6 || string(contents[noticesFile]) != "notices" {
 		t.Fatalf("%d files, %v", len(contents), err)
 	}
 	if !slices.ContainsFunc(parts.Packages, func(p module) bool { return p.Name == "stdlib" && p.VersionInfo != "" }) || len(parts.Relationships) != len(parts.Packages) {

@@ -4,11 +4,14 @@ import (
 	"bytes"
 	"context"
 	"debug/elf"
+	_ "embed"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"time"
 )
 
 // architectures maps ELF machine types to GOARCH, for the CPUs that drey's compiled engine supports.
@@ -27,7 +30,7 @@ func ReadProgram(path string) (Program, error) {
 	if slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
 		return Program{}, fmt.Errorf("%s is dynamically linked", path)
 	}
-	return Program{architectures[f.Machine], data}, nil
+	return Program{Architecture: architectures[f.Machine], Data: data}, nil
 }
 
 // Compile builds drey for Linux from the module in dir. The result depends on neither the machine nor the time.
@@ -37,15 +40,40 @@ func Compile(ctx context.Context, dir, architecture string) (Program, error) {
 		return Program{}, err
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
-	path := filepath.Join(scratch, "drey")
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -buildid=", "-o", path, "./cmd/drey")
-	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+architecture, "GOFLAGS=", "GOAMD64=v1", "GOWORK=off")
-	if out, err := cmd.CombinedOutput(); ctx.Err() != nil {
-		return Program{}, context.Cause(ctx)
-	} else if err != nil {
-		return Program{}, fmt.Errorf("compile drey for linux/%s: %w\n%s", architecture, err, bytes.TrimSpace(out))
+	if _, err := runReleaseTool(ctx, dir, "build", "-reproducible", "-platform", "linux/"+architecture, scratch); err != nil {
+		return Program{}, fmt.Errorf("compile drey for linux/%s: %w", architecture, err)
 	}
-	data, err := os.ReadFile(path)
-	return Program{architecture, data}, err
+	data, err := os.ReadFile(filepath.Join(scratch, "drey"))
+	notices, noticesErr := os.ReadFile(filepath.Join(scratch, noticesFile))
+	return Program{architecture, data, notices}, errors.Join(err, noticesErr)
+}
+
+// noticesFile is the name of the licence notices, in an image and beside an executable that deploy/release has built.
+const noticesFile = "THIRD_PARTY_NOTICES.txt"
+
+// OwnNotices holds the licence notices of the running executable if deploy/release built it, and is empty otherwise.
+//
+//go:embed notices.txt
+var OwnNotices []byte
+
+// Notices returns the licence notices of drey for Linux, as built from the module in dir. It needs Go.
+func Notices(ctx context.Context, dir, architecture string) ([]byte, error) {
+	return runReleaseTool(ctx, dir, "notices", "-platform", "linux/"+architecture)
+}
+
+// runReleaseTool runs deploy/release in the module in dir, and returns its output.
+func runReleaseTool(ctx context.Context, dir string, args ...string) ([]byte, error) {
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, "go", append([]string{"run", "-trimpath", "./deploy/release"}, args...)...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOOS=", "GOARCH=", "GOFLAGS=", "GOWORK=off")
+	cmd.WaitDelay = time.Second // go run's children keep the pipes open when it is killed
+	out, err := cmd.Output()
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, bytes.TrimSpace(stderr.Bytes()))
+	}
+	return out, nil
 }

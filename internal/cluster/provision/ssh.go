@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 )
 
 // sshOptions disable prompts, because a cluster restarts unattended, and time out on an unreachable host.
@@ -173,7 +174,7 @@ func (l *payload) copyTo(ctx context.Context, host, folder string) (program stri
 	system, processor, _ := strings.Cut(platform, " ")
 	program, own := folder+"/"+programFile, false
 	if systems[system] != runtime.GOOS || processors[processor] != runtime.GOARCH {
-		if !strings.HasPrefix(ownVersion, "drey "+l.version+",") {
+		if label, _, _ := strings.Cut(ownVersion, ","); !feature.HasVersion(label, l.version) {
 			return "", fmt.Errorf("%s is a machine of another kind (%s; this is %s/%s), so it needs a drey of its own: install drey %s there, in the PATH that ssh %[1]s has", host, platform, runtime.GOOS, runtime.GOARCH, l.version)
 		}
 		program, own = ownPath, true

@@ -27,17 +27,31 @@ func TestOtherMachines(t *testing.T) {
 	script(t, dir, "ssh", "for last; do :; done; echo Welcome; cd "+dir+" && eval \"$last\"")
 	script(t, dir, "uname", "echo Plan9 mips")
 	script(t, dir, "tls.key", "secret")
-	l := &payload{checksum: "m1", program: "/no/such/program", version: "v1.2.0", certs: map[string]string{"certs/worker/tls.key": filepath.Join(dir, "tls.key")}}
-	for _, has := range []string{"", "echo drey v1.1.0, go1.26 plan9/mips", "echo drey v1.2.0, go1.26 plan9/mips"} {
+	l := &payload{checksum: "m1", program: "/no/such/program", certs: map[string]string{"certs/worker/tls.key": filepath.Join(dir, "tls.key")}}
+	for _, c := range []struct {
+		has, want string
+		same      bool
+	}{
+		{"", "v1.2.0", false},
+		{"echo drey v1.1.0, go1.26 plan9/mips", "v1.2.0", false},
+		{"echo 'drey v1.2.0-dev (devel 01), go1.26 plan9/mips'", "v1.2.0", false},
+		{"echo 'drey v1.2.0 (devel 01), go1.26 plan9/mips'", "v1.2.0", false},
+		{"echo 'drey v1.2.0-dev (devel 01), go1.26 plan9/mips'", "(devel 02)", false},
+		{"echo drey v1.2.0, go1.26 plan9/mips", "v1.2.0", true},
+		{"echo 'drey v1.2.0-dev (devel 01), go1.26 plan9/mips'", "(devel 01)", true},
+		{"echo 'drey (devel 01), go1.26 plan9/mips'", "(devel 01)", true},
+	} {
+		has := c.has
+		l.version = c.want
 		if has != "" {
 			script(t, dir, "drey", has)
 		}
 		program, err := l.copyTo(context.Background(), "pi", "folder")
-		if strings.Contains(has, l.version) {
+		if c.same {
 			if err != nil || program != filepath.Join(dir, "drey") {
 				t.Errorf("%q: program %q, %v", has, program, err)
 			}
-		} else if err == nil || !strings.Contains(err.Error(), "install drey v1.2.0 there") {
+		} else if err == nil || !strings.Contains(err.Error(), "install drey "+c.want+" there") {
 			t.Errorf("%q: %v, want advice to install drey", has, err)
 		}
 	}

@@ -5,6 +5,7 @@ package publish
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -68,7 +69,10 @@ func (p Publisher) program(ctx context.Context, architecture string, progress fu
 	path = cmp.Or(p.executable, path)
 	own, why := image.ReadProgram(path)
 	if why == nil && own.Architecture == architecture {
-		return own, nil
+		if own.Notices, err = p.ownNotices(ctx, architecture); err != nil && ctx.Err() == nil {
+			progress("warning: the image will lack the licence notices that redistributing it requires: " + err.Error())
+		}
+		return own, context.Cause(ctx)
 	}
 	if why == nil {
 		why = fmt.Errorf("%s is built for %s", path, own.Architecture)
@@ -85,4 +89,20 @@ func (p Publisher) program(ctx context.Context, architecture string, progress fu
 		return image.Program{}, err
 	}
 	return image.Compile(ctx, dir, architecture)
+}
+
+// ownNotices returns the licence notices of this executable. Archives and wheels carry them; after go install, they are
+// generated from the embedded source.
+func (p Publisher) ownNotices(ctx context.Context, architecture string) ([]byte, error) {
+	if len(image.OwnNotices) > 0 {
+		return image.OwnNotices, nil
+	}
+	if _, err := exec.LookPath("go"); err != nil {
+		return nil, errors.New("install Go (https://go.dev/dl), or use the drey of a release archive or a wheel")
+	}
+	dir, err := p.Unpack()
+	if err != nil {
+		return nil, err
+	}
+	return image.Notices(ctx, dir, architecture)
 }

@@ -128,11 +128,11 @@ func TestOtherPlatform(t *testing.T) {
 		}
 	}
 
-	write(t, filepath.Join(bin, "go"), "#!/bin/sh\necho $CGO_ENABLED $GOOS $GOARCH $7 > called\n/bin/cp '"+self+"' \"$6\"\n")
+	write(t, filepath.Join(bin, "go"), "#!/bin/sh\necho $3 $4 $7 > called\n/bin/cp '"+self+"' \"$8/drey\"\n: >\"$8/THIRD_PARTY_NOTICES.txt\"\n")
 	if got, err := p.Publish(t.Context(), request, quiet); err != nil || got != "drey:2" {
 		t.Fatalf("%s, %v", got, err)
 	}
-	if called, err := os.ReadFile(filepath.Join(source, "called")); string(called) != "0 linux "+other+" ./cmd/drey\n" {
+	if called, err := os.ReadFile(filepath.Join(source, "called")); string(called) != "./deploy/release build linux/"+other+"\n" {
 		t.Errorf("go was called with %q (%v)", called, err)
 	}
 	m, err := tarball.ImageFromPath(request.File, nil) // reads what docker save writes
@@ -141,5 +141,33 @@ func TestOtherPlatform(t *testing.T) {
 	}
 	if c, err := m.ConfigFile(); err != nil || c.Architecture != other {
 		t.Errorf("configuration %+v (%v)", c, err)
+	}
+}
+
+// TestOwnNotices: an executable that carries no notices generates them if it has Go, and warns otherwise.
+func TestOwnNotices(t *testing.T) {
+	staticProgram(t)
+	var said string
+	p := Publisher{Unpack: func() (string, error) { return "../../..", nil }}
+	notices := func() string {
+		program, err := p.program(t.Context(), runtime.GOARCH, func(line string) { said += line })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(program.Notices)
+	}
+	if !testing.Short() {
+		if got := notices(); !strings.Contains(got, "\ngithub.com/hashicorp/raft v") || said != "" {
+			t.Errorf("with Go: %.80q, and it said %q", got, said)
+		}
+	}
+	t.Setenv("PATH", t.TempDir())
+	if got := notices(); got != "" || !strings.Contains(said, "lack the licence notices") {
+		t.Errorf("without Go: %.80q, and it said %q", got, said)
+	}
+	image.OwnNotices, said = []byte("carried"), ""
+	defer func() { image.OwnNotices = nil }()
+	if got := notices(); got != "carried" || said != "" {
+		t.Errorf("a release: %.80q, and it said %q", got, said)
 	}
 }

@@ -115,6 +115,7 @@ var below = map[string][]string{
 	"deploy":   {"deploy/manifests", "internal/cluster/image"},
 
 	"deploy/manifests": {},
+	"deploy/release":   {"internal/version/build"}, // compiled before every wheel, so it stays small
 
 	"internal/dev": {},
 

@@ -30,10 +30,14 @@ func Release() string {
 }
 
 // Drey returns the release or, for a development build, a digest that identifies it. Different versions may trace the
-// same model to different programs.
+// same model to different programs. Runs and workers are compared by it, so unlike [Version] it is the same for all
+// development builds of the same sources, however they were built.
 func Drey() string {
 	if v := Release(); v != "" {
 		return v
+	}
+	if Stamp == "v"+Number {
+		return Stamp
 	}
 	return fmt.Sprintf("(devel %s)", digest())
 }

@@ -22,7 +22,7 @@ def build_editable(wheel_directory: str, config_settings: Any = None, metadata_d
 
 
 def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: Any = None) -> str:
-    """Writes what is known without a compiler; returns the directory's name."""
+    """Writes what is known before the program is compiled; returns the directory's name."""
     project = metadata.read(ROOT)
     directory = Path(metadata_directory, project.info)
     for name, content in {**project.files(), "WHEEL": wheel.description(compiler.here().tags)}.items():

@@ -63,8 +63,28 @@ def here() -> Machine:
     return Machine("", "", (sysconfig.get_platform().replace("-", "_").replace(".", "_"),))
 
 
-def compile(repository: Path, machine: Machine, released: bool = False) -> bytes:
+NOTICES = "THIRD_PARTY_NOTICES.txt"
+
+
+@dataclass(frozen=True)
+class Program:
+    """The executable, and the licence notices that have to be distributed with it."""
+
+    executable: bytes
+    notices: bytes
+
+
+def compile(repository: Path, machine: Machine, released: bool = False) -> Program:
     """Returns the program, or ends with what is missing. One that is released has no paths of this machine, and takes longer to compile."""
+    options = ["-reproducible"] * released + [f"-platform={machine.system}/{machine.processor}"] * bool(machine.system)
+    _say("drey: Go compiles the program, which takes some minutes the first time")
+    with tempfile.TemporaryDirectory(prefix="drey-build-") as directory:
+        release_tool(repository, "build", *options, directory)
+        return Program(Path(directory, machine.program).read_bytes(), Path(directory, NOTICES).read_bytes())
+
+
+def release_tool(repository: Path, *arguments: str) -> str:
+    """Runs deploy/release, and returns what it prints."""
     go = shutil.which("go")
     if not (repository / "cmd" / "drey").is_dir():
         raise SystemExit(
@@ -75,17 +95,12 @@ def compile(repository: Path, machine: Machine, released: bool = False) -> bytes
             "drey's program has to be compiled, and there is no Go on the PATH: install Go (https://go.dev/dl/), or a wheel, which "
             "has the program in it (make wheel in drey's sources makes them, on any machine that has Go)"
         )
-    _say("drey: Go compiles the program, which takes some minutes the first time")
-    with tempfile.TemporaryDirectory(prefix="drey-build-") as directory:
-        target = Path(directory, machine.program)
-        # Without -trimpath Go takes the packages that go build has compiled before.
-        command = [go, "build", *["-trimpath"] * released, "-buildvcs=false", "-ldflags=-s -w", "-o", str(target), "./cmd/drey"]
-        environment = {**os.environ, "CGO_ENABLED": "0"}
-        if machine.system:
-            environment |= {"GOOS": machine.system, "GOARCH": machine.processor}
-        if subprocess.run(command, cwd=repository, env=environment).returncode != 0:
-            raise SystemExit(f"Go did not compile drey's program: see above what it says ({' '.join(command[1:])} in {repository})")
-        return target.read_bytes()
+    command = [go, "run", "./deploy/release", *arguments]
+    environment = {**os.environ, "CGO_ENABLED": "0", "GOOS": "", "GOARCH": ""}
+    ran = subprocess.run(command, cwd=repository, env=environment, stdout=subprocess.PIPE, text=True)
+    if ran.returncode != 0:
+        raise SystemExit(f"Go did not compile drey's program: see above what it says ({' '.join(command[1:])} in {repository})")
+    return ran.stdout.strip()
 
 
 def _say(text: str) -> None:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import re
 import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+from drey_build import compiler, versions
 
 if sys.version_info >= (3, 11):
     import tomllib
@@ -20,14 +21,14 @@ class Project:
     """What pyproject.toml says, with the texts that it names."""
 
     table: Mapping[str, Any]
-    version: str
+    version: versions.Version
     readme: str
     licence: bytes
 
     @property
     def stem(self) -> str:
         """What the names of a wheel and of its directories begin with."""
-        return f"{self.table['name']}-{self.version}"
+        return f"{self.table['name']}-{self.version.python}"
 
     @property
     def info(self) -> str:
@@ -35,7 +36,7 @@ class Project:
         return f"{self.stem}.dist-info"
 
     def files(self) -> dict[str, bytes]:
-        """Returns the files of that directory but for WHEEL and RECORD."""
+        """Returns the files of that directory but for WHEEL, RECORD and the notices."""
         scripts = "".join(f"{name} = {place}\n" for name, place in self.table["scripts"].items())
         return {
             "METADATA": "\n".join([*self._headers(), "", self.readme]).encode(),
@@ -47,10 +48,11 @@ class Project:
         table = self.table
         yield "Metadata-Version: 2.4"
         yield f"Name: {table['name']}"
-        yield f"Version: {self.version}"
+        yield f"Version: {self.version.python}"
         yield f"Summary: {table['description']}"
         yield f"License-Expression: {table['license']}"
         yield "License-File: LICENSE"
+        yield f"License-File: {compiler.NOTICES}"
         yield f"Requires-Python: {table['requires-python']}"
         yield from (f"Project-URL: {name}, {url}" for name, url in table["urls"].items())
         yield from (f"Requires-Dist: {needed}" for needed in table["dependencies"])
@@ -66,6 +68,5 @@ def read(root: Path) -> Project:
     """Reads the project in a directory."""
     with open(root / "pyproject.toml", "rb") as file:
         table = tomllib.load(file)["project"]
-    found = re.search(r'^__version__ = "(.+)"$', (root / "drey" / "__init__.py").read_text(encoding="utf-8"), re.MULTILINE)
-    assert found, "drey/__init__.py has no __version__"
-    return Project(table, found[1], (root / table["readme"]).read_text(encoding="utf-8"), (root.parent / "LICENSE").read_bytes())
+    version = versions.parse(compiler.release_tool(root.parent, "version"))
+    return Project(table, version, (root / table["readme"]).read_text(encoding="utf-8"), (root.parent / "LICENSE").read_bytes())

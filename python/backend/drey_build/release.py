@@ -1,7 +1,8 @@
 """Builds everything that a release publishes: python -m drey_build.release DIRECTORY [GOOS/GOARCH ...].
 
-For each platform it writes an archive of the program and a wheel; then the container image, the Helm chart and
-SHA256SUMS. The files hold no times or paths, so the same commit and Go version give the same checksums.
+For each platform it writes an archive of the program and a wheel; then the R source package, the container
+image, the Helm chart and SHA256SUMS. The files hold no times or paths, so the same commit and Go version give the same
+checksums.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ import zipfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from drey_build import ROOT, compiler, metadata, wheel
+from drey_build import ROOT, compiler, metadata, versions, wheel
 
 REPOSITORY = ROOT.parent
 EXECUTABLES = {"drey", "drey.exe"}
@@ -42,10 +43,13 @@ def write_archive(path: Path, top: str, files: Mapping[str, bytes]) -> Path:
     return path
 
 
-def write_program(directory: Path, project: metadata.Project, machine: compiler.Machine, program: bytes) -> list[Path]:
+def write_program(
+    directory: Path, project: metadata.Project, machine: compiler.Machine, program: compiler.Program
+) -> list[Path]:
     """Writes the archive and the wheel of one platform."""
-    top = f"{project.stem}-{machine.system}-{machine.processor}"
-    files = {machine.program: program} | {name: (REPOSITORY / name).read_bytes() for name in ("LICENSE", "README.md")}
+    top = f"drey-{project.version.semantic}-{machine.system}-{machine.processor}"
+    files = {machine.program: program.executable, compiler.NOTICES: program.notices}
+    files |= {name: (REPOSITORY / name).read_bytes() for name in ("LICENSE", "README.md")}
     suffix = ".zip" if machine.system == "windows" else ".tar.gz"
     return [
         write_archive(directory / (top + suffix), top, files),
@@ -53,31 +57,39 @@ def write_program(directory: Path, project: metadata.Project, machine: compiler.
     ]
 
 
-def chart_field(name: str) -> str:
-    """Returns a top-level field of Chart.yaml."""
-    text = (REPOSITORY / "deploy/helm/Chart.yaml").read_text(encoding="utf-8")
-    found = re.search(rf'^{name}: "?([^"\s]+)', text, re.MULTILINE)
-    if found is None:
-        raise SystemExit(f"deploy/helm/Chart.yaml has no {name}")
-    return found[1]
+def write_r_package(directory: Path, version: versions.Version) -> Path:
+    """Writes the R source package in the layout of R CMD build, which would need R and record the time."""
+    package = REPOSITORY / "r"
+    ignore = package / ".Rbuildignore"
+    patterns = [r"(^|/)\.", *(ignore.read_text(encoding="utf-8").split() if ignore.exists() else [])]
+    ignored = re.compile("|".join(patterns), re.IGNORECASE)
+    files = {}
+    for path in package.rglob("*"):
+        name = path.relative_to(package)
+        if path.is_file() and not any(ignored.search(part.as_posix()) for part in [name, *name.parents[:-1]]):
+            files[name.as_posix()] = path.read_bytes()
+    files["DESCRIPTION"] = versions.replace(files["DESCRIPTION"], "Version: ", version.r)
+    files["DESCRIPTION"] += f"Config/drey/version: {version.semantic}\n".encode()  # names the archive to install
+    return write_archive(directory / f"drey_{version.r}.tar.gz", "drey", files)
 
 
-def write_chart(directory: Path) -> Path:
+def write_chart(directory: Path, version: versions.Version) -> Path:
     """Writes the chart in the layout of helm package, without the Go files that lie beside it."""
     chart = REPOSITORY / "deploy/helm"
     paths = [*chart.glob("*.yaml"), *chart.glob("*.json"), *(chart / "templates").rglob("*")]
     files = {path.relative_to(chart).as_posix(): path.read_bytes() for path in paths if path.is_file()}
-    return write_archive(directory / f"drey-{chart_field('version')}.tgz", "drey", files)
+    files["Chart.yaml"] = versions.replace(files["Chart.yaml"], 'version: |appVersion: "', version.semantic)
+    return write_archive(directory / f"drey-{version.semantic}.tgz", "drey", files)
 
 
-def write_image(directory: Path, project: metadata.Project, processors: Sequence[str]) -> Path:
+def write_image(directory: Path, version: versions.Version, processors: Sequence[str]) -> Path:
     """Writes the multi-platform OCI image, with the tag that the chart expects."""
     with tempfile.TemporaryDirectory(dir=directory) as scratch:
         layout = Path(scratch, "image").resolve()
-        options = ["-tag", chart_field("appVersion"), "-machines", ",".join(processors)]
+        options = ["-tag", version.semantic, "-machines", ",".join(processors)]
         if subprocess.run(["go", "run", "./deploy/image", *options, layout], cwd=REPOSITORY, check=False).returncode:
             raise SystemExit("the image could not be built: see above")
-        return layout.with_suffix(".tar").replace(directory / f"{project.stem}-image.tar")
+        return layout.with_suffix(".tar").replace(directory / f"drey-{version.semantic}-image.tar")
 
 
 def write_checksums(directory: Path, paths: Sequence[Path]) -> Path:
@@ -95,11 +107,11 @@ def main(directory: Path, platforms: Sequence[str]) -> None:
     machines = [compiler.MACHINES[name] for name in platforms or compiler.MACHINES]
     project = metadata.read(ROOT)
     directory.mkdir(parents=True, exist_ok=True)
-    paths = [write_chart(directory)]
+    paths = [write_chart(directory, project.version), write_r_package(directory, project.version)]
     for machine in machines:
         paths += write_program(directory, project, machine, compiler.compile(REPOSITORY, machine, released=True))
     if processors := [machine.processor for machine in machines if machine.system == "linux"]:
-        paths.append(write_image(directory, project, processors))
+        paths.append(write_image(directory, project.version, processors))
     for path in [*sorted(paths), write_checksums(directory, paths)]:
         print(f"{path.stat().st_size / 1e6:6.1f} MB  {path}")
 

@@ -8,7 +8,8 @@ import zipfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from drey_build.compiler import Machine
+from drey_build import versions
+from drey_build.compiler import NOTICES, Machine, Program
 from drey_build.metadata import Project
 
 PACKAGES = ("drey", "drey_export")
@@ -30,18 +31,21 @@ def description(platforms: Sequence[str]) -> bytes:
     return f"Wheel-Version: 1.0\nGenerator: drey_build\nRoot-Is-Purelib: false\n{tags}".encode()
 
 
-def write(directory: Path, project: Project, machine: Machine, program: bytes, files: Mapping[str, bytes]) -> str:
+def write(directory: Path, project: Project, machine: Machine, program: Program, files: Mapping[str, bytes]) -> str:
     """Writes a wheel whose program pip puts beside Python's other commands; returns its name."""
     name = f"{project.stem}-py3-none-{'.'.join(machine.tags)}.whl"
-    about = {**project.files(), "WHEEL": description(machine.tags)}
-    content = {**files, f"{project.stem}.data/scripts/{machine.program}": program, **{f"{project.info}/{k}": v for k, v in about.items()}}
+    about = {**project.files(), f"licenses/{NOTICES}": program.notices, "WHEEL": description(machine.tags)}
+    executable = f"{project.stem}.data/scripts/{machine.program}"
+    content = {**files, executable: program.executable, **{f"{project.info}/{k}": v for k, v in about.items()}}
+    if "drey/__init__.py" in content:  # an editable wheel has no sources
+        content["drey/__init__.py"] = versions.replace(content["drey/__init__.py"], '__version__ = "', project.version.python)
     record = "".join(f"{path},sha256={_digest(data)},{len(data)}\n" for path, data in content.items()) + f"{project.info}/RECORD,,\n"
     directory.mkdir(parents=True, exist_ok=True)
     with zipfile.ZipFile(directory / name, "w", zipfile.ZIP_DEFLATED) as archive:
         for path, data in {**content, f"{project.info}/RECORD": record.encode()}.items():
             entry = zipfile.ZipInfo(path)  # of 1980: the same files make the same wheel
             entry.compress_type = zipfile.ZIP_DEFLATED
-            entry.external_attr = (0o100755 if data is program else 0o100644) << 16
+            entry.external_attr = (0o100755 if path == executable else 0o100644) << 16
             archive.writestr(entry, data)
     return name
 

@@ -22,14 +22,15 @@ def pip(*arguments):
 
 
 def test_installed_wheel(tmp_path):
-    program = Path(binary.path()).read_bytes()
-    name = wheel.write(tmp_path, metadata.read(PYTHON), compiler.here(), program, wheel.sources(PYTHON))
+    program, project = compiler.Program(Path(binary.path()).read_bytes(), b"notices"), metadata.read(PYTHON)
+    name = wheel.write(tmp_path, project, compiler.here(), program, wheel.sources(PYTHON))
     pip("install", "--no-deps", "--no-index", f"--target={tmp_path / 'site'}", str(tmp_path / name))
-    code = "import drey; print(drey.__file__, drey.binary.path(), drey.sample('eight-schools', draws=10, progress=False)['mu'].shape)"
+    code = "import drey; print(drey.__version__, drey.__file__, drey.binary.path(), drey.sample('eight-schools', draws=10, progress=False)['mu'].shape)"
     environment = {k: v for k, v in os.environ.items() if k != binary.VARIABLE} | {"PYTHONPATH": str(tmp_path / "site")}
     ran = subprocess.run([sys.executable, "-c", code], env=environment, cwd=tmp_path, check=True, capture_output=True, text=True)
     site = tmp_path / "site"
-    assert ran.stdout == f"{site / 'drey' / '__init__.py'} {site / 'bin' / Path(binary.path()).name} (4, 10)\n"
+    assert ran.stdout == f"{project.version.python} {site / 'drey' / '__init__.py'} {site / 'bin' / Path(binary.path()).name} (4, 10)\n"
+    assert (site / project.info / "licenses" / compiler.NOTICES).read_bytes() == b"notices"
 
 
 @pytest.mark.parametrize(
@@ -44,7 +45,7 @@ def test_other_machines(machine, ending, monkeypatch, tmp_path):
     monkeypatch.setenv("GOOS", machine.split("/")[0])
     monkeypatch.setenv("GOARCH", machine.split("/")[1])
     assert compiler.here() is compiler.MACHINES[machine]
-    assert wheel.write(tmp_path, metadata.read(PYTHON), compiler.here(), b"", {}).endswith(ending)
+    assert wheel.write(tmp_path, metadata.read(PYTHON), compiler.here(), compiler.Program(b"", b""), {}).endswith(ending)
 
 
 def test_without_go(monkeypatch, tmp_path):
