@@ -274,6 +274,9 @@ func (f *diagnostics) catchUp(ctx context.Context, dir string) (err error) {
 			if err != nil {
 				return err
 			}
+			if b.Cut { // the resumed run will commit the whole block
+				break
+			}
 			if err := f.add(&b, ""); err != nil {
 				return err
 			}

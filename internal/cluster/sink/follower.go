@@ -54,6 +54,10 @@ func (w *Follower) Advance(ctx context.Context, points int, f func(*transport.Ru
 				return err
 			}
 			b, err := r.Block(p, i)
+			if err == nil && b.Cut && b.Draws == 0 { // interrupted before the block's first draw
+				w.report(f)
+				return nil
+			}
 			if err == nil {
 				err = w.diagnostics.add(&b, "")
 			}
