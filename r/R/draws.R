@@ -1,0 +1,83 @@
+# Reads a run's draws from the raw arrays of `drey export --groups` (docs/reference/json-output.md).
+
+# Stan's names for drey's sampler statistics.
+sampler_statistics <- c(
+  accept_stat__ = "acceptance_rate", stepsize__ = "step_size", treedepth__ = "tree_depth",
+  n_leapfrog__ = "n_steps", divergent__ = "diverging", energy__ = "energy"
+)
+
+# A run doesn't store the generated quantities that use random numbers. If its program has any, this has them drawn,
+# and returns their directory and the notes about them.
+generate_quantities <- function(run) {
+  code <- paste(readLines(file.path(run, "model-text.stan"), warn = FALSE), collapse = " ")
+  if (!grepl("\\bquantities\\b.*_rng\\b", code, perl = TRUE, useBytes = TRUE)) {
+    return(NULL)
+  }
+  dir <- file.path(run, "posterior_predictive")
+  unlink(dir, recursive = TRUE) # a resumed run may have more draws than when they were made
+  list(dir = dir, notes = call_drey(c("predict", "--", run))$notes)
+}
+
+# Returns the `variables` in the program's order, `lp`, and the `sampler` statistics. See read_array for each one.
+read_draws <- function(run, generated, exclude = NULL) {
+  files <- tempfile(c("drey-draws-", "drey-generated-"))
+  on.exit(unlink(files))
+  groups <- export_groups(run, c("posterior", "sample_stats", if (!is.null(generated)) "observed_data"), files[[1]])
+  variables <- groups$posterior
+  if (!is.null(generated)) {
+    # These are the transformed parameters and all generated quantities, and replicates of the data.
+    derived <- without(export_groups(generated, "sites", files[[2]])$sites, names(groups$observed_data))
+    variables <- c(without(variables, names(derived)), derived)
+  }
+  present <- sampler_statistics[sampler_statistics %in% names(groups$sample_stats)]
+  list(
+    variables = lapply(without(variables, c(exclude, "none__")), read_array),
+    lp = read_array(groups$sample_stats[["lp"]]),
+    sampler = lapply(present, function(name) read_array(groups$sample_stats[[name]]))
+  )
+}
+
+# Writes groups to a file, and returns for each the layouts of its variables, by name.
+export_groups <- function(run, groups, file) {
+  layout <- query_drey("export", as_flags(list(groups = paste(groups, collapse = ","), to = file)), "--", run)
+  lapply(layout$groups, function(group) {
+    names <- vapply(group$variables, function(variable) variable$name, "")
+    stats::setNames(lapply(group$variables, c, file = file), names)
+  })
+}
+
+element_types <- list(
+  f64 = list(what = "double", size = 8), f32 = list(what = "double", size = 4),
+  i32 = list(what = "integer", size = 4), bool = list(what = "integer", size = 1)
+)
+
+# Returns a variable's `shape`, and for each of its `chains` a matrix of draws by elements. The file is row-major; the
+# elements are returned in column-major order, as Stan writes them.
+read_array <- function(layout) {
+  type <- element_types[[layout$dtype]] %||% fail("cannot read ", layout$name, ", which has the type ", layout$dtype)
+  sizes <- as.integer(unlist(layout$shape))
+  shape <- sizes[-(1:2)]
+  elements <- prod(shape)
+  order <- if (length(shape) > 1) as.vector(aperm(array(seq_len(elements), rev(shape))))
+  connection <- file(layout$file, "rb")
+  on.exit(close(connection))
+  seek(connection, layout$offset)
+  read_chain <- function(chain) {
+    values <- as.double(readBin(connection, type$what, elements * sizes[[2]], type$size, endian = "little"))
+    dim(values) <- c(elements, sizes[[2]])
+    t(if (is.null(order)) values else values[order, , drop = FALSE])
+  }
+  list(shape = shape, chains = lapply(seq_len(sizes[[1]]), read_chain))
+}
+
+# Returns the names of all elements of some variables: a, b[1,1], b[2,1], ...
+element_names <- function(variables) {
+  names_of <- function(name, variable) {
+    if (length(variable$shape) == 0) {
+      return(name)
+    }
+    indices <- expand.grid(lapply(variable$shape, seq_len))
+    sprintf("%s[%s]", name, do.call(paste, c(unname(indices), sep = ",")))
+  }
+  as.character(unlist(Map(names_of, names(variables), variables), use.names = FALSE))
+}

@@ -1,0 +1,87 @@
+test_that("sample() returns the posterior, and set.seed() reproduces it", {
+  needs()
+  run <- withr::with_seed(1, observe(drey::sample(coin, tosses)))
+  expect_s3_class(run$value, "draws_array")
+  expect_identical(dimnames(run$value)$variable, c("lp__", "p"))
+  expect_identical(dim(run$value), c(1000L, 4L, 2L))
+  p <- posterior::extract_variable_matrix(run$value, "p")
+  expect_mean(p, 0.25)
+  expect_equal(posterior::extract_variable_matrix(run$value, "lp__"), 3 * log(p) + 9 * log(1 - p))
+  expect_identical(posterior::variables(attr(run$value, "sampler_diagnostics")), names(sampler_statistics))
+  expect_match(run$messages, "^plan: .*100 % of 4 chains")
+  expect_length(run$warnings, 0)
+  expect_identical(expect_silent(withr::with_seed(1, drey::sample(coin, tosses, progress = FALSE))), run$value)
+  expect_length(list.files(tempdir(), "^drey-"), 0)
+})
+
+test_that("values keep their digits, shapes and order, from a path with spaces", {
+  needs()
+  path <- file.path(withr::local_tempdir(pattern = "a b "), "my model.stan")
+  writeLines(con = path, "
+    data {
+      array[2] matrix[3, 4] a; vector[1] one; vector[0] none; int big; array[2] int f; array[2] vector[2] l; real inf;
+    }
+    transformed data { real centre = 1; }
+    parameters { real x; }
+    transformed parameters { real twice = 2 * x; }
+    model { centre ~ normal(x, 1); a[1, 1] ~ normal(x, 1); one ~ normal(x, 1); one ~ normal(x, 1); }
+    generated quantities {
+      real near = normal_rng(x, 1e-9);
+      array[2] matrix[3, 4] b = a;
+      vector[0] empty = none;
+      vector[6] rest = [one[1], big, f[1], f[2], l[1, 2], is_inf(inf)]';
+    }")
+  a <- array(sqrt(1:24), 2:4)
+  data <- list(a = a, one = 0.1 + 0.2, none = numeric(), big = 1e6, f = factor(c("y", "x")), l = list(1:2, 3:4))
+  draws <- quietly(drey::sample(path, c(data, inf = Inf), chains = 2, draws = 20, seed = 1))
+  values <- posterior::as_draws_rvars(draws)
+  expect_named(values, c("lp__", "x", "twice", "near", "b", "rest"))
+  last <- unclass(draws)[20, 2, ]
+  expect_identical(unname(last[startsWith(names(last), "b[")]), as.vector(a))
+  expect_identical(last[["b[2,1,3]"]], a[2, 1, 3])
+  expect_identical(unname(last[startsWith(names(last), "rest")]), c(0.1 + 0.2, 1e6, 2, 1, 2, 1))
+  expect_equal(posterior::draws_of(values$near), posterior::draws_of(values$x), tolerance = 1e-6)
+})
+
+test_that("a program without parameters has only its generated quantities", {
+  needs()
+  run <- observe(drey::sample("generated quantities { int k = poisson_rng(3); }", seed = 1))
+  expect_identical(posterior::variables(run$value), c("lp__", "k"))
+  expect_mean(posterior::extract_variable_matrix(run$value, "k"), 3)
+  expect_length(run$warnings, 0)
+})
+
+test_that('chains = "auto" runs until it has converged', {
+  needs()
+  draws <- quietly(drey::sample(coin, tosses, chains = "auto", seed = 1))
+  expect_gte(posterior::nchains(draws), 16)
+  expect_mean(posterior::extract_variable_matrix(draws, "p"), 0.25)
+})
+
+test_that("diagnostics are warnings with a class, in R's syntax", {
+  needs()
+  funnel <- "parameters { real v; vector[9] x; } model { v ~ normal(0, 3); x ~ normal(0, exp(v / 2)); }"
+  run <- observe(drey::sample(funnel, seed = 1, kernel = "nuts", halve_steps = "no", draws = 300, progress = FALSE))
+  expect_true(all(c("drey_divergences", "drey_r_hat") %in% kinds(run$warnings)))
+  expect_s3_class(run$warnings[[1]], "drey_warning")
+  expect_warning(drey::sample(coin, tosses, draws = 50, seed = 1, progress = FALSE), "draws = 1000", class = "drey_ess")
+})
+
+test_that("bad input is named", {
+  needs()
+  refused <- function(text, ...) expect_error(drey::sample(...), text, class = "drey_error", fixed = TRUE)
+  refused("base::sample()", 1:10)
+  refused("no file missing.stan", "missing.stan")
+  refused("model.stan: line 1", "parameters { real x } model {}")
+  refused("y has 2 elements", coin, list(N = 3, y = 0:1))
+  refused("data$y has missing values", coin, list(N = 2, y = c(0, NA)))
+  refused("data$y has the class Date", coin, list(N = 1, y = Sys.Date()))
+  refused("different names", coin, list(1, 2))
+  refused("did you mean target_accept?", coin, tosses, adapt_delta = 0.9)
+  refused("has no option out", coin, tosses, out = "x")
+  refused("target_accept = 2: want less than 1", coin, tosses, target_accept = 2)
+  refused("chains", coin, tosses, chains = 0)
+  refused("outside the support", coin, tosses, init = function() list(p = 2), progress = FALSE)
+  refused("local directory", coin, tosses, dir = "")
+  expect_length(list.files(tempdir(), "^drey-"), 0)
+})
