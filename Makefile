@@ -32,7 +32,7 @@ RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 .PHONY: docs reference test-site test-manual test-libraries test-extras
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist set-version test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-r bench-stan bench-structured bench-regret bench-scaling lint-python
+.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r bench-stan bench-structured bench-regret bench-scaling lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -58,8 +58,14 @@ test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTA
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
 	go run ./internal/dev/gotest $(TIMEOUT) -run 'AsCmdStan|CasesInLoops' ./internal/frontend/stan -all
 
-test-clients: ## sample with drey from brms, cmdstanr and cmdstanpy: half an hour, or an hour the first time
-	$(RECORDER) sh integration/clients/run.sh
+test-r-package: build ## the R package: R CMD check with its tests, and lintr; needs micromamba
+	DREY_BINARY=$(CURDIR)/bin/drey sh integration/clients/package.sh
+
+test-clients-quick: build ## one case each of brms, cmdstanr and cmdstanpy with the CmdStan folder; needs micromamba
+	DREY_BINARY=$(CURDIR)/bin/drey sh integration/clients/quick.sh
+
+test-clients: build ## the R package, brms, cmdstanr and cmdstanpy against CmdStan: half an hour, or an hour the first time
+	DREY_BINARY=$(CURDIR)/bin/drey sh integration/clients/run.sh
 
 test-r: ## whole analyses of DESIGNS (300) random designs against glm, lme4, glmmTMB, survival, nlme, ordinal and emmeans: 15 minutes
 	sh integration/differential/run.sh

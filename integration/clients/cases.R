@@ -72,6 +72,8 @@ features <- function(n = 120) {
   near <- list(W = matrix(as.numeric(abs(outer(1:12, 1:12, "-")) == 1), 12, dimnames = groups))
   alike <- list(V = matrix(0.2 + 0.8 * diag(12), 12, dimnames = groups))
   curve <- prior(normal(0, 1), nlpar = "a") + prior(normal(0, 1), nlpar = "b1")
+  own_family <- custom_family("spread", dpars = c("mu", "width"), lb = c(NA, 0))
+  own_density <- stanvar(scode = "real spread_lpdf(real y, real mu, real width) { return logistic_lpdf(y | mu, width); }", block = "functions")
   case <- on(d)
   list(
     gaussian = case(y ~ x + z), gaussian_re = case(y ~ x + (1 | g)), gaussian_slope = case(y ~ x + (x | g)), gaussian_nested = case(y ~ x + (1 | g / h)),
@@ -103,9 +105,15 @@ features <- function(n = 120) {
     horseshoe = case(y ~ x + z, prior = prior(horseshoe(1), class = "b")), r2d2 = case(y ~ x + z, prior = prior(R2D2(), class = "b")),
     car = case(y ~ x + car(W, gr = g), data2 = near), car_icar = case(y ~ x + car(W, gr = g, type = "icar"), data2 = near),
     gr_cov = case(y ~ x + (1 | gr(g, cov = V)), data2 = alike), gr_student = case(y ~ x + (1 | gr(g, dist = "student"))), mm = case(y ~ x + (1 | mm(g, h))),
-    sample_prior = case(y ~ x + (1 | g), sample_prior = "yes"), threading = case(y ~ x + (1 | g), threads = threading(2))
+    sample_prior = case(y ~ x + (1 | g), sample_prior = "yes"), threading = case(y ~ x + (1 | g), threads = threading(2)),
+    custom = case(y ~ x, own_family, stanvars = own_density)
   )
 }
+
+# What brms calls for that custom family.
+log_lik_spread <- function(i, prep) dlogis(prep$data$Y[i], get_dpar(prep, "mu", i), get_dpar(prep, "width", i), log = TRUE)
+posterior_predict_spread <- function(i, prep, ...) rlogis(prep$ndraws, get_dpar(prep, "mu", i), get_dpar(prep, "width", i))
+posterior_epred_spread <- function(prep) get_dpar(prep, "mu")
 
 # chosen returns the cases that the variable CASES names by a regular expression: all without it.
 chosen <- function() {
@@ -121,9 +129,9 @@ quietly <- function(x) {
 # fitted_by returns brm() of a case.
 fitted_by <- function(case, ...) quietly(do.call(brm, c(case, seed = 1, cores = 2, refresh = 0, silent = 2, list(...))))
 
-# means returns those of the parameters that summary() shows, with their Monte Carlo errors.
+# means returns those of the parameters that summary() shows, with their Monte Carlo errors. The attribute all names every variable.
 means <- function(fit) {
   shown <- grep("^(r|z|s|zs|zgp|rcar|Xme|Ymi|err|prior|lprior|lp)(_|\\[|$)", variables(fit), value = TRUE, invert = TRUE)
   out <- as.data.frame(posterior::summarise_draws(as_draws_array(fit, variable = shown), "mean", "mcse_mean", "rhat"))
-  out[is.finite(out$mcse_mean), ] # not constants
+  structure(out[is.finite(out$mcse_mean), ], all = variables(fit)) # not constants
 }

@@ -1,7 +1,8 @@
-# brm() of all cases with the folder of the first argument, and what people do with a fit. Where the directory of the second argument has the means
-# that reference.R has kept, they are compared.
+# brm() of all cases, and what people do with a fit. The first argument is a CmdStan folder, or "package" for drey::brm(). Where the directory of
+# the second argument has the means and the variables that reference.R has kept, they are compared.
 source("cases.R")
-path <- quietly(set_cmdstan_path(commandArgs(TRUE)[1]))
+route <- commandArgs(TRUE)[1]
+if (route == "package") brm <- drey::brm else invisible(quietly(set_cmdstan_path(route)))
 kept <- commandArgs(TRUE)[2]
 
 uses <- list(
@@ -33,7 +34,9 @@ try_case <- function(case, name) {
     theirs <- readRDS(reference)
     off <- apart(own, theirs)
     said <- c(said, sprintf("CmdStan's %.2f; %.1f standard errors apart (%s)", max(theirs$rhat), off, names(off)))
-    right <- off < 4
+    same <- identical(attr(own, "all"), attr(theirs, "all"))
+    said <- c(said, if (!same) "other variables")
+    right <- off < 4 && same
   }
   for (use in names(uses)) {
     problem <- tryCatch(quietly(uses[[use]](fit)), error = conditionMessage)
@@ -58,5 +61,5 @@ for (algorithm in c("meanfield", "fullrank", "pathfinder", "laplace")) {
   quick <- fitted_by(on(orders$data)(sales ~ price), algorithm = algorithm)
   stopifnot(abs(fixef(quick)["price", 1] - coef(lm(sales ~ price, orders$data))[["price"]]) < 0.03)
 }
-cat("brms:", sum(right), "of", length(right), "formulas are right\n")
+cat(if (route == "package") "drey::brm():" else "brms:", sum(right), "of", length(right), "formulas are right\n")
 quit(status = !all(right))

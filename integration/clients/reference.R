@@ -45,7 +45,8 @@ for (some in split(names(cases), (seq_along(cases) - 1) %/% 24)) {
     for (id in 1:4) {
       run(model, "sample num_warmup=500 num_samples=500", paste0("id=", id), "random seed=1", paste0("data file=", data), paste0("output file=", files[id]))
     }
-    fit$fit <- quietly(read_csv_as_stanfit(files, exclude = brms:::exclude_pars(fit)))
+    variables <- quietly(read_cmdstan_csv(files[1]))$metadata$stan_variables
+    fit$fit <- quietly(read_csv_as_stanfit(files, variables, exclude = brms:::exclude_pars(fit)))
     saveRDS(means(rename_pars(fit)), file.path(kept, paste0(name, ".rds")))
     cat("CmdStan has sampled", name, "\n")
   }
