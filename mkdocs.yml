@@ -56,6 +56,7 @@ nav:
       - models/survival.md
       - models/go.md
       - models/stan.md
+      - models/r.md
       - models/python.md
       - models/python-libraries.md
       - models/numpyro.md
