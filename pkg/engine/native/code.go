@@ -1,4 +1,4 @@
-//go:build amd64 && (linux || darwin || freebsd)
+//go:build amd64 && (linux || darwin || freebsd || windows)
 
 package native
 
@@ -8,7 +8,6 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/cpu"
-	"golang.org/x/sys/unix"
 )
 
 // Code is machine code that can run.
@@ -16,20 +15,20 @@ type Code struct{ mapped []byte }
 
 // Load returns code as the Assembler writes it, in memory of its own.
 func Load(code []byte) (*Code, error) {
-	m, err := unix.Mmap(-1, 0, len(code), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	m, err := mapWritable(len(code))
 	if err != nil {
 		return nil, fmt.Errorf("native: memory for %d bytes of code: %w", len(code), err)
 	}
 	copy(m, code)
-	if err := unix.Mprotect(m, unix.PROT_READ|unix.PROT_EXEC); err != nil {
-		_ = unix.Munmap(m)
+	if err := makeExecutable(m); err != nil {
+		_ = unmap(m)
 		return nil, fmt.Errorf("native: code in memory: %w", err)
 	}
 	return &Code{m}, nil
 }
 
 // Close frees the code.
-func (c *Code) Close() error { return unix.Munmap(c.mapped) }
+func (c *Code) Close() error { return unmap(c.mapped) }
 
 // Run runs the code from byte at on, with the address of memory in register Memory, and first in First.
 func (c *Code) Run(at int, memory []byte, first int) {
