@@ -33,7 +33,6 @@ const Generator = "drey-wasm-4"
 type Engine struct {
 	// Threads, if above 1, lets a session run long independent passes over rows concurrently while fewer than Threads
 	// goroutines of the process are busy with such programs. Run then allocates a little. Results do not depend on it.
-	// It has no effect without machine code, which needs amd64 with AVX2.
 	Threads int
 }
 
@@ -105,6 +104,8 @@ type Executable struct {
 	safepoints []*module.Safepoint // by call
 	budget     int                 // module.Module.Budget
 	loops      []*avx.Code
+	groups     map[int][]module.Function // module.Module.Groups
+	threads    int
 }
 
 // generate returns the layout and the code of f. A mistake of the generator comes back as an error that names the
@@ -119,7 +120,7 @@ func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m
 	if err != nil {
 		return nil, nil, err
 	}
-	x = &Executable{f: f, in: p.In, out: p.Out, pauses: p.Heavy > 0} // so that Write can free the plan
+	x = &Executable{f: f, in: p.In, out: p.Out, pauses: p.Heavy > 0, threads: threads} // so that Write can free the plan
 	m = module.Write(p, kernels(), !opt.Seldom)
 	if onlyMachineCode && m.Lacks != nil {
 		return nil, nil, m.Lacks
@@ -128,7 +129,7 @@ func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m
 		return nil, nil, fmt.Errorf("wasm: %s needs %d MiB of memory, counting its arrays twice; the wasm engine addresses 4096 MiB", f.Name, m.Pages>>4)
 	}
 	x.initial, x.runs, x.bytes, x.calls, x.loops = m.Initial, m.Runs, m.Pages<<16, m.Calls, m.Loops
-	x.concurrent, x.safepoints, x.budget = m.Concurrent, m.Safepoints, m.Budget
+	x.concurrent, x.safepoints, x.budget, x.groups = m.Concurrent, m.Safepoints, m.Budget, m.Groups
 	if m.Machine != nil {
 		x.machine, err = native.Load(m.Machine)
 	}
@@ -165,6 +166,7 @@ func (x *Executable) NewSession() (engine.Session, error) {
 	}
 	s := &session{x: x, mod: mod, mem: mem, held: held, run: mod.ExportedFunction("run"), stack: make([]uint64, 1), fuel: firstFuel}
 	s.ctx = &callContext{Context: context.Background(), session: s}
+	s.groups = groupsOf(mod, x.groups)
 	return s, nil
 }
 
@@ -192,6 +194,7 @@ type session struct {
 	held   any // see withMemory
 	ctx    *callContext
 	run    api.Function
+	groups map[int][]cores.Part // by the call that runs them
 	stack  []uint64
 	fuel   float64 // work that takes about callTime
 	poller poller

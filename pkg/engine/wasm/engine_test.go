@@ -37,7 +37,8 @@ func TestDifferentialInRoutines(t *testing.T) {
 var programs = flag.Int("programs", 150, "random programs that FuzzPrograms begins with")
 
 // FuzzPrograms compares random programs with the evaluator: every other one in blocks that are suspended after each, every fourth one with
-// a routine for each loop, every fifth one as a very long program, and every third one as WebAssembly.
+// a routine for each loop, every fifth one as a very long program, every third one as WebAssembly, and three in seven on
+// several threads.
 func FuzzPrograms(f *testing.F) {
 	for seed := range *programs {
 		f.Add(uint64(seed))
@@ -55,7 +56,7 @@ func FuzzPrograms(f *testing.F) {
 		if seed%3 == 1 {
 			defer wasm.WithoutMachineCode()()
 		}
-		if problem := enginetest.Exactly(wasm.Engine{}, seed); problem != "" {
+		if problem := enginetest.Exactly(wasm.Engine{Threads: int(seed % 7 / 2)}, seed); problem != "" {
 			t.Fatal(problem)
 		}
 	})

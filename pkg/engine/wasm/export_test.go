@@ -123,3 +123,6 @@ func Parts(f *tensor.Func) (parts []int, err error) {
 	visit(p.Root)
 	return parts, nil
 }
+
+// Concurrent reports whether a session's program has a call that may use several threads.
+func Concurrent(s engine.Session) bool { return s.(*session).x.concurrent }

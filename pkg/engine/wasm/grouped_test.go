@@ -1,6 +1,8 @@
 package wasm_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -8,7 +10,6 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
-	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
@@ -73,9 +74,20 @@ func TestQuadsKeepBits(t *testing.T) {
 }
 
 // TestPartsKeepBits runs independent regressions in a loop on several threads. An integer sum has no machine code, so
-// that the parts then run in turn, and pause.
+// that the parts of machine code then run in turn, and pause.
 func TestPartsKeepBits(t *testing.T) {
 	defer wasm.LowerLimits()()
+	withAndWithoutMachineCode(t, partsKeepBits)
+}
+
+// withAndWithoutMachineCode runs a test as on this machine, and as on arm64.
+func withAndWithoutMachineCode(t *testing.T, test func(*testing.T)) {
+	t.Run("default", test)
+	defer wasm.WithoutMachineCode()()
+	t.Run("webassembly", test)
+}
+
+func partsKeepBits(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 5))
 	args := []*tensor.Array{random(r, 5), random(r, 7)}
 	for _, rows := range []int{40, 64, 75} {
@@ -97,7 +109,7 @@ func TestPartsKeepBits(t *testing.T) {
 				return next
 			})
 		})
-		if parts, err := wasm.Parts(f); err != nil || native.Assembles() && !slices.Contains(parts, 3) {
+		if parts, err := wasm.Parts(f); err != nil || !slices.Contains(parts, 3) {
 			t.Errorf("parts %v, want 3; error %v", parts, err)
 		}
 		want, err := eval.Run(f, args)
@@ -113,7 +125,7 @@ func TestPartsKeepBits(t *testing.T) {
 // TestDifferentialOnThreads is TestDifferential where any independent loops run concurrently.
 func TestDifferentialOnThreads(t *testing.T) {
 	defer wasm.LowerLimits()()
-	enginetest.Differential(t, wasm.Engine{Threads: 3}, 5, 15)
+	withAndWithoutMachineCode(t, func(t *testing.T) { enginetest.Differential(t, wasm.Engine{Threads: 3}, 5, 15) })
 }
 
 var likelihoods = map[string]func(y, eta tensor.Value) tensor.Value{
@@ -149,13 +161,31 @@ func crossed(t testing.TB, family string, rows, levels int, arranged bool) (*ten
 // and no temporary of their size.
 func TestArrangedRows(t *testing.T) {
 	const rows = 120_000
-	f, _ := crossed(t, "bernoulli", rows, 500, true)
-	if parts, err := wasm.Parts(f); err != nil || native.Assembles() && !slices.Equal(parts, []int{4}) {
-		t.Errorf("parts %v, want 4; error %v", parts, err)
-	}
-	if got, err := wasm.Memory(f); err != nil || got > 25*rows {
-		t.Errorf("%d bytes for %d of data; error %v", got, 24*rows, err)
-	}
+	f, args := crossed(t, "bernoulli", rows, 500, true)
+	var want []byte
+	withAndWithoutMachineCode(t, func(t *testing.T) {
+		if parts, err := wasm.Parts(f); err != nil || !slices.Equal(parts, []int{4}) {
+			t.Errorf("parts %v, want 4; error %v", parts, err)
+		}
+		if got, err := wasm.Memory(f); err != nil || got > 25*rows {
+			t.Errorf("%d bytes for %d of data; error %v", got, 24*rows, err)
+		}
+		for _, threads := range []int{1, 4} {
+			s := sessionWith(t, wasm.Engine{Threads: threads}, f, args)
+			if got := wasm.Concurrent(s); got != (threads > 1) {
+				t.Errorf("%d threads: the program is concurrent: %v", threads, got)
+			}
+			gradient := make([]byte, 8*len(args[0].Bits))
+			if err := errors.Join(s.Run(), s.Get(1, gradient)); err != nil {
+				t.Fatal(err)
+			}
+			if want == nil {
+				want = gradient
+			} else if !bytes.Equal(gradient, want) {
+				t.Errorf("%d threads: the gradient differs from that of one thread", threads)
+			}
+		}
+	})
 }
 
 // BenchmarkGroupedRows measures the gradient over a million rows with two crossed factors, and over ten million.
@@ -164,15 +194,17 @@ func BenchmarkGroupedRows(b *testing.B) {
 		for _, c := range []struct {
 			name          string
 			rows, threads int
-		}{{"plain", 1e6, 0}, {"arranged", 1e6, 1}, {"threads", 1e6, 8}, {"tenfold", 1e7, 1}} {
+			webassembly   bool
+		}{
+			{"plain", 1e6, 0, false}, {"arranged", 1e6, 1, false}, {"threads", 1e6, 8, false}, {"tenfold", 1e7, 1, false},
+			{"webassembly", 1e6, 1, true}, {"webassembly-threads", 1e6, 8, true},
+		} {
 			b.Run(family+"/"+c.name, func(b *testing.B) {
 				f, args := crossed(b, family, c.rows, 10_000, c.threads > 0)
-				s := sessionOf(b, wasm.Engine{Threads: c.threads}, f)
-				for i, a := range args {
-					if err := s.Put(i, engine.Bytes(a)); err != nil {
-						b.Fatal(err)
-					}
+				if c.webassembly {
+					defer wasm.WithoutMachineCode()()
 				}
+				s := sessionWith(b, wasm.Engine{Threads: c.threads}, f, args)
 				for b.Loop() {
 					if err := s.Run(); err != nil {
 						b.Fatal(err)
@@ -181,6 +213,18 @@ func BenchmarkGroupedRows(b *testing.B) {
 			})
 		}
 	}
+}
+
+// sessionWith is sessionOf with the arguments put.
+func sessionWith(t testing.TB, e wasm.Engine, f *tensor.Func, args []*tensor.Array) engine.Session {
+	t.Helper()
+	s := sessionOf(t, e, f)
+	for i, a := range args {
+		if err := s.Put(i, engine.Bytes(a)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return s
 }
 
 // sessionOf returns a session of f that is closed when the test ends.

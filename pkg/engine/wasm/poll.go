@@ -38,6 +38,9 @@ func (x *Executable) SessionBytes() int64 { return int64(x.bytes) / 2 }
 
 // serve makes one of the module's calls.
 func (s *session) serve(call int, at [3]int) error {
+	if s.x.calls[call] == nil {
+		return s.runParts(s.groups[call])
+	}
 	if p := s.x.safepoints[call]; p != nil {
 		if s.x.budget > 0 {
 			binary.LittleEndian.PutUint64(s.mem[s.x.budget:], module.PollWork)

@@ -13,7 +13,22 @@ import (
 // emitter writes the code of a plan. Scalars are held in locals, arrays at static addresses.
 type emitter struct {
 	writer
+	frame
 	p       *schedule.Plan
+	runs    map[int]*Runs   // by parameter of indices
+	kernels *native.Kernels // machine code for large matrices, nil if there is none
+	natives []Call          // what the module calls, by number
+	codes   []*avx.Code     // the machine code among that
+	// routines are natives that machine code of the module can call by itself.
+	routines   map[int][]byte
+	functions  []*asm             // the code of parts without machine code
+	groups     map[int][]Function // those functions, by the call that runs them
+	concurrent bool               // some call may use several threads
+	safepoints safepoints
+}
+
+// frame is what the emitter knows of the function that it is writing.
+type frame struct {
 	locals  map[tensor.Value]local // scalars that are in a local here
 	offsets map[string]local       // of views with dynamic starts, by what they are made of
 	keys    []string               // all that were added to offsets, in order
@@ -21,41 +36,49 @@ type emitter struct {
 	scope   []tensor.Value         // what was added to locals, so that leaving a region takes it out again
 	wide    []int                  // the indices in scope of 64-bit integers
 	resume  local                  // number of the pipeline that was suspended and is being returned to
-	runs    map[int]*Runs          // by parameter of indices
-	kernels *native.Kernels        // machine code for large matrices, nil if there is none
-	natives []Call                 // what the module calls, by number
-	codes   []*avx.Code            // the machine code among that
-	// routines are natives that machine code of the module can call by itself.
-	routines   map[int][]byte
-	concurrent bool // some call may use several threads
-	safepoints safepoints
+	control Control
+}
+
+func newFrame(c Control) frame {
+	return frame{locals: map[tensor.Value]local{}, homes: map[tensor.Value]int{}, offsets: map[string]local{}, control: c}
 }
 
 func newEmitter(p *schedule.Plan, k *native.Kernels) *emitter {
-	return &emitter{writer: newWriter(p.Top), p: p, kernels: k, routines: map[int][]byte{}, locals: map[tensor.Value]local{}, homes: map[tensor.Value]int{}, offsets: map[string]local{}, runs: map[int]*Runs{}}
+	return &emitter{writer: newWriter(p.Top), frame: newFrame(Control{ResumeAt, FuelAt}), p: p, kernels: k,
+		routines: map[int][]byte{}, runs: map[int]*Runs{}, groups: map[int][]Function{}}
 }
 
-// program writes the whole Func.
-func (e *emitter) program() {
+// prologue begins a function: it takes the number of the suspended pipeline from memory.
+func (e *emitter) prologue() {
 	e.a.i32c(0)
 	e.a.set(e.a.base)
 	if e.p.Heavy > 0 {
 		e.resume = e.a.newLocal(tI32)
 		e.a.get(e.a.base)
-		e.a.mem(opI32Load, ResumeAt)
+		e.a.mem(opI32Load, e.control.Resume)
 		e.a.set(e.resume)
 		e.a.get(e.a.base)
 		e.a.i32c(0)
-		e.a.mem(opI32Store, ResumeAt)
+		e.a.mem(opI32Store, e.control.Resume)
 	}
+}
+
+// program writes the whole Func.
+func (e *emitter) program() {
+	e.prologue()
 	e.region(e.p.Root)
 	var places []int
 	for _, s := range e.p.Out {
 		places = append(places, s.Addr)
 	}
 	e.copies(e.p.Func.Body.Results, places)
-	e.a.finishProofs(e.top)
+	for _, a := range e.allFunctions() {
+		a.finishProofs(e.top)
+	}
 }
+
+// allFunctions returns the code of the program, followed by that of its parts.
+func (e *emitter) allFunctions() []*asm { return append([]*asm{e.a}, e.functions...) }
 
 func (e *emitter) region(rp *schedule.Region) {
 	if rp.Suspends {

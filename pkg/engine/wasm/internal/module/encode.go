@@ -29,6 +29,12 @@ type asm struct {
 	bounds bounds
 }
 
+func newAsm() *asm {
+	a := &asm{}
+	a.base = a.newLocal(tI32)
+	return a
+}
+
 func (a *asm) newLocal(t valType) local {
 	a.types = append(a.types, t)
 	return local(len(a.types) - 1)

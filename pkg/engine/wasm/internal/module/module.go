@@ -23,7 +23,9 @@ type Module struct {
 	Safepoints []*Safepoint  // by the number of a call; nil for most
 	Budget     int           // address of the i64 that the host sets to PollWork at a safepoint, 0 if there is none
 	Steps      int           // comparisons that ordering the code took
-	body       []byte
+	// Groups has the functions that the host runs for a call, by its number. Such calls are nil in Calls.
+	Groups map[int][]Function
+	bodies [][]byte // of the program and of those functions
 }
 
 // Write writes the code of a plan, which calls k for large matrices unless k is nil. Code that is to run often is put in order.
@@ -31,11 +33,14 @@ func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 	e := newEmitter(p, k)
 	e.program()
 	o, steps := p.Options, 0
-	e.p, e.locals, e.homes, e.scope = nil, nil, nil, nil // frees the plan and its copy of the program
+	e.p, e.frame = nil, frame{} // frees the plan and its copy of the program
 	if often {
-		e.a.code, steps = arrange(e.a, o.Limits, e.isConstant)
+		for _, a := range e.allFunctions() {
+			code, n := arrange(a, o.Limits, e.isConstant)
+			a.code, steps = code, steps+n
+		}
 	}
-	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps}
+	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps, Groups: e.groups}
 	m.Safepoints, m.Budget = make([]*Safepoint, len(m.Calls)), e.safepoints.budget
 	for call, s := range e.safepoints.byCall {
 		m.Safepoints[call] = s
@@ -44,7 +49,9 @@ func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 		m.Machine, m.Lacks = e.machine(o.Limits)
 	}
 	if m.Machine == nil {
-		m.body = e.a.body()
+		for _, a := range e.allFunctions() {
+			m.bodies = append(m.bodies, a.body())
+		}
 	}
 	m.Initial = e.initial
 	m.Pages = (2*e.top + 1<<16 + 64) >> 16 // an index may reach the end of static memory, and the proof looks as far again
@@ -70,18 +77,21 @@ type Call func(mem []byte, at [3]int)
 // CallOperands are those of the module's call: the number of a Call, and its offsets.
 const CallOperands = 4
 
-// control is the part of memory through which host and program speak about pauses.
+// Control has the addresses through which the host and a function speak about pauses, as ResumeAt and FuelAt do.
+type Control struct{ Resume, Fuel int }
+
+// The Control of the program's own function.
 const (
 	ResumeAt = 16 // i32: number of the suspended pipeline, 0 if none
 	FuelAt   = 24 // i64: work that may still be done in this call
 )
 
-// Binary returns the module as WebAssembly: with one memory of the size it has (exported "m"), and one function without parameters and results
-// (exported "run"). Where it calls machine code, function 0 is imported for that. Machine must be nil.
+// Binary returns the module as WebAssembly: with one memory of the size it has (exported "m"), and functions without parameters and results:
+// the program (exported "run") and those of Groups. Where it calls machine code, function 0 is imported for that. Machine must be nil.
 func (m *Module) Binary() []byte {
 	calls := len(m.Calls) > 0
 	b := []byte{0, 'a', 's', 'm', 1, 0, 0, 0}
-	types, run := []byte{1, 0x60, 0, 0}, byte(0)
+	types, run := []byte{1, 0x60, 0, 0}, 0
 	if calls {
 		types = slices.Concat([]byte{2, 0x60, 0, 0, 0x60, CallOperands}, slices.Repeat([]byte{byte(tI32)}, CallOperands), []byte{0})
 		run = 1
@@ -90,17 +100,26 @@ func (m *Module) Binary() []byte {
 	if calls {
 		b = appendSection(b, 2, []byte{1, 1, 'n', 1, 'n', 0, 1})
 	}
-	b = appendSection(b, 3, []byte{1, 0})
+	n := len(m.bodies)
+	b = appendSection(b, 3, append(appendULEB(nil, uint64(n)), make([]byte, n)...)) // all have type 0
 	mem := appendULEB([]byte{1, 1}, uint64(m.Pages))
 	b = appendSection(b, 5, appendULEB(mem, uint64(m.Pages)))
-	b = appendSection(b, 7, []byte{2, 1, 'm', 2, 0, 3, 'r', 'u', 'n', 0, run})
-	code := appendULEB([]byte{1}, uint64(len(m.body)))
-	b = appendSection(b, 10, append(code, m.body...))
-	return b
+	exports, code := append(appendULEB(nil, uint64(1+n)), 1, 'm', 2, 0), appendULEB(nil, uint64(n))
+	for i, body := range m.bodies {
+		name := "run"
+		if i > 0 {
+			name = partName(i - 1)
+		}
+		exports = appendULEB(append(appendSized(exports, []byte(name)), 0), uint64(run+i))
+		code = appendSized(code, body)
+	}
+	return appendSection(appendSection(b, 7, exports), 10, code)
 }
 
 func appendSection(b []byte, id byte, content []byte) []byte {
-	b = append(b, id)
-	b = appendULEB(b, uint64(len(content)))
-	return append(b, content...)
+	return appendSized(append(b, id), content)
+}
+
+func appendSized(b, content []byte) []byte {
+	return append(appendULEB(b, uint64(len(content))), content...)
 }

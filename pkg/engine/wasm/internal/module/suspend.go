@@ -122,11 +122,11 @@ func (p *pause) check() {
 	fuel := a.newLocal(tI64)
 	a.get(a.base)
 	a.get(a.base)
-	a.mem(opI64Load, FuelAt)
+	a.mem(opI64Load, p.e.control.Fuel)
 	a.i64c(int64(p.cost))
 	a.op(opI64Sub)
 	a.tee(fuel)
-	a.mem(opI64Store, FuelAt)
+	a.mem(opI64Store, p.e.control.Fuel)
 	a.get(fuel)
 	a.i64c(0)
 	a.op(opI64LtS)
@@ -140,7 +140,7 @@ func (p *pause) check() {
 			a.mem(map[valType]byte{tI32: opI32Store, tI64: opI64Store, tF32: opF32Store, tF64: opF64Store}[p.types[i]], p.at+16*(i+1))
 		}
 	}
-	for _, w := range []struct{ at, value int }{{p.at, -1}, {ResumeAt, p.it.ID}} {
+	for _, w := range []struct{ at, value int }{{p.at, -1}, {p.e.control.Resume, p.it.ID}} {
 		a.get(a.base)
 		if w.value < 0 {
 			a.get(p.row)

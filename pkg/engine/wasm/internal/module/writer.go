@@ -14,11 +14,7 @@ type writer struct {
 	memory
 }
 
-func newWriter(from int) writer {
-	a := &asm{}
-	a.base = a.newLocal(tI32)
-	return writer{a: a, memory: newMemory(from)}
-}
+func newWriter(from int) writer { return writer{a: newAsm(), memory: newMemory(from)} }
 
 func (e *writer) add(d tensor.DType) {
 	switch d {

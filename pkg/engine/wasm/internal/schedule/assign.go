@@ -8,10 +8,15 @@ import (
 // CacheLine is the number of bytes that caches read at a time.
 const CacheLine = 64
 
+// FalseSharing is the distance, in bytes, within which a thread's writes slow down another thread's accesses: a cache line
+// of Apple's CPUs, and the pair of lines that Intel's fetch together.
+const FalseSharing = 128
+
 // alignedFrom is the size, in bytes, from which on a class begins with a line of the caches: vectors then lie within lines.
 const alignedFrom = 256
 
-func (c *class) size() int { return c.bytes.to - c.bytes.from }
+// size returns the bytes of the buffer, with its margins.
+func (c *class) size() int { return c.bytes.to - c.bytes.from + 2*c.margin }
 
 // aligned returns the first address from addr on at which a buffer of a size may begin.
 func aligned(addr, size int) int {

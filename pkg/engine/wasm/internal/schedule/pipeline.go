@@ -22,16 +22,17 @@ func (p *Plan) pipelines(rp *Region) {
 		settled := 1
 		if n := p.stageRows(rest[0]); n >= p.Options.Limits.Rows {
 			var moved int
-			if rest, moved = p.join(rest, n); n < p.Options.Limits.Large {
-				settled += moved
-			} else if moved > 0 {
-				settled = 0 // what moved may be another long pass
+			rest, moved = p.join(rest, n)
+			if settled += moved; moved > 0 && n >= p.Options.Limits.Large || slices.ContainsFunc(rest[:moved], p.isLongPass) {
+				settled = 0 // what moved may form pipelines too
 			}
 		}
 		done, rest = append(done, rest[:settled]...), rest[settled:]
 	}
 	rp.Items = done
 }
+
+func (p *Plan) isLongPass(it *Item) bool { return p.stageRows(it) >= p.Options.Limits.Large }
 
 // join makes a pipeline of the first item and what can follow it over the same n rows: so the gradients of several chains in one
 // program read the data once. It returns the new items, and the number of those that moved before the pipeline.

@@ -8,6 +8,7 @@ type class struct {
 	index   []*box // of the members: complete binary trees of descending heights
 	bytes   span   // offsets that the members cover
 	addr    int    // of the buffer's first byte
+	margin  int    // unused bytes before and after the members
 	live    spans  // when any member is live; set by assign
 }
 
@@ -36,13 +37,14 @@ func newPlacement(l *liveness) *placement {
 	pl.mergeControl(l.p.Root)
 	pl.mergeInPlace(l.p.Root)
 	pl.mergeInits(l.p.Root)
+	pl.separateParts(l.p.Root)
 	pl.assign()
 	return pl
 }
 
 func (pl *placement) addr(id memID) int {
 	c := pl.class[id]
-	return c.addr + pl.off[id] - c.bytes.from
+	return c.addr + c.margin + pl.off[id] - c.bytes.from
 }
 
 // leaf returns the box of a Value at an offset.
@@ -149,6 +151,23 @@ func (pl *placement) mergeInits(rp *Region) {
 		}
 		for _, sub := range it.Regions {
 			pl.mergeInits(sub)
+		}
+	}
+}
+
+// separateParts gives margins to what concurrent parts write. Each adds to its gradient after every block of rows, and
+// a few coefficients would share a cache line with those of the next part.
+func (pl *placement) separateParts(rp *Region) {
+	for _, it := range rp.Items {
+		for _, part := range it.Parts {
+			for _, n := range part.Nodes {
+				if id, ok := pl.l.ids[n.Results()[0]]; ok {
+					pl.class[id].margin = FalseSharing
+				}
+			}
+		}
+		for _, sub := range it.Regions {
+			pl.separateParts(sub)
 		}
 	}
 }

@@ -159,7 +159,7 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 		p.split(p.Root)
 	}
 	p.pipelines(p.Root)
-	if o.MachineCode && o.Threads > 1 {
+	if o.Threads > 1 {
 		p.concurrent(p.Root)
 	}
 	p.sink(p.Root)
