@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
@@ -23,8 +22,7 @@ var errBrokenPipe = fmt.Errorf("%w: nobody reads the output", errInterrupted)
 // isBrokenPipe reports whether an error comes from a closed output pipe. The failing write may return before the signal
 // arrives.
 func isBrokenPipe(err error) bool {
-	var file *fs.PathError
-	return errors.Is(err, errBrokenPipe) || errors.As(err, &file) && file.Path == os.Stdout.Name() && errors.Is(err, syscall.EPIPE)
+	return errors.Is(err, errBrokenPipe) || screen.NoReader(err, os.Stdout)
 }
 
 // interruptGrace is how long an interrupted command may take to return. Pure computations, such as a summary or a

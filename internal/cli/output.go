@@ -46,7 +46,7 @@ func (c *command) display(o outputFlags) display {
 	case o.quiet:
 	case o.progress == progressJSON:
 		return display{c.events().Begin, c.note, c.events().Stage, c.events().Update, true}
-	case ok && term.IsTerminal(int(file.Fd())) && os.Getenv("TERM") != "dumb":
+	case ok && terminal(file) && screen.TakesEscapes(file):
 		if c.live == nil {
 			c.live = progress.NewLive(file, terminalSize(file))
 		}

@@ -73,14 +73,15 @@ func (c *command) writePlot(p canvas.Figure, f plotFile) error {
 	if f.to != "" {
 		return runplot.Save(f.to, p, theme)
 	}
-	if file, ok := c.Out.(*os.File); !ok || !terminal(file) {
+	file, ok := c.Out.(*os.File)
+	if !ok || !terminal(file) {
 		return runplot.WriteSVG(c.Out, p, theme)
 	}
 	columns := lineLength(c.Out)
 	if columns < minPlotColumns {
 		columns = screen.Columns
 	}
-	colour := os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	colour := os.Getenv("NO_COLOR") == "" && screen.TakesEscapes(file)
 	_, err := io.WriteString(c.Out, p.Terminal(min(columns, maxPlotColumns), colour))
 	return err
 }

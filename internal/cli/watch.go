@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -46,7 +46,7 @@ func clusterDisplay(w io.Writer, asJSON bool) func(progress.Run) {
 	if asJSON {
 		return func(p progress.Run) { _ = jsonLine(w, progress.NewStatusJSON(p)) }
 	}
-	if file, ok := w.(*os.File); ok && term.IsTerminal(int(file.Fd())) && os.Getenv("TERM") != "dumb" {
+	if file, ok := w.(*os.File); ok && terminal(file) && screen.TakesEscapes(file) {
 		return progress.NewLive(file, terminalSize(file)).Update
 	}
 	return progress.NewLines(w).Update

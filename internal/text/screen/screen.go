@@ -1,4 +1,5 @@
-// Package screen measures, truncates and wraps text for a terminal. Widths are in columns.
+// Package screen measures, truncates and wraps text for a terminal, and hides how terminals and pipes differ between
+// systems. Widths are in columns.
 package screen
 
 import (
