@@ -3,6 +3,7 @@ package nats
 import (
 	"errors"
 	"os"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -10,7 +11,12 @@ import (
 )
 
 // fullDisk lists the errors for a full disk and an exceeded quota.
-var fullDisk = []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT}
+var fullDisk = func() []syscall.Errno {
+	if runtime.GOOS == "windows" {
+		return []syscall.Errno{39, 112} // ERROR_HANDLE_DISK_FULL, ERROR_DISK_FULL
+	}
+	return []syscall.Errno{syscall.ENOSPC, syscall.EDQUOT}
+}()
 
 // After hitting a full disk, a NATS server stores nothing until it is restarted, even if space is freed: it latches the
 // error per stream, or shuts JetStream down.
