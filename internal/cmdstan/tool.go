@@ -16,6 +16,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Options are the settings of an installation. Each model keeps a copy.
@@ -180,5 +181,5 @@ func (t tool) write(path string) error {
 	if err := errors.Join(err, f.Close(), os.Chmod(f.Name(), 0o755)); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	return store.OS{}.Rename(f.Name(), path)
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 )
@@ -223,7 +222,7 @@ func readIndex(dir string, run *Run, n int) ([]blockRecord, error) {
 
 func readIndexBy(parse func(b []byte, runID string, file int) ([]blockRecord, error), dir string, run *Run, n int) ([]blockRecord, error) {
 	path := filepath.Join(dir, indexName(n))
-	b, err := os.ReadFile(path)
+	b, err := readFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -247,7 +246,7 @@ func (r *blockRecord) stateIn(path string) ([]byte, error) {
 	if r.stateLen == 0 {
 		return nil, nil
 	}
-	f, err := os.Open(path)
+	f, err := openFile(path)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 )
@@ -119,7 +118,7 @@ func parseCatalog(b []byte, runID string) (*catalog, error) {
 // readCatalog returns the catalog of a run directory, an empty one if it has none.
 func readCatalog(dir string, run *Run) (*catalog, error) {
 	path := filepath.Join(dir, catalogFile)
-	b, err := os.ReadFile(path)
+	b, err := readFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return new(catalog), nil
 	}

@@ -232,7 +232,7 @@ func occupied(dir string, overwrite bool) ([]string, error) {
 
 func clear(fsys FS, dir string, paths []string) error {
 	for _, p := range paths {
-		if err := fsys.Remove(p); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := whileBusy(func() error { return fsys.Remove(p) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return diskError(p, err)
 		}
 	}

@@ -36,8 +36,10 @@ func (OS) Mkdir(dir string) error { return os.MkdirAll(dir, 0o755) }
 // Create creates or truncates path for writing.
 func (OS) Create(path string) (File, error) { return os.Create(path) }
 
-// Rename replaces newpath by oldpath.
-func (OS) Rename(oldpath, newpath string) error { return os.Rename(oldpath, newpath) }
+// Rename replaces newpath by oldpath. On Windows it waits up to two seconds while either file is open elsewhere.
+func (OS) Rename(oldpath, newpath string) error {
+	return whileBusy(func() error { return os.Rename(oldpath, newpath) })
+}
 
 // Remove removes one file or an empty directory.
 func (OS) Remove(path string) error { return os.Remove(path) }

@@ -3,7 +3,6 @@ package store
 import (
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 )
@@ -32,7 +31,7 @@ func (r *Reader) copies(files []Input) []Copy {
 	var out []Copy
 	for _, f := range files {
 		out = append(out, Copy{Name: f.Name, Write: func(w io.Writer) error {
-			in, err := os.Open(filepath.Join(r.dir, f.Name))
+			in, err := openFile(filepath.Join(r.dir, f.Name))
 			if err != nil {
 				return err
 			}

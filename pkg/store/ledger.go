@@ -72,7 +72,7 @@ func HasLedger(dir string) bool {
 // readLedger returns the ledger of a run directory, nil if it has none.
 func readLedger(dir string, run *Run) (*Ledger, error) {
 	path := filepath.Join(dir, ledgerFile)
-	b, err := os.ReadFile(path)
+	b, err := readFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -46,7 +46,7 @@ func acquire(dir string) (*lock, error) {
 
 // release gives the lock up. The file stays: removing it would let two processes lock two files of one name.
 func (l *lock) release() error {
-	if err := l.f.Close(); err != nil {
+	if err := closeLocked(l.f); err != nil {
 		return fmt.Errorf("unlock: %w", err)
 	}
 	return nil
@@ -61,7 +61,7 @@ func inUse(dir string) string {
 	if err != nil {
 		return ""
 	}
-	defer f.Close()
+	defer func() { _ = closeLocked(f) }()
 	if ok, err := tryLock(f); ok || err != nil {
 		return ""
 	}

@@ -59,7 +59,7 @@ func mend(fsys FS, dir string, run *Run) error {
 // mendIndex strikes damaged blocks from index file n. A damaged or missing index is replaced by an empty one.
 func (r *Reader) mendIndex(fsys FS, n int) error {
 	path := filepath.Join(r.dir, indexName(n))
-	old, err := os.ReadFile(path)
+	old, err := readFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

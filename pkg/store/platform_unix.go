@@ -23,6 +23,9 @@ func tryLock(f *os.File) (ok bool, err error) {
 	return err == nil, err
 }
 
+// closeLocked closes a file, which releases its lock.
+func closeLocked(f *os.File) error { return f.Close() }
+
 // mapFile maps a file read-only and returns a function that unmaps it.
 func mapFile(path string) ([]byte, func(), error) {
 	f, err := os.Open(path)
@@ -58,3 +61,5 @@ func syncDir(dir string) error {
 }
 
 func isDiskFull(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
+
+func isBusy(error) bool { return false }

@@ -21,9 +21,15 @@ func tryLock(f *os.File) (ok bool, err error) {
 	return err == nil, err
 }
 
+// closeLocked releases a file's lock, if it has one, and closes it. Closing alone may release the lock only later.
+func closeLocked(f *os.File) error {
+	_ = windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, &windows.Overlapped{Offset: lockOffset})
+	return f.Close()
+}
+
 // mapFile maps a file read-only and returns a function that unmaps it.
 func mapFile(path string) ([]byte, func(), error) {
-	f, err := os.Open(path)
+	f, err := openFile(path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -54,4 +60,9 @@ func syncDir(string) error { return nil }
 
 func isDiskFull(err error) bool {
 	return errors.Is(err, windows.ERROR_DISK_FULL) || errors.Is(err, windows.ERROR_HANDLE_DISK_FULL)
+}
+
+// isBusy reports whether an error may mean that the file is open elsewhere.
+func isBusy(err error) bool {
+	return errors.Is(err, windows.ERROR_SHARING_VIOLATION) || errors.Is(err, windows.ERROR_ACCESS_DENIED)
 }

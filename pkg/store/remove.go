@@ -38,7 +38,7 @@ func Remove(dir string, opts Options) error {
 		last = last[:1]
 	}
 	for _, path := range last {
-		if err := fsys.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := whileBusy(func() error { return fsys.Remove(path) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

@@ -228,7 +228,7 @@ func (r *Run) Validate() error {
 // ReadRun reads run.json of a directory.
 func ReadRun(dir string) (*Run, error) {
 	path := filepath.Join(dir, runFile)
-	b, err := os.ReadFile(path)
+	b, err := readFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, e := os.Stat(dir); e != nil {
 			return nil, fmt.Errorf("%s: no such directory", dir)

@@ -148,7 +148,7 @@ func (b *BlockWriter) spent(r *blockRecord) bool {
 // shorten rewrites index file n without its obsolete states, if they take at least least bytes. The caller holds mu.
 func (b *BlockWriter) shorten(n, least int) error {
 	path := filepath.Join(b.w.dir, indexName(n))
-	old, err := os.ReadFile(path)
+	old, err := readFile(path)
 	if err != nil {
 		return err
 	}

@@ -196,7 +196,7 @@ func (r *Reader) checkTable(t *tableFile) []flaw {
 
 // sumFile returns the CRC-32C of a file.
 func sumFile(path string) (uint32, error) {
-	f, err := os.Open(path)
+	f, err := openFile(path)
 	if err != nil {
 		return 0, err
 	}

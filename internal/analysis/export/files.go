@@ -13,6 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // WriteFile writes a file atomically, through a temporary file beside it. The path may be a URL in object storage.
@@ -27,7 +28,7 @@ func WriteFile(path string, write func(io.Writer) error) error {
 	}
 	err = errors.Join(write(out), out.Close())
 	if err == nil {
-		err = os.Rename(temp, path)
+		err = store.OS{}.Rename(temp, path)
 	}
 	if err != nil {
 		return errors.Join(err, os.Remove(temp))
@@ -78,7 +79,7 @@ func writeFolder(path string, write func(dir string) error) error {
 	}
 	err := write(temp)
 	if err == nil {
-		err = errors.Join(os.RemoveAll(path), os.Rename(temp, path))
+		err = errors.Join(os.RemoveAll(path), store.OS{}.Rename(temp, path))
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(temp))

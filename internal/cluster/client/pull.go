@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -95,5 +96,5 @@ func (c *Client) fetchFrom(ctx context.Context, bucket transport.Bucket, dir str
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Remove(path+".tmp"))
 	}
-	return os.Rename(path+".tmp", path)
+	return store.OS{}.Rename(path+".tmp", path)
 }

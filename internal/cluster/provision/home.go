@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // HomeVariable overrides the directory that holds the clusters, which defaults to the user's state directory.
@@ -147,7 +148,7 @@ func (c *Cluster) save() error {
 	if err != nil {
 		return err
 	}
-	return os.Rename(c.path(clusterFile+".tmp"), c.path(clusterFile))
+	return store.OS{}.Rename(c.path(clusterFile+".tmp"), c.path(clusterFile))
 }
 
 // Keep records that the given number of a run's draws have been downloaded.

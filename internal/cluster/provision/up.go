@@ -16,6 +16,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Started lists what Up had to start.
@@ -151,7 +152,7 @@ func (c *Cluster) ensureCredentials() error {
 	}
 	err := errors.Join(os.RemoveAll(made), auth.WriteCertificates(made, names, time.Now()), os.RemoveAll(c.path(certsDir)))
 	if err == nil {
-		err = os.Rename(made, c.path(certsDir))
+		err = store.OS{}.Rename(made, c.path(certsDir))
 	}
 	return err
 }

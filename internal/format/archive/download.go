@@ -89,7 +89,7 @@ func (r *Run) download(ctx context.Context, dir string, names []string) error {
 	}
 	_, last := splitLast(names)
 	for _, name := range last {
-		if err := os.Rename(downloadPath(dir, name), filepath.Join(dir, filepath.FromSlash(name))); err != nil {
+		if err := (store.OS{}).Rename(downloadPath(dir, name), filepath.Join(dir, filepath.FromSlash(name))); err != nil {
 			return err
 		}
 	}

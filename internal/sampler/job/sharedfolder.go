@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -85,7 +86,7 @@ func writeBundle(dir string, data []byte) (transport.Object, error) {
 	}
 	_, err = f.Write(data)
 	if err = errors.Join(err, f.Chmod(0o644), f.Close()); err == nil {
-		err = os.Rename(f.Name(), path)
+		err = store.OS{}.Rename(f.Name(), path)
 	}
 	if err != nil {
 		return o, errors.Join(err, os.Remove(f.Name()))
