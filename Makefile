@@ -29,7 +29,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 # With RECORD=1, a benchmark writes its tables into the manual.
 RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
-.PHONY: docs reference test-site test-manual test-libraries test-extras
+.PHONY: test-windows docs reference test-site test-manual test-libraries test-extras
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist set-version test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r bench-stan bench-structured bench-regret bench-scaling lint-python
@@ -69,6 +69,9 @@ test-clients: build ## the R package, brms, cmdstanr and cmdstanpy against CmdSt
 
 test-r: ## whole analyses of DESIGNS (300) random designs against glm, lme4, glmmTMB, survival, nlme, ordinal and emmeans: 15 minutes
 	sh integration/differential/run.sh
+
+test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a cluster on Windows, or under Wine 9 or later
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/windows -windows
 
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	go run ./cmd/drey xla install cpu --yes
