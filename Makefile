@@ -18,7 +18,7 @@ PLAIN   += github.com/aws/ github.com/docker/ github.com/google/go-containerregi
 QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,$(PLAIN),'-gcflags=$(prefix)...=$(COMPILER) -N -l')
 USER_GOFLAGS := $(shell go env GOFLAGS)
 export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
-image wheel dist reference test-extras: export GOFLAGS := $(USER_GOFLAGS)
+image wheel dist release reference test-extras test-dist: export GOFLAGS := $(USER_GOFLAGS)
 
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
@@ -30,6 +30,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
 
 .PHONY: test-windows docs reference test-site test-manual test-libraries test-extras
+.PHONY: test-dist test-portable release draft-release vulncheck lint-workflows
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
 .PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist set-version test-browser check-page
 .PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r bench-stan bench-structured bench-regret bench-scaling lint-python
@@ -53,6 +54,10 @@ test-long: ## the long statistical and fault-injection cases that make test leav
 
 test-short: ## the quick tests, for the edit-test loop
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./...
+
+test-portable: ## the short tests of the engine, the kernels, the front ends and the store, which need nothing of Linux
+	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./pkg/engine/wasm/... ./pkg/tensor/... ./pkg/kernels ./pkg/diag \
+		./pkg/store ./internal/frontend/formula ./internal/frontend/stan/... ./internal/local
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
@@ -106,6 +111,25 @@ wheel: ## build the Python wheels in dist/, for all platforms or with HERE=1 for
 
 dist: ## build a release in dist/: archives, wheels, R package, image, chart and checksums; PLATFORMS=linux/amd64 for one platform
 	PYTHONPATH=python/backend python3 -m drey_build.release dist $(PLATFORMS)
+
+test-dist: ## build this platform's release, and use its wheel and R package without Go; needs uv and micromamba
+	$(MAKE) dist PLATFORMS=$$(go env GOOS)/$$(go env GOARCH)
+	sh integration/dist/run.sh
+
+release: ## check that the checkout is the release TAG, test its files, and build them for all platforms
+	go run ./deploy/release check-tag "$$TAG"
+	$(MAKE) test-dist
+	$(MAKE) dist PLATFORMS=
+
+draft-release: ## upload the files of make release to a draft of the release TAG on GitHub; needs gh
+	cd dist && gh release create "$$TAG" --draft --verify-tag --title "drey $$TAG" --notes 'CHANGELOG.md lists the upgrade steps.' \
+		SHA256SUMS $$(cut -d ' ' -f 3 SHA256SUMS)
+
+vulncheck: ## known vulnerabilities in the code that drey calls; needs vuln.go.dev
+	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 . ./cmd/... ./pkg/...
+
+lint-workflows: ## check the hosted workflows with actionlint
+	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 
 set-version: ## set the version number everywhere: make set-version VERSION=0.3.0
 	go run ./deploy/release set-version '$(VERSION)'

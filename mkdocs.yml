@@ -155,3 +155,4 @@ nav:
       - internals/numpyro-names.md
       - internals/warmup-tables.md
       - internals/dependencies.md
+      - internals/releases.md
