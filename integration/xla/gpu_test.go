@@ -142,7 +142,7 @@ func TestGPUNumPyro(t *testing.T) {
 	target := openTarget(t, gpus[0].description)
 	python := cmp.Or(os.Getenv("PYTHON"), "python3")
 	if err := exec.Command(python, "-c", "import numpyro").Run(); err != nil {
-		require.Skip(t, "peers", "set PYTHON to an interpreter that has NumPyro")
+		require.Skip(t, "python", "set PYTHON to an interpreter that has NumPyro")
 	}
 	for _, name := range []string{"eight-schools", "radon"} {
 		t.Run(name, func(t *testing.T) {

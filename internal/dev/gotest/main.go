@@ -2,7 +2,7 @@
 // the reason, and how many tests there were. go test alone is silent about skips in packages that pass.
 //
 // With DREY_SUITE=quick it leaves out the tests that long.txt lists as moved. With DREY_SUITE=long it runs only the
-// tests of that list, and takes no packages.
+// tests of that list, and takes no packages. If DREY_OUTCOMES names a file, it adds the outcomes to it.
 package main
 
 import (
@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/dev/outcome"
 	"github.com/drey-sampler/drey/internal/dev/require"
 )
 
@@ -50,7 +51,7 @@ func run(suite string, args []string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	r := report{w: os.Stdout}
+	r := report{w: os.Stdout, verbose: slices.Contains(args, "-v")}
 	unread := r.read(out)
 	failed := cmd.Wait()
 	if suite == require.QuickSuite {
@@ -58,6 +59,11 @@ func run(suite string, args []string) error {
 		fmt.Printf("make test-long runs %d more cases, and %d of these tests at full size\n", moved, len(long)-moved)
 	}
 	r.close()
+	if path := os.Getenv(outcome.Variable); path != "" {
+		if err := outcome.Append(path, r.tests); err != nil {
+			return err
+		}
+	}
 	switch missing := long.missing(r.ran); {
 	case unread != nil:
 		return unread

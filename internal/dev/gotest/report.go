@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/dev/outcome"
 )
 
 // event is a line of go test -json (go doc test2json).
@@ -20,11 +22,12 @@ type event struct {
 
 // report prints the events of a run of go test.
 type report struct {
-	w                      io.Writer
-	output                 map[string][]string // of the tests of a package, until they end
-	passed, failed, broken int                 // tests that passed and failed; packages that failed
-	skipped                []string            // a line a test
-	ran                    map[string]bool     // the tests that started
+	w       io.Writer
+	verbose bool                // also print the output of tests that pass
+	output  map[string][]string // of the tests of a package, until they end
+	tests   []outcome.Test      // those that ended
+	broken  int                 // packages that failed
+	ran     map[string]bool     // the tests that started
 }
 
 // read prints the events from r until EOF. A line that is not an event is printed unchanged.
@@ -61,21 +64,26 @@ func (p *report) event(e *event) {
 		}
 	case "build-output":
 		fmt.Fprint(p.w, e.Output)
-	case "pass":
-		p.passed += count(e)
-		delete(p.output, key)
-	case "skip":
-		if e.Test != "" {
-			p.skipped = append(p.skipped, fmt.Sprintf("%s %s: %s", e.Package, e.Test, reason(p.output[key])))
-		}
-		delete(p.output, key)
-	case "fail":
-		p.failed += count(e)
-		p.flush(key)
-		if e.Test == "" {
-			p.broken++
-		}
+	case "pass", "skip", "fail":
+		p.end(e, key)
 	}
+}
+
+// end records the outcome of a test or package, and prints its output if that is of interest.
+func (p *report) end(e *event, key string) {
+	t := outcome.Test{Name: key, Result: outcome.Result(e.Action)}
+	if t.Result == outcome.Skip {
+		t.Reason = reason(p.output[key])
+	}
+	if e.Test != "" {
+		p.tests = append(p.tests, t)
+	} else if t.Result == outcome.Fail {
+		p.broken++
+	}
+	if t.Result == outcome.Fail || t.Result == outcome.Pass && p.verbose {
+		p.flush(key)
+	}
+	delete(p.output, key)
 }
 
 // closing prints go test's summary line for a package, preceded by the package's own output if it failed.
@@ -103,10 +111,15 @@ func (p *report) flush(key string) {
 
 // close prints the skipped tests and the count of each outcome.
 func (p *report) close() {
-	for _, s := range p.skipped {
-		fmt.Fprintln(p.w, "SKIP", s)
+	count := map[outcome.Result]int{}
+	for _, t := range p.tests {
+		count[t.Result]++
+		if t.Result == outcome.Skip {
+			fmt.Fprintf(p.w, "SKIP %s: %s\n", t.Name, t.Reason)
+		}
 	}
-	fmt.Fprintf(p.w, "%d tests passed, %d failed, %d skipped; %d packages failed\n", p.passed, p.failed, len(p.skipped), p.broken)
+	fmt.Fprintf(p.w, "%d tests passed, %d failed, %d skipped; %d packages failed\n",
+		count[outcome.Pass], count[outcome.Fail], count[outcome.Skip], p.broken)
 }
 
 // marksEnd reports whether a package's output is one of go test's own last lines.
@@ -117,14 +130,6 @@ func marksEnd(e *event) bool {
 		}
 	}
 	return false
-}
-
-// count is 1 for a test and 0 for a package.
-func count(e *event) int {
-	if e.Test == "" {
-		return 0
-	}
-	return 1
 }
 
 // reason returns the message of a skipped test.

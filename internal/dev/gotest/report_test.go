@@ -2,8 +2,12 @@ package main
 
 import (
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/outcome"
 )
 
 // TestReport reads what go test -json wrote about five packages: one that does not build, one whose test fails, one
@@ -26,5 +30,15 @@ func TestReport(t *testing.T) {
 	r.close()
 	if b.String() != string(want) {
 		t.Errorf("printed\n%s\nwant\n%s", b.String(), want)
+	}
+	path := filepath.Join(t.TempDir(), "outcomes")
+	for range 2 { // a step may run go test several times
+		if err := outcome.Append(path, r.tests); err != nil {
+			t.Fatal(err)
+		}
+	}
+	skip := outcome.Test{Name: "example.org/m/good TestSkip", Result: outcome.Skip, Reason: "skipped: no qemu-aarch64"}
+	if got, err := outcome.Read(path); err != nil || len(got) != 14 || !slices.Contains(got, skip) {
+		t.Errorf("recorded %v, %v; want the 7 tests twice, with %v", got, err, skip)
 	}
 }

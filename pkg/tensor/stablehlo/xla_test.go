@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -32,15 +32,15 @@ var numpyTypes = map[tensor.DType]string{
 	tensor.Bool: "bool", tensor.I32: "int32", tensor.I64: "int64", tensor.U32: "uint32", tensor.U64: "uint64", tensor.F32: "float32", tensor.F64: "float64",
 }
 
-// startPeer starts XLA from the Python environment that bench/peers/setup.sh makes, or skips aloud.
+// startPeer starts XLA in the interpreter that PYTHON names, or skips the test.
 func startPeer(t *testing.T) *peer {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("skipped: XLA compiles too slowly for a short run")
 	}
-	python, err := filepath.Abs("../../../bench/.venv/bin/python")
-	if err != nil {
-		t.Fatal(err)
+	python := os.Getenv("PYTHON")
+	if python == "" {
+		require.Skip(t, "python", "PYTHON names no Python with JAX")
 	}
 	cmd := exec.Command(python, "-W", "ignore", "testdata/xla.py")
 	in, err := cmd.StdinPipe()
@@ -52,12 +52,12 @@ func startPeer(t *testing.T) *peer {
 		t.Fatal(err)
 	}
 	if err := cmd.Start(); err != nil {
-		require.Skip(t, "peers", "no Python: bench/peers/setup.sh has not made bench/.venv")
+		t.Fatal(err)
 	}
 	p := &peer{in, bufio.NewReader(out)}
 	if ready, err := p.out.ReadString('\n'); err != nil || !strings.Contains(ready, "ready") {
 		in.Close()
-		require.Skip(t, "peers", fmt.Sprintf("no JAX in bench/.venv, which bench/peers/setup.sh makes: %v", cmd.Wait()))
+		require.Skip(t, "python", fmt.Sprintf("no JAX in %s: %v", python, cmd.Wait()))
 	}
 	t.Cleanup(func() {
 		in.Close()
