@@ -5,7 +5,7 @@
 export CGO_ENABLED ?= 0
 
 # Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
-test test-short test-long lint: export GOGC ?= 400
+run build test test-short test-long lint cross: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
@@ -19,6 +19,11 @@ QUICK    = -ldflags=-w '-gcflags=all=$(COMPILER)' $(foreach prefix,$(PLAIN),'-gc
 USER_GOFLAGS := $(shell go env GOFLAGS)
 export GOFLAGS := $(QUICK) $(USER_GOFLAGS)
 image wheel dist release reference test-extras test-dist: export GOFLAGS := $(USER_GOFLAGS)
+
+# VERSIONS=newest or oldest gives a target the Python environment of python/environments.
+ifdef VERSIONS
+export PYTHON := $(or $(shell sh python/environment.sh $(VERSIONS)),$(error no Python with the $(VERSIONS) packages))
+endif
 
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
@@ -48,6 +53,15 @@ build: ## build bin/drey
 # longest of the others, so that no core is idle at the end.
 test: build ## the tests that every change must pass
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./pkg/dist ./pkg/transport/nats ./...
+
+.PHONY: ci test-release test-stablehlo test-cgo
+ci test-release: export GOFLAGS := $(USER_GOFLAGS)
+
+ci: ## what CI runs, after installing what its tests use: at most an hour
+	.ci/run
+
+test-release: ## what CI runs and all the slower tests; fails if any test is skipped
+	.ci/run release
 
 test-long: ## the long statistical and fault-injection cases that make test leaves out or reduces
 	DREY_SUITE=long go run ./internal/dev/gotest $(TIMEOUT)
@@ -83,9 +97,16 @@ test-xla: ## install XLA's CPU plugin and run the XLA tests
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./integration/xla
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./internal/local ./internal/sampler/sparse ./internal/view/devicebench ./integration/cluster
 
-test-devices: ## compile all kernels for an A100 and an H100, without a GPU; needs drey xla install cuda (3.8 GB)
-	DREY_REQUIRE=devices go test -timeout 2h -v -run TestGPU ./integration/xla
-	DREY_REQUIRE=devices go test -timeout 2h -v -run TestDevice ./integration/xla
+test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler
+	CGO_ENABLED=1 go run ./internal/dev/gotest ./pkg/engine/xla/internal/...
+
+test-stablehlo: ## the StableHLO that drey writes, run by the JAX of PYTHON
+	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestXLA$$' ./pkg/tensor/stablehlo
+
+test-devices: ## install XLA's CUDA plugin (3.8 GB), and compile all kernels for an A100 and an H100, without a GPU
+	go run ./cmd/drey xla install cuda --yes
+	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestGPU ./integration/xla
+	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestDevice ./integration/xla
 
 test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
@@ -160,15 +181,16 @@ check-page: ## lint and type-check the dashboard's JavaScript, and verify its co
 race: ## the short tests under the race detector
 	CGO_ENABLED=1 go run ./internal/dev/gotest $(TIMEOUT) -short -race ./...
 
-lint: cross ## gofmt, go vet, staticcheck; imports, comments and sizes are tests in internal/dev/lint
+lint: ## gofmt, go vet, staticcheck, and types on the other platforms; imports, comments and sizes are tests in internal/dev/lint
 	@! gofmt -l . | grep .
 	go vet ./...
 	go tool staticcheck ./...
+	go run ./internal/dev/gotest $(TIMEOUT) -run TestCrossBuilds ./internal/dev/lint -cross
 
 cross: ## check that drey compiles for the other supported platforms, and has the same draws on arm64
 	for machine in linux/arm64 darwin/arm64 windows/amd64; do export GOOS=$${machine%/*} GOARCH=$${machine#*/}; \
 		go build -o /dev/null ./cmd/drey && go vet ./pkg/engine/xla/internal/pjrt || exit 1; done
-	go run ./internal/dev/gotest $(TIMEOUT) -run 'TestCrossBuilds|TestSameBits|TestLibraries' ./internal/dev/lint ./integration/arm64 -cross
+	go run ./internal/dev/gotest $(TIMEOUT) ./integration/arm64 -cross
 
 generate: ## regenerate code
 	go generate ./...
@@ -204,14 +226,14 @@ integration: ## everything under integration/
 test-versions: ## every combination of client, coordinator and worker from this version and the commit RELEASE
 	rm -rf bin/release && mkdir -p bin/release && git archive $(or $(RELEASE),6c5d99cf) | tar -x -C bin/release
 	cd bin/release && go build -o ../drey-release ./cmd/drey && rm -rf ../release
-	go test -count=1 -v -run '^TestVersions' ./integration/cluster -release $(CURDIR)/bin/drey-release
+	go run ./internal/dev/gotest -count=1 -v -run '^TestVersions' ./integration/cluster -release $(CURDIR)/bin/drey-release
 
 soak: ## SCHEDULES (10,000) simulated fault schedules, then a cluster for SOAK whose workers are killed every 20 s
-	go test -count=1 -v -timeout 2h -run '^TestSchedules$$' ./integration/simulation -schedules $(or $(SCHEDULES),10000)
-	go test -count=1 -v -timeout 2h -run '^TestSoak$$' ./integration/cluster -soak $(SOAK)
+	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run '^TestSchedules$$' ./integration/simulation -schedules $(or $(SCHEDULES),10000)
+	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run '^TestSoak$$' ./integration/cluster -soak $(SOAK)
 
 test-load: ## load tests: 10,000 chains with changing workers, large fetches during elections, 10 users at once; 15 minutes
-	go test -count=1 -v -timeout 2h -parallel 1 -run '^TestLoad' ./integration/cluster -load 10
+	go run ./internal/dev/gotest -count=1 -v -timeout 2h -parallel 1 -run '^TestLoad' ./integration/cluster -load 10
 
 bench: ## Go benchmarks; BENCH=Schools selects some
 	$(GOBENCH)

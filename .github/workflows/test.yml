@@ -30,7 +30,7 @@ jobs:
           python-version: "3.12"
       - uses: astral-sh/setup-uv@v6
       - uses: mamba-org/setup-micromamba@v2
-      # As root, which installing packages and starting Kubernetes need.
+      # As root, which installing packages and starting Slurm need.
       - run: sudo --preserve-env env "PATH=$PATH" make ci
 
   other:

@@ -14,5 +14,5 @@ fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 LANG=C.UTF-8 "$env/bin/Rscript" generate.R "$work" 1 "${DESIGNS:-300}"
-DREY_RSCRIPT=$env/bin/Rscript go test -count=1 ../../internal/frontend/stan -run InstalledCmdStanR
-go test -count=1 -timeout 2h -v . -designs "$work"
+DREY_RSCRIPT=$env/bin/Rscript go run ../../internal/dev/gotest -count=1 ../../internal/frontend/stan -run InstalledCmdStanR
+go run ../../internal/dev/gotest -count=1 -timeout 2h -v . -designs "$work"

@@ -10,7 +10,7 @@ import (
 )
 
 // Variable is the environment variable that lists, separated by commas, the prerequisites this machine must have: xla,
-// gpu, peers, qemu, wine.
+// python, qemu and wine, for example.
 const Variable = "DREY_REQUIRE"
 
 // PlatformVariable is the environment variable that selects the platform for XLA tests.
