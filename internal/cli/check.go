@@ -57,7 +57,7 @@ func (c *command) density() *cobra.Command {
 	})
 	ofRun := (&cobra.Command{}).Flags()
 	flags.add(ofRun, c.Program)
-	for _, name := range []string{"chains", "init", "init-strategy", "seed"} {
+	for _, name := range []string{"chains", "init", "init-strategy", "no-reduce", "seed"} {
 		cmd.Flags().AddFlag(ofRun.Lookup(name))
 	}
 	cmd.Flags().StringVar(&request.Positions, "positions", "", "JSON `file` of unconstrained positions, instead of the initial points")

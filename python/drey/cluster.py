@@ -28,7 +28,8 @@ def submit(model: Any = None, /, *args: Any, cluster: str | None = None, **more:
     with tempfile.TemporaryDirectory(prefix="drey-") as inputs:
         todo = task.prepare("submit fit" if "guide" in more else "submit", model, args, keywords, inputs)
         with displays.shown(todo.display):
-            todo.check()
+            if check := todo.check():
+                check.before()
             return _submit(todo)
 
 

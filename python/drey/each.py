@@ -48,7 +48,8 @@ def sample_each(model: Any, datasets: Any, /, **options: Any) -> DataFrame:
     with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
         todo = _prepare(model, list(named.values()), options, scratch)
         with displays.shown(todo.display, f"fitting {len(named)} data sets"):
-            todo.check()
+            if check := todo.check():
+                check.before()
             folder, table = os.path.join(scratch, "sets"), os.path.join(scratch, "table.csv")
             keys = _write(named, folder)
             problems = _run(todo, folder, table)

@@ -86,10 +86,12 @@ def run(
     told: Callable[[Event], None] = lambda event: None,
     events: Literal["stdout", "stderr"] = "stderr",
     environment: Mapping[str, str] | None = None,
+    meanwhile: Callable[[], None] = lambda: None,
 ) -> Outcome:
     """Runs the program until it ends. told gets the JSON objects that it writes as lines to the given stream.
 
-    The first Ctrl-C ends the program in good order, the second one at once; only that raises KeyboardInterrupt.
+    meanwhile is called once the program has started, and before any event is told. If it raises, the program is killed.
+    After it, the first Ctrl-C ends the program in good order, the second one at once; only that raises KeyboardInterrupt.
     """
     child = _start(arguments, environment or {})
     assert child.stdin and child.stdout and child.stderr
@@ -100,6 +102,7 @@ def run(
     outcome = Outcome()
     coming, lines = _Lines(live), []
     try:
+        meanwhile()
         while child.returncode is None:
             with _interrupts(child, outcome):
                 for line in coming:

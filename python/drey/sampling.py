@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from typing import TYPE_CHECKING, Any, Literal
 
@@ -16,6 +16,9 @@ from drey.errors import Error, briefly
 
 if TYPE_CHECKING:
     from drey.results import Posterior
+
+_MOST_OVERLAPPED = 32 << 20
+"""Bytes of a program file above which a run is so long that overlapping its check saves little."""
 
 
 @briefly
@@ -86,10 +89,21 @@ def run(todo: task.Task) -> Posterior:
     """Runs a task here, or on the cluster that its options name."""
     with displays.shown(todo.display):
         check = todo.check()
-        result = sample_there(todo) if todo.command == "run" and todo.options.get("cluster") is not None else _sample_here(todo)
+        there = todo.command == "run" and todo.options.get("cluster") is not None
+        if check is not None and not there and _can_start_unchecked(todo):
+            result = _sample_here(todo, lambda: check.before(defer=True))
+        else:
+            if check is not None:
+                check.before(defer=not there)
+            result = sample_there(todo) if there else _sample_here(todo)
     if check is not None:
         check.after(result, todo.directory)
     return result
+
+
+def _can_start_unchecked(todo: task.Task) -> bool:
+    """Reports whether a local run may overlap its check: it leaves nothing if killed, and memory holds its data twice."""
+    return todo.directory is None and os.path.getsize(todo.model) < _MOST_OVERLAPPED
 
 
 @briefly
@@ -107,12 +121,12 @@ def prior(model: Any = None, /, *args: Any, progress: bool = True, **data: Any) 
         return found
 
 
-def _sample_here(todo: task.Task) -> Posterior:
+def _sample_here(todo: task.Task, meanwhile: Callable[[], None] = lambda: None) -> Posterior:
     with task.place(todo.directory) as path:
         arguments = todo.arguments("--json", "--progress=json", f"--out={path}")
         with ExitStack() as stack:
             environment = stack.enter_context(todo.evaluator.serving(lambda text: notes.of_event({"text": text}, todo.display))) if todo.evaluator else None
-            outcome = process.run(arguments, lambda event: _tell(todo.display, event), environment=environment)
+            outcome = process.run(arguments, lambda event: _tell(todo.display, event), environment=environment, meanwhile=meanwhile)
         todo.display.close()
         if outcome.status == process.INTERRUPTED:
             summary = _kept(path)

@@ -34,14 +34,12 @@ class Task:
         self.display = display or displays.display(given.get("progress", True))
 
     def check(self) -> Check | None:
-        """Compares the program file of a Python model with the model, and returns what does so again at the draws."""
+        """Returns what compares the program file of a Python model with the model, None for other models."""
         if self.origin is None:
             return None
-        from drey.agreement import Check
+        from drey import agreement
 
-        check = Check(self.origin, self.model)
-        check.before(self.options)
-        return check
+        return agreement.of(self.origin, self.model, self.options)
 
     def arguments(self, *more: str) -> list[str]:
         """Returns the program's arguments."""

@@ -14,8 +14,8 @@ __all__ = [
     "FallbackWarning", "IgnoredOptionWarning", "LOOWarning", "LogEvidenceWarning", "LowAcceptanceWarning",
     "MultimodalityWarning", "NonFiniteDrawsWarning", "NoteWarning", "PoorAdaptationWarning",
     "PriorDataConflictWarning", "RHatWarning", "SamplingWeightsWarning", "SeparationWarning", "StepHalvingWarning",
-    "StuckChainsWarning", "SubsamplingWarning", "TemperingWarning", "TreeDepthWarning", "UnexploredTailsWarning",
-    "VariationalAccuracyWarning", "VariationalConvergenceWarning", "WarmupDeadlineWarning",
+    "StuckChainsWarning", "SubsamplingWarning", "TemperingWarning", "TreeDepthWarning", "UncheckedModelWarning",
+    "UnexploredTailsWarning", "VariationalAccuracyWarning", "VariationalConvergenceWarning", "WarmupDeadlineWarning",
 ]  # fmt: skip
 
 
@@ -167,6 +167,12 @@ class NoteWarning(DreyWarning):
     """Something to know about the model, the data or the run, such as rows that were dropped."""
 
     kind = "note"
+
+
+class UncheckedModelWarning(NoteWarning):
+    """The export of a Python model could not be compared with the library's own log density."""
+
+    kind = "unchecked_model"
 
 
 class DataSetWarning(DreyWarning):

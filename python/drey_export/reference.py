@@ -16,6 +16,7 @@ import jax
 import jax.numpy as jnp
 import numpy as np
 from numpyro import handlers
+from numpyro.distributions import biject_to
 from numpyro.infer import util
 
 from drey_export import constraint, enumeration, index_guards, lowering, originals, rules, widening
@@ -44,7 +45,7 @@ def split(position: Any, sites: Mapping[str, Mapping[str, Any]]) -> dict[str, An
 
 
 class _InJax:
-    """A log density that JAX traces in the user's x64 mode. It implements drey.agreement.Reference."""
+    """A log density that JAX traces in the user's x64 mode. It implements drey.comparison.Reference."""
 
     library = "JAX"
 
@@ -122,8 +123,16 @@ class _InJax:
         return ""
 
     def position(self, values: Values) -> Any:
-        """Is never needed: these program files can unconstrain values themselves."""
-        raise NotImplementedError("the program file has no program unconstrain")
+        """Returns the position at which the latent sites have these values. Point estimates keep their first ones."""
+        reals = {k: x for k, x in values.items() if k not in self._params and not self._sites[k].get("drawn")}
+        free = widening.call(lambda reals: self._unconstrained({**values, **reals}, list(reals)), reals)
+        position = np.zeros(self._dimension)
+        for name, part in split(position, self._sites).items():
+            part[...] = 0 if name in self._params else free.get(name, values[name])
+        return position
+
+    def _unconstrained(self, values: Values, names: Sequence[str]) -> dict[str, Any]:
+        raise NotImplementedError
 
 
 def _differentiated(density: Callable[..., Any], trace: Callable[[Callable[..., Any]], Any]) -> Any:
@@ -178,6 +187,17 @@ class OfNumPyro(_InJax):
             model = enumeration.enumerated(enumeration.marked(model), trace.get_trace(*args, **kwargs))
         return -util.potential_energy(model, args, kwargs, reals, enum=self._enumerated)
 
+    def _unconstrained(self, values: Values, names: Sequence[str]) -> dict[str, Any]:
+        known = {**self._fixed, **values}
+
+        def value(site: Mapping[str, Any]) -> Any:
+            return known[site["name"]] if site["name"] in known else _anywhere(site)
+
+        model = handlers.substitute(handlers.seed(Comparable(self._places), 0), substitute_fn=value)
+        args, kwargs = self._arguments
+        trace = handlers.trace(model).get_trace(*args, **kwargs)
+        return {name: biject_to(trace[name]["fn"].support).inv(values[name]) for name in names}
+
     def by_site(self, position: Any, params: Values) -> dict[str, float]:
         """Returns the log density of each site, without Jacobians, or nothing if sites are marginalised."""
 
@@ -214,7 +234,13 @@ class OfFunction(_InJax):
     def _log_density(self, position: Any, params: Values) -> Any:
         total, values = 0.0, {}
         for name, free in split(position, self._sites).items():
-            _, bijector = constraint.resolve(declared(self._density.parameters[name])[1])
+            bijector = self._bijector(name)
             values[name] = bijector(free)
             total += jnp.sum(bijector.log_abs_det_jacobian(free, values[name]))
         return total + (self._density.fn(values, dict(self._data)) if self._data else self._density.fn(values))
+
+    def _unconstrained(self, values: Values, names: Sequence[str]) -> dict[str, Any]:
+        return {name: self._bijector(name).inv(values[name]) for name in names}
+
+    def _bijector(self, name: str) -> Any:
+        return constraint.resolve(declared(self._density.parameters[name])[1])[1]

@@ -37,7 +37,7 @@ def _in_python() -> Iterator[None]:
 
 
 class OfPyMC:
-    """Model.logp and its gradient. It implements drey.agreement.Reference."""
+    """Model.logp and its gradient. It implements drey.comparison.Reference."""
 
     library = "PyMC"
     single = False
@@ -92,7 +92,7 @@ class OfPyMC:
                     self._functions[name] = build(False)
         function = self._functions[name]
 
-        def evaluate(position: Any, _: Values) -> tuple[float, Any]:
+        def evaluate(position: Any, params: Values) -> tuple[float, Any]:
             try:
                 with _in_python():
                     value, *parts = function(*self._arguments(position))
@@ -101,7 +101,7 @@ class OfPyMC:
             except Exception:
                 if name == "careful":
                     raise
-                return math.nan, None
+                return self.careful(position, params)  # some operations fail unless they are rewritten
             if not parts:
                 return float(value), None
             gradient = np.zeros(len(position))

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -91,7 +92,7 @@ func WriteDensities(ctx context.Context, w io.Writer, m prepared.Model, cfg plan
 }
 
 // starts returns the positions in a file or, without one, the initial points of the first chains. A chain that finds
-// no finite point contributes its last attempt.
+// no finite density contributes its last attempt, unless that is infinite itself, as for a given value on a bound.
 func (k *checker) starts(path string) (out [][]float64, err error) {
 	if path != "" {
 		return readPositions(path, k.bundle.Manifest.Dimension)
@@ -106,7 +107,12 @@ func (k *checker) starts(path string) (out [][]float64, err error) {
 		if err = cmp.Or(err, failed); err != nil {
 			return nil, err
 		}
-		out = append(out, k.position)
+		if !slices.ContainsFunc(k.position, numeric.NotFinite) {
+			out = append(out, k.position)
+		}
+	}
+	if len(out) == 0 {
+		return nil, &plan.InputError{Err: errors.New("no start is inside the support of every site")}
 	}
 	return out, nil
 }

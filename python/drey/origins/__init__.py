@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, cast
 from drey.errors import InputError
 
 if TYPE_CHECKING:
-    from drey.agreement import Reference
+    from drey.comparison import Reference
     from drey.results.groups import Group, Groups
 
 WITHOUT_VALUES = "the run has no values for these data, which want others: new_groups=True draws them from the model"

@@ -10,7 +10,7 @@ from drey.origins import Origin
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
-    from drey.agreement import Reference
+    from drey.comparison import Reference
     from drey.results.groups import Groups
 
 

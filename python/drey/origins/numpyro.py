@@ -11,7 +11,7 @@ from drey.origins import WITHOUT_VALUES, Origin, columns
 from drey.results.groups import DRAWN, Group
 
 if TYPE_CHECKING:
-    from drey.agreement import Reference
+    from drey.comparison import Reference
     from drey.results.groups import Groups
 
 Arguments = tuple[Sequence[Any], Mapping[str, Any]]

@@ -17,7 +17,7 @@ from drey.results.groups import DRAWN, Group
 if TYPE_CHECKING:
     import numpy.typing as npt
 
-    from drey.agreement import Reference
+    from drey.comparison import Reference
     from drey.results.groups import Groups
 
 _changing = threading.RLock()

@@ -11,7 +11,8 @@ import numpy as np
 import pytest
 
 import drey
-from drey import agreement, models
+from drey import agreement, models, process
+from drey.warnings import UncheckedModelWarning
 
 numpyro = pytest.importorskip("numpyro", reason="skipped: no NumPyro")
 
@@ -20,7 +21,8 @@ import jax.numpy as jnp  # noqa: E402
 import numpyro.distributions as dist  # noqa: E402
 from jax.experimental.ode import odeint  # noqa: E402
 
-from drey_export import layout, reference, widening  # noqa: E402
+from drey_export import layout, reference, reuse, widening  # noqa: E402
+from drey_export import model as of_numpyro  # noqa: E402
 from fixtures import random_numpyro  # noqa: E402
 
 SHORT = {"chains": 1, "warmup": 100, "draws": 100, "seed": 1, "progress": False}
@@ -35,12 +37,13 @@ pytestmark = [
 def single_precision():
     with widening.x64(False):
         yield
+    reuse._kept.clear()  # it may have a planted bug
 
 
 def exported(model, args, directory):
     """Returns the check of a model's export, and the executable's results at its initial points."""
     path, origin = models.program(model, args, {}, {}, str(directory))
-    check = agreement.Check(origin, path)
+    check = agreement.of(origin, path, {})
     return check, check._evaluate({})[0]
 
 
@@ -64,7 +67,7 @@ def test_random_models(seed, tmp_path):
             value, gradient = expected(point.position)
             assert point.log_density == pytest.approx(float(value), rel=tolerance / 10), steps
             assert np.allclose(point.gradient, gradient, rtol=0, atol=tolerance * np.abs(gradient).max()), steps
-        check.before({})
+        check.before()
 
 
 KEY = jax.random.key(3)
@@ -95,7 +98,7 @@ def test_tracing_with_x64_is_caught(monkeypatch):
             return export(*arguments)
 
     monkeypatch.setattr(models, "_export", with_x64)
-    with pytest.raises(drey.ModelError, match=r"log density of 'y' \(test_agreement.py:\d+\) .* Nothing was sampled"):
+    with pytest.raises(drey.ModelError, match=r"log density of 'y' \(test_agreement.py:\d+\) .* There are no draws"):
         drey.sample(held_out, np.arange(41.0), **SHORT)
 
 
@@ -112,7 +115,7 @@ def test_float32_code(tmp_path):
 
     check, points = exported(model, (), tmp_path)
     assert all(np.isfinite(point.gradient).all() for point in points)
-    check.before({})
+    check.before()
 
 
 @pytest.mark.parametrize("case", ["argument", "captured", "close constants", "milliseconds"])
@@ -135,7 +138,7 @@ def test_float64_data_keep_their_digits(case, tmp_path):
         residuals = (y - (first + b * elapsed + year**3 / 1e10)) / 0.3
         expected = -(b**2 + residuals @ residuals + 21 * np.log(2 * np.pi)) / 2 - 20 * np.log(0.3)
         assert value == pytest.approx(expected, rel=1e-5)
-    check.before({})
+    check.before()
 
 
 def saturated():
@@ -163,25 +166,135 @@ def sampled_index():
 
 @pytest.mark.parametrize("model", [saturated, nearly_singular, bounded, sampled_index])
 def test_no_false_alarm(model, tmp_path):
-    exported(model, (), tmp_path)[0].before({})
+    exported(model, (), tmp_path)[0].before()
+
+
+def far():
+    numpyro.sample("far", dist.Normal(20, 1))
+    numpyro.sample("scale", dist.LogNormal(0, 1))
+
+
+def plant(monkeypatch, term):
+    """Adds a function of the position to the exported log density."""
+    with_gradient = layout.with_gradient
+
+    def wrong(density, *more):
+        return with_gradient(lambda x, data: density(x, data) + term(x), *more)
+
+    monkeypatch.setattr(layout, "with_gradient", wrong)
+
+
+def far_out(x):
+    return jnp.maximum(x[0] - 10, 0)
 
 
 def test_a_difference_at_the_draws_keeps_the_run(monkeypatch):
-    with_gradient = layout.with_gradient
-
-    def wrong_far_out(density, *more):
-        return with_gradient(lambda x, data: density(x, data) + jnp.maximum(x[0] - 10, 0), *more)
-
-    def model():
-        numpyro.sample("far", dist.Normal(20, 1))
-
-    monkeypatch.setattr(layout, "with_gradient", wrong_far_out)
+    plant(monkeypatch, far_out)
     with pytest.raises(drey.ModelError, match="near the posterior draws.* differs for 'far'") as raised:
-        drey.sample(model, **SHORT)
+        drey.sample(far, **SHORT)
     kept = re.search(r"drey\.open\('(.*?)'\)", str(raised.value))[1]
     del raised
     assert drey.open(kept)["far"].shape == (1, 100)
     shutil.rmtree(kept)
+
+
+def test_sites_that_are_not_stored(monkeypatch, tmp_path):
+    assert list(drey.sample(far, exclude="far", **SHORT)) == ["scale"]
+    with monkeypatch.context() as patch, pytest.warns(UncheckedModelWarning, match="did not store 'far'"):
+        patch.setitem(agreement._PILOT, "init_strategy", "no such strategy")
+        drey.sample(far, exclude="far", **SHORT)
+    reuse._kept.clear()
+    plant(monkeypatch, far_out)
+    with pytest.raises(drey.ModelError, match="near the posterior draws.* differs for 'far'"):
+        drey.sample(far, exclude="far", dir=tmp_path / "run", **SHORT)
+
+
+def test_draws_that_the_executable_rejects(monkeypatch, tmp_path):
+    """The library then says where they are."""
+
+    def nowhere(self, *_):
+        return {"position": jnp.full(self.layout.dimension, jnp.nan)}
+
+    monkeypatch.setattr(of_numpyro._Model, "_unconstrain", nowhere)
+    plant(monkeypatch, far_out)
+    with pytest.raises(drey.ModelError, match="near the posterior draws.* differs for 'far'"):
+        drey.sample(far, dir=tmp_path / "run", **SHORT)
+
+
+def test_draws_outside_the_support(monkeypatch):
+    constrain = of_numpyro._Model._constrain
+    monkeypatch.setattr(of_numpyro._Model, "_constrain", lambda *a: {k: -x for k, x in constrain(*a).items()})
+    with pytest.warns(UncheckedModelWarning, match="near the posterior draws: .*inside the support"):
+        drey.sample(far, **SHORT)
+
+
+def test_positions_of_the_library(tmp_path):
+    def model():
+        low = numpyro.sample("low", dist.Normal(numpyro.sample("label", dist.Bernoulli(0.5)), 1))
+        numpyro.sample("x", dist.Uniform(low, low + 4))
+
+    values = {"low": np.array(1.0), "x": np.array(2.0)}
+    assert exported(model, (), tmp_path)[0]._reference.position(values) == pytest.approx([1, np.log(1 / 3)])
+    density = drey.LogDensity(lambda v: -v["low"] ** 2, {"low": (), "x": ((), "positive")})
+    assert exported(density, (), tmp_path)[0]._reference.position(values) == pytest.approx([1, np.log(2)])
+
+
+def test_an_export_that_rejects_everything(monkeypatch):
+    plant(monkeypatch, lambda x: -jnp.inf)
+    with pytest.raises(drey.ModelError, match="near the initial values: the log density is -inf in drey"):
+        drey.sample(far, **SHORT)
+
+
+def test_nothing_is_submitted_unchecked(monkeypatch):
+    """Both reject all initial points, which says nothing about the rest of the density."""
+
+    def model():
+        numpyro.factor("cut", jnp.where(numpyro.sample("x", dist.Normal(0, 1)) > 50, 0, -jnp.inf))
+
+    monkeypatch.setattr(drey.cluster, "_submit", lambda _: pytest.fail("the run was submitted"))
+    for call in (drey.submit, drey.sample):
+        with pytest.raises(UncheckedModelWarning, match="near the initial values: no point has a finite log density"):
+            call(model, cluster="unused", progress=False)
+
+
+def test_a_difference_ends_a_long_run(monkeypatch, tmp_path):
+    children, start = {}, process._start
+
+    def recorded(words, *more):
+        children[words[0]] = start(words, *more)
+        return children[words[0]]
+
+    monkeypatch.setattr(process, "_start", recorded)
+    monkeypatch.setattr(reference.OfNumPyro, "by_site", lambda *_: 1 / 0)  # which must not hide the difference
+    plant(monkeypatch, lambda x: x[0])
+    for directory in (tmp_path / "run", None):
+        with pytest.raises(drey.ModelError, match="near the initial values.*There are no draws"):
+            drey.sample(far, **SHORT | {"warmup": 10**9, "max_time": "60s", "dir": directory})
+        assert ("run" in children) == (directory is None)
+    assert children["run"].returncode not in (None, 0)
+    assert not os.path.exists(next(word[6:] for word in children["run"].args if word.startswith("--out=")))
+
+
+@pytest.mark.parametrize("error", [0.0, 1.0, np.nan])
+def test_a_gradient_that_the_library_lacks(error, monkeypatch, tmp_path):
+    """JAX has no derivative of the incomplete beta function in its first argument."""
+
+    def model():
+        numpyro.factor("f", jnp.log(jax.scipy.special.betainc(numpyro.sample("a", dist.LogNormal(0, 1)), 2.0, 0.4)))
+
+    plant(monkeypatch, lambda x: zero_with_slope(error)(x[0]))
+    check, points = exported(model, (), tmp_path)
+    assert check._reference.quick(points[0].position, {})[1] is None
+    if error == 0:
+        return check.before()
+    with pytest.raises(drey.ModelError, match="contradicts finite differences"):
+        check.before()
+
+
+def zero_with_slope(slope):
+    zero = jax.custom_jvp(lambda x: 0 * x)
+    zero.defjvps(lambda tangent, *_: slope * tangent)
+    return zero
 
 
 def test_a_model_that_changes_between_calls():
