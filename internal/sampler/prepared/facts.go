@@ -57,7 +57,7 @@ func (b *builder) deriveFacts() (err error) {
 }
 
 // target returns the density that the chains evaluate, with sufficient statistics if it has any.
-func (b *builder) target() (run *model.Reduced, err error) {
+func (b *builder) target() (*model.Reduced, error) {
 	if b.Model.BlackBox() != nil {
 		return b.withBlackBox()
 	}
@@ -65,6 +65,11 @@ func (b *builder) target() (run *model.Reduced, err error) {
 	if err != nil {
 		return nil, err
 	}
+	return b.withSufficientStatistics(bundle)
+}
+
+// withSufficientStatistics returns a bundle's density, reduced unless the settings or the data rule that out.
+func (b *builder) withSufficientStatistics(bundle *model.Bundle) (run *model.Reduced, err error) {
 	subsamples := len(chain.Subsampled(bundle)) > 0 || b.given.Traits().Likelihood == settings.SubsampledLikelihood
 	if !b.given.Reduce || b.Model.Rows != nil || subsamples { // subsampling needs the original rows
 		return b.Model.Whole(bundle), nil
