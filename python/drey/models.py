@@ -170,8 +170,9 @@ def _export(
     if _is_of(model, "pymc"):
         from drey.origins.pymc import PyMC
 
-        drey_export.pymc_model(model, path, name=_name(model), drawn=sites.get("drawn", ()))
-        return PyMC(model)
+        origin = PyMC(model)
+        origin.write(path, name=_name(model), drawn=sites.get("drawn", ()))
+        return origin
     if isinstance(model, LogDensity):
         drey_export.log_density(
             model.fn,

@@ -14,12 +14,15 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from drey import flags, models, sampling, task
 from drey import progress as displays
 from drey.errors import InputError, ModelError, OptionError, briefly
 from drey.warnings import FallbackWarning, IgnoredOptionWarning, warn
+
+if TYPE_CHECKING:
+    from drey.origins.pymc import PyMC
 
 __all__ = ["as_default", "sample"]
 
@@ -89,19 +92,20 @@ def sample(
     options |= {"save_warmup": layout.save_warmup or not discard_tuned_samples} | _options(more, init)
     starts = _starts(initvals, options)
     display = displays.Silent() if quiet else displays.display(True) if progressbar else displays.Plain()
+    origin = PyMC(model)
     with tempfile.TemporaryDirectory(prefix="drey-") as inputs:
         with displays.shown(display, "tracing the model"):
             path = _export(
-                model, inputs, options, initvals=starts, without=layout.omitted, transformed=layout.transformed
+                model, origin, inputs, options, initvals=starts, without=layout.omitted, transformed=layout.transformed
             )
         began = time.monotonic()
         todo = task.Task("run", path, options, inputs, display)
-        todo.origin = PyMC(model)
+        todo.origin = origin
         posterior = sampling.run(todo)
     return inference_data.convert(posterior, model, layout, time.monotonic() - began)
 
 
-def _export(model: Any, directory: str, options: Mapping[str, Any], **what: Any) -> str:
+def _export(model: Any, origin: PyMC, directory: str, options: Mapping[str, Any], **what: Any) -> str:
     """Writes the model's program file. Only a run that is kept, or starts from the prior, gets programs that draw."""
     models._require("jax", "numpyro")
     import drey_export
@@ -110,9 +114,7 @@ def _export(model: Any, directory: str, options: Mapping[str, Any], **what: Any)
     whole = options.get("dir") is not None or options.get("init") == "prior"
     with models.tracing():
         try:
-            drey_export.pymc_model(
-                model, path, name=models._name(model), drawn=models.drawn(options), predictive=whole, **what
-            )
+            origin.write(path, name=models._name(model), drawn=models.drawn(options), predictive=whole, **what)
         except drey_export.ExportError as e:
             raise ModelError(str(e)) from None
     return path

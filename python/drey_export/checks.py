@@ -64,8 +64,8 @@ def _assertion(op: Any, node: Any) -> Callable[..., Any]:
     return _guard(np.nan) if getattr(value, "dtype", "").startswith("float") else lambda value, *_: value
 
 
-def total_log_density(model: Any, variables: Sequence[Any]) -> Any:
-    """Returns Model.logp with the outermost checks of each variable as separate terms, 0 or -inf for each element.
+def total_log_density(model: Any, densities: Sequence[Any]) -> Any:
+    """Returns the sum of log densities with the outermost checks of each as separate terms, 0 or -inf for each element.
 
     PyMC's form, switch(all(conditions), logp, -inf), makes each row of the data depend on all others, which rules out
     sufficient statistics and subsampling. The only difference is that the sum is NaN where the unchecked formula is;
@@ -75,7 +75,7 @@ def total_log_density(model: Any, variables: Sequence[Any]) -> Any:
     import pytensor.tensor as pt
 
     terms = []
-    for term in model.logp(vars=list(variables), sum=False):
+    for term in densities:
         unchecked, conditions = _without_checks(term)
         terms.append(unchecked.sum())
         if model.check_bounds:

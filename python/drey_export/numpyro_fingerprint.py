@@ -7,26 +7,19 @@ numbers and flags then count by their effect, wherever the model finds them.
 from __future__ import annotations
 
 import contextlib
-import functools
-import hashlib
-import os
 import warnings
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import jax
 import numpy as np
-import numpyro
-from jax.extend.core import Literal
 from numpyro import handlers
 from numpyro.infer import init_to_uniform
 
-from drey_export import constraint, layout, reuse, widening
+from drey_export import constraint, jaxpr_hash, layout, reuse, widening
 from drey_export.arguments import Arguments
 from drey_export.lowering import spec
 from drey_export.messengers import Comparable, distribution
-
-_LIBRARIES = tuple(os.path.dirname(package.__file__ or "") + os.sep for package in (jax, numpyro))
 
 
 def lookup(
@@ -85,8 +78,8 @@ def _fingerprint(model: Any, arguments: Arguments, given: Sequence[str]) -> byte
             if not jax.config.jax_enable_x64:  # the export recovers the digits that float32 lacks from such a trace
                 with widening.x64():
                     programs.append(traced(attempt, {name: arguments.stored(name) for name in given}))
-        return _Hasher().of(tuple(programs))
-    except Exception:  # a model that only the export's handlers can trace, or that _Hasher can't see through
+        return jaxpr_hash.of(*programs)
+    except Exception:  # a model that only the export's handlers can trace, or that a hash can't see through
         return None
 
 
@@ -100,59 +93,3 @@ def _uses(site: Mapping[str, Any], key: Any) -> list[Any]:
         with contextlib.suppress(Exception):  # the export does without it too
             uses.append(method(argument))
     return uses
-
-
-class _Hasher:
-    """Hashes jaxprs. Their text would not do, since it omits and abbreviates constants."""
-
-    def __init__(self) -> None:
-        self._done: dict[int, bytes] = {}  # JAX's own functions share their jaxprs among calls
-
-    def of(self, x: Any) -> bytes:
-        """Returns the hash of a jaxpr, or of a parameter or constant of one."""
-        if hasattr(x, "eqns"):
-            if id(x) not in self._done:
-                self._done[id(x)] = _joined(self._parts(getattr(x, "jaxpr", x), getattr(x, "consts", ())))
-            return self._done[id(x)]
-        if isinstance(x, (tuple, list)):
-            return _joined(map(self.of, x))
-        if hasattr(x, "dtype") and hasattr(x, "__array__") and not isinstance(x, type):
-            is_key = jax.dtypes.issubdtype(x.dtype, jax.dtypes.prng_key)
-            return reuse.digest(jax.random.key_data(x) if is_key else x)
-        return repr(x).encode()
-
-    def _parts(self, jaxpr: Any, consts: Sequence[Any]) -> Iterator[bytes]:
-        numbers: dict[Any, int] = {}
-
-        def named(variables: Sequence[Any]) -> bytes:
-            return _joined(
-                (self.of(v.val) if isinstance(v, Literal) else b"%d" % numbers.setdefault(v, len(numbers)))
-                + _type_name(v.aval.dtype, v.aval.shape, v.aval.weak_type)
-                for v in variables
-            )
-
-        yield from (named([*jaxpr.constvars, *jaxpr.invars]), self.of(list(consts)))
-        for eqn in jaxpr.eqns:
-            yield from (eqn.primitive.name.encode(), named(eqn.invars), named(eqn.outvars))
-            yield from (name.encode() + self.of(x) for name, x in _parameters(eqn))
-        yield named(jaxpr.outvars)
-
-
-def _parameters(eqn: Any) -> list[tuple[str, Any]]:
-    """Returns an equation's parameters. A custom derivative is Python code, so it must be a library's."""
-    if not eqn.primitive.name.startswith(("custom_jvp", "custom_vjp")):
-        return sorted(eqn.params.items())
-    programs = [(name, x) for name, x in sorted(eqn.params.items()) if hasattr(x, "eqns")]
-    source = getattr(programs[0][1], "jaxpr", programs[0][1]).debug_info.func_src_info
-    if not source.partition(" at ")[2].startswith(_LIBRARIES):
-        raise TypeError(f"{source} has a custom derivative")
-    return programs
-
-
-@functools.lru_cache(1024)  # formatting a dtype takes longer than all else in a hash
-def _type_name(*parts: Any) -> bytes:
-    return repr(parts).encode()
-
-
-def _joined(parts: Any) -> bytes:
-    return hashlib.sha256(b"".join(b"%d:%b" % (len(part), part) for part in parts)).digest()

@@ -46,7 +46,7 @@ class Originals:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             closed = jax.make_jaxpr(attempt)(*arguments)
-            for value in [*closed.consts, *inner_constants(closed.jaxpr)]:
+            for value in [*closed.consts, *_inner_constants(closed.jaxpr)]:
                 if getattr(value, "dtype", None) == np.float64 or isinstance(value, float):
                     self._add(np.array(value, np.float64))
 
@@ -76,7 +76,7 @@ def _key(rounded: Any) -> tuple[Any, bytes]:
     return rounded.shape, rounded.tobytes()
 
 
-def inner_constants(jaxpr: Any) -> Iterator[Any]:
+def _inner_constants(jaxpr: Any) -> Iterator[Any]:
     """Yields the literals of a jaxpr, and the constants and literals of those that it calls."""
     for eqn in rules.equations(jaxpr):
         yield from (v.val for v in eqn.invars if isinstance(v, Literal))

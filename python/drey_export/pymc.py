@@ -16,6 +16,7 @@ from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import spec
 from drey_export.observed_inputs import ObservedInputs
 from drey_export.predict import WHICH, key_of
+from drey_export.pymc_density import Density
 
 # What drey calls the supports that PyMC's transforms map to, by the transforms' names.
 _WORDS = {
@@ -47,30 +48,33 @@ def pymc_model(
     initvals is a list of pymc.sample's dicts of initial values, one for all chains or one for each; with [{}] chains start at PyMC's
     initial point. transformed also stores the unconstrained values, such as sigma_log__. predictive=False makes a file that can
     only be sampled, which takes less time. calibration=True makes the observations inputs of the programs, as drey calibrate needs.
-    Raises ExportError for what can't be exported.
+    Raises ExportError for what can't be exported. Returns PyMC's graph of the log density, with which drey checks the file.
     """
     name = name or getattr(model, "name", "") or "model"
     file.check_name(name)
     file.check_precision(precision)
     options = dict(name=name, precision=precision, shifts=shifts or {}, without=list(without), drawn=drawn, transformed=transformed)
     options |= dict(initvals=starts.resolved(model, initvals), predictive=predictive, calibration=calibration)
-    cache = pymc_fingerprint.lookup(model, None if calibration else options)
+    density = Density(model)
+    cache = pymc_fingerprint.lookup(density, None if calibration else options)
     if earlier := cache.find():
         pymc_fingerprint.relabelled(earlier, model).write(path)
-        return
-    finished = data_inputs.exported(partial(_exported, model, **options), [] if calibration else data_inputs.replaceable(model))
+        return density
+    finished = data_inputs.exported(partial(_exported, density, **options), [] if calibration else data_inputs.replaceable(model))
     finished.write(path)
     cache.keep(finished)
+    return density
 
 
-def _exported(model, data, *, name, precision, shifts, without, drawn, initvals, transformed, predictive, calibration):
+def _exported(density, data, *, name, precision, shifts, without, drawn, initvals, transformed, predictive, calibration):
     """The contents of the program file; data are the model's data that its programs take as inputs."""
+    model = density.model
     export = _Model(model, file.check_precision(precision), shifts, without, transformed, calibration)
     programs = data_inputs.DataInputs(model, data, export.replaceable.columns)
     asked = whole.asked(drawn, export.whole)
     unasked = [k for k in export.whole if k not in asked]
     with tracing(), checks.enforced(model.check_bounds), betainc.differentiable(), programs.in_use():
-        outputs = export.trace_programs(programs, initvals, predictive)
+        outputs = export.trace_programs(programs, density, initvals, predictive)
     for bad in indices.of_programs(programs):  # PyMC raises for updates, too
         raise replace(bad, line=line_of_index(model, bad.index) or bad.line).error()
     index_guards.install(programs, updates=True)
@@ -131,12 +135,13 @@ class _Model:
             shapes = {k: np.shape(start[v.name]) for k, v in self.values.items()}
         return shapes
 
-    def trace_programs(self, programs, initvals, predictive):
+    def trace_programs(self, programs, logp, initvals, predictive):
         """Adds the programs, and returns the results of the one that constrains."""
         model, inputs, position = self.model, list(self.values.values()), self.layout.spec()
         scored = [*model.free_RVs, *self.observed, *model.potentials]
+        logp = Density(model) if self.replaceable.inputs else logp  # one that depends on these
         with self.replaceable.in_model():
-            density = _jaxified([*inputs, *self.replaceable.inputs], [checks.total_log_density(model, scored)], inputs)
+            density = _jaxified([*inputs, *self.replaceable.inputs], [checks.total_log_density(model, logp.copies(scored))], inputs)
         programs.add("log_density", layout.with_gradient(partial(self._log_density, density), self.layout, False), [position])
         stored = [*model.free_RVs, *self.deterministics]
         constrain = _jaxified(inputs, [*model.replace_rvs_by_values(self._stored(stored)), *self.unconstrained])

@@ -1,6 +1,6 @@
 """Recognises a PyMC model that has been exported before, by the structure and the constants of its graphs.
 
-The graph of the log density is built anew for this, because that calls the user's functions, such as the logp of a
+The graph of the log density counts too, because it shows what the user's functions return now, such as the logp of a
 CustomDist or the bounds of a transform.
 """
 
@@ -14,16 +14,17 @@ from typing import Any
 import numpy as np
 
 from drey_export import layout, observations, reuse
+from drey_export.pymc_density import Density
 
 # Operations that call a Python function, which may compute something else each time.
 _WRAPPERS = ("JAXOp", "FromFunctionOp")
 
 
-def lookup(model: Any, options: Mapping[str, Any] | None) -> reuse.Lookup:
+def lookup(density: Density, options: Mapping[str, Any] | None) -> reuse.Lookup:
     """Returns the cache's view of a model, for pymc_model's options. Without options nothing is reused."""
-    columns = observations.columns_of_pymc(model)
-    key = None if options is None else weakref.ref(model)
-    return reuse.Lookup(key, columns, lambda _: _fingerprint(model, options or {}, columns))
+    columns = observations.columns_of_pymc(density.model)
+    key = None if options is None else weakref.ref(density.model)
+    return reuse.Lookup(key, columns, lambda _: _fingerprint(density, options or {}, columns))
 
 
 def relabelled(export: reuse.Export, model: Any) -> reuse.Export:
@@ -32,24 +33,25 @@ def relabelled(export: reuse.Export, model: Any) -> reuse.Export:
     return replace(export, manifest={**export.manifest, **layout.coordinates(labels)})
 
 
-def of_density(model: Any) -> Any:
+def of_density(density: Density) -> Any:
     """Describes the log density apart from the values of pymc.Data, or returns None if it has opaque operations."""
-    graphs = _Graphs(set(model.data_vars))
+    graphs = _Graphs(set(density.model.data_vars))
     try:
-        return graphs.of(model.logp()), graphs.nodes
+        return graphs.of(density.terms), graphs.nodes
     except Exception:  # as in _fingerprint
         return None
 
 
-def _fingerprint(model: Any, options: Mapping[str, Any], columns: Collection[str]) -> Any:
+def _fingerprint(density: Density, options: Mapping[str, Any], columns: Collection[str]) -> Any:
     import pytensor
 
+    model = density.model
     groups = [model.free_RVs, list(dict.fromkeys(model.observed_RVs)), model.deterministics, model.potentials]
     starts = [model.rvs_to_initial_values, *options["initvals"]]
     try:
         graphs = _Graphs({v for v in model.data_vars if v.name in columns})
         return [
-            graphs.of([*groups, [model.rvs_to_values[rv] for rv in model.basic_RVs], model.logp(sum=False)]),
+            graphs.of([*groups, [model.rvs_to_values[rv] for rv in model.basic_RVs], density.terms]),
             graphs.of([starts, model.dim_lengths, {**options, "initvals": None}]),
             graphs.nodes,
             [[v.name for v in group] for group in (*groups, model.value_vars)],

@@ -7,7 +7,6 @@ refuse. The careful one also shares its widening.
 from __future__ import annotations
 
 import functools
-import hashlib
 import math
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -19,7 +18,7 @@ from numpyro import handlers
 from numpyro.distributions import biject_to
 from numpyro.infer import util
 
-from drey_export import constraint, enumeration, index_guards, lowering, originals, rules, widening
+from drey_export import constraint, enumeration, index_guards, jaxpr_hash, lowering, rules, widening
 from drey_export.density import declared
 from drey_export.messengers import Comparable, DefaultKey, Places, SteadyCarry
 
@@ -70,11 +69,17 @@ class _InJax:
         def density(position: Any, params: Values, consts: Sequence[Any]) -> Any:
             return jax.core.eval_jaxpr(jaxpr, consts, position, *jax.tree.leaves(params))[0]
 
-        key = _fingerprint(self._traced)
-        if key not in _executables:
+        def compiled() -> Any:
             arguments = np.zeros(self._dimension), self._params, consts
             lowered = _differentiated(density, lambda function: jax.jit(function).lower(*arguments))
-            _executables[key] = lowered.compile(_QUICK_COMPILATION)
+            return lowered.compile(_QUICK_COMPILATION)
+
+        try:
+            key = jaxpr_hash.without_constants(self._traced) + repr(jax.tree.structure(self._params)).encode()
+        except (AttributeError, TypeError):  # a custom derivative may change unseen
+            return self._evaluator(compiled(), consts, double)
+        if key not in _executables:
+            _executables[key] = compiled()
             if len(_executables) > _MOST_CACHED:
                 del _executables[next(iter(_executables))]
         return self._evaluator(_executables[key], consts, double)
@@ -100,7 +105,7 @@ class _InJax:
             shaped = {name: params[name].astype(dtype).reshape(x.shape) for name, x in self._params.items()}
             try:
                 with widening.x64(double):
-                    value, *gradient = jax.device_get(executable(position.astype(dtype), shaped, consts))
+                    value, *gradient = map(np.asarray, executable(position.astype(dtype), shaped, consts))
             except (RuntimeError, ValueError):  # a run-time check of Equinox, for which the export has NaN
                 if not any("callback" in eqn.primitive.name for eqn in rules.equations(self._traced.jaxpr)):
                     raise
@@ -150,15 +155,6 @@ def _differentiated(density: Callable[..., Any], trace: Callable[[Callable[..., 
 def _constants(closed: Any) -> list[Any]:
     typed = zip(closed.consts, (v.aval.dtype for v in closed.jaxpr.constvars), strict=True)
     return [jax.device_put(np.asarray(x, dtype)) if isinstance(dtype, np.dtype) else x for x, dtype in typed]
-
-
-def _fingerprint(closed: Any) -> bytes:
-    """Identifies a jaxpr, apart from its own constants. Its text leaves out those of the jaxprs that it calls."""
-    digest = hashlib.sha256(str(closed.jaxpr).encode())
-    for value in originals.inner_constants(closed.jaxpr):
-        is_key = jax.dtypes.issubdtype(getattr(value, "dtype", float), jax.dtypes.prng_key)
-        digest.update(np.asarray(jax.random.key_data(value) if is_key else value).tobytes())
-    return digest.digest()
 
 
 class OfNumPyro(_InJax):

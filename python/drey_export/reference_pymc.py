@@ -21,6 +21,7 @@ from pytensor.graph.replace import clone_replace
 
 from drey_export import pymc_fingerprint
 from drey_export.errors import located
+from drey_export.pymc_density import Density
 from drey_export.reference import Evaluator, Values, latent_sites, split
 
 # The functions of each model, with what they were made from. They read pymc.Data anew in each call.
@@ -30,7 +31,7 @@ _functions: weakref.WeakKeyDictionary[Any, tuple[Any, Any, dict[str, Any]]] = we
 @contextmanager
 def _in_python() -> Iterator[None]:
     """Keeps the inner functions of loops in Python too, and hides warnings about overflow at extreme points."""
-    flags = pytensor.config.change_flags(mode="FAST_COMPILE", cxx="")
+    flags = pytensor.config.change_flags(mode="FAST_COMPILE", cxx="", traceback__limit=0)
     with flags, warnings.catch_warnings(), np.errstate(all="ignore"):
         warnings.simplefilter("ignore")
         yield
@@ -42,25 +43,26 @@ class OfPyMC:
     library = "PyMC"
     single = False
 
-    def __init__(self, model: Any, manifest: Mapping[str, Any]) -> None:
-        self._model, self._sites = model, latent_sites(manifest)
+    def __init__(self, density: Density, manifest: Mapping[str, Any]) -> None:
+        model = density.model
+        self._model, self._density, self._sites = model, density, latent_sites(manifest)
         self._inputs = [model.rvs_to_values[model[name]] for name in self._sites]
         self._continuous = [v for v in self._inputs if v.dtype.startswith("float")]
         state = (*model.basic_RVs, *model.potentials, *model.rvs_to_values.values(), model.check_bounds)
-        density = pymc_fingerprint.of_density(model)  # the logp of a CustomDist may read globals
-        known, known_density, self._functions = _functions.get(model, ((), None, {}))
-        if list(map(id, known)) != list(map(id, state)) or known_density != density:
+        graph = pymc_fingerprint.of_density(density)  # the logp of a CustomDist may read globals
+        known, known_graph, self._functions = _functions.get(model, ((), None, {}))
+        if list(map(id, known)) != list(map(id, state)) or graph is None or known_graph != graph:
             self._functions = {}
-            _functions[model] = state, density, self._functions
+            _functions[model] = state, graph, self._functions
 
     @functools.cached_property
     def quick(self) -> Evaluator:
-        """Evaluates the graph as it is, without PyTensor's rewrites."""
+        """Evaluates the graph as it is, with equal subgraphs merged but no other rewrites."""
 
         def build(with_gradient: bool) -> Any:
-            logp = self._model.logp()
+            logp = self._density.total()
             gradient = pytensor.grad(logp, self._continuous, disconnected_inputs="ignore") if with_gradient else []
-            return pytensor.function(self._inputs, [logp, *gradient], mode=Mode("py", None), **_LENIENT)
+            return pytensor.function(self._inputs, [logp, *gradient], mode=Mode("py", "merge"), **_LENIENT)
 
         try:
             return self._evaluator("quick", build)
@@ -69,7 +71,7 @@ class OfPyMC:
 
     @functools.cached_property
     def careful(self) -> Evaluator:
-        """Evaluates the graph with the rewrites that PyMC's samplers use, which stabilise it and its gradient."""
+        """Evaluates a new graph with the rewrites that PyMC's samplers use, which stabilise it and its gradient."""
 
         def build(with_gradient: bool) -> Any:
             logp = pytensorf.rewrite_pregrad(self._model.logp())

@@ -30,8 +30,8 @@ def write(model: Any, path: str, name: str, calibration: bool = False) -> Origin
             intercept = pymc[_name(component.component.intercept_term)]
             shifts[intercept.name] = -_at_means(pymc, component, intercept.ndim)
     rows = model.family.likelihood.params  # values for each row, which bambi computes when they are wanted
-    drey_export.pymc_model(pymc, path, name=name, shifts=shifts, without=rows, calibration=calibration)
-    return Bambi(model)
+    density = drey_export.pymc_model(pymc, path, name=name, shifts=shifts, without=rows, calibration=calibration)
+    return Bambi(model, density)
 
 
 def _name(term: Any) -> str:
@@ -48,18 +48,18 @@ def _at_means(pymc: Any, component: Any, ndim: int) -> Any:
 
 
 class Bambi(Origin):
-    """A bambi.Model."""
+    """A bambi.Model. density is what the export of its PyMC model returned."""
 
     draws = frozenset({"predictive"})
 
-    def __init__(self, model: Any) -> None:
-        self._model = model
+    def __init__(self, model: Any, density: Any) -> None:
+        self._model, self._density = model, density
 
     def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
         """Returns the log density as PyMC computes it, for the data that the model has now."""
         from drey_export.reference_pymc import OfPyMC
 
-        return cast("Reference", OfPyMC(self._model.backend.model, manifest))
+        return cast("Reference", OfPyMC(self._density, manifest))
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns the parameters of each row, and observations, for other data and each draw of the posterior one."""

@@ -45,14 +45,21 @@ class PyMC(Origin):
 
     def __init__(self, model: Any) -> None:
         self._model = model
+        self._density: Any = None  # PyMC's graph of it, from write
         self._data = {v.name: v.get_value() for v in model.data_vars if hasattr(v, "get_value")}
         self._coords = {dim: labels for dim, labels in model.coords.items() if labels is not None}
+
+    def write(self, path: str, **options: Any) -> None:
+        """Writes the program file that reference is for. The options are those of drey_export.pymc_model."""
+        import drey_export
+
+        self._density = drey_export.pymc_model(self._model, path, **options)
 
     def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
         """Returns the log density as PyMC computes it, for the data that the model has now."""
         from drey_export.reference_pymc import OfPyMC
 
-        return cast("Reference", OfPyMC(self._model, manifest))
+        return cast("Reference", OfPyMC(self._density, manifest))
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""

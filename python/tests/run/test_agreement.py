@@ -228,6 +228,16 @@ def test_draws_outside_the_support(monkeypatch):
         drey.sample(far, **SHORT)
 
 
+@pytest.mark.parametrize("term, where", [(lambda x: x[0], "initial values"), (far_out, "posterior draws")])
+def test_a_fit_of_params(term, where, monkeypatch, tmp_path):
+    def model():
+        numpyro.sample("y", dist.Normal(numpyro.sample("x", dist.Normal(numpyro.param("centre", 0.0))), 1), obs=20.0)
+
+    plant(monkeypatch, term)
+    with pytest.raises(drey.ModelError, match=f"near the {where}"):
+        drey.fit(model, guide="laplace", seed=1, dir=tmp_path / "fit", progress=False)
+
+
 def test_positions_of_the_library(tmp_path):
     def model():
         low = numpyro.sample("low", dist.Normal(numpyro.sample("label", dist.Bernoulli(0.5)), 1))
@@ -322,3 +332,40 @@ def test_pymc_gradient_of_an_unselected_branch(monkeypatch):
     monkeypatch.setattr(pymc_gradient, "of_density", lambda *_: None)
     with pytest.raises(drey.ModelError, match=r"gradient differs for 'threshold' \(test_agreement.py:\d+\).* is nan"):
         drey.pymc.sample(model=threshold_model(), **options)
+
+
+def test_pymc_builds_its_density_once_for_each_fit(monkeypatch, tmp_path):
+    """The export and its reference share the graph, and a later fit sees what the model's functions return then."""
+    pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+    from drey.origins.pymc import PyMC
+
+    calls, centres = [], [0.0]
+
+    def logp(value):
+        calls.append(value)
+        return -((value - centres[-1]) ** 2)
+
+    with pm.Model() as model:
+        pm.CustomDist("x", logp=logp)
+    for centre in (0.0, 0.0, 3.0):
+        centres.append(centre)
+        calls.clear()
+        with models.tracing():
+            origin = PyMC(model)
+            origin.write(path := str(tmp_path / "model.drey"), predictive=False)
+        check = agreement.of(origin, path, {})
+        check.before()
+        assert len(calls) == 1
+        assert check._reference.quick(np.ones(1), {})[0] == -((1 - centre) ** 2)
+
+
+def test_the_reference_is_compiled_once_for_equal_programs(tmp_path):
+    def model(y):
+        numpyro.sample("y", dist.Normal(jax.jit(lambda x: x + offsets)(numpyro.sample("x", dist.Normal()))), obs=y)
+
+    reference._executables.clear()
+    for offsets, y, count in ((np.zeros(2), np.zeros(2), 1), (np.zeros(2), np.ones(2), 1), (np.ones(2), np.ones(2), 2)):
+        check, _ = exported(model, (y,), tmp_path)
+        expected = -(np.sum((y - offsets) ** 2) + 3 * np.log(2 * np.pi)) / 2
+        assert check._reference.quick(np.zeros(1), {})[0] == pytest.approx(expected)
+        assert len(reference._executables) <= count
