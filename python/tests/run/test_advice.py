@@ -27,6 +27,7 @@ def numpyro():
     return numpyro
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.StepHalvingWarning")
 def test_a_funnel_in_numpyro(numpyro):
     import jax.numpy as jnp
 
@@ -65,6 +66,7 @@ def test_a_wall_in_numpyro(numpyro):
     )
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.StepHalvingWarning")
 def test_a_funnel_in_pymc():
     pm = pytest.importorskip("pymc")
     with pm.Model() as bad:

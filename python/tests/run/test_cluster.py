@@ -58,12 +58,14 @@ def test_submit_watch_and_fetch(cluster, tmp_path):
     assert drey.open(tmp_path / "run").run["cluster_run"] == run.id
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.VariationalAccuracyWarning")
 def test_submit_fit(cluster):
     options = {"guide": "multivariate", "steps": 200, "draws": 50, "seed": 5}
     there = drey.submit("eight-schools", cluster=cluster, **options).result(progress=False)
     assert np.array_equal(there["mu"], drey.fit("eight-schools", progress=False, **options)["mu"])
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_ownership(tmp_path):
     certs = tmp_path / "certs"
     subprocess.run([binary.path(), "certs", certs, "--user=ann,bob"], check=True, capture_output=True)

@@ -35,6 +35,7 @@ def with_level(means: Any) -> tuple[Any, Any]:
     return -0.5 * ((off**2).sum(-1) - off.sum(-1) ** 2 / (1 + len(Y))), off.sum(-1) / (1 + len(Y))
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_a_count_beside_labels_that_are_summed_out(tmp_path: Path) -> None:
     """Most draws of the count's prior are below what was seen, so that starts have to grow."""
     numpyro = pytest.importorskip("numpyro", reason="skipped: no NumPyro")
@@ -59,6 +60,7 @@ def test_a_count_beside_labels_that_are_summed_out(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("entangled", [True, False])
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_labels(entangled: bool) -> None:
     """They are drawn by themselves where a row reads another's label, and else where the kernel names them."""
     numpyro = pytest.importorskip("numpyro", reason="skipped: no NumPyro")
@@ -93,6 +95,7 @@ def predicts(post: Posterior, mean: Any) -> None:
     assert abs(np.mean(noise**2) - 1) < 5 * math.sqrt(2 / noise.size)
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_pymc() -> None:
     pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
     with pm.Model() as model:

@@ -24,6 +24,8 @@ def test_mistakes() -> None:
         drey.formula("y ~ prize", {"y": [1.0, 2.0, 4.0], "price": [1.0, 3.0, 2.0]}, family="gaussian", progress=False)
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
+@pytest.mark.filterwarnings("ignore::drey.warnings.PriorDataConflictWarning")
 def test_event_and_old_priors(capsys: pytest.CaptureFixture[str]) -> None:
     table = {"ill": ["yes"] * 2 + ["no"] * 398 + ["yes"] * 80 + ["no"] * 320, "age": ["a"] * 400 + ["b"] * 400}
     post = drey.formula("ill ~ age", table, seed=1, draws=300)

@@ -24,6 +24,7 @@ def table_of(library):
 
 
 @pytest.mark.parametrize("library", ["pandas", "polars", "pyarrow"])
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_categories(library):
     pytest.importorskip("pandas", reason="skipped: no pandas")
     columns = list(drey.formula("y ~ size", table_of(library), **QUICK).to_pandas())

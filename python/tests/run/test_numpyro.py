@@ -131,6 +131,7 @@ def log_normal(y):
 
 
 @pytest.mark.parametrize("guide", [log_normal, infer.autoguide.AutoNormal], ids=["function", "class"])
+@pytest.mark.filterwarnings("ignore::drey.warnings.VariationalAccuracyWarning")
 def test_guides(guide):
     """Both families contain the posterior. A Jacobian too many or too few would move log s by 1/4."""
     fit = drey.fit(scale, np.array([1.0, 2, 3]), guide=guide, seed=1, progress=False)

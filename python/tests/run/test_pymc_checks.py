@@ -27,6 +27,7 @@ def assert_mean(post, name, exact):
     assert abs(found["mean"] - exact) < 5 * found["mcse_mean"]
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.PriorDataConflictWarning")
 def test_invalid_parameters_have_no_density():
     """The posterior is Normal(-36, 3) truncated at 0; without checks it is not truncated."""
     stats = pytest.importorskip("scipy.stats")
@@ -51,6 +52,7 @@ def test_checks_of_each_row():
     assert_mean(post, "b", np.average(last - first, weights=np.exp(logp)))
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.StuckChainsWarning")
 def test_checks_keep_sufficient_statistics(tmp_path):
     x = np.random.default_rng(1).normal(size=2000)
     with pm.Model():
@@ -82,6 +84,7 @@ def check_in_scan(x):
 
 @pytest.mark.filterwarnings("ignore:Scan return signature")
 @pytest.mark.parametrize("restrict", [assertion, custom_check, check_in_scan])
+@pytest.mark.filterwarnings("ignore::drey.warnings.PriorDataConflictWarning")
 def test_other_checks(restrict):
     with pm.Model():
         restrict(pm.Normal("x"))
@@ -166,6 +169,7 @@ def test_starts():
     np.testing.assert_allclose(given["narrow"], 5, atol=0.3)
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_initval_in_a_narrow_window_and_of_a_discrete_variable():
     with pm.Model():
         x, n = pm.Normal("x", initval=5.0), pm.Poisson("n", 3, initval=500)

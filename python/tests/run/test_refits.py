@@ -46,6 +46,7 @@ def test_kfold(right):
         right.kfold(7)
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.LOOWarning")
 def test_loo_refit():
     post = drey.formula("y ~ x", {"y": [*Y, 9.0], "x": [0.0] * 6 + [1.0]}, **QUICK)
     psis, refitted = post.loo(), post.loo(refit=True)
@@ -54,6 +55,7 @@ def test_loo_refit():
     assert not any("Pareto" in warning for warning in refitted.warnings)
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.PriorDataConflictWarning")
 def test_compare(right, wrong):
     table = drey.compare({"wrong": wrong, "right": right}, folds=3)
     assert list(table.index) == ["right", "wrong"] and table.elpd["right"] == right.kfold(3).elpd
@@ -99,6 +101,7 @@ def test_numpyro():
     assert result.passed and result.table.contraction["mu"] > 0.9
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.PriorDataConflictWarning")
 def test_pymc():
     """Two sites observe the same zeros, so their values alone do not identify their columns."""
     pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
@@ -115,6 +118,7 @@ def test_pymc():
     assert fit(-5).calibrate(30, generator=right).table.problem.to_dict()["mu"] == "too high"
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.DataSetWarning")
 def test_other_values_of_pymc_data():
     """Given x and y, the slope's posterior is normal with precision 1 + x·x and mean x·y / precision."""
     pm = pytest.importorskip("pymc", reason="skipped: no PyMC")

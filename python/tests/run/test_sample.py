@@ -120,6 +120,7 @@ def test_runs_of_the_first_version(tmp_path):
     assert np.array_equal(post["level"].ravel(), want[:, columns.index("level")])
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.VariationalAccuracyWarning")
 def test_fit(tmp_path):
     fit = drey.fit("eight-schools", guide="multivariate", seed=1, dir=tmp_path / "fit", progress=False)
     assert fit["theta"].shape == (1, 4000, 8) and fit.run["settings"]["guide"] == "multivariate"

@@ -17,6 +17,8 @@ def assert_mean(post, name, values, log_weights):
     assert abs(found["mean"] - np.average(values, weights=np.exp(log_weights))) < 5 * found["mcse_mean"]
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.NonFiniteDrawsWarning")
+@pytest.mark.filterwarnings("ignore::drey.warnings.NoteWarning")
 def test_sampled_indices_out_of_range_are_rejected():
     table = np.array([0.5, 1.5, 4.0])
     with pm.Model():
@@ -31,6 +33,7 @@ def test_sampled_indices_out_of_range_are_rejected():
     assert_mean(post, "t", np.arange(3) + 0.5, stats.norm.logpdf(3, table, 2))
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.PriorDataConflictWarning")
 def test_truncated_counts_and_kronecker_normal():
     counts, y = np.array([1, 4, 2, 7, 1, 3]), np.random.default_rng(1).normal(size=15)
     distance, other = np.subtract.outer(np.arange(5.0), np.arange(5.0)) ** 2, np.eye(3) + 0.5
