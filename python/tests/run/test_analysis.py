@@ -159,6 +159,7 @@ def test_sample_each(data):
         drey.sample_each("y ~ price", sets, chains=0)
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.DataSetWarning")
 def test_sample_each_of_a_python_model():
     pytest.importorskip("numpyro", reason="skipped: no NumPyro")
     normal = drey.LogDensity(lambda values, data: -0.5 * ((data["y"] - values["mu"]) ** 2).sum(), {"mu": ()})
