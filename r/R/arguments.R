@@ -60,6 +60,9 @@ job_of_settings <- function(settings, algorithm) {
   if (algorithm == "fixed_param") {
     fail('algorithm = "fixed_param" is not supported: for draws from the prior, use sample_prior = "only"')
   }
+  for (name in intersect(names(settings), c("save", "exclude", "pars", "include"))) {
+    fail(name, " is not supported: choose the variables to keep with save_pars")
+  }
   if (isTRUE(is.na(settings[["seed"]]))) settings$seed <- NULL
   settings <- Filter(Negate(is.null), settings)
   init <- init_of_settings(settings)
@@ -91,7 +94,9 @@ sampling_job <- function(settings) {
     warmup <- check_count(settings[["warmup"]] %||% floor(iter / 2), "warmup", 0)
     if (warmup >= iter) fail("iter (", iter, ") includes warmup (", warmup, "), and must be larger")
     options$draws <- ceiling((iter - warmup) / check_count(settings[["thin"]] %||% 1, "thin"))
-    if (is.null(settings[["warmup"]]) && warmup != 1000) { # 1,000 is drey's own limit
+    # 1,000 is drey's own limit. The warmup of lockstep, which chains = "auto" usually chooses, has no length to set.
+    lockstep <- identical(options$chains, "auto") || identical(settings[["kernel"]], "lockstep")
+    if (is.null(settings[["warmup"]]) && warmup != 1000 && !lockstep) {
       options <- utils::modifyList(list(warmup = warmup, whole_warmup = FALSE), options)
     }
   }

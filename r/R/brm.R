@@ -69,7 +69,7 @@ fit_brms_model <- function(arguments, dir, empty_model) {
 
 # readRDS() loads the namespace that an object refers to, so the methods of the class are found in a new session too.
 as_dreyfit <- function(x, settings) {
-  x$drey <- list(settings = without(settings, "seed"), namespace = topenv())
+  x$drey <- list(settings = without(settings, c("seed", "notify", "page")), namespace = topenv())
   class(x) <- c("dreyfit", "brmsfit")
   x
 }

@@ -7,7 +7,7 @@ sampler_statistics <- c(
 )
 
 # A run doesn't store the generated quantities that use random numbers. If its program has any, this has them drawn,
-# and returns their directory and the notes about them.
+# and returns their directory and the notes about them. If that fails, the other draws are still worth returning.
 generate_quantities <- function(run) {
   code <- paste(readLines(file.path(run, "model-text.stan"), warn = FALSE), collapse = " ")
   if (!grepl("\\bquantities\\b.*_rng\\b", code, perl = TRUE, useBytes = TRUE)) {
@@ -15,7 +15,9 @@ generate_quantities <- function(run) {
   }
   dir <- file.path(run, "posterior_predictive")
   unlink(dir, recursive = TRUE) # a resumed run may have more draws than when they were made
-  list(dir = dir, notes = call_drey(c("predict", "--", run))$notes)
+  tryCatch(list(dir = dir, notes = call_drey(c("predict", "--", run))$notes), drey_error = function(e) {
+    list(notes = list(list(text = paste("The random generated quantities are missing:", conditionMessage(e)))))
+  })
 }
 
 # Returns the `variables` in the program's order, `lp`, and the `sampler` statistics. See read_array for each one.

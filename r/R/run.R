@@ -20,8 +20,10 @@ run_job <- function(job) {
 
   result <- tryCatch(complete_job(job), interrupt = identity, drey_error = identity)
   if (inherits(result, "interrupt")) interrupted(job, temporary)
-  if (temporary) unlink(job$dir, recursive = TRUE)
-  if (inherits(result, "error")) {
+  failed <- inherits(result, "error")
+  # A run that has finished but could not be read, as with a full disk, stays for the next call.
+  if (temporary && !(failed && is_complete(run_record(job$run)))) unlink(job$dir, recursive = TRUE)
+  if (failed) {
     result$message <- gsub(paste0("\\Q", inputs, "\\E[/\\\\]"), "", result$message, perl = TRUE)
     stop(result)
   }
@@ -66,9 +68,10 @@ complete_job <- function(job) {
   outcome <- if (is.null(job$cluster)) run_here(job) else run_on_cluster(job, stored$cluster_run)
   job$display$close()
   summary <- jsonlite::parse_json(outcome$output)
-  generated <- generate_quantities(job$run)
+  generated <- if (is.null(job$options[["save"]])) generate_quantities(job$run)
+  excluded <- unlist(strsplit(as.character(job$options[["exclude"]]), ","))
   list(
-    draws = read_draws(job$run, generated$dir, job$prepare()),
+    draws = read_draws(job$run, generated$dir, c(excluded, job$prepare())),
     summary = summary,
     settings = run_record(job$run)$settings,
     diagnostics = diagnostics_of(summary, c(outcome$notes, generated$notes))

@@ -7,13 +7,21 @@ new_stanfit <- function(code, sim = list(), stan_args = list()) {
     class_of("cxxdso"),
     sig = list(character()), dso_saved = FALSE, system = R.version$system, .CXXDSOMISC = new.env(parent = emptyenv())
   )
-  model <- methods::new(class_of("stanmodel"), model_name = "model", model_code = as.character(code), dso = dso)
+  model <- methods::new(
+    class_of("stanmodel"),
+    model_name = "model", model_code = as.character(code), dso = dso,
+    # Before rstan calls mk_cppmodule, it looks for the names of the data between these two lines.
+    model_cpp = list(model_cppcode = "private:\npublic:"), mk_cppmodule = refuse_rstan
+  )
   methods::new(
     class_of("stanfit"),
     model_name = "model", model_pars = as.character(sim$pars_oi), par_dims = as.list(sim$dims_oi), mode = 0L,
     sim = sim, stan_args = stan_args, stanmodel = model, date = date(), .MISC = new.env(parent = emptyenv())
   )
 }
+
+# rstan calls this when it is asked to sample the model.
+refuse_rstan <- function(object) fail("this fit has no model for rstan: refit it with update() or drey::brm(fit = )")
 
 stanfit_of_run <- function(result, code) {
   variables <- c(result$draws$variables, list(lp__ = result$draws$lp))

@@ -12,6 +12,7 @@ test_that("iter, warmup and thin count as in brms", {
   ))
   expect_setequal(flags_of(warmup = 500), c("--chains=4", "--draws=1500", "--warmup=500"))
   expect_identical(flags_of(chains = "auto"), "--chains=auto")
+  expect_setequal(flags_of(chains = "auto", iter = 600), c("--chains=auto", "--draws=300"))
   expect_setequal(withr::with_options(list(brms.iter = 501), flags_of()), flags_of(iter = 501))
   expect_error(flags_of(iter = 100, warmup = 100), "includes warmup")
   expect_error(flags_of(iter = 100, draws = 100), "not both")
@@ -28,6 +29,7 @@ test_that("control is translated, reported as ignored, or refused", {
   expect_identical(sorted$ignored, c("backend", "control$stepsize"))
   expect_error(flags_of(control = list(adapt_detla = 0.9)), "unknown entry adapt_detla")
   expect_error(flags_of(control = list(adapt_engaged = FALSE)), "not supported")
+  expect_error(flags_of(exclude = "sigma"), "save_pars")
   expect_error(flags_of(algorithm = "fixed_param"), "not supported")
   expect_setequal(flags_of(chains = 3, algorithm = "pathfinder"), c(
     "--guide=pathfinder", "--chains=1", "--draws=1000", "--paths=3"

@@ -30,6 +30,7 @@ test_that("a regression has its exact posterior, and the methods of a brmsfit", 
   expect_equal(brms::loo(fit)$estimates["looic", "Estimate"], stats::AIC(ols), tolerance = 0.02)
   expect_error(brms::loo_moment_match(fit), "reloo = TRUE")
   expect_error(brms::bridge_sampler(fit), "rstan has compiled")
+  expect_error(brms::brm(fit = fit, silent = 2), "no model for rstan")
 })
 
 test_that("a multilevel model has brms's variables, labels and draws from the prior", {

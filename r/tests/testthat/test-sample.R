@@ -51,6 +51,17 @@ test_that("a program without parameters has only its generated quantities", {
   expect_length(run$warnings, 0)
 })
 
+test_that("save and exclude choose the variables, and random ones that need others are reported missing", {
+  needs()
+  model <- paste(coin, "generated quantities { real q = 1 - p; int toss = bernoulli_rng(p); }")
+  run <- function(...) observe(drey::sample(model, tosses, seed = 1, ...))
+  expect_identical(posterior::variables(run(save = "q")$value), c("lp__", "q"))
+  expect_identical(posterior::variables(run(exclude = "q")$value), c("lp__", "p", "toss"))
+  without_p <- run(exclude = "p")
+  expect_identical(posterior::variables(without_p$value), c("lp__", "q"))
+  expect_match(conditionMessage(without_p$warnings[[1]]), "random generated quantities are missing")
+})
+
 test_that('chains = "auto" runs until it has converged', {
   needs()
   draws <- quietly(drey::sample(coin, tosses, chains = "auto", seed = 1))
