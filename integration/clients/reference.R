@@ -17,7 +17,7 @@ together <- function(programs, dir) {
   for (name in names(programs)) {
     writeLines(programs[[name]], at(name, ".stan"))
     run(file.path(cmdstan_path(), "bin", "stanc"), paste0("--name=of_", name), at(name, ".stan"))
-    code <- readLines(at(name, ".hpp"))
+    code <- readLines(at(name, ".hpp"), warn = FALSE)
     writeLines(head(code, grep("^using stan_model", code) - 1), at(name, ".hpp"))
   }
   writeLines("", at("all.stan"))
