@@ -14,11 +14,22 @@ interrupted_call <- function(expression) {
   tryCatch(withCallingHandlers(expression, message = interrupt), interrupt = identity)
 }
 
+# R ignores the signal if it was started as a background job.
+handles_sigint <- function() {
+  signal <- function() {
+    tools::pskill(Sys.getpid(), tools::SIGINT)
+    Sys.sleep(1)
+    FALSE
+  }
+  tryCatch(signal(), interrupt = function(e) TRUE)
+}
+
 state_of <- function(dir) run_record(file.path(dir, "run"))$state
 
 test_that("the same call resumes an interrupted run, here and on a cluster, with the same draws", {
   needs()
   skip_on_os("windows") # which has no SIGINT to send
+  skip_without("handler for SIGINT", handles_sigint())
   whole <- quietly(slow())
 
   expect_s3_class(interrupted_call(slow()), "drey_interrupt")
