@@ -31,14 +31,11 @@ SOAK     = 2m
 BENCH    = .
 GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
-# With RECORD=1, a benchmark writes its tables into the manual.
-RECORDER = $(if $(RECORD),go run ./bench/cmd/record)
-
 .PHONY: test-windows docs reference test-site test-manual test-libraries test-extras
 .PHONY: test-dist test-portable release draft-release vulncheck lint-workflows
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: evidence samplers soak test-versions bench bench-peers bench-cluster bench-compare metrics pooling acceptance efficiency cover examples test-xla test-devices wheel dist set-version test-browser check-page
-.PHONY: formulas traps kernels image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r bench-stan bench-structured bench-regret bench-scaling lint-python
+.PHONY: evidence samplers soak test-versions bench bench-suite bench-compare cover examples test-xla test-devices wheel dist set-version test-browser check-page
+.PHONY: formulas traps image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r lint-python
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' Makefile
@@ -112,7 +109,7 @@ test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
 
 test-libraries: build ## pymc-marketing, CausalPy, HSSM, Bambi, pymc-extras, Meridian and Jupyter; CASES=hssm selects some
-	DREY_BINARY=$(CURDIR)/bin/drey $(RECORDER) sh python/tests/libraries/run.sh $(CASES)
+	DREY_BINARY=$(CURDIR)/bin/drey sh python/tests/libraries/run.sh $(CASES)
 
 test-extras: ## install the wheel with each documented extra alone, and sample there; needs uv; CASES=pymc selects some
 	sh python/tests/extras/run.sh $(CASES)
@@ -215,7 +212,7 @@ formulas: ## default priors of 100 random formulas against maximum likelihood, a
 	go run ./internal/dev/gotest $(TIMEOUT) ./internal/frontend/formula -run TestInvariance -formulas 100
 
 evidence: ## the log evidence of tempering and smc against exact values, 20 seeds each: about 10 minutes
-	$(RECORDER) go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
+	go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
 
 samplers: ## a million draws at each reference parameter of each distribution, about 20 minutes
 	go test -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
@@ -238,57 +235,18 @@ test-load: ## load tests: 10,000 chains with changing workers, large fetches dur
 bench: ## Go benchmarks; BENCH=Schools selects some
 	$(GOBENCH)
 
-bench-stan: ## the Stan programs of bench/peers/stan, with drey and with CmdStan: about an hour
-	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh
-	go build -o bin/drey ./cmd/drey
-	$(RECORDER) bench/.venv/bin/python bench/peers/stan_programs.py bin/drey
-
-bench-structured: ## large multilevel, spatial and time-series models: several hours; FLAGS=--tools=drey reruns only drey
-	sh bench/peers/setup.sh && sh bench/peers/setup-cmdstan.sh && sh bench/structured/setup.sh && sh integration/clients/setup.sh
-	bench/.venv/bin/python -m unittest -q bench.structured.tests.test_harness && go build -o bin/drey ./cmd/drey
-	$(RECORDER) bench/.venv/bin/python -m bench.structured $(FLAGS)
-
-bench-regret: ## the default against the best kernel chosen by hand: 12 CPU minutes; FLAGS=--by-hand=OLD reruns only the default
-	sh bench/peers/setup.sh && sh bench/structured/setup.sh && go build -o bin/drey ./cmd/drey
-	test -d bench/out/posteriordb || git clone --depth 1 https://github.com/stan-dev/posteriordb bench/out/posteriordb
-	PYTHONPATH=bench/peers $(RECORDER) bench/.venv/bin/python -m bench.regret $(FLAGS)
-
-bench-scaling: ## time to convergence against cores, in gradients and on an emulated cluster: an hour; FLAGS=--help
-	sh bench/peers/setup.sh && go build -o bin/ ./cmd/drey ./bench/cmd/slowworker
-	$(RECORDER) bench/.venv/bin/python -m bench.scaling $(FLAGS)
-
-bench-peers: ## drey against NumPyro, nutpie and CmdStan: about two hours
-	sh bench/peers/setup.sh
-	sh bench/peers/setup-cmdstan.sh
-	$(RECORDER) go run ./bench/cmd/peers
-
-bench-cluster: ## a coordinator under 1,000 workers, and scaling with a second worker: half an hour, 25 GB of disk
-	go test -count=1 -v -run '^TestSnapshotOfAMillionBlocks$$' ./internal/cluster/coordinator
-	$(RECORDER) go run ./bench/cmd/cluster -commit 2m
-	$(RECORDER) go run ./bench/cmd/cluster -pace 2s -scaling 0 -passes 0
+bench-suite: ## a suite of benchmarks, resumed where it stopped: SUITE=posteriordb FLAGS='--first 5'; see bench/README.md
+	DREY_REQUIRE=peers sh bench/peers/setup.sh && sh integration/clients/setup.sh
+	bench/.venv/bin/python -m unittest -q bench.runner.tests.test_runner && go build -buildvcs=false -o bin/ ./cmd/drey ./bench/cmd/slowworker
+	bench/.venv/bin/python -m bench.runner $(SUITE) $(FLAGS)
 
 bench-compare: ## compare the Go benchmarks with those of a commit: make bench-compare REF=main
 	mkdir -p bench/out && rm -rf bench/out/ref bench/out/*.txt && git worktree prune && git worktree add --detach bench/out/ref $(REF)
 	for i in 1 2 3 4 5 6; do (cd bench/out/ref && $(GOBENCH)) >>bench/out/ref.txt && $(GOBENCH) >>bench/out/here.txt || exit 1; done
 	go tool benchstat bench/out/ref.txt bench/out/here.txt
 
-metrics: ## compare the diagonal mass matrices: half an hour
-	$(RECORDER) go run ./integration/metrics
-
-pooling: ## compare pooled with per-chain warmup: half an hour
-	$(RECORDER) go run ./integration/pooling
-
-efficiency: ## effective draws per gradient, of the default warmup and of a diagonal baseline: 20 minutes
-	$(RECORDER) go run ./integration/efficiency
-
 traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes; CORES=16 or 128 tests lockstep
-	$(RECORDER) go run ./integration/traps $(if $(CORES),-cores $(CORES))
-
-kernels: ## compare the kernels on the reference posteriors; MODELS=kidiq selects some
-	$(RECORDER) go run ./integration/kernels $(if $(MODELS),-models '$(MODELS)')
-
-acceptance: ## compare target acceptance rates: an hour
-	go run ./integration/acceptance
+	go run ./integration/traps $(if $(CORES),-cores $(CORES))
 
 cover: ## coverage of the short tests
 	go test -short $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out ./...

@@ -153,6 +153,5 @@ nav:
       - internals/adding-a-distribution.md
       - internals/adding-a-kernel.md
       - internals/numpyro-names.md
-      - internals/warmup-tables.md
       - internals/dependencies.md
       - internals/releases.md

@@ -86,25 +86,6 @@ func (g *Gradient) Turns(d time.Duration) (int, error) {
 	}
 }
 
-// Micros returns the µs of one evaluation: the least of five runs of at least 50 ms, as the peers measure it.
-func (g *Gradient) Micros() (float64, error) {
-	n, err := g.Turns(50 * time.Millisecond)
-	if err != nil {
-		return 0, err
-	}
-	best := time.Duration(0)
-	for i := range 5 {
-		elapsed, err := g.time(n)
-		if err != nil {
-			return 0, err
-		}
-		if i == 0 || elapsed < best {
-			best = elapsed
-		}
-	}
-	return best.Seconds() * 1e6 / float64(n), nil
-}
-
 func (g *Gradient) time(n int) (time.Duration, error) {
 	begin := time.Now()
 	err := g.Run(n)

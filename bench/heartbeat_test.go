@@ -2,7 +2,6 @@ package bench_test
 
 import (
 	"context"
-	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/drey-sampler/drey/bench"
 	"github.com/drey-sampler/drey/bench/recipe"
-	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -60,6 +58,4 @@ func BenchmarkHeartbeat(b *testing.B) {
 		}))
 	}
 	b.ReportMetric(float64(largest.Microseconds())/1e3, "ms-largest-gap")
-	fmt.Print(benchtable.Mark("heartbeat", benchtable.Header("longest wait, ms")+
-		benchtable.Row(fmt.Sprint(largest.Round(time.Millisecond).Milliseconds()))))
 }

@@ -1,4 +1,4 @@
-// Package bench has drey's side of the benchmarks: the models that are measured, and the time of a gradient alone.
+// Package bench has Go's benchmarks of the sampler: their models, and the time of a gradient alone.
 package bench
 
 import (
@@ -13,11 +13,10 @@ import (
 	logisticregression "github.com/drey-sampler/drey/examples/logistic-regression"
 	"github.com/drey-sampler/drey/examples/radon"
 	stochasticvolatility "github.com/drey-sampler/drey/examples/stochastic-volatility"
-	"github.com/drey-sampler/drey/integration/posteriors"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// models are those of bench/README.md: the examples' own, and those of regressions.go.
+// models are the examples' own, and those of regressions.go.
 var models = []struct {
 	name string
 	bind func(p model.Precision, name string) (*model.Model, error)
@@ -51,16 +50,7 @@ func binder[D any](fn func(*model.Context, D), data func() (model.Data, error)) 
 	}
 }
 
-// Posteriors returns the names of the models of integration/posteriors, which Model has too.
-func Posteriors() []string {
-	var out []string
-	for _, p := range posteriors.All() {
-		out = append(out, p.Name)
-	}
-	return out
-}
-
-// Names returns the names of the models, those of Posteriors apart.
+// Names returns the names of the models.
 func Names() []string {
 	var out []string
 	for _, m := range models {
@@ -84,10 +74,5 @@ func Model(p model.Precision, name string) (*model.Model, error) {
 			return m.bind(p, name)
 		}
 	}
-	for _, q := range posteriors.All() {
-		if q.Name == name && p == model.F64 {
-			return q.Model()
-		}
-	}
-	return nil, fmt.Errorf("unknown model %q (models: %s, and in f64 those of integration/posteriors)", name, strings.Join(Names(), ", "))
+	return nil, fmt.Errorf("unknown model %q (models: %s)", name, strings.Join(Names(), ", "))
 }

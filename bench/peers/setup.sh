@@ -1,6 +1,6 @@
 #!/bin/sh
 # Makes bench/.venv, the Python environment of the peers, with the exact versions of requirements.txt. Running it again
-# does nothing until that file changes. Without Python or a package index it says so and succeeds: drey is then measured alone.
+# does nothing until that file changes. Without Python or a package index it says so and succeeds.
 # PYTHON names the interpreter to use (default: python3.11, else python3). DREY_REQUIRE=peers makes a skip a failure.
 set -u
 case $0 in */*) cd "${0%/*}/.." ;; *) cd .. ;; esac || exit 1

@@ -1,1 +1,1 @@
-"""The benchmark of the time to convergence against the number of cores; bench/README.md describes it."""
+"""The posteriors on which the time to convergence is measured against the number of cores."""

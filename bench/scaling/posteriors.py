@@ -2,22 +2,18 @@
 
 import json
 import urllib.request
-import zipfile
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import TypeAlias
 
 import numpy as np
+from bench.runner import cases
 from bench.structured import simulate
-from bench.structured.posteriors import BENCH, crossed, write_whole
+from bench.structured.posteriors import BENCH, OUT, crossed, write_stan_data
 from bench.structured.simulate import Array, StanData
 from numpy.random import RandomState
 
-OUT = BENCH / "out" / "scaling"
-POSTERIORDB = (
-    "https://raw.githubusercontent.com/stan-dev/posteriordb/28f8d3d6e975315f42aa274a8399f21e07a43b30/posterior_database"
-)
 # Hofmann (1994), Statlog (German Credit Data), doi:10.24432/C5NC77
 GERMAN_CREDIT = "https://archive.ics.uci.edu/ml/machine-learning-databases/statlog/german/german.data-numeric"
 DATA_SEED = 1
@@ -39,9 +35,7 @@ def arrays(text: bytes) -> dict[str, Array]:
 
 
 def published(name: str) -> dict[str, Array]:
-    """Returns a data set of posteriordb."""
-    with zipfile.ZipFile(downloaded(f"{POSTERIORDB}/data/data/{name}.json.zip")) as archive:
-        return arrays(archive.read(f"{name}.json"))
+    return arrays(cases.posteriordb_data(name).read_bytes())
 
 
 def committed(path: str) -> dict[str, Array]:
@@ -110,14 +104,10 @@ def hidden_states(days: int = 300) -> StanData:
     return {"N": days, "y": rng.normal(3 * state - 1.5)}
 
 
-def write(name: str, data: StanData) -> str:
-    text = json.dumps({key: np.asarray(x).tolist() for key, x in data.items()})
-    return str(write_whole(OUT / "data" / f"{name}.json", text))
-
-
 def stan(program: str, data: Callable[[], StanData]) -> Arguments:
     """The program's path is relative to bench/, without its extension."""
-    return lambda: [str(BENCH / f"{program}.stan"), "--data", write(Path(program).name, data())]
+    name = f"scaling/{Path(program).name}"
+    return lambda: [str(BENCH / f"{program}.stan"), "--data", str(write_stan_data(name, data()))]
 
 
 def structured(program: str, simulation: Callable[..., StanData], **sizes: int) -> Arguments:
@@ -126,7 +116,7 @@ def structured(program: str, simulation: Callable[..., StanData], **sizes: int) 
 
 
 def posteriordb(data: str, model: str) -> Arguments:
-    return lambda: [str(downloaded(f"{POSTERIORDB}/models/stan/{model}.stan")), "--data", write(data, published(data))]
+    return partial(cases.posteriordb_arguments, data, model)
 
 
 TUNED: dict[str, Arguments] = {

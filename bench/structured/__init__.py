@@ -1,1 +1,1 @@
-"""The benchmark of large multilevel, spatial and time-series posteriors; bench/README.md describes it."""
+"""Large structured posteriors, held-out ones, and slow models from public reports."""

@@ -7,13 +7,7 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-import numpy as np
-from bench.structured.posteriors import DATA, HERE, Sites, installed
-from bench.structured.simulate import Array
-
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-CLIENTS = Path(os.environ.get("DREY_CLIENTS") or CACHE / "drey" / "clients")  # see integration/clients/setup.sh
-ROUNDING = 1e-5  # relative; the diagonal of a correlation matrix varies by less, even in single precision
+from bench.structured.posteriors import CLIENTS, DATA, HERE, RSCRIPT, installed
 
 # By whether drey built a transport map for the model at commit 6c5d99cf.
 UNMAPPED = (
@@ -44,7 +38,7 @@ class CaseStudy:
         return [str(program if program.exists() else data.with_suffix(".stan")), "--data", str(data)]
 
     def generate(self) -> None:
-        command = [str(installed(CLIENTS / "r" / "bin" / "Rscript")), str(HERE / "case_studies.R")]
+        command = [str(installed(RSCRIPT)), str(HERE / "case_studies.R")]
         environment = os.environ | {"LD_PRELOAD": str(CLIENTS / "tbb" / "lib" / "libtbb.so.2")}
         DATA.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=DATA) as scratch:
@@ -54,16 +48,5 @@ class CaseStudy:
             for file in sorted(Path(scratch).iterdir(), key=lambda file: file.suffix == ".json"):
                 file.replace(DATA / file.name)
 
-    def measured(self, sites: Sites) -> list[Array]:
-        """Returns all that the program outputs but its constants, such as the zeros of a Cholesky factor."""
-        flat = (site.reshape(*site.shape[:2], -1) for site in (sites[name] for name in sorted(sites)) if site.size)
-        varying = (x[:, :, ~(np.ptp(x, (0, 1)) <= ROUNDING * np.abs(x).max((0, 1)))] for x in flat)  # keeps NaN
-        return [site for site in varying if site.size]
 
-
-GROUPS = {
-    group + suffix: [model + suffix for model in models]
-    for suffix in ("", "-x10")
-    for group, models in (("unmapped", UNMAPPED), ("mapped", MAPPED))
-}
-CASE_STUDIES = {s.name: s for s in (CaseStudy(model, scale) for scale in (1, 10) for model in UNMAPPED + MAPPED)}
+CASE_STUDIES = [CaseStudy(model, scale) for scale in (1, 10) for model in UNMAPPED + MAPPED]

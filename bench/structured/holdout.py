@@ -14,12 +14,11 @@ from functools import partial
 import numpy as np
 import pandas as pd
 from bench.structured import posteriors, simulate
-from bench.structured.case_studies import CASE_STUDIES, CaseStudy
 from bench.structured.posteriors import BENCH, DATA, DATA_SEED, HERE, RSCRIPT, Sites
 from bench.structured.simulate import Array, StanData
 from numpy.random import RandomState
 
-# The baseline has other default priors, so those that differ are given. They are about as wide as the defaults.
+# Earlier releases have other default priors, so those that differ are given. They are about as wide as the defaults.
 PRIORS = {
     "nested": "b ~ Normal(0, 3.5); Intercept ~ Normal(0, 3.5); sd ~ HalfNormal(3.5)",
     "three-slopes": "b ~ Normal(0, 30); Intercept ~ Normal(13, 20); sd ~ HalfNormal(30)",
@@ -33,7 +32,7 @@ PRIORS = {
 
 @dataclass(frozen=True)
 class Holdout:
-    """A posterior that only drey and its baseline sample."""
+    """A posterior that only drey samples."""
 
     name: str
     arguments: Callable[[str], list[str]]  # writes the files for a posterior of this name
@@ -162,8 +161,3 @@ HOLDOUT = [
     ),
     Holdout("proper-car", partial(stan, prevalence_map), ("alpha", "beta", "sigma", "rho", "phi")),
 ]
-ALL: dict[str, posteriors.Posterior | Holdout | CaseStudy] = {
-    **posteriors.POSTERIORS,
-    **{p.name: p for p in HOLDOUT},
-    **CASE_STUDIES,
-}

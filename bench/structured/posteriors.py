@@ -2,6 +2,7 @@
 
 import io
 import json
+import os
 import subprocess
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -16,9 +17,11 @@ from numpy.random import RandomState
 
 HERE = Path(__file__).resolve().parent
 BENCH = HERE.parent
-OUT = BENCH / "out" / "structured"
+OUT = BENCH / "out"
 DATA = OUT / "data"
-RSCRIPT = BENCH / ".r" / "bin" / "Rscript"
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+CLIENTS = Path(os.environ.get("DREY_CLIENTS") or CACHE / "drey" / "clients")  # see integration/clients/setup.sh
+RSCRIPT = CLIENTS / "r" / "bin" / "Rscript"
 DATA_SEED = 1
 
 Sites = Mapping[str, Array]  # draws by name, each [chain, draw, ...]

@@ -9,11 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strconv"
 	"testing"
 	"time"
-
-	"github.com/drey-sampler/drey/internal/dev/benchtable"
 )
 
 var cost = flag.Bool("cost", false, "measure what the page of 10,000 chains costs a coordinator and the browser")
@@ -65,12 +62,6 @@ func TestCost(t *testing.T) {
 	}
 	t.Logf("from %v to %v", before, after)
 	t.Logf("in %d s the coordinator had a core for %s s, %s s of them for the page; frames of more than 50 ms: %v", watched, spent[2], spent[1], p.eval("JSON.stringify(jerks)"))
-	seconds, err := strconv.ParseFloat(string(spent[1]), 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	fmt.Print(benchtable.Mark("dashboard", benchtable.Header("share of a coordinator's core", "frames over 50 ms in a minute")+
-		benchtable.Row(fmt.Sprintf("%.0f %%", 100*seconds/watched), fmt.Sprint(p.eval("jerks.length")))))
 	if *pictures != "" {
 		p.picture(filepath.Join(*pictures, "wide.png"))
 	}

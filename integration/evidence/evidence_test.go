@@ -3,15 +3,12 @@ package evidence
 import (
 	"context"
 	"flag"
-	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -99,14 +96,6 @@ func TestCoverage(t *testing.T) {
 		}
 	}
 	t.Logf("%d runs: %d within 3 errors, %d with a warning, %d wrong and silent", runs, within, warned, silent)
-	table := benchtable.Mark("log-evidence", benchtable.Header("runs", "within 3 errors", "with a warning", "further off, and silent")+
-		benchtable.Row(strconv.Itoa(runs), strconv.Itoa(within), strconv.Itoa(warned), strconv.Itoa(silent)))
-	if err := benchtable.Check("../../docs", table); err != nil {
-		t.Error(err)
-	}
-	if *seeds > 0 {
-		fmt.Print(table)
-	}
 	if 20*silent > runs || 10*within < 9*runs {
 		t.Error("the errors are too small")
 	}

@@ -53,7 +53,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.WriteString(out, table(rows, e.cores))
+	_, err = io.WriteString(out, table(rows))
 	return errors.Join(err, check(rows))
 }
 

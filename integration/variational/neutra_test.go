@@ -4,17 +4,13 @@ package variational
 
 import (
 	"flag"
-	"fmt"
 	"math"
-	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/dev/benchtable"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -59,9 +55,8 @@ func processorTime() time.Duration {
 }
 
 // TestNeuTra: in the coordinates of a flow that the run learns, the scale has the posterior that the same model has without a funnel, and more effective draws
-// than as it is written. With -seeds it prints the manual's table of those per CPU second, all learning included.
+// than as it is written. It logs those per CPU second, all learning included.
 func TestNeuTra(t *testing.T) {
-	table := benchtable.Header("model and prior of its scale", "without a flow", "`--transport learn`")
 	for _, f := range funnels {
 		if strings.HasSuffix(f.name, "log-normal") && *seeds == 0 {
 			continue
@@ -90,18 +85,5 @@ func TestNeuTra(t *testing.T) {
 			t.Errorf("%s: %.0f effective draws with a flow, %.0f without", f.name, ess[1], ess[0])
 		}
 		t.Logf("%s: %v a second, and with a flow %v, where %s is %.3g for %.3g", f.name, rates[0], rates[1], want.Name, means, want.Mean)
-		table += benchtable.Row(f.name, median(rates[0]), median(rates[1]))
 	}
-	table = benchtable.Mark("flows", table)
-	if err := benchtable.Check("../../docs", table); err != nil {
-		t.Error(err)
-	}
-	if *seeds > 0 {
-		fmt.Print(table)
-	}
-}
-
-// median formats the middle one of some rates.
-func median(rates []int) string {
-	return strconv.Itoa(slices.Sorted(slices.Values(rates))[len(rates)/2])
 }

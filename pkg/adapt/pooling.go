@@ -157,7 +157,7 @@ func (p Pooling) checkConvergence(d *Decision, v *pooledStats) {
 // rate.
 const (
 	slopeTarget  = 0.8
-	firstSlope   = 0.5  // −d(rate)/d(log step size) near the target: 0.2 to 0.7 in docs/benchmarks.md
+	firstSlope   = 0.5  // −d(rate)/d(log step size) near the target: measured as 0.2 to 0.7
 	minSlope     = 0.25 // bounds on the slope estimated from two rounds
 	maxSlope     = 1.0
 	stepForSlope = 0.1  // least difference in log step size from which a slope is estimated

@@ -60,7 +60,7 @@ const (
 	// step size after each sweep.
 	particleTarget, particleGain = 0.75, 1.5
 	// A stage ends when the mean squared jumps of its sweeps sum to stageDistance, slightly more than the 2 between
-	// independent draws. With 1, a quarter of the posteriors in make kernels failed.
+	// independent draws. With 1, a quarter of the reference posteriors failed.
 	stageDistance, maxSweeps = 2.5, 10
 	// A stage continues, up to maxLagSweeps sweeps, while the mean log density rises by more than lagThreshold standard
 	// errors. The particles then lag behind the stage's density, as they do when descending into a funnel.

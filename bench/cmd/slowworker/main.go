@@ -1,5 +1,5 @@
-// Command slowworker is drey worker for make bench-scaling. It emulates a slow model, and so more cores than the machine
-// has: a slot waits until each gradient has taken the stated time.
+// Command slowworker is drey worker for the benchmark suite "emulated". It emulates a slow model, and so more cores than the
+// machine has: a slot waits until each gradient has taken the stated time.
 //
 //	slowworker 20ms --cluster URL --slots 16
 package main

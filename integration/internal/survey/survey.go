@@ -1,4 +1,4 @@
-// Package survey is what the commands have in common that sample many models in several ways and print a table.
+// Package survey has helpers for checks that sample many models.
 package survey
 
 import (
@@ -7,80 +7,12 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
-	"os"
-	"os/signal"
-	"regexp"
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
-
-// Main is the main function of a command: it parses the command line, measures until interrupted, and prints. It exits with status 2 for
-// wrong use and 1 for any other error.
-func Main[Settings, Result any](
-	name string,
-	parse func(args []string) (Settings, []Target, error),
-	measure func(Settings, context.Context, []Target) ([]Result, error),
-	print func(Settings, io.Writer, []Result) error,
-) {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	s, targets, err := parse(os.Args[1:])
-	switch {
-	case errors.Is(err, flag.ErrHelp):
-		return
-	case err != nil:
-		fmt.Fprintf(os.Stderr, "%s: %v\n", name, err)
-		os.Exit(2)
-	}
-	results, err := measure(s, ctx, targets)
-	if err == nil {
-		err = print(s, os.Stdout, results)
-	}
-	if err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", name, err)
-		os.Exit(1)
-	}
-}
-
-// Target is a posterior to sample.
-type Target struct {
-	Name   string
-	Config func(seed uint64) sampling.Config
-	Model  func() (*model.Model, error)
-}
-
-// Example returns the target of a model with its data, in f64.
-func Example[D any](name string, fn func(*model.Context, D), data func() (model.Data, error)) Target {
-	return Target{name, sampling.DefaultConfig, func() (*model.Model, error) {
-		d, err := data()
-		if err != nil {
-			return nil, err
-		}
-		return model.New(name, tensor.F64, fn, d)
-	}}
-}
-
-// Matching returns the targets whose names match a regular expression, which comes from the flag -models. None is an error.
-func Matching(targets []Target, pattern string) ([]Target, error) {
-	name, err := regexp.Compile(pattern)
-	if err != nil {
-		return nil, fmt.Errorf("-models: %w", err)
-	}
-	var chosen []Target
-	for _, t := range targets {
-		if name.MatchString(t.Name) {
-			chosen = append(chosen, t)
-		}
-	}
-	if len(chosen) == 0 {
-		return nil, fmt.Errorf("-models %q: no model has such a name", pattern)
-	}
-	return chosen, nil
-}
 
 // Parse parses args. It returns an error if arguments are left, or a flag of integers is less than the least value given for it.
 func Parse(flags *flag.FlagSet, args []string, least map[string]int) (err error) {

@@ -120,7 +120,7 @@ var below = map[string][]string{
 	"internal/dev": {},
 
 	"integration": {everything},
-	"bench":       {"integration", everything}, // whose posteriors are measured beside the peers
+	"bench":       {everything},
 
 	"bench/recipe": {}, // synthetic data from a known formula, also used by an example
 }
@@ -278,7 +278,7 @@ func TestTable(t *testing.T) {
 		{"internal/cli", "examples/gp", false},
 		{"integration/posteriors", "internal/local", true},
 		{"integration/posteriors", "bench/recipe", true},
-		{"integration/posteriors", "bench/cmd/peers", false},
+		{"integration/posteriors", "bench/cmd/slowworker", false},
 		{"internal/local", "bench/recipe", false},
 		{"pkg/tensor", "integration/internal/table", false},
 	} {

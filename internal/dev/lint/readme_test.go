@@ -30,25 +30,6 @@ func TestReadme(t *testing.T) {
 	}
 }
 
-// TestReadmeFigures: each speed-up in the README's table is the one that docs/benchmarks.md has for that model.
-func TestReadmeFigures(t *testing.T) {
-	texts := map[string]string{}
-	for _, f := range files(t) {
-		texts[f.path] = string(f.text)
-	}
-	rows := regexp.MustCompile(`(?m)^\| (\S+) \| (\S+×) \| (\S+×) \|$`).FindAllStringSubmatch(texts["README.md"], -1)
-	if len(rows) == 0 {
-		t.Error("README.md has no table of speed-ups")
-	}
-	for _, row := range rows {
-		q := regexp.QuoteMeta
-		measured := regexp.MustCompile(`(?m)^\| ` + q(row[1]) + ` \|.*\| ` + q(row[2]) + ` \|[^|]*\| ` + q(row[3]) + ` \|$`)
-		if !measured.MatchString(texts["docs/benchmarks.md"]) {
-			t.Errorf("docs/benchmarks.md does not have the figures of this row of README.md: %s", row[0])
-		}
-	}
-}
-
 // flush strips leading indentation and comment markers from each line.
 func flush(text string) string {
 	lines := strings.Split(text, "\n")

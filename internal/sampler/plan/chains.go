@@ -266,7 +266,7 @@ func (p *Plan) MapChains() int { return cmp.Or(p.Facts.Starts, p.given.Chains) }
 const idleSeconds = 30
 
 // IdleNote returns a line on what AutoChains would save, if a slow run leaves most of a cluster idle; otherwise "". The
-// factors are geometric means over the posteriors of make bench-scaling.
+// factors are geometric means over the posteriors of the benchmark suite "scaling".
 func (p *Plan) IdleNote() string {
 	c := &p.Config
 	if c.Cluster == nil || c.AutoChains || !p.auto() || c.IsVariational() || c.Chains >= lockstep.MinChains ||

@@ -3,7 +3,7 @@ package plan
 import "math"
 
 // This file is the static cost model. Its times are upper bounds on wasm, several times the measured values
-// (docs/benchmarks.md), to allow for slower CPUs and for programs that exceed the caches.
+// (BenchmarkGradient in bench), to allow for slower CPUs and for programs that exceed the caches.
 
 const (
 	// PlainSeconds is the time of an elementary operation, and OverheadSeconds that of a leapfrog step apart from the

@@ -99,7 +99,7 @@ func (p *Sampler) compare(c *engineChoice) {
 const fewChains = 8
 
 // trialBytes is the largest data size for which XLA is benchmarked on a CPU. It copies the data for each chain of a
-// pack, and no larger model was faster there (docs/benchmarks.md).
+// pack, and no larger model was faster there.
 const trialBytes = 32 << 20
 
 // maxFirstCallRatio bounds how much slower than wasm XLA's first gradient, which warms up memory and threads, may be

@@ -16,8 +16,8 @@ const (
 	// minTimeRatio is a lower bound on XLA's gradient time relative to wasm's on a CPU, whose vectors are up to four
 	// times as wide as WebAssembly's.
 	minTimeRatio = 0.25
-	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler for a CPU
-	// (docs/benchmarks.md), and deviceCompileSeconds the time to compile one for an A100.
+	// compileSeconds is the time that XLA takes to load its plugin and compile a sampler for a CPU,
+	// and deviceCompileSeconds the time to compile one for an A100.
 	compileSeconds       = 3.0
 	deviceCompileSeconds = 20.0
 	// deviceStepSeconds is a lower bound on a pack's leapfrog step on a GPU or TPU: 25 kernels of 2 µs each. It is an

@@ -1,7 +1,7 @@
-"""fit.py CASE SAMPLER DIRECTORY fits one case with one sampler, and writes DIRECTORY/CASE.SAMPLER.json for compare.py.
+"""fit.py CASE SAMPLER DIRECTORY fits one case with one sampler, and writes DIRECTORY/CASE.SAMPLER.json.
 
-Each fit has a process of its own, so that its CPU time includes all compilation and the sampler's imports. After a fit
-with drey, the rest of the case runs too.
+compare.py reads its posterior, and bench/runner its CPU time. Each fit has a process of its own, so that the time
+includes all compilation and the sampler's imports. After a fit with drey, the rest of the case runs too.
 """
 
 import contextlib

@@ -1,4 +1,4 @@
-"""gradient.py CASE DIRECTORY times a gradient in drey and in JAX, and writes DIRECTORY/CASE.gradient for compare.py.
+"""gradient.py CASE DIRECTORY times a gradient in drey and in JAX, and writes DIRECTORY/CASE.gradient for bench/runner.
 
 Both take tiny steps along the gradient in a compiled loop, drey as leapfrog steps of HMC. The figures are the time
 of one core, the least of a few rounds.

@@ -23,7 +23,6 @@ for case in ${*:-mmm_national mmm_regional lifetime_value causalpy hssm bambi st
 		echo "$case with $sampler" >&2
 		"$python" fit.py "$case" "$sampler" "$results" >"$results/log" 2>&1 || { cat "$results/log" >&2; status=1; }
 	done
-	"$python" gradient.py "$case" "$results" >"$results/log" 2>&1 || { cat "$results/log" >&2; status=1; }
 done
 [ "$*" = jupyter ] || "$python" compare.py "$results" || status=1
 exit $status

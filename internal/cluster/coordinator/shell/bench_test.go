@@ -21,8 +21,8 @@ import (
 )
 
 // BenchmarkCommit measures the draws per second that a coordinator with a journal and a sink commits, for 10
-// parameters, 1,000 workers and 10,000 chains. It uses real disks, real time and an in-memory bus; bench/cmd/cluster
-// measures the same with Raft and NATS. The workers share the same cores. It reports the process's memory halfway and
+// parameters, 1,000 workers and 10,000 chains. It uses real disks, real time and an in-memory bus, without Raft
+// and NATS. The workers share the same cores. It reports the process's memory halfway and
 // at the end.
 func BenchmarkCommit(b *testing.B) {
 	bus, err := memory.New(transport.DefaultLimits())

@@ -1,4 +1,4 @@
-# Simulates data.csv. bench/kfold/compare.R writes brms.csv from it: the folds, and brms's elpd_kfold of each row.
+# Simulates data.csv. brms.R writes brms.csv from it: the folds, and brms's elpd_kfold of each row.
 set.seed(58)
 g <- rep(sprintf("g%02d", 1:20), each = 10)
 x <- round(rnorm(200), 3)

@@ -1,0 +1,20 @@
+package bench_test
+
+import (
+	"os/exec"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/require"
+)
+
+// TestPage checks that the tables of docs/benchmarks.md and README.md are those of records.jsonl.
+func TestPage(t *testing.T) {
+	if exec.Command("python3", "-c", "import sys; sys.exit(sys.version_info < (3, 10))").Run() != nil {
+		require.Skip(t, "python", "no python3 of version 3.10 or later")
+	}
+	cmd := exec.Command("python3", "-B", "-m", "unittest", "bench.runner.tests.test_page")
+	cmd.Dir = ".."
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

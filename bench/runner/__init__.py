@@ -1,0 +1,1 @@
+"""The benchmark runner. bench/README.md describes its suites, its records and its method."""

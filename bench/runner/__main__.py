@@ -1,0 +1,107 @@
+"""Measures suites of benchmarks, and prints their tables. Runs that are recorded already are not repeated."""
+
+import argparse
+import fnmatch
+import signal
+import sys
+from pathlib import Path
+
+from bench.runner import cluster, executable, outcomes, page, peers, records
+from bench.runner.cases import Case
+from bench.runner.records import BenchError
+from bench.runner.session import Session, Store
+from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling
+from bench.runner.tool import Tool
+from bench.structured.posteriors import OUT
+
+SUITES = {
+    "large": large.SUITE,
+    "scaling": scaling.SUITE,
+    "posteriordb": posteriordb.SUITE,
+    "regret": regret.SUITE,
+    "slow": progress.SLOW,
+    "slow-x10": progress.SLOW_X10,
+    "held-out": progress.HELD_OUT,
+    "structured": progress.STRUCTURED,
+    "emulated": scaling.EMULATED,
+    "auto": scaling.AUTO,
+    "coordinator": scaling.COORDINATOR,
+    "libraries": libraries.SUITE,
+}
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError("must be at least 1")
+    return int(text)
+
+
+def words(text: str) -> list[str]:
+    return [word for word in text.split(",") if word]
+
+
+def arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m bench.runner", description=__doc__)
+    add = parser.add_argument
+    add("suites", nargs="*", metavar="SUITE", help=", ".join(SUITES))
+    add("--cases", type=words, help="names or patterns such as 'radon*', separated by commas (default: all)")
+    add("--first", type=positive, metavar="N", help="only the first N of those cases")
+    add("--tools", type=words, help="likewise (default: all); --tools= only prints the tables")
+    add("--peer-settings", type=positive, metavar="N", help="try only the first N settings of the peers")
+    add("--seeds", type=positive, default=1, help="their number; tables show the median (default: %(default)s)")
+    add("--limit", type=positive, help="CPU seconds after which a run is killed (default: the suite's)")
+    add("--drey", type=Path, default=Path("bin/drey"), help="the executable to measure (default: %(default)s)")
+    add("--earlier", metavar="COMMIT", help="a commit or an executable of drey to compare with")
+    add("--slow-worker", type=Path, default=Path("bin/slowworker"), help="for emulated (default: %(default)s)")
+    add("--records", type=Path, default=OUT / "records.jsonl", help="(default: bench/out/records.jsonl)")
+    add("--publish", action="store_true", help="write the records and their tables into the manual and the README")
+    args = parser.parse_args()
+    if not (args.suites or args.publish) or set(args.suites) - set(SUITES):
+        parser.error(f"choose suites from {', '.join(SUITES)}")
+    return args
+
+
+def selected_tools(args: argparse.Namespace) -> dict[str, Tool]:
+    tools = {"drey": executable.tool(args.drey), **peers.PEERS, **libraries.tools(args.drey)}
+    tools |= {"cluster": cluster.emulated(args.drey, args.slow_worker), "coordinator": cluster.coordinator(args.drey)}
+    if args.earlier:
+        path = Path(args.earlier)
+        tools["earlier"] = executable.tool(path.resolve() if path.is_file() else executable.built(args.earlier))
+    if unknown := set(args.tools or []) - set(tools):
+        raise BenchError(f"--tools: unknown: {', '.join(sorted(unknown))}; choose from {', '.join(tools)}")
+    return tools if args.tools is None else {name: tools[name] for name in args.tools}
+
+
+def selected_cases(suite: str, args: argparse.Namespace) -> list[Case]:
+    cases, patterns = SUITES[suite].cases(), args.cases or ["*"]
+    names = [case.name for case in cases]
+    if unknown := [pattern for pattern in patterns if not fnmatch.filter(names, pattern)]:
+        raise BenchError(f"--cases: {suite} has no {', '.join(unknown)}; choose from {', '.join(names)}")
+    return [case for case in cases if any(fnmatch.fnmatch(case.name, pattern) for pattern in patterns)][: args.first]
+
+
+def main(args: argparse.Namespace) -> None:
+    store, problems = Store(args.records, selected_tools(args)), []
+    for name, cases in {name: selected_cases(name, args) for name in args.suites}.items():
+        suite = SUITES[name]
+        for seed in range(1, args.seeds + 1):
+            for case in cases:
+                suite.measure(Session(store, name, case, seed, args.limit or suite.limit, args.peer_settings))
+        shown = {case.name for case in cases}
+        measured = [record for record in records.current(records.load(args.records), name) if record.case in shown]
+        print(f"## {name}\n\n{suite.table(measured)}\n", flush=True)
+        problems += outcomes.disagreements(measured)
+    if problems := problems + [f"{store.failures} runs failed"] * bool(store.failures):
+        raise BenchError("\n".join(problems))
+    if args.publish:
+        page.publish(args.records)
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that scratch directories and clusters are removed
+    try:
+        main(arguments())
+    except BenchError as error:
+        sys.exit(f"bench: {error}")
+    except KeyboardInterrupt:
+        sys.exit("bench: interrupted; the same command resumes")

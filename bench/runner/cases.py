@@ -1,0 +1,72 @@
+"""What the tools need to know of a posterior, and the posteriors of posteriordb."""
+
+import json
+import re
+import subprocess
+import zipfile
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+from typing import Protocol
+
+from bench.runner import diagnostics
+from bench.structured.posteriors import DATA, OUT, Sites, installed
+from bench.structured.simulate import Array
+
+POSTERIORDB = "https://github.com/stan-dev/posteriordb"
+POSTERIORDB_COMMIT = "28f8d3d6e975315f42aa274a8399f21e07a43b30"
+
+
+class Case(Protocol):
+    @property
+    def name(self) -> str: ...
+
+    def drey_arguments(self) -> list[str]:
+        """Writes the data, and returns the model's arguments of drey run."""
+
+    def measured(self, sites: Sites) -> list[Array]:
+        """Returns the sites that must converge, in the same order for every tool."""
+
+
+@dataclass(frozen=True)
+class Model:
+    """A posterior that all tools read from the same files."""
+
+    name: str
+    arguments: Callable[[], list[str]]
+    sites: tuple[str, ...] = ()  # those that are measured; by default all
+
+    def drey_arguments(self) -> list[str]:
+        return self.arguments()
+
+    def measured(self, sites: Sites) -> list[Array]:
+        return diagnostics.varying({name: sites[name] for name in [s for s in self.sites if s in sites] or sites})
+
+
+def database() -> Path:
+    """Fetches posteriordb, once."""
+    clone = OUT / f"posteriordb-{POSTERIORDB_COMMIT[:8]}"
+    if not (clone / "posterior_database").exists():
+        clone.mkdir(parents=True, exist_ok=True)
+        for words in (["init"], ["fetch", "--depth=1", POSTERIORDB, POSTERIORDB_COMMIT], ["checkout", "FETCH_HEAD"]):
+            subprocess.run(["git", *words, "--quiet"], cwd=clone, check=True)
+    return clone / "posterior_database"
+
+
+def posteriordb_data(name: str) -> Path:
+    with zipfile.ZipFile(installed(database() / "data" / "data" / f"{name}.json.zip")) as archive:
+        return Path(archive.extract(f"{name}.json", DATA / "posteriordb"))
+
+
+def posteriordb_arguments(data: str, model: str) -> list[str]:
+    return [str(database() / "models" / "stan" / f"{model}.stan"), "--data", str(posteriordb_data(data))]
+
+
+def posteriordb(name: str) -> Model:
+    """Generated quantities are not measured, because drey leaves the random ones to drey predict."""
+    entry = json.loads((database() / "posteriors" / f"{name}.json").read_text())
+    program = (database() / "models" / "stan" / f"{entry['model_name']}.stan").read_text()
+    code = re.sub(r"//[^\n]*|/\*.*?\*/", "", program, flags=re.S).partition("generated quantities")[0]
+    sites = tuple(site for site in entry.get("dimensions") or () if site in re.findall(r"\w+", code))
+    return Model(name, partial(posteriordb_arguments, entry["data_name"], entry["model_name"]), sites)

@@ -1,0 +1,135 @@
+"""The tables of docs/benchmarks.md and of the README. They need only the records and Python's standard library."""
+
+import math
+from collections.abc import Iterable
+from statistics import median
+
+from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
+from bench.runner.outcomes import Match, Outcome, by_case, configuration, matches, middle, outcome
+from bench.runner.records import TARGET_ESS, Record, Result
+
+CORES = (16, 128)
+TUNED = ("schools", "credit", "diamonds", "lotka", "radon", "counts", "gp11")  # of bench/scaling/posteriors.py
+MATCH_COLUMNS = ("posterior", "drey, CPU s", "ESS", "best peer", "CPU s", "ESS", "speed-up")
+
+
+def time_and_ess(found: Outcome | None) -> list[str]:
+    if not found:
+        return [NOT_MEASURED, ""]
+    if not found.run:
+        return [f"> {figure(found.seconds)}, unconverged" if found.seconds else "failed", ""]
+    return [figure(found.seconds), figure(found.run.result["ess"])]
+
+
+def match_row(case: str, match: Match) -> list[str]:
+    peer = configuration(match.theirs.run) if match.theirs and match.theirs.run else ""
+    return [case, *time_and_ess(match.ours), peer, *time_and_ess(match.theirs), figure(match.speed_up, "×")]
+
+
+def large(records: list[Record]) -> str:
+    rows = ([*match_row(case, m), m.theirs.tried if m.theirs else 0] for case, m in matches(records).items())
+    return table([*MATCH_COLUMNS, "settings tried"], sorted(rows, key=lambda row: not row[-1]))
+
+
+def complete(records: list[Record]) -> dict[str, Match]:
+    return {case: match for case, match in matches(records).items() if match.ours and match.theirs}
+
+
+def whole_process(match: Match) -> float:
+    """Returns the speed-up if the peer is charged its start-up and compilation, as drey is."""
+    run = match.theirs and match.theirs.run
+    return match.speed_up * run.result["process_seconds"] / run.result["seconds"] if run else math.nan
+
+
+def ratio_row(name: str, ratios: list[float]) -> list[object]:
+    known = ratios or [math.nan]
+    return [name, len(ratios), *(figure(statistic(known), "×") for statistic in (min, median, max))]
+
+
+def posteriordb(records: list[Record]) -> str:
+    found = complete(records).values()
+    ends = [tuple(bool(side and side.run) for side in match) for match in found]
+    kinds = {"both": (True, True), "only drey": (True, False), "only stanli": (False, True), "neither": (False, False)}
+    counts = table(["measured", "both converged", *list(kinds)[1:]], [[len(ends), *map(ends.count, kinds.values())]])
+    both = [ratios for match in found if (ratios := match.ratios())]
+    rows = [
+        ratio_row("CPU time", [time for time, _ in both]),
+        ratio_row("effective draws per CPU second", [rate for _, rate in both]),
+        ratio_row("**the smaller of the two**", list(map(min, both))),
+        ratio_row("the same, against stanli's whole process", [r for m in found if (r := whole_process(m)) > 0]),
+    ]
+    return counts + "\n\n" + table(["speed-up in", "posteriors", "least", "median", "greatest"], rows)
+
+
+def losses(records: list[Record]) -> str:
+    """Lists the posteriors on which drey is slower, or does not converge though the peer does."""
+    lost = {case: m for case, m in complete(records).items() if m.theirs and m.theirs.run and not m.speed_up >= 1}
+    return table(MATCH_COLUMNS, (match_row(*item) for item in lost.items()))
+
+
+def posteriordb_details(records: list[Record]) -> str:
+    return table(MATCH_COLUMNS, (match_row(*item) for item in matches(records).items())) + "\n\n" + posteriordb(records)
+
+
+def nuts_gradients(runs: Iterable[Record]) -> float:
+    """Returns the sequential gradients of four chains of NUTS, had they stopped at the target ESS."""
+    found = outcome(run for run in runs if run.settings["kernel"] == "nuts")
+    if not (found and found.run):
+        return math.nan
+    result = found.run.result
+    return result["warmup_gradients"] + result["sampling_gradients"] * TARGET_ESS / result["ess"]
+
+
+def lockstep_gradients(result: Result) -> float:
+    return result["warmup_gradients"] + result["sampling_gradients"] if result.get("stopped") else math.inf
+
+
+def lockstep_run(runs: Iterable[Record], cores: int) -> Result | None:
+    results = [run.result for run in runs if run.settings.get("chains") == cores]
+    return middle(results, lockstep_gradients) if results else None
+
+
+def scaling_ratios(records: list[Record], cores: int, tuned: bool) -> list[float]:
+    cases = [runs for case, runs in by_case(records).items() if (case in TUNED) == tuned]
+    return [nuts_gradients(runs) / lockstep_gradients(lockstep_run(runs, cores) or {}) for runs in cases]
+
+
+def scaling_row(case: str, runs: list[Record]) -> list[str]:
+    before = nuts_gradients(runs)
+    row = [case, figure(before) if before > 0 else "unconverged"]
+    for result in (lockstep_run(runs, cores) for cores in CORES):
+        if result and result.get("stopped"):
+            errors = f"{result['mean_error']:.2f} / {result['sd_ratio']:.2f}" + "†" * bool(result["warnings"])
+            row += [figure(lockstep_gradients(result)), figure(before / lockstep_gradients(result), "×"), errors]
+        else:
+            row += ["unconverged" if result else NOT_MEASURED, "", ""]
+    return row
+
+
+def scaling(records: list[Record]) -> str:
+    rows = []
+    for tuned, label in ((False, "held out"), (True, "tuned")):
+        rows += [scaling_row(case, runs) for case, runs in by_case(records).items() if (case in TUNED) == tuned]
+        means = (["", mean_ratio(scaling_ratios(records, cores, tuned)), ""] for cores in CORES)
+        rows.append([f"**{label}: geometric mean**", "", *(cell for cells in means for cell in cells)])
+    header = (cell for cores in CORES for cell in (f"{cores} cores", "speed-up", "errors"))
+    return table(["posterior", "four chains", *header], rows)
+
+
+def headline_row(label: str, ratios: list[float]) -> list[object]:
+    known = [ratio for ratio in ratios if 0 < ratio < math.inf] or [math.nan]
+    spread = f"{figure(min(known))} to {figure(max(known))}" if len(known) > 1 else "–"
+    return [label, figure(median(known), "×"), spread, f"{sum(r > 0 for r in known)} of {len(ratios)}"]
+
+
+def headline(suites: dict[str, list[Record]]) -> str:
+    """Only posteriors on which both sides converged have a ratio."""
+    large, small = (complete(suites[name]).values() for name in ("large", "posteriordb"))
+    ratios = {
+        "large models, against a peer's sampling alone": [match.speed_up for match in large],
+        "posteriordb, against stanli's sampling alone": [match.speed_up for match in small],
+        "posteriordb, against stanli's whole process": list(map(whole_process, small)),
+        "128 cores against four chains of NUTS, in sequential gradients": scaling_ratios(suites["scaling"], 128, False),
+    }
+    header = ["comparison", "median speed-up", "range", "posteriors where both converged"]
+    return table(header, (headline_row(*item) for item in ratios.items()))
