@@ -45,6 +45,7 @@ nav:
   - Home: index.md
   - Start:
       - start/install.md
+      - start/platforms.md
       - start/first-model.md
       - start/first-cluster-run.md
       - start/from-stan-and-brms.md
