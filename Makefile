@@ -180,8 +180,7 @@ race: ## the short tests under the race detector
 
 lint: ## gofmt, go vet, staticcheck, and types on the other platforms; imports, comments and sizes are tests in internal/dev/lint
 	@! gofmt -l . | grep .
-	go vet ./...
-	go tool staticcheck ./...
+	go vet ./... && go tool staticcheck ./...
 	go run ./internal/dev/gotest $(TIMEOUT) -run TestCrossBuilds ./internal/dev/lint -cross
 
 cross: ## check that drey compiles for the other supported platforms, and has the same draws on arm64
