@@ -29,7 +29,7 @@ func aside(cmd *exec.Cmd) *exec.Cmd {
 // took more than 50 ms, which people see as a jerk.
 func TestCost(t *testing.T) {
 	if !*cost {
-		t.Skip("skipped: -cost runs it")
+		t.Skip("skipped: make test-load runs it")
 	}
 	const watched = 60 // seconds
 	b, at := start(t), ports(t, 2)
