@@ -46,7 +46,7 @@ func Explain(s *results.Summary, d results.Draws, data func() Data) error {
 	if err != nil || len(ties) == 0 || multimodalBeyond(s, ties) {
 		return err
 	}
-	s.Cause = warn(message.Collinearity, collinearityWarning(s, ties, predictorsOf(&given)))
+	s.Cause = warn(message.Collinearity, collinearityWarning(s, ties, predictorsOf(s, &given)))
 	return nil
 }
 

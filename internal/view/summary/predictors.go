@@ -38,8 +38,13 @@ const maxPredictors = 100
 // generatedName matches the columns that drey makes of arrays which a Stan or Python model computes from its data.
 var generatedName = regexp.MustCompile(`^constant_\d+$`)
 
-// predictorsOf returns the numeric columns that vary. Each column of a matrix is a predictor.
-func predictorsOf(d *Data) (out []predictor) {
+// predictorsOf returns the numeric columns that vary. Each column of a matrix is a predictor, numbered as in the model's
+// language.
+func predictorsOf(s *results.Summary, d *Data) (out []predictor) {
+	first := 0
+	if languageOf(s) == model.Stan {
+		first = 1
+	}
 	// Columns that the user named come first, so that warnings use their names.
 	var named, unnamed []int
 	for i := range d.Columns {
@@ -66,7 +71,7 @@ func predictorsOf(d *Data) (out []predictor) {
 		for k := range width {
 			x := predictor{name: c.Name, transform: done}
 			if width > 1 {
-				x.name, x.transform = fmt.Sprintf("%s[%d]", c.Name, k), nil
+				x.name, x.transform = fmt.Sprintf("%s[%d]", c.Name, first+k), nil
 			}
 			if at >= len(named) {
 				x.name = "an unnamed predictor"
@@ -192,7 +197,7 @@ func separationWarning(s *results.Summary, d *Data) string {
 		if text := groupSeparationWarning(s, d, o); text != "" {
 			return text
 		}
-		for _, x := range predictorsOf(d) {
+		for _, x := range predictorsOf(s, d) {
 			widest := widest
 			if k := slices.IndexFunc(s.Parameters, func(p results.Parameter) bool { return p.Site == x.name }); k >= 0 {
 				widest = &s.Parameters[k] // a formula's coefficient has the name of its column
