@@ -156,11 +156,14 @@ func TestOwnNotices(t *testing.T) {
 		}
 		return string(program.Notices)
 	}
-	if !testing.Short() {
-		if got := notices(); !strings.Contains(got, "\ngithub.com/hashicorp/raft v") || said != "" {
-			t.Errorf("with Go: %.80q, and it said %q", got, said)
+	t.Run("with Go", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("skipped: builds deploy/release")
 		}
-	}
+		if got := notices(); !strings.Contains(got, "\ngithub.com/hashicorp/raft v") || said != "" {
+			t.Errorf("%.80q, and it said %q", got, said)
+		}
+	})
 	t.Setenv("PATH", t.TempDir())
 	if got := notices(); got != "" || !strings.Contains(said, "lack the licence notices") {
 		t.Errorf("without Go: %.80q, and it said %q", got, said)

@@ -40,8 +40,8 @@ func run(suite string, args []string) error {
 		return err
 	}
 	// make lint runs go vet. More packages and tests at a time than there are CPUs keep those busy while cluster tests wait.
-	slots := strconv.Itoa(runtime.GOMAXPROCS(0) + 1)
-	defaults := []string{"test", "-json", "-vet=off", "-p", slots, "-parallel", slots}
+	cpus := runtime.GOMAXPROCS(0)
+	defaults := []string{"test", "-json", "-vet=off", "-p", strconv.Itoa(cpus + 2), "-parallel", strconv.Itoa(cpus + 1)}
 	cmd := exec.Command("go", slices.Concat(defaults, selection, args)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
