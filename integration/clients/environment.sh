@@ -13,6 +13,7 @@ work=$(mktemp -d)
 trap '"$work/drey" down --yes >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 export DREY_HOME="$work/home" R_LIBS="$work/library" OPENBLAS_NUM_THREADS=1
 unset DREY_CLUSTER
+unset MAKEFLAGS MAKELEVEL # cmdstanr parses the output of make, which announces its directory when it runs within another
 if [ -n "${DREY_BINARY:-}" ]; then cp "$DREY_BINARY" "$work/drey"; else CGO_ENABLED=0 go build -o "$work/drey" ../../cmd/drey; fi
 export DREY_BINARY="$work/drey"
 
