@@ -26,6 +26,7 @@ for program in wine64 wineserver64; do
 	"$lib/ld-linux-x86-64.so.2" --library-path "$lib" usr/bin/patchelf --set-interpreter "$lib/ld-linux-x86-64.so.2" "usr/lib/wine/$program"
 done
 ln -sf wineserver64 usr/lib/wine/wineserver
+ln -s . usr/share/wine/wine # Debian's wineserver looks for its code pages there, and then only in the system's /usr/share
 
 # As libwine's postinst does: Wine loads a DLL from its own directory only if it has this mark.
 cp usr/x86_64-w64-mingw32/lib/zlib1.dll "$lib/wine/x86_64-windows"
