@@ -31,7 +31,7 @@ The drey executable contains the software and data below. Each section has the l
 A text that occurs several times is given once.
 `
 
-// mplStatement is what section 3.2 of the MPL requires of those who distribute an executable.
+// mplStatement is what section 3.2 of the MPL requires of anyone who distributes an executable.
 const mplStatement = "This component is subject to the Mozilla Public License, version 2.0. Its Source Code Form is available\n" +
 	"at no charge, under the terms of that licence, at the address above.\n"
 

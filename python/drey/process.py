@@ -90,7 +90,7 @@ def run(
 ) -> Outcome:
     """Runs the program until it ends. told gets the JSON objects that it writes as lines to the given stream.
 
-    meanwhile is called once the program has started, and before any event is told. If it raises, the program is killed.
+    meanwhile is called once the program has started, and before any event is passed on. If it raises, the program is killed.
     After it, the first Ctrl-C ends the program in good order, the second one at once; only that raises KeyboardInterrupt.
     """
     child = _start(arguments, environment or {})
