@@ -36,10 +36,11 @@ const (
 	wiped      loss = iota
 	rolledBack      // all streams return to one earlier moment
 	truncated       // each stream loses a tail of its own, and its last object may be torn
+	damaged         // nothing is lost, but every input is torn
 	losses
 )
 
-func (l loss) String() string { return [...]string{"wiped", "rolled back", "truncated"}[l] }
+func (l loss) String() string { return [...]string{"wiped", "rolled back", "truncated", "damaged"}[l] }
 
 func (b *bus) current() transport.Transport {
 	b.mu.Lock()
@@ -79,7 +80,10 @@ func (b *bus) restart(l loss, random *rand.Rand) {
 		if _, ok := cuts[group]; !ok && l != wiped {
 			cuts[group] = random.IntN(len(all) + 1)
 		}
-		if i < cuts[group] {
+		if l == damaged && w.message == nil && w.bucket == transport.Inputs {
+			b.torn[w.name] = true
+		}
+		if i < cuts[group] || l == damaged {
 			b.journal, last[w.stream] = append(b.journal, w), w.name
 		}
 	}

@@ -68,6 +68,19 @@ func TestPowerCutAtEveryStep(t *testing.T) {
 	}
 }
 
+// TestInputsDamagedDuringOutage restarts the coordinator so often that it has not yet compared the inputs with their
+// backups when the workers give up on them. Each outage is too short for the leases to expire.
+func TestInputsDamagedDuringOutage(t *testing.T) {
+	r := newRun(t, 3)
+	for step := 8; step <= 12; step++ {
+		simulate(t, r, 0, 1, []fault{
+			{step: step, kind: powerCut, loss: damaged, lasts: 4 * time.Second},
+			{step: step + 14, kind: crash, lasts: 4 * time.Second},
+			{step: step + 24, kind: crash, lasts: 4 * time.Second},
+		})
+	}
+}
+
 // patience is the virtual time in which a run must end after its last fault. The slowest recovery, of a lost message,
 // takes a minute, and lossy links may need it several times.
 const patience = 10 * time.Minute

@@ -2,7 +2,10 @@ package shell
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
@@ -34,7 +37,7 @@ func (noBackups) Read(transport.Digest) ([]byte, bool)                          
 func (noBackups) Prune(time.Time) error                                           { return nil }
 
 const (
-	// backupInterval is the time between reconciliations. Workers wait six times as long for a lost input.
+	// backupInterval is the time between reconciliations.
 	backupInterval = 5 * time.Second
 	// promptBackup is the size in bytes up to which a run's inputs are durable before its submission is answered, and up
 	// to which the bus's copy of an object is compared with the backup. Both take about a second.
@@ -75,13 +78,45 @@ func (s *Shell) backUpInputs(ctx context.Context, sub *submission) error {
 	})
 }
 
+// unreadable holds the backed-up inputs that workers have failed to read, until the reconciler puts them back. Its keys
+// are digests.
+type unreadable struct{ sync.Map }
+
+func (u *unreadable) add(name transport.Digest) { u.Store(name, nil) }
+
+// take removes an input, and reports whether it was there.
+func (u *unreadable) take(name transport.Digest) bool {
+	_, was := u.LoadAndDelete(name)
+	return was
+}
+
+// repairs reports whether a worker has failed on an input that has a backup, and has the reconciler put it back. The
+// run then continues. Workers wait for an input only so long, and the coordinator may have been down for most of that
+// time, or have seen no reason to look while other workers advanced the run. Workers of all versions name the digest.
+func (d *leaseService) repairs(ctx context.Context, m *transport.Release) bool {
+	run := m.Leases[0].Run
+	s, err := d.catalog.submission(ctx, run)
+	if err != nil { // the manifest has no backup either
+		return false
+	}
+	for _, x := range inputsWithin(s, maxBackup) {
+		if strings.Contains(m.Reason, x.Digest.String()) && d.backups.Touch(x.Digest) {
+			d.unreadable.add(x.Digest)
+			d.stalls.failed(run, errors.New(m.Reason))
+			return true
+		}
+	}
+	return false
+}
+
 // reconciler keeps a coordinator's backups and the bus in step with the ledger, on the leader and on followers.
 type reconciler struct {
-	catalog *catalog
-	disk    Backups
-	bus     transport.Transport
-	log     *slog.Logger
-	reasons LogThrottle
+	catalog    *catalog
+	unreadable *unreadable
+	disk       Backups
+	bus        transport.Transport
+	log        *slog.Logger
+	reasons    LogThrottle
 
 	clock   uint64    // the state machine's, at the previous pass
 	current time.Time // since when that clock has advanced, and every run was readable, in every pass
@@ -96,7 +131,7 @@ type idleRun struct {
 
 // reconcileBackups runs a reconciler until ctx ends.
 func (s *Shell) reconcileBackups(ctx context.Context) {
-	r := &reconciler{catalog: s.catalog, disk: s.cfg.Backups, bus: s.cfg.Transport, log: s.cfg.Log, current: time.Now()}
+	r := &reconciler{catalog: s.catalog, unreadable: &s.unreadable, disk: s.cfg.Backups, bus: s.cfg.Transport, log: s.cfg.Log, current: time.Now()}
 	for r.disk != (noBackups{}) && concurrent.Sleep(ctx, backupInterval) == nil {
 		if err := r.pass(ctx); err != nil && ctx.Err() == nil && r.reasons.Allow(err.Error()) {
 			r.log.Warn("objects are not backed up or restored yet", "reason", err.Error())
@@ -128,6 +163,8 @@ func (r *reconciler) pass(ctx context.Context) (last error) {
 			switch passes := r.idle[run].passes; {
 			case !r.disk.Touch(x.Digest) && p.Status == coordinator.Running:
 				err = r.copy(ctx, x)
+			case r.unreadable.take(x.Digest):
+				err = r.put(ctx, run, x, true)
 			case passes > 0 && !checked[x.Digest]:
 				checked[x.Digest] = true
 				err = r.restore(ctx, run, x, passes)
@@ -208,16 +245,20 @@ func (r *reconciler) copy(ctx context.Context, x sizedObject) error {
 // restore puts an object of an idle run back if the bus lacks it. Damage shows only in the bytes, which Put compares, so
 // it also puts small objects after 2, 4, 8, … idle passes.
 func (r *reconciler) restore(ctx context.Context, run coordinator.RunID, x sizedObject, passes uint) error {
-	bucket := r.bus.Objects(x.bucket)
-	lost := transport.Lacks(ctx, bucket, x.Object)
+	lost := transport.Lacks(ctx, r.bus.Objects(x.bucket), x.Object)
 	if compare := passes > 1 && passes&(passes-1) == 0 && x.Size <= promptBackup; !lost && !compare {
 		return nil
 	}
+	return r.put(ctx, run, x, lost)
+}
+
+// put puts the backup of an object on the bus, and logs that if the object is known to be lost.
+func (r *reconciler) put(ctx context.Context, run coordinator.RunID, x sizedObject, lost bool) error {
 	data, ok := r.disk.Read(x.Digest)
 	if !ok {
 		return nil
 	}
-	_, err := bucket.Put(ctx, data)
+	_, err := r.bus.Objects(x.bucket).Put(ctx, data)
 	if err == nil && lost {
 		r.log.Info("object restored from its backup", "run", string(run), "object", x.Digest.String())
 	}

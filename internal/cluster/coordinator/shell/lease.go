@@ -17,23 +17,25 @@ import (
 
 // leaseService grants, renews and releases leases. They expire in the state machine, on the ticks of leaderTerm.tick.
 type leaseService struct {
-	proposer  *proposer
-	catalog   *catalog
-	workers   *registry
-	temp      *tempObjects
-	sink      *sink.Sink // supplies the checkpoints that leases resume from
-	bus       transport.Transport
-	out       *outbox
-	version   string                       // Config.Version
-	faulty    func(transport.RunID, error) // Config.Faulty
-	renewals  chan *renewal
-	policy    *quotaPolicy
-	placement *placement
-	stalls    *stalls
-	reserved  reservations
-	members   Membership   // nil for a standalone coordinator
-	useAssign atomic.Bool  // every coordinator can decode Assign
-	announced atomic.Int64 // Unix time in ns of the last announcement of a run
+	proposer   *proposer
+	catalog    *catalog
+	workers    *registry
+	temp       *tempObjects
+	sink       *sink.Sink // supplies the checkpoints that leases resume from
+	bus        transport.Transport
+	out        *outbox
+	version    string                       // Config.Version
+	faulty     func(transport.RunID, error) // Config.Faulty
+	renewals   chan *renewal
+	policy     *quotaPolicy
+	placement  *placement
+	stalls     *stalls
+	backups    Backups // Config.Backups
+	unreadable *unreadable
+	reserved   reservations
+	members    Membership   // nil for a standalone coordinator
+	useAssign  atomic.Bool  // every coordinator can decode Assign
+	announced  atomic.Int64 // Unix time in ns of the last announcement of a run
 }
 
 // register registers a worker.
@@ -353,7 +355,7 @@ func (d *leaseService) release(ctx context.Context, m *transport.Release) (trans
 	for _, l := range m.Leases {
 		leases = append(leases, leaseID(l))
 	}
-	if !m.Failed || d.fallsBack(m) {
+	if !m.Failed || d.fallsBack(m) || d.repairs(ctx, m) {
 		d.recordRefusal(m)
 		_, err := d.proposer.propose(ctx, &coordinator.Release{Worker: coordinator.WorkerID(m.Command.Party), Leases: leases})
 		return &transport.Done{}, err

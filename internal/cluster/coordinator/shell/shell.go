@@ -86,11 +86,12 @@ type Config struct {
 type Shell struct {
 	cfg Config
 
-	*catalog // outlives a term, as do the next three fields
-	workers  *registry
-	stalls   stalls
-	sequence atomic.Uint64 // numbers the log records
-	leads    atomic.Bool
+	*catalog   // outlives a term, as do the next four fields
+	workers    *registry
+	unreadable unreadable
+	stalls     stalls
+	sequence   atomic.Uint64 // numbers the log records
+	leads      atomic.Bool
 }
 
 // New returns a shell, which is inactive until Lead is called.
@@ -228,7 +229,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 		leases: &leaseService{
 			proposer: t, catalog: s.catalog, workers: s.workers, temp: passing, sink: keeps, bus: bus, out: out,
 			version: s.cfg.Version, faulty: s.cfg.Faulty, renewals: make(chan *renewal),
-			policy: people, placement: places, members: s.cfg.Membership, stalls: &s.stalls,
+			policy: people, placement: places, members: s.cfg.Membership, stalls: &s.stalls, backups: s.cfg.Backups, unreadable: &s.unreadable,
 		},
 		decider: &decisionService{
 			proposer: t, catalog: s.catalog, reports: reports, temp: passing, sink: keeps, outcome: outcome, out: out,
