@@ -230,7 +230,7 @@ soak: ## SCHEDULES (10,000) simulated fault schedules, then a cluster for SOAK w
 
 test-load: ## load tests: 10,000 chains with changing workers, large fetches during elections, 10 users at once; 15 minutes
 	go run ./internal/dev/gotest -count=1 -v -timeout 2h -parallel 1 -run '^TestLoad' ./integration/cluster -load 10
-	go run ./internal/dev/gotest -count=1 -v $(TIMEOUT) -run '^TestCost$$' ./integration/browser -cost
+	DREY_REQUIRE=browser go run ./internal/dev/gotest -count=1 -v $(TIMEOUT) -run '^TestCost$$' ./integration/browser -cost
 
 bench: ## Go benchmarks; BENCH=Schools selects some
 	$(GOBENCH)
