@@ -201,8 +201,8 @@ fuzz: ## each fuzz test for FUZZTIME
 	@grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z0-9]*' . | sed 's/:func / /' | while read -r file name; do \
 		go test "$$(dirname "$$file")" -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) || exit 1; done
 
-sbc: ## simulation-based calibration and its planted bugs
-	go run ./internal/dev/gotest $(TIMEOUT) ./integration/sbc/... -simulations 1000
+sbc: ## simulation-based calibration and its planted bugs: 20 minutes
+	go run ./internal/dev/gotest -timeout 2h ./integration/sbc/... -simulations 1000
 
 accuracy: ## posteriors against reference values
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/posteriors ./integration/exact -every

@@ -16,8 +16,9 @@ func TestDeadlineCalibration(t *testing.T) {
 	if *simulations < 1000 {
 		t.Skip("skipped: only make sbc runs it, with -simulations 1000: it takes as long as TestSlowWorkerCalibration")
 	}
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, f := slowFunnel(t)
+		s, f := slowFunnel(t, 2)
 		f.manifest.Deadline, f.manifest.Open = 1, uint32(job.OpenWindows(s.c.Chain)) // as soon as the coordinator looks at its clock
 		var counts [bins]int
 		late := 0

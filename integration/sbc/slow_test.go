@@ -12,10 +12,10 @@ import (
 
 // slowFunnel is the funnel for a cluster of two workers: a case with the same draws, and the fleet. Of 16 packs of a chain one worker can run
 // 14 at once and the other two, with ten times as long for a leapfrog. So which packs are the first depends on where their chains are.
-func slowFunnel(t *testing.T) (*simulator, *fleet) {
+func slowFunnel(t *testing.T, thin int) (*simulator, *fleet) {
 	t.Helper()
 	c := pooledFunnel(t)
-	c.Thin, c.Seed = 2, simulateSeed
+	c.Thin, c.Seed = thin, simulateSeed
 	s, err := newSimulator(c)
 	if err != nil {
 		t.Fatal(err)
@@ -52,8 +52,10 @@ func TestSlowWorkerCalibration(t *testing.T) {
 	if *simulations < 1000 {
 		t.Skip("skipped: only make sbc runs it, with -simulations 1000; TestPooledCalibration and TestSlowWorkerBits say the same together")
 	}
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, f := slowFunnel(t)
+		// Ranks are uniform only among nearly independent draws. Half of the packs leave half of the thinning, and need 4.
+		s, f := slowFunnel(t, 8)
 		var all, some, early, reported [bins]int
 		second := 0
 		for i := range *simulations {
@@ -96,7 +98,7 @@ func TestSlowWorkerCalibration(t *testing.T) {
 func TestSlowWorkerBits(t *testing.T) {
 	for _, hasty := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
-			s, f := slowFunnel(t)
+			s, f := slowFunnel(t, 2)
 			if _, err := s.simulate(0); err != nil {
 				t.Fatal(err)
 			}
