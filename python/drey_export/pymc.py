@@ -1,6 +1,7 @@
 """pymc_model: a PyMC model with its data as a program file."""
 
 import os
+import re
 from dataclasses import replace
 from functools import partial
 from itertools import takewhile
@@ -403,6 +404,7 @@ def _jaxified(inputs, outputs, sampled=()):
     except NotImplementedError as e:
         said = str(e).strip().splitlines()[0]
         place = next((_place(v) for v in made if str(v.owner.op) in said), "")
+        said = re.sub(r"\{.{80,}\}", "", said)  # an operation's parameters, such as the times of an ODE
         todo = "Write it with PyTensor's functions, or tell PyTensor what it is in JAX (pytensor.link.jax.dispatch.jax_funcify)"
         if "tfp-nightly" in said:  # some functions, such as quantiles of gamma distributions, are of TensorFlow Probability
             todo = "pip install tfp-nightly"

@@ -149,8 +149,14 @@ class Graph:
 
 
 def _promoted(node: Any, operands: Sequence[Any]) -> Sequence[Any]:
-    """Widens float32 operands where PyTensor does. JAX would not, because scalar constants have lost their type."""
+    """Widens operands to float64 where PyTensor does.
+
+    JAX would keep float32, because scalar constants have lost their type. It also computes a function of int32 or
+    boolean arrays, such as log or a quotient, in float32.
+    """
     wide = type(node.op).__name__ == "Elemwise" and node.outputs[0].dtype == "float64"
+    if wide and not any(x.dtype.startswith("float") for x in node.inputs):
+        return [jnp.asarray(x, pymc_known.dtype_in_jax("float64")) for x in operands]
     return [_widened(x, "float64" if wide else "float32") for x in operands]
 
 

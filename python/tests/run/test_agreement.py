@@ -334,6 +334,22 @@ def test_pymc_gradient_of_an_unselected_branch(monkeypatch):
         drey.pymc.sample(model=threshold_model(), **options)
 
 
+def test_pymc_functions_of_integer_data_have_double_precision(tmp_path):
+    """pm.Data holds int32, whose logarithm or quotient JAX computes in float32: 0.1 too much for such counts."""
+    pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+    from scipy import special, stats
+
+    tries, successes = np.array([45198, 183020, 169503]), np.array([20183, 82899, 68594])
+    with pm.Model() as model:
+        n, k = pm.Data("n", tries), pm.Data("k", successes)
+        p = pm.math.sigmoid(pm.Normal("a") + pm.math.log(n) - pm.math.sqrt(k) / 20 + k / n)
+        pm.Binomial("y", n, p, observed=k)
+    for point in exported(model, (), tmp_path)[1]:
+        (a,) = point.position
+        p = special.expit(a + np.log(tries) - np.sqrt(successes) / 20 + successes / tries)
+        assert point.log_density == pytest.approx(stats.norm.logpdf(a) + stats.binom.logpmf(successes, tries, p).sum(), rel=1e-11)
+
+
 def test_pymc_builds_its_density_once_for_each_fit(monkeypatch, tmp_path):
     """The export and its reference share the graph, and a later fit sees what the model's functions return then."""
     pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
