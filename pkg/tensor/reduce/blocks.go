@@ -26,6 +26,33 @@ func newBlocks(q, n, groups int) blocks {
 	return b
 }
 
+// entries returns the number of entries that are nonzero in some group.
+func (b *blocks) entries(groups int) (count int) {
+	nonzero := func(x float64) bool { return x != 0 }
+	for r, cross := range b.cross {
+		for _, x := range b.own[r] {
+			if slices.ContainsFunc(x, nonzero) {
+				count++
+			}
+		}
+		n := len(cross) / max(groups, 1)
+		for k := range n {
+			for g := range groups {
+				if nonzero(cross[g*n+k]) {
+					count++
+					break
+				}
+			}
+		}
+	}
+	for _, x := range b.square {
+		if nonzero(x) {
+			count++
+		}
+	}
+	return count
+}
+
 // norms holds the squared column norms of the matrix behind a triangular factor, per group for group-level columns.
 type norms struct {
 	groups int
@@ -192,28 +219,35 @@ func (d *design) without(c *blocks) *design {
 	return &out
 }
 
-// subtract returns column x minus multiples of other columns, with per-group and with shared coefficients.
+// subtract returns column x minus multiples of other columns, with per-group and with shared coefficients. It reads one
+// column at a time: a row of hundreds of columns, as of a spline or an HSGP, would miss the cache at every element.
 func (d *design) subtract(x column, byGroup func(r, g int) float64, own []column, byAll func(r int) float64, shared []column) column {
-	out, changed := make([]float64, d.rows), false
-	for i := range out {
-		var s compensatedSum
-		s.add(x.at(i))
-		for r, from := range own {
+	sums, changed := make([]compensatedSum, d.rows), false
+	for i := range sums {
+		sums[i].add(x.at(i))
+	}
+	for r, from := range own {
+		for i := range sums {
 			if by := byGroup(r, d.groupOf(i)); by != 0 {
-				s.addProduct(-by, from.at(i))
+				sums[i].addProduct(-by, from.at(i))
 				changed = true
 			}
 		}
-		for r, from := range shared {
-			if by := byAll(r); by != 0 {
-				s.addProduct(-by, from.at(i))
-				changed = true
+	}
+	for r, from := range shared {
+		if by := byAll(r); by != 0 {
+			for i := range sums {
+				sums[i].addProduct(-by, from.at(i))
 			}
+			changed = true
 		}
-		out[i] = s.value()
 	}
 	if !changed {
 		return x
+	}
+	out := make([]float64, d.rows)
+	for i := range out {
+		out[i] = sums[i].value()
 	}
 	return column{x: out, step: 1}
 }

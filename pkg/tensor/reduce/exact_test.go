@@ -372,6 +372,30 @@ func TestHardColumns(t *testing.T) {
 	}
 }
 
+// TestManyCollinearColumns checks that a wide, nearly singular design keeps its rows. The reduced program grows with the
+// square of such columns, and that of a two-dimensional HSGP took minutes and gigabytes to compile.
+func TestManyCollinearColumns(t *testing.T) {
+	rng := rand.New(rand.NewPCG(20, 5))
+	for _, c := range []struct {
+		columns int
+		spread  float64
+		reduced bool
+	}{{20, 0.01, true}, {40, 0.01, false}, {40, 1, true}} {
+		m := &regression{rows: 400, covariates: c.columns, truth: make([]float64, c.columns), x: make([][]float64, c.columns)}
+		for range m.rows {
+			z := rng.NormFloat64()
+			for k := range m.x {
+				m.x[k] = append(m.x[k], z+c.spread*rng.NormFloat64())
+			}
+			m.y, m.weight = append(m.y, z+rng.NormFloat64()), append(m.weight, 1)
+			m.group, m.year = append(m.group, 0), append(m.year, 0)
+		}
+		if reduced := m.compare(t, rng, true); reduced != c.reduced {
+			t.Errorf("%d columns that differ by %v: reduced is %v", c.columns, c.spread, reduced)
+		}
+	}
+}
+
 // TestRepeatedColumns checks a covariate given in two units that also has a random slope, so that orthogonalization
 // leaves only rounding error.
 func TestRepeatedColumns(t *testing.T) {

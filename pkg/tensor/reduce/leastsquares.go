@@ -36,7 +36,8 @@ type leastSquares struct {
 
 // newLeastSquares factors a design. The centre is close to the least-squares solution, where the posterior is
 // concentrated, so rounding errors there are small. The residuals at the centre are computed in double-double
-// precision, so that the sum does not depend on the choice of centre.
+// precision, so that the sum does not depend on the choice of centre. It returns nil if so many columns are nearly
+// collinear that C has more entries than the design allows.
 func newLeastSquares(d *design) *leastSquares {
 	f := &leastSquares{centre: make([][]float64, len(d.own)), sharedCentre: make([]float64, len(d.shared))}
 	for k := range f.centre {
@@ -50,6 +51,9 @@ func newLeastSquares(d *design) *leastSquares {
 	f.factorize(d, order, ends, offset)
 	whole := f.factor.norms(d.groups)
 	if c, ok := f.factor.orthogonalized(whole, d.float); ok {
+		if c.entries(d.groups) > d.maxEntries() {
+			return nil
+		}
 		f.mixture, d = &c, d.without(&c)
 		f.factorize(d, order, ends, offset)
 	}
@@ -59,6 +63,12 @@ func newLeastSquares(d *design) *leastSquares {
 	}
 	f.factorize(d, order, ends, offset)
 	return f
+}
+
+// maxEntries limits the nonzero entries of C. Each takes about a millisecond and 100 KB to compile, which a run saves
+// again on some 200 elements of the design.
+func (d *design) maxEntries() int {
+	return min(max(d.rows*(len(d.own)+len(d.shared))/200, 500), 50_000)
 }
 
 // byGroup returns the rows with nonzero weight, sorted by group, and the end of each group.

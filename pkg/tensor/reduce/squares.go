@@ -67,7 +67,7 @@ func (w *rewriter) sumOfSquares(r *rowwise, a addend) *squares {
 		d.shared = append(d.shared, s.shared[i].coef)
 	}
 	f := newLeastSquares(d)
-	if !f.finite() {
+	if f == nil || !f.finite() {
 		return nil
 	}
 	s.groups.store(w)
