@@ -54,8 +54,8 @@ func TestSlowWorkerCalibration(t *testing.T) {
 	}
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		// Ranks are uniform only among nearly independent draws. Half of the packs leave half of the thinning, and need 4.
-		s, f := slowFunnel(t, 8)
+		// Ranks are uniform only among nearly independent draws. Half of the packs leave half of the thinning.
+		s, f := slowFunnel(t, 6)
 		var all, some, early, reported [bins]int
 		second := 0
 		for i := range *simulations {
