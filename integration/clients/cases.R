@@ -67,7 +67,8 @@ features <- function(n = 120) {
   d$y2 <- rnorm(n) + 0.3 * d$y
   d$ex <- runif(n, 1, 3)
   d$rt <- 0.3 + rgamma(n, 2, 3)
-  d$ang <- runif(n, -3, 3)
+  d$ang <- Arg(exp(1i * rnorm(n, 2 * atan(0.3 + 0.5 * d$x), 0.4)))
+  d$two <- rnorm(n, 6 * d$b + 0.5 * d$x)
   groups <- list(levels(d$g), levels(d$g))
   near <- list(W = matrix(as.numeric(abs(outer(1:12, 1:12, "-")) == 1), 12, dimnames = groups))
   alike <- list(V = matrix(0.2 + 0.8 * diag(12), 12, dimnames = groups))
@@ -88,10 +89,11 @@ features <- function(n = 120) {
     zi_negbinomial = case(zin ~ x, zero_inflated_negbinomial()), zi_beta = case(zib ~ x, zero_inflated_beta()), hurdle_poisson = case(zin ~ x, hurdle_poisson()),
     hurdle_lognormal = case(hl ~ x, hurdle_lognormal()), hurdle_gamma = case(hl ~ x, hurdle_gamma()),
 
-    beta = case(p ~ x, Beta()), mixture = case(y ~ x, suppressMessages(mixture(gaussian, gaussian))), student = case(y ~ x + (1 | g), student()),
+    beta = case(p ~ x, Beta()), two_normals = case(two ~ x, suppressMessages(mixture(gaussian, gaussian))), student = case(y ~ x + (1 | g), student()),
     skew_normal = case(y ~ x, skew_normal()), weibull_cens = case(pos | cens(cens) ~ x, weibull()), lognormal = case(pos ~ x + (1 | g), lognormal()),
     gamma = case(pos ~ x, Gamma("log")), exponential = case(pos ~ x, exponential()), inverse_gaussian = case(pos ~ x, inverse.gaussian()),
-    exgaussian = case(rt ~ x, exgaussian()), shifted_lognormal = case(rt ~ x, shifted_lognormal()), von_mises = case(ang ~ x, von_mises()),
+    exgaussian = case(rt ~ x, exgaussian()), shifted_lognormal = case(rt ~ x, shifted_lognormal()),
+    circular = case(ang ~ x, von_mises(), prior = prior(normal(0, 1), class = "b")), # a flat prior leaves it improper
     asym_laplace = case(y ~ x, asym_laplace()), gev = case(pos ~ x, suppressWarnings(gen_extreme_value())), wiener = case(rt | dec(b) ~ x, wiener()),
     cox = case(pos | cens(cens) ~ x, cox()), quantile = case(bf(y ~ x, quantile = 0.9), asym_laplace()),
 

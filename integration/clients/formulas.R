@@ -36,7 +36,7 @@ try_case <- function(case, name) {
     said <- c(said, sprintf("CmdStan's %.2f; %.1f standard errors apart (%s)", max(theirs$rhat), off, names(off)))
     same <- identical(attr(own, "all"), attr(theirs, "all"))
     said <- c(said, if (!same) "other variables")
-    right <- off < 4 && same
+    right <- off < 4 && same && max(own$rhat, theirs$rhat) < 1.1 # without convergence, standard errors mean nothing
   }
   for (use in names(uses)) {
     problem <- tryCatch(quietly(uses[[use]](fit)), error = conditionMessage)
