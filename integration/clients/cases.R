@@ -134,6 +134,7 @@ fitted_by <- function(case, ...) quietly(do.call(brm, c(case, seed = 1, cores = 
 # means returns those of the parameters that summary() shows, with their Monte Carlo errors. The attribute all names every variable.
 means <- function(fit) {
   shown <- grep("^(r|z|s|zs|zgp|rcar|Xme|Ymi|err|prior|lprior|lp)(_|\\[|$)", variables(fit), value = TRUE, invert = TRUE)
+  shown <- setdiff(shown, "R2D2_tau2") # its variance is infinite, so its mean has no standard error. R2D2_R2 determines it
   out <- as.data.frame(posterior::summarise_draws(as_draws_array(fit, variable = shown), "mean", "mcse_mean", "rhat"))
   structure(out[is.finite(out$mcse_mean), ], all = variables(fit)) # not constants
 }
