@@ -19,7 +19,7 @@ export DREY_BINARY="$work/drey"
 
 # This path has what R's own scripts call, and neither a compiler nor Go.
 mkdir "$work/bin" "$R_LIBS"
-for program in sh bash sed uname rm which grep expr cat echo make; do
+for program in sh bash sed uname rm which grep expr cat echo make wc; do
 	ln -s "$(which $program)" "$work/bin"
 done
 without_compiler() { PATH=$work/bin LD_PRELOAD=$env/tbb/lib/libtbb.so.2 "$env/r/bin/Rscript" "$@"; }
