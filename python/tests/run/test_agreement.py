@@ -335,7 +335,7 @@ def test_pymc_gradient_of_an_unselected_branch(monkeypatch):
 
 
 def test_pymc_functions_of_integer_data_have_double_precision(tmp_path):
-    """pm.Data holds int32, whose logarithm or quotient JAX computes in float32: 0.1 too much for such counts."""
+    """pm.Data holds int32, whose logarithm or quotient JAX computes in float32: off by 0.1 for such counts."""
     pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
     from scipy import special, stats
 
@@ -347,7 +347,8 @@ def test_pymc_functions_of_integer_data_have_double_precision(tmp_path):
     for point in exported(model, (), tmp_path)[1]:
         (a,) = point.position
         p = special.expit(a + np.log(tries) - np.sqrt(successes) / 20 + successes / tries)
-        assert point.log_density == pytest.approx(stats.norm.logpdf(a) + stats.binom.logpmf(successes, tries, p).sum(), rel=1e-11)
+        expected = stats.norm.logpdf(a) + stats.binom.logpmf(successes, tries, p).sum()
+        assert point.log_density == pytest.approx(expected, rel=1e-11)
 
 
 def test_pymc_builds_its_density_once_for_each_fit(monkeypatch, tmp_path):
