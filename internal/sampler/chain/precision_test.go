@@ -104,31 +104,30 @@ func (s *longSink) Append(b *chain.Batch) error {
 	return nil
 }
 
-// TestLongSum checks that nearly every proposal is accepted at a quarter of the optimal step size. In f32, rounding of
-// the energy alone rejects about the 20% that warmup aims for, so no step size is small enough (XLA's sums improve
-// slightly with the CPU's vector width). Mixed precision is as good as f64.
 func TestLongSum(t *testing.T) {
-	engines := []engine.Engine{wasm.Engine{}}
-	if !testing.Short() {
-		engines = append(engines, cpuEngine(t))
-	}
-	for _, eng := range engines {
-		if got := runLong(t, eng, model.F32, 30); got.accept > 0.85 {
-			t.Errorf("%s, f32: acceptance rate %.3f: the sum is too short to show anything", eng.Name(), got.accept)
-		}
-		got := runLong(t, eng, model.Mixed, 30)
-		if got.accept < 0.98 || math.Abs(got.mean) > 1 || got.sd < 0.6 || got.sd > 1.5 || got.divergences > 0 {
-			t.Errorf("%s, mixed: %+v", eng.Name(), got)
-		}
-	}
+	checkLongSum(t, wasm.Engine{})
 }
 
-// cpuEngine returns XLA's CPU engine, or skips and returns nil if there is none.
-func cpuEngine(t *testing.T) engine.Engine {
-	t.Helper()
+func TestXLALongSum(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped: XLA compiles too slowly for -short")
+	}
 	eng, err := xla.Open("cpu", xla.Config{})
 	if err != nil {
 		require.Skip(t, "xla", err.Error())
 	}
-	return eng
+	checkLongSum(t, eng)
+}
+
+// checkLongSum checks that nearly every proposal is accepted at a quarter of the optimal step size. In f32, rounding of
+// the energy alone rejects about the 20% that warmup aims for, so no step size is small enough (XLA's sums improve
+// slightly with the CPU's vector width). Mixed precision is as good as f64.
+func checkLongSum(t *testing.T, eng engine.Engine) {
+	if got := runLong(t, eng, model.F32, 30); got.accept > 0.85 {
+		t.Errorf("f32: acceptance rate %.3f: the sum is too short to show anything", got.accept)
+	}
+	got := runLong(t, eng, model.Mixed, 30)
+	if got.accept < 0.98 || math.Abs(got.mean) > 1 || got.sd < 0.6 || got.sd > 1.5 || got.divergences > 0 {
+		t.Errorf("mixed: %+v", got)
+	}
 }

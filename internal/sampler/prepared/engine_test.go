@@ -192,11 +192,11 @@ func TestAutoWithoutPlugin(t *testing.T) {
 	}
 }
 
-// TestAutoWithPlugin checks that a run that would finish before XLA compiles uses wasm, that one line says so, and that
-// run.json names the chosen engine.
-func TestAutoWithPlugin(t *testing.T) {
+// TestAutoWithXLA checks that a run that would finish before XLA compiles uses wasm, without a notice, and that run.json
+// names the chosen engine.
+func TestAutoWithXLA(t *testing.T) {
 	if _, ok := accelerator(); !ok {
-		require.Skip(t, "xla", "no plugin")
+		require.Skip(t, "xla", "no XLA plugin is installed; make test-xla installs one")
 	}
 	if engine, notices := auto(t); engine != engines.Wasm || len(notices) != 0 {
 		t.Errorf("%s, told %q", engine, notices)
