@@ -7,4 +7,4 @@ cd "$(dirname "$0")"
 cp coin.stan "$work" # the clients write the compiled model beside it
 without_compiler quick.R "$work"
 "$env/python/bin/python" quick.py "$work"
-LC_ALL=C.UTF-8 PATH=$PATH:$env/r/bin go run ../../internal/dev/gotest -run 'TestCommands/exports.md/^r$' ../manual # the manual's R code
+LC_ALL=C.UTF-8 PATH=$PATH:$env/r/bin go run ../../internal/dev/gotest -run 'TestPages/exports.md/^r$' ../manual # the manual's R code

@@ -207,9 +207,9 @@ func TestDiskLost(t *testing.T) {
 	}
 }
 
-// TestMostDisksLost: of three coordinators two with empty disks do not begin anew beside one that knows what was decided: they say what to do,
+// TestLosingMostDisks: of three coordinators two with empty disks do not begin anew beside one that knows what was decided: they say what to do,
 // and end. With the disk of one of them back the group goes on, and takes the third in.
-func TestMostDisksLost(t *testing.T) {
+func TestLosingMostDisks(t *testing.T) {
 	g := openGroup(t)
 	g.worker(t)
 	s := schools{seed: 26, draws: 2000}

@@ -33,8 +33,8 @@ func build(t *testing.T) string {
 	return bin
 }
 
-// TestCommands: the commands of each page print what it shows, its Python and R code runs, and the commands and flags that it names exist.
-func TestCommands(t *testing.T) {
+// TestPages: the commands of each page print what it shows, its Python and R code runs, and the commands and flags that it names exist.
+func TestPages(t *testing.T) {
 	bin := build(t)
 	python, err := filepath.Abs(root + "/python") // drey_export is there
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/docs"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -221,10 +222,10 @@ func many(n int) *results.Summary {
 	return s
 }
 
-// TestFits checks that the summary fits the terminal with a line to spare, for any number of parameters and warnings.
+// TestFitsTerminal checks that the summary fits the terminal with a line to spare, for any number of parameters and warnings.
 // Every site appears, with the worst parameters first.
-func TestFits(t *testing.T) {
-	for _, n := range []int{0, 1, 2, 10, 200, 10_000} {
+func TestFitsTerminal(t *testing.T) {
+	for _, n := range []int{0, 1, 2, 10, 200, require.Size(1_200, 10_000)} {
 		for _, wrong := range []bool{false, true} {
 			s := many(n)
 			if wrong {
