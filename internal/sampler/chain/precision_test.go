@@ -109,9 +109,7 @@ func TestLongSum(t *testing.T) {
 }
 
 func TestXLALongSum(t *testing.T) {
-	if testing.Short() {
-		t.Skip("skipped: XLA compiles too slowly for -short")
-	}
+	require.SlowXLA(t)
 	eng, err := xla.Open("cpu", xla.Config{})
 	if err != nil {
 		require.Skip(t, "xla", err.Error())
