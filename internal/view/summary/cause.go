@@ -81,7 +81,9 @@ func hasPrior(s *results.Summary, p *results.Parameter) bool {
 
 // failsDiagnostics reports whether a run is bad enough to look for a cause.
 func failsDiagnostics(s *results.Summary) bool {
-	return s.Divergences > 0 || shareOfDraws(s, s.Saturated) >= manySaturated || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return badness(s, &p) > 0 })
+	threshold := s.ESSThreshold()
+	return s.Divergences > 0 || shareOfDraws(s, s.Saturated) >= manySaturated ||
+		slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return badness(s, &p, threshold) > 0 })
 }
 
 // collinearityWarning explains highly correlated parameters. The first pair is the most correlated.

@@ -164,9 +164,10 @@ func essTarget(s *results.Summary) float64 { return diag.MinESS(s.Run.Settings.C
 // lowESS names the parameters whose ESS is below the threshold, and returns the smallest such ESS.
 func lowESS(s *results.Summary) (names string, least float64) {
 	least = math.Inf(1)
+	threshold := s.ESSThreshold()
 	return failing(s, func(p *results.Parameter) bool {
 		low := math.Min(p.ESSBulk, p.ESSTail)
-		if p.SD == 0 || !(low < s.ESSThreshold()) { // a constant has no Monte Carlo error
+		if p.SD == 0 || !(low < threshold) { // a constant has no Monte Carlo error
 			return false
 		}
 		least = math.Min(least, low)
@@ -199,7 +200,7 @@ func failing(s *results.Summary, bad func(p *results.Parameter) bool) string {
 			some = append(some, p)
 		}
 	}
-	slices.SortStableFunc(some, func(a, b *results.Parameter) int { return cmp.Compare(badness(s, b), badness(s, a)) })
+	worstFirst(s, some, func(*results.Parameter) float64 { return 0 })
 	var names []string
 	for _, p := range some {
 		names = append(names, p.Label)

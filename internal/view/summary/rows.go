@@ -136,7 +136,8 @@ func selectRows(s *results.Summary, v *View, most int) (out selection, err error
 	bad := most // leading rows that are always kept
 	if !Sort(s, out.rows, v.Sort) {
 		bad = len(out.rows)
-		if i := slices.IndexFunc(out.rows, func(p *results.Parameter) bool { return badness(s, p) == 0 }); i >= 0 {
+		threshold := s.ESSThreshold()
+		if i := slices.IndexFunc(out.rows, func(p *results.Parameter) bool { return badness(s, p, threshold) == 0 }); i >= 0 {
 			bad = i
 		}
 	}
@@ -169,9 +170,9 @@ func worstFirst(s *results.Summary, all []*results.Parameter, then func(*results
 		place         int
 		p             *results.Parameter
 	}
-	keys := make([]keyed, len(all))
+	keys, threshold := make([]keyed, len(all)), s.ESSThreshold()
 	for i, p := range all {
-		keys[i] = keyed{badness(s, p), then(p), i, p}
+		keys[i] = keyed{badness(s, p, threshold), then(p), i, p}
 	}
 	slices.SortFunc(keys, func(a, b keyed) int {
 		return cmp.Or(cmp.Compare(b.badness, a.badness), cmp.Compare(a.then, b.then), a.place-b.place)
@@ -217,11 +218,12 @@ func Named(s *results.Summary, names []string) ([]*results.Parameter, error) {
 func constant(p *results.Parameter) bool { return p.SD == 0 && p.NaNs == 0 && p.Kind != store.Discrete }
 
 // badness is above 1 for a parameter that fails the R-hat or ESS threshold, growing with the failure, and otherwise 0.
-func badness(s *results.Summary, p *results.Parameter) float64 {
+// threshold is s.ESSThreshold(), which may take a pass over all parameters.
+func badness(s *results.Summary, p *results.Parameter, threshold float64) float64 {
 	if !s.Run.Schema.SampleStats || s.Fit != nil || tooFewDraws(s) || p.Kind == store.Auxiliary || p.NaNs > 0 || constant(p) {
 		return 0
 	}
-	worst := math.Max(1, s.ESSThreshold()/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
+	worst := math.Max(1, threshold/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
 	if p.RHat > maxRHat {
 		worst = math.Max(worst, 1+(p.RHat-1)/(maxRHat-1))
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/drey-sampler/drey/docs"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -222,10 +221,10 @@ func many(n int) *results.Summary {
 	return s
 }
 
-// TestFitsTerminal checks that the summary fits the terminal with a line to spare, for any number of parameters and warnings.
+// TestFits checks that the summary fits the terminal with a line to spare, for any number of parameters and warnings.
 // Every site appears, with the worst parameters first.
-func TestFitsTerminal(t *testing.T) {
-	for _, n := range []int{0, 1, 2, 10, 200, require.Size(1_200, 10_000)} {
+func TestFits(t *testing.T) {
+	for _, n := range []int{0, 1, 2, 10, 200, 10_000} {
 		for _, wrong := range []bool{false, true} {
 			s := many(n)
 			if wrong {
