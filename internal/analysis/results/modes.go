@@ -16,6 +16,8 @@ type OtherMode struct {
 	Share store.Float `json:"share_of_draws"`
 	// Mixed says that the chains often move between the two modes, or all stay in one.
 	Mixed bool `json:"mixed"`
+
+	joined bool // the draws peak between the two optima, which are therefore bumps of one mode
 }
 
 // shareTolerance is the factor by which the draws may contradict an estimated mass. Where chains move between modes, they
@@ -23,7 +25,7 @@ type OtherMode struct {
 const shareTolerance = 5
 
 // Matters reports whether the mode has enough mass or draws to change a summary.
-func (m OtherMode) Matters() bool { return max(m.Mass, m.Share) >= store.NegligibleMass }
+func (m OtherMode) Matters() bool { return !m.joined && max(m.Mass, m.Share) >= store.NegligibleMass }
 
 // Missed reports whether the draws misrepresent the mode's mass, or that of the heaviest one.
 func (m OtherMode) Missed() bool {
@@ -51,7 +53,8 @@ func ModesOf(d Draws) (modes []OtherMode, _ error) {
 		}
 		mass := max(math.SmallestNonzeroFloat64, 1/(1+math.Exp(-float64(found.LogMassRatio))))
 		share, mixed := visits(draws, float64(p.Main), float64(p.Value))
-		modes = append(modes, OtherMode{found, store.Float(mass), store.Float(share), mixed})
+		joined := mixed && peaksBetween(draws, float64(p.Main), float64(p.Value))
+		modes = append(modes, OtherMode{found, store.Float(mass), store.Float(share), mixed, joined})
 	}
 	return modes, nil
 }
@@ -106,6 +109,22 @@ func visits(draws [][]float64, main, other float64) (share float64, mixed bool) 
 	// The few draws of a light mode can't bring many switches.
 	needed := min(minSwitches, min(counts[0], counts[1])/2)
 	return float64(counts[1]) / float64(max(1, counts[0]+counts[1])), switches >= needed
+}
+
+// minAtCentre draws near an optimum show that the chains reach it.
+const minAtCentre = 50
+
+// peaksBetween reports whether the draws reach two centres, and are denser halfway than at either.
+func peaksBetween(draws [][]float64, main, other float64) bool {
+	var counts [3]int // in bins of equal width around main, the midpoint and other
+	for _, chain := range draws {
+		for _, x := range chain {
+			if bin := math.Round(2 * (x - main) / (other - main)); bin >= 0 && bin <= 2 {
+				counts[int(bin)]++
+			}
+		}
+	}
+	return min(counts[0], counts[2]) >= minAtCentre && counts[1] > max(counts[0], counts[2])
 }
 
 // modeSearchObject returns the value of "mode_search" in the JSON, or nil.

@@ -38,8 +38,31 @@ func TestMissedModes(t *testing.T) {
 			}
 		}
 		share, mixed := visits(draws, 0, 4)
-		if m := (OtherMode{Mass: c.mass, Share: store.Float(share), Mixed: mixed}); m.Missed() != c.missed {
+		if m := (OtherMode{Mass: c.mass, Share: store.Float(share), Mixed: mixed, joined: peaksBetween(draws, 0, 4)}); m.Missed() != c.missed {
 			t.Errorf("%s: missed is %v, with the share %v; mixed: %v", c.name, m.Missed(), share, mixed)
+		}
+	}
+}
+
+// TestPeaksBetween has normal draws, and optima at 0 and 4.
+func TestPeaksBetween(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, c := range []struct {
+		name     string
+		mean, sd float64
+		want     bool
+	}{
+		{"one wide mode", 2.7, 1.4, true},
+		{"a third mode", 2, 0.2, false},
+		{"the tail of the main mode", 0, 2, false},
+		{"the tail of the other", 4, 2, false},
+	} {
+		draws := make([]float64, 4000)
+		for i := range draws {
+			draws[i] = c.mean + c.sd*random.NormFloat64()
+		}
+		if got := peaksBetween([][]float64{draws}, 0, 4); got != c.want {
+			t.Errorf("%s: got %v", c.name, got)
 		}
 	}
 }
