@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -51,14 +52,32 @@ func slopes(c *model.Context, g generator, name string, terms, groups int) tenso
 	return effects.Take(g.levels(groups), 1).Mul(g.matrix(terms, blockRows)).Sum(0)
 }
 
+// packedSlopes is slopes in the coordinates of PyMC's LKJCholeskyCov. The standard deviations have exponential priors, and
+// the data put them near 0.
+func packedSlopes(c *model.Context, g generator) tensor.Value {
+	const terms, groups = 3, 20
+	packed := c.Plate("entry", terms*(terms+1)/2).Sample("packed", dist.Normal(0, 100))
+	var rows []any
+	for k, from := 0, 0; k < terms; k, from = k+1, from+k+1 {
+		logDiagonal := packed.Slice(0, from+k, from+k+1)
+		row := join(packed.Slice(0, from, from+k), logDiagonal.Exp())
+		sd := row.Square().Sum().Sqrt()
+		c.Factor(fmt.Sprint("row", k), logDiagonal.Sum().Mul(2.0).Sub(sd.Log().Mul(float64(k+1))).Sub(sd))
+		rows = append(rows, row.Pad(0.0, []int{0}, []int{terms - 1 - k}).Reshape(1, terms))
+	}
+	effects := tensor.Concat(0, rows...).MatMul(standard(c, "z", terms, groups))
+	return effects.Take(g.levels(groups), 1).Mul(g.matrix(terms, blockRows)).Sum(0)
+}
+
 func scaled(c *model.Context, name string, size int) tensor.Value {
 	return standard(c, name, size).Mul(c.Sample(name+"sd", dist.LogNormal(0, 0.3)))
 }
 
 var blockCases = map[string]blockCase{
-	"correlated slopes": {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 3, 20) }, []stageForm{manyBlocks}, true},
-	"few groups":        {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 6) }, []stageForm{denseBlock}, true},
-	"one group":         {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 1) }, []stageForm{denseBlock}, true},
+	"correlated slopes":      {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 3, 20) }, []stageForm{manyBlocks}, true},
+	"few groups":             {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 6) }, []stageForm{denseBlock}, true},
+	"packed Cholesky factor": {packedSlopes, []stageForm{manyBlocks}, true},
+	"one group":              {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 1) }, []stageForm{denseBlock}, true},
 	"two levels": {func(c *model.Context, g generator) tensor.Value {
 		return scaled(c, "z", 2).Take(g.levels(2), 0)
 	}, []stageForm{denseBlock}, true},
@@ -98,16 +117,20 @@ var blockCases = map[string]blockCase{
 }
 
 func (b blockCase) run() *bundle.Reduced {
-	return runOf(func(c *model.Context) {
+	run := runOf(func(c *model.Context) {
 		g := generator{rand.New(rand.NewPCG(1, 2))}
 		mean := b.predictor(c, g)
 		c.Factor("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))).LogProb(tensor.Lift(g.normals(blockRows, 1.5))).Sum())
 	})
+	if site := run.Manifest.Site("packed"); site != nil {
+		site.Constraint = packedCholesky
+	}
+	return run
 }
 
 func tunedPilot(t *testing.T, run *bundle.Reduced) (*blockPilot, *Result) {
 	t.Helper()
-	d := open(t, run, &structure.Structure{})
+	d := open(t, run, must(polarStructure(run)))
 	b := must(openBlockModel(d, run, must(structure.FindCut(run.Bundle)), random{rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
 	c := &blockPilot{blockModel: b, run: run, target: blockAcceptance}
 	r, err := c.tune()
@@ -189,8 +212,13 @@ func TestBlockMapOfTwoModes(t *testing.T) {
 		})
 		refused := 0
 		for seed := range uint64(4) {
-			if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, seed)); errors.As(err, new(*Refusal)) {
+			var r *Refusal
+			if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, seed)); errors.As(err, &r) {
 				refused++
+				endsAt := func(side float64) bool { return slices.ContainsFunc(r.Ends, func(x []float64) bool { return x[0]*side > 0 }) }
+				if logMassRatio == 0 && !(endsAt(-1) && endsAt(1)) {
+					t.Errorf("seed %d: the chains ended at %v: %v", seed, r.Ends, r)
+				}
 			} else if err != nil {
 				t.Fatal(err)
 			}

@@ -24,6 +24,8 @@ const (
 	globalStretch = 1.2
 	// checkRounds are made with a fixed map and step size. Their chains must have an R-hat below maxPilotRHat.
 	checkRounds, maxPilotRHat = 32, 1.3
+	// Beyond separateRHat the chains are in different optima, and shorter steps would not bring them together.
+	separateRHat = 6
 )
 
 // blockSchedule has, for each phase of the pilot, the latest draws that its map is fitted to, its rounds, and the most steps
@@ -38,8 +40,11 @@ var (
 // FitBlocks fits and checks the block map of a run in f64. It returns a Refusal if there is no good one. It uses neither
 // Options.Budget nor Options.Sites.
 func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o Options) (_ *Result, err error) {
-	plain := &structure.Structure{}
-	d, err := openDensity(ctx, o.Engine, run, plain)
+	polar, err := polarStructure(run)
+	if err != nil {
+		return nil, err
+	}
+	d, err := openDensity(ctx, o.Engine, run, polar)
 	if err != nil {
 		return nil, err
 	}
@@ -48,13 +53,16 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 			err = closed
 		}
 	}()
-	if err := d.setStarts(run, nil, o.Starts); err != nil {
-		return nil, err
-	}
 	d.limit = math.MaxInt // the schedule bounds the work
 	model, err := openBlockModel(d, run, cut, random{rng.NewStream(o.Seed, 0, 3, rng.PurposeInit, 0)})
 	if err != nil {
 		return nil, err
+	}
+	if err := d.setStarts(run, nil, o.Starts); err != nil {
+		return nil, err
+	}
+	for i, position := range d.given {
+		d.given[i] = model.polar.fromModel(position)
 	}
 	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance)}
 	r, refusal := c.tune()
@@ -69,10 +77,20 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 			refusal = o.Accept(r)
 		}
 	}
-	if refusal != nil {
-		return nil, &Refusal{Reason: refusal, Gradients: d.count}
+	if refusal == nil {
+		return r, nil
 	}
-	return r, nil
+	refused := &Refusal{Reason: refusal, Gradients: d.count}
+	if c.originals < pilotChains || errors.Is(refusal, errDisagree) {
+		slices.SortStableFunc(c.chains, func(a, b state) int { return byValue(b, a) })
+		if refused.Ends = positionsOf(c.chains); polar.Coordinates != nil {
+			toModel := d.open(polar.Coordinates, nil)
+			for i, v := range refused.Ends {
+				refused.Ends[i] = d.call(toModel, []int{len(v)}, v)[0]
+			}
+		}
+	}
+	return nil, cmp.Or[error](d.err, refused)
 }
 
 // tune runs the pilot, and returns its result without the map.
@@ -96,8 +114,12 @@ func (c *blockPilot) tune() (*Result, error) {
 		}
 	}
 	scale(c.metric.sd[:len(c.globals)], globalStretch)
+	c.window = nil
 	for r := range 6 { // the last refit has changed the best step size
 		c.advance(maxBlockSteps, 1/math.Sqrt(float64(r+1)), false, &tally{})
+	}
+	if rHat, _ := c.mixing(); rHat > separateRHat {
+		return nil, errDisagree
 	}
 	return c.check()
 }

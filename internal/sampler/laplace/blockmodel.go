@@ -20,6 +20,7 @@ type blockModel struct {
 	random
 	*jacobian
 	cut                  *structure.Cut
+	polar                polarRows // all positions of a blockModel and its density are in these coordinates
 	inner                *tensor.Func
 	innerCall, outerCall *compiled.Session
 
@@ -50,7 +51,7 @@ const differenceShare, scaleStep = 3e-7, 1e-3
 
 // openBlockModel compiles the two parts of a cut. Closing d frees them.
 func openBlockModel(d *density, run *bundle.Reduced, cut *structure.Cut, r random) (*blockModel, error) {
-	b := &blockModel{density: d, random: r, cut: cut}
+	b := &blockModel{density: d, random: r, cut: cut, polar: findPolarRows(&run.Manifest)}
 	local := make([]bool, run.Manifest.Dimension)
 	for _, s := range cut.Sites {
 		copy(local[s.Offset:], slices.Repeat([]bool{true}, s.Size))
@@ -65,7 +66,13 @@ func openBlockModel(d *density, run *bundle.Reduced, cut *structure.Cut, r rando
 	}
 	outer, err := cut.Outer()
 	if err == nil {
+		outer, err = b.polar.compose(outer, 1)
+	}
+	if err == nil {
 		b.inner, err = cut.Inner()
+	}
+	if err == nil {
+		b.inner, err = b.polar.compose(b.inner, 0)
 	}
 	if err != nil {
 		return nil, err

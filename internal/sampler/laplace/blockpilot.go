@@ -93,7 +93,7 @@ func (c *blockPilot) advance(steps int, gain float64, climbing bool, t *tally) {
 		for range min(c.failures[i], 12) - 1 {
 			step *= retreat
 		}
-		to, energyError := c.trajectory(from, step, steps, c.metric, c.state)
+		to, energyError := c.trajectory(from, step, func(i int, _ state) bool { return i < steps }, c.metric, c.state)
 		acceptance := exp(min(0, -energyError))
 		if c.Float64() < acceptance || climbing && finite(energyError) && to.value > from.value+float64(len(to.q)+20) {
 			c.chains[i] = to
@@ -148,10 +148,15 @@ func positionsOf(states []state) (positions [][]float64) {
 // is quadratic, only the centre of θ changes the fit, and it is kept unless refit.
 func (c *blockPilot) remap(count int, refit bool) error {
 	states := c.typical(count)
-	isFirst, quantiles := c.stages == nil, map[int][2]float64{}
-	if len(states) >= lowRankDraws {
-		for _, k := range c.scales() {
-			quantiles[k] = c.farQuantiles(k, states)
+	isFirst, columns := c.stages == nil, transpose(positionsOf(states))
+	skews := slices.Repeat([]skew{{b: 1}}, len(c.globals))
+	if scales := c.scales(); len(states) >= lowRankDraws {
+		for k, i := range c.globals {
+			if slices.Contains(scales, k) {
+				skews[k] = c.fitScaleSkew(k, states, columns[i])
+			} else {
+				skews[k] = fitSkew(columns[i])
+			}
 		}
 	}
 	if refit || !c.quadratic {
@@ -159,16 +164,7 @@ func (c *blockPilot) remap(count int, refit bool) error {
 			return err
 		}
 	}
-	columns := transpose(positionsOf(states))
-	c.skews = slices.Repeat([]skew{{b: 1}}, len(c.globals))
-	for k, i := range c.globals {
-		if len(states) >= lowRankDraws {
-			c.skews[k] = fitSkew(columns[i])
-		}
-		if q, ok := quantiles[k]; ok {
-			c.skews[k] = c.skews[k].reach(q)
-		}
-	}
+	c.skews = skews
 	c.window = slices.DeleteFunc(c.moved(states), func(s state) bool { return !s.isFinite() })
 	c.chains = c.moved(c.chains)
 	if len(c.window) < 2 || slices.ContainsFunc(c.chains, func(s state) bool { return !finite(s.value) }) {
@@ -234,10 +230,11 @@ func (c *blockPilot) load(fit *quadratic) error {
 		return c.open(f, columns)
 	}
 	c.forward = open(func(env bundle.Env, v tensor.Value) []tensor.Value {
-		forward := func(v tensor.Value) (position, logDet tensor.Value) { return fit.traceMap(env, v, false) }
+		forward := func(v tensor.Value) (position, logDet tensor.Value) { return fit.traceToModel(env, v) }
 		position, logDet := forward(v)
 		out := env.Apply(c.run.LogDensity, position)
-		return []tensor.Value{out[0].Add(logDet), pullBack(forward, v, out[1]), position}
+		polar, _ := fit.traceMap(env, v, false)
+		return []tensor.Value{out[0].Add(logDet), pullBack(forward, v, out[1]), polar}
 	})
 	c.backward = open(func(env bundle.Env, position tensor.Value) []tensor.Value {
 		v, _ := fit.traceMap(env, position, true)
@@ -256,7 +253,7 @@ func (c *blockPilot) trace(chains int) (*Map, error) {
 	own := slices.Concat(c.fit.arrays(), constantArrays(c.metric, c.skews), []dataset.Column{dataset.ColumnOf(columnPrefix+startsColumn, matrix(starts))})
 	forward := func(env bundle.Env, q tensor.Value) (position, logDet tensor.Value) {
 		v, constant := traceConstant(env, c.metric, len(c.globals), q)
-		position, logDet = c.fit.traceMap(env, v, false)
+		position, logDet = c.fit.traceToModel(env, v)
 		return position, logDet.Add(constant)
 	}
 	return newMap(c.run, own, func(env bundle.Env, args []tensor.Value) []tensor.Value {

@@ -116,6 +116,13 @@ func (q *quadratic) traceMap(env bundle.Env, v tensor.Value, inverse bool) (out,
 	return out, logDet
 }
 
+// traceToModel returns the position in the model's coordinates for (θ, z), and the log determinant.
+func (q *quadratic) traceToModel(env bundle.Env, v tensor.Value) (position, logDet tensor.Value) {
+	polar, logDet := q.traceMap(env, v, false)
+	position, more := q.polar.toModel(polar)
+	return position, logDet.Add(more)
+}
+
 // maxInlinedProbes is the number of probes beyond which they are vectorised, as for a Gaussian process.
 const maxInlinedProbes = 6
 

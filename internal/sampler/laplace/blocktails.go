@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sort"
 
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -44,16 +45,17 @@ func (m *affineMap) axis(k int) (direction []float64, sd float64) {
 	return scale(m.push(inQ), 1/dot(inQ, inQ)), norm(inQ)
 }
 
-// reachesTails is pilot.reachesTails for the scales.
+// reachesTails is pilot.reachesTails for the scales. A trajectory ends when it has crossed the centre: from a scale's steep
+// upper tail it would swing on to values like e⁻⁴⁰, where a centred model fails from rounding.
 func (c *blockPilot) reachesTails() bool {
 	for _, k := range c.scales() {
 		direction, sd := c.metric.axis(k)
 		for _, sign := range []float64{-1, 1} {
-			accepted := 0.0
+			accepted, inTail := 0.0, func(i int, s state) bool { return i < maxBlockSteps && sign*(s.q[k]-c.metric.centre[k]) > 0 }
 			for i := 0; i < pilotChains && (i == 0 || accepted < min(tailAcceptance*pilotChains, 0.6*float64(i))); i++ {
 				from := c.chains[(i+k)%pilotChains].q
 				from = plus(from, float64(sign*tailDistance*sd)+c.metric.centre[k]-from[k], direction)
-				_, energyError := c.trajectory(c.state(from), c.step, maxBlockSteps, c.metric, c.state)
+				_, energyError := c.trajectory(c.state(from), c.step, inTail, c.metric, c.state)
 				if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < tailAcceptance*pilotChains {
 					return false
 				}
@@ -131,9 +133,32 @@ func (c *blockPilot) farMass(k int) (below, above float64) {
 	return below, above
 }
 
-// farQuantiles returns the values of element k of θ beyond which its profiles have the mass reachMass.
-func (c *blockPilot) farQuantiles(k int, states []state) (quantiles [2]float64) {
+// quantile interpolates the log odds of the mass linearly.
+func (p profile) quantile(mass float64) float64 {
+	logOdds := func(mass float64) float64 { return log(max(mass, 1e-9) / max(1-mass, 1e-9)) }
+	i := min(max(1, sort.SearchFloat64s(p.mass, mass)), len(p.mass)-1)
+	low, high := logOdds(p.mass[i-1]), logOdds(p.mass[i])
+	return p.t[i-1] + float64((p.t[i]-p.t[i-1])*(logOdds(mass)-low))/(high-low)
+}
+
+// fitScaleSkew fits the skew of a scale to its draws and as many quantiles of its profiles. Few draws lie on the plateau
+// where a scale is near 0, so alone they often give it far too little mass, or too much.
+func (c *blockPilot) fitScaleSkew(k int, states []state, draws []float64) skew {
 	profiles := c.profiles(k, states)
+	count := len(draws) / len(profiles)
+	for j, p := range profiles {
+		for i := range count {
+			mass := (float64(i) + (float64(j)+0.5)/float64(len(profiles))) / float64(count)
+			if theta, _, _ := c.skews[k].at(p.quantile(mass)); finite(theta) {
+				draws = append(draws, theta)
+			}
+		}
+	}
+	return fitSkew(draws).reach(c.farQuantiles(k, profiles))
+}
+
+// farQuantiles returns the values of element k of θ beyond which its profiles have the mass reachMass.
+func (c *blockPilot) farQuantiles(k int, profiles []profile) (quantiles [2]float64) {
 	for side, sign := range []int{-1, 1} {
 		for step, inner := 0, 0.5; ; step++ { // the profiles share their points, as far as each goes
 			beyond, t, before := 0.0, 0.0, 0.0

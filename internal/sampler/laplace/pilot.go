@@ -51,12 +51,12 @@ func (c *pilot) state(q []float64) state {
 
 // trajectory returns a proposal and its energy error.
 func (c *pilot) trajectory(from state) (to state, energyError float64) {
-	return c.random.trajectory(from, c.step, math.MaxInt, nil, c.state)
+	return c.random.trajectory(from, c.step, func(int, state) bool { return true }, nil, c.state)
 }
 
-// trajectory is that of kernels.Split on the density at, cut short after the most steps. If m is not nil, the states are
-// its values, and the momentum is that of its arguments.
-func (r random) trajectory(from state, step float64, most int, m *affineMap, at func([]float64) state) (to state, energyError float64) {
+// trajectory is that of kernels.Split on the density at, cut short unless goesOn, given the steps made and the state. If m
+// is not nil, the states are its values, and the momentum is that of its arguments.
+func (r random) trajectory(from state, step float64, goesOn func(int, state) bool, m *affineMap, at func([]float64) state) (to state, energyError float64) {
 	steps := max(1, int(min(quarterPeriod/step, 1e9)+r.Float64()))
 	kick, drift := rotation(quarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*r.Float64())) / float64(steps))
 	momentum := r.normals(len(from.q))
@@ -66,7 +66,7 @@ func (r random) trajectory(from state, step float64, most int, m *affineMap, at 
 	}
 	to, energyError = from, from.value-dot(momentum, momentum)/2
 	force := pull(to.gradient)
-	for range min(steps, most) {
+	for i := 0; i < steps && goesOn(i, to); i++ {
 		addScaled(momentum, kick, force)
 		if to = at(plus(to.q, drift, push(momentum))); !finite(to.value) {
 			return to, math.Inf(1)

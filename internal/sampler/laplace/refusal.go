@@ -22,9 +22,13 @@ const (
 // A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
 type Refusal struct {
 	Reason error
-	// Starts are set if the search for modes ran to its end and found only one that matters. Each has the values of the
-	// latent sites, row-major, in a draw from that mode. There is one for each chain, up to a limit.
+	// Starts are set if the search for modes ran to its end. Each has the values of the latent sites, row-major, in a draw
+	// from one of the modes that matter, which take turns. There is one for each chain, up to a limit.
 	Starts []map[string][]float64
+	// Multimodal is as in Result.
+	Multimodal bool
+	// Ends are the last positions of the pilot chains of FitBlocks, the best first, if they reached different optima.
+	Ends [][]float64
 	// Variances are those of the position's elements under the Laplace approximation of the heaviest known mode. They are
 	// nil if no mode was found, or only a joint mode far from the posterior's mass, as in the neck of a funnel.
 	Variances []float64
@@ -39,7 +43,7 @@ func (r *Refusal) Unwrap() error { return r.Reason }
 
 // refuse returns a Refusal, or the error that prevented it. multimodal is as in Result.
 func (j *job) refuse(d *density, reason error, multimodal bool) (err error) {
-	r, c := &Refusal{Reason: reason}, j.census
+	r, c := &Refusal{Reason: reason, Multimodal: multimodal}, j.census
 	d.err, d.limit, d.budget = nil, d.count+refusalGradients, d.count+refusalGradients
 	if c != nil {
 		best := c.found[0].mode
@@ -48,8 +52,8 @@ func (j *job) refuse(d *density, reason error, multimodal bool) (err error) {
 			r.Variances, err = c.variances(j.run, j.structure.Coordinates, best)
 		}
 		// With several optima, even a poor start is better than a dispersed one that ends in a light mode.
-		if err == nil && c.checked && !multimodal && (typical || len(c.found) > 1) {
-			r.Starts, err = c.initialValues(j.run, j.structure.Coordinates, j.Chains)
+		if err == nil && c.checked && !c.incomplete() && (typical || len(c.found) > 1) {
+			r.Starts, err = c.initialValues(j.run, j.structure.Coordinates, j.Chains, multimodal)
 		}
 	}
 	if err = errors.Join(err, d.err); err != nil {
@@ -111,7 +115,7 @@ func (p *problem) variances(run *bundle.Reduced, coordinates *tensor.Func, m *mo
 }
 
 // initialValues returns Refusal.Starts, for at most MaxSearches chains.
-func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, chains int) (starts []map[string][]float64, err error) {
+func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, chains int, multimodal bool) (starts []map[string][]float64, err error) {
 	var latent []store.Site
 	for _, s := range run.Manifest.Kept() {
 		if s.IsLatent() {
@@ -123,11 +127,15 @@ func (c *census) initialValues(run *bundle.Reduced, coordinates *tensor.Func, ch
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
-	best := c.found[0].mode
+	modes := c.found[:1:1]
+	if multimodal {
+		modes = append(modes, slices.DeleteFunc(c.others(), func(o *optimum) bool { return o.logMass <= modes[0].logMass+log(store.NegligibleMass) })...)
+	}
 	for i := range min(max(1, chains), MaxSearches) {
-		theta, x := c.draw(best, best.root(), c.stream(i, 1))
+		m := modes[i%len(modes)].mode
+		theta, x := c.draw(m, m.root(), c.stream(i, 1))
 		if !finite(c.at(theta, x).value) {
-			theta, x = best.theta, best.mean
+			theta, x = m.theta, m.mean
 		}
 		start, rest := map[string][]float64{}, v.at(theta, x)
 		for _, site := range v.sites {

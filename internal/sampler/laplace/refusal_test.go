@@ -53,6 +53,24 @@ func TestRefusalDescribesMode(t *testing.T) {
 	}
 }
 
+// TestRefusalStartsInEachMode has modes at ±3, of which the lower may be negligible.
+func TestRefusalStartsInEachMode(t *testing.T) {
+	for logMassRatio, want := range map[float64]int{-1: 2, -30: 0} {
+		run := runOf(func(c *model.Context) {
+			side := c.Sample("side", dist.Normal(0, 30))
+			c.Factor("modes", side.Sub(3.0).Square().Mul(-10.0).LogAddExp(side.Add(3.0).Square().Mul(-10.0).Add(logMassRatio)))
+			c.Plate("i", 3).Sample("x", dist.Normal(side, 1))
+		})
+		o := options(run, 1)
+		o.Accept = func(*Result) error { return errTail }
+		r := mustRefuse(t, run, firstGlobal(1, 3), o)
+		lower := slices.DeleteFunc(slices.Clone(r.Starts), func(s map[string][]float64) bool { return s["side"][0] > 0 })
+		if len(r.Starts) != 4 || len(lower) != want || r.Multimodal != (want > 0) {
+			t.Errorf("log mass ratio %v: the starts are %v; multimodal: %v", logMassRatio, r.Starts, r.Multimodal)
+		}
+	}
+}
+
 // TestVariancesAreThePositions: the map's coordinates are the states of a random walk, and the position has its steps.
 func TestVariancesAreThePositions(t *testing.T) {
 	run, s := randomWalk(t)

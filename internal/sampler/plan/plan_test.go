@@ -51,6 +51,8 @@ var (
 	funnel     = pilot(Pilot{Steps: 15, BFMI: 0.3})
 	rough      = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
 	overBudget = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, OverBudget: true})
+	knownModes = fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, Starts: true})
+	separate   = blockFit(MapFit{Refusal: errors.New("disagree"), OtherOptima: true})
 	refused    = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
 	poor       = fit(MapFit{Steps: 14, StepSize: 0.1, OneMode: true})
 	twoModes   = fit(MapFit{Refusal: errors.New("poor tails")})
@@ -113,8 +115,18 @@ var cases = []struct {
 	{"effects, refused map", all(multilevel, effects, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
 	{"effects, two modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true})),
 		"nuts, all rows, low-rank-diag, 1000", "structure map"},
-	{"effects, negligible modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, Starts: true})),
+	{"effects, negligible modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, OneMode: true, Starts: true})),
 		"split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, known modes", all(multilevel, effects, rows(2000), knownModes), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, known modes, one chain", all(multilevel, effects, rows(2000), knownModes, func(_ *Facts, c *Config) { c.Chains = 1 }),
+		"nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"effects, separate modes", all(multilevel, effects, rows(2000), knownModes, separate), "nuts, all rows, low-rank-diag, 1000", "structure map blocks"},
+	{"effects, over budget, pilot chains in several optima", all(multilevel, effects, rows(2000), overBudget, separate),
+		"split, all rows, unit, 50, map", "structure map blocks map"},
+	{"effects, one mode found, pilot chains in several optima", all(multilevel, effects, rows(2000), refused, separate),
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks map"},
+	{"effects, over budget, then refused", all(multilevel, effects, rows(2000), knownModes, separate, func(f *Facts, _ *Config) { f.Map.OverBudget = true }),
+		"nuts, all rows, low-rank-diag, 1000", "structure map blocks map blocks"},
 	{"effects, both refused", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Refusal: errors.New("disagree")})),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
 	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure map blocks"},
@@ -293,12 +305,13 @@ func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 		case FitMap:
 			f.Map, measured = new(*truth.Map), measured+" map"
 			if f.Map.OverBudget = f.Map.OverBudget && p.MapBudget > 0; f.Map.OverBudget {
-				f.Map.Refusal = errors.New("too many gradients")
+				f.Map = &MapFit{Refusal: errors.New("too many gradients"), OverBudget: true}
 			}
-			f.Map.Refusal = cmp.Or(f.Map.Refusal, p.MapPays(f.Map))
+			f.Map.Refusal, f.Map.FromPilot = cmp.Or(f.Map.Refusal, p.MapPays(f.Map)), f.BlockMap != nil
 		case FitBlockMap:
 			f.BlockMap, measured = new(*truth.BlockMap), measured+" blocks"
 			f.BlockMap.Refusal = cmp.Or(f.BlockMap.Refusal, p.MapPays(f.BlockMap))
+			f.BlockMap.OtherOptima = f.BlockMap.OtherOptima && (f.Map == nil || !f.Map.OtherOptima)
 		case SeparateRows:
 			f.Separation, measured = truth.Separation, measured+" separation"
 		case ExpandRows:

@@ -126,18 +126,23 @@ func (p *Plan) hasBlocks() bool {
 	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= laplace.MaxBlockElements
 }
 
-// wantsBlockMap reports whether a block map is tried, given the verdict on the other. It describes one mode, and its
-// chains must not be left to find the right one among known optima.
+// wantsBlockMap reports whether a block map is tried, given the verdict on the other. Its pilot chains must not be left to
+// find the right one among known optima. They start in all that matter, and agree if those are only bumps of one mode.
 func (p *Plan) wantsBlockMap(refusal error) bool {
 	fit := p.Facts.Map
-	return p.hasBlocks() && (fit == nil || !fit.OtherOptima || fit.Starts) && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap)
+	placed := fit == nil || !fit.OtherOptima || fit.Starts && (fit.OneMode || p.allowsModes())
+	return p.hasBlocks() && placed && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap)
 }
 
 // blockVerdict sets UsesBlockMap if that is the better map, and returns nil if there is any.
 func (p *Plan) blockVerdict(refusal error) error {
 	fit, other := p.Facts.BlockMap, p.Facts.Map
-	if fit == nil {
+	if fit == nil || fit.OtherOptima && other != nil && other.OtherOptima { // the search has since found where to start
 		return p.measure(FitBlockMap, fitPending)
+	}
+	// The search ended early, or has missed these optima. NUTS's chains would disagree too, or start in the wrong one.
+	if fit.OtherOptima && other != nil && !other.FromPilot && (other.OverBudget || other.OneMode) {
+		return p.refitMap()
 	}
 	err := cmp.Or(fit.Refusal, p.secondOpinion(fit))
 	if refusal == nil && !errors.As(err, new(pending)) {
@@ -196,13 +201,22 @@ func (p *Plan) secondOpinion(fit *MapFit) error {
 	case pilot == nil:
 		return p.measure(RunPilot, "the transport map is doubtful")
 	case fit.OverBudget && pilot.BFMI < funnelBFMI:
-		p.MapBudget = 0
-		return p.measure(FitMap, "the transport map is fitted again")
+		return p.refitMap()
 	case fit.Rough && pilot.Divergences == 0 && pilot.BFMI >= healthyBFMI:
 		return errors.New("it may diverge, and a pilot chain of NUTS was healthy")
 	}
 	return nil
 }
+
+// refitMap asks for a fit without a budget.
+func (p *Plan) refitMap() error {
+	p.MapBudget = 0
+	return p.measure(FitMap, "the transport map is fitted again")
+}
+
+// allowsModes reports whether a run under a map can warn of several modes. Clients of CmdStan make a run of each chain. Only
+// their own R-hat warns of modes, and it needs dispersed chains.
+func (p *Plan) allowsModes() bool { return !p.auto() || p.given.Chains > 1 }
 
 func (x *Pilot) showsFunnel() bool {
 	return x != nil && (x.BFMI < funnelBFMI || x.Divergences > 0)
@@ -227,8 +241,7 @@ func (p *Plan) MapPays(fit *MapFit) error {
 	}
 	limit = max(limit, nutsPerStiffness*fit.Stiffness)
 	return first(
-		// Clients of CmdStan make a run of each chain. Only their own R-hat warns of modes, and it needs dispersed chains.
-		unless(!p.auto() || p.given.Chains > 1 || fit.OneMode, "the posterior has several modes"),
+		unless(fit.OneMode || p.allowsModes(), "the posterior has several modes"),
 		unless(!p.auto() || p.mapCost(fit) < limit, "its pilot chain was no faster"),
 	)
 }
@@ -257,7 +270,7 @@ func (p *Plan) startFromMode() {
 	if k := p.Config.Traits(); fit == nil || p.UsesMap || k.Likelihood != settings.FullLikelihood || k.Lockstep || p.given.AutoChains {
 		return
 	}
-	if p.StartsAtMode = fit.Starts && !p.given.HasStart(); p.StartsAtMode {
+	if p.StartsAtMode = fit.Starts && fit.OneMode && !p.given.HasStart(); p.StartsAtMode {
 		p.Reasons["init"] = "the chains start in the only mode that has appreciable mass"
 	}
 	if p.MetricFromMode = fit.Variances && len(p.given.InverseMassMatrix.Text) == 0 && p.given.Metric == MetricAuto; p.MetricFromMode {

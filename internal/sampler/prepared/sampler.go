@@ -57,6 +57,7 @@ type builder struct {
 	fitted    *laplace.Map
 	cut       *structure.Cut
 	blockMap  *laplace.Map
+	pilotEnds [][]float64 // laplace.Refusal.Ends
 	fromMode  modeStart
 	separated *model.Reduced
 	expanded  *model.Reduced

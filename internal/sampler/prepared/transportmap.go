@@ -71,7 +71,7 @@ func (b *builder) attempt(fact **plan.MapFit, keep func(*laplace.Map) float64, f
 	return nil
 }
 
-// fitBlockMap fits a block map. If the search has found several optima, its pilot chains start in the one that matters.
+// fitBlockMap fits a block map. If the search has found several optima, its pilot chains start in those that matter.
 func (b *builder) fitBlockMap() error {
 	keep := func(m *laplace.Map) float64 {
 		b.blockMap = m
@@ -80,7 +80,7 @@ func (b *builder) fitBlockMap() error {
 		}
 		return plan.UnknownSeconds
 	}
-	return b.attempt(&b.facts.BlockMap, keep, func(run *model.Reduced, o laplace.Options) (err error) {
+	err := b.attempt(&b.facts.BlockMap, keep, func(run *model.Reduced, o laplace.Options) (err error) {
 		if b.hasOtherOptima() {
 			if o.Starts, err = b.positionsOf(b.fromMode.starts); err != nil {
 				return err
@@ -89,6 +89,10 @@ func (b *builder) fitBlockMap() error {
 		_, err = laplace.FitBlocks(b.given.Context, run, b.cut, o)
 		return err
 	})
+	if refusal := (*laplace.Refusal)(nil); err == nil && errors.As(b.facts.BlockMap.Refusal, &refusal) && !b.hasOtherOptima() {
+		b.pilotEnds, b.facts.BlockMap.OtherOptima = refusal.Ends, refusal.Ends != nil
+	}
+	return err
 }
 
 func (b *builder) hasOtherOptima() bool {
@@ -103,6 +107,9 @@ func (b *builder) fitMap() error {
 		return plan.PlainSeconds * float64(m.Numbers())
 	}
 	err := b.attempt(&b.facts.Map, keep, func(run *model.Reduced, o laplace.Options) (err error) {
+		if b.pilotEnds != nil { // dispersed searches could all miss the best of the optima that a block map's pilot has seen
+			o.Starts = b.pilotEnds
+		}
 		_, b.modeSearch, err = laplace.Fit(c.Context, run, b.structure, o)
 		return err
 	})
@@ -110,7 +117,8 @@ func (b *builder) fitMap() error {
 		return err
 	}
 	fit := b.facts.Map
-	if fit.OtherOptima = b.hasOtherOptima(); fit.Refusal == nil {
+	b.fromMode, fit.OtherOptima, fit.FromPilot = modeStart{}, b.hasOtherOptima(), b.pilotEnds != nil
+	if fit.Refusal == nil {
 		return nil
 	}
 	refusal := &laplace.Refusal{}
@@ -120,7 +128,7 @@ func (b *builder) fitMap() error {
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
-	fit.OverBudget, fit.OneMode = b.MapBudget > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong), refusal.Starts != nil
+	fit.OverBudget, fit.OneMode = b.MapBudget > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong), refusal.Starts != nil && !refusal.Multimodal
 	fit.Starts, fit.Variances = b.fromMode.starts != nil, b.fromMode.inverseMass.Text != nil
 	return nil
 }
