@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -110,7 +111,7 @@ func (p *Program) WarmUp(ctx context.Context, e Ensemble, tasks lockstep.Map) (_
 	defer func() { err = errors.Join(err, inits.close()) }()
 	d, progress, err := lockstep.Warmup(ctx, lockstep.Config{
 		Shape: p.cfg.lockstepShape(p.layout.dimension), Seed: p.cfg.Seed, FirstChain: e.First, Chains: e.Chains,
-		TargetAccept: p.cfg.adaptation().Step.TargetAcceptanceRate, OnRound: e.OnRound,
+		TargetAccept: p.cfg.adaptation().Step.TargetAcceptanceRate, OnRound: e.OnRound, Scales: structure.Scales(&p.bundle.Manifest),
 		Start: func(chain, attempt int) ([]float64, error) {
 			return inits.position(e.Starts[chain%len(e.Starts)], e.First+chain, attempt)
 		},

@@ -1,13 +1,12 @@
 package laplace
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"slices"
 	"sort"
 
-	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
@@ -28,14 +27,11 @@ var errFarMass = errors.New("a scale has mass far beyond its pilot chains")
 
 // scales returns the transformed elements of θ that are checked: those of the smallest sites.
 func (c *blockPilot) scales() (elements []int) {
-	siteSize := func(k int) int {
-		at := slices.IndexFunc(c.run.Manifest.Sites, func(s bundle.SiteInfo) bool {
-			return s.IsLatent() && s.Offset <= int(c.globals[k]) && int(c.globals[k]) < s.Offset+s.UnconstrainedSize
-		})
-		return c.run.Manifest.Sites[at].UnconstrainedSize
+	for _, i := range structure.Scales(&c.run.Manifest) {
+		if k, isGlobal := slices.BinarySearch(c.globals, int32(i)); isGlobal {
+			elements = append(elements, k)
+		}
 	}
-	elements = slices.DeleteFunc(indices(len(c.globals)), func(k int) bool { return !c.transformed[k] })
-	slices.SortStableFunc(elements, func(a, b int) int { return cmp.Compare(siteSize(a), siteSize(b)) })
 	return elements[:min(len(elements), checkedScales)]
 }
 

@@ -126,6 +126,15 @@ type result struct {
 	number      float64
 }
 
+// evaluate completes unevaluated points, at most one for each chain.
+func (w *warmup) evaluate(from []point) (ends []point, _ error) {
+	results, err := w.run(from, func(int) float64 { return 0 }, 1, false, nil)
+	for _, r := range results {
+		ends = append(ends, r.end)
+	}
+	return ends, err
+}
+
 // run runs a round of tasks, one for each point, and counts its gradients. metric is nil for a Climb.
 func (w *warmup) run(from []point, step func(chain int) float64, steps int, rotates bool, m *metric) ([]result, error) {
 	program, shared := Climb, make([]float64, sharedMetric)

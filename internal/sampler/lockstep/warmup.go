@@ -22,6 +22,7 @@ type Config struct {
 	Seed               uint64
 	FirstChain, Chains int // the chains have the indices from FirstChain on
 	TargetAccept       float64
+	Scales             []int // the elements of the position that have a constraint, the most important first
 	// Start returns an initial position for the chain at a place among them. Attempts count from 0.
 	Start   func(chain, attempt int) ([]float64, error)
 	OnRound func(Progress) // if not nil, is called after each round
@@ -102,6 +103,13 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	} else {
 		err = e.handOver()
 	}
+	if err != nil {
+		return nil, err
+	}
+	plateau, err := e.plateauMass()
+	if plateau > negligible && !(result.OtherMode > plateau) {
+		result.OtherMode = plateau
+	}
 	result.Gradients = float64(w.Gradients)
 	return e.decision(result), err
 }
@@ -159,12 +167,12 @@ func (w *warmup) start() ([]point, error) {
 			}
 			from = append(from, unevaluated(position))
 		}
-		results, err := w.run(from, func(int) float64 { return 0 }, 1, false, nil)
+		ends, err := w.evaluate(from)
 		if err != nil {
 			return nil, err
 		}
 		for k, i := range waiting {
-			chains[i] = results[k].end
+			chains[i] = ends[k]
 		}
 		waiting = slices.DeleteFunc(waiting, func(i int) bool { return numeric.IsFinite(chains[i].logDensity()) })
 	}

@@ -50,9 +50,14 @@ type warmer struct {
 
 func (x target) compile(t *testing.T, metric adapt.MetricKind, batch int) warmer {
 	t.Helper()
-	m, err := model.New("target", tensor.F64, func(c *model.Context, _ struct{}) {
+	return compileModel(t, metric, batch, func(c *model.Context) {
 		c.Factor("density", x.logDensity(c.Sample("x", dist.ImproperUniform(dist.Real, nil, []int{x.dim}))))
-	}, nil)
+	})
+}
+
+func compileModel(t *testing.T, metric adapt.MetricKind, batch int, body func(*model.Context)) warmer {
+	t.Helper()
+	m, err := model.New("target", tensor.F64, func(c *model.Context, _ struct{}) { body(c) }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

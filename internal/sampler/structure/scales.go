@@ -1,0 +1,23 @@
+package structure
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+)
+
+// Scales returns the indices in the position of the elements that have a constraint, such as scales and correlations.
+// Those of the smallest sites come first, because they are the most likely to be hyperparameters.
+func Scales(m *bundle.Manifest) (elements []int) {
+	sites := slices.DeleteFunc(slices.Clone(m.Sites), func(s bundle.SiteInfo) bool { return !s.IsLatent() || s.Constraint == "" || s.IsReal() })
+	slices.SortStableFunc(sites, func(a, b bundle.SiteInfo) int {
+		return cmp.Or(cmp.Compare(a.UnconstrainedSize, b.UnconstrainedSize), cmp.Compare(a.Offset, b.Offset))
+	})
+	for _, s := range sites {
+		for i := range s.UnconstrainedSize {
+			elements = append(elements, s.Offset+i)
+		}
+	}
+	return elements
+}
