@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -54,7 +55,11 @@ func (k *priorChecker) shifts(site string, logPrior []float64) (out priorShifts,
 	if largest < screeningShare*threshold(1) || k.bundle.Manifest.Site(site).IsReal() {
 		return out, nil
 	}
-	for _, logs := range onOtherScales(out.values, logPrior) {
+	others := onOtherScales(out.values, logPrior)
+	if s := k.bundle.Manifest.Site(site); s.Constraint == structure.PackedCholesky && len(s.Shape) == 1 && len(out.values) == s.Shape[0] {
+		others = append(others, onScaleOfDeviations(out.values, logPrior))
+	}
+	for _, logs := range others {
 		for j, x := range out.values {
 			if other := diag.PowerShift(x, logs); other*out.shifts[j] <= 0 {
 				out.shifts[j] = 0
@@ -77,6 +82,22 @@ func onOtherScales(values [][]float64, logDensity []float64) [][]float64 {
 		}
 	}
 	return slices.DeleteFunc([][]float64{onLog, onLogit}, func(logs []float64) bool { return !imputeNonFinite(logs) })
+}
+
+// onScaleOfDeviations returns the log density of a packed Cholesky factor as that of its standard deviations and
+// correlations, for which users state their priors. Row k, counted from 0, is a sphere whose area grows as sdᵏ.
+func onScaleOfDeviations(packed [][]float64, logDensity []float64) []float64 {
+	out := slices.Clone(logDensity)
+	for k := 0; k < len(packed); packed, k = packed[k+1:], k+1 {
+		for i := range out {
+			sd := 0.0
+			for _, element := range packed[:k+1] {
+				sd = math.Hypot(sd, element[i])
+			}
+			out[i] += float64(k) * math.Log(sd)
+		}
+	}
+	return out
 }
 
 // values returns some elements of a site in the n draws that terms.evaluate takes: [element][draw].

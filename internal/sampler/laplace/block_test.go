@@ -123,7 +123,7 @@ func (b blockCase) run() *bundle.Reduced {
 		c.Factor("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))).LogProb(tensor.Lift(g.normals(blockRows, 1.5))).Sum())
 	})
 	if site := run.Manifest.Site("packed"); site != nil {
-		site.Constraint = packedCholesky
+		site.Constraint = structure.PackedCholesky
 	}
 	return run
 }
@@ -215,7 +215,9 @@ func TestBlockMapOfTwoModes(t *testing.T) {
 			var r *Refusal
 			if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, seed)); errors.As(err, &r) {
 				refused++
-				endsAt := func(side float64) bool { return slices.ContainsFunc(r.Ends, func(x []float64) bool { return x[0]*side > 0 }) }
+				endsAt := func(side float64) bool {
+					return slices.ContainsFunc(r.Ends, func(x []float64) bool { return x[0]*side > 0 })
+				}
 				if logMassRatio == 0 && !(endsAt(-1) && endsAt(1)) {
 					t.Errorf("seed %d: the chains ended at %v: %v", seed, r.Ends, r)
 				}

@@ -14,9 +14,6 @@ import (
 // log of that, and the inverse hyperbolic tangents of the canonical partial correlations (Lewandowski, Kurowicka and Joe
 // 2009), as in Stan.
 
-// packedCholesky is the constraint that the exporter gives to such a site.
-const packedCholesky = "a packed Cholesky factor"
-
 // polarRow is a range of the position, which ends with the row's diagonal element.
 type polarRow struct{ from, to int }
 
@@ -25,7 +22,7 @@ type polarRows []polarRow
 
 func findPolarRows(m *bundle.Manifest) (rows polarRows) {
 	for _, s := range m.Sites {
-		if !s.IsLatent() || s.Constraint != packedCholesky || len(s.Shape) == 0 {
+		if !s.IsLatent() || s.Constraint != structure.PackedCholesky || len(s.Shape) == 0 {
 			continue
 		}
 		packed := s.Shape[len(s.Shape)-1]

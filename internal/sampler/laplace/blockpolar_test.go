@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -22,7 +23,7 @@ func TestPolarCoordinates(t *testing.T) {
 			c.Sample("last", dist.Normal(0, 1))
 		})
 		site := run.Manifest.Site("packed")
-		site.Constraint, site.Shape = packedCholesky, []int{2, size}
+		site.Constraint, site.Shape = structure.PackedCholesky, []int{2, size}
 		rows, s := findPolarRows(&run.Manifest), must(polarStructure(run))
 		if len(rows) != 2*(order-1) || (s.Coordinates == nil) != (order == 1) {
 			t.Fatalf("order %d: the rows are %v", order, rows)
@@ -45,7 +46,7 @@ func TestPolarCoordinates(t *testing.T) {
 			t.Errorf("order %d: the log determinant is off by %v", order, e)
 		}
 	}
-	empty := bundle.SiteInfo{Kind: bundle.Latent, Constraint: packedCholesky, Shape: []int{0}}
+	empty := bundle.SiteInfo{Kind: bundle.Latent, Constraint: structure.PackedCholesky, Shape: []int{0}}
 	if rows := findPolarRows(&bundle.Manifest{Sites: []bundle.SiteInfo{empty}}); rows != nil {
 		t.Errorf("an empty factor has the rows %v", rows)
 	}

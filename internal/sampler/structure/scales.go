@@ -7,6 +7,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
+// PackedCholesky is the constraint that the Python exporter gives to PyMC's LKJCholeskyCov: the rows of a lower triangle.
+const PackedCholesky = "a packed Cholesky factor"
+
 // Scales returns the indices in the position of the elements that have a constraint, such as scales and correlations.
 // Those of the smallest sites come first, because they are the most likely to be hyperparameters.
 func Scales(m *bundle.Manifest) (elements []int) {
