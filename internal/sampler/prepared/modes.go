@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -72,7 +73,7 @@ func (p *Sampler) densityUnavailable() error {
 		return errors.New("the density is a black-box function")
 	case p.Model.Rows != nil:
 		return errors.New("the data do not fit in memory")
-	case slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == "in [-π, π]" }):
+	case slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == structure.Circular }):
 		return errors.New("the density is periodic in a circular parameter") // as in PyMC's transform
 	}
 	return nil

@@ -7,13 +7,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
-// PackedCholesky is the constraint that the Python exporter gives to PyMC's LKJCholeskyCov: the rows of a lower triangle.
-const PackedCholesky = "a packed Cholesky factor"
+// Constraints that the Python exporter gives to PyMC's sites.
+const (
+	PackedCholesky = "a packed Cholesky factor" // LKJCholeskyCov: the rows of a lower triangle
+	Circular       = "in [-π, π]"               // the density is periodic in the position
+)
 
 // Scales returns the indices in the position of the elements that have a constraint, such as scales and correlations.
 // Those of the smallest sites come first, because they are the most likely to be hyperparameters.
 func Scales(m *bundle.Manifest) (elements []int) {
-	sites := slices.DeleteFunc(slices.Clone(m.Sites), func(s bundle.SiteInfo) bool { return !s.IsLatent() || s.Constraint == "" || s.IsReal() })
+	sites := slices.DeleteFunc(slices.Clone(m.Sites), func(s bundle.SiteInfo) bool {
+		return !s.IsLatent() || s.Constraint == "" || s.IsReal() || s.Constraint == Circular
+	})
 	slices.SortStableFunc(sites, func(a, b bundle.SiteInfo) int {
 		return cmp.Or(cmp.Compare(a.UnconstrainedSize, b.UnconstrainedSize), cmp.Compare(a.Offset, b.Offset))
 	})
