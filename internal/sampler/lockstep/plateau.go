@@ -29,7 +29,10 @@ func (e *ensemble) plateauMass() (heaviest float64, _ error) {
 	heaviest = math.Inf(-1)
 	for i := 0; i < min(len(found), guards) && err == nil; i++ {
 		guard := e.newEnsemble([]point{found[i].point}, e.metric, e.step)
-		if _, err = guard.settle(func(point) bool { return false }); err == nil {
+		for guard.round < minGuardRounds && err == nil { // in more rounds, many would cross into the mode
+			err = guard.advance()
+		}
+		if err == nil {
 			heaviest = max(heaviest, guard.weighPlateau(found[i], visited)-e.logMass())
 		}
 	}

@@ -40,7 +40,6 @@ func TestPlateau(t *testing.T) {
 		})
 		for seed, chains := range []int{16, 32, 128} {
 			got := w.run(t, chains, uint64(seed)).otherMode
-			t.Log(c, chains, got, want)
 			if c.reported && !(math.Abs(got-want) < 2.5) || !c.reported && !math.IsNaN(got) {
 				t.Errorf("%+v, %d chains: got the log odds %.1f, and quadrature %.1f", c, chains, got, want)
 			}
