@@ -230,10 +230,12 @@ func (c *blockPilot) load(fit *quadratic) error {
 		return c.open(f, columns)
 	}
 	c.forward = open(func(env bundle.Env, v tensor.Value) []tensor.Value {
-		forward := func(v tensor.Value) (position, logDet tensor.Value) { return fit.traceToModel(env, v) }
-		position, logDet := forward(v)
+		forward := func(v tensor.Value) (position, logDet tensor.Value) {
+			position, logDet, _ = fit.traceToModel(env, v)
+			return position, logDet
+		}
+		position, logDet, polar := fit.traceToModel(env, v)
 		out := env.Apply(c.run.LogDensity, position)
-		polar, _ := fit.traceMap(env, v, false)
 		return []tensor.Value{out[0].Add(logDet), pullBack(forward, v, out[1]), polar}
 	})
 	c.backward = open(func(env bundle.Env, position tensor.Value) []tensor.Value {
@@ -253,7 +255,7 @@ func (c *blockPilot) trace(chains int) (*Map, error) {
 	own := slices.Concat(c.fit.arrays(), constantArrays(c.metric, c.skews), []dataset.Column{dataset.ColumnOf(columnPrefix+startsColumn, matrix(starts))})
 	forward := func(env bundle.Env, q tensor.Value) (position, logDet tensor.Value) {
 		v, constant := traceConstant(env, c.metric, len(c.globals), q)
-		position, logDet = c.fit.traceToModel(env, v)
+		position, logDet, _ = c.fit.traceToModel(env, v)
 		return position, logDet.Add(constant)
 	}
 	return newMap(c.run, own, func(env bundle.Env, args []tensor.Value) []tensor.Value {

@@ -116,11 +116,12 @@ func (q *quadratic) traceMap(env bundle.Env, v tensor.Value, inverse bool) (out,
 	return out, logDet
 }
 
-// traceToModel returns the position in the model's coordinates for (θ, z), and the log determinant.
-func (q *quadratic) traceToModel(env bundle.Env, v tensor.Value) (position, logDet tensor.Value) {
-	polar, logDet := q.traceMap(env, v, false)
+// traceToModel returns the position in the model's coordinates for (θ, z), the log determinant, and the position in polar
+// coordinates.
+func (q *quadratic) traceToModel(env bundle.Env, v tensor.Value) (position, logDet, polar tensor.Value) {
+	polar, logDet = q.traceMap(env, v, false)
 	position, more := q.polar.toModel(polar)
-	return position, logDet.Add(more)
+	return position, logDet.Add(more), polar
 }
 
 // maxInlinedProbes is the number of probes beyond which they are vectorised, as for a Gaussian process.

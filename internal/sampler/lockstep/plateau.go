@@ -47,7 +47,7 @@ func (e *ensemble) weighPlateau(from probe, mode box) float64 {
 		edge = mode[1+k].high
 	}
 	apart := slices.DeleteFunc(slices.Clone(e.chains), func(p point) bool { return from.sign*(p.position()[k]-edge) < 0 })
-	if 2*len(apart) < e.Chains { // they have drained into the mode
+	if 2*len(apart) < e.Chains { // most have moved into the mode
 		return math.Inf(-1)
 	}
 	slope, atEdge := max(math.Abs(from.gradient()[k]), minVariance), meanLogDensity(apart)
@@ -64,7 +64,7 @@ type probe struct {
 	sign    float64
 }
 
-// findPlateaus returns a probe on each plateau whose density is not hopelessly low.
+// findPlateaus returns a probe on each plateau whose density is not negligible.
 func (e *ensemble) findPlateaus(visited box) (probes []probe, err error) {
 	for i, k := range e.Scales[:min(len(e.Scales), probedScales)] {
 		if in, from := visited[1+k], e.chains[i%e.Chains]; in.high-in.low < farProbe/2 { // otherwise the chains are on it
@@ -79,7 +79,7 @@ func (e *ensemble) findPlateaus(visited box) (probes []probe, err error) {
 	return slices.DeleteFunc(probes, func(p probe) bool { return !(math.Abs(p.gradient()[p.element]) < plateauSlope) }), nil
 }
 
-// moveProbes moves probes on by a distance, and returns those whose density is still high enough to matter.
+// moveProbes shifts each probe by distance in its direction, and drops those whose density is then negligible.
 func (e *ensemble) moveProbes(probes []probe, distance float64) (kept []probe, _ error) {
 	least := meanLogDensity(e.chains) - e.largeGain() - plateauSlope*farProbe
 	for round := range slices.Chunk(probes, e.Chains) {
