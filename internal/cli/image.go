@@ -1,17 +1,17 @@
 package cli
 
 import (
-	"regexp"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/memo"
 )
 
 // imageTag matches a tag of the OCI distribution specification, or nothing.
-var imageTag = regexp.MustCompile(`^(\w[\w.-]{0,127})?$`)
+var imageTag = memo.Regexp(`^(\w[\w.-]{0,127})?$`)
 
 func (c *command) image() *cobra.Command {
 	r, kubeContext := provision.ImageRequest{}, ""
@@ -24,7 +24,7 @@ func (c *command) image() *cobra.Command {
 			if r.Registry != "" && r.File != "" {
 				return usage("--registry and --to are both destinations: leave one of them out")
 			}
-			if !imageTag.MatchString(r.Tag) {
+			if !imageTag().MatchString(r.Tag) {
 				return usage("--tag %q: want up to 128 letters, digits, _, . and -", r.Tag)
 			}
 			for _, a := range r.Architectures {

@@ -2,7 +2,16 @@
 // a result doesn't depend on which goroutine computed it.
 package memo
 
-import "sync"
+import (
+	"regexp"
+	"sync"
+)
+
+// Regexp returns a pattern that is compiled on first use. Unicode classes and counted repetitions take up to half a
+// millisecond each, which every process would otherwise spend as it starts.
+func Regexp(pattern string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(pattern) })
+}
 
 // Func returns a function that calls f once for each key, and is safe for concurrent use. Callers share the results, and
 // must not modify them.

@@ -119,12 +119,14 @@ const (
 const FunnelTargetAccept = 0.95
 
 // Default returns the constant defaults. Settings whose default depends on the run are zero or Auto.
-func Default() Settings {
-	var s Settings
+func Default() Settings { return defaults }
+
+// The slices of defaults are nil, so copies of it are independent.
+var defaults = func() (s Settings) {
 	for _, d := range All() {
 		if d.constant != "" {
 			d.MustParse(&s, d.constant)
 		}
 	}
 	return s
-}
+}()

@@ -2,9 +2,9 @@ package effects
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/memo"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -153,12 +153,12 @@ func (in *intervention) findMediators() error {
 }
 
 // ofOneColumn matches the name of an outcome that is a function of one column, such as sqrt(m) or I(m / 100).
-var ofOneColumn = regexp.MustCompile("^(?:\\w+\\(|[^\\pL`])+(?:`([^`]+)`|([\\pL\\w.]+))[^\\pL`]*$")
+var ofOneColumn = memo.Regexp("^(?:\\w+\\(|[^\\pL`])+(?:`([^`]+)`|([\\pL\\w.]+))[^\\pL`]*$")
 
 // findLog sets o.logOf. It fails where other outcomes depend on o through another transform, which is not inverted here.
 func (in *intervention) findLog(o *outcome) error {
 	name := in.name(o.column)
-	parts := ofOneColumn.FindStringSubmatch(name)
+	parts := ofOneColumn().FindStringSubmatch(name)
 	for column, c := range in.m.Columns {
 		if column == o.column || in.isSet(column) || !in.usedByOthers(*o, column) {
 			continue

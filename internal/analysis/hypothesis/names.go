@@ -64,7 +64,7 @@ func (p *parameters) addBrmsNames(site *store.Site) {
 		level, ref := label[len(site.Name)+1:len(label)-1], reference{site, i}
 		if strings.HasPrefix(site.Name, "sd_") || strings.HasPrefix(site.Name, "cor_") {
 			p.names[site.Name+"__"+strings.ReplaceAll(level, ",", "__")] = ref
-		} else if wordPattern.FindString(level) == level { // so that a-1 stays a difference if a has the level -1
+		} else if wordPattern().FindString(level) == level { // so that a-1 stays a difference if a has the level -1
 			p.names[site.Name+level], p.names["b_"+site.Name+level] = ref, ref
 		}
 	}
@@ -73,7 +73,7 @@ func (p *parameters) addBrmsNames(site *store.Site) {
 // longest returns the longest name that text begins with, and that does not end within a word; "" if there is none.
 func (p *parameters) longest(text string) (found string) {
 	for name := range p.names {
-		if len(name) > len(found) && strings.HasPrefix(text, name) && !wordPattern.MatchString(text[len(name):]) {
+		if len(name) > len(found) && strings.HasPrefix(text, name) && !wordPattern().MatchString(text[len(name):]) {
 			found = name
 		}
 	}

@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/memo"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/text/spelling"
@@ -153,13 +153,13 @@ func (p *parser) signed() value {
 }
 
 var (
-	numberPattern = regexp.MustCompile(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
-	wordPattern   = regexp.MustCompile(`^[\pL\pM\pN_.]+`)
+	numberPattern = memo.Regexp(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
+	wordPattern   = memo.Regexp(`^[\pL\pM\pN_.]+`)
 )
 
 func (p *parser) operand() value {
 	rest := p.rest()
-	at, word, number := p.at, wordPattern.FindString(rest), numberPattern.FindString(rest)
+	at, word, number := p.at, wordPattern().FindString(rest), numberPattern().FindString(rest)
 	// The longest name wins, so that a coefficient such as log(x) or x:z needs no quoting.
 	name := p.known.longest(rest)
 	called := word != "" && strings.HasPrefix(strings.TrimSpace(rest[len(word):]), "(")

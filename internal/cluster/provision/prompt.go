@@ -3,10 +3,11 @@ package provision
 import (
 	"context"
 	"os"
-	"regexp"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/memo"
 )
 
 type promptKey struct{}
@@ -18,7 +19,7 @@ func WithPrompts(ctx context.Context, show func(line string)) context.Context {
 }
 
 // kubectlOwn matches kubectl's log lines, warnings and errors. drey reports the error itself.
-var kubectlOwn = regexp.MustCompile(`^([IWEF]\d{4} \d\d:|error: |Error from server|Warning: |No resources found|` +
+var kubectlOwn = memo.Regexp(`^([IWEF]\d{4} \d\d:|error: |Error from server|Warning: |No resources found|` +
 	`Unable to connect to the server|The connection to the server)`)
 
 // promptDelay is how long an unfinished line waits for its end before it is shown as a prompt.
@@ -60,7 +61,7 @@ func (w *promptWriter) flush() {
 }
 
 func (w *promptWriter) pass(line string) {
-	if line = strings.TrimSpace(line); w.show != nil && line != "" && !w.shown[line] && !kubectlOwn.MatchString(line) {
+	if line = strings.TrimSpace(line); w.show != nil && line != "" && !w.shown[line] && !kubectlOwn().MatchString(line) {
 		w.shown[line] = true
 		w.show(line)
 	}

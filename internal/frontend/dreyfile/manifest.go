@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"regexp"
 
+	"github.com/drey-sampler/drey/internal/memo"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -75,7 +75,7 @@ type entry struct {
 }
 
 // modelName matches valid model names, which become part of a directory name.
-var modelName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+var modelName = memo.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 // parseManifest parses manifest.json and checks its format, version and model name.
 func parseManifest(text []byte) (*manifest, error) {
@@ -99,7 +99,7 @@ func parseManifest(text []byte) (*manifest, error) {
 	if err := json.Unmarshal(text, m); err != nil {
 		return nil, fmt.Errorf("%s: %w", manifestName, err)
 	}
-	if !modelName.MatchString(m.Model) {
+	if !modelName().MatchString(m.Model) {
 		return nil, fmt.Errorf("%s: the model's name is %q: want letters, digits, '.', '_' and '-', at most 64",
 			manifestName, m.Model)
 	}

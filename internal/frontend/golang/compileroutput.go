@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/memo"
 )
 
 // compilerOutput forwards the go command's output line by line, making file paths relative to the user's directory and
@@ -18,7 +20,7 @@ type compilerOutput struct {
 	notes     []string
 }
 
-var position = regexp.MustCompile(`^(\S[^:]*\.go)(:\d+.*)$`)
+var position = memo.Regexp(`^(\S[^:]*\.go)(:\d+.*)$`)
 
 func (m *compilerOutput) Write(text []byte) (int, error) {
 	m.line = append(m.line, text...)
@@ -37,11 +39,11 @@ func (m *compilerOutput) Write(text []byte) (int, error) {
 // relocate returns line with its file path relative to the user's directory, and records any hint for it.
 func (m *compilerOutput) relocate(line string) string {
 	for _, h := range hints {
-		if h.of.MatchString(line) && !strings.Contains(strings.Join(m.notes, "\n"), h.text) {
+		if h.of().MatchString(line) && !strings.Contains(strings.Join(m.notes, "\n"), h.text) {
 			m.notes = append(m.notes, h.text)
 		}
 	}
-	parts := position.FindStringSubmatch(line)
+	parts := position().FindStringSubmatch(line)
 	if m.dir == m.here || parts == nil || filepath.IsAbs(parts[1]) {
 		return line
 	}
@@ -64,12 +66,12 @@ func (m *compilerOutput) end() {
 
 // hints explain compiler errors that come from habits of Stan or Python.
 var hints = []struct {
-	of   *regexp.Regexp
+	of   func() *regexp.Regexp
 	text string
 }{
-	{regexp.MustCompile(`(operator .* not defined on|mismatched types|cannot convert).*tensor\.Value`), "values have methods instead of operators: a.Mul(b), a.Lt(b). If a number comes first, use a function: tensor.Sub(1, a)"},
-	{regexp.MustCompile(`cannot index .*tensor\.Value`), "write a.At(i) for a[i]"},
-	{regexp.MustCompile(`non-boolean condition in`), "Go's if and for can't test a traced value: use tensor.Select to choose between values, or model.Cond between parts of a model"},
-	{regexp.MustCompile(`cannot range over .*tensor\.Value`), "a value can't be ranged over: operations apply to all rows at once, and a.Dim(0) is the number of rows"},
-	{regexp.MustCompile(`as model\.SiteOption value in argument to \S*Sample`), "observed data go to Observe: c.Observe(name, distribution, y)"},
+	{memo.Regexp(`(operator .* not defined on|mismatched types|cannot convert).*tensor\.Value`), "values have methods instead of operators: a.Mul(b), a.Lt(b). If a number comes first, use a function: tensor.Sub(1, a)"},
+	{memo.Regexp(`cannot index .*tensor\.Value`), "write a.At(i) for a[i]"},
+	{memo.Regexp(`non-boolean condition in`), "Go's if and for can't test a traced value: use tensor.Select to choose between values, or model.Cond between parts of a model"},
+	{memo.Regexp(`cannot range over .*tensor\.Value`), "a value can't be ranged over: operations apply to all rows at once, and a.Dim(0) is the number of rows"},
+	{memo.Regexp(`as model\.SiteOption value in argument to \S*Sample`), "observed data go to Observe: c.Observe(name, distribution, y)"},
 }

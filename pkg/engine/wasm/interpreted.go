@@ -5,11 +5,16 @@ import (
 	"sync"
 
 	"github.com/tetratelabs/wazero"
+
+	"github.com/drey-sampler/drey/pkg/engine/native"
 )
 
 // Interpreted reports whether programs are interpreted here, a hundred times slower than they run as machine code: wazero compiles for
 // amd64 and arm64 alone, and only where the system lets a process make memory executable.
 var Interpreted = sync.OnceValue(func() (interpreted bool) {
+	if native.Assembles() { // which implies both, and is quicker to find out
+		return false
+	}
 	defer func() {
 		if recover() != nil { // what wazero does where it was told to compile and can't
 			interpreted = true
