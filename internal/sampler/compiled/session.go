@@ -57,6 +57,18 @@ func (c *Func) Share() (*Session, error) {
 	return &Session{session, &shared}, err
 }
 
+// Fork returns another session of the same program, with the data that it was opened with. It must be closed before s.
+func (s *Session) Fork() (*Session, error) {
+	fork, err := s.program.Share()
+	if err != nil {
+		return nil, err
+	}
+	return fork, nil
+}
+
+// Bytes returns the session's memory, as Func.SessionBytes does.
+func (s *Session) Bytes() int64 { return s.program.bytes }
+
 // Param describes a parameter.
 func (s *Session) Param(i int) tensor.Param { return s.program.in[i] }
 

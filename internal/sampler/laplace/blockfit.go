@@ -37,8 +37,8 @@ var (
 	errPoorBlockMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxBlockSteps)
 )
 
-// FitBlocks fits and checks the block map of a run in f64. It returns a Refusal if there is no good one. It uses neither
-// Options.Budget nor Options.Sites.
+// FitBlocks fits and checks the block map of a run in f64. It returns a Refusal if there is no good one. Its schedule bounds the
+// work, so it has no budget.
 func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o Options) (_ *Result, err error) {
 	polar, err := polarStructure(run)
 	if err != nil {
@@ -53,7 +53,8 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 			err = closed
 		}
 	}()
-	d.limit = math.MaxInt // the schedule bounds the work
+	d.addThreads(o.Threads)
+	d.limit = math.MaxInt
 	model, err := openBlockModel(d, run, cut, random{rng.NewStream(o.Seed, 0, 3, rng.PurposeInit, 0)})
 	if err != nil {
 		return nil, err
@@ -188,10 +189,7 @@ func (c *blockPilot) mixing() (rHat, correlation float64) {
 // in the coordinates of a diagonal metric.
 func (c *blockPilot) stiffness() float64 {
 	xs := positionsOf(c.window[len(c.window)/2:])
-	var gs [][]float64
-	for _, x := range xs {
-		gs = append(gs, c.call(c.full, []int{1, len(x)}, x)[1])
-	}
+	gs := collect(c, len(xs), func(c *blockPilot, i int) []float64 { return c.call(c.full, []int{1, len(xs[i])}, xs[i])[1] })
 	c.count += len(xs)
 	sd := each(fisherVariances(xs, gs), math.Sqrt)
 	widest := func(rows [][]float64, unit []float64) float64 {

@@ -94,7 +94,7 @@ func (b *blockModel) outer(effects, position []float64) []float64 {
 }
 
 // probePoints returns the effects of some positions, each paired with the mean position.
-func (b *blockModel) probePoints(positions [][]float64) (points []*probePoint) {
+func (b *blockModel) probePoints(positions [][]float64) []*probePoint {
 	var effects [][]float64
 	for _, x := range positions {
 		effects = append(effects, b.effects(x, x))
@@ -109,10 +109,9 @@ func (b *blockModel) probePoints(positions [][]float64) (points []*probePoint) {
 		}
 		copy(steps[e.From:], slices.Repeat([]float64{differenceShare * cmp.Or(math.Sqrt(spread), 1)}, e.To-e.From))
 	}
-	for _, e := range effects {
-		points = append(points, &probePoint{centre, e, b.outer(e, centre), steps})
-	}
-	return points
+	return collect(b, len(effects), func(b *blockModel, i int) *probePoint {
+		return &probePoint{centre, effects[i], b.outer(effects[i], centre), steps}
+	})
 }
 
 // analyse sets the structure, from at least two points.

@@ -79,6 +79,11 @@ func (c *blockPilot) firstMetric() *affineMap {
 	return m
 }
 
+type proposal struct {
+	state
+	energyError float64
+}
+
 // tally describes some rounds.
 type tally struct {
 	divergences, troubles int // trajectories with an energy error beyond kernels.MaxEnergyError, and largeEnergyError
@@ -87,15 +92,22 @@ type tally struct {
 // advance makes one trajectory in each chain, limited to the given number of steps, and adapts the step size at the rate gain.
 // If climbing, it always accepts a proposal that raises the log density by more than the dimension plus 20.
 func (c *blockPilot) advance(steps int, gain float64, climbing bool, t *tally) {
-	rate, counted := 0.0, 0.0
+	trajectories, uniforms := make([]trajectory, len(c.chains)), make([]float64, len(c.chains))
 	for i, from := range c.chains {
 		step := c.step
 		for range min(c.failures[i], 12) - 1 {
 			step *= retreat
 		}
-		to, energyError := c.trajectory(from, step, func(i int, _ state) bool { return i < steps }, c.metric, c.state)
+		trajectories[i], uniforms[i] = c.newTrajectory(step, len(from.q)), c.Float64()
+	}
+	rate, counted := 0.0, 0.0
+	for i, end := range collect(c, len(c.chains), func(c *blockPilot, i int) (end proposal) {
+		end.state, end.energyError = trajectories[i].run(c.chains[i], func(i int, _ state) bool { return i < steps }, c.metric, c.state)
+		return end
+	}) {
+		from, to, energyError := c.chains[i], end.state, end.energyError
 		acceptance := exp(min(0, -energyError))
-		if c.Float64() < acceptance || climbing && finite(energyError) && to.value > from.value+float64(len(to.q)+20) {
+		if uniforms[i] < acceptance || climbing && finite(energyError) && to.value > from.value+float64(len(to.q)+20) {
 			c.chains[i] = to
 		}
 		if c.failures[i] < 2 { // the others' shorter steps say nothing about the common step size
@@ -151,13 +163,12 @@ func (c *blockPilot) remap(count int, refit bool) error {
 	isFirst, columns := c.stages == nil, transpose(positionsOf(states))
 	skews := slices.Repeat([]skew{{b: 1}}, len(c.globals))
 	if scales := c.scales(); len(states) >= lowRankDraws {
-		for k, i := range c.globals {
+		skews = collect(c, len(c.globals), func(c *blockPilot, k int) skew {
 			if slices.Contains(scales, k) {
-				skews[k] = c.fitScaleSkew(k, states, columns[i])
-			} else {
-				skews[k] = fitSkew(columns[i])
+				return c.fitScaleSkew(k, states, columns[c.globals[k]])
 			}
-		}
+			return fitSkew(columns[c.globals[k]])
+		})
 	}
 	if refit || !c.quadratic {
 		if err := c.refit(states); err != nil {
@@ -199,15 +210,14 @@ func (c *blockPilot) refit(states []state) error {
 }
 
 // moved returns the states of the same positions in the present coordinates.
-func (c *blockPilot) moved(states []state) (out []state) {
-	for _, s := range states {
-		v := c.call(c.backward, []int{len(s.position)}, s.position)[0]
+func (c *blockPilot) moved(states []state) []state {
+	return collect(c, len(states), func(c *blockPilot, i int) state {
+		v := c.call(c.backward, []int{len(states[i].position)}, states[i].position)[0]
 		for k, skew := range c.skews {
 			v[k] = skew.invert(v[k])
 		}
-		out = append(out, c.state(v))
-	}
-	return out
+		return c.state(v)
+	})
 }
 
 // load makes the programs those of a quadratic. The first one compiles them.
@@ -216,7 +226,8 @@ func (c *blockPilot) load(fit *quadratic) error {
 	if c.fit != nil {
 		for i, a := range arrays {
 			at := 1 + len(c.run.Columns) + i
-			c.err = cmp.Or(c.err, c.forward.Put(at, a.Bytes), c.backward.Put(at, a.Bytes))
+			c.putAll(c.forward, at, a.Bytes)
+			c.putAll(c.backward, at, a.Bytes)
 		}
 		c.fit = fit
 		return c.err

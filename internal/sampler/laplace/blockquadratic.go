@@ -85,14 +85,15 @@ func (b *blockModel) curvatureProbes() (probes [][]int32) {
 // addCurvature adds a share of the curvature at a point.
 func (q *quadratic) addCurvature(at *probePoint, probes [][]int32, share float64) {
 	first, last := len(q.direct), q.stages[len(q.stages)-1]
-	for p, probe := range probes {
+	for p, change := range parallel(q.blockModel, len(probes), func(b *blockModel, p int) []float64 {
 		effects := slices.Clone(at.effects)
-		for _, slot := range probe {
+		for _, slot := range probes[p] {
 			e := q.effect[int(slot)-first]
 			effects[e] += at.steps[e]
 		}
-		change := permuted(plus(q.outer(effects, at.position), -1, at.gradient), q.effect)
-		for _, s := range probe {
+		return permuted(plus(b.outer(effects, at.position), -1, at.gradient), q.effect)
+	}) {
+		for _, s := range probes[p] {
 			slot, solitary := int(s), p == len(probes)-1
 			by := -share / at.steps[q.effect[slot-first]]
 			if slot < q.last {
@@ -158,8 +159,10 @@ func (q *quadratic) addCoupling(points []*probePoint) {
 	}
 	for k, i := range q.direct {
 		const step = scaleStep / 100
-		for _, p := range pairs {
-			gradient := q.outer(p.effects, moved(p.position, int(q.globals[i]), step))
+		for j, gradient := range parallel(q.blockModel, len(pairs), func(b *blockModel, j int) []float64 {
+			return b.outer(pairs[j].effects, moved(pairs[j].position, int(q.globals[i]), step))
+		}) {
+			p := pairs[j]
 			for s, e := range q.effect {
 				explained := float64(2 * q.powers[q.class[e]][k] * p.gradient[e])
 				q.curvature[first+s][k] += (explained - (gradient[e]-p.gradient[e])/step) / float64(len(pairs))

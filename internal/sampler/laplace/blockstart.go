@@ -42,40 +42,77 @@ func (p *problem) side(g *normal, sign float64) []float64 {
 // start climbs from a dispersed point, or the user's, for each chain. It reports whether all have a finite density.
 func (c *blockPilot) start() bool {
 	c.failures, c.originals = make([]int, pilotChains), pilotChains
-	for attempt := 0; len(c.chains) < pilotChains && attempt < 8*pilotChains && c.err == nil; attempt++ {
-		p, k := c.meanFieldProblem(), len(c.globals)
-		at := c.uniforms(len(p.order))
-		if len(c.given) > 0 {
-			at = plus(permuted(c.given[len(c.chains)%len(c.given)], p.order), 1e-3, at)
+	for attempts := 0; len(c.chains) < pilotChains && attempts < 8*pilotChains && c.err == nil; {
+		var climbs []climber
+		for i := len(c.chains); i < pilotChains; i, attempts = i+1, attempts+1 {
+			climbs = append(climbs, c.firstClimb(i))
 		}
-		if !finite(p.at(at[:k], at[k:]).value) {
-			continue
-		}
-		g, _ := p.meanField(p.rprop(at), firstQuasiNewton)
-		if a, b := c.state(p.side(g, -1)), c.state(p.side(g, 1)); a.isFinite() && b.isFinite() {
-			c.chains, c.window = append(c.chains, a), append(c.window, a, b)
+		for _, sides := range c.climbAll(climbs) {
+			if sides != nil {
+				c.chains, c.window = append(c.chains, sides[0]), append(c.window, sides...)
+			}
 		}
 	}
 	if len(c.chains) < pilotChains {
 		return false
 	}
-	// The best climbs first, and then each chain that is far behind the best so far.
-	order := indices(pilotChains)
-	slices.SortStableFunc(order, func(i, j int) int { return byValue(c.chains[j], c.chains[i]) })
-	for _, i := range order {
-		behind := c.chains[i]
-		if i == order[0] {
-			behind = c.chains[order[pilotChains-1]]
-		}
-		if behind.value < slices.MaxFunc(c.chains, byValue).value-stragglerGap(len(behind.q)) {
-			p := c.meanFieldProblem()
-			g := p.climbFrom(c.chains[i].position)
-			if a, b := c.state(p.side(g, -1)), c.state(p.side(g, 1)); a.isFinite() && b.isFinite() {
-				c.chains[i], c.window[2*i], c.window[2*i+1] = a, a, b
-			}
-		}
+	// The best climbs on first, and then each chain that is far behind it.
+	waiting := indices(pilotChains)
+	slices.SortStableFunc(waiting, func(i, j int) int { return byValue(c.chains[j], c.chains[i]) })
+	keepsUp := func(i int) bool {
+		return c.chains[i].value >= slices.MaxFunc(c.chains, byValue).value-stragglerGap(len(c.chains[i].q))
+	}
+	for next := []int{waiting[0]}; len(waiting) > 0 && !keepsUp(waiting[len(waiting)-1]); next = slices.DeleteFunc(slices.Clone(waiting), keepsUp) {
+		c.climbOn(next)
+		waiting = slices.DeleteFunc(waiting, func(i int) bool { return slices.Contains(next, i) })
 	}
 	return true
+}
+
+// A climber maximises the mean-field bound of its problem. The result is nil if it can't start.
+type climber struct {
+	*problem
+	climb func(*problem) *normal
+}
+
+func (c *blockPilot) firstClimb(chain int) climber {
+	p, k := c.meanFieldProblem(), len(c.globals)
+	at := c.uniforms(len(p.order))
+	if len(c.given) > 0 {
+		at = plus(permuted(c.given[chain%len(c.given)], p.order), 1e-3, at)
+	}
+	return climber{p, func(p *problem) (g *normal) {
+		if finite(p.at(at[:k], at[k:]).value) {
+			g, _ = p.meanField(p.rprop(slices.Clone(at)), firstQuasiNewton)
+		}
+		return g
+	}}
+}
+
+// climbOn lets some chains climb further.
+func (c *blockPilot) climbOn(chains []int) {
+	var climbs []climber
+	for _, i := range chains {
+		climbs = append(climbs, climber{c.meanFieldProblem(), func(p *problem) *normal { return p.climbFrom(c.chains[i].position) }})
+	}
+	for k, sides := range c.climbAll(climbs) {
+		if i := chains[k]; sides != nil {
+			c.chains[i], c.window[2*i], c.window[2*i+1] = sides[0], sides[0], sides[1]
+		}
+	}
+}
+
+// climbAll returns the states at the two points of each climber's bound, or nil unless both are finite.
+func (c *blockPilot) climbAll(climbs []climber) [][]state {
+	return collect(c, len(climbs), func(c *blockPilot, i int) []state {
+		p := climbs[i].on(c.density)
+		if g := climbs[i].climb(p); g != nil {
+			if a, b := c.state(p.side(g, -1)), c.state(p.side(g, 1)); a.isFinite() && b.isFinite() {
+				return []state{a, b}
+			}
+		}
+		return nil
+	})
 }
 
 func byValue(a, b state) int { return cmp.Compare(a.value, b.value) }
@@ -119,17 +156,23 @@ func (c *blockPilot) rescue() error {
 	_, heaviest := p.weighFrom(best.position)
 	var kept []state
 	originals := 0
-	for i, s := range c.chains {
+	for i, s := range parallel(c, len(c.chains), func(c *blockPilot, i int) *state {
+		s := c.chains[i]
 		if isBehind(s) {
-			end, logMass := p.weighFrom(s.position)
+			end, logMass := p.on(c.density).weighFrom(s.position)
 			if logMass < heaviest-gap {
-				continue
+				return nil
 			}
 			if next := c.moved([]state{{position: end}})[0]; next.isFinite() {
 				s = next
 			}
 		}
-		if kept = append(kept, s); i < c.originals {
+		return &s
+	}) {
+		if s == nil {
+			continue
+		}
+		if kept = append(kept, *s); i < c.originals {
 			originals++
 		}
 	}

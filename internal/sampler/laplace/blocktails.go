@@ -44,18 +44,26 @@ func (m *affineMap) axis(k int) (direction []float64, sd float64) {
 // reachesTails is pilot.reachesTails for the scales. A trajectory ends when it has crossed the centre: from a scale's steep
 // upper tail it would swing on to values like e⁻⁴⁰, where a centred model fails from rounding.
 func (c *blockPilot) reachesTails() bool {
-	for _, k := range c.scales() {
-		direction, sd := c.metric.axis(k)
-		for _, sign := range []float64{-1, 1} {
-			accepted, inTail := 0.0, func(i int, s state) bool { return i < maxBlockSteps && sign*(s.q[k]-c.metric.centre[k]) > 0 }
-			for i := 0; i < pilotChains && (i == 0 || accepted < min(tailAcceptance*pilotChains, 0.6*float64(i))); i++ {
-				from := c.chains[(i+k)%pilotChains].q
-				from = plus(from, float64(sign*tailDistance*sd)+c.metric.centre[k]-from[k], direction)
-				_, energyError := c.trajectory(c.state(from), c.step, inTail, c.metric, c.state)
-				if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < tailAcceptance*pilotChains {
-					return false
-				}
-			}
+	scales, streams := c.scales(), c.Fold(int(c.Uint32()>>1))
+	for _, reaches := range parallel(c, 2*len(scales), func(c *blockPilot, i int) bool {
+		return c.reachesTail(scales[i/2], float64(2*(i%2)-1), random{streams.Fold(i)})
+	}) {
+		if !reaches {
+			return false
+		}
+	}
+	return true
+}
+
+func (c *blockPilot) reachesTail(k int, sign float64, r random) bool {
+	direction, sd := c.metric.axis(k)
+	accepted, inTail := 0.0, func(i int, s state) bool { return i < maxBlockSteps && sign*(s.q[k]-c.metric.centre[k]) > 0 }
+	for i := 0; i < pilotChains && (i == 0 || accepted < min(tailAcceptance*pilotChains, 0.6*float64(i))); i++ {
+		from := c.chains[(i+k)%pilotChains].q
+		from = plus(from, float64(sign*tailDistance*sd)+c.metric.centre[k]-from[k], direction)
+		_, energyError := r.newTrajectory(c.step, len(from)).run(c.state(from), inTail, c.metric, c.state)
+		if accepted += exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < tailAcceptance*pilotChains {
+			return false
 		}
 	}
 	return true
@@ -175,8 +183,9 @@ func (c *blockPilot) farQuantiles(k int, profiles []profile) (quantiles [2]float
 
 // hasFarMass reports whether a scale has mass where the chains would rarely go.
 func (c *blockPilot) hasFarMass() bool {
-	return slices.ContainsFunc(c.scales(), func(k int) bool {
-		below, above := c.farMass(k)
+	scales := c.scales()
+	return slices.Contains(collect(c, len(scales), func(c *blockPilot, i int) bool {
+		below, above := c.farMass(scales[i])
 		return !(max(below, above) < maxFarMass)
-	})
+	}), true)
 }

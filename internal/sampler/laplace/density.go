@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// maxGradients bounds the cost of the search for the first mode, and of each fit, whatever Options.Budget is.
+// maxGradients is the default of Options.StageLimit.
 const maxGradients = 30_000
 
 // ErrTooLong is the reason of a Refusal for exceeding the budget, or the limit of a part.
@@ -43,6 +43,9 @@ type density struct {
 	count, limit, budget int
 	given                [][]float64 // the user's distinct starts, in the coordinates of the structure
 	err                  error
+
+	threads []*density                              // see parallel
+	forks   map[*compiled.Session]*compiled.Session // a further thread's own sessions
 }
 
 // openDensity compiles a model.
@@ -126,6 +129,7 @@ func (d *density) open(f *tensor.Func, columns []dataset.Column) *compiled.Sessi
 // call runs a program on vectors, and returns its first results, which have the given sizes.
 func (d *density) call(f *compiled.Session, sizes []int, args ...[]float64) (results [][]float64) {
 	d.err = cmp.Or(d.err, context.Cause(d.ctx))
+	f = d.own(f)
 	for i, arg := range args {
 		d.buffer = d.buffer[:0]
 		for _, v := range arg {
@@ -154,6 +158,11 @@ func (d *density) call(f *compiled.Session, sizes []int, args ...[]float64) (res
 }
 
 func (d *density) close() (err error) {
+	for _, t := range d.threads {
+		for _, fork := range t.forks {
+			err = errors.Join(err, fork.Close())
+		}
+	}
 	for _, p := range append(d.changed, d.full, d.detached) {
 		err = errors.Join(err, p.Close())
 	}
@@ -208,7 +217,7 @@ func (p *problem) put(f *compiled.Session, param int, theta, x []float64) {
 	for i, at := range p.order[len(theta):] {
 		binary.LittleEndian.PutUint64(p.position[8*int(at):], math.Float64bits(x[i]))
 	}
-	if p.err == nil {
+	if f = p.own(f); p.err == nil {
 		p.err = f.Put(param, p.position)
 	}
 }
@@ -220,7 +229,7 @@ func (p *problem) run(f *compiled.Session, globals int) evaluation {
 	if p.err == nil {
 		p.err = context.Cause(p.ctx)
 	}
-	if p.err == nil {
+	if f = p.own(f); p.err == nil {
 		p.count++
 		p.err = f.Run()
 	}

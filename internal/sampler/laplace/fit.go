@@ -58,13 +58,19 @@ type Options struct {
 	// Budget is the most gradients that Fit may take, searches for modes included, until a map has passed its checks. The
 	// searches that confirm that map's mode rarely refuse it, and have only their own limits. So have all parts if it is 0.
 	Budget int
+	// StageLimit bounds the gradients of the search for the first mode, and of each fit; 0 for the default.
+	StageLimit int
 	// Starts are the user's initial positions, unconstrained: one for each chain, or one for all; nil if there are none.
 	Starts [][]float64
 	// Engine evaluates the density. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
 	Engine engine.Engine
+	// Threads is the most that may evaluate it at once. No result depends on it.
+	Threads int
 	// Accept, if not nil, may refuse a map that has passed its checks.
 	Accept func(*Result) error
 }
+
+func (o *Options) stageLimit() int { return cmp.Or(o.StageLimit, maxGradients) }
 
 // job is one call of Fit.
 type job struct {
@@ -89,12 +95,14 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 			err = closed
 		}
 	}()
+	d.addThreads(o.Threads)
 	if err := d.setStarts(run, s.Coordinates, o.Starts); err != nil {
 		return nil, nil, err
 	}
 	if o.Budget > 0 {
 		d.budget = o.Budget - refusalGradients
 	}
+	d.limit = o.stageLimit()
 	j := &job{Options: o, run: run, structure: s}
 	c, r, refusal := j.fit(d)
 	if d.err != nil && !errors.Is(d.err, ErrTooLong) {
@@ -137,7 +145,7 @@ func (j *job) fit(d *density) (*pilot, report, error) {
 	if err != nil {
 		return nil, report{}, err
 	}
-	if p.classify(m); len(m.wide) > maxWide {
+	if p.classify(m); p.tooWide(m) {
 		j.census = &census{problem: p, found: []*optimum{{mode: m}}}
 		return j.fitSpectral(p)
 	}
@@ -145,7 +153,7 @@ func (j *job) fit(d *density) (*pilot, report, error) {
 		if len(m.wide)+len(m.narrow) == 0 {
 			p.classify(m)
 		}
-		if len(m.wide) > maxWide {
+		if p.tooWide(m) {
 			return j.fitSpectral(p)
 		}
 		if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= maxWide {
@@ -165,11 +173,11 @@ func (j *job) fitHeaviest(p *problem, first *mode, fit func(*mode) (*pilot, repo
 		return nil, report{}, p.err
 	}
 	searched, modes := p.count, p.newCensus(first, j.Seed)
-	j.census = modes
+	j.census, p.limit = modes, math.MaxInt // each further stage has its own
 	var fitted *optimum
 	fitBest := func() {
 		fitted = modes.found[0]
-		if err := p.limited(maxGradients, func() { c, r, refusal = fit(fitted.mode) }); err != nil {
+		if err := p.limited(j.stageLimit(), func() { c, r, refusal = fit(fitted.mode) }); err != nil {
 			refusal = err
 		}
 	}

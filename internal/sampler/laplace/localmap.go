@@ -95,33 +95,43 @@ func (p *problem) linearise(g *normal, sd []float64, last *localMap) *localMap {
 	mean := expansion{n, []term{{}}, [][]float64{g.mean}}
 	logSD := expansion{n, []term{{}}, [][]float64{each(base.sd, log)}}
 	lower := expansion{len(base.lower), []term{{}}, [][]float64{base.lower}}
-	add := func(e *expansion, k int, derivative []float64) {
-		e.terms, e.coefficients = append(e.terms, term{1 + k}), append(e.coefficients, derivative)
+	add := func(e *expansion, k int, slope []float64) {
+		e.terms, e.coefficients = append(e.terms, term{1 + k}), append(e.coefficients, slope)
 	}
-	for k := range sd {
-		h, dm := differenceStep*sd[k], make([]float64, n)
-		theta := moved(g.theta, k, h)
-		if last != nil && !p.exact() { // a start for conjugate gradients
-			dm = slices.Clone(last.mean[0].coefficients[1+k])
-		}
-		after := p.average(theta, plus(g.mean, h, dm), offset)
-		addScaled(dm, 1, p.solve(a, &base, slope(a.gradient, after.gradient, h), slopeAccuracy/sd[k]))
-		add(&mean, k, dm)
-		if p.quadratic && !p.transformed[k] && last != nil && !slices.Contains(last.logSD[0].terms, term{1 + k}) {
-			continue // a coefficient of a linear model
-		}
-		if !p.quadratic {
-			after = p.average(theta, plus(g.mean, h, dm), offset)
-		}
-		newLower, newSD := p.factor(after, base.sd)
-		ds, dn := slope(logSD.coefficients[0], each(newSD, log), h), slope(base.lower, newLower, h)
-		if p.transformed[k] || (norm(ds)+norm(dn))*h > 1e-7 {
-			add(&logSD, k, ds)
-			add(&lower, k, dn)
+	for k, d := range parallel(p, len(sd), func(p *problem, k int) derivative { return p.differentiate(&base, a, offset, last, k, sd[k]) }) {
+		if add(&mean, k, d.mean); d.logSD != nil {
+			add(&logSD, k, d.logSD)
+			add(&lower, k, d.lower)
 		}
 	}
 	m.mean, m.logSD, m.lower = expansions{mean}, expansions{logSD}, expansions{lower}
 	return m
+}
+
+// derivative is that of a normal in one element of θ. It has only the mean if the factor is constant.
+type derivative struct{ mean, logSD, lower []float64 }
+
+// differentiate is linearise for element k. a is the average at g.mean ± offset.
+func (p *problem) differentiate(g *normal, a *average, offset []float64, last *localMap, k int, sd float64) derivative {
+	h, dm := differenceStep*sd, make([]float64, len(g.mean))
+	theta := moved(g.theta, k, h)
+	if last != nil && !p.exact() { // a start for conjugate gradients
+		dm = slices.Clone(last.mean[0].coefficients[1+k])
+	}
+	after := p.average(theta, plus(g.mean, h, dm), offset)
+	addScaled(dm, 1, p.solve(a, g, slope(a.gradient, after.gradient, h), slopeAccuracy/sd))
+	if p.quadratic && !p.transformed[k] && last != nil && !slices.Contains(last.logSD[0].terms, term{1 + k}) {
+		return derivative{mean: dm} // a coefficient of a linear model
+	}
+	if !p.quadratic {
+		after = p.average(theta, plus(g.mean, h, dm), offset)
+	}
+	newLower, newSD := p.factor(after, g.sd)
+	ds, dn := slope(each(g.sd, log), each(newSD, log), h), slope(g.lower, newLower, h)
+	if p.transformed[k] || (norm(ds)+norm(dn))*h > 1e-7 {
+		return derivative{dm, ds, dn}
+	}
+	return derivative{mean: dm}
 }
 
 const (

@@ -43,16 +43,16 @@ func probeDistances(ratio float64) (distances []float64) {
 }
 
 // scanLocals returns the heaviest other mode on each side of each element of x, if it matters.
-func (p *problem) scanLocals(g *normal) (found []localMode) {
+func (p *problem) scanLocals(g *normal) []localMode {
 	if p.quadratic || !p.needsLocalMap() {
 		return nil
 	}
-	gradient, _ := p.anchored(g.theta, g.mean, nil)
 	distances := probeDistances(coarseRatio)
 	if p.layout.Colours <= cheapColours {
 		distances = probeDistances(closeRatio)
 	}
-	for colour := range p.layout.Colours {
+	found := slices.Concat(collect(p, p.layout.Colours, func(p *problem, colour int) (found []localMode) {
+		gradient, _ := p.anchored(g.theta, g.mean, nil)
 		for _, side := range []float64{-1, 1} {
 			unit := make([]float64, len(g.mean))
 			for i, c := range p.layout.Colour {
@@ -64,7 +64,8 @@ func (p *problem) scanLocals(g *normal) (found []localMode) {
 				found = append(found, weighLocals(gradient, g, reach)...)
 			}
 		}
-	}
+		return found
+	})...)
 	sides := map[int]int{} // on which an element has a mode. A slope on one side alone is only skewness
 	for _, m := range found {
 		sides[m.element]++

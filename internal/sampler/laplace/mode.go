@@ -44,7 +44,8 @@ type mode struct {
 	wide, narrow []int
 }
 
-// findMode searches from the user's first start, failing that from near the origin, and then from a random point.
+// findMode searches from the user's first start, failing that from near the origin, from a random point, and last from a
+// dispersed one whose density is finite.
 func (p *problem) findMode() (*mode, error) {
 	if len(p.given) > 0 {
 		if m := p.search(p.userStart(0), nil); m != nil {
@@ -56,6 +57,14 @@ func (p *problem) findMode() (*mode, error) {
 	for _, spread := range []float64{1e-3, 1} {
 		if m := p.search(p.start(spread), nil); m != nil {
 			return p.polish(m), nil
+		}
+	}
+	for range startAttempts {
+		if at, k := p.uniforms(len(p.order)), len(p.transformed); finite(p.at(at[:k], at[k:]).value) {
+			if m := p.search(p.rprop(at), nil); m != nil {
+				return p.polish(m), nil
+			}
+			break
 		}
 	}
 	return nil, errNoMode
@@ -182,11 +191,13 @@ func (p *problem) better(g *normal, other []float64) []float64 {
 func (p *problem) curvature(m *localMap, theta, gradient []float64, free []int, sd []float64) (_ []float64, saddle bool) {
 	n := len(free)
 	h := make([]float64, n*n)
-	for i, k := range free {
-		step := differenceStep * sd[k] / 10
-		_, after := p.marginal(m, moved(theta, k, step))
+	step := func(i int) float64 { return differenceStep * sd[free[i]] / 10 }
+	for i, after := range parallel(p, n, func(p *problem, i int) []float64 {
+		_, after := p.marginal(m, moved(theta, free[i], step(i)))
+		return after
+	}) {
 		for j, l := range free {
-			half := (gradient[l] - after[l]) / (2 * step)
+			half := (gradient[l] - after[l]) / (2 * step(i))
 			h[i*n+j] += half
 			h[j*n+i] += half
 		}

@@ -55,11 +55,11 @@ func (c *census) describe(run *bundle.Reduced, coordinates *tensor.Func, sites [
 	return out, nil
 }
 
-// others returns the optima after the first, with the local modes of the first, the heaviest first.
+// others returns the optima after the first, with the local modes and plateaus of the first, the heaviest first.
 func (c *census) others() []*optimum {
 	best := c.found[0]
 	local := slices.SortedStableFunc(slices.Values(best.local), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
-	all := slices.Clone(c.found[1:])
+	all := slices.Concat(c.found[1:], best.plateaus)
 	for _, l := range local[:min(len(local), maxModes)] {
 		m := *best.mode
 		m.normal = new(*m.normal)

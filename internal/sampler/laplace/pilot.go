@@ -13,8 +13,8 @@ import (
 
 const (
 	quarterPeriod = kernels.SplitDuration
-	// maxSteps bounds the leapfrog steps per draw. A map that needs more is too poor to be trusted in its tails.
-	maxSteps = 16
+	// MaxSteps bounds the leapfrog steps per draw. A map that needs more is too poor to be trusted in its tails.
+	MaxSteps = 16
 	// largeEnergyError marks a trajectory that has met an error of the map.
 	largeEnergyError = 30
 	// The tail check starts trajectories tailDistance standard deviations out. Their mean acceptance probability must be
@@ -51,28 +51,39 @@ func (c *pilot) state(q []float64) state {
 
 // trajectory returns a proposal and its energy error.
 func (c *pilot) trajectory(from state) (to state, energyError float64) {
-	return c.random.trajectory(from, c.step, func(int, state) bool { return true }, nil, c.state)
+	return c.newTrajectory(c.step, len(from.q)).run(from, func(int, state) bool { return true }, nil, c.state)
 }
 
-// trajectory is that of kernels.Split on the density at, cut short unless goesOn, given the steps made and the state. If m
-// is not nil, the states are its values, and the momentum is that of its arguments.
-func (r random) trajectory(from state, step float64, goesOn func(int, state) bool, m *affineMap, at func([]float64) state) (to state, energyError float64) {
+// trajectory holds the random choices of one trajectory of kernels.Split.
+type trajectory struct {
+	steps       int
+	kick, drift float64
+	momentum    []float64
+}
+
+func (r random) newTrajectory(step float64, dim int) trajectory {
 	steps := max(1, int(min(quarterPeriod/step, 1e9)+r.Float64()))
 	kick, drift := rotation(quarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*r.Float64())) / float64(steps))
-	momentum := r.normals(len(from.q))
+	return trajectory{steps, kick, drift, r.normals(dim)}
+}
+
+// run integrates it on the density at, cut short unless goesOn, given the steps made and the state. If m is not nil, the
+// states are its values, and the momentum is that of its arguments.
+func (t trajectory) run(from state, goesOn func(int, state) bool, m *affineMap, at func([]float64) state) (to state, energyError float64) {
+	momentum := slices.Clone(t.momentum)
 	push, pull := func(x []float64) []float64 { return x }, func(x []float64) []float64 { return x }
 	if m != nil {
 		push, pull = m.push, m.pull
 	}
 	to, energyError = from, from.value-dot(momentum, momentum)/2
 	force := pull(to.gradient)
-	for i := 0; i < steps && goesOn(i, to); i++ {
-		addScaled(momentum, kick, force)
-		if to = at(plus(to.q, drift, push(momentum))); !finite(to.value) {
+	for i := 0; i < t.steps && goesOn(i, to); i++ {
+		addScaled(momentum, t.kick, force)
+		if to = at(plus(to.q, t.drift, push(momentum))); !finite(to.value) {
 			return to, math.Inf(1)
 		}
 		force = pull(to.gradient)
-		addScaled(momentum, kick, force)
+		addScaled(momentum, t.kick, force)
 	}
 	if energyError += dot(momentum, momentum)/2 - to.value; !finite(energyError) {
 		return to, math.Inf(1)
@@ -121,7 +132,7 @@ func (c *pilot) run(draws int, gain float64) report {
 		if energyError > largeEnergyError {
 			r.troubles = append(r.troubles, slices.Clone(before[:k]))
 		}
-		c.step = clamp(c.step*exp((acceptance-cmp.Or(c.target, pilotAcceptance))*gain/math.Sqrt(float64(i+4))), quarterPeriod/(2*maxSteps), quarterPeriod)
+		c.step = clamp(c.step*exp((acceptance-cmp.Or(c.target, pilotAcceptance))*gain/math.Sqrt(float64(i+4))), quarterPeriod/(2*MaxSteps), quarterPeriod)
 		if 2*i >= draws {
 			logStep += log(c.step) / float64(draws/2)
 		}

@@ -123,10 +123,8 @@ func withLocal(s *structure.Structure, elements []int32) *structure.Structure {
 // vector. Each is multiplied by a scale, so among the global parameters they would form a funnel.
 func strays(manifest *bundle.Manifest, s *structure.Structure) (elements []int32) {
 	for _, site := range manifest.Sites {
-		from, _ := slices.BinarySearch(s.Global, int32(site.Offset))
-		to, _ := slices.BinarySearch(s.Global, int32(site.Offset+site.UnconstrainedSize))
-		if site.IsLatent() && 2*(to-from) < site.UnconstrainedSize {
-			elements = append(elements, s.Global[from:to]...)
+		if global := s.GlobalIn(site.Offset, site.UnconstrainedSize); site.IsLatent() && 2*len(global) < site.UnconstrainedSize {
+			elements = append(elements, global...)
 		}
 	}
 	return elements

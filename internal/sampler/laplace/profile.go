@@ -18,6 +18,8 @@ const (
 	// maxWide bounds the wide elements. A map that is a sum over them describes a few only, and the work of the regression
 	// grows as their cube: with four correlated effects per group, it took six times as long as NUTS.
 	maxWide = 4
+	// maxWideAlone is the same without local parameters, where there is no regression.
+	maxWideAlone = 16
 	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
 	profileDrop = 10
 	maxStations = 16 // on each side
@@ -38,7 +40,7 @@ type station struct {
 // classify sorts the elements of θ into wide and narrow ones.
 func (p *problem) classify(m *mode) {
 	top := p.bound(m.normal)
-	for k, sd := range m.deviation {
+	for k, isWide := range parallel(p, len(m.theta), func(p *problem, k int) bool {
 		sensitivity := 0.0
 		if p.transformed[k] {
 			sensitivity = 1
@@ -47,12 +49,19 @@ func (p *problem) classify(m *mode) {
 				sensitivity = norm(m.tangent.logSD[0].coefficients[i]) / math.Sqrt(float64(len(p.z)))
 			}
 		}
-		if width := sensitivity * sd; width > alwaysWide || width > neverWide && !p.normalTails(m, k, top) {
+		width := sensitivity * m.deviation[k]
+		return width > alwaysWide || width > neverWide && !p.normalTails(m, k, top)
+	}) {
+		if isWide {
 			m.wide = append(m.wide, k)
 		} else {
 			m.narrow = append(m.narrow, k)
 		}
 	}
+}
+
+func (p *problem) tooWide(m *mode) bool {
+	return len(m.wide) > maxWideAlone || len(m.wide) > maxWide && len(p.z) > 0
 }
 
 // normalTails reports whether the log density falls by about 4.5 within three standard deviations of element k, on both

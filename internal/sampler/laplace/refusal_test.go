@@ -37,7 +37,8 @@ func TestBudgetBoundsFailure(t *testing.T) {
 	}
 }
 
-// TestRefusalDescribesMode has a scale with a flat tail, which no map follows and the Hessian hardly sees.
+// TestRefusalDescribesMode has a scale with a flat tail, which no map follows and the Hessian hardly sees. Its
+// two plateaus have 9 % of the mass, so a chain starts on each.
 func TestRefusalDescribesMode(t *testing.T) {
 	run := runOf(func(c *model.Context) {
 		u := c.Sample("scale", dist.LogNormal(1, 100)).Log()
@@ -48,7 +49,8 @@ func TestRefusalDescribesMode(t *testing.T) {
 	if !slices.EqualFunc(r.Variances, []float64{1, 25, 25, 25}, func(a, b float64) bool { return math.Abs(a/b-1) < 0.02 }) {
 		t.Errorf("the variances are %v", r.Variances)
 	}
-	if len(r.Starts) != 4 || slices.ContainsFunc(r.Starts, func(s map[string][]float64) bool { return math.Abs(math.Log(s["scale"][0])-1) > 4 }) {
+	inMode := slices.DeleteFunc(slices.Clone(r.Starts), func(s map[string][]float64) bool { return math.Abs(math.Log(s["scale"][0])-1) > 4 })
+	if len(r.Starts) != 4 || len(inMode) != 2 || !r.Multimodal {
 		t.Errorf("the starts are %v", r.Starts)
 	}
 }
@@ -110,5 +112,18 @@ func TestNeckGivesNoStarts(t *testing.T) {
 	var r *Refusal
 	if err := j.refuse(d, errTail, false); !errors.As(err, &r) || r.Starts != nil || r.Variances != nil {
 		t.Errorf("got %+v: %v", r, err)
+	}
+}
+
+// TestStageLimitKeepsCensus: a fit that gives way to a block map must still have searched for modes.
+func TestStageLimitKeepsCensus(t *testing.T) {
+	run, s := funnel()
+	o := options(run, 1)
+	o.StageLimit = 400
+	if r := mustRefuse(t, run, s, o); !errors.Is(r, ErrTooLong) || r.Gradients >= mustFit(t, run, s, 1).Gradients {
+		t.Errorf("%d gradients: %v", r.Gradients, r)
+	}
+	if _, modes, _ := Fit(t.Context(), run, s, o); modes == nil || modes.Searches < minCheapSearches {
+		t.Errorf("the modes are %+v", modes)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -24,6 +25,8 @@ const (
 	maxFollow, firstTrust = 6, 0.5
 	// scanTolerance, for each element of x, is that of conditional. The error after its last step is far smaller.
 	scanTolerance = 0.02
+	// leastSlope bounds the mass of a plateau that is flat, as under an improper prior.
+	leastSlope = 0.01
 )
 
 // scanScales searches from each peak of the profiles through a mode.
@@ -36,18 +39,35 @@ func (c *census) scanScales(o *optimum) {
 			scales = append(scales, k)
 		}
 	}
-	for _, axis := range scales {
-		free := slices.DeleteFunc(slices.Clone(scales), func(k int) bool { return k == axis })
-		w := &walker{problem: c.problem, mode: m, top: o.height, axis: axis, free: free}
-		for _, sign := range []float64{-1, 1} {
-			c.limited(searchGradients, func() {
-				for _, peak := range peaks(w.walk(sign)) {
-					if _, found := c.descend(peak.normal); found == nil && peak.value > log(store.NegligibleMass) {
-						c.failed++
-					}
+	for i, points := range collect(c.problem, 2*len(scales), func(p *problem, i int) (points []point) {
+		w := &walker{problem: p, mode: m, top: o.height, axis: scales[i/2], free: slices.Delete(slices.Clone(scales), i/2, i/2+1)}
+		p.limited(searchGradients, func() { points = w.walk(float64(2*(i%2) - 1)) })
+		return points
+	}) {
+		o.addPlateau(scales[i/2], points)
+		c.limited(searchGradients, func() {
+			for _, peak := range peaks(points) {
+				if _, found := c.add(c.locate(peak.normal)); found == nil && peak.value > log(store.NegligibleMass) {
+					c.failed++
 				}
-			})
-		}
+			}
+		})
+	}
+}
+
+// addPlateau records the end of a profile as a mode if it is nearly flat, and its mass matters. No search stops there, and a
+// dip in the density can keep the chains away. The tail is integrated as an exponential one, and counts as half of that mode.
+func (o *optimum) addPlateau(axis int, profile []point) {
+	if len(profile) < 2 {
+		return
+	}
+	before, end := profile[len(profile)-2], profile[len(profile)-1]
+	fall := (before.value - end.value) / (end.distance - before.distance) // a centred model's own slope is too noisy
+	logOdds := end.value + log(2/max(fall, leastSlope)/(math.Sqrt(2*math.Pi)*o.deviation[axis]))
+	if end.distance >= scanRange && math.Abs(fall) < structure.PlateauSlope && logOdds > log(store.NegligibleMass) {
+		m := *o.mode
+		m.normal = end.normal
+		o.plateaus = append(o.plateaus, &optimum{mode: &m, logMass: o.logMass + logOdds})
 	}
 }
 

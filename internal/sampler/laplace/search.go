@@ -39,6 +39,7 @@ type optimum struct {
 	preference      float64     // added to logMass in the ranking
 	hits            int         // searches that ended here, without those from a profile
 	local           []localMode // the other modes of single elements of x
+	plateaus        []*optimum  // at the ends of its profiles
 	// mirrored and scanned say that a search has started from the opposite signs, and that the scales were profiled.
 	mirrored, scanned bool
 }
@@ -46,10 +47,11 @@ type optimum struct {
 // census is the list of a posterior's modes.
 type census struct {
 	*problem
-	seed   uint64
-	found  []*optimum
-	ends   [][]float64 // θ at the end of each search that converged
-	failed int
+	seed     uint64
+	found    []*optimum
+	ends     [][]float64 // θ at the end of each search that converged
+	failed   int
+	restarts int // dispersed searches so far
 	// userEnds is ends for the searches from the user's starts, which say nothing about unseen modes.
 	userEnds [][]float64
 	checked  bool // explore ran to its end, and most dispersed searches converged
@@ -80,19 +82,21 @@ func (c *census) explore(chains int) {
 	began, wanted := c.count, c.searches(chains)
 	for i := 1; i < len(c.given) && c.count-began < censusGradients; i++ {
 		c.limited(searchGradients, func() {
-			if end, o := c.descend(c.userStart(i)); o != nil {
+			if end, o := c.add(c.locate(c.userStart(i))); o != nil {
 				o.preference, c.userEnds = userPreference, append(c.userEnds, end.theta)
 				c.rank()
 			}
 		})
 	}
 	began = c.count
-	for i := 0; c.err == nil; {
+	goesOn := func() bool {
 		best, lacking := c.found[0], len(c.ends) < wanted && c.failed < wanted
-		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && 2*best.hits <= len(c.ends)+1 && i < MaxSearches
-		if (lacking || unseen || !best.mirrored) && c.count-began < censusGradients {
-			c.limited(searchGradients, func() { c.restart(i) })
-			i++
+		unseen := float64(c.singletons()) > maxUnseen*float64(len(c.ends)) && 2*best.hits <= len(c.ends)+1 && c.restarts < MaxSearches
+		return (lacking || unseen || !best.mirrored) && c.count-began < censusGradients && c.err == nil
+	}
+	for c.err == nil {
+		if best := c.found[0]; goesOn() {
+			c.restart(max(1, min(wanted-len(c.ends), len(c.threads))), goesOn)
 		} else if !best.scanned {
 			best.scanned = true
 			c.scanScales(best)
@@ -146,38 +150,47 @@ func (c *census) stream(i int, draw uint32) random {
 	return random{rng.NewStream(c.seed, uint32(i), draw, rng.PurposeInit, 0)}
 }
 
-// restart makes search number i. Modes often differ only in a sign, so one start has the opposite signs of the heaviest.
-func (c *census) restart(i int) {
-	var avoid *normal
+// restart makes up to count dispersed searches, while goesOn. Modes often differ only in a sign, so one start has the opposite
+// signs of the heaviest.
+func (c *census) restart(count int, goesOn func() bool) {
+	avoid := make([]*normal, count)
 	if best := c.found[0]; !best.mirrored {
-		avoid, best.mirrored = best.normal, true
+		avoid[0], best.mirrored = best.normal, true
 	}
-	end, o := c.descend(c.dispersed(c.stream(i, 0), avoid))
-	if o == nil {
-		c.failed++
-		return
+	first, known, tighten := c.restarts, len(c.found), c.tighten
+	for _, m := range parallel(c, count, func(c *census, i int) (m *mode) {
+		if c.limited(searchGradients, func() { m = c.locate(c.dispersed(c.stream(first+i, 0), avoid[i])) }) != nil {
+			return nil
+		}
+		return m
+	}) {
+		c.limited(searchGradients, func() {
+			if end, o := c.add(m); o != nil {
+				o.hits, c.ends = o.hits+1, append(c.ends, end.theta)
+			} else {
+				c.failed++
+			}
+		})
+		if c.restarts++; len(c.found) != known || c.tighten != tighten || !goesOn() {
+			break
+		}
 	}
-	o.hits++
-	c.ends = append(c.ends, end.theta)
 }
 
-// descend climbs from a guess, and returns where it stopped and the mode there; nil if it fails.
-func (c *census) descend(guess *normal) (*normal, *optimum) {
-	var m *mode
+// locate climbs from a guess to a mode, or into the basin of a known one. It returns nil if it fails.
+func (c *census) locate(guess *normal) (m *mode) {
 	if c.standard == nil {
-		m = c.search(guess, c.isKnown)
-	} else if nearer, converged := c.meanField(guess, maxQuasiNewton); converged { // climb would not move x
+		return c.search(guess, c.isKnown)
+	}
+	if nearer, converged := c.meanField(guess, maxQuasiNewton); converged { // climb would not move x
 		m = new(*c.found[0].mode)
 		m.normal = nearer
 	}
-	if m == nil {
-		return nil, nil
-	}
-	return c.add(m)
+	return m
 }
 
 // add moves each local parameter to its heaviest mode, and enters the result unless it is known. Without that, every
-// search would end in another combination of local modes.
+// search would end in another combination of local modes. It returns where it stopped and the mode there, or nil.
 func (c *census) add(m *mode) (*normal, *optimum) {
 	for round := 0; m != nil; round++ {
 		if known := c.basin(m.normal); known != nil {

@@ -174,3 +174,50 @@ func TestOneBimodalElement(t *testing.T) {
 	})
 	checkSecondMode(t, modesOf(t, run, firstGlobal(0, 120), 1), "x", 0, 0, 0.2)
 }
+
+// TestPlateauIsWeighed compares the mass where a scale is near 0 with quadrature, for both parameterisations. Laplace's method
+// is a few tenths off for the skewed main mode. A prior that is finite at 0 leaves no plateau.
+func TestPlateauIsWeighed(t *testing.T) {
+	y := []float64{-3, -1.8, -1, -0.3, 0.3, 1, 1.8, 3}
+	for _, shape := range []float64{0.05, 1} {
+		for _, centred := range []bool{false, true} {
+			run := runOf(func(c *model.Context) {
+				tau, x := c.Sample("tau", dist.Gamma(shape, 0.05)), tensor.Value{}
+				if centred {
+					x = c.Plate("i", len(y)).Sample("x", dist.Normal(0, tau))
+				} else {
+					x = standard(c, "x", len(y)).Mul(tau)
+				}
+				c.Factor("y", dist.Normal(x, 1).LogProb(tensor.Lift(y)).Sum())
+			})
+			others := modesOf(t, run, firstGlobal(1, len(y)), 1).Others
+			i := slices.IndexFunc(others, func(m store.OtherMode) bool { return m.Parameters[0].Site == "tau" && m.Parameters[0].Value < 1e-5 })
+			if i >= 0 != (shape < 1) {
+				t.Errorf("shape %v, centred %v: got %+v", shape, centred, others)
+			}
+			if i < 0 {
+				continue
+			}
+			mass := func(from, to float64) (sum float64) {
+				for u := from; u < to; u += 0.01 {
+					variance := 1 + math.Exp(2*u)
+					sum += math.Exp(shape*u - 0.05*math.Exp(u) - (float64(len(y))*math.Log(variance)+dot(y, y)/variance)/2)
+				}
+				return sum
+			}
+			want := math.Log(2 * mass(-300, math.Log(float64(others[i].Parameters[0].Value))) / mass(-1, 5))
+			if got := float64(others[i].LogMassRatio); !(math.Abs(got-want) < 0.3) {
+				t.Errorf("centred %v: the log mass ratio is %.2f, want %.2f", centred, got, want)
+			}
+		}
+	}
+}
+
+// TestSearchLeavesInvalidOrigin has a density that is finite on an eighth of the range of dispersed starts.
+func TestSearchLeavesInvalidOrigin(t *testing.T) {
+	run := runOf(func(c *model.Context) { c.Factor("wall", c.Sample("x", dist.Normal(9, 0.1)).Sub(1.5).Log()) })
+	s := firstGlobal(1, 0)
+	if m, err := newProblem(open(t, run, s), &run.Manifest, s).findMode(); err != nil || !m.within([]float64{9}, 0.5) {
+		t.Errorf("got %+v: %v", m, err)
+	}
+}

@@ -16,6 +16,8 @@ import (
 const (
 	// startRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
 	startRadius = 2
+	// startAttempts points are tried for a finite density, as in Stan.
+	startAttempts = 100
 	// The settings of rprop. In that many steps an element can move by hundreds, or find a scale of 10⁻⁶.
 	rpropSteps, rpropFirstStep, rpropGrowth = 30, 0.2, 1.3
 	// startBisections resolve u to 1/64 of a standard deviation.

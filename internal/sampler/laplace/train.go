@@ -62,12 +62,8 @@ func (p *problem) around(spots [][]float64) (us [][]float64) {
 // conditionals returns the conditional distributions at some values of u. guide gives the starting points.
 func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [][]float64) (points []*normal, err error) {
 	began := p.count
-	for i, u := range us {
-		if i >= sampledPoints && (p.count-began)*(len(us)-i)/i > p.left() {
-			p.err = cmp.Or(p.err, ErrTooLong)
-			return nil, p.err
-		}
-		theta, _, _ := global.at(each(u, func(x float64) float64 { return clamp(x, -designLimit, designLimit) }))
+	for i, g := range parallel(p, len(us), func(p *problem, i int) *normal {
+		theta, _, _ := global.at(each(us[i], func(x float64) float64 { return clamp(x, -designLimit, designLimit) }))
 		guess := guide.at(theta)
 		if guide == m.tangent && len(m.wide) > 0 { // a tangent is no guide far from its point
 			guess.lower, guess.sd = m.lower, m.sd
@@ -75,10 +71,16 @@ func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [
 		if !p.quadratic {
 			guess.mean = p.better(guess, m.mean)
 		}
-		if g := p.conditional(guess, fineTolerance); g != nil {
+		return p.conditional(guess, fineTolerance)
+	}) {
+		if g != nil {
 			points = append(points, g)
 		} else if failed := i + 1 - len(points); 10*failed > len(us) {
 			return nil, errConditional
+		}
+		if done := i + 1; done >= sampledPoints && (p.count-began)*(len(us)-done)/done > p.left() {
+			p.err = cmp.Or(p.err, ErrTooLong)
+			return nil, p.err
 		}
 	}
 	return points, nil

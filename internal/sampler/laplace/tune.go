@@ -26,7 +26,7 @@ const (
 )
 
 var (
-	errPoorMap   = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
+	errPoorMap   = fmt.Errorf("the map needs more than %d leapfrog steps per draw", MaxSteps)
 	errDivergent = errors.New("the pilot chain diverged under the map")
 	errPoorTails = errors.New("the map is inaccurate in the tails")
 )
@@ -43,7 +43,7 @@ func (c *pilot) tune() (report, error) {
 	for refits := 0; ; refits++ {
 		c.prune(c.local, c.extremes())
 		c.now = c.state(q)
-		if c.run(adaptDraws, 2); quarterPeriod/c.step > maxSteps {
+		if c.run(adaptDraws, 2); quarterPeriod/c.step > MaxSteps {
 			return report{}, errPoorMap
 		}
 		if refits == 0 && quarterPeriod/c.step <= promisingSteps && c.budget < math.MaxInt/2 {
@@ -54,7 +54,7 @@ func (c *pilot) tune() (report, error) {
 		if refits == maxRefits {
 			// A direction that is stretched a hundredfold magnifies small errors of the factor, which makes the density
 			// stiff. Unlike other errors of a map, that one yields to a shorter step.
-			if r.divergences > 0 && len(c.local.stretches) > 0 && quarterPeriod/c.step <= maxSteps/2 {
+			if r.divergences > 0 && len(c.local.stretches) > 0 && quarterPeriod/c.step <= MaxSteps/2 {
 				c.step /= 2
 				if shorter := c.run(2*draws, 0); len(shorter.troubles) == 0 {
 					r = shorter
@@ -82,7 +82,7 @@ func (c *pilot) tune() (report, error) {
 // much as a few steps, and runs of rejections lower the tail ESS most, so that is faster than the usual 20 %.
 func (c *pilot) finish(r report) (report, error) {
 	if c.target == 0 && r.rejection > runRejection {
-		step := max(c.step*math.Sqrt(runRejection/r.rejection), min(c.step, quarterPeriod/maxSteps))
+		step := max(c.step*math.Sqrt(runRejection/r.rejection), min(c.step, quarterPeriod/MaxSteps))
 		rejection := float64(r.rejection * square(step/c.step))
 		c.step, r.correlation = step, max(0, 1-(1-r.correlation)*(1-rejection)/(1-r.rejection))
 	}
@@ -126,7 +126,7 @@ func (c *pilot) check(r report) error {
 	if len(c.z) <= checkedLocals && r.rejection > normalRejection {
 		tails = append(tails, indices(len(c.now.q))[len(c.transformed):]...)
 	}
-	for ; quarterPeriod/c.step <= maxSteps && c.err == nil; c.step *= 0.7 {
+	for ; quarterPeriod/c.step <= MaxSteps && c.err == nil; c.step *= 0.7 {
 		if c.reachesTails(tails, r.states) {
 			return nil
 		}

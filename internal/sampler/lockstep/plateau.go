@@ -6,18 +6,16 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 )
 
-// This file looks for mass where a scale is near 0. The likelihood of a non-centred model levels off there, so under a prior
-// like Gamma(0.05, 0.05) the log of the scale has a long plateau. A dip in the density can separate it from the mode, and
-// short chains then don't reach it.
+// This file looks for mass where a scale is near 0. A dip in the density can separate such a plateau from the
+// mode, and short chains then don't reach it.
 
 const (
 	// Each of the first probedScales is moved both ways on the unconstrained scale, by nearProbe and then by farProbe. The
 	// first ends most probes before they reach values that a solver would struggle with.
 	probedScales, nearProbe, farProbe = 32, 5, 30
-	// The log density of a plateau has a slope below plateauSlope. A prior that is finite at the bound gives 1 or more.
-	plateauSlope = 0.25
 )
 
 // plateauMass returns the log mass of the heaviest plateau that the chains have not reached, relative to theirs; -Inf
@@ -76,12 +74,12 @@ func (e *ensemble) findPlateaus(visited box) (probes []probe, err error) {
 			return nil, err
 		}
 	}
-	return slices.DeleteFunc(probes, func(p probe) bool { return !(math.Abs(p.gradient()[p.element]) < plateauSlope) }), nil
+	return slices.DeleteFunc(probes, func(p probe) bool { return !(math.Abs(p.gradient()[p.element]) < structure.PlateauSlope) }), nil
 }
 
 // moveProbes shifts each probe by distance in its direction, and drops those whose density is then negligible.
 func (e *ensemble) moveProbes(probes []probe, distance float64) (kept []probe, _ error) {
-	least := meanLogDensity(e.chains) - e.largeGain() - plateauSlope*farProbe
+	least := meanLogDensity(e.chains) - e.largeGain() - structure.PlateauSlope*farProbe
 	for round := range slices.Chunk(probes, e.Chains) {
 		var from []point
 		for _, p := range round {

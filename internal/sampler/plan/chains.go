@@ -240,8 +240,8 @@ func (p *Plan) suitsLockstep() (string, error) {
 		p.lockstepPossible(), unless(!vectorised || p.poolsWarmup() != nil, "chees samples long chains faster on XLA"))
 }
 
-// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit uses one core of this machine, so
-// it pays only where a lockstep warmup has few cores too. The structure may still be unknown.
+// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit uses a few cores of this machine, so
+// it pays only where a lockstep warmup has few cores too, or where it is quick. The structure may still be unknown.
 func (p *Plan) mapSuitsAutoChains() error {
 	c, s := &p.given, p.Facts.Structure
 	switch {
@@ -253,9 +253,9 @@ func (p *Plan) mapSuitsAutoChains() error {
 		return nil
 	}
 	return first(
-		unless(c.cores() < lockstep.MinChains, "its fit would use one of %d cores", c.cores()),
-		unless(p.nutsSeconds(hierarchicalSteps) >= minMapSeconds, "a lockstep warmup ends sooner than its fit would"),
-		unless(s == nil || s.Local > 0 || s.Effects > 0, "the model has no local parameters"),
+		unless(c.cores() < lockstep.MinChains || p.nutsSeconds(hierarchicalSteps) < affordableSeconds, "most of the %d cores would wait for its fit", c.cores()),
+		unless(s == nil || s.hasLocals(), "the model has no local parameters"),
+		unless(s == nil || p.mapWorthTrying(), "a lockstep warmup ends sooner than its fit would"),
 	)
 }
 

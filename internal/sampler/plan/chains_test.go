@@ -20,9 +20,9 @@ func TestAutoChains(t *testing.T) {
 		model          edit
 		want, measured string // kernel, chains × most draws, ESS
 	}{
-		{"laptop", all(quick, cores(2)), "lockstep, 16 × 4000, 400", ""},
-		{"six cores", all(quick, cores(6)), "lockstep, 18 × 3000, 400", ""},
-		{"twelve cores", all(quick, cores(12)), "lockstep, 16 × 4000, 400", ""},
+		{"laptop", all(quick, cores(2)), "lockstep, 16 × 4000, 400", "structure"},
+		{"six cores", all(quick, cores(6)), "lockstep, 18 × 3000, 400", "structure"},
+		{"twelve cores", all(quick, cores(12)), "lockstep, 16 × 4000, 400", "structure"},
 		{"server", all(slow, cores(48)), "lockstep, 48 × 1000, 400", ""},
 		{"large cluster", all(slow, slots(1024)), "lockstep, 128 × 1000, 400", ""},
 		{"small cluster", all(slow, slots(4)), "lockstep, 16 × 4000, 400", ""},
@@ -31,14 +31,16 @@ func TestAutoChains(t *testing.T) {
 		{"local device", all(slow, cores(2), onXLA, func(f *Facts, _ *Config) { f.Device = true }), "lockstep, 128 × 1000, 400", ""},
 		{"many parameters", all(parameters(50_000, 3), rows(10), cores(128)), "lockstep, 41 × 1000, 400", ""},
 		{"very many parameters", all(parameters(1e6, 3), rows(10), cores(128)), "lockstep, 16 × 4000, 400", ""},
-		{"given length", all(quick, cores(2), func(_ *Facts, c *Config) { c.DrawsGiven, c.StopESS = true, 2000 }), "lockstep, 16 × 1000, 2000", ""},
+		{"given length", all(quick, cores(2), func(_ *Facts, c *Config) { c.DrawsGiven, c.StopESS = true, 2000 }), "lockstep, 16 × 1000, 2000", "structure"},
 		{"kernel alone", all(quick, set("kernel", "lockstep"), func(_ *Facts, c *Config) { c.Workers = 32 }), "lockstep, 32 × 2000, 400", ""},
 
 		{"laptop, slow multilevel", all(slow, cores(2)), "split, 4 × 4000, 400", "structure map"},
 		{"workstation, slow multilevel", all(slow, cores(12)), "split, 12 × 4000, 400", "structure map"},
 		{"laptop, refused map", all(slow, refused, cores(2)), "lockstep, 16 × 4000, 400", "structure map"},
 		{"laptop, slow regression", all(regression, rows(10_000), cores(2)), "lockstep, 16 × 4000, 400", "structure"},
-		{"laptop, small funnel", all(schools, rows(8), funnel, cores(2)), "lockstep, 16 × 4000, 400", ""},
+		{"laptop, small funnel", all(schools, rows(8), cores(2)), "split, 4 × 4000, 400", "structure map"},
+		{"server, small funnel", all(schools, rows(8), cores(64)), "split, 15 × 4000, 400", "structure map"},
+		{"laptop, small, no scale", all(schools, noScale, rows(8), cores(2)), "lockstep, 16 × 4000, 400", "structure"},
 
 		{"gibbs", all(slow, slots(128), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, 8 × 4000, 400", ""},
 		{"black box", all(quick, cores(32), set("kernel", "slice"), func(f *Facts, _ *Config) { f.BlackBox = true }), "slice, 4 × 4000, 400", ""},

@@ -35,7 +35,6 @@ type Facts struct {
 
 	// The rest are nil until a plan has asked for them.
 	Structure  *Structure
-	Pilot      *Pilot
 	Map        *MapFit
 	BlockMap   *MapFit
 	Separation *Separation
@@ -49,7 +48,6 @@ type Measurement int
 const (
 	Nothing Measurement = iota
 	AnalyseStructure
-	RunPilot
 	FitMap
 	FitBlockMap
 	SeparateRows
@@ -60,20 +58,17 @@ const (
 // random effects. If the Hessian is dense, all are global.
 type Structure struct {
 	Local, Global int
-	Effects       int // the elements that a block map would draw given the others; 0 if no parameter scales any
-}
-
-// Pilot describes a short NUTS chain after its warmup.
-type Pilot struct {
-	Steps       float64 // leapfrog steps per transition
-	Divergences float64 // share of the transitions
-	BFMI        float64 // E-BFMI (Betancourt 2016)
+	Effects       int  // the elements that a block map would draw given the others; 0 if no parameter scales any
+	Scales        int  // the global parameters that have a constraint
+	DenseEffects  int  // the scaled effects among the global parameters, as those of a smooth
+	Field         bool // local parameters depend on their neighbours, as in a spatial field or a time series
 }
 
 // MapFit is the outcome of an attempt to fit a transport map.
 type MapFit struct {
 	Refusal    error // nil if the map passed its checks, and Plan.MapPays
-	OverBudget bool  // it was refused for exceeding Plan.MapBudget
+	OverBudget bool  // it was refused for exceeding Plan.MapBudget or Plan.MapStageLimit
+	Deferred   bool  // the same, under a MapStageLimit, so that it may pass without one
 	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
 	StepSize, Steps, Correlation float64
 	Seconds                      float64 // a bound on what the map adds to a leapfrog step

@@ -69,7 +69,7 @@ func (p *Plan) chooseKernel() {
 			}
 			return
 		}
-		if errors.As(err, new(pending)) {
+		if isPending(err) {
 			open += string(c.kernel) + " or "
 		} else {
 			p.core.Rejected = append(p.core.Rejected, store.PlanAlternative{Name: string(c.kernel), Reason: err.Error()})

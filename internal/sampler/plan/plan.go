@@ -20,6 +20,8 @@ type Plan struct {
 	UsesBlockMap bool // that is Facts.BlockMap, not Facts.Map
 	// MapBudget is the most gradients that the fit of a map may take; 0 for its own limits.
 	MapBudget int
+	// MapStageLimit is the same for each stage of that fit, if a block map can be tried instead.
+	MapStageLimit int
 	// StartsAtMode and MetricFromMode say that the chains use what a refused map has left: see MapFit.
 	StartsAtMode, MetricFromMode bool
 
@@ -51,6 +53,8 @@ func Decide(c Config, f Facts) (Plan, error) {
 type pending string
 
 func (why pending) Error() string { return string(why) }
+
+func isPending(err error) bool { return errors.As(err, new(pending)) }
 
 // measure asks for a measurement, unless an earlier one is still to come. A dry run makes none that samples or optimises.
 func (p *Plan) measure(m Measurement, why string) error {

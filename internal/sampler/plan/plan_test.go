@@ -31,24 +31,28 @@ func summed(f *Facts, _ *Config)      { f.SufficientStatistics = true }
 func inseparable(f *Facts, _ *Config) { f.Separation = &Separation{Obstacle: errors.New("rows meet")} }
 func solver(f *Facts, _ *Config)      { f.GradientSeconds = math.Inf(1) }
 
-// The structure of a model, and what a pilot chain and the fit of a map would find.
+// The structure of a model, and what the fit of a map would find.
 func parameters(local, global int) edit {
 	return func(f *Facts, _ *Config) {
-		f.Dimension, f.LongestAxis, f.Structure = local+global, local, &Structure{Local: local, Global: global}
+		f.Dimension, f.LongestAxis, f.Structure = local+global, local, &Structure{Local: local, Global: global, Scales: min(global, 1)}
 	}
 }
 
 // effects says that a block map could draw all but three of the parameters.
 func effects(f *Facts, _ *Config) { f.Structure.Effects = f.Dimension - 3 }
 
+func noScale(f *Facts, _ *Config) { f.Structure.Scales = 0 }
+func field(f *Facts, _ *Config)   { f.Structure.Field = true }
+func smooth(f *Facts, _ *Config)  { f.Structure.DenseEffects = f.Structure.Effects }
+
 func blockFit(x MapFit) edit { return func(f *Facts, _ *Config) { f.BlockMap = &x } }
-func pilot(x Pilot) edit     { return func(f *Facts, _ *Config) { f.Pilot = &x } }
 func fit(x MapFit) edit      { return func(f *Facts, _ *Config) { f.Map = &x } }
 
 var (
 	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
 
-	funnel     = pilot(Pilot{Steps: 15, BFMI: 0.3})
+	longFit    = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Deferred: true})
+	noBlocks   = blockFit(MapFit{Refusal: errors.New("disagree")})
 	rough      = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
 	overBudget = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, OverBudget: true})
 	knownModes = fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, Starts: true})
@@ -92,20 +96,17 @@ var cases = []struct {
 	{"solver", all(regression, rows(10), solver), "split, all rows, unit, 50, map", "structure map"},
 	{"no parameters", all(parameters(0, 0), rows(10_000)), "nuts, all rows, dense-grad, 1000", ""},
 	{"one parameter", all(parameters(0, 1), rows(10)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"small multilevel", all(schools, rows(8)), "nuts, all rows, dense-grad, 1000", "structure pilot"},
-	{"small funnel", all(schools, rows(8), funnel), "split, all rows, unit, 50, map", "structure pilot map"},
-	{"divergences", all(schools, rows(8), pilot(Pilot{Steps: 7, BFMI: 1, Divergences: 0.05})), "split, all rows, unit, 50, map", "structure pilot map"},
-	{"deep trees", all(schools, rows(8), pilot(Pilot{Steps: 100, BFMI: 1})), "split, all rows, unit, 50, map", "structure pilot map"},
-	{"failed pilot", all(schools, rows(8), pilot(Pilot{BFMI: math.NaN()})), "nuts, all rows, dense-grad, 1000", "structure pilot"},
+	{"small multilevel", all(schools, rows(8)), "split, all rows, unit, 50, map", "structure map"},
+	{"small, no scale", all(schools, noScale, rows(8)), "nuts, all rows, dense-grad, 1000", "structure"},
+	{"larger, no scale", all(schools, noScale, rows(30)), "split, all rows, unit, 50, map", "structure map"},
 	{"197 levels", all(multilevel, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
 	{"dense", all(parameters(0, 500), rows(2000)), "nuts, all rows, low-rank-diag, 1000", "structure"},
 	{"autocorrelated map", all(multilevel, rows(2000), fit(MapFit{Steps: 2, StepSize: 1, Correlation: 0.5})), "split, all rows, unit, 50, map, thin 2", "structure map"},
-	{"rough map", all(schools, rows(200), rough), "nuts, all rows, dense-grad, 1000", "structure map pilot"},
-	{"rough map, funnel", all(schools, rows(200), rough, funnel), "split, all rows, unit, 50, map", "structure map pilot"},
-	{"rough map, slow model", all(multilevel, rows(2000), rough), "split, all rows, unit, 50, map", "structure map"},
-	{"over budget", all(schools, rows(200), overBudget), "nuts, all rows, dense-grad, 1000", "structure map pilot"},
-	{"over budget, funnel", all(schools, rows(200), overBudget, funnel), "split, all rows, unit, 50, map", "structure map pilot map"},
-	{"over budget, slow model", all(multilevel, rows(2000), overBudget, funnel), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"rough map", all(regression, rows(200), rough), "nuts, all rows, dense-grad, 1000", "structure map"},
+	{"rough map, funnel", all(schools, rows(200), rough), "split, all rows, unit, 50, map", "structure map"},
+	{"rough map, slow model", all(regression, rows(2000), rough), "split, all rows, unit, 50, map", "structure map"},
+	{"over budget", all(multilevel, rows(2000), overBudget), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"long fit", all(multilevel, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
 	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure map"},
 	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map"},
 	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
@@ -113,6 +114,13 @@ var cases = []struct {
 	// Block maps.
 	{"effects, good map", all(multilevel, effects, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
 	{"effects, refused map", all(multilevel, effects, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, long fit", all(multilevel, effects, rows(2000), longFit), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, long fit, no block map", all(multilevel, effects, rows(2000), longFit, noBlocks), "split, all rows, unit, 50, map", "structure map blocks map"},
+	{"effects, long fit, slow block map", all(multilevel, effects, rows(2000), longFit, blockFit(MapFit{Steps: 20, StepSize: 0.1})),
+		"split, all rows, unit, 50, map", "structure map blocks map"},
+	{"effects, long fit of a field", all(multilevel, effects, field, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
+	{"small smooth", all(parameters(0, 20), effects, smooth, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"large smooth", all(parameters(0, 150), effects, smooth, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
 	{"effects, two modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true})),
 		"nuts, all rows, low-rank-diag, 1000", "structure map"},
 	{"effects, negligible modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, OneMode: true, Starts: true})),
@@ -127,17 +135,17 @@ var cases = []struct {
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks map"},
 	{"effects, over budget, then refused", all(multilevel, effects, rows(2000), knownModes, separate, func(f *Facts, _ *Config) { f.Map.OverBudget = true }),
 		"nuts, all rows, low-rank-diag, 1000", "structure map blocks map blocks"},
-	{"effects, both refused", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Refusal: errors.New("disagree")})),
+	{"effects, both refused", all(multilevel, effects, rows(2000), refused, noBlocks),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
 	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure map blocks"},
 	{"effects, poorer block map", all(multilevel, effects, rows(2000), poor, blockFit(MapFit{Steps: 20, StepSize: 0.1})), "split, all rows, unit, 50, map", "structure map blocks"},
-	{"effects, costly block map", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.02})),
+	{"effects, costly block map", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06})),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
-	{"effects, costly block map, stiff", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.02, Stiffness: 100})),
+	{"effects, costly block map, stiff", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06, Stiffness: 100})),
 		"split, all rows, unit, 50, block map", "structure map blocks"},
 	{"effects, rough map, slow model", all(multilevel, effects, rows(2000), rough), "split, all rows, unit, 50, block map", "structure map blocks"},
 	{"dense effects", all(parameters(0, 500), effects, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
-	{"few dense effects", all(parameters(0, 20), effects, rows(1)), "nuts, all rows, low-rank-diag, 1000", "structure pilot"},
+	{"few dense effects", all(parameters(0, 20), effects, rows(1)), "split, all rows, unit, 50, map", "structure map"},
 	{"too many effects", all(parameters(50_000, 3), effects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
 
 	// Many rows.
@@ -281,9 +289,9 @@ func TestSingleChain(t *testing.T) {
 	}
 }
 
-// world returns all facts of a case, with a healthy pilot chain and a good map unless it says otherwise.
+// world returns all facts of a case, with a good map unless it says otherwise.
 func world(e edit) (Facts, Config) {
-	f, c := Facts{F64: true, Pilot: &Pilot{Steps: 7, BFMI: 1}, Map: &MapFit{Steps: 2, StepSize: 0.8, OneMode: true}}, DefaultConfig()
+	f, c := Facts{F64: true, Map: &MapFit{Steps: 2, StepSize: 0.8, OneMode: true}}, DefaultConfig()
 	f.BlockMap = new(*f.Map)
 	e(&f, &c)
 	return f, c
@@ -292,7 +300,7 @@ func world(e edit) (Facts, Config) {
 // decide plans as package prepared does, but looks the costly facts up instead of measuring them.
 func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 	f := truth
-	f.Structure, f.Pilot, f.Map, f.BlockMap, f.Separation, f.Expansion = nil, nil, nil, nil, nil, nil
+	f.Structure, f.Map, f.BlockMap, f.Separation, f.Expansion = nil, nil, nil, nil, nil
 	for range 8 {
 		p, err := Decide(c, f)
 		switch p.Next {
@@ -300,12 +308,11 @@ func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 			return p, strings.TrimSpace(measured), err
 		case AnalyseStructure:
 			f.Structure, measured = truth.Structure, measured+" structure"
-		case RunPilot:
-			f.Pilot, measured = truth.Pilot, measured+" pilot"
 		case FitMap:
 			f.Map, measured = new(*truth.Map), measured+" map"
-			if f.Map.OverBudget = f.Map.OverBudget && p.MapBudget > 0; f.Map.OverBudget {
-				f.Map = &MapFit{Refusal: errors.New("too many gradients"), OverBudget: true}
+			f.Map.Deferred = f.Map.Deferred && p.MapStageLimit > 0
+			if f.Map.OverBudget = f.Map.Deferred || f.Map.OverBudget && p.MapBudget > 0; f.Map.OverBudget {
+				f.Map = &MapFit{Refusal: errors.New("too many gradients"), OverBudget: true, Deferred: f.Map.Deferred}
 			}
 			f.Map.Refusal, f.Map.FromPilot = cmp.Or(f.Map.Refusal, p.MapPays(f.Map)), f.BlockMap != nil
 		case FitBlockMap:

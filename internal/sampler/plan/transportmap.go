@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -16,22 +15,23 @@ import (
 // This file decides whether a run samples in the coordinates of a transport map from package laplace.
 
 const (
-	// A map is tried if NUTS would take minMapSeconds by the static cost model. A shorter run ends before a fit would.
+	// A model without a funnel gets a map if NUTS would take minMapSeconds by the static cost model.
 	minMapSeconds = 0.3
-	// Below affordableSeconds, a pilot chain of NUTS costs less than a second.
+	// Below affordableSeconds, NUTS ends within seconds.
 	affordableSeconds = 10
-	// minMapTransitions is the least work, over all chains, that repays a fit or a pilot chain.
+	// minMapTransitions is the least work, over all chains, that repays a fit.
 	minMapTransitions = 1000
-	// A pilot chain shows a funnel if its E-BFMI is below funnelBFMI, or if it diverges. From healthyBFMI it shows no
-	// trace of one.
-	funnelBFMI, healthyBFMI = 0.5, 0.8
-	// A map must beat the gradients that NUTS needs per effective draw: about nutsPerParameter for each parameter, from
-	// nutsLeast to nutsMost, and the most in a funnel.
-	nutsPerParameter, nutsLeast, nutsMost = 3, 12, 100
+	// A map must beat the gradients that NUTS needs per effective draw, warmup included: about nutsPerParameter for each
+	// parameter, from nutsLeast to nutsMost. It needs the most in a funnel, and nutsHard where only a block map works.
+	nutsPerParameter, nutsLeast, nutsMost, nutsHard = 3, 12, 100, 400
 	// With a measured stiffness it needs at least nutsPerStiffness times that.
 	nutsPerStiffness = 8
 	// A block map is tried beside a map that needs more than poorMap gradients per effective draw.
 	poorMap = 12
+	// A block map's fit takes about blockGradients. The other map is the faster one where its own fit takes fewer.
+	blockGradients = 5000
+	// Beyond maxDenseEffects, the search for modes runs on a large funnel, and does not converge within its budget.
+	maxDenseEffects = 32
 	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
 	burnIn = 50
 	// Chains are thinned until the autocorrelation of their draws is below maxCorrelation, but by at most maxThin. A
@@ -53,11 +53,11 @@ func (p *Plan) chooseMap() {
 		p.UsesMap = len(p.given.Map.Text) > 0
 		return
 	}
-	motive, err := p.mapVerdict()
+	err := p.mapVerdict()
 	p.UsesMap, p.noMap = err == nil, err
 	if err != nil {
 		p.mapping = store.PlanChoice{Topic: "map", Value: "none", Reason: err.Error()}
-		if errors.As(err, new(pending)) {
+		if isPending(err) {
 			p.mapping.Value = undecided
 		}
 		return
@@ -71,39 +71,52 @@ func (p *Plan) chooseMap() {
 		what = fmt.Sprintf("transport map for %d local and %d global parameters", s.Local, s.Global)
 	}
 	p.adoptPilot(fit)
-	p.mapping = store.PlanChoice{Topic: "map", Value: "transport map", Reason: fmt.Sprintf("%sa %s needs %.1f gradients per draw",
-		motive, what, fit.Steps*float64(p.Config.Thin))}
+	p.mapping = store.PlanChoice{Topic: "map", Value: "transport map", Reason: fmt.Sprintf("a %s needs %.1f gradients per draw",
+		what, fit.Steps*float64(p.Config.Thin))}
 }
 
-// mapVerdict returns why the run has no map, as a clause that can stand alone; nil if it has one. motive leads the reason.
-func (p *Plan) mapVerdict() (motive string, _ error) {
+// mapVerdict returns why the run has no map, as a clause that can stand alone; nil if it has one.
+func (p *Plan) mapVerdict() error {
 	f := &p.Facts
 	if err := first(p.mapPossible(), p.mapSuitsAutoChains()); err != nil {
-		return "", fmt.Errorf("no transport map is tried, because %w", err)
+		return fmt.Errorf("no transport map is tried, because %w", err)
 	}
 	if f.Structure == nil {
-		return "", p.measure(AnalyseStructure, "the structure is unknown")
+		return p.measure(AnalyseStructure, "the structure is unknown")
 	}
 	if n := f.Structure.Global; n > laplace.MaxGlobal && !p.hasBlocks() {
-		return "", fmt.Errorf("no transport map is tried, because %d parameters affect all others, and the limit is %d", n, laplace.MaxGlobal)
+		return fmt.Errorf("no transport map is tried, because %d parameters affect all others, and the limit is %d", n, laplace.MaxGlobal)
 	}
 	if p.auto() {
-		if err := p.mapWorthTrying(); err != nil {
-			return "", err
+		if !p.mapWorthTrying() {
+			return errors.New("NUTS ends sooner than the fit of a transport map would")
 		}
 		p.MapBudget = p.mapBudget()
 	}
 	err := p.fittedVerdict()
-	if !errors.As(err, new(pending)) && p.wantsBlockMap(err) {
+	if !isPending(err) && p.wantsBlockMap(err) {
 		err = p.blockVerdict(err)
 	}
-	if f.Pilot.showsFunnel() {
-		motive = "a pilot chain of NUTS met a funnel or a wall, and "
+	switch {
+	case isPending(err):
+	case f.Map != nil && f.Map.Deferred && (err != nil || f.BlockMap.Steps > laplace.MaxSteps):
+		return p.measure(FitMap, fitPending)
+	case err != nil:
+		return fmt.Errorf("a transport map was tried and rejected, because %w", err)
 	}
-	if err != nil && !errors.As(err, new(pending)) {
-		return "", fmt.Errorf("%sa transport map was tried and rejected, because %w", motive, err)
-	}
-	return motive, err
+	return err
+}
+
+func (s *Structure) hasLocals() bool { return s.Local > 0 || s.Effects > 0 }
+
+// mayHaveFunnel reports whether a parameter may set the spread of others.
+func (s *Structure) mayHaveFunnel() bool { return s.Local > 0 && s.Scales > 0 || s.Effects > 0 }
+
+// mapWorthTrying reports whether NUTS would be slow, or may meet a funnel. A small model's map is fitted sooner than a chain
+// of NUTS could find out.
+func (p *Plan) mapWorthTrying() bool {
+	s := p.Facts.Structure
+	return s.mayHaveFunnel() || p.nutsSeconds(TypicalSteps) >= minMapSeconds || s.hasLocals() && p.nutsSeconds(hierarchicalSteps) >= minMapSeconds
 }
 
 const fitPending = "a transport map is fitted when the run starts, and used if it passes its checks"
@@ -113,12 +126,15 @@ var errTooGlobal = errors.New("too many parameters affect all others")
 // fittedVerdict returns why the map from laplace.Fit is of no use. It comes first because it searches for modes.
 func (p *Plan) fittedVerdict() error {
 	switch f := &p.Facts; {
-	case f.Structure.Global > laplace.MaxGlobal:
+	case f.Structure.Global > laplace.MaxGlobal || p.hasBlocks() && f.Structure.DenseEffects > maxDenseEffects:
 		return errTooGlobal
 	case f.Map == nil:
+		if p.hasBlocks() && !f.Structure.Field {
+			p.MapStageLimit = blockGradients
+		}
 		return p.measure(FitMap, fitPending)
 	default:
-		return cmp.Or(p.secondOpinion(f.Map), f.Map.Refusal)
+		return f.Map.Refusal
 	}
 }
 
@@ -142,14 +158,15 @@ func (p *Plan) blockVerdict(refusal error) error {
 	}
 	// The search ended early, or has missed these optima. NUTS's chains would disagree too, or start in the wrong one.
 	if fit.OtherOptima && other != nil && !other.FromPilot && (other.OverBudget || other.OneMode) {
-		return p.refitMap()
+		p.MapBudget = 0
+		return p.measure(FitMap, fitPending)
 	}
-	err := cmp.Or(fit.Refusal, p.secondOpinion(fit))
-	if refusal == nil && !errors.As(err, new(pending)) {
+	err := fit.Refusal
+	if refusal == nil {
 		p.UsesBlockMap = err == nil && (other.Rough && !fit.Rough || p.mapCost(fit) < p.mapCost(other))
 		return nil
 	}
-	if p.UsesBlockMap = err == nil; err != nil && other != nil && !errors.As(err, new(pending)) {
+	if p.UsesBlockMap = err == nil; err != nil && other != nil {
 		return fmt.Errorf("%w, and a block map because %w", refusal, err)
 	}
 	return err
@@ -174,53 +191,9 @@ func (p *Plan) mapPossible() error {
 	)
 }
 
-// mapWorthTrying returns nil if NUTS would be slow, or would meet a funnel. If the cost model expects a quick run, a pilot
-// chain, which is then quick too, looks at the geometry.
-func (p *Plan) mapWorthTrying() error {
-	f, quick := &p.Facts, errors.New("NUTS ends sooner than the fit of a transport map would")
-	switch {
-	case p.nutsSeconds(TypicalSteps) >= minMapSeconds:
-		return nil
-	case f.Structure.Local == 0 && !p.hasBlocks():
-		return quick
-	case p.nutsSeconds(hierarchicalSteps) >= minMapSeconds:
-		return nil
-	case f.Pilot == nil:
-		return p.measure(RunPilot, "a transport map is tried if a pilot chain of NUTS meets a funnel or long trajectories")
-	case f.Pilot.showsFunnel() || p.nutsSeconds(f.Pilot.Steps) >= minMapSeconds:
-		return nil
-	}
-	return fmt.Errorf("%w, and a pilot chain met no funnel", quick)
-}
-
-// secondOpinion lets a pilot chain of NUTS settle a doubtful fit, if NUTS is affordable. A funnel, where NUTS would end with
-// a warning, is worth a fit without a budget. A healthy NUTS is better than a map that may warn of a few divergences.
-func (p *Plan) secondOpinion(fit *MapFit) error {
-	switch pilot := p.Facts.Pilot; {
-	case !p.auto() || !fit.Rough && !fit.OverBudget || p.nutsSeconds(hierarchicalSteps) >= affordableSeconds:
-	case pilot == nil:
-		return p.measure(RunPilot, "the transport map is doubtful")
-	case fit.OverBudget && pilot.BFMI < funnelBFMI:
-		return p.refitMap()
-	case fit.Rough && pilot.Divergences == 0 && pilot.BFMI >= healthyBFMI:
-		return errors.New("it may diverge, and a pilot chain of NUTS was healthy")
-	}
-	return nil
-}
-
-// refitMap asks for a fit without a budget.
-func (p *Plan) refitMap() error {
-	p.MapBudget = 0
-	return p.measure(FitMap, "the transport map is fitted again")
-}
-
 // allowsModes reports whether a run under a map can warn of several modes. Clients of CmdStan make a run of each chain. Only
 // their own R-hat warns of modes, and it needs dispersed chains.
 func (p *Plan) allowsModes() bool { return !p.auto() || p.given.Chains > 1 }
-
-func (x *Pilot) showsFunnel() bool {
-	return x != nil && (x.BFMI < funnelBFMI || x.Divergences > 0)
-}
 
 // gradientsPerESS returns the leapfrog steps of an effective draw, if the chain is autoregressive.
 func (x *MapFit) gradientsPerESS() float64 {
@@ -232,17 +205,22 @@ func (p *Plan) mapCost(fit *MapFit) float64 {
 	return fit.gradientsPerESS() * (1 + fit.Seconds/p.stepSeconds(p.gradientSeconds()))
 }
 
-// MapPays returns an error unless a map was asked for, or promises more effective draws per second than NUTS.
+// MapPays judges the fit that the plan has asked for. It returns an error unless the user wants a map, or it promises more
+// effective draws per second than NUTS.
 func (p *Plan) MapPays(fit *MapFit) error {
 	f := &p.Facts
 	limit := float64(min(max(nutsLeast, nutsPerParameter*f.Dimension), nutsMost))
-	if f.Pilot.showsFunnel() {
+	if p.Next == FitBlockMap {
+		limit = nutsHard
+	} else if f.Structure.mayHaveFunnel() {
 		limit = nutsMost
 	}
 	limit = max(limit, nutsPerStiffness*fit.Stiffness)
 	return first(
 		unless(fit.OneMode || p.allowsModes(), "the posterior has several modes"),
 		unless(!p.auto() || p.mapCost(fit) < limit, "its pilot chain was no faster"),
+		unless(!p.auto() || !fit.Rough || f.Structure.mayHaveFunnel() || p.nutsSeconds(hierarchicalSteps) >= affordableSeconds,
+			"it may diverge, and NUTS takes only seconds"),
 	)
 }
 

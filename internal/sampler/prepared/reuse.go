@@ -20,7 +20,7 @@ func CacheKey(c plan.Config) (string, error) {
 
 // DependsOnSeed reports whether another seed or other initial values need another sampler, because a measurement used them.
 func (p *Sampler) DependsOnSeed() bool {
-	return p.Facts.Map != nil || p.Facts.BlockMap != nil || p.Facts.Pilot != nil && len(p.given.Init.Text) > 0
+	return p.Facts.Map != nil || p.Facts.BlockMap != nil
 }
 
 // StartOf returns the initial point for another configuration with the same CacheKey, given its Init. The

@@ -141,7 +141,7 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 // decide sets the plan, after the measurements that it asks for.
 func (b *builder) decide() (err error) {
 	measurements := map[plan.Measurement]func() error{
-		plan.AnalyseStructure: b.analyseStructure, plan.RunPilot: b.runPilot, plan.FitMap: b.fitMap,
+		plan.AnalyseStructure: b.analyseStructure, plan.FitMap: b.fitMap,
 		plan.FitBlockMap: b.fitBlockMap, plan.SeparateRows: b.separateRows, plan.ExpandRows: b.expandRows,
 	}
 	for {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
+	"runtime"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -28,14 +29,23 @@ func (b *builder) analyseStructure() (err error) {
 			b.structure.Global = append(b.structure.Global, int32(i))
 		}
 	}
-	b.facts.Structure = &plan.Structure{Local: len(b.structure.Local), Global: len(b.structure.Global)}
+	b.facts.Structure = &plan.Structure{Local: len(b.structure.Local), Global: len(b.structure.Global), Field: b.structure.HasField()}
+	for _, element := range structure.Scales(&b.Bundle.Manifest) {
+		b.facts.Structure.Scales += len(b.structure.GlobalIn(element, 1))
+	}
 	if b.cut, err = structure.FindCut(b.Bundle); err == nil && len(b.Bundle.LogDensity.In) == 1+len(b.Model.Columns) {
 		for _, site := range b.cut.Sites {
 			b.facts.Structure.Effects += site.Size
+			if site.Scaled {
+				b.facts.Structure.DenseEffects += len(b.structure.GlobalIn(site.Offset, site.Size))
+			}
 		}
 	}
 	return nil
 }
+
+// minThreadedSeconds is the bound on a gradient's time from which waking other threads for a few of them pays.
+const minThreadedSeconds = 2e-4
 
 // attempt runs the fit of a map, and sets the fact that it measures. keep takes a map that has passed its checks, and returns
 // its MapFit.Seconds. Any failure of the fit is a refusal: NUTS may well work where the fit could not even be compiled.
@@ -49,7 +59,12 @@ func (b *builder) attempt(fact **plan.MapFit, keep func(*laplace.Map) float64, f
 		c.OnMapFit()
 	}
 	schema, _ := schemaOf(*c, &b.Bundle.Manifest) // Outline reports its error
-	o := laplace.Options{TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: b.MapChains(), Sites: schema.Sites, Budget: b.MapBudget}
+	o := laplace.Options{
+		TargetAccept: c.TargetAccept, Seed: *c.Seed, Chains: b.MapChains(), Sites: schema.Sites, Budget: b.MapBudget, StageLimit: b.MapStageLimit,
+	}
+	if b.facts.GradientSeconds >= minThreadedSeconds {
+		o.Threads = min(c.Threads(), runtime.GOMAXPROCS(0))
+	}
 	if o.Engine, err = b.watched(run); err != nil {
 		return err
 	}
@@ -128,7 +143,9 @@ func (b *builder) fitMap() error {
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
-	fit.OverBudget, fit.OneMode = b.MapBudget > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong), refusal.Starts != nil && !refusal.Multimodal
+	fit.OverBudget = b.MapBudget+b.MapStageLimit > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong)
+	fit.Deferred = fit.OverBudget && b.MapStageLimit > 0 && (b.MapBudget == 0 || b.MapStageLimit < b.MapBudget)
+	fit.OneMode = refusal.Starts != nil && !refusal.Multimodal
 	fit.Starts, fit.Variances = b.fromMode.starts != nil, b.fromMode.inverseMass.Text != nil
 	return nil
 }

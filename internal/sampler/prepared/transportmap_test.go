@@ -69,8 +69,8 @@ func mustCompile(t *testing.T, cfg plan.Config, m Model) *Sampler {
 	return p
 }
 
-// TestPilotFindsFunnel checks both parameterisations of a hierarchical model with weak data, which NUTS samples quickly.
-func TestPilotFindsFunnel(t *testing.T) {
+// TestSmallMultilevelGetsMap checks both parameterisations of a hierarchical model with weak data, which NUTS samples quickly.
+func TestSmallMultilevelGetsMap(t *testing.T) {
 	for _, centred := range []bool{false, true} {
 		m, err := model.New("schools", tensor.F64, func(c *model.Context, d struct{ Y tensor.Value }) {
 			mu, tau, school := c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.HalfCauchy(5)), c.Plate("school", 8)
@@ -85,8 +85,8 @@ func TestPilotFindsFunnel(t *testing.T) {
 		}
 		cfg := plan.DefaultConfig()
 		cfg.Seed = new(uint64(1))
-		if p := mustPlan(t, cfg, Model{Model: m}); p.Facts.Pilot == nil || p.UsesMap != centred {
-			t.Errorf("centred %v: pilot %+v: %s", centred, p.Facts.Pilot, p.Record().Summary)
+		if p := mustPlan(t, cfg, Model{Model: m}); !p.UsesMap || p.Facts.Structure.Scales != 1 {
+			t.Errorf("centred %v: %+v: %s", centred, p.Facts.Structure, p.Record().Summary)
 		}
 	}
 }

@@ -24,7 +24,10 @@ type Cut struct {
 }
 
 // CutSite is a range of the position that belongs to x.
-type CutSite struct{ Offset, Size int }
+type CutSite struct {
+	Offset, Size int
+	Scaled       bool // θ multiplies it
+}
 
 // Effect is an array of the cut: a range of its vector of effects, which is affine in one of its sites.
 type Effect struct{ Site, From, To int }
@@ -64,6 +67,7 @@ func FindCut(b *bundle.Bundle) (_ *Cut, err error) {
 			e := Effect{len(c.Sites), size, size + tensor.NumElements(n.Shape)}
 			c.Effects, c.nodes[n], size = append(c.Effects, e), e, e.To
 		}
+		f.sites[s].Scaled = isScaled[s]
 		c.Sites, scaled = append(c.Sites, f.sites[s]), scaled || isScaled[s] && f.sites[s].Size > 1
 	}
 	if !scaled {
@@ -94,7 +98,7 @@ func newCutFinder(density *tensor.Func, m *bundle.Manifest) *cutFinder {
 	latent := slices.DeleteFunc(slices.Clone(m.Sites), func(s bundle.SiteInfo) bool { return !s.IsLatent() || s.SummedOut || s.UnconstrainedSize == 0 })
 	slices.SortStableFunc(latent, func(a, b bundle.SiteInfo) int { return cmp.Compare(b.UnconstrainedSize, a.UnconstrainedSize) })
 	for i, s := range latent {
-		if f.sites = append(f.sites, CutSite{s.Offset, s.UnconstrainedSize}); s.Constraint != "" && !s.IsReal() {
+		if f.sites = append(f.sites, CutSite{Offset: s.Offset, Size: s.UnconstrainedSize}); s.Constraint != "" && !s.IsReal() {
 			f.constrained.SetBit(f.constrained, i, 1)
 		}
 	}

@@ -13,6 +13,10 @@ const (
 	Circular       = "in [-π, π]"               // the density is periodic in the position
 )
 
+// PlateauSlope bounds the slope of the log density on a plateau, in the log of a scale. The likelihood levels off where a
+// scale is near 0, so a prior like Gamma(0.05, 0.05) gives one. A prior that is finite at 0 gives a slope of 1 or more.
+const PlateauSlope = 0.25
+
 // Scales returns the indices in the position of the elements that have a constraint, such as scales and correlations.
 // Those of the smallest sites come first, because they are the most likely to be hyperparameters.
 func Scales(m *bundle.Manifest) (elements []int) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
@@ -18,5 +19,32 @@ func TestScalesOfSmallSitesComeFirst(t *testing.T) {
 	}}
 	if got := Scales(m); !slices.Equal(got, []int{4, 0, 1}) {
 		t.Errorf("got %v", got)
+	}
+}
+
+// TestHasField: correlated effects form small cliques, and crossed factors meet only across groups.
+func TestHasField(t *testing.T) {
+	const n = 4 * few
+	for name, c := range map[string]struct {
+		meet func(i, j int32) bool
+		want bool
+	}{
+		"independent": {func(_, _ int32) bool { return false }, false},
+		"correlated":  {func(i, j int32) bool { return i/4 == j/4 }, false},
+		"crossed":     {func(i, j int32) bool { return 2*i/n != 2*j/n }, false},
+		"series":      {func(i, j int32) bool { return i == j+1 }, true},
+	} {
+		s, b := &Structure{}, sparse.NewBuilder(n)
+		for i := range int32(n) {
+			s.Local, s.Group = append(s.Local, i), append(s.Group, 2*i/n)
+			for j := range i {
+				if c.meet(i, j) {
+					b.Add(i, j)
+				}
+			}
+		}
+		if s.Graph = b.Graph(); s.HasField() != c.want {
+			t.Errorf("%s: got %v", name, !c.want)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package structure
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure/coordinates"
@@ -25,6 +26,32 @@ type Structure struct {
 	// elements that is used nonlinearly (a soft sum-to-zero constraint, u − mean(u)) is computed from anchor, so that
 	// the Hessian in Local has the pattern Graph. It is nil if there is no such reduction.
 	Detached *tensor.Func
+}
+
+// GlobalIn returns the elements of Global in a range of v.
+func (s *Structure) GlobalIn(offset, size int) []int32 {
+	from, _ := slices.BinarySearch(s.Global, int32(offset))
+	to, _ := slices.BinarySearch(s.Global, int32(offset+size))
+	return s.Global[from:to]
+}
+
+// HasField reports whether more than a few elements of one group are connected, as in a spatial field or a time series.
+func (s *Structure) HasField() bool {
+	seen := make([]bool, len(s.Local))
+	for root := range int32(len(seen)) {
+		seen[root] = true
+		for component, i := []int32{root}, 0; i < len(component); i++ {
+			for _, j := range s.Graph.Neighbours(int(component[i])) {
+				if !seen[j] && s.Group[j] == s.Group[root] {
+					seen[j], component = true, append(component, j)
+				}
+			}
+			if len(component) > few {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // few is the most elements of an array that is treated as a handful of scalars: a site of coefficients, a reduction
