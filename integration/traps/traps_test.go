@@ -119,7 +119,8 @@ func TestHiddenNeck(t *testing.T) {
 	cfg.Seed = &seed
 	d, s := sampled(t, x, cfg)
 	v, err := judge(d, x.truths())
-	if err != nil || !v.wrong || s.Divergences > 0 || len(v.warnings) != 1 || !strings.Contains(v.warnings[0], "with tau below") {
+	if err != nil || !v.wrong || s.Divergences > 0 || len(v.warnings) != 2 || !strings.Contains(v.warnings[0], "with tau below") ||
+		!strings.Contains(v.warnings[1], "a second mode, where tau") {
 		t.Fatalf("%+v, %d divergences, %v", v, s.Divergences, err)
 	}
 	var object struct {

@@ -61,10 +61,10 @@ func Config(seed uint64) plan.Config {
 	return c
 }
 
-// Short is a short run.
+// Short is a short run of NUTS. It is near the length from which the plan tries a transport map, so it names its kernel.
 func Short(seed uint64) plan.Config {
 	cfg := Config(seed)
-	cfg.Warmup, cfg.Draws, cfg.SaveWarmup = 150, 120, true
+	cfg.Kernel, cfg.Warmup, cfg.Draws, cfg.SaveWarmup = "nuts", 150, 120, true
 	return cfg
 }
 

@@ -129,6 +129,8 @@ func (p *Plan) dropUnused() {
 			why = c.Kernel + " has no such setting"
 		case d.Name == "metric" && p.auto() && p.UsesMap:
 			why = "the transport map replaces the mass matrix"
+		case d.Name == "adapt" && p.auto() && p.UsesMap:
+			why = "the transport map's pilot chain adapts the step size"
 		case d.Name == "target-accept" && p.given.StepSize > 0 && c.Gibbs == "":
 			why = "the step size was given"
 		default:

@@ -167,6 +167,7 @@ var cases = []struct {
 	{"target", all(multilevel, rows(2000), set("target-accept", 0.99)), "split, all rows, unit, 50, map, target 0.99", "structure map"},
 	{"depth", all(multilevel, rows(2000), set("max-tree-depth", 12)), "split, all rows, unit, 50, map, no effect of max_tree_depth", "structure map"},
 	{"metric", all(multilevel, rows(2000), set("metric", "dense")), "split, all rows, unit, 50, map, no effect of metric", "structure map"},
+	{"adapt", all(multilevel, rows(2000), set("adapt", AdaptPerChain)), "split, all rows, unit, 50, map, no effect of adapt", "structure map"},
 	{"halving", all(multilevel, rows(2000), set("halve-steps", No)), "split, all rows, unit, 50, map, no effect of halve_steps", "structure map"},
 	{"init", all(multilevel, rows(2000), initialValues), "split, all rows, unit, 50, map", "structure map"},
 	{"init strategy", all(multilevel, rows(2000), set("init-strategy", "feasible")), "split, all rows, unit, 50, map", "structure map"},
