@@ -35,7 +35,7 @@ func coordinatorOf(t *testing.T, path string) user {
 }
 
 // TestVersions submits runs with every combination of client, coordinator and worker. Each finishes, or is refused at
-// submission because of its worker. Sixteen chains get the lockstep kernel wherever all parties have it.
+// submission because of its worker. The runs get a transport map, NUTS and the lockstep kernel, where all parties have them.
 func TestVersions(t *testing.T) {
 	paths := versions(t)
 	for _, pair := range [][2]string{{"old", "old"}, {"old", "new"}, {"new", "old"}, {"new", "new"}} {
@@ -44,8 +44,8 @@ func TestVersions(t *testing.T) {
 			begin(t, exec.Command(paths[pair[1]], "worker", "--nats", u.cluster, "--slots", "2"))
 			await(t, "the worker is listed", func() bool { return strings.Contains(u.must(t, "workers", "--json"), `"worker"`) })
 			for client, path := range paths {
-				for _, more := range [][]string{nil, {"--chains", "16"}} {
-					run, said, err := u.runs(t, path, append([]string{"submit", "eight-schools", "--seed", "1"}, more...)...)
+				for _, more := range [][]string{{"eight-schools"}, {"linear-regression"}, {"linear-regression", "--chains", "16"}} {
+					run, said, err := u.runs(t, path, append([]string{"submit", "--seed", "1"}, more...)...)
 					if err != nil && strings.Contains(said, "is too old for this run") {
 						t.Logf("%s client %v: refused: %s", client, more, said)
 						continue

@@ -266,11 +266,11 @@ func (m *machines) nodeOf(t *testing.T, coordinator int) string {
 	return m.kubectl(t, "get", "pod", fmt.Sprintf("drey-coordinator-%d", coordinator), "-o", "jsonpath={.spec.nodeName}")
 }
 
-// sampling is a run of eight schools.
+// sampling is a run of eight schools, under NUTS for its pooled warmup.
 type sampling struct{ seed, chains, draws int }
 
 func (s sampling) args() []string {
-	return []string{"eight-schools", "--seed", fmt.Sprint(s.seed), "--chains", fmt.Sprint(s.chains), "--draws", fmt.Sprint(s.draws), "--warmup", "300", "--save", "theta"}
+	return []string{"eight-schools", "--kernel", "nuts", "--seed", fmt.Sprint(s.seed), "--chains", fmt.Sprint(s.chains), "--draws", fmt.Sprint(s.draws), "--warmup", "300", "--save", "theta"}
 }
 
 // begin submits the run with somebody's version of drey, and waits until it is under way.

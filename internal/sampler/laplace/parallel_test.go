@@ -90,3 +90,28 @@ func TestParallelChargesUsedIterations(t *testing.T) {
 		}
 	}
 }
+
+// TestParallelStopsAtBudget ends the budget at each gradient of a loop. Exactly those before it must succeed.
+func TestParallelStopsAtBudget(t *testing.T) {
+	const iterations, each = 5, 3
+	run, s := funnel()
+	p := newProblem(open(t, run, s), &run.Manifest, s)
+	p.addThreads(2)
+	for budget := range iterations*each + 1 {
+		p.count, p.budget, p.err = 0, budget, nil
+		succeeded := 0
+		for _, n := range parallel(p, iterations, func(p *problem, _ int) (n int) {
+			for range each {
+				if finite(p.at([]float64{0, 0}, p.z).value) {
+					n++
+				}
+			}
+			return n
+		}) {
+			succeeded += n
+		}
+		if succeeded != budget || p.count != budget || errors.Is(p.err, ErrTooLong) != (budget < iterations*each) {
+			t.Errorf("budget %d: %d of %d gradients succeeded: %v", budget, succeeded, p.count, p.err)
+		}
+	}
+}

@@ -46,7 +46,7 @@ def test_progress_is_one_display(kernel):
     kinds = [kind for kind, _ in messages]
     assert set(kinds) == {"display_data", "update_display_data"} and kinds.count("display_data") == 1
     last = messages[-1][1]["data"]
-    assert last["text/plain"].startswith("done: 100 % of 1 chain") and "plan: nuts" in last["text/plain"]
+    assert last["text/plain"].startswith("done: 100 % of 1 chain") and "plan: split" in last["text/plain"]
     assert '<progress value="1.000"' in last["text/html"]
 
 

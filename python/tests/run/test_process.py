@@ -95,7 +95,7 @@ def test_terminal(tmp_path):
     assert python.wait() == 0
     lines = text.decode().split("\r\n")
     done = next(i for i, line in enumerate(lines) if "done: " in line)
-    assert "plan: nuts" in lines[0] and all(len(row) < 60 for line in lines[: done + 1] for row in line.split("\r"))
+    assert "plan: split" in lines[0] and all(len(row) < 60 for line in lines[: done + 1] for row in line.split("\r"))
     lines = lines[done:]
     assert re.search(r"\rdone: 100 % of 1 chain, 0 divergences, [0-9.]+ s *$", lines[0])
     assert lines[1].startswith("<string>:1: RHatWarning: There is only one chain: R-hat can't be computed")

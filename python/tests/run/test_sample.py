@@ -25,7 +25,7 @@ def run_python(code, **more):
 def test_first_example():
     post = drey.sample("eight-schools", chains=2, draws=300, seed=1, progress=False)
     assert post["mu"].shape == (2, 300) and post["theta"].shape == (2, 300, 8)
-    assert post.run["seed"] == 1 and post.run["settings"]["warmup"] == 1000
+    assert post.run["seed"] == 1 and post.run["settings"]["warmup"] == 50
     summary = post.summary()
     assert summary["mu"]["mean"] == pytest.approx(post["mu"].mean(), rel=1e-12)
     assert "theta[7]" in repr(summary) and "<td>" in summary._repr_html_()
@@ -34,8 +34,8 @@ def test_first_example():
 
 
 def test_chains_auto():
-    post = drey.sample("eight-schools", chains="auto", seed=1, progress=False)
-    chains, draws = post["mu"].shape
+    post = drey.sample("linear-regression", chains="auto", seed=1, progress=False)
+    chains, draws = post["sigma"].shape
     assert post.run["settings"]["kernel"] == "lockstep" and chains >= 16 and draws < 1000
 
 
@@ -105,7 +105,7 @@ def test_notes_are_shown_once(capfd, recwarn):
     drey.sample("eight-schools", chains=1, draws=200, seed=1)
     said, warned = capfd.readouterr(), "".join(str(w.message) for w in recwarn)
     assert said.out == "" and (said.err + warned).count("There is only one chain") == 1
-    assert "drey help diagnostics r-hat" in warned and "plan: nuts" in said.err
+    assert "drey help diagnostics r-hat" in warned and "plan: split" in said.err
     assert "%" not in said.err  # progress is for terminals
 
 
