@@ -73,6 +73,12 @@ func scaled(c *model.Context, name string, size int) tensor.Value {
 	return standard(c, name, size).Mul(c.Sample(name+"sd", dist.LogNormal(0, 0.3)))
 }
 
+func gaussianProcess(c *model.Context, g generator, points int) tensor.Value {
+	x := tensor.Lift(g.normals(points, 2))
+	kernel := x.ExpandDims(1).Sub(x).Abs().Neg().Div(c.Sample("length", dist.LogNormal(0, 0.3))).Exp()
+	return kernel.Cholesky().MatMul(standard(c, "z", points)).Take(g.levels(points), 0)
+}
+
 var blockCases = map[string]blockCase{
 	"correlated slopes":      {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 3, 20) }, []stageForm{manyBlocks}, true},
 	"few groups":             {func(c *model.Context, g generator) tensor.Value { return slopes(c, g, "z", 2, 6) }, []stageForm{denseBlock}, true},
@@ -102,9 +108,7 @@ var blockCases = map[string]blockCase{
 		return root.MatMul(standard(c, "z", 50)).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(50), 0)
 	}, []stageForm{eigenBlock}, true},
 	"Gaussian process": {func(c *model.Context, g generator) tensor.Value {
-		x := tensor.Lift(g.normals(14, 2))
-		kernel := x.ExpandDims(1).Sub(x).Abs().Neg().Div(c.Sample("length", dist.LogNormal(0, 0.3))).Exp()
-		return kernel.Cholesky().MatMul(standard(c, "z", 14)).Take(g.levels(14), 0)
+		return gaussianProcess(c, g, 14)
 	}, []stageForm{denseBlock}, true},
 	"crossed slopes and coefficients": {func(c *model.Context, g generator) tensor.Value {
 		return slopes(c, g, "a", 2, 14).Add(slopes(c, g, "b", 2, 18)).Add(tensor.Lift(g.matrix(blockRows, 2)).MatMul(standard(c, "beta", 2)))
@@ -283,5 +287,22 @@ func TestSkew(t *testing.T) {
 	}
 	if s := fitSkew(make([]float64, 100)); s != (skew{b: 1}) {
 		t.Errorf("constant draws give %v", s)
+	}
+}
+
+// TestCostlyPilotEndsEarly has a dense matrix that depends on θ. Its refusal must come before the pilot's longer phases.
+func TestCostlyPilotEndsEarly(t *testing.T) {
+	const points = cheapDense + 1
+	run := blockCase{predictor: func(c *model.Context, g generator) tensor.Value { return gaussianProcess(c, g, points) }}.run()
+	o, costly, refusal := options(run, 1), errors.New("too costly"), new(Refusal)
+	o.Afford = func(r *Result) error {
+		if r.Map == nil || !(r.Stiffness > 1) {
+			t.Errorf("asked about %+v", r)
+		}
+		return costly
+	}
+	_, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o)
+	if !errors.Is(err, costly) || !errors.As(err, &refusal) || refusal.Gradients > 3000 {
+		t.Errorf("after %d gradients: %v", refusal.Gradients, err)
 	}
 }

@@ -38,7 +38,7 @@ var (
 )
 
 // FitBlocks fits and checks the block map of a run in f64. It returns a Refusal if there is no good one. Its schedule bounds the
-// work, so it has no budget.
+// gradients, so it has no budget.
 func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o Options) (_ *Result, err error) {
 	polar, err := polarStructure(run)
 	if err != nil {
@@ -65,7 +65,7 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 	for i, position := range d.given {
 		d.given[i] = model.polar.fromModel(position)
 	}
-	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance)}
+	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford}
 	r, refusal := c.tune()
 	if d.err != nil {
 		return nil, d.err
@@ -105,6 +105,11 @@ func (c *blockPilot) tune() (*Result, error) {
 		}
 		c.step = max(c.step, 0.2)
 		c.adapt(phase.rounds, phase.steps)
+		if i == 0 {
+			if err := c.checkCost(); err != nil {
+				return nil, err
+			}
+		}
 		if i == 1 || i == 2 {
 			if err := c.rescue(); err != nil {
 				return nil, err
@@ -123,6 +128,18 @@ func (c *blockPilot) tune() (*Result, error) {
 		return nil, errDisagree
 	}
 	return c.check()
+}
+
+// checkCost asks whether the rest of the pilot is affordable, if each step multiplies large dense matrices that depend on θ.
+func (c *blockPilot) checkCost() error {
+	if s := c.stages[0]; c.afford == nil || c.err != nil || s.form != denseBlock || s.size() <= cheapDense || c.fit.denseShape(s).layers > 0 {
+		return nil
+	}
+	m, err := c.trace(1)
+	if err != nil {
+		return err
+	}
+	return c.afford(&Result{Map: m, Stiffness: c.stiffness(random{c.Fold(0)})})
 }
 
 // check shortens the step until the chains don't diverge, agree, and reach the tails of θ. A chain that sticks, or has large
@@ -151,7 +168,7 @@ func (c *blockPilot) check() (*Result, error) {
 		}
 		for ; quarterPeriod/c.step <= maxBlockSteps && c.err == nil; c.step *= 0.7 {
 			if c.reachesTails() {
-				r := &Result{StepSize: c.step, Steps: max(1, quarterPeriod/c.step), Correlation: correlation, Rough: t.troubles > 0, Stiffness: c.stiffness()}
+				r := &Result{StepSize: c.step, Steps: max(1, quarterPeriod/c.step), Correlation: correlation, Rough: t.troubles > 0, Stiffness: c.stiffness(c.random)}
 				return r, nil
 			}
 		}
@@ -187,7 +204,7 @@ func (c *blockPilot) mixing() (rHat, correlation float64) {
 
 // stiffness estimates Result.Stiffness from the largest eigenvalues of the covariances of the positions and their gradients,
 // in the coordinates of a diagonal metric.
-func (c *blockPilot) stiffness() float64 {
+func (c *blockPilot) stiffness(r random) float64 {
 	xs := positionsOf(c.window[len(c.window)/2:])
 	gs := collect(c, len(xs), func(c *blockPilot, i int) []float64 { return c.call(c.full, []int{1, len(xs[i])}, xs[i])[1] })
 	c.count += len(xs)
@@ -198,7 +215,7 @@ func (c *blockPilot) stiffness() float64 {
 		for i, row := range rows {
 			rows[i] = multiply(plus(row, -1, mean), unit)
 		}
-		v := c.normals(len(unit))
+		v := r.normals(len(unit))
 		for range 10 { // power iteration
 			next := make([]float64, len(v))
 			for _, row := range rows {

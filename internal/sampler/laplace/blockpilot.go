@@ -39,6 +39,7 @@ type blockPilot struct {
 	failures     []int   // for each chain, the latest trajectories that were hopeless
 	window       []state // recent states in the present coordinates, round by round
 	step, target float64
+	afford       func(*Result) error // Options.Afford
 }
 
 // state evaluates the density.

@@ -68,6 +68,8 @@ type Options struct {
 	Threads int
 	// Accept, if not nil, may refuse a map that has passed its checks.
 	Accept func(*Result) error
+	// Afford, if not nil, may end FitBlocks early if its steps are costly. Its argument has a first Map and Stiffness.
+	Afford func(*Result) error
 }
 
 func (o *Options) stageLimit() int { return cmp.Or(o.StageLimit, maxGradients) }

@@ -53,3 +53,11 @@ func (p *Plan) mapBudget() int {
 	negligible := min(negligibleSeconds/(gradient+fitSeconds+float64(fitElementSeconds*d)), smallFit)
 	return int(min(max(share, negligible), math.MaxInt32))
 }
+
+// AffordsBlockMap returns an error if the steps of a block map would take its pilot beyond the budget. The arguments are early
+// estimates of MapFit.Seconds and MapFit.Stiffness. A stiff posterior raises the budget, since NUTS takes longer on it.
+func (p *Plan) AffordsBlockMap(seconds, stiffness float64) error {
+	gradients := max(float64(p.MapBudget), attemptShare*DefaultConfig().transitions()*stiffness)
+	return unless(!p.auto() || blockGradients*seconds < gradients*p.gradientSeconds(),
+		"its pilot would take more than a tenth of the time of NUTS")
+}

@@ -141,6 +141,10 @@ var cases = []struct {
 	{"effects, poorer block map", all(multilevel, effects, rows(2000), poor, blockFit(MapFit{Steps: 20, StepSize: 0.1})), "split, all rows, unit, 50, map", "structure map blocks"},
 	{"effects, costly block map", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06})),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
+	{"effects, slow steps", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 10, StepSize: 0.15, Seconds: 0.003})),
+		"split, all rows, unit, 50, block map", "structure map blocks"},
+	{"effects, many slow steps", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 20, StepSize: 0.08, Seconds: 0.003})),
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
 	{"effects, costly block map, stiff", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06, Stiffness: 100})),
 		"split, all rows, unit, 50, block map", "structure map blocks"},
 	{"effects, rough map, slow model", all(multilevel, effects, rows(2000), rough), "split, all rows, unit, 50, block map", "structure map blocks"},
@@ -276,6 +280,21 @@ func TestMapBudget(t *testing.T) {
 		truth, cfg := world(all(parameters(997, 3), rows(50_000), set("kernel", kernel)))
 		if p, _, _ := decide(cfg, truth); p.MapBudget != want {
 			t.Errorf("%s: %d gradients, want %d", kernel, p.MapBudget, want)
+		}
+	}
+}
+
+// TestCostlyBlockMap checks a step that costs seven gradients. Only a posterior that is slow for NUTS repays its pilot.
+func TestCostlyBlockMap(t *testing.T) {
+	for _, c := range []struct {
+		settings  edit
+		stiffness float64
+		want      bool
+	}{{all(), 20, false}, {all(), 200, true}, {set("chains", 1), 200, true}, {set("kernel", "split"), 20, true}} {
+		truth, cfg := world(all(parameters(0, 150), effects, smooth, rows(50_000), c.settings))
+		p, _, _ := decide(cfg, truth)
+		if err := p.AffordsBlockMap(7*truth.GradientSeconds, c.stiffness); (err == nil) != c.want {
+			t.Errorf("%s, %d chains, stiffness %v: %v", cfg.Kernel, cfg.Chains, c.stiffness, err)
 		}
 	}
 }

@@ -210,7 +210,7 @@ func (p *Plan) mapCost(fit *MapFit) float64 {
 func (p *Plan) MapPays(fit *MapFit) error {
 	f := &p.Facts
 	limit := float64(min(max(nutsLeast, nutsPerParameter*f.Dimension), nutsMost))
-	if p.Next == FitBlockMap {
+	if p.Next == FitBlockMap && fit.Steps <= laplace.MaxSteps { // a poorer map mixes worse than its pilot shows
 		limit = nutsHard
 	} else if f.Structure.mayHaveFunnel() {
 		limit = nutsMost

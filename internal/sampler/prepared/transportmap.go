@@ -75,6 +75,7 @@ func (b *builder) attempt(fact **plan.MapFit, keep func(*laplace.Map) float64, f
 		}
 		return b.MapPays(*fact)
 	}
+	o.Afford = func(r *laplace.Result) error { return b.AffordsBlockMap(keep(r.Map), r.Stiffness) }
 	if err = chain.Guard(func() (err error) {
 		if o.Starts, err = b.givenPositions(); err != nil {
 			return err
