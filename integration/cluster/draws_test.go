@@ -26,7 +26,7 @@ type schools struct {
 func (s schools) args() []string {
 	model := s.of
 	if model == nil {
-		model = []string{"eight-schools"}
+		model = []string{"eight-schools", "--kernel", "nuts"} // a transport map would leave no warmup to disturb
 	}
 	args := append(slices.Clip(model), "--seed", fmt.Sprint(s.seed), "--chains", fmt.Sprint(s.width()), "--draws", fmt.Sprint(s.draws))
 	if s.warmup < 0 {

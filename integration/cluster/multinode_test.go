@@ -59,7 +59,7 @@ func (p *process) pauseAlone(t *testing.T, dir string) {
 }
 
 // lasting is a run that takes a second or two, and stores little.
-var lasting = schools{seed: 1, draws: 2000, of: []string{"eight-schools", "--thin", "50"}}
+var lasting = schools{seed: 1, draws: 2000, of: []string{"eight-schools", "--kernel", "nuts", "--thin", "50"}}
 
 // TestTasksMakeOneRun: a task that starts late joins the first, and takes over when that is evicted.
 func TestTasksMakeOneRun(t *testing.T) {

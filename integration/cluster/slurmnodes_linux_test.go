@@ -126,7 +126,7 @@ func TestSlurmJobRequeued(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := schools{seed: 1, chains: 6, warmup: 60_000, draws: 3000, of: []string{"eight-schools", "--thin", "100"}}
+	run := schools{seed: 1, chains: 6, warmup: 60_000, draws: 3000, of: []string{"eight-schools", "--kernel", "nuts", "--thin", "100"}}
 	s.write("job.sh", fmt.Sprintf("#!/bin/sh\n#SBATCH --nodes=3 --ntasks-per-node=1 --cpus-per-task=1 --requeue\nexec >log-${SLURM_RESTART_COUNT:-0} 2>&1\nsrun %s %s\n",
 		drey, strings.Join(run.into("run", "--progress", "json"), " ")))
 	t.Cleanup(func() {

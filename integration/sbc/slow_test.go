@@ -29,7 +29,7 @@ func slowFunnel(t *testing.T, thin int) (*simulator, *fleet) {
 	t.Cleanup(f.begin([]computer{{14, 2 * time.Millisecond}, {2, 20 * time.Millisecond}}))
 	cfg, seed := plan.DefaultConfig(), c.Chain.Seed
 	cfg.Engine, cfg.Seed, cfg.Chains, cfg.Batch = engines.Wasm, &seed, c.Chains, 1
-	cfg.Metric, cfg.HalveSteps = string(c.Chain.Metric), plan.No
+	cfg.Kernel, cfg.Metric, cfg.HalveSteps = "nuts", string(c.Chain.Metric), plan.No
 	cfg.Warmup, cfg.TargetAccept, cfg.Draws = c.Chain.Warmup, c.Chain.TargetAccept, (ranked*c.Thin+c.Chains-1)/c.Chains
 	f.describe(cfg, c.Model, time.Second)
 	return s, f

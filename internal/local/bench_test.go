@@ -15,7 +15,7 @@ func BenchmarkSchools(b *testing.B) {
 			leapfrogs, seconds := 0.0, 0.0
 			for b.Loop() {
 				cfg := localtest.Config(1)
-				cfg.Chains, cfg.Workers, cfg.Draws = 1, 1, 1_000_000
+				cfg.Chains, cfg.Workers, cfg.Draws, cfg.Kernel = 1, 1, 1_000_000, "nuts"
 				if where == "disk" {
 					cfg.Dir = b.TempDir()
 				}

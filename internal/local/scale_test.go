@@ -52,7 +52,7 @@ func TestMemoryOfManyChains(t *testing.T) {
 // manyChains runs and summarises the chains, and prints the process's peak memory.
 func manyChains(t *testing.T, dir string) {
 	cfg := localtest.Config(1)
-	cfg.Dir, cfg.Chains, cfg.Warmup, cfg.Draws = dir, 2000, 50, 200
+	cfg.Dir, cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Kernel = dir, 2000, 50, 200, "nuts"
 	r, err := local.Run(context.Background(), cfg, localtest.Schools(t), nil)
 	if err != nil {
 		t.Fatal(err)

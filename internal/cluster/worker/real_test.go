@@ -152,6 +152,7 @@ func TestCluster(t *testing.T) {
 	}
 	seed := uint64(9)
 	cfg := plan.DefaultConfig()
+	cfg.Kernel = "nuts"
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Batch, cfg.Seed, cfg.Thin, cfg.Engine = 5, 120, 70, 2, &seed, 2, engines.Wasm
 	alone, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
 	if err != nil {
