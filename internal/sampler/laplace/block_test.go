@@ -99,6 +99,13 @@ var blockCases = map[string]blockCase{
 		levels := g.levels(30)
 		return scaled(c, "a", 30).Take(levels, 0).Add(scaled(c, "b", 30).Take(levels, 0).Mul(g.normals(blockRows, 1)))
 	}, []stageForm{manyBlocks}, true},
+	"mean subtracted before scaling": {func(c *model.Context, g generator) tensor.Value {
+		z := standard(c, "z", 12)
+		return z.Sub(z.Mean()).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(12), 0)
+	}, []stageForm{denseBlock}, true},
+	"random walk": {func(c *model.Context, g generator) tensor.Value {
+		return standard(c, "z", 50).Cumsum(0).Mul(c.Sample("sd", dist.LogNormal(-2, 0.3))).Take(g.levels(50), 0)
+	}, []stageForm{eigenBlock}, true},
 	"smooths": {func(c *model.Context, g generator) tensor.Value {
 		design := func(columns int) tensor.Value { return tensor.Lift(g.matrix(blockRows, columns)) }
 		return design(8).MatMul(scaled(c, "a", 8)).Add(design(30).MatMul(scaled(c, "b", 30)))

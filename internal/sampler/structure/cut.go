@@ -159,6 +159,7 @@ type affine struct {
 	cuttable bool // it is a slice of the position, or has an operand that depends on θ
 	scaled   bool // it, or an operand, is a product with θ
 	used     bool // its value reaches the result other than through a cuttable instruction
+	summed   bool // it depends on the site only through sums, as a mean does
 }
 
 // effectsOf returns the effects of a site, and whether θ scales any of them.
@@ -196,11 +197,13 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 	if n.Op.HasRegions() || tensor.NumElements(n.Shape) > f.sites[s].Size+1 { // a site that sums to zero gains an element
 		return nil
 	}
-	out, coefficients := &affine{}, new(big.Int)
+	out, coefficients := &affine{summed: true}, new(big.Int)
+	isSum := n.Op == tensor.OpReduceSum || n.Op == tensor.OpScatterAdd
 	var operands []int
 	for i, in := range n.In {
 		if a := chain[in.Node()]; a != nil {
 			operands, out.scaled = append(operands, i), out.scaled || a.scaled
+			out.summed = out.summed && (a.summed || isSum)
 		} else if reads := f.reads[in.Node()]; reads != nil && (n.Op != tensor.OpSelect || i > 0) { // a condition guards the support
 			coefficients.Or(coefficients, reads)
 		}
@@ -218,6 +221,10 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 	if !linear || out.scaled && (n.Op == tensor.OpTake || n.Op == tensor.OpDot && !out.cuttable || addsCoefficients) {
 		return nil
 	}
+	// A site may be centred or accumulated before θ scales it, which makes it one dense block. A sum alone is no effect.
+	if (isSum || n.Op == tensor.OpCumsum) && (out.scaled || f.sites[s].Size > MaxDenseEffects) || out.summed && out.cuttable {
+		return nil
+	}
 	if (n.Op == tensor.OpDot || n.Op == tensor.OpTriangularSolve) && out.cuttable && n.In[1-operands[0]].Size() > MaxDenseEffects*MaxDenseEffects {
 		panic(refusal("a large matrix that depends on parameters multiplies the effects"))
 	}
@@ -230,7 +237,7 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 func linearIn(op tensor.Op, operands []int) (linear, multiplies bool) {
 	switch op {
 	case tensor.OpNeg, tensor.OpAdd, tensor.OpSub, tensor.OpReshape, tensor.OpTranspose, tensor.OpBroadcast, tensor.OpSlice,
-		tensor.OpConcat, tensor.OpPad, tensor.OpReverse, tensor.OpTake, tensor.OpSelect:
+		tensor.OpConcat, tensor.OpPad, tensor.OpReverse, tensor.OpTake, tensor.OpSelect, tensor.OpReduceSum, tensor.OpScatterAdd, tensor.OpCumsum:
 		return len(operands) > 0, false
 	case tensor.OpMul, tensor.OpDot:
 		return len(operands) == 1, true
