@@ -170,6 +170,15 @@ func (q question) compare(got []estimate) (wrong []string, centre, width float64
 	return wrong, centre, width
 }
 
+// differences is compare for all of a design's questions.
+func (s session) differences(d design) (problems []string, centre, width float64) {
+	for _, q := range d.Questions {
+		wrong, c, w := q.compare(s.ask(d, q))
+		problems, centre, width = append(problems, wrong...), max(centre, c), max(width, w)
+	}
+	return problems, centre, width
+}
+
 // checkAnswers samples a design with the defaults, and compares the answers with R's.
 func (s session) checkAnswers(d design) {
 	out, notes := s.fit(d, d.Format, "--out", "fit")
@@ -181,11 +190,13 @@ func (s session) checkAnswers(d design) {
 	}
 	var summary struct{ Warnings []json.RawMessage }
 	s.decode(out, &summary)
-	var problems []string
-	var centre, width float64
-	for _, q := range d.Questions {
-		wrong, c, w := q.compare(s.ask(d, q))
-		problems, centre, width = append(problems, wrong...), max(centre, c), max(width, w)
+	problems, centre, width := s.differences(d)
+	// A cell with two events has an interval 9 % wider than Wald's, which leaves too little of the tolerance for the Monte
+	// Carlo error. More draws reduce that error, and no bias.
+	if problems != nil && len(summary.Warnings) == 0 {
+		s.Logf("extending the run, which differs from R: %s", strings.Join(problems, "\n"))
+		s.run("extend", "fit", "--draws", "9000")
+		problems, centre, width = s.differences(d)
 	}
 	s.Logf("%.2f standard errors, %.0f %% of a width, %d warnings", centre, 100*width, len(summary.Warnings))
 	if report := d.Formula + " (" + d.Format + "):\n" + strings.Join(problems, "\n"); problems != nil && len(summary.Warnings) > 0 {
