@@ -12,10 +12,15 @@ RECORDED_MEANS = 8
 ROUNDING = 1e-5  # relative; the diagonal of a correlation matrix varies by less, even in single precision
 
 
+def is_constant(x: Array) -> Array:
+    """Tests each parameter of draws [chain, draw, parameter]. A constant may be infinite, as log(0) is, but not NaN."""
+    return np.isclose(x.min((0, 1)), x.max((0, 1)), rtol=ROUNDING, atol=0)
+
+
 def varying(sites: Sites) -> list[Array]:
     """Returns the sites in the order of their names, without constants such as the zeros of a Cholesky factor."""
     flat = (site.reshape(*site.shape[:2], -1) for site in (sites[name] for name in sorted(sites)) if site.size)
-    kept = (x[:, :, ~(np.ptp(x, (0, 1)) <= ROUNDING * np.abs(x).max((0, 1)))] for x in flat)  # keeps NaN
+    kept = (x[:, :, ~is_constant(x)] for x in flat)
     return [site for site in kept if site.size]
 
 

@@ -9,6 +9,7 @@ from typing import TypeAlias
 
 import numpy as np
 from bench.runner import cases
+from bench.runner.records import BenchError
 from bench.structured import simulate
 from bench.structured.posteriors import BENCH, OUT, crossed, write_stan_data
 from bench.structured.simulate import Array, StanData
@@ -25,7 +26,10 @@ def downloaded(url: str) -> Path:
     path = OUT / "downloads" / url.rpartition("/")[2]
     if not path.exists():
         path.parent.mkdir(parents=True, exist_ok=True)
-        partial_file, _ = urllib.request.urlretrieve(url, path.with_suffix(".partial"))
+        try:
+            partial_file, _ = urllib.request.urlretrieve(url, path.with_suffix(".partial"))
+        except OSError as error:
+            raise BenchError(f"cannot download {url} ({error}); save a copy as {path}") from None
         Path(partial_file).replace(path)
     return path
 

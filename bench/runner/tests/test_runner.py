@@ -49,6 +49,7 @@ class Diagnostics(unittest.TestCase):
     def test_constants_are_not_measured(self):
         x = np.random.RandomState(1).normal(size=(2, 10))
         sites = {"L": np.stack([1 + 1e-16 * x, x], axis=2), "fixed": np.ones((2, 10)), "empty": np.ones((2, 10, 0))}
+        sites["impossible"] = np.full((2, 10), -np.inf)
         self.assertEqual([site.tolist() for site in diagnostics.varying(sites)], [x[:, :, None].tolist()])
 
 
