@@ -10,6 +10,7 @@ from bench.runner.records import TARGET_ESS, Record, Result
 
 CORES = (16, 128)
 TUNED = ("schools", "credit", "diamonds", "lotka", "radon", "counts", "gp11")  # of bench/scaling/posteriors.py
+LOSSES_SHOWN = 8
 MATCH_COLUMNS = ("posterior", "drey, CPU s", "ESS", "best peer", "CPU s", "ESS", "speed-up")
 
 
@@ -62,9 +63,11 @@ def posteriordb(records: list[Record]) -> str:
 
 
 def losses(records: list[Record]) -> str:
-    """Lists the posteriors on which drey is slower, or does not converge though the peer does."""
-    lost = {case: m for case, m in complete(records).items() if m.theirs and m.theirs.run and not m.speed_up >= 1}
-    return table(MATCH_COLUMNS, (match_row(*item) for item in lost.items()))
+    """Counts the posteriors on which drey is slower or only the peer converges, and lists drey's longest runs."""
+    lost = [(case, m) for case, m in complete(records).items() if m.theirs and m.theirs.run and not m.speed_up >= 1]
+    longest = sorted(lost, key=lambda item: item[1].ours.cost if item[1].ours else 0, reverse=True)[:LOSSES_SHOWN]
+    rows = table(MATCH_COLUMNS, (match_row(*item) for item in longest))
+    return f"drey loses on {len(lost)} posteriors. These take it longest:\n\n{rows}"
 
 
 def posteriordb_details(records: list[Record]) -> str:

@@ -82,7 +82,8 @@ class Tables(unittest.TestCase):
     def test_unconverged_runs_are_counted_but_stay_out_of_the_median(self):
         self.assertIn("| 4 | 2 | 1 | 1 | 0 |", tables.posteriordb(self.RUNS))
         self.assertIn("| CPU time | 2 | 1.0× | 2.0× | 3.0× |", tables.posteriordb(self.RUNS))
-        self.assertEqual([line[2] for line in tables.losses(self.RUNS).splitlines()[2:]], ["b", "d"])
+        self.assertEqual([line[2] for line in tables.losses(self.RUNS).splitlines()[4:]], ["d", "b"])
+        self.assertIn("loses on 2 posteriors", tables.losses(self.RUNS))
         headline = tables.headline({"posteriordb": self.RUNS, "large": [], "scaling": []})
         self.assertIn("| 1.6× | 0.25 to 3.0 | 2 of 4 |", headline)
         self.assertIn("whole process | 2.2× | 0.38 to 4.0 | 2 of 4 |", headline)
