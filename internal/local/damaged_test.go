@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -56,7 +55,7 @@ func TestDamagedRun(t *testing.T) {
 		t.Run(name+" missing", func(t *testing.T) { run.check(t, name, "missing", nil) })
 		t.Run(name+" cut", func(t *testing.T) { run.check(t, name, "cut", run.files[name][:len(run.files[name])-1]) })
 	}
-	for i := range require.Size(40, 200) {
+	for i := range 200 {
 		name := names[i%len(names)]
 		changed := bytes.Clone(run.files[name])
 		at, bit := run.random.IntN(len(changed)), run.random.IntN(8)
