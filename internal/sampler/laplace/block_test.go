@@ -103,6 +103,11 @@ var blockCases = map[string]blockCase{
 		z := standard(c, "z", 12)
 		return z.Sub(z.Mean()).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(12), 0)
 	}, []stageForm{denseBlock}, true},
+	"means of components subtracted before scaling": {func(c *model.Context, g generator) tensor.Value {
+		z, component := standard(c, "z", 12), slices.Repeat([]int32{0, 1, 2}, 4)
+		means := tensor.Lift(make([]float64, 3)).ScatterAdd(0, component, z).Div(4.0)
+		return z.Sub(means.Take(component, 0)).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(12), 0)
+	}, []stageForm{denseBlock}, true},
 	"random walk": {func(c *model.Context, g generator) tensor.Value {
 		return standard(c, "z", 50).Cumsum(0).Mul(c.Sample("sd", dist.LogNormal(-2, 0.3))).Take(g.levels(50), 0)
 	}, []stageForm{eigenBlock}, true},
