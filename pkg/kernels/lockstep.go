@@ -210,6 +210,8 @@ const climbGrowth, climbShrink = 1.3, 0.5
 // density of the result is -Inf if it has met no finite one.
 //
 // Source: Riedmiller & Braun (1993), "A direct adaptive method for faster backpropagation learning".
+//
+// Deprecated: the lockstep warmup has a stochastic climb of its own.
 func Rprop(t Target, e bundle.Env, from Point, firstStep, gradients tensor.Value) (end Point, variance tensor.Value) {
 	type carry struct {
 		At         Point

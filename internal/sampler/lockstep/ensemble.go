@@ -97,7 +97,7 @@ func (e *ensemble) move() ([]result, error) {
 		}
 		return step
 	}
-	return e.run(e.chains, step, e.steps(), e.metric.fitted, e.metric)
+	return e.runTrajectories(e.chains, step, e.steps(), e.metric.fitted, e.metric)
 }
 
 // update ends a round. It replaces the chains that are not to stay, which must not be all, and the stragglers.
@@ -105,17 +105,17 @@ func (e *ensemble) update(results []result, stays []bool) {
 	e.round++
 	var record roundRecord
 	for i, r := range results {
-		rate := acceptance(r.number)
+		rate := acceptance(r.energyError)
 		if e.failures[i] < 2 { // the others' shorter steps say nothing about the common step size
 			record.acceptance += rate / float64(len(results))
 		}
 		if e.chains[i], e.failures[i] = r.end, e.failures[i]+1; rate >= hopeless {
 			e.failures[i] = 0
 		}
-		if !(math.Abs(r.number) <= roughError) {
+		if !(math.Abs(r.energyError) <= roughError) {
 			record.rough++
 		}
-		if !(r.number <= kernels.MaxEnergyError) {
+		if !(r.energyError <= kernels.MaxEnergyError) {
 			record.trouble++
 		}
 	}
@@ -150,8 +150,7 @@ const minSample, samplePerDim = 512, 8
 
 // adapt updates the step size from the round's mean acceptance rate, and the metric if that is due.
 func (e *ensemble) adapt(rate float64) {
-	gain := min(2, math.Sqrt(float64(e.Chains)/float64(2*e.round)))
-	e.step = min(e.step*numeric.Exp((rate-e.target)*gain), kernels.SplitDuration)
+	e.step = min(e.step*numeric.Exp(e.stepChange(rate)), kernels.SplitDuration)
 	if e.round < e.nextRefit || rate < 0.05 || !e.Metric.Adapted() {
 		return
 	}
@@ -175,6 +174,24 @@ func (e *ensemble) adapt(rate float64) {
 		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
 	}
 	e.stretch = min(stretch, maxStretch)
+}
+
+const (
+	// The rejection rate is proportional to the square of the step size, so the gain is inversely proportional to its
+	// target. It is 1 at usualRejection. A higher gain changes the log step size by at most maxStepChange.
+	usualRejection, maxStepChange = 0.2, 0.4
+	// Above the acceptance rate effortless, the step size is at least doubled, unless the target is as high as carefulTarget.
+	effortless = 0.97
+)
+
+// stepChange returns the change of the log step size after a round with a mean acceptance rate (Robbins & Monro 1951).
+func (e *ensemble) stepChange(rate float64) float64 {
+	change := float64((rate - e.target) * min(2, math.Sqrt(float64(e.Chains)/float64(2*e.round))))
+	if rate > effortless && e.target < carefulTarget && e.metric.fitted {
+		return max(change, math.Ln2)
+	}
+	limit := max(maxStepChange, math.Abs(change))
+	return min(max(change*max(1, usualRejection/(1-e.target)), -limit), limit)
 }
 
 // distinct counts the different points, by their first coordinates.

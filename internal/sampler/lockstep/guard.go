@@ -11,8 +11,9 @@ import (
 // mode with a low density and a large volume. So the replaced chains go on until they join the others or settle elsewhere.
 
 const (
-	// Stragglers first move alone, in trajectories of homingSteps steps, until none has joined for homingPatience rounds.
-	homingSteps, homingPatience, maxHomingRounds = 2, 3, 16
+	// Stragglers first move alone, until none has joined for homingPatience rounds. A trajectory lasts a quarter period,
+	// but at most maxHomingSteps: half a period would take a chain from one tail to the other.
+	maxHomingSteps, homingPatience, maxHomingRounds = 4, 3, 16
 	// guards is the number of further ensembles. Each follows the chains that the one before has replaced.
 	guards = 3
 	// A guard makes between minGuardRounds and maxGuardRounds, unless it joins the others.
@@ -20,6 +21,8 @@ const (
 	// negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter. It allows for the
 	// error of the estimate, which assumes normal modes.
 	negligible = -10
+	// A guard that has stopped rising below the log mass dismissed is not followed further.
+	dismissed = -15
 )
 
 // box is an interval for each of the first elements of a vector.
@@ -66,7 +69,7 @@ func (e *ensemble) otherModes() (found []*ensemble, err error) {
 	for k := 0; k < guards && len(left) > 0 && err == nil; k++ {
 		guard := e.newEnsemble(left, e.metric, step)
 		var apart bool
-		if apart, err = guard.settle(joins); apart {
+		if apart, err = guard.settle(joins, e.logMass()+dismissed); apart {
 			found, known = append(found, guard), append(known, guard.visited())
 		}
 		left = guard.lost(joins)
@@ -78,9 +81,10 @@ func (e *ensemble) otherModes() (found []*ensemble, err error) {
 // with their median step size. Most stragglers only lacked a good metric.
 func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, step float64, err error) {
 	left = chains
+	quarter, _ := e.stepRange()
 	steps := slices.Repeat([]float64{e.step}, len(left))
 	for round, idle := 0, 0; round < maxHomingRounds && idle < homingPatience && len(left) > 0; round++ {
-		results, err := e.run(left, func(i int) float64 { return steps[i] }, homingSteps, true, e.metric)
+		results, err := e.runTrajectories(left, func(i int) float64 { return steps[i] }, min(quarter, maxHomingSteps), true, e.metric)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -106,10 +110,14 @@ func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, s
 	return left, steps[len(steps)/2], nil
 }
 
-// settle advances a guard until its log density has stopped rising, and reports whether it has stayed apart. Once a chain
-// joins a known mode, its origin is known to lead there, and all chains of that origin are replaced.
-func (e *ensemble) settle(joins func(point) bool) (apart bool, err error) {
+// settle advances a guard until its log density has stopped rising, and reports whether it has stayed apart. Above the log
+// mass least it must also converge, or slow stragglers would be taken for a mode. Once a chain joins a known mode, its origin
+// is known to lead there, and all chains of that origin are replaced.
+func (e *ensemble) settle(joins func(point) bool, least float64) (apart bool, err error) {
 	joined, lastJoin := make([]bool, len(e.rejected)), 0
+	settled := func() bool {
+		return e.round >= minGuardRounds && e.level() && (e.logMass() < least || e.round-lastJoin >= e.lag() && e.converged())
+	}
 	defer func() {
 		for origin, has := range joined {
 			if has {
@@ -117,7 +125,7 @@ func (e *ensemble) settle(joins func(point) bool) (apart bool, err error) {
 			}
 		}
 	}()
-	for e.round < maxGuardRounds && (e.round < minGuardRounds || e.round-lastJoin < e.lag() || !e.level()) {
+	for e.round < maxGuardRounds && !settled() {
 		results, err := e.move()
 		if err != nil {
 			return false, err

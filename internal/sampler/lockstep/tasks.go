@@ -30,7 +30,7 @@ const (
 	Programs // their number
 )
 
-// The shared numbers of a round. In a Trajectory the metric follows them.
+// The shared numbers of a round. In a Trajectory the metric follows them, and in a Climb a factor of each element's step.
 const (
 	sharedProgram = iota
 	sharedRound
@@ -39,9 +39,8 @@ const (
 	sharedMetric
 )
 
-// A task is the chain's index, the step size and a point. A result is the point, one number (the narrowest variance of a
-// Climb, or the energy error of a Trajectory), and for a Trajectory the point at its middle. A point is the log density,
-// the position and the gradient.
+// A task is the chain's index, the step size and a point. A result is the point, and then the steps of a Climb, or the
+// energy error and the middle point of a Trajectory. A point is the log density, the position and the gradient.
 const (
 	taskChain = iota
 	taskStep
@@ -67,11 +66,10 @@ func (s Shape) pointWidth() int { return 1 + 2*s.Dim }
 
 // Widths returns how many numbers a program's round shares, and those of a task and of a result.
 func (s Shape) Widths(p Program) (shared, task, result int) {
-	shared, task, result = sharedMetric, taskPoint+s.pointWidth(), s.pointWidth()+1
-	if p == Trajectory {
-		shared, result = shared+s.metricWidth(), result+s.pointWidth()
+	if task = taskPoint + s.pointWidth(); p == Climb {
+		return sharedMetric + s.Dim, task, s.pointWidth() + s.Dim
 	}
-	return shared, task, result
+	return sharedMetric + s.metricWidth(), task, 2*s.pointWidth() + 1
 }
 
 // point is a position with its log density and gradient. It is never modified, so chains may share one.
@@ -98,16 +96,17 @@ func (s Shape) Trace(p Program, k rng.Key, t kernels.Target, e bundle.Env, share
 		return tensor.Concat(0, x.LogDensity.Reshape(1), x.Position, x.Gradient)
 	}
 	steps := shared.At(sharedSteps).Convert(tensor.I32)
-	if p == Climb {
-		end, variance := kernels.Rprop(t, e, from, task.At(taskStep), steps)
-		return tensor.Concat(0, flat(end), variance.Reshape(1))
-	}
 	k.Chain, k.Draw = task.At(taskChain).Convert(tensor.U32), shared.At(sharedRound).Convert(tensor.U32)
+	k = k.Fold(0) // since sampling counts its draws from 0 too
+	if p == Climb {
+		end, last := traceClimb(k, t, e, from, shared.Slice(0, sharedMetric, sharedMetric+s.Dim).Mul(task.At(taskStep)), steps)
+		return tensor.Concat(0, flat(end), last)
+	}
 	round := kernels.Round{
 		Params: Params(s.traceMetric(task.At(taskStep), shared.Slice(0, sharedMetric, sharedMetric+s.metricWidth())), e.Accelerator),
 		Steps:  steps, Rotates: shared.At(sharedRotates).Ne(0.0),
 	}
-	r := round.Run(k.Fold(0), t, e, from, s.largeGain()) // folded, since sampling counts its draws from 0 too
+	r := round.Run(k, t, e, from, s.largeGain())
 	return tensor.Concat(0, flat(r.End), r.EnergyError.Reshape(1), flat(r.Middle))
 }
 
@@ -122,29 +121,42 @@ func Params(s adapt.State, accelerator bool) kernels.Params {
 
 // result is the outcome of a task.
 type result struct {
-	end, middle point
-	number      float64
+	end         point
+	steps       []float64 // of a Climb
+	energyError float64   // of a Trajectory
+	middle      point     // likewise
 }
 
 // evaluate completes unevaluated points, at most one for each chain.
 func (w *warmup) evaluate(from []point) (ends []point, _ error) {
-	results, err := w.run(from, func(int) float64 { return 0 }, 1, false, nil)
+	results, err := w.runClimbs(from, func(int) float64 { return 0 }, 1, nil)
 	for _, r := range results {
 		ends = append(ends, r.end)
 	}
 	return ends, err
 }
 
-// run runs a round of tasks, one for each point, and counts its gradients. metric is nil for a Climb.
-func (w *warmup) run(from []point, step func(chain int) float64, steps int, rotates bool, m *metric) ([]result, error) {
-	program, shared := Climb, make([]float64, sharedMetric)
-	if m != nil {
-		program, shared = Trajectory, append(shared, m.numbers...)
+// runClimbs runs a round in which each point climbs, with some of its elements held fixed.
+func (w *warmup) runClimbs(from []point, step func(chain int) float64, steps int, fixed []int) ([]result, error) {
+	shared := slices.Repeat([]float64{1}, sharedMetric+w.Dim)
+	for _, k := range fixed {
+		shared[sharedMetric+k] = 0
 	}
-	shared[sharedProgram], shared[sharedRound], shared[sharedSteps] = float64(program), float64(w.Rounds), float64(steps)
+	return w.run(Climb, shared, from, step, steps)
+}
+
+// runTrajectories runs a round with a trajectory from each point.
+func (w *warmup) runTrajectories(from []point, step func(chain int) float64, steps int, rotates bool, m *metric) ([]result, error) {
+	shared := append(make([]float64, sharedMetric), m.numbers...)
 	if rotates {
 		shared[sharedRotates] = 1
 	}
+	return w.run(Trajectory, shared, from, step, steps)
+}
+
+// run completes the shared numbers of a round, runs a task for each point, and counts the gradients.
+func (w *warmup) run(program Program, shared []float64, from []point, step func(chain int) float64, steps int) ([]result, error) {
+	shared[sharedProgram], shared[sharedRound], shared[sharedSteps] = float64(program), float64(w.Rounds), float64(steps)
 	tasks := make([][]float64, len(from))
 	for i, p := range from {
 		tasks[i] = slices.Concat([]float64{float64(w.FirstChain + i), step(i)}, p)
@@ -163,7 +175,11 @@ func (w *warmup) run(from []point, step func(chain int) float64, steps int, rota
 	}
 	out, n := make([]result, len(all)), w.pointWidth()
 	for i, r := range all {
-		out[i] = result{end: r[:n:n], number: r[n], middle: r[n+1:]}
+		if out[i].end = r[:n:n]; program == Climb {
+			out[i].steps = r[n:]
+		} else {
+			out[i].energyError, out[i].middle = r[n], r[n+1:]
+		}
 	}
 	return out, nil
 }

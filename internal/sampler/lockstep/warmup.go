@@ -3,7 +3,6 @@ package lockstep
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math"
 	"slices"
 
@@ -22,6 +21,7 @@ type Config struct {
 	Seed               uint64
 	FirstChain, Chains int // the chains have the indices from FirstChain on
 	TargetAccept       float64
+	Globals            []int // the elements of the position that are probably global parameters, if it has local ones too
 	Scales             []int // the elements of the position that have a constraint, the most important first
 	// Start returns an initial position for the chain at a place among them. Attempts count from 0.
 	Start   func(chain, attempt int) ([]float64, error)
@@ -43,13 +43,6 @@ type warmup struct {
 }
 
 const (
-	climbGradients, climbStep = 30, 0.2
-	// One chain in boldShare begins its climb with a step of boldStep times the sd of the starts. It overshoots, as the first
-	// trajectories of NUTS do, and so may reach a mode beyond the starts.
-	boldShare, boldStep = 2, 1.5
-	firstStep           = 0.3 // of the trajectories
-	// maxAttempts is the number of initial points that a chain tries, as in Stan.
-	maxAttempts = 100
 	// maxRounds ends a warmup that does not converge. NUTS then samples, and the diagnostics judge its draws.
 	maxRounds = 180
 	// A posterior with rough trajectories has regions of high curvature that few chains have visited. Its step size is
@@ -114,74 +107,6 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	return e.decision(result), err
 }
 
-// climb starts the chains, lets each climb alone, and replaces those that stay far behind.
-func (w *warmup) climb() (*ensemble, error) {
-	chains, err := w.start()
-	if err != nil {
-		return nil, err
-	}
-	_, spreads := centre(chains, point.position)
-	bold := max(climbStep, float64(boldStep*math.Sqrt(numeric.Median(spreads))))
-	step := func(chain int) float64 {
-		if chain%boldShare == boldShare-1 {
-			return bold
-		}
-		return climbStep
-	}
-	results, err := w.run(chains, step, climbGradients-1, false, nil)
-	if err != nil {
-		return nil, err
-	}
-	for i, r := range results {
-		chains[i] = r.end
-	}
-	e := w.newEnsemble(chains, w.newMetric(slices.Repeat([]float64{1}, w.Dim), nil), firstStep)
-	stays := slices.Repeat([]bool{true}, w.Chains)
-	e.replace(stays)
-	var variances []float64
-	for i, r := range results {
-		if stays[i] {
-			variances = append(variances, max(r.number, minVariance))
-		}
-	}
-	if w.Metric.Adapted() {
-		e.metric = w.newMetric(slices.Repeat([]float64{numeric.Median(variances)}, w.Dim), nil)
-	} else {
-		e.metric.fitted, e.nextRefit = true, 1
-	}
-	return e, nil
-}
-
-// start returns the chains' initial points. It tries others until half of them have a finite log density.
-func (w *warmup) start() ([]point, error) {
-	chains, waiting := make([]point, w.Chains), make([]int, w.Chains)
-	for i := range waiting {
-		waiting[i] = i
-	}
-	for attempt := 0; attempt < maxAttempts && 2*len(waiting) > w.Chains; attempt++ {
-		var from []point
-		for _, i := range waiting {
-			position, err := w.Start(i, attempt)
-			if err != nil {
-				return nil, err
-			}
-			from = append(from, unevaluated(position))
-		}
-		ends, err := w.evaluate(from)
-		if err != nil {
-			return nil, err
-		}
-		for k, i := range waiting {
-			chains[i] = ends[k]
-		}
-		waiting = slices.DeleteFunc(waiting, func(i int) bool { return numeric.IsFinite(chains[i].logDensity()) })
-	}
-	if len(waiting) == w.Chains {
-		return nil, errors.New("the log density or its gradient is not finite at any starting point: check the data and the priors, or give initial values")
-	}
-	return chains, nil
-}
-
 // converge advances the ensemble until its kernel can be frozen, and reports whether fixed trajectories suit the
 // posterior. If any of the recent ones were rough, it shortens the steps and tries those. They must not diverge.
 func (e *ensemble) converge() (smooth bool, err error) {
@@ -212,13 +137,13 @@ func (e *ensemble) handOver() error {
 	e.step, e.target = min(e.step, 1/math.Sqrt(math.Sqrt(float64(e.Dim)))), max(e.target, carefulTarget)
 	steps, _ := e.stepRange()
 	for round := range max(handoverRounds, trialDraws/2/e.Chains) {
-		results, err := e.run(e.chains, func(int) float64 { return e.step }, min(steps, handoverSteps), false, e.metric)
+		results, err := e.runTrajectories(e.chains, func(int) float64 { return e.step }, min(steps, handoverSteps), false, e.metric)
 		if err != nil {
 			return err
 		}
 		rate := 0.0
 		for i, r := range results {
-			e.chains[i], rate = r.end, rate+acceptance(r.number)/float64(len(results))
+			e.chains[i], rate = r.end, rate+acceptance(r.energyError)/float64(len(results))
 		}
 		e.step *= numeric.Exp(min(3, float64(e.Chains)/float64(4*(round+1))) * (rate - e.target))
 	}
