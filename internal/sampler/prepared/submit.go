@@ -21,6 +21,7 @@ const (
 	minBlock     = 10 // draws per block; with fewer, messages cost more than draws
 	maxBlock     = 100
 	blocksOfRun  = 20         // approximate number of blocks in warmup, and in sampling
+	manyBlocks   = 256        // of all packs in either phase. Beyond it quick blocks get longer, since the coordinator pays for each
 	lateMillis   = 60 * 1_000 // time without a block after which an idle worker duplicates the pack
 )
 
@@ -96,7 +97,11 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if p.Config.ShareRows == plan.Yes { // one request serves all chains of a pack
 		width = p.Batch
 	}
-	size := func(draws int) int { return min(max(draws/blocksOfRun, minBlock), maxBlock) }
+	packs, quick := (cfg.Chains+width-1)/width, blockSeconds/(plan.TypicalSteps*p.gradientSeconds()*float64(width*cfg.Thin))
+	size := func(draws int) int {
+		few := int(min(float64(draws)*float64(packs)/manyBlocks, quick))
+		return min(max(draws/blocksOfRun, few, minBlock), maxBlock)
+	}
 	c := partition{width: width,
 		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
 		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
