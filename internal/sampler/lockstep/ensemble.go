@@ -148,9 +148,18 @@ func (e *ensemble) recent(n int) []roundRecord { return e.history[max(0, len(e.h
 // A refit takes the latest minSample points, or samplePerDim per dimension of a dense metric if those are more.
 const minSample, samplePerDim = 512, 8
 
+// effortless is an acceptance rate at which the step size is far too small for a usual target, and is doubled. A guard's often
+// begins a hundred times too small.
+const effortless = 0.97
+
 // adapt updates the step size from the round's mean acceptance rate, and the metric if that is due.
 func (e *ensemble) adapt(rate float64) {
-	e.step = min(e.step*numeric.Exp(e.stepChange(rate)), kernels.SplitDuration)
+	gain := min(2, math.Sqrt(float64(e.Chains)/float64(2*e.round)))
+	factor := numeric.Exp((rate - e.target) * gain)
+	if rate > effortless && e.target < carefulTarget && e.metric.fitted {
+		factor = max(factor, 2)
+	}
+	e.step = min(e.step*factor, kernels.SplitDuration)
 	if e.round < e.nextRefit || rate < 0.05 || !e.Metric.Adapted() {
 		return
 	}
@@ -174,24 +183,6 @@ func (e *ensemble) adapt(rate float64) {
 		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
 	}
 	e.stretch = min(stretch, maxStretch)
-}
-
-const (
-	// The rejection rate is proportional to the square of the step size, so the gain is inversely proportional to its
-	// target. It is 1 at usualRejection. A higher gain changes the log step size by at most maxStepChange.
-	usualRejection, maxStepChange = 0.2, 0.4
-	// Above the acceptance rate effortless, the step size is at least doubled, unless the target is as high as carefulTarget.
-	effortless = 0.97
-)
-
-// stepChange returns the change of the log step size after a round with a mean acceptance rate (Robbins & Monro 1951).
-func (e *ensemble) stepChange(rate float64) float64 {
-	change := float64((rate - e.target) * min(2, math.Sqrt(float64(e.Chains)/float64(2*e.round))))
-	if rate > effortless && e.target < carefulTarget && e.metric.fitted {
-		return max(change, math.Ln2)
-	}
-	limit := max(maxStepChange, math.Abs(change))
-	return min(max(change*max(1, usualRejection/(1-e.target)), -limit), limit)
 }
 
 // distinct counts the different points, by their first coordinates.
