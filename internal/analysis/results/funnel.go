@@ -13,7 +13,7 @@ import (
 // neck even when the tails of the draws show nothing.
 type Funnel struct {
 	Site        string `json:"site"`
-	Transitions int    `json:"unstable_transitions"` // with an energy error above unstableError in one step
+	Transitions int    `json:"unstable_transitions"` // with an energy error above a limit in one step
 
 	marks []drawIndex
 }
@@ -26,13 +26,14 @@ const (
 	unstablePart = 4000
 )
 
-// findFunnel returns the first weakly identified centred site if enough transitions had an unstable step, or nil.
-func findFunnel(d Draws, stepError [][]float64) (*Funnel, error) {
+// findFunnel returns the first weakly identified centred site if enough transitions had a step with an energy error above
+// limit, or nil.
+func findFunnel(d Draws, stepError [][]float64, limit float64) (*Funnel, error) {
 	var marks []drawIndex
 	total := 0
 	for c, chain := range stepError {
 		for i, x := range chain {
-			if !(x <= unstableError) {
+			if !(x <= limit) {
 				marks = append(marks, drawIndex{c, i})
 			}
 		}

@@ -75,12 +75,17 @@ func (h *Halving) Warns() bool {
 	return h != nil && (h.Neck != nil || h.Funnel != nil || h.Averted >= max(fewestAverted, h.draws/avertedPart))
 }
 
+// unstableLimit returns the energy error beyond which a step is evidence of a Funnel. It is lower under lockstep, as limit is.
+func (h *Halving) unstableLimit() float64 {
+	return cmp.Or(h.limit, divergentError) * unstableError / divergentError
+}
+
 // Symptom says what Warns is about, in a clause without a capital or a full stop.
 func (h *Halving) Symptom() string {
 	n := h.Neck
 	if f := h.Funnel; f != nil {
 		return fmt.Sprintf("%s is centred and weakly identified, and a step had an energy error above %g in %d of %d transitions",
-			f.Site, unstableError, f.Transitions, h.draws)
+			f.Site, h.unstableLimit(), f.Transitions, h.draws)
 	}
 	if n == nil && h.limit == unstableError {
 		return fmt.Sprintf("%d transitions had a step with an energy error above %g, %s", h.Averted, h.limit, h.where())
@@ -172,7 +177,7 @@ func HalvingOf(d Draws) (*Halving, error) {
 	if err == nil && h.Neck == nil && h.Warns() {
 		h.Spike, err = h.findSpike(d)
 	} else if err == nil && h.Neck == nil {
-		h.Funnel, err = findFunnel(d, stepError)
+		h.Funnel, err = findFunnel(d, stepError, h.unstableLimit())
 	}
 	return h, err
 }
