@@ -19,6 +19,7 @@ type Reduced struct {
 	Columns []dataset.Column
 	Read    []dataset.Column // the columns that the log density reads
 	Sums    []reduce.Sum     // how the rows were reduced
+	Parts   int              // of the rows, which several cores can sum at once; 0 unless they are arranged
 	added   []dataset.Column // the columns after the model's
 }
 
@@ -73,7 +74,7 @@ func (r *Reduced) Arrange() (*Reduced, error) {
 		return r, err
 	}
 	out, b := *r, *r.Bundle
-	out.Bundle, out.added = &b, slices.Clip(r.added)
+	out.Bundle, out.added, out.Parts = &b, slices.Clip(r.added), a.Parts
 	out.add(a.Func, a.Data)
 	for _, f := range []**tensor.Func{&b.Constrain, &b.Init, &b.SiteLogDensity} {
 		if *f, err = out.wider(*f, len(r.added)); err != nil {

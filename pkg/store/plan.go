@@ -19,6 +19,7 @@ type PlanFacts struct {
 	// GradientSeconds is an upper bound from the program's operations, not a measurement. It is 0 if a loop has no known length.
 	GradientSeconds Float `json:"gradient_seconds,omitempty"`
 	DataBytes       int64 `json:"data_bytes,omitempty"` // in memory
+	Parts           int   `json:"parts,omitempty"`      // of the rows, which as many cores can sum at once; 0 if they are not split
 }
 
 // PlanChoice is one decision of a plan.

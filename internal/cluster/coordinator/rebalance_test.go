@@ -3,6 +3,7 @@ package coordinator
 import (
 	"fmt"
 	"math/rand"
+	"slices"
 	"testing"
 )
 
@@ -60,6 +61,25 @@ func TestPlacedOnce(t *testing.T) {
 		for i := range r.packs {
 			if r.packs[i].epoch != 1 {
 				t.Fatalf("seed %d: pack %d was leased %d times", seed, i, r.packs[i].epoch)
+			}
+		}
+	}
+}
+
+// TestPacksGetIdleCores checks that packs which can use several cores are spread over the workers, but over no more than
+// they can use.
+func TestPacksGetIdleCores(t *testing.T) {
+	for cores, want := range map[uint64][]int{1: {8, 0, 0, 0}, 2: {4, 4, 0, 0}, 8: {2, 2, 2, 2}} {
+		s := newSharing(t, sampling(1, 10))
+		s.ok(&Stop{Run: "r"})
+		workers := []WorkerID{"a", "b", "c", "d"}
+		for _, w := range workers {
+			s.join(w, 8, 256)
+		}
+		s.submit("new", sampling(8, 1000), Claim{Weight: 1, Cores: cores})
+		for i, w := range slices.Concat(workers, workers) {
+			if s.ask(w); s.held(w) != want[i%4] {
+				t.Errorf("packs of %d cores: %s holds %d, want %v", cores, w, s.held(w), want)
 			}
 		}
 	}

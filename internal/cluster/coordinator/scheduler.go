@@ -24,6 +24,7 @@ func (t *SchedulerInput) exchanging(run RunID) bool {
 type Claim struct {
 	Weight uint64   // relative share, at least 1: a run with 4 gets twice as much as one with 2
 	Quotas []*Quota // quotas that apply to the run
+	Cores  uint64   // that one pack can use if they are idle; 0 means 1
 	Fit    Fit      // of the run and the worker that is asking
 }
 
@@ -121,7 +122,7 @@ func (m *Machine) contenders(w *worker, slots uint64, t *SchedulerInput) (out []
 
 // apportion sets how many of a run's packs w takes even without a free slot: its share by slots among the workers that
 // have packs of the run or are awaited. While any is awaited, w leaves their shares to them, so that no pack has to move
-// later. Afterwards it takes at least one, because the others may be unable to.
+// later, and so that each has the cores that it can use. Afterwards it takes at least one, because the others may be unable to.
 func (m *Machine) apportion(w *worker, c *contender, slots uint64, t *SchedulerInput) {
 	waiting, held := uint64(len(c.waiting)), c.holdings()
 	packs, all := waiting+held[w.id], slots
@@ -143,7 +144,8 @@ func (m *Machine) apportion(w *worker, c *contender, slots uint64, t *SchedulerI
 	if c.extra = min(share-min(share, held[w.id]), unclaimed); len(awaited) == 0 {
 		c.extra = max(c.extra, 1)
 	} else { // packs that reach a barrier free their slots only for a moment
-		c.waiting = c.waiting[:min(waiting, max(c.extra, slots-min(slots, held[w.id])))]
+		room := slots / max(1, c.Cores)
+		c.waiting = c.waiting[:min(waiting, max(c.extra, room-min(room, held[w.id])))]
 	}
 	if HasEngine(w.class, accelerated) { // chains occupy device memory, so it takes one pack, if it has none of the run
 		if c.extra = 1; held[w.id] > 0 {

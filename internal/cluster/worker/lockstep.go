@@ -23,6 +23,14 @@ import (
 // isLockstep reports whether the run's chains warm up in lockstep.
 func (r *run) isLockstep() bool { return r.job.Config.Kernel.Traits().Lockstep }
 
+// coresPerTask returns how many cores a task of a round can use, by summing parts of the rows at once.
+func (w *worker) coresPerTask(r *run) int {
+	if w.cfg.Lanes || r.lanes() > 1 {
+		return 1
+	}
+	return max(1, r.parts)
+}
+
 // warmUp runs the lockstep warmup of a run's chains, and adds its decision and its gradients to a block.
 func (w *worker) warmUp(l *lease, r *run, made *block) error {
 	chains, dim := int64(r.manifest.Chains), int64(r.job.Bundle.Manifest.Dimension)
@@ -30,7 +38,7 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 		return fmt.Errorf("the states of %d chains take %s after a lockstep warmup, and at most %s can be sent: use fewer chains, or --kernel nuts",
 			chains, phrase.Bytes(size), phrase.Bytes(transport.MaxContent))
 	}
-	d := &driver{w: w, run: r, pool: mapreduce.NewPool()}
+	d := &driver{w: w, run: r, pool: mapreduce.NewPool(w.coresPerTask(r))}
 	defer func() { w.memory.shrink(r, d.reserved) }()
 	for range w.cfg.Slots {
 		d.pool.Add(&mapreduce.Executor{Capacity: r.lanes(), Run: func(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {

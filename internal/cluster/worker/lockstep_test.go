@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"math"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -94,7 +96,7 @@ func (c *crew) start(cfg worker.Config, names ...string) {
 		c.members[name] = member{kill: func() { h.kill(); stop() }, drain: stop}
 		c.mu.Unlock()
 		cfg := cfg
-		cfg.Name, cfg.Engine, cfg.Share, cfg.Packs, cfg.Log = transport.PartyID(name), shared, true, cfg.Slots, slog.New(slog.NewTextHandler(c, nil))
+		cfg.Name, cfg.Engine, cfg.Share, cfg.Packs, cfg.Log = transport.PartyID(name), shared, true, cfg.Slots, slog.New(slog.NewTextHandler(c, nil)).With("worker", name)
 		c.workers.Go(func() {
 			if err := worker.Run(ctx, crewTransport{h, c, name}, cfg); err != nil {
 				c.t.Error(err)
@@ -104,7 +106,7 @@ func (c *crew) start(cfg worker.Config, names ...string) {
 	synctest.Wait()
 }
 
-// lockstepRun is a run of eight schools, and the draws that it has without a cluster.
+// lockstepRun is a run, by default of eight schools, and the draws that it has without a cluster.
 type lockstepRun struct {
 	cfg   plan.Config
 	model prepared.Model
@@ -116,6 +118,10 @@ func newLockstepRun(t *testing.T) lockstepRun {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return lockstepRunOf(t, m)
+}
+
+func lockstepRunOf(t *testing.T, m *model.Model) lockstepRun {
 	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: prepared.Model{Model: m}}, uint64(9)
 	x.cfg.Chains, x.cfg.Draws, x.cfg.Batch, x.cfg.Seed, x.cfg.Engine = lockstepChains, 4, 1, &seed, engines.Wasm
 	if err := x.cfg.SetKernel("lockstep"); err != nil {
@@ -208,6 +214,27 @@ func TestLockstepWorkers(t *testing.T) {
 			t.Errorf("tasks %v:\n%s", c.tasks, &c.log)
 		}
 	})
+}
+
+// TestLockstepIdleCores checks that a run whose rows are split into parts spreads its tasks and its packs over all workers,
+// although one has a slot for each chain, and that its draws stay the same.
+func TestLockstepIdleCores(t *testing.T) {
+	x := make([]float64, 150_000)
+	for i := range x {
+		x[i] = math.Sin(float64(i))
+	}
+	m, err := model.New("rows", tensor.F64, func(c *model.Context, d struct{ X tensor.Value }) {
+		c.Plate("row", len(x)).Observe("x", dist.StudentT(4, c.Sample("mu", dist.Normal(0, 1)), 1), d.X)
+	}, model.Data{"x": x})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := lockstepRunOf(t, m).on(t, func(c *crew) {
+		c.start(worker.Config{Slots: lockstepChains, GradientTime: 50 * time.Millisecond}, "a", "b")
+	}, nil)
+	if sent := c.tasks["a"] + c.tasks["b"]; sent == 0 || c.logged("msg=lease worker=a") != lockstepChains/2 || c.logged("msg=lease worker=b") != lockstepChains/2 {
+		t.Errorf("tasks %v:\n%s", c.tasks, &c.log)
+	}
 }
 
 // TestLockstepMemory checks that the points which a warmup keeps count towards the worker's memory.

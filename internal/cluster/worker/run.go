@@ -32,6 +32,7 @@ type run struct {
 	rounds         roundPrograms      // of a lockstep warmup
 	compileTime    time.Duration      // compile time
 	batchSize      int                // chains advanced per call of the program; 0 means one
+	parts          int                // as in store.PlanFacts
 	tiles          int                // as in chain.Packing
 	watchdog       *watchdog.Watchdog // of its programs; leases and peers hold it while they want results
 	footprint      footprint
@@ -120,6 +121,9 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 	if about, err := store.ParseDescription(manifest.About); err == nil { // otherwise there is no run directory whose schema the draws must match
 		r.weight = float64(about.Priority.Share()) / float64(store.Normal.Share())
 		told = fmt.Sprint(about.Schema.Stats)
+		if about.Plan != nil {
+			r.parts = about.Plan.Facts.Parts
+		}
 		cfg.KeepStatistic = func(name string) bool {
 			return slices.ContainsFunc(about.Schema.Stats, func(s store.Site) bool { return s.Name == name })
 		}

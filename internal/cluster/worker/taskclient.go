@@ -57,7 +57,7 @@ func (w *worker) recruit(l *lease, r *run, pool *mapreduce.Pool) (stop func()) {
 func (x *recruiter) missing() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	n := (int(x.run.manifest.Chains)+x.run.lanes()-1)/x.run.lanes() - x.w.cfg.Slots
+	n := (int(x.run.manifest.Chains)+x.run.lanes()-1)/x.run.lanes()*x.w.coresPerTask(x.run) - x.w.cfg.Slots
 	for _, slots := range x.slots {
 		n -= slots
 	}

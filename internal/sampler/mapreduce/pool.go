@@ -2,6 +2,7 @@ package mapreduce
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"sync"
 
@@ -21,15 +22,17 @@ type Executor struct {
 // Pool runs rounds of any number of tasks. Unlike Rounds it assigns nothing in advance: an idle executor takes the next
 // tasks, even if it has joined within the round. A Pool sets no time limits; an executor must fail if its machine does.
 type Pool struct {
+	cores  int           // that one task can use
 	joined chan struct{} // capacity 1
 
 	mu        sync.Mutex  // guards the field below
 	executors []*Executor // earlier ones are preferred
 }
 
-// NewPool returns a pool of some executors, of which at least one must have no Lost.
-func NewPool(executors ...*Executor) *Pool {
-	return &Pool{joined: make(chan struct{}, 1), executors: executors}
+// NewPool returns a pool of some executors, of which at least one must have no Lost. Each task can use the given number
+// of cores, where an executor has one for each task of its capacity.
+func NewPool(cores int, executors ...*Executor) *Pool {
+	return &Pool{cores: cores, joined: make(chan struct{}, 1), executors: executors}
 }
 
 // Add adds an executor. It may be called during Run, as may Remove.
@@ -70,8 +73,8 @@ func (p *Pool) Run(ctx context.Context, shared []float64, tasks [][]float64) ([]
 		}
 	}()
 	for len(waiting) > 0 || len(busy) > 0 {
-		for _, x := range p.idle(busy) {
-			if n := min(x.Capacity, len(waiting)); n > 0 {
+		for x, n := range p.deal(p.idle(busy), len(waiting)) {
+			if n > 0 {
 				b := &batch{by: x, indices: waiting[:n:n]}
 				busy[x], waiting = true, waiting[n:]
 				go func() { done <- b.run(ctx, shared, tasks) }()
@@ -98,6 +101,27 @@ func (p *Pool) Run(ctx context.Context, shared []float64, tasks [][]float64) ([]
 		}
 	}
 	return out, nil
+}
+
+// deal yields how many of some tasks each executor takes. If there are too few to fill them all, it fills each only so far
+// that its tasks have the cores that they can use, or else to the same share of its capacity.
+func (p *Pool) deal(executors []*Executor, tasks int) iter.Seq2[*Executor, int] {
+	capacity := 0
+	for _, x := range executors {
+		capacity += x.Capacity
+	}
+	used := min(max(capacity, tasks), tasks*p.cores) // places that the tasks are spread over
+	return func(yield func(*Executor, int) bool) {
+		places, dealt := 0, 0
+		for _, x := range executors {
+			places += x.Capacity
+			upTo := min(tasks, (places*tasks+used-1)/max(1, used))
+			if !yield(x, upTo-dealt) {
+				return
+			}
+			dealt = upTo
+		}
+	}
 }
 
 func (p *Pool) idle(busy map[*Executor]bool) []*Executor {

@@ -3,6 +3,7 @@ package mapreduce_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,7 +28,7 @@ func TestPool(t *testing.T) {
 		broken, lost := errors.New("broken"), 0
 		failing := adder(3, broken)
 		failing.Lost = func(error) { lost++ }
-		p := mapreduce.NewPool(adder(1, nil), failing)
+		p := mapreduce.NewPool(1, adder(1, nil), failing)
 		time.AfterFunc(1500*time.Millisecond, func() { p.Add(adder(8, nil)) })
 		var tasks [][]float64
 		for i := range 9 {
@@ -45,8 +46,39 @@ func TestPool(t *testing.T) {
 				}
 			}
 		}
-		if _, err := mapreduce.NewPool(adder(1, broken), adder(1, nil)).Run(t.Context(), []float64{0}, tasks); err != broken {
+		if _, err := mapreduce.NewPool(1, adder(1, broken), adder(1, nil)).Run(t.Context(), []float64{0}, tasks); err != broken {
 			t.Errorf("an executor that can't be lost has failed: %v", err)
 		}
 	})
+}
+
+// TestPoolSpreadsTasks checks that tasks which can use several cores get them, and that others fill the first executors.
+func TestPoolSpreadsTasks(t *testing.T) {
+	for _, c := range []struct {
+		cores, tasks   int
+		capacity, want []int
+	}{
+		{1, 6, []int{4, 4, 4}, []int{4, 2, 0}},
+		{2, 4, []int{4, 4, 4}, []int{2, 2, 0}},
+		{8, 6, []int{8, 8, 8}, []int{2, 2, 2}},
+		{8, 6, []int{16, 4, 4}, []int{4, 1, 1}},
+		{2, 2, []int{1, 1, 1, 1}, []int{1, 0, 1, 0}},
+		{8, 1, []int{4, 4}, []int{1, 0}},
+		{8, 0, []int{4}, []int{0}},
+		{8, 12, []int{4, 2}, []int{8, 4}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, got := mapreduce.NewPool(c.cores), make([]int, len(c.capacity))
+			for i, capacity := range c.capacity {
+				p.Add(&mapreduce.Executor{Capacity: capacity, Run: func(_ context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
+					time.Sleep(time.Second)
+					got[i] += len(tasks)
+					return tasks, nil
+				}})
+			}
+			if _, err := p.Run(t.Context(), nil, make([][]float64, c.tasks)); err != nil || !slices.Equal(got, c.want) {
+				t.Errorf("%+v: got %v, error %v", c, got, err)
+			}
+		})
+	}
 }

@@ -33,7 +33,7 @@ func (p *Plan) Record() *store.Plan {
 	}
 	warmup.Reason = cmp.Or(p.Reasons["warmup"], p.Reasons["init"], p.Reasons["adapt"], warmup.Reason)
 	r := &store.Plan{
-		Facts:         store.PlanFacts{Parameters: f.Dimension, Rows: f.Rows, DataBytes: f.DataBytes},
+		Facts:         store.PlanFacts{Parameters: f.Dimension, Rows: f.Rows, DataBytes: f.DataBytes, Parts: f.Parts},
 		Choices:       []store.PlanChoice{p.likelihood, p.mapping, p.core, choice("metric", adapt.MetricKind(c.Metric).Name()), warmup, choice("thin", strconv.Itoa(c.Thin))},
 		WithoutEffect: p.ignored, Summary: p.summary(),
 	}
@@ -91,6 +91,9 @@ func Explain(r *store.Plan) []string {
 	}
 	if f.Rows > 0 {
 		facts += fmt.Sprintf("; rows read by a gradient: %d (%s)", f.Rows, phrase.Bytes(f.DataBytes))
+	}
+	if f.Parts > 0 {
+		facts += fmt.Sprintf(", in %d parts for idle cores", f.Parts)
 	}
 	lines := []string{"facts: " + facts}
 	for _, c := range r.Choices {

@@ -15,6 +15,7 @@ type Facts struct {
 	DataBytes            int64 // that it reads from memory
 	OutOfCore            bool  // the rows do not fit in memory
 	SufficientStatistics bool  // they have replaced some rows
+	Parts                int   // as in store.PlanFacts. No choice depends on it, and it is set once the programs are built
 
 	F64            bool
 	Gibbs          bool  // the run composes several kernels

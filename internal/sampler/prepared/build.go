@@ -16,7 +16,9 @@ func (b *builder) build() (err error) {
 	if b.Run, err = b.likelihood(); err != nil {
 		return err
 	}
-	b.unmapped = b.Run
+	if b.unmapped = b.Run; b.Run.Parts > 1 {
+		b.Facts.Parts = b.Run.Parts
+	}
 	if len(b.Starts) != b.Config.Chains { // the plan has chosen the chains, which then start alike
 		b.Starts = slices.Repeat(b.Starts[:1], b.Config.Chains)
 	}

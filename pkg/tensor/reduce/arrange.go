@@ -29,6 +29,7 @@ func arrange(f *tensor.Func, data func(param int) *tensor.Array, limits layoutLi
 		if parts == nil {
 			continue
 		}
+		out.Parts = max(out.Parts, len(parts))
 		for _, n := range p.sinks {
 			made[n] = func(e *emission) tensor.Value { return p.emit(e, n, parts) }
 		}

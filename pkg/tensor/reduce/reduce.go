@@ -12,6 +12,8 @@ type Result struct {
 	Func *tensor.Func
 	Data []*tensor.Array
 	Sums []Sum
+	// Parts is the most parts into which Arrange has split a sum; 0 after other rewrites.
+	Parts int
 }
 
 // Sum describes how a sum over rows was rewritten.

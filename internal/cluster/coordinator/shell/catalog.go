@@ -39,6 +39,7 @@ type submission struct {
 	manifest *transport.Manifest
 	by       string   // the submitter
 	weight   uint64   // scheduling weight
+	cores    uint64   // as in coordinator.Claim
 	version  string   // of the drey that submitted it
 	needs    []string // the features that a worker must have
 }
@@ -54,7 +55,11 @@ func newSubmission(m *transport.Submit, manifest *transport.Manifest) *submissio
 	if by == anonymous {
 		by = strings.ToValidUTF8(about.SubmittedBy[:min(len(about.SubmittedBy), transport.MaxName)], "")
 	}
-	return &submission{m, manifest, by, about.Priority.Share(), about.Versions.Drey, feature.Needs(manifest.Kernel.Name, &about.Schema)}
+	cores := uint64(1)
+	if about.Plan != nil {
+		cores = uint64(max(1, about.Plan.Facts.Parts))
+	}
+	return &submission{m, manifest, by, about.Priority.Share(), cores, about.Versions.Drey, feature.Needs(manifest.Kernel.Name, &about.Schema)}
 }
 
 // submission returns a run's submission, or a NotFound error.
