@@ -43,6 +43,21 @@ func TestQuickLockstepTraps(t *testing.T) {
 	}
 }
 
+// TestLockstepTrapsOfHierarchies: a lockstep run warns of the neck of a shrinkage prior, and of a second mode of a global
+// parameter whose local parameters are nearly fixed by it.
+func TestLockstepTrapsOfHierarchies(t *testing.T) {
+	for name, e := range map[string]experiment{"normal-gamma": {first: 105, count: 6}, "held-out-ma-root": {first: 101, count: 2}} {
+		targets, err := matching("^" + name + "$")
+		if err != nil {
+			t.Fatal(err)
+		}
+		e.cores, e.log = 16, io.Discard
+		if rows, err := e.measure(t.Context(), targets, 1); err != nil || rows[0].byDefault.wrongSilent > 0 {
+			t.Errorf("%s: %+v, %v", name, rows[0].byDefault, err)
+		}
+	}
+}
+
 func TestEnoughTargets(t *testing.T) {
 	targets, err := allTargets()
 	traps := len(slices.DeleteFunc(slices.Clone(targets), func(x target) bool { return x.kind.isHealthy() }))

@@ -174,7 +174,7 @@ func TestGuardAfterAttrition(t *testing.T) {
 }
 
 // TestHierarchyFarFromStarts: 30 centred effects around 240 must travel together from starts near 0. If stragglers were
-// chosen by their log density, all chains would end in the neck, where the effects are equal and the noise explains all.
+// chosen by their log density, or the climb were an optimiser, all chains would end in the neck, where the effects are equal and the noise explains all.
 func TestHierarchyFarFromStarts(t *testing.T) {
 	const groups, each, noise, spread = 30, 5, 6.0, 14.0
 	means := make([]float64, groups)
@@ -189,9 +189,9 @@ func TestHierarchyFarFromStarts(t *testing.T) {
 		residuals := effects.Sub(means).Square().Sum().Mul(float64(each)).Add(groups * (each - 1) * noise * noise)
 		return normal(effects.Sub(mu).Square().Sum(), logSpread, groups).Add(normal(residuals, logNoise, groups*each)).Sub(mu.Square().Div(2e4))
 	}}.compile(t, adapt.MetricDenseGradients, 0)
-	for seed := range uint64(2) {
-		if got := math.Exp(floats.Max(w.run(t, 128, seed).column(2))); got > 1.5*noise {
-			t.Errorf("seed %d: a chain ends with a noise of %.1f, want about %v", seed, got, noise)
+	for seed, chains := range []int{128, 128, 16, 16, 16, 16} {
+		if got := math.Exp(floats.Max(w.run(t, chains, uint64(seed)).column(2))); got > 1.5*noise {
+			t.Errorf("seed %d: one of %d chains ends with a noise of %.1f, want about %v", seed, chains, got, noise)
 		}
 	}
 }

@@ -29,6 +29,17 @@ func TestManifest(t *testing.T) {
 	}
 }
 
+// TestBlocksOfManyPacks checks that quick blocks get longer with the number of packs, up to the usual limit.
+func TestBlocksOfManyPacks(t *testing.T) {
+	for chains, block := range map[int]uint32{1: 20, 12: 20, 32: 50, 256: 100} {
+		cfg := plan.DefaultConfig()
+		cfg.Kernel, cfg.Chains, cfg.Draws = "nuts", chains, 400
+		if _, m, err := Manifest(cfg, pairModel(t), DefaultClusterOptions()); err != nil || m.Block != block {
+			t.Errorf("%d chains: %+v, want blocks of %d; error %v", chains, m, block, err)
+		}
+	}
+}
+
 // TestPacksOfACluster checks that unbatched chains get their own packs where possible, to occupy all cores, and that
 // batched ones stay together.
 func TestPacksOfACluster(t *testing.T) {

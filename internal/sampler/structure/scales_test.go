@@ -22,6 +22,21 @@ func TestScalesOfSmallSitesComeFirst(t *testing.T) {
 	}
 }
 
+func TestSmallSites(t *testing.T) {
+	for _, c := range []struct{ sizes, want []int }{
+		{nil, nil}, {[]int{1}, nil}, {[]int{2, largeSite - 1}, nil}, {[]int{largeSite}, nil}, {[]int{0, largeSite}, nil},
+		{[]int{1, largeSite, 2}, []int{0, largeSite + 1, largeSite + 2}},
+	} {
+		m := &bundle.Manifest{Sites: []bundle.SiteInfo{{Kind: bundle.Observed}}}
+		for _, size := range c.sizes {
+			m.Sites, m.Dimension = append(m.Sites, bundle.SiteInfo{Kind: bundle.Latent, Offset: m.Dimension, UnconstrainedSize: size}), m.Dimension+size
+		}
+		if got := SmallSites(m); !slices.Equal(got, c.want) {
+			t.Errorf("sites of the sizes %v: got %v, want %v", c.sizes, got, c.want)
+		}
+	}
+}
+
 // TestHasField: correlated effects form small cliques, and crossed factors meet only across groups.
 func TestHasField(t *testing.T) {
 	const n = 4 * few
