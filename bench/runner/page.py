@@ -18,15 +18,16 @@ def machine_and_versions(shown: list[Record]) -> str:
     if len(machines) != 1:
         raise BenchError(f"the page needs records from one machine, and has those of {len(machines)}")
     if sum(tool == "drey" for tool, _ in versions) > 1:
-        raise BenchError(f"the page's suites have different executables of drey; run {', '.join(SUITES)} with one")
+        raise BenchError("the page's timed suites have different executables of drey; run them with one")
     peers = ", ".join(f"{tool} {version}" for tool, version in sorted(versions) if tool != "drey")
     return f"Machine: {machines.pop()}. Peers: {peers}."
 
 
 def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
     """Returns the text of each page with the tables of these records."""
+    timed = suites["large"] + suites["posteriordb"]  # scaling has counts, which don't depend on the machine
     blocks = {
-        "machine": machine_and_versions([record for suite in suites.values() for record in suite]),
+        "machine": machine_and_versions(timed),
         "headline": tables.headline(suites),
         "large": tables.large(suites["large"]),
         "scaling": tables.scaling(suites["scaling"]),

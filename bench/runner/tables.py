@@ -7,9 +7,9 @@ from statistics import median
 from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
 from bench.runner.outcomes import Match, Outcome, by_case, configuration, matches, middle, outcome
 from bench.runner.records import TARGET_ESS, Record, Result
+from bench.scaling.held_out import HELD_OUT
 
 CORES = (16, 128)
-TUNED = ("schools", "credit", "diamonds", "lotka", "radon", "counts", "gp11")  # of bench/scaling/posteriors.py
 LOSSES_SHOWN = 8
 MATCH_COLUMNS = ("posterior", "drey, CPU s", "ESS", "best peer", "CPU s", "ESS", "speed-up")
 
@@ -93,7 +93,7 @@ def lockstep_run(runs: Iterable[Record], cores: int) -> Result | None:
 
 
 def scaling_ratios(records: list[Record], cores: int, tuned: bool) -> list[float]:
-    cases = [runs for case, runs in by_case(records).items() if (case in TUNED) == tuned]
+    cases = [runs for case, runs in by_case(records).items() if (case in HELD_OUT) != tuned]
     return [nuts_gradients(runs) / lockstep_gradients(lockstep_run(runs, cores) or {}) for runs in cases]
 
 
@@ -112,7 +112,7 @@ def scaling_row(case: str, runs: list[Record]) -> list[str]:
 def scaling(records: list[Record]) -> str:
     rows = []
     for tuned, label in ((False, "held out"), (True, "tuned")):
-        rows += [scaling_row(case, runs) for case, runs in by_case(records).items() if (case in TUNED) == tuned]
+        rows += [scaling_row(case, runs) for case, runs in by_case(records).items() if (case in HELD_OUT) != tuned]
         means = (["", mean_ratio(scaling_ratios(records, cores, tuned)), ""] for cores in CORES)
         rows.append([f"**{label}: geometric mean**", "", *(cell for cells in means for cell in cells)])
     header = (cell for cores in CORES for cell in (f"{cores} cores", "speed-up", "errors"))

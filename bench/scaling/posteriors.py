@@ -1,4 +1,4 @@
-"""The seven posteriors on which the lockstep warmup was tuned, and ten that were held out."""
+"""The posteriors on which the lockstep warmup was tuned."""
 
 import json
 import urllib.request
@@ -131,8 +131,6 @@ TUNED: dict[str, Arguments] = {
     "radon": stan("scaling/stan/radon", radon),
     "counts": stan("scaling/stan/counts", counts),
     "gp11": stan("scaling/stan/gp11", partial(published, "gp_pois_regr")),
-}
-HELD_OUT: dict[str, Arguments] = {
     "elimination": stan("scaling/stan/elimination", elimination),
     "mixture": stan("peers/stan/mixture", faithful),
     "hidden-states": stan("peers/stan/hidden-states", hidden_states),
@@ -144,4 +142,3 @@ HELD_OUT: dict[str, Arguments] = {
     "crossed": crossed("crossed-10000", 10_000, 1_000, 200, "gaussian").drey_arguments,
     "volatility": structured("volatility", simulate.volatility, days=1_000),
 }
-ALL = TUNED | HELD_OUT

@@ -2,17 +2,19 @@
 
 import json
 import tempfile
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 import numpy as np
 from bench.runner import comparisons, diagnostics, tables
-from bench.runner.cases import Model
+from bench.runner.cases import Model, posteriordb
 from bench.runner.records import Result, Settings, rounded
 from bench.runner.session import Session
 from bench.runner.suites.suite import Suite
 from bench.runner.tool import Job
-from bench.scaling.posteriors import HELD_OUT, TUNED
+from bench.scaling.held_out import HELD_OUT
+from bench.scaling.posteriors import TUNED
 from bench.structured.posteriors import DATA, OUT, write_whole
 from bench.structured.simulate import Array
 
@@ -20,7 +22,8 @@ REFERENCE_DRAWS, REFERENCE_SEED = 4000, 1000
 
 
 def posteriors() -> list[Model]:
-    return [Model(name, arguments) for name, arguments in (HELD_OUT | TUNED).items()]
+    held_out = [replace(posteriordb(entry), name=name) for name, entry in HELD_OUT.items()]
+    return held_out + [Model(name, arguments) for name, arguments in TUNED.items()]
 
 
 def lockstep(cores: int) -> Settings:

@@ -97,9 +97,9 @@ class Tables(unittest.TestCase):
         self.assertEqual(list(map(len, found)), [0, 1])
 
     def test_four_chains_are_charged_only_the_draws_that_they_need(self):
-        nuts = run("a", "drey", 1, ess=2000, kernel="nuts")
+        nuts = run("lsat", "drey", 1, ess=2000, kernel="nuts")
         nuts.result.update(warmup_gradients=1000, sampling_gradients=5000)
-        many = run("a", "drey", 1, kernel="lockstep", chains=128)
+        many = run("lsat", "drey", 1, kernel="lockstep", chains=128)
         many.result.update(warmup_gradients=60, sampling_gradients=40, stopped=True)
         self.assertEqual(tables.scaling_ratios([nuts, many], 128, tuned=False), [20])
 

@@ -10,11 +10,10 @@ import warnings
 from pathlib import Path
 
 import numpy as np
-from bench.runner import diagnostics, peers, process, records, tables
+from bench.runner import diagnostics, peers, process, records
 from bench.runner.cases import Model
 from bench.runner.session import Session, Store
 from bench.runner.tool import Sample, Tool
-from bench.scaling.posteriors import TUNED
 from bench.structured import simulate
 
 
@@ -72,9 +71,6 @@ class Tools(unittest.TestCase):
             sites = peers.read_stan_csv([file])
         self.assertEqual(sites["a"].tolist(), [[0, 1]])
         self.assertEqual(sites["m"][0, 0].tolist(), [[11, 12], [21, 22]])
-
-    def test_the_table_knows_which_posteriors_were_tuned_on(self):
-        self.assertEqual(tables.TUNED, tuple(TUNED))
 
 
 class Sessions(unittest.TestCase):
