@@ -89,7 +89,10 @@ func (b *batcher) writeRun(ctx context.Context, run transport.RunID, entries []*
 		}
 		written, whole = append(written, e), append(whole, &block)
 	}
-	if err := d.blocks.Write(blocks); err != nil {
+	if err := d.blocks.Write(blocks); err != nil && d.isClosed() { // the run has just ended
+		b.sink.drop(run, d)
+		return b.writeRun(ctx, run, written)
+	} else if err != nil {
 		return err
 	}
 	for i, e := range written {

@@ -82,6 +82,12 @@ func (s *Sink) pin(ctx context.Context, l View, run transport.RunID) (*directory
 	}
 }
 
+func (d *directory) isClosed() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.closed
+}
+
 func (d *directory) unpin() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
