@@ -23,6 +23,8 @@ const (
 	negligible = -10
 	// A guard that has stopped rising below the log mass dismissed is not followed further.
 	dismissed = -15
+	// By chance a coordinate's variance in the metric is at most maxExcess times that of the points.
+	maxExcess = 3
 )
 
 // box is an interval for each of the first elements of a vector.
@@ -155,7 +157,18 @@ func (e *ensemble) level() bool {
 }
 
 // logMass estimates the log of the posterior mass around the chains, up to a constant, as if it were normal there.
-func (e *ensemble) logMass() float64 { return meanLogDensity(e.survivors()) + e.logVolume(e.metric) }
+// On a plateau the gradient hardly varies, so the metric is far wider than the points. Their spread then bounds the volume.
+func (e *ensemble) logMass() float64 {
+	points := e.survivors()
+	mass := meanLogDensity(points) + e.logVolume(e.metric)
+	_, variances := centre(points, point.position)
+	for k, v := range variances {
+		if excess := e.variance(e.metric, k) / (maxExcess * v); v > 0 && excess > 1 {
+			mass -= float64(numeric.Log(excess) / 2)
+		}
+	}
+	return mass
+}
 
 func meanLogDensity(points []point) (mean float64) {
 	for _, p := range points {
