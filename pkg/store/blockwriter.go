@@ -78,6 +78,9 @@ func (s *Schema) Columns() []Column {
 // lineages; Open reads those that the ledger names. It is safe for concurrent use.
 type BlockWriter struct {
 	w *Writer
+	// indexes has the files that OpenBlocks verified, or is nil. Later ones are not cached, because a Write that is
+	// retried replaces its file.
+	indexes *Indexes
 
 	mu      sync.Mutex // guards what follows
 	next    int        // number of the next segment and index file
@@ -126,7 +129,7 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 	if err != nil {
 		return nil, err
 	}
-	b := &BlockWriter{w: w, packs: make([][]blockRecord, packs), ledger: Ledger{Heads: make([]Head, packs)}}
+	b := &BlockWriter{w: w, packs: make([][]blockRecord, packs), ledger: Ledger{Heads: make([]Head, packs)}, indexes: new(Indexes)}
 	ledger, err := readLedger(dir, run)
 	switch {
 	case err != nil:
@@ -155,7 +158,7 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 		b.next = max(b.next, n+1)
 	}
 	if b.catalog.Generation > 0 {
-		if err := sweep(w.fsys, dir, run, b.catalog, true); err != nil {
+		if err := b.sweep(b.catalog, true); err != nil {
 			return nil, err
 		}
 	}
@@ -168,7 +171,8 @@ func openBlocks(dir string, run *Run, packs int, opts Options) (*BlockWriter, er
 		b.forget()
 	}
 	add(b.catalog.blocks)
-	err = readIndexes(dir, func(n int) ([]blockRecord, error) { return readIndex(dir, run, n) }, add)
+	err = readIndexes(dir, func(n int) ([]blockRecord, error) { return b.indexes.read(dir, run, n) }, add)
+	b.indexes.frozen = true
 	b.retreat()
 	return b, err
 }

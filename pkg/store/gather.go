@@ -62,7 +62,7 @@ func (b *BlockWriter) gather(ctx context.Context, check func(*Block) error, size
 		}
 		return err
 	}
-	return sweep(g.fsys, g.dir, g.source.run, g.next, false)
+	return b.sweep(g.next, false)
 }
 
 // gathering is the state of one consolidation.
@@ -100,7 +100,7 @@ func (b *BlockWriter) plan(ctx context.Context, sizes gatherSizes) (*gathering, 
 		return nil, nil
 	}
 	all := Ledger{^uint64(0), ledger.Heads}
-	source, err := openAt(b.w.dir, &run, &all, nil)
+	source, err := openAt(b.w.dir, &run, &all, b.indexes)
 	if err != nil {
 		return nil, err
 	}

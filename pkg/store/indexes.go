@@ -12,6 +12,7 @@ type Indexes struct {
 	mu     sync.Mutex // guards what follows
 	files  map[int][]blockRecord
 	blocks int
+	frozen bool // no more files are added
 }
 
 // mostKnown is the cache's capacity in blocks, about 25 MB. Further files are read each time.
@@ -41,7 +42,7 @@ func (x *Indexes) read(dir string, run *Run, n int) ([]blockRecord, error) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if _, ok := x.files[n]; !ok && x.blocks+len(records) <= mostKnown {
+	if _, ok := x.files[n]; !ok && !x.frozen && x.blocks+len(records) <= mostKnown {
 		if x.files == nil {
 			x.files = map[int][]blockRecord{}
 		}
@@ -49,4 +50,15 @@ func (x *Indexes) read(dir string, run *Run, n int) ([]blockRecord, error) {
 		x.blocks += len(records)
 	}
 	return records, nil
+}
+
+// forget removes index file n from the cache.
+func (x *Indexes) forget(n int) {
+	if x == nil {
+		return
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.blocks -= len(x.files[n])
+	delete(x.files, n)
 }

@@ -70,8 +70,7 @@ func (b *BlockWriter) shortenGathered(least int) error {
 	if err := b.replace(&next); err != nil {
 		return err
 	}
-	run := b.w.Run()
-	return sweep(g.fsys, g.dir, &run, &next, false)
+	return b.sweep(&next, false)
 }
 
 // copyStates gives a part of the next catalog a new states file, without the spent states.
@@ -184,6 +183,7 @@ func (b *BlockWriter) shorten(n, least int) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	text = seal(text)
+	b.indexes.forget(n)
 	err = atomicFile(b.w.fsys, path, func(out io.Writer) error {
 		_, err := out.Write(text)
 		return err

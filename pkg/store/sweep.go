@@ -12,7 +12,8 @@ import (
 // segments, whose blocks are all in the catalog or in no lineage, and tables and states files that the catalog does not
 // name. If alone is set, no segment is being written, so segments without an index are deleted too. Failed deletions
 // are retried when the run is next opened.
-func sweep(fsys FS, dir string, run *Run, c *catalog, alone bool) error {
+func (b *BlockWriter) sweep(c *catalog, alone bool) error {
+	fsys, dir, run := b.w.fsys, b.w.dir, b.w.Run()
 	if err := fsys.SyncDir(dir); err != nil { // so that the catalog is durable
 		return diskError(dir, err)
 	}
@@ -39,7 +40,7 @@ func sweep(fsys FS, dir string, run *Run, c *catalog, alone bool) error {
 		has[c.blocks[i].digest] = true
 	}
 	for n := range indexes {
-		records, err := readIndex(dir, run, n)
+		records, err := b.indexes.read(dir, &run, n)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
