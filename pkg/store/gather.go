@@ -330,11 +330,3 @@ func (b *BlockWriter) named() map[string]bool {
 	defer b.mu.Unlock()
 	return b.catalog.names()
 }
-
-// same returns an error unless a row group has the digest that it was written with.
-func same(path string, group int, wrote, read [sha256.Size]byte) error {
-	if wrote == read {
-		return nil
-	}
-	return fmt.Errorf("%s: row group %d differs when read back: the disk or the memory is faulty", path, group)
-}

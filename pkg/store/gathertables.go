@@ -1,9 +1,12 @@
 package store
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"slices"
 
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
@@ -68,46 +71,59 @@ func (g *gathering) writeTables(p *part, name func(int) string) error {
 	return nil
 }
 
-// writeTable writes row groups as a table and sets its number and checksums.
+// writeTable writes row groups as a table and sets its number and checksums. What is read back is compared by a 64-bit
+// hash, because a second SHA-256 would take longer than encoding and decoding the table.
 func (g *gathering) writeTable(all [][]rowRun, into *partTable, name func(int) string) (err error) {
 	columns := g.source.leaves().columns
-	wrote := make([][sha256.Size]byte, len(all))
+	wrote := make([]maphash.Hash, len(all))
 	write := func(out *syncWriter) error {
 		w, err := table.NewWriter(out, columns, g.about())
 		if err != nil {
 			return err
 		}
+		values := make([][]byte, len(g.source.cols))
 		for i := range all {
-			if wrote[i], err = g.writeGroup(w, all[i]); err != nil {
+			digest := sha256.New()
+			if err := g.collect(values, all[i], into.Groups[i]); err != nil {
 				return err
 			}
+			if err := g.writeGroup(w, values, all[i], io.MultiWriter(digest, &wrote[i])); err != nil {
+				return err
+			}
+			into.Digests = append(into.Digests, digest.Sum(nil))
 			if err := out.sync(); err != nil { // sync incrementally, since others wait for the same disk
 				return err
 			}
 		}
 		return w.Close()
 	}
-	look := func(temp string) error {
-		t, err := table.Open(temp, columns)
-		if err != nil {
-			return err
+	into.Number, err = g.create(name, write, func(temp string) (err error) {
+		if err = g.compareTable(temp, into.Groups, wrote); err == nil {
+			into.Sum, err = sumFile(temp)
 		}
-		defer t.Close()
-		for i := range all {
-			read, err := readGroup(g.ctx, t, columns, i, into.Groups[i])
-			if err == nil {
-				err = same(temp, i, wrote[i], read)
-			}
-			if err != nil {
-				return err
-			}
-			into.Digests = append(into.Digests, read[:])
-		}
-		into.Sum, err = sumFile(temp)
+		return err
+	})
+	return err
+}
+
+// compareTable returns an error unless a table's row groups have the rows and hashes that they were written with.
+func (g *gathering) compareTable(path string, rows []int, wrote []maphash.Hash) error {
+	t, err := table.Open(path, g.source.leaves().columns)
+	if err != nil {
 		return err
 	}
-	into.Number, err = g.create(name, write, look)
-	return err
+	defer t.Close()
+	for i := range wrote {
+		var read maphash.Hash
+		read.SetSeed(wrote[i].Seed())
+		if err := t.CopyGroup(g.ctx, &read, i, rows[i]); err != nil {
+			return err
+		}
+		if read.Sum64() != wrote[i].Sum64() {
+			return fmt.Errorf("%s: row group %d differs when read back: the disk or the memory is faulty", path, i)
+		}
+	}
+	return nil
 }
 
 // about returns the schema's JSON, as stored in segments.
@@ -116,74 +132,69 @@ func (g *gathering) about() string {
 	return text
 }
 
-// writeGroup writes a row group and returns the digest of its values, column after column.
-func (g *gathering) writeGroup(w *table.Writer, runs []rowRun) (out [sha256.Size]byte, err error) {
-	values, err := g.collect(runs)
-	if err != nil {
-		return out, err
-	}
+// writeGroup writes collected values as a row group, and copies its columns to sum.
+func (g *gathering) writeGroup(w *table.Writer, values [][]byte, runs []rowRun, sum io.Writer) error {
 	at := placesOf(runs)
-	sum := sha256.New()
-	var scratch []byte
-	err = w.Group(func(leaf int) ([]byte, error) {
-		b := at[min(leaf, len(at)-1)]
-		if leaf >= len(at) {
-			b, scratch = g.element(values, leaf, scratch)
+	leaves := at[:]
+	for i, v := range values {
+		leaves = slices.AppendSeq(leaves, slices.Chunk(v, len(v)/g.source.cols[i].width))
+	}
+	return w.Group(func(leaf int) ([]byte, error) {
+		if _, err := sum.Write(leaves[leaf]); err != nil {
+			return nil, err
 		}
-		sum.Write(b)
-		return b, g.ctx.Err()
+		return leaves[leaf], g.ctx.Err()
 	})
-	return [sha256.Size]byte(sum.Sum(nil)), err
 }
 
-// collect returns a row group's values by column, laid out as in a Block.
-func (g *gathering) collect(runs []rowRun) ([][]byte, error) {
+// tileRows is the number of rows transposed at a time. A cache line of each fits in the L1 cache many times over.
+const tileRows = 32
+
+// collect sets values to the columns of a row group, each [element][row]. It reuses their memory.
+func (g *gathering) collect(values [][]byte, runs []rowRun, rows int) error {
 	r := g.source
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	rows := 0
-	for _, run := range runs {
-		rows += run.n
+	for i := range values {
+		size := rows * r.cols[i].bytes
+		values[i] = slices.Grow(values[i][:0], size)[:size]
 	}
-	out := make([][]byte, len(r.cols))
-	for i := range out {
-		out[i] = make([]byte, 0, rows*r.cols[i].bytes)
-	}
-	for _, run := range runs {
-		err := r.along(run.phase, run.chain, int(run.first), int(run.first)+run.n, func(b *extent, row, n int) error {
-			for i := range r.cols {
-				v, err := r.whole(b, i)
-				if err != nil {
-					return err
-				}
-				out[i] = v.appendRaw(out[i], r.cols[i].width, row, n)
+	var tile []byte
+	done := 0
+	add := func(b *extent, row, n int) error {
+		for i := range r.cols {
+			v, err := r.whole(b, i)
+			if err != nil {
+				return err
 			}
-			return g.ctx.Err()
-		})
-		if err != nil {
-			return nil, err
+			for k := 0; k < n; k += tileRows {
+				tile = v.appendRaw(tile[:0], r.cols[i].width, row+k, min(tileRows, n-k))
+				r.cols[i].transpose(values[i], tile, done+k, rows)
+			}
+		}
+		done += n
+		return g.ctx.Err()
+	}
+	for _, run := range runs {
+		if err := r.along(run.phase, run.chain, int(run.first), int(run.first)+run.n, add); err != nil {
+			return err
 		}
 	}
-	return out, nil
+	return nil
 }
 
-// element extracts a leaf's values from its column, using scratch if the column has several elements.
-func (g *gathering) element(values [][]byte, leaf int, scratch []byte) (b, used []byte) {
-	first := g.source.leaves().first
-	col := len(first) - 1
-	for first[col] > leaf {
-		col--
-	}
-	c, e := &g.source.cols[col], leaf-first[col]
-	if c.width == 1 {
-		return values[col], scratch
-	}
+// transpose copies src, [row][element], to the rows from first on of dst, [element][row] with the given number of rows.
+func (c *column) transpose(dst, src []byte, first, rows int) {
 	size := c.dtype.Size()
-	scratch = scratch[:0]
-	for at := e * size; at < len(values[col]); at += c.bytes {
-		scratch = append(scratch, values[col][at:at+size]...)
+	for e := range c.width {
+		for from, to := e*size, (e*rows+first)*size; from < len(src); from, to = from+c.bytes, to+size {
+			if size == 8 { // one move instead of a call
+				*(*[8]byte)(dst[to:]) = [8]byte(src[from:])
+			} else {
+				copy(dst[to:to+size], src[from:])
+			}
+		}
 	}
-	return scratch, scratch
 }
 
 // placesOf returns the chain, draw and phase columns of a row group.
@@ -197,20 +208,4 @@ func placesOf(runs []rowRun) [firstColumn][]byte {
 		}
 	}
 	return out
-}
-
-// readGroup reads a row group back and returns the digest of its values.
-func readGroup(ctx context.Context, t *table.Table, columns []table.Column, group, rows int) (out [sha256.Size]byte, err error) {
-	sum := sha256.New()
-	for leaf := range columns {
-		b, err := t.Read(group, leaf, rows)
-		if err != nil {
-			return out, err
-		}
-		if err := ctx.Err(); err != nil {
-			return out, err
-		}
-		sum.Write(b)
-	}
-	return [sha256.Size]byte(sum.Sum(nil)), nil
 }

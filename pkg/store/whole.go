@@ -181,9 +181,9 @@ func (r *Reader) checkTable(t *tableFile) []flaw {
 	for group, rows := range t.groups {
 		reason := err
 		if err == nil {
-			var digest [sha256.Size]byte
-			digest, reason = readGroup(context.Background(), f, r.leaves().columns, group, rows)
-			if reason == nil && group < len(t.digests) && !bytes.Equal(digest[:], t.digests[group]) {
+			digest := sha256.New()
+			reason = f.CopyGroup(context.Background(), digest, group, rows)
+			if reason == nil && group < len(t.digests) && !bytes.Equal(digest.Sum(nil), t.digests[group]) {
 				reason = fmt.Errorf("row group %d does not match its digest", group)
 			}
 		}

@@ -1,8 +1,10 @@
 package table
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"slices"
 
@@ -62,15 +64,35 @@ func (t *Table) Groups() []int {
 }
 
 // Read returns a column's values in a row group with the given row count.
-func (t *Table) Read(group, col, rows int) ([]byte, error) {
-	out, err := t.read(group, col, rows)
+func (t *Table) Read(group, col, rows int) ([]byte, error) { return t.readInto(nil, group, col, rows) }
+
+// CopyGroup writes the values of a row group with the given row count to w, column after column.
+func (t *Table) CopyGroup(ctx context.Context, w io.Writer, group, rows int) (err error) {
+	var values []byte
+	for col := range t.cols {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if values, err = t.readInto(values, group, col, rows); err != nil {
+			return err
+		}
+		if _, err := w.Write(values); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readInto is like Read but reuses the memory of buffer.
+func (t *Table) readInto(buffer []byte, group, col, rows int) ([]byte, error) {
+	out, err := t.read(buffer[:0], group, col, rows)
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged: row group %d, column %s: %w", t.f.Name(), group, t.cols[col].Name, err)
 	}
 	return out, nil
 }
 
-func (t *Table) read(group, col, rows int) (out []byte, err error) {
+func (t *Table) read(out []byte, group, col, rows int) ([]byte, error) {
 	if group >= len(t.file.Groups) {
 		return nil, fmt.Errorf("it has %d row groups", len(t.file.Groups))
 	}
@@ -78,7 +100,7 @@ func (t *Table) read(group, col, rows int) (out []byte, err error) {
 		return nil, fmt.Errorf("the group has %d rows, want %d", n, rows)
 	}
 	size := rows * t.cols[col].Type.Size()
-	err = t.file.Read(group, col, func(p *parquet.Page) error {
+	err := t.file.Read(group, col, func(p *parquet.Page) error {
 		out = append(slices.Grow(out, max(0, size-len(out))), p.Fixed...)
 		return nil
 	})
