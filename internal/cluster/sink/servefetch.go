@@ -130,11 +130,36 @@ func (k *member) stored(ctx context.Context, run transport.RunID, pack, index in
 // verified returns a block's content, or an error of kind Corrupt if it does not match the block's digest. A block
 // whose state was dropped has only the checksums of its files.
 func verified(run transport.RunID, schema *store.Schema, b *store.Block) ([]byte, error) {
-	text, err := contentBytes(schema, b)
-	if err == nil && len(b.State) > 0 && transport.BlockDigest(run, transport.PackID(b.Pack), b.Index, b.Previous, transport.DigestOf(text)) != b.Digest {
-		err = transport.Errorf(transport.Corrupt, "sink", "block %d of pack %d of run %s is damaged here: its bytes do not have its digest", b.Index, b.Pack, run)
+	c, err := storedContent(schema, b)
+	if err != nil {
+		return nil, err
+	}
+	text, err := transport.Encode(c)
+	if err == nil && len(b.State) > 0 {
+		err = checkDigest(run, b, transport.DigestOf(text))
 	}
 	return text, err
+}
+
+// verify is like verified, but hashes the content in place instead of returning a copy.
+func verify(run transport.RunID, schema *store.Schema, b *store.Block) error {
+	c, err := storedContent(schema, b)
+	if err != nil || len(b.State) == 0 {
+		return err
+	}
+	p, err := transport.Enclose(c, true)
+	if err != nil {
+		return err
+	}
+	return checkDigest(run, b, p.Digest)
+}
+
+// checkDigest returns an error of kind Corrupt unless a block's digest follows from that of its content.
+func checkDigest(run transport.RunID, b *store.Block, content transport.Digest) error {
+	if transport.BlockDigest(run, transport.PackID(b.Pack), b.Index, b.Previous, content) == b.Digest {
+		return nil
+	}
+	return transport.Errorf(transport.Corrupt, "sink", "block %d of pack %d of run %s is damaged here: its bytes do not have its digest", b.Index, b.Pack, run)
 }
 
 // withoutColumns returns the rest of a block's content. If its state was dropped, the chains' states are empty.
@@ -156,8 +181,8 @@ func withoutColumns(b *store.Block) (*transport.Content, error) {
 	return c, nil
 }
 
-// contentBytes re-encodes a block's content exactly as its worker did, but for a dropped state.
-func contentBytes(schema *store.Schema, b *store.Block) ([]byte, error) {
+// storedContent returns a block's content exactly as its worker sent it, but for a dropped state.
+func storedContent(schema *store.Schema, b *store.Block) (*transport.Content, error) {
 	c, err := withoutColumns(b)
 	if err != nil {
 		return nil, err
@@ -170,7 +195,7 @@ func contentBytes(schema *store.Schema, b *store.Block) ([]byte, error) {
 		}
 		c.Columns = append(c.Columns, transport.Column{Name: name, DType: columns[i].DType.Type(), Elements: uint32(columns[i].Elements), Data: data})
 	}
-	return transport.Encode(c)
+	return c, nil
 }
 
 // drop closes the reader. The caller holds mu.
