@@ -109,19 +109,22 @@ func (m *Machine) decideStop(r *run, x *Decide) Result {
 // inputs returns the digest of the inputs to the decision after block k: each pack's block and report, and the list of
 // missing packs.
 func (r *run) inputs(k uint32) Digest {
-	c := coder{}
+	c, sum := coder{}, sha256.New()
 	c.Fixed(r.digest[:])
 	c.U32(&k)
 	for i := range r.packs {
 		if p := &r.packs[i]; p.head() > k {
 			c.Fixed(p.digests[k][:])
 			c.Bytes(&p.report, MaxReport)
+			sum.Write(c.Out) // pack by pack, since all reports together take megabytes
+			c.Out = c.Out[:0]
 		}
 	}
 	for _, i := range r.missing(k) {
 		c.U32(&i)
 	}
-	return sha256.Sum256(c.Out)
+	sum.Write(c.Out)
+	return Digest(sum.Sum(nil))
 }
 
 func (r *run) decisionDue(k uint32) Action {
