@@ -19,9 +19,10 @@ const (
 )
 
 // acquire requests packs while the worker has capacity: immediately when a pack frees some or a run is announced,
-// and otherwise at the interval that the coordinator suggests.
+// and otherwise at the interval that the coordinator suggests. Once a request has yielded nothing, freed capacity
+// counts only if a slot is about to be idle. Otherwise every pack that reaches a barrier would cost a request.
 func (w *worker) acquire(ctx context.Context) error {
-	busy, next := w.cfg.Packs, time.Now()
+	busy, next, granted := w.cfg.Packs, time.Now(), true
 	for !w.draining() {
 		was := busy
 		var settled []*lease
@@ -31,8 +32,11 @@ func (w *worker) acquire(ctx context.Context) error {
 			next = patience
 		}
 		now := time.Now()
-		if busy < w.cfg.Packs && !now.Before(patience) && (busy < was || !now.Before(next)) {
-			next = now.Add(w.request(ctx, uint32(w.cfg.Packs+len(settled))))
+		freed := busy < was && (granted || busy <= w.cfg.Slots)
+		if busy < w.cfg.Packs && !now.Before(patience) && (freed || !now.Before(next)) {
+			var delay time.Duration
+			delay, granted = w.request(ctx, uint32(w.cfg.Packs+len(settled)))
+			next = now.Add(delay)
 			w.releaseIdle(ctx)
 			busy, _ = w.load()
 		}
@@ -80,8 +84,9 @@ func (w *worker) load() (busy int, settled []*lease) {
 	return busy, settled
 }
 
-// request asks for up to want packs in total, starts the new ones, and returns the delay until the next request.
-func (w *worker) request(ctx context.Context, want uint32) time.Duration {
+// request asks for up to want packs in total and starts the new ones. It returns the delay until the next request, and
+// whether there were any.
+func (w *worker) request(ctx context.Context, want uint32) (time.Duration, bool) {
 	now := time.Now()
 	m := &transport.Lease{Command: w.command(), Slots: want, Runs: w.runs.ids()}
 	for _, l := range w.held() {
@@ -90,16 +95,16 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 	reply, err := ask[*transport.LeaseReply](ctx, w, m)
 	switch {
 	case ctx.Err() != nil:
-		return 0
+		return 0, false
 	case transport.KindOf(err) == transport.NotFound: // the leader is new, or has forgotten a worker that was away for a long time
 		w.logError(nil, w.register(ctx))
 		for _, l := range w.held() {
 			l.doubtSent()
 		}
-		return minPause
+		return minPause, false
 	case err != nil:
 		w.cfg.Log.Warn("no packs", "error", err)
-		return defaultPause
+		return defaultPause, false
 	}
 	duration := time.Duration(reply.DurationMillis) * time.Millisecond
 	fresh := false
@@ -118,7 +123,7 @@ func (w *worker) request(ctx context.Context, want uint32) time.Duration {
 		w.mu.Unlock()
 		w.requestRenewal()
 	}
-	return min(max(time.Duration(reply.RetryMillis)*time.Millisecond, minPause), maxPause)
+	return min(max(time.Duration(reply.RetryMillis)*time.Millisecond, minPause), maxPause), fresh
 }
 
 // supersede ends older leases on the same pack as ref.
