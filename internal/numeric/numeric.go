@@ -1,5 +1,5 @@
-// Package numeric has the sums and moments of float64 slices that the analyses of a run share. It adds in the order of
-// the elements and fuses no multiply-add, so its results have the same bits on every machine.
+// Package numeric has the sums and moments of float64 slices that the analyses of a run share. It adds in a fixed
+// order and fuses no multiply-add, so its results have the same bits on every machine.
 package numeric
 
 import (
@@ -36,14 +36,6 @@ func Dot(x, y []float64) (sum float64) {
 		sum += float64(v * y[i])
 	}
 	return sum
-}
-
-// AddScaled adds a·x to y.
-func AddScaled(y []float64, a float64, x []float64) {
-	y = y[:len(x)]
-	for i, v := range x {
-		y[i] += float64(a * v)
-	}
 }
 
 // IsFinite reports whether x is neither NaN nor infinite.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/fields"
 )
 
@@ -172,8 +173,8 @@ func (d *Decision) check() error {
 		}
 	}
 	for k, u := range d.Directions {
-		if !(u.Variance > 0) || !isFinite(u.Variance) || !(math.Abs(dot(u.Vector, u.Vector)-1) < 1e-6) {
-			return fmt.Errorf("direction %d of a decision has variance %v, and a squared length of %v", k, u.Variance, dot(u.Vector, u.Vector))
+		if !(u.Variance > 0) || !isFinite(u.Variance) || !(math.Abs(numeric.Dot4(u.Vector, u.Vector)-1) < 1e-6) {
+			return fmt.Errorf("direction %d of a decision has variance %v, and a squared length of %v", k, u.Variance, numeric.Dot4(u.Vector, u.Vector))
 		}
 	}
 	return nil

@@ -7,6 +7,8 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // normalWith returns a metric of random variances with directions of the given ones, and draws of its normal distribution.
@@ -34,8 +36,8 @@ func normalWith(r *rand.Rand, dim, draws int, variances ...float64) (lowRankFit,
 		z := normal()
 		x, g := slices.Clone(z), slices.Clone(z)
 		for _, u := range f.directions {
-			addTo(x, (math.Sqrt(u.Variance)-1)*dot(u.Vector, z), u.Vector)
-			addTo(g, (1/math.Sqrt(u.Variance)-1)*dot(u.Vector, z), u.Vector)
+			numeric.AddScaled(x, (math.Sqrt(u.Variance)-1)*numeric.Dot4(u.Vector, z), u.Vector)
+			numeric.AddScaled(g, (1/math.Sqrt(u.Variance)-1)*numeric.Dot4(u.Vector, z), u.Vector)
 		}
 		for i, v := range f.variances {
 			x[i], g[i] = x[i]*math.Sqrt(v), -g[i]/math.Sqrt(v)

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
 )
 
 // This file estimates the low-rank part of the mass matrix by subspace iteration. As everywhere on the host, the order
@@ -112,8 +114,8 @@ func (s sample) whitened(f lowRankFit) sample {
 	for n := range out.x {
 		for _, u := range f.directions {
 			by := math.Sqrt(u.Variance)
-			addTo(out.x[n], float64((1/by-1)*dot(u.Vector, out.x[n])), u.Vector)
-			addTo(out.g[n], float64((by-1)*dot(u.Vector, out.g[n])), u.Vector)
+			numeric.AddScaled(out.x[n], float64((1/by-1)*numeric.Dot4(u.Vector, out.x[n])), u.Vector)
+			numeric.AddScaled(out.g[n], float64((by-1)*numeric.Dot4(u.Vector, out.g[n])), u.Vector)
 		}
 	}
 	return out
@@ -159,7 +161,7 @@ func (s sample) directions(f lowRankFit, most int) (lowRankFit, bool) {
 	sums := make([][]float64, len(s.x))
 	for n := range sums {
 		sums[n] = slices.Clone(s.x[n])
-		addTo(sums[n], 1, s.g[n])
+		numeric.AddScaled(sums[n], 1, s.g[n])
 	}
 	var basis [][]float64
 	for _, u := range slices.Concat(f.directions, f.others) {
@@ -181,7 +183,7 @@ func (s sample) directions(f lowRankFit, most int) (lowRankFit, bool) {
 	for k, v := range values {
 		u := Direction{v, make([]float64, dim)}
 		for j, b := range basis {
-			addTo(u.Vector, vectors[j*r+k], b)
+			numeric.AddScaled(u.Vector, vectors[j*r+k], b)
 		}
 		found.others = append(found.others, u)
 	}
@@ -194,7 +196,7 @@ func powerStep(vectors, rows [][]float64) [][]float64 {
 	for k, v := range vectors {
 		out[k] = make([]float64, len(v))
 		for _, row := range rows {
-			addTo(out[k], dot(row, v), row)
+			numeric.AddScaled(out[k], numeric.Dot4(row, v), row)
 		}
 	}
 	return out
@@ -204,13 +206,13 @@ func powerStep(vectors, rows [][]float64) [][]float64 {
 // with reorthogonalisation, as in Giraud et al. (2005).
 func orthonormal(vectors [][]float64) (out [][]float64) {
 	for _, v := range vectors {
-		before := dot(v, v)
+		before := numeric.Dot4(v, v)
 		for range 2 {
 			for _, b := range out {
-				addTo(v, -dot(b, v), b)
+				numeric.AddScaled(v, -numeric.Dot4(b, v), b)
 			}
 		}
-		if left := dot(v, v); isFinite(before) && left > float64(before*0x1p-80) {
+		if left := numeric.Dot4(v, v); isFinite(before) && left > float64(before*0x1p-80) {
 			length := math.Sqrt(left)
 			for i := range v {
 				v[i] /= length
@@ -227,10 +229,10 @@ func projected(rows, basis [][]float64) []float64 {
 	out, along := make([]float64, r*r), make([]float64, r)
 	for _, row := range rows {
 		for k, b := range basis {
-			along[k] = dot(row, b)
+			along[k] = numeric.Dot4(row, b)
 		}
 		for k, a := range along {
-			addTo(out[k*r:k*r+r], a/n, along)
+			numeric.AddScaled(out[k*r:k*r+r], a/n, along)
 		}
 	}
 	for k := range r {
@@ -251,9 +253,9 @@ func (s sample) allSteps(f lowRankFit) []float64 {
 	variances := func(rows [][]float64) (along []float64, rest float64) {
 		along = make([]float64, len(all))
 		for _, row := range rows {
-			rest += dot(row, row)
+			rest += numeric.Dot4(row, row)
 			for k, u := range all {
-				x := dot(row, u.Vector)
+				x := numeric.Dot4(row, u.Vector)
 				along[k], rest = along[k]+float64(x*x)/float64(len(rows)), rest-float64(x*x)
 			}
 		}
@@ -269,7 +271,7 @@ func (s sample) allSteps(f lowRankFit) []float64 {
 		if k > 0 {
 			wide[k-1], steep[k-1] = wide[k-1]/all[k-1].Variance, steep[k-1]*all[k-1].Variance
 		}
-		curvatures := dot(steep, steep) + float64(float64(steepRest*steepRest)*float64(len(f.variances)-len(all)))
+		curvatures := numeric.Dot4(steep, steep) + float64(float64(steepRest*steepRest)*float64(len(f.variances)-len(all)))
 		out[k] = math.Sqrt(max(slices.Max(wide), wideRest) * math.Sqrt(curvatures))
 	}
 	return out
@@ -280,27 +282,8 @@ func (s sample) fisherDivergence(f lowRankFit) (float64, bool) {
 	s = s.whitened(f)
 	sum := 0.0
 	for n := range s.x {
-		addTo(s.x[n], 1, s.g[n])
-		sum += dot(s.x[n], s.x[n])
+		numeric.AddScaled(s.x[n], 1, s.g[n])
+		sum += numeric.Dot4(s.x[n], s.x[n])
 	}
 	return sum / float64(len(s.x)), len(s.x) > 0
-}
-
-// dot returns x·y, using four independent accumulators.
-func dot(x, y []float64) float64 {
-	var a, b, c, d float64
-	for y = y[:len(x)]; len(x) >= 4 && len(y) >= 4; x, y = x[4:], y[4:] {
-		a, b, c, d = a+float64(x[0]*y[0]), b+float64(x[1]*y[1]), c+float64(x[2]*y[2]), d+float64(x[3]*y[3])
-	}
-	for i := range x {
-		a += float64(x[i] * y[i])
-	}
-	return (a + b) + (c + d)
-}
-
-// addTo adds a·y to x.
-func addTo(x []float64, a float64, y []float64) {
-	for i, v := range y[:len(x)] {
-		x[i] += float64(a * v)
-	}
 }

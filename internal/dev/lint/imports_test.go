@@ -35,7 +35,7 @@ var below = map[string][]string{
 	"pkg/kernels": {"pkg/bundle"},
 	"pkg/lbfgs":   {"pkg/tensor"},
 	"pkg/svi":     {"pkg/kernels", "pkg/lbfgs"},
-	"pkg/adapt":   {"pkg/tensor", "pkg/diag"},
+	"pkg/adapt":   {"pkg/tensor", "pkg/diag", "internal/numeric"},
 	"pkg/engine":  {"pkg/engine/wasm/internal/module", "internal/cachedir"},
 	"pkg/diag":    {"pkg/fields"},
 	"pkg/fields":  {},
@@ -130,6 +130,7 @@ var below = map[string][]string{
 // imports none.
 var foreign = map[string][]string{
 	"pkg/diag":                             {"gonum.org/v1/gonum", "golang.org/x/sys"},
+	"internal/numeric":                     {"golang.org/x/sys"},
 	"pkg/engine/native":                    {"golang.org/x/sys"},
 	"pkg/engine/wasm":                      {"github.com/tetratelabs/wazero"},
 	"pkg/engine/xla":                       {"golang.org/x/sys"},
