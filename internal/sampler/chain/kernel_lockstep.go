@@ -112,7 +112,7 @@ func (p *Program) WarmUp(ctx context.Context, e Ensemble, tasks lockstep.Map) (_
 	d, progress, err := lockstep.Warmup(ctx, lockstep.Config{
 		Shape: p.cfg.lockstepShape(p.layout.dimension), Seed: p.cfg.Seed, FirstChain: e.First, Chains: e.Chains,
 		TargetAccept: p.cfg.adaptation().Step.TargetAcceptanceRate, OnRound: e.OnRound,
-		Scales: structure.Scales(&p.bundle.Manifest), Globals: structure.SmallSites(&p.bundle.Manifest),
+		Scales: structure.Scales(&p.bundle.Manifest), Globals: structure.SmallSites(&p.bundle.Manifest), Sites: structure.Sites(&p.bundle.Manifest),
 		Start: func(chain, attempt int) ([]float64, error) {
 			return inits.position(e.Starts[chain%len(e.Starts)], e.First+chain, attempt)
 		},

@@ -25,7 +25,7 @@ func LowRank(x, g [][]float64, diagonal []float64) (variances []float64, vectors
 
 // DenseFactor returns the lower Cholesky factor of the result of Dense, or the previous factor if that is degenerate.
 func DenseFactor(factor []float64, x, g [][]float64) []float64 {
-	if covariance := Dense(factor, x, g); covariance != nil {
+	if covariance := Dense(factor, x, g, 0); covariance != nil {
 		return adapt.PooledFactor(covariance, len(x[0]))
 	}
 	return factor
@@ -34,12 +34,19 @@ func DenseFactor(factor []float64, x, g [][]float64) []float64 {
 // Dense returns the dense estimate for centred positions and gradients, or nil if it is degenerate. It works in the
 // coordinates of the previous metric, whose lower triangular factor is given, and shrinks towards that with the weight D/n. So a few points at a time refine
 // the metric, which shrinking towards a diagonal would undo.
-func Dense(factor []float64, x, g [][]float64) []float64 {
+//
+// The target of shrinkage is first rescaled along each axis, by the power follow, from 0 to 1, of the diagonal estimate. That
+// needs few points, so the metric keeps up with chains that are still travelling.
+func Dense(factor []float64, x, g [][]float64, follow float64) []float64 {
 	d := len(x[0])
 	cx, cg := whitenedMoments(factor, x, g)
 	for i, weight := 0, min(1, float64(d)/float64(len(x))); i < len(cx); i += d + 1 {
 		ridge := float64(math.Sqrt(float64(cx[i]*cg[i])) * weight)
-		cx[i], cg[i] = cx[i]+ridge, cg[i]+ridge
+		by := 1.0
+		if follow > 0 {
+			by = numeric.Exp(follow / 2 * numeric.Log(cx[i]/cg[i]))
+		}
+		cx[i], cg[i] = cx[i]+float64(ridge*by), cg[i]+ridge/by
 	}
 	// With cx = L·Lᵀ, the geometric mean of cx and the inverse of cg is L·(Lᵀ·cg·L)^(-1/2)·Lᵀ.
 	l := adapt.PooledFactor(cx, d)

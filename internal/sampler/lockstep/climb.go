@@ -119,13 +119,13 @@ func (w *warmup) start() ([]point, error) {
 		waiting[i] = i
 	}
 	for attempt := 0; attempt < maxAttempts && 2*len(waiting) > w.Chains; attempt++ {
-		var from []point
+		var from [][]float64
 		for _, i := range waiting {
 			position, err := w.Start(i, attempt)
 			if err != nil {
 				return nil, err
 			}
-			from = append(from, unevaluated(position))
+			from = append(from, position)
 		}
 		ends, err := w.evaluate(from)
 		if err != nil {

@@ -23,7 +23,7 @@ const (
 // converged reports whether the chains have forgotten their past, and no longer drift.
 func (e *ensemble) converged() bool {
 	lag := e.lag()
-	if lag < 2 || lag*e.Chains < minRecentDraws || !e.accepts() {
+	if lag < 2 || lag*e.Chains < minRecentDraws || !e.accepts() || !e.spans() {
 		return false
 	}
 	critical := studentSquare(e.Chains-1, driftLevel/2/float64(2*(1+e.Dim)))

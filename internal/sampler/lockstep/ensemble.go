@@ -20,13 +20,8 @@ type ensemble struct {
 	outliers []point // the latest that were replaced. They may have crossed into another mode, whatever their origin
 	replaced []int   // the round after the latest replacement of the chain in each place, counted from 1; 0 if there was none
 
-	metric    *metric
-	step      float64
-	stretch   float64 // the largest ratio of a coordinate's sd to the metric's, from 1 to maxStretch
-	target    float64 // acceptance rate
-	round     int     // number of rounds so far
-	nextRefit int     // round
-
+	tuning
+	round   int           // number of rounds so far
 	history []roundRecord // the recent rounds
 }
 
@@ -40,8 +35,6 @@ type roundRecord struct {
 }
 
 const (
-	maxSteps   = 128 // of a trajectory
-	maxStretch = 4
 	// After two trajectories with an acceptance probability below hopeless, each further one has steps that are shorter by
 	// the factor retreat. The chain is stuck after stuckRounds.
 	hopeless, retreat, stuckRounds = 0.01, 0.3, 5
@@ -53,30 +46,12 @@ const (
 func (w *warmup) newEnsemble(from []point, m *metric, step float64) *ensemble {
 	e := &ensemble{
 		warmup: w, failures: make([]int, w.Chains), rejected: make([]point, len(from)), replaced: make([]int, w.Chains),
-		metric: m, step: step, stretch: 1, target: w.TargetAccept,
+		tuning: tuning{metric: m, step: step, stretch: 1, reach: firstReach, target: w.TargetAccept, nextSearch: firstSearch},
 	}
 	for i := range w.Chains {
 		e.chains, e.origins = append(e.chains, from[i%len(from)]), append(e.origins, i%len(from))
 	}
 	return e
-}
-
-// steps returns the length of the next trajectory. It grows slowly, since the early rounds mainly serve to refit the metric.
-func (e *ensemble) steps() int {
-	if e.nextRefit == 0 {
-		return 2
-	}
-	fewest, most := e.stepRange()
-	return min(kernels.StepsAt(uint32(e.round), fewest, most), 2+e.round/2)
-}
-
-// stepRange returns the fewest and the most steps of a full trajectory. It lasts from a quarter period of the metric's normal
-// distribution to a little more than that of the widest coordinate.
-func (e *ensemble) stepRange() (fewest, most int) {
-	steps := func(quarters float64) int {
-		return int(min(max(math.Ceil(float64(kernels.SplitDuration*quarters/e.step)-0.2), 1), maxSteps))
-	}
-	return steps(max(1, e.stretch/2)), steps(1 + float64(1.4*(e.stretch-1)))
 }
 
 // advance makes one round: trajectories, replacement and adaptation.
@@ -144,53 +119,3 @@ func (e *ensemble) lag() int { return max(1, e.round/3) }
 
 // recent returns the last n rounds, or as many as are kept.
 func (e *ensemble) recent(n int) []roundRecord { return e.history[max(0, len(e.history)-n):] }
-
-// A refit takes the latest minSample points, or samplePerDim per dimension of a dense metric if those are more.
-const minSample, samplePerDim = 512, 8
-
-// effortless is an acceptance rate at which the step size is far too small for a usual target, and is doubled. A guard's often
-// begins a hundred times too small.
-const effortless = 0.97
-
-// adapt updates the step size from the round's mean acceptance rate, and the metric if that is due.
-func (e *ensemble) adapt(rate float64) {
-	gain := min(2, math.Sqrt(float64(e.Chains)/float64(2*e.round)))
-	factor := numeric.Exp((rate - e.target) * gain)
-	if rate > effortless && e.target < carefulTarget && e.metric.fitted {
-		factor = max(factor, 2)
-	}
-	e.step = min(e.step*factor, kernels.SplitDuration)
-	if e.round < e.nextRefit || rate < 0.05 || !e.Metric.Adapted() {
-		return
-	}
-	var points []point
-	for _, r := range e.recent(e.lag()) {
-		points = append(points, r.visited...)
-	}
-	most := minSample
-	if e.IsDense() {
-		most = max(most, samplePerDim*e.Dim)
-	} else if e.IsLowRank() {
-		most = lowRankSample
-	}
-	points = points[max(0, len(points)-most):]
-	if distinct(points) <= 4 {
-		return
-	}
-	from, stretch := newSample(points), 1.0
-	e.metric, e.nextRefit = e.refit(e.metric, from), e.round+1+e.round/5
-	for i, v := range from.xVariance {
-		stretch = max(stretch, math.Sqrt(v/e.variance(e.metric, i)))
-	}
-	e.stretch = min(stretch, maxStretch)
-}
-
-// distinct counts the different points, by their first coordinates.
-func distinct(points []point) int {
-	first := make([]float64, len(points))
-	for i, p := range points {
-		first[i] = p.position()[0]
-	}
-	slices.Sort(first)
-	return len(slices.Compact(first))
-}

@@ -11,20 +11,22 @@ import (
 // mode with a low density and a large volume. So the replaced chains go on until they join the others or settle elsewhere.
 
 const (
-	// Stragglers first move alone, until none has joined for homingPatience rounds. A trajectory lasts a quarter period,
-	// but at most maxHomingSteps: half a period would take a chain from one tail to the other.
-	maxHomingSteps, homingPatience, maxHomingRounds = 4, 3, 16
+	// Stragglers first move alone, as long as one in homingShare joins the others in each round, or closes that share of its
+	// gap in log density. A trajectory lasts a quarter period, but at most maxHomingSteps: half a period would take a chain
+	// from one tail to the other.
+	maxHomingSteps, homingShare, maxHomingRounds = 4, 4, 16
 	// guards is the number of further ensembles. Each follows the chains that the one before has replaced.
-	guards = 3
+	// One may follow only a single start to its end. So there are up to maxGuards, until minFollowed starts have been
+	// followed or another mode is found. Twelve starts all lead to the same one of two equal modes once in 2,000 runs.
+	guards, maxGuards, minFollowed = 3, 11, 12
 	// A guard makes between minGuardRounds and maxGuardRounds, unless it joins the others.
-	minGuardRounds, maxGuardRounds = 9, 45
-	// negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter. It allows for the
-	// error of the estimate, which assumes normal modes.
-	negligible = -10
+	minGuardRounds, maxGuardRounds = 9, 60
+	// From forecastRound on, a guard that rises too slowly to matter is dismissed.
+	forecastRound = 15
+	// guardSearch replaces firstSearch in a guard. Most have joined the others by then.
+	guardSearch = 24
 	// A guard that has stopped rising below the log mass dismissed is not followed further.
 	dismissed = -15
-	// By chance a coordinate's variance in the metric is at most maxExcess times that of the points.
-	maxExcess = 3
 )
 
 // box is an interval for each of the first elements of a vector.
@@ -68,11 +70,17 @@ func (e *ensemble) otherModes() (found []*ensemble, err error) {
 		return p == nil || slices.ContainsFunc(known, func(b box) bool { return b.contains(p) })
 	}
 	left, step, err := e.home(e.lost(joins), joins)
-	for k := 0; k < guards && len(left) > 0 && err == nil; k++ {
+	main, matters := e.weigh(), false
+	for k := 0; k < maxGuards && len(left) > 0 && err == nil; k++ {
+		if k >= guards && (matters || e.Chains-len(left) >= minFollowed) {
+			break
+		}
 		guard := e.newEnsemble(left, e.metric, step)
+		guard.nextSearch = guardSearch
 		var apart bool
-		if apart, err = guard.settle(joins, e.logMass()+dismissed); apart {
+		if apart, err = guard.settle(joins, main); apart {
 			found, known = append(found, guard), append(known, guard.visited())
+			matters = matters || guard.weigh().atMost(main) > negligible
 		}
 		left = guard.lost(joins)
 	}
@@ -85,25 +93,30 @@ func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, s
 	left = chains
 	quarter, _ := e.stepRange()
 	steps := slices.Repeat([]float64{e.step}, len(left))
-	for round, idle := 0, 0; round < maxHomingRounds && idle < homingPatience && len(left) > 0; round++ {
+	level := meanLogDensity(e.chains)
+	for round, quick := 0, true; round < maxHomingRounds && quick && len(left) > 0; round++ {
 		results, err := e.runTrajectories(left, func(i int) float64 { return steps[i] }, min(quarter, maxHomingSteps), true, e.metric)
 		if err != nil {
 			return nil, 0, err
 		}
 		from, before := left, steps
 		left, steps = nil, nil
+		nearer := 0
 		for i, r := range results {
 			next := min(2*before[i], e.step)
 			if slices.Equal(r.end.position(), from[i].position()) {
 				next = before[i] / 4
 			}
-			if !joins(r.end) {
-				left, steps = append(left, r.end), append(steps, next)
+			if joins(r.end) {
+				nearer++
+				continue
+			}
+			left, steps = append(left, r.end), append(steps, next)
+			if gap := level - from[i].logDensity(); gap > 0 && (r.end.logDensity()-from[i].logDensity())*homingShare > gap {
+				nearer++
 			}
 		}
-		if idle++; len(left) < len(from) {
-			idle = 0
-		}
+		quick = nearer*homingShare >= len(from)
 	}
 	if len(left) == 0 {
 		return nil, 0, nil
@@ -112,13 +125,13 @@ func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, s
 	return left, steps[len(steps)/2], nil
 }
 
-// settle advances a guard until its log density has stopped rising, and reports whether it has stayed apart. Above the log
-// mass least it must also converge, or slow stragglers would be taken for a mode. Once a chain joins a known mode, its origin
+// settle advances a guard until its log density has stopped rising, and reports whether it has stayed apart. Unless it is
+// dismissed it must also converge, or slow stragglers would be taken for a mode. Once a chain joins a known mode, its origin
 // is known to lead there, and all chains of that origin are replaced.
-func (e *ensemble) settle(joins func(point) bool, least float64) (apart bool, err error) {
+func (e *ensemble) settle(joins func(point) bool, main weight) (apart bool, err error) {
 	joined, lastJoin := make([]bool, len(e.rejected)), 0
 	settled := func() bool {
-		return e.round >= minGuardRounds && e.level() && (e.logMass() < least || e.round-lastJoin >= e.lag() && e.converged())
+		return e.round >= minGuardRounds && e.level() && (e.weigh().atMost(main) < dismissed || e.round-lastJoin >= e.lag() && e.converged())
 	}
 	defer func() {
 		for origin, has := range joined {
@@ -127,7 +140,7 @@ func (e *ensemble) settle(joins func(point) bool, least float64) (apart bool, er
 			}
 		}
 	}()
-	for e.round < maxGuardRounds && !settled() {
+	for e.round < maxGuardRounds && !settled() && !e.outOfReach(main) {
 		results, err := e.move()
 		if err != nil {
 			return false, err
@@ -151,30 +164,22 @@ func (e *ensemble) settle(joins func(point) bool, least float64) (apart bool, er
 
 // level reports whether the chains move, and their log mass has changed by no more than chance in the recent rounds.
 func (e *ensemble) level() bool {
-	rounds := e.recent(e.lag() + 1)
-	change := meanLogDensity(e.chains) - meanLogDensity(rounds[0].chains)
-	return e.accepts() && float64(e.step*float64(2+e.round/2)) >= e.stretch && math.Abs(change) < 1+float64(2*math.Sqrt(float64(e.Dim)/float64(e.Chains)))
+	return e.accepts() && e.spans() && math.Abs(e.rise()) < 1+float64(2*math.Sqrt(float64(e.Dim)/float64(e.Chains)))
 }
 
-// logMass estimates the log of the posterior mass around the chains, up to a constant, as if it were normal there.
-// On a plateau the gradient hardly varies, so the metric is far wider than the points. Their spread then bounds the volume.
-func (e *ensemble) logMass() float64 {
-	points := e.survivors()
-	mass := meanLogDensity(points) + e.logVolume(e.metric)
-	_, variances := centre(points, point.position)
-	for k, v := range variances {
-		if excess := e.variance(e.metric, k) / (maxExcess * v); v > 0 && excess > 1 {
-			mass -= float64(numeric.Log(excess) / 2)
-		}
-	}
-	return mass
+// rise returns the change of the chains' mean log density over the recent rounds.
+func (e *ensemble) rise() float64 {
+	return meanLogDensity(e.chains) - meanLogDensity(e.recent(e.lag() + 1)[0].chains)
 }
 
-func meanLogDensity(points []point) (mean float64) {
-	for _, p := range points {
-		mean += p.logDensity() / float64(len(points))
+// outOfReach reports whether a guard would still lie far below the main mode after its last round, even if it rose twice as
+// fast as it does.
+func (e *ensemble) outOfReach(main weight) bool {
+	if e.round < forecastRound || !e.accepts() {
+		return false
 	}
-	return mean
+	forecast := 2 * max(0, e.rise()) * float64(maxGuardRounds-e.round) / float64(e.lag())
+	return e.weigh().atMost(main)+forecast+e.largeGain() < dismissed
 }
 
 // survivors returns the recent points of the chains, without those of the chains that they have replaced.

@@ -146,8 +146,12 @@ func centre(points []point, part func(point) []float64) (rows [][]float64, varia
 
 const minVariance, maxVariance = fisher.MinVariance, fisher.MaxVariance
 
-// refit returns the metric for a sample, given the one under which it was drawn.
-func (s Shape) refit(before *metric, from sample) (m *metric) {
+// follow is the argument of fisher.Dense. From 0.5 to 1 it saves a third of the warmup of an ill-conditioned posterior.
+const follow = 0.7
+
+// refit returns the metric for a sample, given the one under which it was drawn. A low-rank one is diagonal unless
+// directions are sought.
+func (s Shape) refit(before *metric, from sample, directions bool) (m *metric) {
 	defer func() { m.fitted = true }()
 	variances := make([]float64, s.Dim)
 	for i := range variances {
@@ -155,7 +159,7 @@ func (s Shape) refit(before *metric, from sample) (m *metric) {
 			variances[i] = s.variance(before, i)
 		}
 	}
-	if s.IsLowRank() && len(from.x) >= lowRankSample*3/4 {
+	if directions {
 		return s.newMetric(adapt.FitLowRank(from.x, from.g, variances))
 	}
 	if !s.IsDense() {
@@ -164,7 +168,7 @@ func (s Shape) refit(before *metric, from sample) (m *metric) {
 	if !before.fitted {
 		before = s.newMetric(variances, nil)
 	}
-	if inverseMass := fisher.Dense(before.factor, from.x, from.g); inverseMass != nil {
+	if inverseMass := fisher.Dense(before.factor, from.x, from.g, follow); inverseMass != nil {
 		return s.newMetric(inverseMass, nil)
 	}
 	return s.newMetric(before.inverseMass, nil)

@@ -22,11 +22,16 @@ const (
 // without any.
 func (e *ensemble) plateauMass() (heaviest float64, _ error) {
 	visited := e.visited()
-	found, err := e.findPlateaus(visited)
+	found, steep, err := e.findPlateaus(visited)
+	if err != nil {
+		return 0, err
+	}
 	slices.SortStableFunc(found, func(a, b probe) int { return cmp.Compare(b.logDensity(), a.logDensity()) })
-	heaviest = math.Inf(-1)
+	heaviest, err = e.neckMass(steep)
 	for i := 0; i < min(len(found), guards) && err == nil; i++ {
 		guard := e.newEnsemble([]point{found[i].point}, e.metric, e.step)
+		// The derivative along a plateau hardly varies, so a refitted metric would be far too wide to move the chains.
+		guard.nextRefit, guard.reach = math.MaxInt, maxSteps
 		for guard.round < minGuardRounds && err == nil { // in more rounds, many would cross into the mode
 			err = guard.advance()
 		}
@@ -52,50 +57,68 @@ func (e *ensemble) weighPlateau(from probe, mode box) float64 {
 	for _, p := range apart {
 		atEdge += slope * math.Abs(p.position()[k]-edge) / float64(len(apart))
 	}
-	return atEdge + e.logVolume(e.metric) - numeric.Log(slope*math.Sqrt(2*math.Pi*math.E*e.variance(e.metric, k)))
+	return atEdge + e.logVolumeWithout(k) - numeric.Log(slope*math.Sqrt(2*math.Pi*math.E))
+}
+
+// logVolumeWithout fits a metric to the latest points, and returns its log volume in all elements but k. That one is
+// replaced by alternating values, with the derivatives of a normal distribution.
+func (e *ensemble) logVolumeWithout(k int) float64 {
+	points, sd := e.latestPoints(), math.Sqrt(e.variance(e.metric, k))
+	for i, p := range points {
+		sign := float64(1 - 2*(i%2))
+		points[i] = slices.Clone(p)
+		points[i].position()[k], points[i].gradient()[k] = sign*sd, -sign/sd
+	}
+	m, from := e.metric, newSample(points)
+	for i := 0; i < 2 && e.Metric.Adapted(); i++ { // a refit is shrunk towards the metric before it
+		m = e.refit(m, from, len(m.directions) > 0)
+	}
+	return e.logVolume(m) - float64(numeric.Log(e.variance(m, k))/2)
 }
 
 // A probe is a chain's point with one element moved in one direction.
 type probe struct {
 	point
+	from    point // the chain's
 	element int
 	sign    float64
 }
 
-// findPlateaus returns a probe on each plateau whose density is not negligible.
-func (e *ensemble) findPlateaus(visited box) (probes []probe, err error) {
-	for i, k := range e.Scales[:min(len(e.Scales), probedScales)] {
-		if in, from := visited[1+k], e.chains[i%e.Chains]; in.high-in.low < farProbe/2 { // otherwise the chains are on it
-			probes = append(probes, probe{from, k, -1}, probe{from, k, 1})
-		}
-	}
-	for _, distance := range []float64{nearProbe, farProbe - nearProbe} {
-		if probes, err = e.moveProbes(probes, distance); err != nil {
-			return nil, err
-		}
-	}
-	return slices.DeleteFunc(probes, func(p probe) bool { return !(math.Abs(p.gradient()[p.element]) < structure.PlateauSlope) }), nil
+// shifted returns the position of any point, moved in the probe's direction.
+func (p probe) shifted(from point, distance float64) []float64 {
+	position := slices.Clone(from.position())
+	position[p.element] += float64(p.sign * distance)
+	return position
 }
 
-// moveProbes shifts each probe by distance in its direction, and drops those whose density is then negligible.
-func (e *ensemble) moveProbes(probes []probe, distance float64) (kept []probe, _ error) {
-	least := meanLogDensity(e.chains) - e.largeGain() - structure.PlateauSlope*farProbe
-	for round := range slices.Chunk(probes, e.Chains) {
-		var from []point
-		for _, p := range round {
-			position := slices.Clone(p.position())
-			position[p.element] += float64(p.sign * distance)
-			from = append(from, unevaluated(position))
-		}
-		ends, err := e.evaluate(from)
-		if err != nil {
-			return nil, err
-		}
-		for i, end := range ends {
-			if end.logDensity() > least && !math.IsInf(end.logDensity(), 1) {
-				kept = append(kept, probe{end, round[i].element, round[i].sign})
-			}
+// findPlateaus returns a probe on each plateau whose density is not negligible, and those where it is so at nearProbe.
+func (e *ensemble) findPlateaus(visited box) (probes, steep []probe, err error) {
+	for i, k := range e.Scales[:min(len(e.Scales), probedScales)] {
+		if in, from := visited[1+k], e.chains[i%e.Chains]; in.high-in.low < farProbe/2 { // otherwise the chains are on it
+			probes = append(probes, probe{from, from, k, -1}, probe{from, from, k, 1})
 		}
 	}
-	return kept, nil
+	if probes, steep, err = e.moveProbes(probes, nearProbe); err == nil {
+		probes, _, err = e.moveProbes(probes, farProbe)
+	}
+	return slices.DeleteFunc(probes, func(p probe) bool { return !(math.Abs(p.gradient()[p.element]) < structure.PlateauSlope) }), steep, err
+}
+
+// moveProbes moves each probe to a distance from its chain, and drops those whose density is then negligible.
+func (e *ensemble) moveProbes(probes []probe, distance float64) (kept, dropped []probe, _ error) {
+	least := meanLogDensity(e.chains) - e.largeGain() - structure.PlateauSlope*farProbe
+	var positions [][]float64
+	for _, p := range probes {
+		positions = append(positions, p.shifted(p.from, distance))
+	}
+	ends, err := e.evaluate(positions)
+	for i, end := range ends {
+		p := probes[i]
+		if p.point = end; end.logDensity() > least {
+			kept = append(kept, p)
+		} else {
+			dropped = append(dropped, p)
+		}
+	}
+	return kept, dropped, err
 }

@@ -79,11 +79,6 @@ func (p point) logDensity() float64 { return p[0] }
 func (p point) position() []float64 { return p[1 : 1+len(p)/2] }
 func (p point) gradient() []float64 { return p[1+len(p)/2:] }
 
-// unevaluated returns a point from which one step of a Climb evaluates the density at a position.
-func unevaluated(position []float64) point {
-	return slices.Concat([]float64{math.Inf(-1)}, position, make([]float64, len(position)))
-}
-
 // largeGain is the rise in log density beyond which a chain can't have come from the typical set. The log density of a
 // normal distribution has the variance D/2, and lies D/2 below the mode's.
 func (s Shape) largeGain() float64 { return float64(s.Dim + 20) }
@@ -127,13 +122,23 @@ type result struct {
 	middle      point     // likewise
 }
 
-// evaluate completes unevaluated points, at most one for each chain.
-func (w *warmup) evaluate(from []point) (ends []point, _ error) {
-	results, err := w.runClimbs(from, func(int) float64 { return 0 }, 1, nil)
-	for _, r := range results {
-		ends = append(ends, r.end)
+// evaluate returns the point at each position, in as many rounds as that takes. Its log density is -Inf unless that and its
+// gradient are finite.
+func (w *warmup) evaluate(positions [][]float64) (ends []point, _ error) {
+	for round := range slices.Chunk(positions, w.Chains) {
+		var from []point
+		for _, position := range round {
+			from = append(from, slices.Concat([]float64{math.Inf(-1)}, position, make([]float64, len(position))))
+		}
+		results, err := w.runClimbs(from, func(int) float64 { return 0 }, 1, nil)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range results {
+			ends = append(ends, r.end)
+		}
 	}
-	return ends, err
+	return ends, nil
 }
 
 // runClimbs runs a round in which each point climbs, with some of its elements held fixed.

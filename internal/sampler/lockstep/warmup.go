@@ -21,8 +21,9 @@ type Config struct {
 	Seed               uint64
 	FirstChain, Chains int // the chains have the indices from FirstChain on
 	TargetAccept       float64
-	Globals            []int // the elements of the position that are probably global parameters, if it has local ones too
-	Scales             []int // the elements of the position that have a constraint, the most important first
+	Globals            []int   // the elements of the position that are probably global parameters, if it has local ones too
+	Scales             []int   // the elements of the position that have a constraint, the most important first
+	Sites              [][]int // the elements of each latent site
 	// Start returns an initial position for the chain at a place among them. Attempts count from 0.
 	Start   func(chain, attempt int) ([]float64, error)
 	OnRound func(Progress) // if not nil, is called after each round
@@ -48,10 +49,10 @@ const (
 	// A posterior with rough trajectories has regions of high curvature that few chains have visited. Its step size is
 	// multiplied by carefulStep, and then aims at carefulTarget or more, as does that of NUTS.
 	carefulStep, carefulTarget = 0.55, 0.95
-	// trialDraws trajectories try those shorter steps.
-	trialDraws = 512
-	// The step size of NUTS is tuned on half as many trajectories of up to handoverSteps, in handoverRounds or more.
-	handoverRounds, handoverSteps = 4, 8
+	// trialDraws trajectories, in trialRounds or more, try those shorter steps.
+	trialDraws, trialRounds = 192, 3
+	// The step size of NUTS is tuned on handoverDraws trajectories of up to handoverSteps, in handoverRounds or more.
+	handoverDraws, handoverRounds, handoverSteps = 256, 4, 8
 )
 
 // Warmup runs a whole warmup, and returns the decision that ends it, except for its windows.
@@ -70,7 +71,7 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := kernels.LockstepResult{OtherMode: math.NaN()}
+	var result kernels.LockstepResult
 	for _, replaced := range e.replaced {
 		if replaced > 0 {
 			result.Replaced++
@@ -88,9 +89,7 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 			return nil, err
 		}
 	}
-	if len(modes) > 1 && !(modes[1].logMass()-e.logMass() <= negligible) {
-		result.OtherMode = modes[1].logMass() - e.logMass()
-	}
+	result.OtherMode = e.otherMass(modes[1:])
 	if fewest, most := e.stepRange(); smooth {
 		result.Steps, result.MostSteps = float64(fewest), float64(most)
 	} else {
@@ -122,8 +121,8 @@ func (e *ensemble) converge() (smooth bool, err error) {
 		return true, nil
 	}
 	e.target, e.step = max(e.target, carefulTarget), e.step*carefulStep
-	e.nextRefit = e.round + 1
-	for range (trialDraws + e.Chains - 1) / e.Chains {
+	e.nextRefit, e.reach = e.round+1, maxSteps
+	for range max(trialRounds, trialDraws/e.Chains) {
 		if err := e.advance(); err != nil || e.recent(1)[0].trouble > 0 {
 			return false, err
 		}
@@ -136,7 +135,7 @@ func (e *ensemble) handOver() error {
 	// The leapfrog's energy error on a standard normal target is about D·ε⁴/16.
 	e.step, e.target = min(e.step, 1/math.Sqrt(math.Sqrt(float64(e.Dim)))), max(e.target, carefulTarget)
 	steps, _ := e.stepRange()
-	for round := range max(handoverRounds, trialDraws/2/e.Chains) {
+	for round := range max(handoverRounds, handoverDraws/e.Chains) {
 		results, err := e.runTrajectories(e.chains, func(int) float64 { return e.step }, min(steps, handoverSteps), false, e.metric)
 		if err != nil {
 			return err

@@ -34,15 +34,29 @@ func Scales(m *bundle.Manifest) (elements []int) {
 	return elements
 }
 
+// Sites returns the elements of the position that belong to each latent site.
+func Sites(m *bundle.Manifest) (sites [][]int) {
+	for _, s := range m.Sites {
+		if s.IsLatent() {
+			elements := make([]int, s.UnconstrainedSize)
+			for i := range elements {
+				elements[i] = s.Offset + i
+			}
+			sites = append(sites, elements)
+		}
+	}
+	return sites
+}
+
 // largeSite is the number of elements from which a site is taken for local parameters, if nothing else is known of it.
 const largeSite = 16
 
 // SmallSites returns the elements of the position that belong to small sites, if it has large ones too. Those are usually
 // the global parameters of a multilevel model. Unlike Analyse, it evaluates no gradient.
 func SmallSites(m *bundle.Manifest) (elements []int) {
-	for _, s := range m.Sites {
-		for i := 0; s.IsLatent() && s.UnconstrainedSize < largeSite && i < s.UnconstrainedSize; i++ {
-			elements = append(elements, s.Offset+i)
+	for _, site := range Sites(m) {
+		if len(site) < largeSite {
+			elements = append(elements, site...)
 		}
 	}
 	if len(elements) == m.Dimension {

@@ -15,9 +15,13 @@ func lockstepModeWarning(s *results.Summary) string {
 	if !s.Lockstep.FoundOtherMode() {
 		return ""
 	}
-	// The guard's estimate is rough: it can be off by a factor of ten.
-	share := min(max(100/(1+math.Exp(-float64(s.Lockstep.OtherMode))), 1), 99)
-	return fmt.Sprintf("The posterior has another mode, with perhaps %.0f %% of the mass, which warmup found and the draws lack. "+
+	// The guard's estimate can be off by a factor of ten. It reports one below unknownMass only if it may be off by far more.
+	const unknownMass = -10
+	share := fmt.Sprintf("perhaps %.0f %%", min(max(100/(1+math.Exp(-float64(s.Lockstep.OtherMode))), 1), 99))
+	if s.Lockstep.OtherMode < unknownMass {
+		share = "an unknown share"
+	}
+	return fmt.Sprintf("The posterior has another mode, with %s of the mass, which warmup found and the draws lack. "+
 		"Means and intervals may be wrong, and more draws will not help; %s.", share, modesRemedy(s, "", "the parameters"))
 }
 
