@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -32,7 +33,8 @@ const fixedSeeds, simulatedSeeds = 20, 12
 
 // mostDraws, of all chains, ends a lockstep run that has not converged, which then warns. --chains auto would go on for
 // four to eight times as long.
-const mostDraws = 16 << 10
+// The draws of a chain are a multiple of drawUnit, as that run's are, so that its stop rule is checked at the same draws.
+const mostDraws, drawUnit = 16_000, 40
 
 // plainNUTS returns Stan's settings: --kernel nuts --metric diag --warmup 1000 --adapt per-chain --halve-steps no
 // --target-accept 0.8 --init uniform:2.
@@ -81,6 +83,9 @@ func (e experiment) compare(ctx context.Context, t target) (r row, err error) {
 	if e.cores > 0 {
 		err = t.sampleInLockstep(ctx, e.cores, seeds, into(&r.byDefault, "lockstep"))
 		r.alwaysRight = false // that is a promise of the transport map
+		if slices.ContainsFunc(fieldTargets(), func(f target) bool { return f.name == t.name }) {
+			r.kind = unmappedField
+		}
 	} else {
 		err = sample(ctx, plan.DefaultConfig(), seeds, into(&r.byDefault, "default"))
 	}
@@ -118,7 +123,8 @@ func (t target) sampleSimulated(ctx context.Context, cfg plan.Config, seeds []ui
 // sampleInLockstep judges a run for each seed, with the settings that --chains auto chooses on so many cores.
 func (t target) sampleInLockstep(ctx context.Context, cores int, seeds []uint64, use func(verdict)) error {
 	cfg := plan.DefaultConfig()
-	cfg.Kernel, cfg.Chains, cfg.StopESS, cfg.Draws = string(chain.Lockstep), cores, plan.AutoESS, mostDraws/cores
+	cfg.Kernel, cfg.Chains, cfg.StopESS = string(chain.Lockstep), cores, plan.AutoESS
+	cfg.Draws = (mostDraws/cores + drawUnit - 1) / drawUnit * drawUnit
 	for _, seed := range seeds {
 		p := problem{model: t.model, truths: t.truths}
 		if t.simulate != nil {

@@ -27,6 +27,9 @@ const (
 	heldOut      kind = "held out"
 	healthyLarge kind = "healthy, large"
 	smooth       kind = "healthy smooth"
+
+	// Under lockstep a series or field has no transport map. It then does mix poorly, so a warning is no false alarm.
+	unmappedField kind = "field without a map"
 )
 
 // isHealthy reports whether a warning is a false alarm.

@@ -43,10 +43,13 @@ func TestQuickLockstepTraps(t *testing.T) {
 	}
 }
 
-// TestLockstepTrapsOfHierarchies: a lockstep run warns of the neck of a shrinkage prior, and of a second mode of a global
-// parameter whose local parameters are nearly fixed by it.
+// TestLockstepTrapsOfHierarchies: a lockstep run warns of the necks of a shrinkage prior and of centred effects, and of a
+// second mode of a global parameter: one that nearly fixes the local parameters, and one that only slow stragglers reach.
 func TestLockstepTrapsOfHierarchies(t *testing.T) {
-	for name, e := range map[string]experiment{"normal-gamma": {first: 105, count: 6}, "held-out-ma-root": {first: 101, count: 2}} {
+	for name, e := range map[string]experiment{
+		"normal-gamma": {first: 105, count: 6}, "hidden-neck": {first: 101, count: 10},
+		"held-out-ma-root": {first: 101, count: 2}, "held-out-flip-flop": {first: 101, count: 1},
+	} {
 		targets, err := matching("^" + name + "$")
 		if err != nil {
 			t.Fatal(err)
@@ -55,6 +58,21 @@ func TestLockstepTrapsOfHierarchies(t *testing.T) {
 		if rows, err := e.measure(t.Context(), targets, 1); err != nil || rows[0].byDefault.wrongSilent > 0 {
 			t.Errorf("%s: %+v, %v", name, rows[0].byDefault, err)
 		}
+	}
+}
+
+// TestLockstepChecksTails: the run has too few gradients to pay for the check of its tails, which is made because it is quick.
+func TestLockstepChecksTails(t *testing.T) {
+	x := stanTarget("wide", `parameters { vector[20] x; }
+		model { target += log_mix(0.05, normal_lpdf(x[1] | 0, 1000), normal_lpdf(x[1] | 0, 1)); x[2:] ~ std_normal(); }`, marginal{})
+	x.truths = nil
+	err := x.sampleInLockstep(t.Context(), 16, []uint64{1}, func(v verdict) {
+		if !strings.Contains(strings.Join(v.warnings, " "), "in the tails of x[1]") {
+			t.Errorf("warnings %q", v.warnings)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -156,3 +156,13 @@ func (d memoryDraws) Elements(ctx context.Context, phase store.Phase, draws int,
 	defer d.blocks.mu.Unlock()
 	return d.blocks.memory.Elements(ctx, phase, draws, wanted)
 }
+
+func (d memoryDraws) Statistic(name string) ([][]float64, error) {
+	d.blocks.mu.Lock()
+	defer d.blocks.mu.Unlock()
+	a, err := d.blocks.memory.Stat(name, store.Sampling)
+	if err != nil {
+		return nil, err
+	}
+	return a.Element(0)
+}

@@ -24,6 +24,9 @@ const (
 	mostTailDimension = 100
 	gradientsPerProbe = 50 // of the run, for each evaluation of the check: it then adds at most 2 % to them
 	lpTolerance       = 0.1
+	// A lockstep run has too few gradients for that rule. It is checked anyway if that is estimated to take less than this,
+	// on the one core that the check uses.
+	quickTailSeconds = 2
 )
 
 // CheckTails looks for posterior mass beyond the draws d of a plan: see package tails. It returns nil if the check does
@@ -46,6 +49,9 @@ func canCheckTails(p *prepared.Sampler, d results.Draws) bool {
 	traits, gradients := settings.TraitsOf(run.Settings.Kernel), run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs
 	if p.UsesMap { // a faster sampler must not lose the check that NUTS would have had
 		gradients = max(gradients, int64(2*plan.TypicalSteps*run.Settings.Chains*d.Len(store.Sampling)))
+	}
+	if traits.Lockstep && float64(tails.Cost(dimension))*p.GradientSeconds() < quickTailSeconds {
+		gradients = math.MaxInt64
 	}
 	return !traits.Variational && p.Bundle.Unconstrain != nil &&
 		run.Settings.Engine == engines.Wasm && run.Settings.Chains*d.Len(store.Sampling) >= fewestTailDraws &&

@@ -35,4 +35,8 @@ func (s *Summary) ESSThreshold() float64 {
 }
 
 // ShortChains reports whether the chains are too short for diagnostics of each one, such as its E-BFMI.
-func (s *Summary) ShortChains() bool { return s.Draws < diag.MinESSPerChain }
+// Lockstep chains are many, and share one kernel, so the least of their values shows only noise until they have Stan's length.
+func (s *Summary) ShortChains() bool {
+	const stanDraws = 1000
+	return s.Draws < diag.MinESSPerChain || s.Lockstep != nil && s.Draws < stanDraws
+}

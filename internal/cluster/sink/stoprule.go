@@ -10,17 +10,29 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Draws are the committed draws of a run. The methods are those of *store.Reader, and are called while blocks are written.
+// Draws are the committed draws of a run. The methods are called while blocks are written.
 type Draws interface {
 	Run() *store.Run
 	Len(store.Phase) int
 	Elements(ctx context.Context, phase store.Phase, draws int, wanted []store.Element) ([][][]float64, error)
+	// Statistic returns a sampler statistic of the sampling phase, as [chain][draw].
+	Statistic(name string) ([][]float64, error)
+}
+
+// storedDraws implements Draws for a run directory.
+type storedDraws struct{ *store.Reader }
+
+func (d storedDraws) Statistic(name string) ([][]float64, error) {
+	a, err := d.Stat(name, store.Sampling)
+	if err != nil {
+		return nil, err
+	}
+	return a.Element(0)
 }
 
 // CheckStopRule reports whether a run's stop rule holds for the first draws of each chain, all of which must be
@@ -36,7 +48,7 @@ func (s *Sink) CheckStopRule(ctx context.Context, l View, run transport.RunID, d
 	if err != nil {
 		return false, "", err
 	}
-	if !due(draws/(uint64(m.Block)*uint64(max(1, m.Stop.Every)))) || !explored(m, draws) {
+	if !due(draws/(uint64(m.Block)*uint64(max(1, m.Stop.Every)))) || transitions(m, draws) < leastWork(m, minTransitions) {
 		return false, fmt.Sprintf("not asked after %d draws of each chain", draws), nil
 	}
 	if err := s.catchUp(ctx, l, run); err != nil {
@@ -50,10 +62,13 @@ func (s *Sink) CheckStopRule(ctx context.Context, l View, run transport.RunID, d
 			return false, "", err
 		}
 		defer func() { err = errors.Join(err, files.Close()) }()
-		r = files
+		r = storedDraws{files}
 	}
 	if n := r.Len(store.Sampling); uint64(n) < draws {
 		return false, "", fmt.Errorf("run %s has %d draws of each chain in the store, its rule is about %d", run, n, draws)
+	}
+	if enough, err := explored(r, m, draws); !enough {
+		return false, fmt.Sprintf("too few gradients after %d draws of each chain", draws), err
 	}
 	all := ruleParameters(&r.Run().Schema)
 	if i := slices.Index(all, last.lastFailed()); i > 0 {
@@ -71,15 +86,6 @@ func due(n uint64) bool {
 		next += max(1, next/4)
 	}
 	return next == n
-}
-
-// explored reports whether a run has made enough transitions to stop. A lockstep warmup is so short, and its draws so
-// nearly independent, that R-hat and ESS can pass before any chain has met a rare spike or a wide tail. So such a run
-// makes at least as many as a default one, for which the warnings about those were calibrated. A lower ESS needs fewer.
-func explored(m *transport.Manifest, draws uint64) bool {
-	const defaultDraws, defaultESS = 4000, 400
-	transitions := float64(draws) * float64(m.Chains) * float64(max(1, m.Thin))
-	return !settings.TraitsOf(m.Kernel.Name).Lockstep || transitions >= defaultDraws*min(1, cmp.Or(m.Stop.ESS, defaultESS)/defaultESS)
 }
 
 // maxCheckBytes bounds the draws that a check holds in memory when it reads more than one parameter.

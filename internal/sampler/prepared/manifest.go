@@ -73,7 +73,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if p.Chain.Batch > 0 {
 		rows, seconds = max(rows, min(packRows, maxPackBytes/row)), packSeconds
 	}
-	transition := plan.TypicalSteps * p.gradientSeconds() * float64(width)
+	transition := plan.TypicalSteps * p.GradientSeconds() * float64(width)
 	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
 	if p.Config.IsVariational() { // each of its warmup transitions has many steps
 		warm = int(min(seconds/transition*plan.TypicalSteps*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))
@@ -121,9 +121,9 @@ func (p *Sampler) ruleBlock(draws int) int {
 	}
 }
 
-// gradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
+// GradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
 // rows.
-func (p *Sampler) gradientSeconds() float64 {
+func (p *Sampler) GradientSeconds() float64 {
 	w, ok := workOf(p.Run.LogDensity.Body)
 	if !ok {
 		return plan.UnknownSeconds

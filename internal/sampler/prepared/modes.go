@@ -61,7 +61,7 @@ func (p *Sampler) search(d *modesearch.Density) []bundle.Mode {
 	if r := p.Bundle.Manifest.Reference; r != nil {
 		s.Centre, s.Scale = r.Mean, r.SD
 	}
-	s.Evaluations = int(max(minSearchGradients, min(searchPerWarmup*float64(p.Config.Warmup), searchSeconds/p.gradientSeconds())))
+	s.Evaluations = int(max(minSearchGradients, min(searchPerWarmup*float64(p.Config.Warmup), searchSeconds/p.GradientSeconds())))
 	return modesearch.Search(d, s)
 }
 

@@ -97,7 +97,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if p.Config.ShareRows == plan.Yes { // one request serves all chains of a pack
 		width = p.Batch
 	}
-	packs, quick := (cfg.Chains+width-1)/width, blockSeconds/(plan.TypicalSteps*p.gradientSeconds()*float64(width*cfg.Thin))
+	packs, quick := (cfg.Chains+width-1)/width, blockSeconds/(plan.TypicalSteps*p.GradientSeconds()*float64(width*cfg.Thin))
 	size := func(draws int) int {
 		few := int(min(float64(draws)*float64(packs)/manyBlocks, quick))
 		return min(max(draws/blocksOfRun, few, minBlock), maxBlock)

@@ -1,0 +1,42 @@
+package sink
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// evenSteps are 16 chains of 300 draws, whose trajectories all have the same length.
+type evenSteps struct {
+	Draws
+	steps float64
+}
+
+func (evenSteps) Run() *store.Run { return &store.Run{Schema: store.Schema{SampleStats: true}} }
+
+func (d evenSteps) Statistic(string) ([][]float64, error) {
+	return slices.Repeat([][]float64{slices.Repeat([]float64{d.steps}, 300)}, 16), nil
+}
+
+// TestLeastGradients finds the first draw with enough gradients. Later draws, which may be stored already, must not count.
+func TestLeastGradients(t *testing.T) {
+	for _, c := range []struct {
+		kernel     string
+		ess, steps float64
+		thin       uint32
+		want       uint64
+	}{
+		{"lockstep", 400, 1, 1, 250}, {"lockstep", 400, 2, 1, 125}, {"lockstep", 0, 2, 0, 125}, {"lockstep", 1000, 2, 1, 125},
+		{"lockstep", 100, 2, 1, 32}, {"lockstep", 400, 2, 5, 25}, {"nuts", 400, 2, 1, 0},
+	} {
+		m := &transport.Manifest{Chains: 16, Thin: c.thin, Stop: transport.StopRule{ESS: c.ess}}
+		m.Kernel.Name = c.kernel
+		for draws := range uint64(300) {
+			if got, err := explored(evenSteps{steps: c.steps}, m, draws); err != nil || got != (draws >= c.want) {
+				t.Fatalf("%+v: %v, %v after %d draws", c, got, err, draws)
+			}
+		}
+	}
+}
