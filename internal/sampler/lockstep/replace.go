@@ -94,20 +94,38 @@ func (e *ensemble) dropStragglers(stays []bool) {
 // localMasses returns, for some chains, the log density plus the log of a volume around the point. Its width along each
 // axis of the metric is the inverse of the derivative, as for a draw of a normal distribution.
 func (e *ensemble) localMasses(among []bool) []float64 {
-	masses, slopes, column := make([]float64, e.Chains), make([][]float64, e.Chains), make([]float64, e.Chains)
+	masses, slopes := make([]float64, e.Chains), make([][]float64, e.Chains)
 	for i, p := range e.chains {
-		masses[i], slopes[i] = p.logDensity(), e.whiten(e.metric, p.gradient())
+		slopes[i] = e.whiten(e.metric, p.gradient())
 	}
-	for k := range e.Dim {
-		for i := range column {
-			column[i] = math.Abs(slopes[i][k])
+	some := medianChains(among)
+	floors, column := make([]float64, e.Dim), make([]float64, len(some))
+	for k := range floors {
+		for j, i := range some {
+			column[j] = math.Abs(slopes[i][k])
 		}
-		floor := float64(numeric.Quantile(sorted(column, among), 0.5)/8) + minVariance // a derivative near 0 is chance
-		for i, slope := range column {
-			masses[i] -= numeric.Log(slope + floor)
+		floors[k] = float64(numeric.Median(column)/8) + minVariance // a derivative near 0 is chance
+	}
+	for i, p := range e.chains {
+		product, exponent := 1.0, 0 // a logarithm of each factor would take most of a round on the host
+		for k, slope := range slopes[i] {
+			fraction, more := math.Frexp(product * (math.Abs(slope) + floors[k]))
+			product, exponent = fraction, exponent+more
 		}
+		masses[i] = p.logDensity() - numeric.Log(product) - float64(float64(exponent)*math.Ln2)
 	}
 	return masses
+}
+
+// medianChains returns the indices of the first of some chains: enough for a rough median of each coordinate.
+func medianChains(among []bool) (indices []int) {
+	const most = 32
+	for i, in := range among {
+		if in && len(indices) < most {
+			indices = append(indices, i)
+		}
+	}
+	return indices
 }
 
 // sorted returns some of the values in ascending order.
@@ -130,12 +148,11 @@ func top(values []float64, among []bool) float64 {
 
 // bulk returns the region beyond which a position is an outlier among some chains.
 func (e *ensemble) bulk(among []bool) (near box) {
+	some := medianChains(among)
+	column := make([]float64, len(some))
 	for k := range e.Dim {
-		var column []float64
-		for i, p := range e.chains {
-			if among[i] {
-				column = append(column, p.position()[k])
-			}
+		for j, i := range some {
+			column[j] = e.chains[i].position()[k]
 		}
 		median := numeric.Median(column)
 		for i, x := range column {

@@ -87,7 +87,9 @@ func (e *ensemble) latestPoints() (points []point) {
 	}
 	most := minSample
 	if e.IsDense() {
-		most = max(most, samplePerDim*e.Dim)
+		if most = max(most, samplePerDim*e.Dim); !e.stable { // the next round will refit it anyway
+			most /= 2
+		}
 	} else if e.IsLowRank() {
 		most = lowRankSample
 	}

@@ -3,9 +3,11 @@ package summary
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file has what is particular to runs whose chains warmed up in lockstep.
@@ -21,8 +23,12 @@ func lockstepModeWarning(s *results.Summary) string {
 	if s.Lockstep.OtherMode < unknownMass {
 		share = "an unknown share"
 	}
+	neck := ""
+	if slices.ContainsFunc(s.Run.Schema.Sites, func(site store.Site) bool { return site.Centred }) {
+		neck = " It may lie where a scale is near 0, if that has a prior like gamma(0.05, 0.05): then use a half-normal one."
+	}
 	return fmt.Sprintf("The posterior has another mode, with %s of the mass, which warmup found and the draws lack. "+
-		"Means and intervals may be wrong, and more draws will not help; %s.", share, modesRemedy(s, "", "the parameters"))
+		"Means and intervals may be wrong, and more draws will not help; %s.%s", share, modesRemedy(s, "", "the parameters"), neck)
 }
 
 // inLockstep reports whether a run's warmup was in lockstep, which has no length to change.
