@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
@@ -22,6 +23,10 @@ type Rounds struct {
 	p        *Program
 	programs [lockstep.Programs]*compiled.Func
 	free     chan *RoundSession // one per thread
+
+	mu      sync.Mutex // guards the fields below
+	shared  *float64   // identifies the latest shared numbers
+	encoded []byte     // their bytes
 }
 
 // RoundSession is a thread's session. It serves one program at a time, since each holds a copy of the data.
@@ -130,9 +135,19 @@ func (r *Rounds) load(s *RoundSession, program lockstep.Program, shared []float6
 		s.program, err = program, s.session.Put(roundSeed, u64Bytes(r.p.cfg.Seed))
 	}
 	if s.shared != &shared[0] && err == nil {
-		s.shared, err = &shared[0], s.session.Put(roundShared, r.bytes(shared))
+		s.shared, err = &shared[0], s.session.Put(roundShared, r.sharedBytes(shared))
 	}
 	return err
+}
+
+// sharedBytes encodes a round's shared numbers once for all sessions, since a metric is far larger than a task.
+func (r *Rounds) sharedBytes(shared []float64) []byte {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.shared != &shared[0] {
+		r.shared, r.encoded = &shared[0], r.bytes(shared)
+	}
+	return r.encoded
 }
 
 func (r *Rounds) bytes(x []float64) []byte {
