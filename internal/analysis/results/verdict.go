@@ -1,6 +1,8 @@
 package results
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -35,8 +37,14 @@ func (s *Summary) ESSThreshold() float64 {
 }
 
 // ShortChains reports whether the chains are too short for diagnostics of each one, such as its E-BFMI.
-// Lockstep chains are many, and share one kernel, so the least of their values shows only noise until they have Stan's length.
+// Lockstep chains are many, and share one kernel, so the least of their values is noise until they have Stan's length. But
+// with centred effects it can show that one chain is in a neck.
 func (s *Summary) ShortChains() bool {
 	const stanDraws = 1000
-	return s.Draws < diag.MinESSPerChain || s.Lockstep != nil && s.Draws < stanDraws
+	return s.Draws < diag.MinESSPerChain || s.Lockstep != nil && s.Draws < stanDraws && !s.HasCentred()
+}
+
+// HasCentred reports whether the location or scale of any site depends on other parameters.
+func (s *Summary) HasCentred() bool {
+	return slices.ContainsFunc(s.Run.Schema.Sites, func(site store.Site) bool { return site.Centred })
 }

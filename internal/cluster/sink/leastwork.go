@@ -2,8 +2,10 @@ package sink
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -27,10 +29,12 @@ func transitions(m *transport.Manifest, draws uint64) float64 {
 	return float64(draws) * float64(m.Chains) * float64(max(1, m.Thin))
 }
 
-// explored reports whether the first draws of the chains took enough gradients.
+// explored reports whether the first draws of the chains took enough gradients. Centred effects may form a funnel,
+// whose neck chains reach only slowly, so with those each transition counts as one.
 func explored(r Draws, m *transport.Manifest, draws uint64) (bool, error) {
-	least := leastWork(m, minGradients)
-	if enough := transitions(m, draws) >= least; enough || !r.Run().Schema.SampleStats {
+	least, schema := leastWork(m, minGradients), &r.Run().Schema
+	centred := slices.ContainsFunc(schema.Sites, func(s store.Site) bool { return s.Centred })
+	if enough := transitions(m, draws) >= least; enough || centred || !schema.SampleStats {
 		return enough, nil
 	}
 	steps, err := r.Statistic("n_steps")

@@ -11,10 +11,13 @@ import (
 // evenSteps are 16 chains of 300 draws, whose trajectories all have the same length.
 type evenSteps struct {
 	Draws
-	steps float64
+	steps   float64
+	centred bool
 }
 
-func (evenSteps) Run() *store.Run { return &store.Run{Schema: store.Schema{SampleStats: true}} }
+func (d evenSteps) Run() *store.Run {
+	return &store.Run{Schema: store.Schema{SampleStats: true, Sites: []store.Site{{Centred: d.centred}}}}
+}
 
 func (d evenSteps) Statistic(string) ([][]float64, error) {
 	return slices.Repeat([][]float64{slices.Repeat([]float64{d.steps}, 300)}, 16), nil
@@ -37,6 +40,16 @@ func TestLeastGradients(t *testing.T) {
 			if got, err := explored(evenSteps{steps: c.steps}, m, draws); err != nil || got != (draws >= c.want) {
 				t.Fatalf("%+v: %v, %v after %d draws", c, got, err, draws)
 			}
+		}
+	}
+}
+
+func TestCentredEffectsNeedMoreDraws(t *testing.T) {
+	m := &transport.Manifest{Chains: 16}
+	m.Kernel.Name = "lockstep"
+	for draws, want := range map[uint64]bool{249: false, 250: true} {
+		if got, err := explored(evenSteps{steps: 8, centred: true}, m, draws); err != nil || got != want {
+			t.Errorf("%v, %v after %d draws", got, err, draws)
 		}
 	}
 }

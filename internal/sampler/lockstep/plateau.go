@@ -93,8 +93,9 @@ func (p probe) shifted(from point, distance float64) []float64 {
 
 // findPlateaus returns a probe on each plateau whose density is not negligible, and those where it is so at nearProbe.
 func (e *ensemble) findPlateaus(visited box) (probes, steep []probe, err error) {
-	for i, k := range e.Scales[:min(len(e.Scales), probedScales)] {
-		if in, from := visited[1+k], e.chains[i%e.Chains]; in.high-in.low < farProbe/2 { // otherwise the chains are on it
+	from := e.central()
+	for _, k := range e.Scales[:min(len(e.Scales), probedScales)] {
+		if in := visited[1+k]; in.high-in.low < farProbe/2 { // otherwise the chains are on it
 			probes = append(probes, probe{from, from, k, -1}, probe{from, from, k, 1})
 		}
 	}
@@ -102,6 +103,19 @@ func (e *ensemble) findPlateaus(visited box) (probes, steep []probe, err error) 
 		probes, _, err = e.moveProbes(probes, farProbe)
 	}
 	return slices.DeleteFunc(probes, func(p probe) bool { return !(math.Abs(p.gradient()[p.element]) < structure.PlateauSlope) }), steep, err
+}
+
+// central returns the point of the chain nearest to the mean of all. Without its effects a model has a narrower posterior
+// of the other parameters, which a probe from an outer chain would miss.
+func (e *ensemble) central() point {
+	rows, variances := centre(e.chains, point.position)
+	distances := make([]float64, len(rows))
+	for i, row := range rows {
+		for k, x := range row {
+			distances[i] += x * x / (variances[k] + minVariance)
+		}
+	}
+	return e.chains[max(0, slices.Index(distances, slices.Min(distances)))]
 }
 
 // moveProbes moves each probe to a distance from its chain, and drops those whose density is then negligible.

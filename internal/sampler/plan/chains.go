@@ -266,7 +266,7 @@ func (p *Plan) MapChains() int { return cmp.Or(p.Facts.Starts, p.given.Chains) }
 const idleSeconds = 30
 
 // IdleNote returns a line on what AutoChains would save, if a slow run leaves most of a cluster idle; otherwise "". The
-// factors are geometric means over the posteriors of the benchmark suite "scaling".
+// factors lie a little below the geometric means over the posteriors of the benchmark suite "scaling".
 func (p *Plan) IdleNote() string {
 	c := &p.Config
 	if c.Cluster == nil || c.AutoChains || !p.auto() || c.IsVariational() || c.Chains >= lockstep.MinChains ||
@@ -277,7 +277,7 @@ func (p *Plan) IdleNote() string {
 	if with.given.AutoChains = true; with.lockstepPossible() != nil {
 		return ""
 	}
-	const least, most = 5, 25
+	const least, most = 8, 40
 	factor := least + (most-least)*(min(c.Cluster.Slots, MaxAutoChains)-lockstep.MinChains)/(MaxAutoChains-lockstep.MinChains)
 	return fmt.Sprintf("this run uses %d of the cluster's %d slots: --chains auto would converge in about %d times fewer sequential gradients than nuts",
 		c.Chains, c.Cluster.Slots, factor)

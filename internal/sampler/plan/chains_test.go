@@ -88,10 +88,10 @@ func TestIdleNote(t *testing.T) {
 		model edit
 		want  string
 	}{
-		{all(slow, twoModes, cluster(160)), "4 of the cluster's 160 slots: --chains auto would converge in about 25 times"},
-		{all(slow, twoModes, cluster(16)), "about 5 times"},
+		{all(slow, twoModes, cluster(160)), "4 of the cluster's 160 slots: --chains auto would converge in about 40 times"},
+		{all(slow, twoModes, cluster(16)), "about 8 times"},
 		{all(slow, twoModes, cluster(8)), ""},
-		{all(quick, solver, cluster(160)), "about 25 times"},
+		{all(quick, solver, cluster(160)), "about 40 times"},
 		{all(quick, cluster(160)), ""},
 		{all(slow, slots(160)), ""},
 		{all(slow, cluster(160), set("save-warmup", true)), ""},

@@ -3,11 +3,9 @@ package summary
 import (
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file has what is particular to runs whose chains warmed up in lockstep.
@@ -24,7 +22,7 @@ func lockstepModeWarning(s *results.Summary) string {
 		share = "an unknown share"
 	}
 	neck := ""
-	if slices.ContainsFunc(s.Run.Schema.Sites, func(site store.Site) bool { return site.Centred }) {
+	if s.HasCentred() {
 		neck = " It may lie where a scale is near 0, if that has a prior like gamma(0.05, 0.05): then use a half-normal one."
 	}
 	return fmt.Sprintf("The posterior has another mode, with %s of the mass, which warmup found and the draws lack. "+
