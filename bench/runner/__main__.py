@@ -23,6 +23,7 @@ SUITES = {
     "slow-x10": progress.SLOW_X10,
     "held-out": progress.HELD_OUT,
     "structured": progress.STRUCTURED,
+    "sequential": scaling.SEQUENTIAL,
     "emulated": scaling.EMULATED,
     "auto": scaling.AUTO,
     "coordinator": scaling.COORDINATOR,

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
 from bench.runner.outcomes import by_case, grouped, middle
 from bench.runner.records import TARGET_ESS, Record, Result, Settings
-from bench.runner.tables import lockstep_gradients
+from bench.runner.tables import CORES, four_chain_gradients, lockstep_gradients, lockstep_run
 
 MAX_R_HAT_FOR_ESS = 1.05  # beyond it, an ESS is unreliable
 
@@ -63,6 +63,18 @@ def progress(records: list[Record]) -> str:
     rows.append(["geometric mean", "", "", "", "", "", mean_ratio(ratios)])
     header = ["posterior", "kernel", "CPU s", "peak MB", "ESS per CPU second", "earlier", "speed-up"]
     return table(header, rows) + f"\n\n† R-hat is above {MAX_R_HAT_FOR_ESS}."
+
+
+def sequential(records: list[Record]) -> str:
+    rows, ratios = [], []
+    for case, runs in by_case(records).items():
+        before = four_chain_gradients(run for run in runs if run.tool == "earlier")
+        after = [lockstep_gradients(lockstep_run(runs, cores) or {}) for cores in CORES]
+        ratios.append([before / gradients for gradients in after])
+        rows.append([case, *map(figure, [before, *after]), *(figure(ratio, "×") for ratio in ratios[-1])])
+    means = (mean_ratio([row[i] for row in ratios]) for i in range(len(CORES)))
+    rows.append(["geometric mean", "", *("" for _ in CORES), *means])
+    return table(["posterior", "earlier", *(f"{n} cores" for n in CORES), *(f"speed-up on {n}" for n in CORES)], rows)
 
 
 def auto(records: list[Record]) -> str:

@@ -14,6 +14,14 @@ from bench.runner.tool import Job, Sample, Tool
 from bench.structured.posteriors import BENCH, OUT, installed
 from bench.structured.simulate import Array
 
+MAP_FIT = "gradients of the map's fit: "
+
+
+def print_map_gradients(source: Path) -> None:
+    """A run doesn't record the gradients of a transport map's fit, so this makes 6c5d99cf print them."""
+    file, line = source / "internal/sampler/laplace/fit.go", "refusal := fit(d, run, s, targetAccept)\n"
+    file.write_text(file.read_text().replace(line, f'{line}fmt.Printf("{MAP_FIT}%d\\n", d.count)\n'))
+
 
 def built(commit: str) -> Path:
     """Builds drey at a commit of this repository, once."""
@@ -25,6 +33,8 @@ def built(commit: str) -> Path:
         with tempfile.TemporaryDirectory() as source:
             archive = subprocess.check_output(["git", "archive", commit], cwd=BENCH.parent)
             subprocess.run(["tar", "-x"], input=archive, cwd=source, check=True)
+            if binary.name == "drey-6c5d99cf":
+                print_map_gradients(Path(source))
             subprocess.run(["go", "build", "-o", binary, "./cmd/drey"], cwd=source, check=True)
     return binary
 
@@ -75,6 +85,9 @@ def gradients(drey: Path, directory: Path, run: Result) -> Result:
 
 def finished(drey: Path, job: Job, output: str, facts: Result) -> Sample:
     """Reads the run that printed this summary."""
+    while output.startswith(MAP_FIT):
+        count, _, output = output.removeprefix(MAP_FIT).partition("\n")
+        facts["map_gradients"] = facts.get("map_gradients", 0) + int(count)
     directory, summary = job.scratch / "run", json.loads(output)
     run = json.loads((directory / "run.json").read_text())
     facts |= {"divergences": summary["divergences"], "warnings": len(summary["warnings"])}

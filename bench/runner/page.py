@@ -31,6 +31,7 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
         "headline": tables.headline(suites),
         "large": tables.large(suites["large"]),
         "scaling": tables.scaling(suites["scaling"]),
+        "cores": tables.time_to_answer(suites["scaling"]),
         "posteriordb": tables.posteriordb(suites["posteriordb"]),
         "losses": tables.losses(suites["posteriordb"]),
     }

@@ -1,6 +1,6 @@
-"""Posteriors of posteriordb that were chosen after the lockstep warmup had been tuned. Don't tune on them."""
+"""Posteriors that were chosen after the lockstep warmup had been tuned. Don't tune on them."""
 
-HELD_OUT = {
+FROM_POSTERIORDB = {
     "one-compartment": "one_comp_mm_elim_abs-one_comp_mm_elim_abs",
     "gauss-mix": "low_dim_gauss_mix-low_dim_gauss_mix",
     "hmm-drive": "bball_drive_event_0-hmm_drive_0",
@@ -12,3 +12,4 @@ HELD_OUT = {
     "glmm": "GLMM_data-GLMM1_model",
     "lsat": "lsat_data-lsat_model",
 }
+HELD_OUT = (*FROM_POSTERIORDB, "turnover")  # posteriordb has no hierarchical ODE

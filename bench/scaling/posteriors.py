@@ -1,4 +1,4 @@
-"""The posteriors on which the lockstep warmup was tuned."""
+"""The posteriors on which the lockstep warmup was tuned, and the simulated one that is held out."""
 
 import json
 import urllib.request
@@ -97,6 +97,18 @@ def elimination(subjects: int = 16, hours: int = 8) -> StanData:
     return {"N": subjects, "T": hours, "y": y}
 
 
+def turnover(subjects: int = 24, hours: int = 12) -> StanData:
+    """Hourly log responses, by Euler's method. This posterior is held out."""
+    rng, steps = RandomState(DATA_SEED), 1000
+    rate, potency = 1 / (1 + rng.lognormal(0, 0.5, subjects)), rng.lognormal(1.5, 0.5, subjects)
+    response, y = np.ones(subjects), rng.normal(0, 0.1, (hours, subjects))
+    for t in range(hours):
+        for step in range(steps):
+            response += rate * (1 / (1 + potency * np.exp(-0.4 * (t + step / steps))) - response) / steps
+        y[t] += np.log(response)
+    return {"N": subjects, "T": hours, "y": y}
+
+
 def faithful() -> StanData:
     y = committed("examples/mixture/faithful.json")["y"]
     return {"N": len(y), "y": y}
@@ -123,6 +135,7 @@ def posteriordb(data: str, model: str) -> Arguments:
     return partial(cases.posteriordb_arguments, data, model)
 
 
+TURNOVER = stan("scaling/stan/turnover", turnover)
 TUNED: dict[str, Arguments] = {
     "schools": stan("scaling/stan/schools", lambda: committed("bench/data/eight_schools.json") | {"J": 8}),
     "credit": stan("scaling/stan/credit", credit),

@@ -13,8 +13,8 @@ from bench.runner.records import Result, Settings, rounded
 from bench.runner.session import Session
 from bench.runner.suites.suite import Suite
 from bench.runner.tool import Job
-from bench.scaling.held_out import HELD_OUT
-from bench.scaling.posteriors import TUNED
+from bench.scaling.held_out import FROM_POSTERIORDB
+from bench.scaling.posteriors import TUNED, TURNOVER
 from bench.structured.posteriors import DATA, OUT, write_whole
 from bench.structured.simulate import Array
 
@@ -22,7 +22,8 @@ REFERENCE_DRAWS, REFERENCE_SEED = 4000, 1000
 
 
 def posteriors() -> list[Model]:
-    held_out = [replace(posteriordb(entry), name=name) for name, entry in HELD_OUT.items()]
+    held_out = [replace(posteriordb(entry), name=name) for name, entry in FROM_POSTERIORDB.items()]
+    held_out.append(Model("turnover", TURNOVER))
     return held_out + [Model(name, arguments) for name, arguments in TUNED.items()]
 
 
@@ -56,6 +57,12 @@ def count_gradients(session: Session) -> None:
         session.run("drey", lockstep(cores), diagnose=partial(errors, session))
 
 
+def against_earlier(session: Session) -> None:
+    session.converge("earlier", {"save-warmup": True})
+    for cores in tables.CORES:
+        session.run("drey", lockstep(cores), diagnose=lambda _: {})
+
+
 def emulate(session: Session) -> None:
     for slots in (*tables.CORES, 1024):
         session.run("cluster", {"chains": "auto", "slots": slots}, diagnose=lambda _: {})
@@ -73,6 +80,7 @@ def load_coordinator(session: Session) -> None:
 
 
 SUITE = Suite(posteriors, count_gradients, tables.scaling, limit=120)
+SEQUENTIAL = Suite(posteriors, against_earlier, comparisons.sequential, limit=120)
 EMULATED = Suite(posteriors, emulate, comparisons.emulated, limit=120)
 AUTO = Suite(posteriors, on_this_machine, comparisons.auto, limit=120)
 COORDINATOR = Suite(lambda: [Model("radon", lambda: ["radon"])], load_coordinator, comparisons.coordinator, limit=120)

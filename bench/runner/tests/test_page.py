@@ -102,6 +102,9 @@ class Tables(unittest.TestCase):
         many = run("lsat", "drey", 1, kernel="lockstep", chains=128)
         many.result.update(warmup_gradients=60, sampling_gradients=40, stopped=True)
         self.assertEqual(tables.scaling_ratios([nuts, many], 128, tuned=False), [20])
+        self.assertIn("| 40 s |", tables.time_to_answer([nuts, many]))
+        nuts.result["map_gradients"] = 500
+        self.assertEqual(tables.four_chain_gradients([nuts]), 2500)
 
     def test_regret_ignores_a_kernel_that_has_not_mixed(self):
         runs = [run("a", "drey", 3), run("a", "drey", 2, kernel="nuts"), run("a", "drey", 1, r_hat=1.2, kernel="laps")]
