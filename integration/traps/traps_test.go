@@ -48,7 +48,7 @@ func TestQuickLockstepTraps(t *testing.T) {
 func TestLockstepTrapsOfHierarchies(t *testing.T) {
 	for name, e := range map[string]experiment{
 		"normal-gamma": {first: 105, count: 6}, "hidden-neck": {first: 101, count: 10},
-		"held-out-ma-root": {first: 101, count: 2}, "held-out-flip-flop": {first: 101, count: 1},
+		"held-out-ma-root": {first: 101, count: 2}, "held-out-flip-flop": {first: 122, count: 1},
 	} {
 		targets, err := matching("^" + name + "$")
 		if err != nil {
