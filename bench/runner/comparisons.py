@@ -68,7 +68,7 @@ def progress(records: list[Record]) -> str:
 def sequential(records: list[Record]) -> str:
     rows, ratios = [], []
     for case, runs in by_case(records).items():
-        before = four_chain_gradients(run for run in runs if run.tool == "earlier")
+        before = four_chain_gradients(run for run in runs if run.tool == "earlier" and "warmup_gradients" in run.result)
         after = [lockstep_gradients(lockstep_run(runs, cores) or {}) for cores in CORES]
         ratios.append([before / gradients for gradients in after])
         rows.append([case, *map(figure, [before, *after]), *(figure(ratio, "×") for ratio in ratios[-1])])

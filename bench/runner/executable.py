@@ -78,6 +78,8 @@ def gradients(drey: Path, directory: Path, run: Result) -> Result:
         steps = steps * counts["leapfrogs"] / steps.sum()
     if settings["save_warmup"]:
         warmup = statistics("warmup")["n_steps"].sum(axis=1).max()
+    elif settings["kernel"] == "split":  # whose chains all make about as many steps
+        warmup = counts["warmup_leapfrogs"] / settings["chains"]
     else:  # after the lockstep warmup, a chain adds its start and one step
         warmup = sampling["warmup_gradients"].max() + 2
     return {"warmup_gradients": int(warmup), "sampling_gradients": int(steps.max())}
@@ -94,7 +96,7 @@ def finished(drey: Path, job: Job, output: str, facts: Result) -> Sample:
     facts["kernel"] = run["settings"]["kernel"]
     if "stop-ess" in job.settings or job.settings.get("chains") == "auto":
         facts["stopped"] = summary["draws"] < run["settings"]["draws"]
-    if run["settings"]["save_warmup"] or facts["kernel"] == "lockstep":
+    if run["settings"]["save_warmup"] or facts["kernel"] in ("lockstep", "split"):
         facts |= gradients(drey, directory, run) | {"chains": summary["chains"]}
     with np.load(export(drey, directory)) as sites:
         return Sample(facts, diagnostics.select(job.case.measured(sites)))

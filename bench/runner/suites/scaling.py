@@ -58,7 +58,9 @@ def count_gradients(session: Session) -> None:
 
 
 def against_earlier(session: Session) -> None:
-    session.converge("earlier", {"save-warmup": True})
+    """Only saved warmup draws tell the longest chain's gradients, but with those 6c5d99cf tries no transport map."""
+    if session.converge("earlier", {}).get("kernel") == "nuts":
+        session.converge("earlier", {"save-warmup": True})
     for cores in tables.CORES:
         session.run("drey", lockstep(cores), diagnose=lambda _: {})
 
