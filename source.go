@@ -11,7 +11,7 @@ import (
 //
 //go:embed go.mod go.sum LICENSE *.go
 //go:embed pkg/*.go pkg/*/*.go pkg/*/*/*.go pkg/*/*/*/*.go pkg/*/*/*/*/*.go pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
-//go:embed internal/*.go internal/*/*.go internal/*/*/*.go internal/*/*/*/*.go internal/cli/skeleton internal/dashboard/files
+//go:embed internal/*.go internal/*/*.go internal/*/*/*.go internal/*/*/*/*.go internal/numeric/*.s internal/cli/skeleton internal/dashboard/files
 //go:embed deploy/manifests deploy/Dockerfile deploy/release/*.go internal/version/build/stamp.txt internal/cluster/image/notices.txt
 //go:embed cmd/drey/*.go examples/*/*.go examples/*/*.json bench/recipe/*.go docs/*.go docs/workflow/diagnostics.md
 var source embed.FS
