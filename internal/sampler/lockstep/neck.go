@@ -15,7 +15,7 @@ const (
 	// The marginal density of a scale is evaluated at a chain's value, at nearProbe from it, and neckSpan further.
 	neckSpan = 2
 	// A prior that is finite at 0 gives a slope of 1 in the log of an sd. Chains enter such a neck, and step halving
-	// reports it. Slopes below leastNeckSlope are not extrapolated.
+	// usually reports it. Slopes below leastNeckSlope are not extrapolated.
 	maxNeckSlope, leastNeckSlope = 0.4, 0.01
 	// A neck is weighed from several chains, since its mass depends on the other parameters.
 	minNeckChains, maxNeckChains = 2, 8

@@ -91,7 +91,8 @@ func (p probe) shifted(from point, distance float64) []float64 {
 	return position
 }
 
-// findPlateaus returns a probe on each plateau whose density is not negligible, and those where it is so at nearProbe.
+// findPlateaus returns a probe on each plateau whose density is not negligible. steep holds the probes whose density is
+// already negligible at nearProbe: they may lie beside the neck of a funnel.
 func (e *ensemble) findPlateaus(visited box) (probes, steep []probe, err error) {
 	from := e.central()
 	for _, k := range e.Scales[:min(len(e.Scales), probedScales)] {
@@ -118,7 +119,8 @@ func (e *ensemble) central() point {
 	return e.chains[max(0, slices.Index(distances, slices.Min(distances)))]
 }
 
-// moveProbes moves each probe to a distance from its chain, and drops those whose density is then negligible.
+// moveProbes evaluates each probe at the given distance from its starting point. Probes with a negligible density there are
+// returned in dropped, and the rest in kept.
 func (e *ensemble) moveProbes(probes []probe, distance float64) (kept, dropped []probe, _ error) {
 	least := meanLogDensity(e.chains) - e.largeGain() - structure.PlateauSlope*farProbe
 	var positions [][]float64
