@@ -85,18 +85,32 @@ func (q *quadratic) addDenseArrays(s *blockStage, w []float64, add func(string, 
 	}
 }
 
+// layeredPrecision returns SᵀWS, given the layers of S and W in their rows. All terms fuse into one loop over the result.
+func layeredPrecision(w, layers tensor.Value) (precision tensor.Value) {
+	count, n := layers.Dim(0), layers.Dim(1)
+	for a := range count {
+		var parts, columns []tensor.Value
+		for b := range count {
+			parts, columns = append(parts, w.Slice(0, a*n, (a+1)*n).Slice(1, b*n, (b+1)*n)), append(columns, layers.At(b))
+		}
+		row := addProducts(tensor.Value{}, 1, parts, columns)
+		precision = addProducts(precision, 1, []tensor.Value{row}, []tensor.Value{layers.At(a).ExpandDims(1)})
+	}
+	return precision
+}
+
 func (t *blockTracer) denseBlock(s *blockStage, array func(string) tensor.Value, in tensor.Value) stageValues {
 	d, n, m := t.denseShape(s), len(s.columns), len(s.rows)
 	weights, slots, gradient := t.atOrigin(array("moments"), 0, slices.Concat(s.rows...))
 	if weights = weights.BroadcastTo(m); len(s.linked) > 0 {
-		gradient = gradient.ScatterAdd(0, integers(s.linked), array("coupling").MatMul(t.earlierSlots(s)).Neg())
+		gradient = gradient.ScatterAdd(0, integers(s.linked), t.coupled(s, array("coupling")).Neg())
 	}
 	coupled, w, rows := integers(d.coupled), array("curvature"), integers(permuted(d.coupled, d.entryRows()))
 	design, residual := t.entries(d.entries).BroadcastTo(len(d.entries)), gradient.Take(coupled, 0).Sub(w.MatMul(slots.Take(coupled, 0)))
 	var precision, linear tensor.Value
 	if d.layers > 0 {
 		design = design.Mul(weights.Take(rows, 0))
-		precision = array("layers").Mul(design.Outer(design)).Reshape(d.layers, n, d.layers, n).Sum(0).Sum(1)
+		precision = layeredPrecision(array("layers"), design.Reshape(d.layers, n))
 		linear = design.Mul(residual.Take(integers(d.entryRows()), 0)).Reshape(d.layers, n).Sum(0)
 	} else {
 		design = design.Reshape(len(d.coupled), n).Mul(weights.Take(coupled, 0).ExpandDims(1))

@@ -214,3 +214,13 @@ func (t *blockTracer) atOrigin(moments tensor.Value, from int, effects []int32) 
 func (t *blockTracer) earlierSlots(s *blockStage) tensor.Value {
 	return t.known.Take(integers(s.earlier), 0)
 }
+
+// coupled returns the product of a stage's coupling and those slots. The matrix is finite, which automatic differentiation
+// would check in each call.
+func (t *blockTracer) coupled(s *blockStage, coupling tensor.Value) tensor.Value {
+	return tensor.CustomVJP("coupling", []tensor.Value{coupling, t.earlierSlots(s)}, func(args []tensor.Value) []tensor.Value {
+		return []tensor.Value{args[0].MatMul(args[1])}
+	}, func(args, _, cotangents []tensor.Value) []tensor.Value {
+		return []tensor.Value{tensor.ZerosLike(args[0]), cotangents[0].MatMul(args[0])}
+	})[0]
+}

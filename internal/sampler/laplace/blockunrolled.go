@@ -83,7 +83,7 @@ func (t *blockTracer) manyBlocks(s *blockStage, array func(string) tensor.Value,
 		gradient[a] = addProducts(gradient[a], -1, w[a], slots)
 	}
 	if len(s.linked) > 0 {
-		coupled := array("coupling").MatMul(t.earlierSlots(s))
+		coupled := t.coupled(s, array("coupling"))
 		for i, a := range s.linked {
 			gradient[a] = gradient[a].Sub(coupled.Slice(0, i*blocks, (i+1)*blocks))
 		}
@@ -98,13 +98,14 @@ func (t *blockTracer) manyBlocks(s *blockStage, array func(string) tensor.Value,
 		for j := range i + 1 {
 			rest := addProducts(addProducts(tensor.Value{}, 1, weighted, design[j]), -1, l[i][:j], l[j])
 			if j == i {
+				// The pivot reaches the result directly, so its gradient needs no guards against infinities: see package grad.
 				sd[i] = rest.Rsqrt()
+				volume = volume.Mul(rest.Mul(sd[i]))
 			} else if rest.IsValid() {
 				l[i][j] = rest.Mul(sd[j])
 			}
 		}
 		mean[i] = addProducts(addProducts(tensor.Value{}, 1, design[i], gradient), -1, l[i][:i], mean).Mul(sd[i])
-		volume = volume.Mul(sd[i])
 	}
 	x, out, upper := make([]tensor.Value, n), make([]tensor.Value, n), transpose(l)
 	for i := n - 1; i >= 0; i-- {
@@ -118,5 +119,5 @@ func (t *blockTracer) manyBlocks(s *blockStage, array func(string) tensor.Value,
 	for a, row := range transpose(design) {
 		slots[a] = addProducts(slots[a], 1, row, x)
 	}
-	return stageValues{join(out...), join(slots...), volume.Log().Sum()}
+	return stageValues{join(out...), join(slots...), volume.Log().Sum().Neg()}
 }

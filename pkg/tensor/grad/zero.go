@@ -1,6 +1,10 @@
 package grad
 
-import "github.com/drey-sampler/drey/pkg/tensor"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
 
 // hazard describes where the partial derivative of an instruction with respect to one operand may be infinite or NaN.
 //
@@ -81,9 +85,25 @@ func (f *facts) closes(n *tensor.Node, i int) bool {
 		return i == 1 && !f.of(n.In[1]).has(finite)
 	case tensor.OpScatterAdd:
 		return i == 2
+	case tensor.OpTake:
+		return !takesAll(n)
 	}
 	nonlinear := n.Op.IsElementwise() && n.Op != tensor.OpMin && n.Op != tensor.OpMax && n.Op != tensor.OpSelect
 	return !nonlinear || !f.all(n).has(finite)
+}
+
+// takesAll reports whether a gather has constant indices that include every element, as a permutation does.
+func takesAll(n *tensor.Node) bool {
+	size := n.In[0].Dim(n.Attr.Axis)
+	if size == 0 || n.In[1].Size() < size {
+		return false
+	}
+	indices, _ := tensor.Static(n.In[1])
+	taken := make([]bool, size)
+	for _, i := range indices {
+		taken[min(max(int(i), 0), size-1)] = true
+	}
+	return !slices.Contains(taken, false)
 }
 
 // isZero returns where l is zero; an absent Value means nowhere.

@@ -5,22 +5,10 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/schedule"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // Fold combines the elements of each row in index order, as the largest of a mixture's terms is found: four rows in a vector.
 type Fold struct{ Loop }
-
-// longestFold is the number of elements of a row up to which they are written out.
-const longestFold = 16
-
-// FoldsRows reports whether a loop does nothing but that.
-func FoldsRows(it *schedule.Item) bool {
-	last := len(it.Domain) - 1
-	return last > 0 && it.Domain[last] <= longestFold && !slices.ContainsFunc(it.Nodes, func(n *tensor.Node) bool {
-		return !n.Op.IsReduction() || n.DType != tensor.F64 || n.Op == tensor.OpReduceSum && n.Attr.Order == tensor.SumLanes
-	})
-}
 
 // NewFold returns a loop that FoldsRows, nil if there is no machine code for it.
 func NewFold(l *schedule.Nest, within bool) *Fold {

@@ -103,7 +103,9 @@ func (e *emitter) item(it *schedule.Item) {
 			e.loop(it)
 		}
 	case schedule.Template:
-		e.template(it.Nodes[0])
+		if !e.longProduct(it) {
+			e.template(it.Nodes[0])
+		}
 	case schedule.While:
 		e.while(it)
 	case schedule.Cond:

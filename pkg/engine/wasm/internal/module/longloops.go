@@ -42,6 +42,16 @@ func (e *emitter) longLoops(items []*schedule.Item, rows int) bool {
 	})
 }
 
+// longProduct is longLoops for a matrix-vector product outside a pipeline. Its code grows with the length of the rows.
+func (e *emitter) longProduct(it *schedule.Item) bool {
+	n, items, limits := it.Nodes[0], []*schedule.Item{it}, e.p.Options.Limits
+	if n.Op != tensor.OpDot {
+		return false
+	}
+	rows, work := e.p.DotRows(n), schedule.Work(items)
+	return rows > 1 && work >= limits.Long && work/rows <= limits.Large && e.longLoops(items, rows)
+}
+
 // longCode is the machine code of some items.
 type longCode struct {
 	*avx.Code
@@ -92,7 +102,7 @@ func (e *emitter) longStageOf(it *schedule.Item, within bool) func() *longStage 
 	switch {
 	case it.Kind == schedule.Loop && it.Lanes == 2 && len(it.Domain) > 0 && !schedule.Standalone(n):
 		return func() *longStage { return e.longLoop(it, within) }
-	case it.Kind == schedule.Loop && it.Lanes == 1 && avx.FoldsRows(it):
+	case it.Kind == schedule.Loop && it.FoldsRows():
 		return func() *longStage { return e.longFold(it, within) }
 	case it.Kind == schedule.Template && n.Op == tensor.OpScatterAdd && n.DType == tensor.F64:
 		return func() *longStage { return e.longScatter(n) }

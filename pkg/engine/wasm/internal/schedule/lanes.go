@@ -1,6 +1,10 @@
 package schedule
 
-import "github.com/drey-sampler/drey/pkg/tensor"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
 
 // Which instructions run on pairs of 64-bit elements, or on four F32s and the words that their bits are. Other 32-bit integers
 // run one by one: where they are indices they are few, and what reads them wants them in registers of their own.
@@ -74,6 +78,17 @@ func (p *Plan) simdReduction(n *tensor.Node) bool {
 	}
 	// Accumulated in memory, in index order: pairs only where the innermost axis is kept.
 	return len(Squeezed(n.In[0].Shape()[n.Attr.Axis2:])) > 0
+}
+
+// longestFold is the longest row whose reduction machine code unrolls.
+const longestFold = 16
+
+// FoldsRows reports whether a loop only reduces short rows in index order. Machine code does that for four rows at once.
+func (it *Item) FoldsRows() bool {
+	last := len(it.Domain) - 1
+	return it.Lanes == 1 && last > 0 && it.Domain[last] <= longestFold && !slices.ContainsFunc(it.Nodes, func(n *tensor.Node) bool {
+		return !n.Op.IsReduction() || n.DType != tensor.F64 || n.Op == tensor.OpReduceSum && n.Attr.Order == tensor.SumLanes
+	})
 }
 
 // Turn returns how many units, vectors or single elements, a turn of a loop has: four while the body is short. It is a multiple of what the

@@ -34,11 +34,24 @@ func (p *Plan) pipelines(rp *Region) {
 
 func (p *Plan) isLongPass(it *Item) bool { return p.stageRows(it) >= p.Options.Limits.Large }
 
+// cachedElements is the size up to which the arrays between two loops stay in a core's cache without a pipeline.
+const cachedElements = 1 << 15
+
+// staysApart reports whether an item joins no pipeline because it has no 256-bit code, as with arithmetic on indices. One such
+// stage would leave all the others with 128-bit code.
+func (p *Plan) staysApart(it *Item) bool {
+	n := it.Nodes[0]
+	narrow := it.Kind == Loop && it.Lanes == 1 && !it.FoldsRows() || n.Op == tensor.OpScatterAdd && !p.View(n.In[2]).dense(n.In[2].Shape())
+	return p.Options.MachineCode && narrow && Work([]*Item{it}) <= cachedElements*len(it.Nodes)
+}
+
 // join makes a pipeline of the first item and what can follow it over the same n rows: so the gradients of several chains in one
 // program read the data once. It returns the new items, and the number of those that moved before the pipeline.
 func (p *Plan) join(items []*Item, n int) ([]*Item, int) {
 	r := &run{p: p, n: n, made: map[*tensor.Node]bool{}}
-	before, behind, end := r.collect(items, func(it *Item) bool { return p.stageRows(it) == n && r.fits(it) })
+	before, behind, end := r.collect(items, func(it *Item) bool {
+		return p.stageRows(it) == n && !p.staysApart(items[0]) && !p.staysApart(it) && r.fits(it)
+	})
 	if len(r.stages) < 2 && Work(r.stages) < p.Options.Limits.Heavy {
 		items[0].After = r.after
 		return items, 0
@@ -197,14 +210,14 @@ func (p *Plan) stageRows(it *Item) int {
 			return n.In[1].Shape()[0]
 		}
 	case n.Op == tensor.OpDot:
-		return p.dotRows(n)
+		return p.DotRows(n)
 	}
 	return 0
 }
 
-// dotRows returns the rows of a matrix-vector product of floats that can run block by block: along the rows of the
+// DotRows returns the rows of a matrix-vector product of floats that can run block by block: along the rows of the
 // matrix for lane sums, over them for sums in index order.
-func (p *Plan) dotRows(n *tensor.Node) int {
+func (p *Plan) DotRows(n *tensor.Node) int {
 	d := n.Attr.Dot
 	m, v := n.In[0], n.In[1]
 	cm := d.ContractA

@@ -47,8 +47,8 @@ func (p *Plan) splits(it *Item) bool {
 	return elements*len(it.Nodes) >= p.Options.Limits.Long && elements/it.Domain[0] <= widestRow
 }
 
-// mostPassed is the number of values that the parts of a loop may pass to each other.
-const mostPassed = 3
+// The parts of a loop may pass each other mostPassed values, or one for every perPassed instructions if that is more.
+const mostPassed, perPassed = 3, 12
 
 // cut returns the place in the middle third of a loop's instructions that the fewest values cross, 0 if they are many everywhere.
 func (p *Plan) cut(it *Item) int {
@@ -61,7 +61,7 @@ func (p *Plan) cut(it *Item) int {
 		}
 	}
 	n := len(it.Nodes)
-	best, fewest := 0, mostPassed+1
+	best, fewest := 0, max(mostPassed, n/perPassed)+1
 	passed, ending := 0, make([]int, n) // the values that cross before instruction at; how many each one is the last to read
 	for at := 1; at <= n-n/3; at++ {
 		p.Steps++
