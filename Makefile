@@ -34,7 +34,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 .PHONY: test-windows docs reference test-site test-manual test-libraries test-extras
 .PHONY: test-dist test-portable release draft-release vulncheck lint-workflows
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy integration
-.PHONY: evidence samplers soak test-versions bench bench-suite bench-scaling bench-compare cover examples test-xla test-devices wheel dist set-version test-browser check-page
+.PHONY: evidence samplers soak test-versions bench bench-suite bench-scaling bench-structured bench-compare cover examples test-xla test-devices wheel dist set-version test-browser check-page
 .PHONY: formulas traps image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r lint-python
 
 help: ## list the targets
@@ -243,6 +243,9 @@ bench-suite: ## a suite of benchmarks, resumed where it stopped: SUITE=posterior
 bench-scaling: ## one slow model on many cores, against 6c5d99cf: sequential gradients, an emulated cluster, and CPU time
 	$(MAKE) bench-suite SUITE='sequential emulated auto' FLAGS='--earlier 6c5d99cf $(FLAGS)'
 	bench/.venv/bin/python -m bench.runner coordinator
+
+bench-structured: ## transport maps on slow and large models, against 6c5d99cf and peers; takes days, and resumes; POSTERIORDB=DIR names a clone
+	$(MAKE) bench-suite SUITE='slow structured slow-held-out slow-peers slow-tails posteriordb slow-x10' FLAGS='--earlier 6c5d99cf --seeds 3 $(FLAGS)'
 
 bench-compare: ## compare the Go benchmarks with those of a commit: make bench-compare REF=main
 	mkdir -p bench/out && rm -rf bench/out/ref bench/out/*.txt && git worktree prune && git worktree add --detach bench/out/ref $(REF)

@@ -10,7 +10,7 @@ from bench.runner import cluster, executable, outcomes, page, peers, records
 from bench.runner.cases import Case
 from bench.runner.records import BenchError
 from bench.runner.session import Session, Store
-from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling
+from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling, slow
 from bench.runner.tool import Tool
 from bench.structured.posteriors import OUT
 
@@ -21,6 +21,9 @@ SUITES = {
     "regret": regret.SUITE,
     "slow": progress.SLOW,
     "slow-x10": progress.SLOW_X10,
+    "slow-held-out": progress.SLOW_HELD_OUT,
+    "slow-peers": slow.PEERS,
+    "slow-tails": slow.TAILS,
     "held-out": progress.HELD_OUT,
     "structured": progress.STRUCTURED,
     "sequential": scaling.SEQUENTIAL,

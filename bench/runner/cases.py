@@ -1,6 +1,7 @@
 """What the tools need to know of a posterior, and the posteriors of posteriordb."""
 
 import json
+import os
 import re
 import subprocess
 import zipfile
@@ -11,6 +12,7 @@ from pathlib import Path
 from typing import Protocol
 
 from bench.runner import diagnostics
+from bench.runner.records import BenchError
 from bench.structured.posteriors import DATA, OUT, Sites, installed
 from bench.structured.simulate import Array
 
@@ -45,7 +47,11 @@ class Model:
 
 
 def database() -> Path:
-    """Fetches posteriordb, once."""
+    """Returns the database of the clone that $POSTERIORDB names, or else fetches one, once."""
+    if named := os.environ.get("POSTERIORDB"):
+        if not (found := Path(named, "posterior_database").resolve()).is_dir():
+            raise BenchError(f"POSTERIORDB: {named} has no folder posterior_database; name a clone of {POSTERIORDB}")
+        return found
     clone = OUT / f"posteriordb-{POSTERIORDB_COMMIT[:8]}"
     if not (clone / "posterior_database").exists():
         clone.mkdir(parents=True, exist_ok=True)

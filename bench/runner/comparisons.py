@@ -4,9 +4,9 @@ import math
 from collections.abc import Callable, Iterable
 
 from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
-from bench.runner.outcomes import by_case, grouped, middle
+from bench.runner.outcomes import by_case, grouped, matches, middle
 from bench.runner.records import TARGET_ESS, Record, Result, Settings
-from bench.runner.tables import CORES, four_chain_gradients, lockstep_gradients, lockstep_run
+from bench.runner.tables import CORES, MATCH_COLUMNS, four_chain_gradients, lockstep_gradients, lockstep_run, match_row
 
 MAX_R_HAT_FOR_ESS = 1.05  # beyond it, an ESS is unreliable
 
@@ -63,6 +63,23 @@ def progress(records: list[Record]) -> str:
     rows.append(["geometric mean", "", "", "", "", "", mean_ratio(ratios)])
     header = ["posterior", "kernel", "CPU s", "peak MB", "ESS per CPU second", "earlier", "speed-up"]
     return table(header, rows) + f"\n\n† R-hat is above {MAX_R_HAT_FOR_ESS}."
+
+
+def peers(records: list[Record]) -> str:
+    found = matches(records)
+    rates = {case: (match.ratios() or [math.nan])[-1] for case, match in found.items()}
+    rows = [[*match_row(case, match), figure(rates[case], "×")] for case, match in found.items()]
+    rows.append(["geometric mean", *("" for _ in MATCH_COLUMNS[1:]), mean_ratio(list(rates.values()))])
+    return table([*MATCH_COLUMNS, "in ESS per CPU second"], rows)
+
+
+def tails(records: list[Record]) -> str:
+    rows = []
+    for case, runs in by_case(records).items():
+        shares, z = ([abs(x) for run in runs for x in run.result.get(key, [])] for key in ("shares", "z"))
+        cells = [f"{min(shares):.2%} to {max(shares):.2%}", figure(max(z))] if z else [NOT_MEASURED, ""]
+        rows.append([case, len(z), *cells])
+    return table(["posterior", "quantiles of NUTS", "the default's draws beyond them", "largest error, in SE"], rows)
 
 
 def sequential(records: list[Record]) -> str:

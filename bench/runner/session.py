@@ -50,7 +50,7 @@ class Store:
         records.append(self.path, record)
         self.known[record.key] = record
         self.failures += record.result.get("problem") == "failed"
-        shown = {name: value for name, value in record.result.items() if name != "means"}
+        shown = {name: value for name, value in record.result.items() if not isinstance(value, list)}
         print(record.suite, record.case, record.tool, record.settings, record.seed, shown, file=sys.stderr)
 
 

@@ -217,6 +217,80 @@ studies$wiener <- function(step = .001) {
   write_brms(bf(rt | dec(upper) ~ c + (c | p | id), bs ~ 1 + (1 | p | id), bias = .5), d, family = wiener())
 }
 
+# The next ten are held out from tuning, and ignore SCALE. Each comment names the source that the model is adapted from.
+
+# brms's vignette on multilevel models.
+studies$insurance_loss <- function() {
+  write_brms(
+    bf(cum ~ ult * (1 - exp(-(dev / theta)^omega)), ult + omega + theta ~ 1 + (1 | p | AY), nl = TRUE), brms::loss,
+    prior = c(prior(normal(5000, 1000), nlpar = ult), prior(normal(1, 2), nlpar = omega), prior(normal(45, 10), nlpar = theta))
+  )
+}
+
+# Bürkner (2021), "Bayesian item response modeling in R with brms and Stan".
+studies$verbal_2pl <- function() {
+  write_brms(
+    bf(r2 ~ exp(logalpha) * eta, eta ~ 1 + (1 | i | item) + (1 | id), logalpha ~ 1 + (1 | i | item), nl = TRUE), lme4::VerbAgg,
+    family = bernoulli(),
+    prior = c(
+      prior(normal(0, 5), nlpar = eta), prior(normal(0, 1), nlpar = logalpha), prior(constant(1), class = sd, group = id, nlpar = eta),
+      prior(normal(0, 3), class = sd, group = item, nlpar = eta), prior(normal(0, 1), class = sd, group = item, nlpar = logalpha)
+    )
+  )
+}
+
+# brms's overview vignette.
+studies$inhaler <- function() {
+  write_brms(rating ~ period + carry + cs(treat) + (1 | subject), brms::inhaler, family = sratio(), prior = prior(normal(0, 5)))
+}
+
+# This and the next two: Pinheiro & Bates (2000), "Mixed-effects models in S and S-PLUS".
+studies$theophylline <- function() {
+  curve <- conc ~ Dose * exp(ke + ka - cl) * (exp(-exp(ke) * Time) - exp(-exp(ka) * Time)) / (exp(ka) - exp(ke))
+  write_brms(
+    bf(curve, ke + ka + cl ~ 1 + (1 | p | Subject), nl = TRUE), as.data.frame(Theoph),
+    prior = c(prior(normal(-2.5, .5), nlpar = ke), prior(normal(.5, .5), nlpar = ka), prior(normal(-3, 1), nlpar = cl))
+  )
+}
+
+studies$co2_uptake <- function() {
+  write_brms(
+    bf(uptake ~ A * (1 - exp(-exp(rate) * (conc - c0))), A + rate ~ Type * Treatment + (1 | p | Plant), c0 ~ 1, nl = TRUE),
+    as.data.frame(CO2),
+    prior = c(
+      prior(normal(0, 30), nlpar = A), prior(normal(0, 1), nlpar = rate), prior(normal(-4.5, 1), nlpar = rate, coef = Intercept),
+      prior(normal(50, 30), nlpar = c0)
+    )
+  )
+}
+
+studies$oxboys <- function() {
+  write_brms(height ~ age + I(age^2) + I(age^3) + I(age^4) + (age + I(age^2) | Subject), as.data.frame(nlme::Oxboys))
+}
+
+# Bolker et al. (2009), "Generalized linear mixed models: a practical guide for ecology and evolution".
+studies$arabidopsis <- function() {
+  d <- transform(lme4::Arabidopsis, nutrient = factor(nutrient))
+  write_brms(total.fruits ~ nutrient * amd + rack + status + (nutrient * amd | popu) + (nutrient * amd | gen), d, family = negbinomial())
+}
+
+# Rizopoulos (2016), "The R package JMbayes": its longitudinal submodel.
+studies$pbc_splines <- function() {
+  d <- with(survival::pbcseq, data.frame(id, y = log(bili), t = unclass(splines::ns(day, 2))[, ]))
+  write_brms(y ~ t.1 + t.2 + (t.1 + t.2 | id), d)
+}
+
+# The smooths of mgcv, for the ozone data of Chambers & Hastie (1992), "Statistical models in S".
+studies$ozone_tensor <- function() {
+  write_brms(Ozone ~ s(Solar.R) + t2(Wind, Temp), na.omit(airquality), family = Gamma("log"))
+}
+
+# The growth curves of R's ChickWeight, with a model for sigma as in brms's vignette on distributional models.
+studies$chick_student <- function() {
+  d <- transform(as.data.frame(ChickWeight), t = Time / 10)
+  write_brms(bf(weight ~ Diet * t + I(t^2) + (t + I(t^2) | Chick), sigma ~ t), d, family = student())
+}
+
 # The programs of the remaining five are in stan/.
 
 studies$occupancy <- function(S = 30 * k, J = 100, K = 4) {

@@ -19,10 +19,16 @@ MAPPED = (
     *("pk", "locscale"),
 )
 
+# Real data, with models from brms's vignettes and the examples of R packages. No map was tuned on them.
+UNSEEN = (
+    *("insurance_loss", "verbal_2pl", "inhaler", "theophylline", "co2_uptake", "oxboys", "arabidopsis", "pbc_splines"),
+    *("ozone_tensor", "chick_student"),
+)
+
 
 @dataclass(frozen=True)
 class CaseStudy:
-    """A Stan program that only drey samples. It is in stan/, or else brms generates it."""
+    """A Stan program that is in stan/, or else one that brms generates."""
 
     model: str
     scale: int  # multiplies the rows

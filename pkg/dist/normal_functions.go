@@ -13,15 +13,11 @@ const tailFrom = -15
 // logNormalCDF returns log Φ(z), accurate in both tails, with accurate derivatives.
 func logNormalCDF(z tensor.Value) tensor.Value {
 	far, up := z.Lt(tailFrom), z.Gt(1.0)
-	low := tensor.Select(far.Or(up), 0.0, z).Mul(-math.Sqrt2 / 2).Erfc().Mul(0.5).Log()
-	high := tensor.Select(up, z, 1.0).Mul(math.Sqrt2 / 2).Erfc().Mul(-0.5).Log1p()
-	return tensor.Select(far, logNormalTail(tensor.Select(far, z, tailFrom)), tensor.Select(up, high, low))
-}
-
-// logNormalTail returns log Φ(z) for z ≤ tailFrom by the asymptotic series of Abramowitz & Stegun 26.2.12,
-// φ(z)/(-z)·(1 - 1/z² + 3/z⁴ - 15/z⁶ + …); the first term left out is below 1e-17.
-func logNormalTail(z tensor.Value) tensor.Value {
-	return z.Square().Mul(-0.5).Sub(z.Neg().Log()).Sub(halfLog2Pi).Add(tailSeries(z).Log())
+	// Every branch is computed for every element, so they share one erfc and one logarithm.
+	smaller := tensor.Select(far, 0.0, tensor.Select(up, z, z.Neg())).Mul(math.Sqrt2 / 2).Erfc().Mul(0.5)
+	tail := tensor.Select(far, z, tailFrom)
+	low := tensor.Select(far, tailSeries(tail).Div(tail.Neg()), tensor.Select(up, 1.0, smaller)).Log()
+	return tensor.Select(far, tail.Square().Mul(-0.5).Sub(halfLog2Pi).Add(low), tensor.Select(up, smaller.Neg().Log1p(), low))
 }
 
 // logMills returns log Φ(z) + z²/2 for z ≤ tailFrom.
@@ -36,7 +32,8 @@ func logMillsRatio(b tensor.Value) tensor.Value {
 	return tensor.Select(far, logMills(tensor.Select(far, b, -tailFrom).Neg()), logNormalCDF(near.Neg()).Add(near.Square().Mul(0.5))).Add(halfLog2Pi)
 }
 
-// tailSeries returns 1 - 1/z² + 3/z⁴ - 15/z⁶ + …
+// tailSeries returns -z·Φ(z)/φ(z) for z ≤ tailFrom by the asymptotic series of Abramowitz & Stegun 26.2.12,
+// 1 - 1/z² + 3/z⁴ - 15/z⁶ + …; the first term left out is below 1e-17.
 func tailSeries(z tensor.Value) tensor.Value {
 	w := z.Square().Reciprocal()
 	s := w.Mul(-19.0).Add(1.0)
@@ -110,7 +107,7 @@ func refineTail(z, r tensor.Value) tensor.Value {
 	x := safe.Mul(math.Sqrt2)
 	for range 4 {
 		// Solve -log Φ(-x) = r². The derivative with respect to x is the hazard φ/Φ ≈ x + 1/x.
-		miss := logNormalTail(x.Neg()).Add(safe.Square())
+		miss := logMills(x.Neg()).Sub(x.Square().Mul(0.5)).Add(safe.Square())
 		x = x.Add(miss.Div(x.Add(x.Reciprocal())))
 	}
 	return tensor.Select(beyond, tensor.Select(safe.IsFinite(), x, math.Inf(1)), z)

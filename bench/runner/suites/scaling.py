@@ -66,8 +66,9 @@ def against_earlier(session: Session) -> None:
 
 
 def emulate(session: Session) -> None:
+    """The plan knows only the real cost of a gradient, so it could choose a transport map, whose fit is not slowed."""
     for slots in (*tables.CORES, 1024):
-        session.run("cluster", {"chains": "auto", "slots": slots}, diagnose=lambda _: {})
+        session.run("cluster", {"kernel": "lockstep", "chains": "auto", "slots": slots}, diagnose=lambda _: {})
 
 
 def on_this_machine(session: Session) -> None:

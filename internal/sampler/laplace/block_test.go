@@ -99,6 +99,18 @@ var blockCases = map[string]blockCase{
 		levels := g.levels(30)
 		return scaled(c, "a", 30).Take(levels, 0).Add(scaled(c, "b", 30).Take(levels, 0).Mul(g.normals(blockRows, 1)))
 	}, []stageForm{manyBlocks}, true},
+	"scaled row by row": {func(c *model.Context, g generator) tensor.Value {
+		sd := c.Plate("term", 2).Sample("sd", dist.LogNormal(0, 0.3))
+		smooth := tensor.Lift(g.matrix(blockRows, 5)).MatMul(standard(c, "b", 5))
+		return sd.At(0).Mul(standard(c, "a", 8).Take(g.levels(8), 0)).Add(smooth.Mul(sd.At(1)))
+	}, []stageForm{denseBlock}, true},
+	"sites joined before their prior": {func(c *model.Context, g generator) tensor.Value {
+		group, flat := c.Plate("group", 15), dist.Normal(0, 1e4)
+		a, b, levels := group.Sample("a", flat).Reshape(1, 15), group.Sample("b", flat).Reshape(1, 15), g.levels(15)
+		root := c.Sample("L", dist.LKJCholesky(2, 2)).Mul(c.Sample("sd", dist.LogNormal(0, 0.3)))
+		c.Factor("prior", root.TriangularSolve(tensor.Concat(0, a, b), true, false).Square().Sum().Mul(-0.5).Sub(root.Diagonal().Log().Sum().Mul(15.0)))
+		return a.At(0).Take(levels, 0).Add(b.At(0).Take(levels, 0).Mul(g.normals(blockRows, 1)))
+	}, []stageForm{manyBlocks}, true},
 	"mean subtracted before scaling": {func(c *model.Context, g generator) tensor.Value {
 		z := standard(c, "z", 12)
 		return z.Sub(z.Mean()).Mul(c.Sample("sd", dist.LogNormal(0, 0.3))).Take(g.levels(12), 0)
@@ -270,6 +282,20 @@ func TestFarMass(t *testing.T) {
 	}
 	if !c.hasFarMass() {
 		t.Error("the profiles don't show the mass beyond the draws")
+	}
+}
+
+// TestFarMassIsConfirmed has a scale that is undetermined in a region of negligible mass. One chain is put there.
+func TestFarMassIsConfirmed(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		loose := c.Sample("switch", dist.LogNormal(0, 1)).Gt(math.Exp(8))
+		c.Sample("other", dist.LogNormal(0, tensor.Select(loose, 3.5, 1.0)))
+		c.Factor("y", dist.Normal(scaled(c, "z", 30), 1).LogProb(tensor.Full(0.5, 30)).Sum())
+	})
+	c, _ := tunedPilot(t, run)
+	c.chains[0] = c.moved([]state{{position: moved(c.chains[0].position, 0, 14)}})[0]
+	if few := c.farMass(1, c.profiled(1)); few < maxFarMass || c.hasFarMass() {
+		t.Errorf("the chains' profiles have a far mass of %v, and the verdict is %v", few, c.hasFarMass())
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // This file fits and checks a block map.
@@ -67,6 +68,9 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 	}
 	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford}
 	r, refusal := c.tune()
+	if refusal == nil && c.missesLocalMode() {
+		r.Ends = c.ends(polar.Coordinates)
+	}
 	if d.err != nil {
 		return nil, d.err
 	}
@@ -83,15 +87,22 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 	}
 	refused := &Refusal{Reason: refusal, Gradients: d.count}
 	if c.originals < pilotChains || errors.Is(refusal, errDisagree) {
-		slices.SortStableFunc(c.chains, func(a, b state) int { return byValue(b, a) })
-		if refused.Ends = positionsOf(c.chains); polar.Coordinates != nil {
-			toModel := d.open(polar.Coordinates, nil)
-			for i, v := range refused.Ends {
-				refused.Ends[i] = d.call(toModel, []int{len(v)}, v)[0]
-			}
-		}
+		refused.Ends = c.ends(polar.Coordinates)
 	}
 	return nil, cmp.Or[error](d.err, refused)
+}
+
+// ends returns Refusal.Ends. polar leads from the chains' coordinates to the model's, unless it is nil.
+func (c *blockPilot) ends(polar *tensor.Func) [][]float64 {
+	slices.SortStableFunc(c.chains, func(a, b state) int { return byValue(b, a) })
+	ends := positionsOf(c.chains)
+	if polar != nil {
+		toModel := c.open(polar, nil)
+		for i, v := range ends {
+			ends[i] = c.call(toModel, []int{len(v)}, v)[0]
+		}
+	}
+	return ends
 }
 
 // tune runs the pilot, and returns its result without the map.

@@ -76,7 +76,9 @@ func (b *blockModel) arrange(at *probePoint) error {
 			return errConditional
 		}
 		size, splits := s.size(), s.blocks() > 1 && len(s.columns) <= maxUnrolled
-		s.independent = splits && b.separate(at, s.rows)
+		if s.independent = splits && b.separate(at, s.rows); s.independent {
+			b.colours = append(b.colours, s.columns...)
+		}
 		switch {
 		case size <= smallSite && denseSize+size <= cheapDense:
 			dense, denseSize = append(dense, s.single(denseBlock)), denseSize+size

@@ -24,11 +24,12 @@ type blockModel struct {
 	inner                *tensor.Func
 	innerCall, outerCall *compiled.Session
 
-	globals     []int32 // the indices in the position of θ
-	transformed []bool  // for each of them, as in problem
-	effectOf    []int   // for each element of the vector of effects, its array in the cut
-	solitary    []bool  // for each such array: no term of the outer density has an element of it and any other, as in a prior
-	quadratic   bool    // the outer density is quadratic in the effects
+	globals     []int32   // the indices in the position of θ
+	transformed []bool    // for each of them, as in problem
+	effectOf    []int     // for each element of the vector of effects, its array in the cut
+	solitary    []bool    // for each such array: no term of the outer density has an element of it and any other, as in a prior
+	colours     [][]int32 // sets of elements of x, by their indices in the position, that share no term of the density
+	quadratic   bool      // the outer density is quadratic in the effects
 
 	stages []*blockStage
 	direct []int32 // the indices in θ of the first slots

@@ -44,8 +44,13 @@ func (c *blockPilot) start() bool {
 	c.failures, c.originals = make([]int, pilotChains), pilotChains
 	for attempts := 0; len(c.chains) < pilotChains && attempts < 8*pilotChains && c.err == nil; {
 		var climbs []climber
+		var at []float64
 		for i := len(c.chains); i < pilotChains; i, attempts = i+1, attempts+1 {
-			climbs = append(climbs, c.firstClimb(i))
+			if len(climbs)%2 == 0 {
+				at = c.uniforms(c.run.Manifest.Dimension)
+			}
+			at = scale(slices.Clone(at), -1) // the starts are antithetic, because modes often differ only in a sign
+			climbs = append(climbs, c.firstClimb(i, at))
 		}
 		for _, sides := range c.climbAll(climbs) {
 			if sides != nil {
@@ -75,9 +80,8 @@ type climber struct {
 	climb func(*problem) *normal
 }
 
-func (c *blockPilot) firstClimb(chain int) climber {
+func (c *blockPilot) firstClimb(chain int, at []float64) climber {
 	p, k := c.meanFieldProblem(), len(c.globals)
-	at := c.uniforms(len(p.order))
 	if len(c.given) > 0 {
 		at = plus(permuted(c.given[chain%len(c.given)], p.order), 1e-3, at)
 	}

@@ -115,26 +115,34 @@ func (c *blockPilot) profileOf(k int, from state, mean, sd float64) (p profile) 
 	return p
 }
 
-// profiles returns those of element k from some of the chains, which are centred at the mean of some states.
-func (c *blockPilot) profiles(k int, states []state) (profiles []profile) {
+// profiled returns the chains from which element k is profiled: fewer if there are many scales.
+func (c *blockPilot) profiled(k int) (from []state) {
+	for i := range min(max(2, checkedScales/len(c.scales())), pilotChains) {
+		from = append(from, c.chains[(i+k)%pilotChains])
+	}
+	return from
+}
+
+// profiles returns those of element k from some states, which are centred at the mean of others.
+func (c *blockPilot) profiles(k int, from, states []state) (profiles []profile) {
 	var draws [][]float64
 	for _, s := range states {
 		draws = append(draws, s.q[k:k+1])
 	}
 	means, variances := columnMoments(draws)
-	for i := range min(max(2, checkedScales/len(c.scales())), pilotChains) {
-		profiles = append(profiles, c.profileOf(k, c.chains[(i+k)%pilotChains], means[0], math.Sqrt(variances[0])))
+	for _, s := range from {
+		profiles = append(profiles, c.profileOf(k, s, means[0], math.Sqrt(variances[0])))
 	}
 	return profiles
 }
 
-// farMass returns the mass of element k beyond farDistance below and above the window's draws.
-func (c *blockPilot) farMass(k int) (below, above float64) {
-	profiles := c.profiles(k, c.window)
-	for _, p := range profiles {
-		below, above = below+p.mass[p.middle-farPoints]/float64(len(profiles)), above+(1-p.mass[p.middle+farPoints])/float64(len(profiles))
+// farMass returns the mass of element k beyond farDistance from the window's draws, on the side that has more.
+func (c *blockPilot) farMass(k int, from []state) float64 {
+	below, above := 0.0, 0.0
+	for _, p := range c.profiles(k, from, c.window) {
+		below, above = below+p.mass[p.middle-farPoints], above+(1-p.mass[p.middle+farPoints])
 	}
-	return below, above
+	return max(below, above) / float64(len(from))
 }
 
 // quantile interpolates the log odds of the mass linearly.
@@ -148,7 +156,7 @@ func (p profile) quantile(mass float64) float64 {
 // fitScaleSkew fits the skew of a scale to its draws and as many quantiles of its profiles. Few draws lie on the plateau
 // where a scale is near 0, so alone they often give it far too little mass, or too much.
 func (c *blockPilot) fitScaleSkew(k int, states []state, draws []float64) skew {
-	profiles := c.profiles(k, states)
+	profiles := c.profiles(k, c.profiled(k), states)
 	count := len(draws) / len(profiles)
 	for j, p := range profiles {
 		for i := range count {
@@ -181,11 +189,14 @@ func (c *blockPilot) farQuantiles(k int, profiles []profile) (quantiles [2]float
 	return quantiles
 }
 
-// hasFarMass reports whether a scale has mass where the chains would rarely go.
+// hasFarMass reports whether a scale has mass where the chains would rarely go. A few profiles can overstate it: a correlation
+// is undetermined wherever one of its standard deviations is near 0. So their verdict is confirmed from many draws.
 func (c *blockPilot) hasFarMass() bool {
-	scales := c.scales()
+	scales, many := c.scales(), slices.Clone(c.chains)
+	for i := 0; i < len(c.window); i += pilotChains - 1 {
+		many = append(many, c.window[i])
+	}
 	return slices.Contains(collect(c, len(scales), func(c *blockPilot, i int) bool {
-		below, above := c.farMass(scales[i])
-		return !(max(below, above) < maxFarMass)
+		return !(c.farMass(scales[i], c.profiled(scales[i])) < maxFarMass || c.farMass(scales[i], many) < maxFarMass)
 	}), true)
 }

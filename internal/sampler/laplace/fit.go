@@ -44,6 +44,8 @@ type Result struct {
 	Stiffness float64
 	// Gradients is the number that the fit took.
 	Gradients int
+	// Ends is as in Refusal. FitBlocks sets it if an effect seems to have a mode that no pilot chain has visited.
+	Ends [][]float64
 }
 
 // Options are the settings of a fit.
@@ -121,7 +123,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 		return nil, modes, j.refuse(d, cmp.Or(d.err, refusal), multimodal)
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, 0, d.count}
+	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, 0, d.count, nil}
 	if err == nil && o.Accept != nil {
 		if reason := o.Accept(result); reason != nil {
 			return nil, modes, j.refuse(d, reason, multimodal)
@@ -135,30 +137,33 @@ func (j *job) fit(d *density) (*pilot, report, error) {
 	manifest := &j.run.Manifest
 	j.structure = withLocal(j.structure, strays(manifest, j.structure))
 	p := newProblem(d, manifest, j.structure)
-	if p.smallGroups() > maxWide { // their scales will be wide, so spare the search
-		if c, r, err := j.fitSpectral(p); !errors.Is(err, errTooWide) || !p.layout.Complete {
-			return c, r, err
-		}
+	// Given starts, a block map's pilot chains are not dispersed or have disagreed. The census is then needed even without a map.
+	needsCensus := len(p.given) > 0
+	if p.smallGroups() > MaxWide && !p.layout.Complete && !needsCensus { // their scales will be wide, so spare the search
+		return nil, report{}, errTooWide
 	}
 	if err := p.affordable(); err != nil {
 		return nil, report{}, err
+	}
+	if j.StageLimit > 0 && !needsCensus && !p.quadratic && p.layout.Colours > costlyColours {
+		return nil, report{}, ErrTooLong // each search would cost as much as a block map
 	}
 	m, err := p.findMode()
 	if err != nil {
 		return nil, report{}, err
 	}
-	if p.classify(m); p.tooWide(m) {
+	if p.classify(m); p.tooWide(m) && !needsCensus {
 		j.census = &census{problem: p, found: []*optimum{{mode: m}}}
-		return j.fitSpectral(p)
+		return nil, report{}, errTooWide
 	}
 	return j.fitHeaviest(p, m, func(m *mode) (*pilot, report, error) {
 		if len(m.wide)+len(m.narrow) == 0 {
 			p.classify(m)
 		}
 		if p.tooWide(m) {
-			return j.fitSpectral(p)
+			return nil, report{}, errTooWide
 		}
-		if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= maxWide {
+		if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= MaxWide {
 			// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
 			if c, r, err := other.fitAround(itsMode, j.TargetAccept); err == nil {
 				return c, r, nil
@@ -184,10 +189,7 @@ func (j *job) fitHeaviest(p *problem, first *mode, fit func(*mode) (*pilot, repo
 		}
 	}
 	if !modes.found[0].saddle { // which lies between modes
-		if fitBest(); j.census != modes { // the spectral map took its own
-			return c, r, refusal
-		}
-		if refusal == nil {
+		if fitBest(); refusal == nil {
 			p.budget = math.MaxInt
 		} else if p.budget-p.count < modes.searches(j.Chains)*searched/2 {
 			return nil, report{}, refusal // the census could not finish: few searches cost less than half of the first

@@ -78,21 +78,40 @@ func (p *problem) meanFieldBound(at []float64) (value float64, gradient []float6
 }
 
 // curvaturePairs has the latest steps of L-BFGS, each with the fall of the gradient along it.
-type curvaturePairs struct{ steps, falls [][]float64 }
+type curvaturePairs struct {
+	steps, falls [][]float64
+	diagonal     []float64 // of the inverse Hessian, before the pairs correct it
+}
 
 func (h *curvaturePairs) add(step, fall []float64) {
 	if dot(step, fall) > 1e-10*norm(step)*norm(fall) {
 		keep := max(0, len(h.steps)+1-quasiNewtonHistory)
 		h.steps, h.falls = append(h.steps[keep:], step), append(h.falls[keep:], fall)
+		h.updateDiagonal(step, fall)
 	} else { // the bound is convex here, so what was learnt elsewhere would keep the steps short
 		*h = curvaturePairs{}
 	}
 }
 
+// updateDiagonal is equation 4.9 of Gilbert & Lemaréchal (1989), "Some numerical experiments with variable-storage
+// quasi-Newton algorithms", as in Pathfinder. Coefficients and effects differ in scale by orders of magnitude.
+func (h *curvaturePairs) updateDiagonal(step, fall []float64) {
+	if h.diagonal == nil {
+		h.diagonal = slices.Repeat([]float64{1}, len(step))
+	}
+	a, b, c := 0.0, dot(step, fall), 0.0
+	for i, d := range h.diagonal {
+		a, c = a+float64(d*square(fall[i])), c+square(step[i])/d
+	}
+	for i, d := range h.diagonal {
+		h.diagonal[i] = b / (float64(a/d*max(0, 1-square(step[i])/(c*d))) + square(fall[i]))
+	}
+}
+
 // solve returns the quasi-Newton step for a gradient. Without history it has unit length.
 func (h *curvaturePairs) solve(gradient []float64) []float64 {
-	out, last := slices.Clone(gradient), len(h.steps)-1
-	if last < 0 {
+	out := slices.Clone(gradient)
+	if len(h.steps) == 0 {
 		return scale(out, 1/norm(out))
 	}
 	shares := make([]float64, len(h.steps))
@@ -100,7 +119,7 @@ func (h *curvaturePairs) solve(gradient []float64) []float64 {
 		shares[i] = dot(step, out) / dot(step, h.falls[i])
 		addScaled(out, -shares[i], h.falls[i])
 	}
-	scale(out, dot(h.steps[last], h.falls[last])/dot(h.falls[last], h.falls[last]))
+	multiply(out, h.diagonal)
 	for i, step := range h.steps {
 		addScaled(out, shares[i]-dot(h.falls[i], out)/dot(step, h.falls[i]), step)
 	}

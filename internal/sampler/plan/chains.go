@@ -240,20 +240,21 @@ func (p *Plan) suitsLockstep() (string, error) {
 		p.lockstepPossible(), unless(!vectorised || p.poolsWarmup() != nil, "chees samples long chains faster on XLA"))
 }
 
-// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit uses a few cores of this machine, so
-// it pays only where a lockstep warmup has few cores too, or where it is quick. The structure may still be unknown.
+// The fit of a map keeps about fitCores busy. A lockstep warmup ends sooner if it has more than chainsPerFitCore chains for
+// each of them: see docs/adr/0081-block-maps.md.
+const fitCores, chainsPerFitCore = 8, 8
+
+// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit runs on this machine, so it pays
+// only if the chains don't have far more cores, or if it is quick. The structure may still be unknown.
 func (p *Plan) mapSuitsAutoChains() error {
 	c, s := &p.given, p.Facts.Structure
-	switch {
-	case !c.AutoChains || !p.auto():
-		return nil
-	case c.Cluster != nil:
-		return errors.New("the cluster would wait for its fit")
-	case p.lockstepPossible() != nil:
+	if !c.AutoChains || !p.auto() || p.lockstepPossible() != nil {
 		return nil
 	}
+	fewCores := c.cores() <= chainsPerFitCore*min(c.Threads(), fitCores)
 	return first(
-		unless(c.cores() < lockstep.MinChains || p.nutsSeconds(hierarchicalSteps) < affordableSeconds, "most of the %d cores would wait for its fit", c.cores()),
+		unless(!p.onDevice(), "the devices would wait for its fit"),
+		unless(fewCores || p.nutsSeconds(hierarchicalSteps) < affordableSeconds, "most of the %d cores would wait for its fit", c.cores()),
 		unless(s == nil || s.hasLocals(), "the model has no local parameters"),
 		unless(s == nil || p.mapWorthTrying(), "a lockstep warmup ends sooner than its fit would"),
 	)

@@ -121,21 +121,32 @@ func (p *Plan) mapWorthTrying() bool {
 
 const fitPending = "a transport map is fitted when the run starts, and used if it passes its checks"
 
-var errTooGlobal = errors.New("too many parameters affect all others")
+var (
+	errTooGlobal  = errors.New("too many parameters affect all others")
+	errManyScales = errors.New("the effects have many scales")
+)
 
-// fittedVerdict returns why the map from laplace.Fit is of no use. It comes first because it searches for modes.
+// fittedVerdict returns why the map from laplace.Fit is of no use.
 func (p *Plan) fittedVerdict() error {
-	switch f := &p.Facts; {
+	switch f, block := &p.Facts, p.Facts.BlockMap; {
 	case f.Structure.Global > laplace.MaxGlobal || p.hasBlocks() && f.Structure.DenseEffects > maxDenseEffects:
 		return errTooGlobal
-	case f.Map == nil:
-		if p.hasBlocks() && !f.Structure.Field {
-			p.MapStageLimit = blockGradients
-		}
-		return p.measure(FitMap, fitPending)
-	default:
+	case f.Map != nil:
 		return f.Map.Refusal
+	case block != nil && block.OtherOptima: // only the search for modes can weigh them
+		p.MapBudget = 0
+	case p.blockMapFirst() && (block == nil || block.Refusal == nil):
+		return errManyScales
+	case block == nil && p.hasBlocks() && !f.Structure.Field:
+		p.MapStageLimit = blockGradients
 	}
+	return p.measure(FitMap, fitPending)
+}
+
+// blockMapFirst reports whether the effects have more scales than the other map can usually follow. With the user's initial
+// values the pilot chains are not dispersed, so the search for modes must come first.
+func (p *Plan) blockMapFirst() bool {
+	return p.hasBlocks() && p.Facts.Structure.EffectScales > laplace.MaxWide && !p.given.HasStart()
 }
 
 func (p *Plan) hasBlocks() bool {

@@ -34,6 +34,7 @@ func (b *builder) analyseStructure() (err error) {
 		b.facts.Structure.Scales += len(b.structure.GlobalIn(element, 1))
 	}
 	if b.cut, err = structure.FindCut(b.Bundle); err == nil && len(b.Bundle.LogDensity.In) == 1+len(b.Model.Columns) {
+		b.facts.Structure.EffectScales = b.cut.Scales
 		for _, site := range b.cut.Sites {
 			b.facts.Structure.Effects += site.Size
 			if site.Scaled {
@@ -96,17 +97,23 @@ func (b *builder) fitBlockMap() error {
 		}
 		return plan.UnknownSeconds
 	}
+	var ends [][]float64
 	err := b.attempt(&b.facts.BlockMap, keep, func(run *model.Reduced, o laplace.Options) (err error) {
 		if b.hasOtherOptima() {
 			if o.Starts, err = b.positionsOf(b.fromMode.starts); err != nil {
 				return err
 			}
 		}
-		_, err = laplace.FitBlocks(b.given.Context, run, b.cut, o)
+		r, err := laplace.FitBlocks(b.given.Context, run, b.cut, o)
+		if refusal := (*laplace.Refusal)(nil); errors.As(err, &refusal) {
+			ends = refusal.Ends
+		} else if err == nil {
+			ends = r.Ends
+		}
 		return err
 	})
-	if refusal := (*laplace.Refusal)(nil); err == nil && errors.As(b.facts.BlockMap.Refusal, &refusal) && !b.hasOtherOptima() {
-		b.pilotEnds, b.facts.BlockMap.OtherOptima = refusal.Ends, refusal.Ends != nil
+	if err == nil && !b.hasOtherOptima() {
+		b.pilotEnds, b.facts.BlockMap.OtherOptima = ends, ends != nil
 	}
 	return err
 }

@@ -177,11 +177,47 @@ func TestRepair(t *testing.T) {
 	}
 }
 
+// interaction is a field in each period: Knorr-Held's type III, or type IV if they are linked by a random walk.
+func interaction(side, periods int, linked bool) *design {
+	d, areas, field := &design{}, side*side, grid(side, side).graph()
+	d.site(areas * periods)
+	for i := range areas * periods {
+		for _, neighbour := range field.Neighbours(i % areas) {
+			j := i - i%areas + int(neighbour)
+			if d.term(i, j); linked && i >= areas {
+				d.term(i, j, i-areas, j-areas)
+			}
+		}
+	}
+	return d
+}
+
+// BenchmarkFactor compares a factorisation with the two solves that a step needs if the factor is known.
 func BenchmarkFactor(b *testing.B) {
-	d := grid(150, 150)
-	l := d.analyse()
-	offDiagonal, diagonal := randomMatrix(d.graph(), 1).extract(b, l)
-	for b.Loop() {
-		l.Factor(offDiagonal, diagonal)
+	for name, d := range map[string]*design{
+		"series": grid(1, 3000), "field": grid(55, 55), "large field": grid(150, 150),
+		"type III": interaction(15, 8, false), "type IV": interaction(15, 8, true),
+	} {
+		l, m := AnalyseComplete(d.graph()), randomMatrix(d.graph(), 1)
+		var offDiagonal, diagonal []float64
+		for k, row := range l.Row {
+			offDiagonal = append(offDiagonal, m.at(row, l.Col[k]))
+		}
+		for i := range int32(l.Len()) {
+			diagonal = append(diagonal, m.at(i, i))
+		}
+		n, x, _ := l.Factor(offDiagonal, diagonal)
+		b.Run(name+"/factor", func(b *testing.B) {
+			for b.Loop() {
+				l.Factor(offDiagonal, diagonal)
+			}
+		})
+		b.Run(name+"/solves", func(b *testing.B) {
+			for b.Loop() {
+				copy(x, diagonal)
+				l.SolveLower(n, x)
+				l.SolveUpper(n, x)
+			}
+		})
 	}
 }

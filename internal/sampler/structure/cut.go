@@ -17,6 +17,7 @@ import (
 type Cut struct {
 	Sites   []CutSite
 	Effects []Effect
+	Scales  int // the constrained elements of θ that the effects depend on, such as standard deviations and correlations
 
 	density *tensor.Func
 	sources map[*tensor.Node]bool   // the slices of the position that belong to x
@@ -42,6 +43,9 @@ var errNoEffects = errors.New("no parameters are scaled by others")
 func FindCut(b *bundle.Bundle) (_ *Cut, err error) {
 	defer catch(&err)
 	density, err := b.PlainDensity()
+	if err == nil {
+		density, err = scaleBeforeRows(density)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +64,9 @@ func FindCut(b *bundle.Bundle) (_ *Cut, err error) {
 		}
 	}
 	for s, effects := range found {
+		if f.demoted.Bit(s)&f.constrained.Bit(s) == 1 {
+			c.Scales += f.sites[s].Size
+		}
 		if f.demoted.Bit(s) == 1 || len(effects) == 0 {
 			continue
 		}
@@ -94,9 +101,18 @@ type cutFinder struct {
 }
 
 func newCutFinder(density *tensor.Func, m *bundle.Manifest) *cutFinder {
-	f := &cutFinder{density, activeNodes(density), nil, map[*tensor.Node]*big.Int{}, map[*tensor.Node][]*tensor.Node{}, new(big.Int), new(big.Int)}
 	latent := slices.DeleteFunc(slices.Clone(m.Sites), func(s bundle.SiteInfo) bool { return !s.IsLatent() || s.SummedOut || s.UnconstrainedSize == 0 })
-	slices.SortStableFunc(latent, func(a, b bundle.SiteInfo) int { return cmp.Compare(b.UnconstrainedSize, a.UnconstrainedSize) })
+	slices.SortFunc(latent, func(a, b bundle.SiteInfo) int { return cmp.Compare(a.Offset, b.Offset) })
+	f := followSites(density, latent)
+	if joined := f.joinedSites(); joined != nil {
+		return followSites(density, mergeSites(latent, joined))
+	}
+	return f
+}
+
+func followSites(density *tensor.Func, latent []bundle.SiteInfo) *cutFinder {
+	f := &cutFinder{density, activeNodes(density), nil, map[*tensor.Node]*big.Int{}, map[*tensor.Node][]*tensor.Node{}, new(big.Int), new(big.Int)}
+	latent = slices.SortedStableFunc(slices.Values(latent), func(a, b bundle.SiteInfo) int { return cmp.Compare(b.UnconstrainedSize, a.UnconstrainedSize) })
 	for i, s := range latent {
 		if f.sites = append(f.sites, CutSite{Offset: s.Offset, Size: s.UnconstrainedSize}); s.Constraint != "" && !s.IsReal() {
 			f.constrained.SetBit(f.constrained, i, 1)
@@ -236,8 +252,7 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 // linearIn reports whether an operation is affine in some operands together, and whether the others multiply them.
 func linearIn(op tensor.Op, operands []int) (linear, multiplies bool) {
 	switch op {
-	case tensor.OpNeg, tensor.OpAdd, tensor.OpSub, tensor.OpReshape, tensor.OpTranspose, tensor.OpBroadcast, tensor.OpSlice,
-		tensor.OpConcat, tensor.OpPad, tensor.OpReverse, tensor.OpTake, tensor.OpSelect, tensor.OpReduceSum, tensor.OpScatterAdd, tensor.OpCumsum:
+	case tensor.OpNeg, tensor.OpAdd, tensor.OpSub, tensor.OpSelect, tensor.OpReduceSum, tensor.OpScatterAdd, tensor.OpCumsum:
 		return len(operands) > 0, false
 	case tensor.OpMul, tensor.OpDot:
 		return len(operands) == 1, true
@@ -246,7 +261,7 @@ func linearIn(op tensor.Op, operands []int) (linear, multiplies bool) {
 	case tensor.OpTriangularSolve:
 		return slices.Equal(operands, []int{1}), true
 	}
-	return false, false
+	return movesElements(op) && len(operands) > 0, false
 }
 
 // Inner returns (position f[D], source f[D], columns…) → the effects f[E]. It takes θ from position, and x from source.

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -52,5 +53,40 @@ func TestTemporariesDontGrow(t *testing.T) {
 	}
 	if data := 8 * rows; got > data+8192 {
 		t.Errorf("%d bytes for %d of data", got, data)
+	}
+}
+
+// TestIndicesStayOutOfPipelines: the loop that clamps them has no 256-bit code, and would deprive the other stages of theirs.
+func TestIndicesStayOutOfPipelines(t *testing.T) {
+	if !native.Assembles() {
+		t.Skip("skipped: no machine code on this CPU")
+	}
+	const rows = 1000
+	in := []tensor.Param{{DType: tensor.F64, Shape: []int{10}}, {DType: tensor.I32, Shape: []int{rows}}, {DType: tensor.F64, Shape: []int{rows, 8}}}
+	f, err := tensor.Trace("grouped", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
+		return []tensor.Value{v[0].Take(v[1], 0).Square().MatMul(v[2])}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stages, err := wasm.Pipelines(f); err != nil || len(stages) != 1 || stages[0] != 2 {
+		t.Errorf("the pipelines have %v stages, want the gather and the product: %v", stages, err)
+	}
+}
+
+// TestLoneProductsKeepBits has matrix-vector products that are long enough for machine code, and share their rows with nothing.
+func TestLoneProductsKeepBits(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	for _, shape := range [][]int{{2, 3001}, {3001, 2}, {33, 203}, {240, 133}} {
+		for axis, n := range shape {
+			in := []tensor.Param{{DType: tensor.F64, Shape: shape}, {DType: tensor.F64, Shape: []int{n}}}
+			f, err := tensor.Trace("product", tensor.F64, in, func(v []tensor.Value) []tensor.Value {
+				return []tensor.Value{v[1-axis].MatMul(v[axis])}
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			sameBits(t, fmt.Sprint(shape, axis), f, []*tensor.Array{random(r, shape...), random(r, n)})
+		}
 	}
 }

@@ -123,6 +123,8 @@ func (o *hoister) cost(n *tensor.Node) int {
 		return 0
 	case isCostly(n.Op):
 		c = tensor.NumElements(n.Shape)
+	case n.Op == tensor.OpScatterAdd:
+		c = max(n.In[0].Size(), n.In[2].Size()) / addsPerCall
 	case !n.Op.IsElementwise() && n.Op != tensor.OpBroadcast && n.Op != tensor.OpReshape:
 		c = n.In[0].Size() / addsPerCall
 	}

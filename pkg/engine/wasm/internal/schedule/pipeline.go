@@ -34,15 +34,12 @@ func (p *Plan) pipelines(rp *Region) {
 
 func (p *Plan) isLongPass(it *Item) bool { return p.stageRows(it) >= p.Options.Limits.Large }
 
-// cachedElements is the size up to which the arrays between two loops stay in a core's cache without a pipeline.
-const cachedElements = 1 << 15
-
 // staysApart reports whether an item joins no pipeline because it has no 256-bit code, as with arithmetic on indices. One such
 // stage would leave all the others with 128-bit code.
 func (p *Plan) staysApart(it *Item) bool {
 	n := it.Nodes[0]
 	narrow := it.Kind == Loop && it.Lanes == 1 && !it.FoldsRows() || n.Op == tensor.OpScatterAdd && !p.View(n.In[2]).dense(n.In[2].Shape())
-	return p.Options.MachineCode && narrow && Work([]*Item{it}) <= cachedElements*len(it.Nodes)
+	return p.Options.MachineCode && narrow && Work([]*Item{it}) <= p.Options.Limits.Cached*len(it.Nodes)
 }
 
 // join makes a pipeline of the first item and what can follow it over the same n rows: so the gradients of several chains in one

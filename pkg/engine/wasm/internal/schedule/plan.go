@@ -97,6 +97,8 @@ type Limits struct {
 	// Large is the number of rows from which indices are clamped when they are put, and the items that a pipeline
 	// displaces may form pipelines too.
 	Large int
+	// Cached is the number of elements up to which the arrays between two loops stay in a core's cache without a pipeline.
+	Cached int
 	// Packed is the number of buffers that are placed by first fit, whose cost is quadratic.
 	Packed int
 	// Search is the number of instructions that the search for stages of pipelines examines, in about 0.1 s, before it
@@ -111,7 +113,7 @@ type Limits struct {
 
 // Usual are the limits of all programs but those of tests.
 var Usual = Limits{Rows: 64, Heavy: 300_000, Long: 6000, Brief: 250, Chain: 60, Block: 250, Body: 100, Matrix: 20,
-	Part: 500_000, Large: 4096, Packed: 2048, Search: 1 << 19, Pending: 512, Code: 4 << 20, Straight: 4096}
+	Part: 500_000, Large: 4096, Cached: 1 << 15, Packed: 2048, Search: 1 << 19, Pending: 512, Code: 4 << 20, Straight: 4096}
 
 // Slot is where a parameter or result lies in memory.
 type Slot struct {
