@@ -68,7 +68,7 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 	}
 	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford}
 	r, refusal := c.tune()
-	if refusal == nil && c.missesLocalMode() {
+	if refusal == nil && (c.hasLocalMode() || c.hasScaleMode()) {
 		r.Ends = c.ends(polar.Coordinates)
 	}
 	if d.err != nil {

@@ -5,11 +5,67 @@ import (
 	"slices"
 )
 
-// This file applies localscan.go to a block map. Dispersed pilot chains rarely find a distant mode of a single effect.
+// This file looks for the modes that a block map's dispersed chains often miss, as localscan.go and scalescan.go do. It only
+// detects them, and leaves their masses to the census.
 
-// missesLocalMode reports whether the conditional density of an effect has another mode that matters, and that no recent
-// draw is nearer to.
-func (c *blockPilot) missesLocalMode() bool {
+const (
+	// A scale is lowered by scaleDrop on the log scale. The others then follow for scaleIterations of L-BFGS.
+	scaleDrop, scaleIterations = 4, 10
+	// After its release, all climb for up to scaleRounds times as long.
+	scaleRounds = 4
+)
+
+// hasScaleMode reports whether there is another mode in which other scales explain what one of them does now, as signal and
+// noise can. The map has nearly integrated x out, so the search is over the scales alone.
+func (c *blockPilot) hasScaleMode() bool {
+	scales := c.scales()
+	return slices.Contains(collect(c, len(scales), func(c *blockPilot, i int) bool { return c.settlesElsewhere(scales, i) }), true)
+}
+
+// settlesElsewhere lowers one of the scales, and reports whether they then climb to a high point far from the chains.
+func (c *blockPilot) settlesElsewhere(scales []int, lowered int) bool {
+	from := c.chains[lowered%pilotChains].position
+	v, at, held := c.call(c.backward, []int{len(from)}, from)[0], make([]float64, len(scales)), true
+	for i, k := range scales {
+		at[i] = v[k]
+	}
+	density := func(at []float64) (float64, []float64) {
+		for i, k := range scales {
+			v[k] = at[i]
+		}
+		c.count++
+		out, gradient := c.call(c.forward, []int{1, len(v)}, v), make([]float64, len(at))
+		for i, k := range scales {
+			if !held || i != lowered {
+				gradient[i] = out[1][k]
+			}
+		}
+		return out[0][0], gradient
+	}
+	here, _ := density(at)
+	at[lowered] -= scaleDrop
+	var value float64
+	for round := 0; c.isFar(scales, at); round++ {
+		if held = round == 0; round > scaleRounds {
+			return value > here-nearTop
+		}
+		at, value, _ = maximise(density, at, scaleIterations, func(int) bool { return true })
+	}
+	return false
+}
+
+// isFar reports whether one of some elements of θ has a value more than farDistance standard deviations out.
+func (c *blockPilot) isFar(elements []int, values []float64) bool {
+	for i, k := range elements {
+		if _, sd := c.metric.axis(k); math.Abs(c.skews[k].invert(values[i])-c.metric.centre[k]) > farDistance*sd {
+			return true
+		}
+	}
+	return false
+}
+
+// hasLocalMode reports whether the conditional density of an effect has another mode that matters.
+func (c *blockPilot) hasLocalMode() bool {
 	p, k := c.meanFieldProblem(), len(c.globals)
 	at, index := permuted(c.state(c.metric.centre).position, p.order), inverted(p.order, len(p.order), 0)
 	g := &normal{theta: at[:k], mean: at[k:], sd: make([]float64, len(p.z))}
@@ -27,10 +83,5 @@ func (c *blockPilot) missesLocalMode() bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(p.scanLocals(g), func(m localMode) bool {
-		return !slices.ContainsFunc(c.window, func(s state) bool {
-			x := s.position[p.order[k+m.element]]
-			return math.Abs(x-m.at) < math.Abs(x-g.mean[m.element])
-		})
-	})
+	return len(p.scanLocals(g)) > 0
 }

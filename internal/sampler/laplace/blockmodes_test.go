@@ -76,3 +76,20 @@ func TestBlockMapFindsDistantLocalMode(t *testing.T) {
 		}
 	}
 }
+
+// TestBlockMapFindsModeOfScales starts all chains where the data's variance is noise. With equal priors, the mode in which
+// it is signal has the same mass.
+func TestBlockMapFindsModeOfScales(t *testing.T) {
+	y := generator{rand.New(rand.NewPCG(1, 2))}.normals(200, 2)
+	for logMedian, matters := range map[float64]bool{-1.6: true, -4: false} {
+		run := runOf(func(c *model.Context) {
+			noise, signal := c.Sample("noise", dist.LogNormal(-1.6, 0.35)), c.Sample("signal", dist.LogNormal(logMedian, 0.35))
+			c.Factor("y", dist.Normal(standard(c, "z", len(y)).Mul(signal), noise).LogProb(tensor.Lift(y)).Sum())
+		})
+		o := options(run, 1)
+		o.Starts = [][]float64{slices.Concat([]float64{0.7, logMedian}, make([]float64, len(y)))}
+		if r := must(FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o)); (r.Ends != nil) != matters {
+			t.Errorf("with a log median of %v, another mode is suspected: %v", logMedian, r.Ends != nil)
+		}
+	}
+}

@@ -44,7 +44,7 @@ type Result struct {
 	Stiffness float64
 	// Gradients is the number that the fit took.
 	Gradients int
-	// Ends is as in Refusal. FitBlocks sets it if an effect seems to have a mode that no pilot chain has visited.
+	// Ends is as in Refusal. FitBlocks sets it if an effect or the scales seem to have another mode.
 	Ends [][]float64
 }
 

@@ -26,21 +26,28 @@ func (p *problem) meanField(guess *normal, iterations int) (_ *normal, converged
 	for _, from := range p.groups[:len(p.groups)-1] {
 		at = append(at, log(guess.sd[from]))
 	}
-	value, gradient := p.meanFieldBound(at)
+	isLog := func(j int) bool { return j >= k+n || j < k && p.transformed[j] }
+	at, _, converged = maximise(p.meanFieldBound, at, iterations, isLog)
+	return p.independent(at), converged
+}
+
+// maximise runs L-BFGS on a function that returns its value and gradient. isLog marks the arguments that are logarithms.
+func maximise(f func([]float64) (float64, []float64), at []float64, iterations int, isLog func(int) bool) (_ []float64, value float64, converged bool) {
+	value, gradient := f(at)
 	var history curvaturePairs
 	var values []float64
 	for i := 0; i < iterations && finite(value) && !converged; i++ {
 		step := history.solve(gradient)
 		longest := 1.0 // logarithms move by at most 1
 		for j, s := range step {
-			if j >= k+n || j < k && p.transformed[j] {
+			if isLog(j) {
 				longest = max(longest, math.Abs(s))
 			}
 		}
 		converged = true // unless a step gains something
 		for by := 1 / longest; by > 1e-8/longest; by /= 4 {
 			next := plus(at, by, step)
-			if v, g := p.meanFieldBound(next); finite(v+numeric.Sum(g)) && v > value+float64(1e-4*by*dot(step, gradient)) {
+			if v, g := f(next); finite(v+numeric.Sum(g)) && v > value+float64(1e-4*by*dot(step, gradient)) {
 				history.add(plus(next, -1, at), plus(gradient, -1, g))
 				at, value, gradient, values = next, v, g, append(values, value)
 				converged = i >= quasiNewtonHistory && value-values[i-quasiNewtonHistory] < stalledGain
@@ -48,7 +55,7 @@ func (p *problem) meanField(guess *normal, iterations int) (_ *normal, converged
 			}
 		}
 	}
-	return p.independent(at), converged
+	return at, value, converged
 }
 
 // independent unpacks θ, the mean of x, and the log sd of each group.

@@ -78,7 +78,7 @@ type MapFit struct {
 
 	Rough       bool // a few of its trajectories had large energy errors
 	OneMode     bool // the search for modes ran to its end, and found only one that matters
-	OtherOptima bool // it found several, whether or not they matter; of a block map, its dispersed pilot chains did
+	OtherOptima bool // it found several, whether or not they matter; of a block map, its pilot met or suspects some
 	FromPilot   bool // it also began where those chains had ended
 	// Starts and Variances say that a refusal has left initial values in the modes that matter, and the variances of the best.
 	Starts, Variances bool

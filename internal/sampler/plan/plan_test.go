@@ -122,6 +122,7 @@ var cases = []struct {
 		"split, all rows, unit, 50, map", "structure map blocks map"},
 	{"effects, long fit of a field", all(multilevel, effects, field, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
 	{"many scales", all(multilevel, effects, manyScales, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
+	{"many scales of a field", all(multilevel, effects, manyScales, field, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
 	{"many scales, no block map", all(multilevel, effects, manyScales, rows(2000), noBlocks), "split, all rows, unit, 50, map", "structure blocks map"},
 	{"many scales, separate modes", all(multilevel, effects, manyScales, rows(2000), knownModes, separate),
 		"nuts, all rows, low-rank-diag, 1000", "structure blocks map blocks"},

@@ -143,10 +143,11 @@ func (p *Plan) fittedVerdict() error {
 	return p.measure(FitMap, fitPending)
 }
 
-// blockMapFirst reports whether the effects have more scales than the other map can usually follow. With the user's initial
-// values the pilot chains are not dispersed, so the search for modes must come first.
+// blockMapFirst reports whether the effects have more scales than the other map can usually follow. The search for modes
+// still comes first if the pilot chains would not be dispersed, and for fields and series, whose scales often compete.
 func (p *Plan) blockMapFirst() bool {
-	return p.hasBlocks() && p.Facts.Structure.EffectScales > laplace.MaxWide && !p.given.HasStart()
+	s := p.Facts.Structure
+	return p.hasBlocks() && s.EffectScales > laplace.MaxWide && !s.Field && !p.given.HasStart()
 }
 
 func (p *Plan) hasBlocks() bool {

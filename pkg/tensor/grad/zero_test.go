@@ -17,6 +17,9 @@ var leavingOut = map[string]func(y tensor.Value) tensor.Value{
 	},
 	"slice": func(y tensor.Value) tensor.Value { return y.Slice(0, 0, 1).Sum() },
 	"take":  func(y tensor.Value) tensor.Value { return y.Take([]int{0}, 0).Sum() },
+	"repeated take": func(y tensor.Value) tensor.Value { // as many indices as a permutation has
+		return y.Take(make([]int, y.Dim(0)), 0).Mean()
+	},
 	"scan": func(y tensor.Value) tensor.Value {
 		c, _ := tensor.Scan(y.At(0).Mul(0), y, func(c, e tensor.Value) (tensor.Value, tensor.Value) {
 			return tensor.Select(c.Eq(0), e, c), c
