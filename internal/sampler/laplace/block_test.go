@@ -312,6 +312,14 @@ func TestLargeGaussianProcessHasNoCut(t *testing.T) {
 	}
 }
 
+func TestCorrelationsAreCounted(t *testing.T) {
+	for name, want := range map[string]int{"centred": 0, "few groups": 1, "crossed slopes and coefficients": 2, "correlated slopes": 3, "packed Cholesky factor": 3} {
+		if got := must(structure.FindCut(blockCases[name].run().Bundle)).Correlations; got != want {
+			t.Errorf("%s: %d correlations, want %d", name, got, want)
+		}
+	}
+}
+
 func TestSkew(t *testing.T) {
 	g := generator{rand.New(rand.NewPCG(1, 2))}
 	s := fitSkew(each(g.normals(2000, 1), func(x float64) float64 { return log(math.Abs(x)) }))

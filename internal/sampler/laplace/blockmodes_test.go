@@ -2,65 +2,36 @@ package laplace
 
 import (
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// factorSizes are those of five crossed factors. The last level of each has no rows.
-var factorSizes = []int{4, 5, 6, 8, 13}
-
-// manyFactors returns a normal model whose factors are in turn centred, non-centred and partly centred. intercept gives
-// the mean of the rows.
-func manyFactors(intercept func(c *model.Context) tensor.Value) (*bundle.Reduced, *structure.Structure) {
-	const rows = 420
-	g := generator{rand.New(rand.NewPCG(1, 2))}
-	y, levels := g.normals(rows, 1), make([][]int32, len(factorSizes))
-	for k, size := range factorSizes {
-		effects := g.normals(size, 0.6/float64(k+1))
-		for i := range y {
-			y[i], levels[k] = y[i]+effects[i%(size-1)], append(levels[k], int32(i%(size-1)))
-		}
-	}
-	run := runOf(func(c *model.Context) {
-		mean := intercept(c)
-		for k, size := range factorSizes {
-			sd := c.Sample(fmt.Sprint("sd", k), dist.HalfNormal(1))
-			unit := []tensor.Value{tensor.In(sd, 1.0), sd, sd.Pow(-2.0).Add(3.0).Rsqrt()}[k%3]
-			x := c.Plate(fmt.Sprint("level", k), size).Sample(fmt.Sprint("x", k), dist.Normal(0, sd.Div(unit)))
-			mean = mean.Add(x.Mul(unit).Take(levels[k], 0))
-		}
-		c.Factor("y", dist.Normal(mean, 1).LogProb(tensor.Lift(y)).Sum())
-	})
-	return run, must(structure.Analyse(run.Bundle, run.Columns))
-}
-
 // TestManyScalesKeepTheirModes: no regression fits so many scales. The block map's chains must find both signs, and the
 // census must weigh them from there.
 func TestManyScalesKeepTheirModes(t *testing.T) {
-	run, s := manyFactors(func(c *model.Context) tensor.Value {
+	run := blockCase{predictor: func(c *model.Context, g generator) tensor.Value {
 		mu := c.Sample("mu", dist.Normal(0.1, 2))
 		c.Factor("sign", mu.Square().Sub(1.0).Square().Mul(-20.0))
-		return mu.Square().Sub(1.0)
-	})
+		return slopes(c, g, "z", 4, 12).Add(mu.Square().Sub(1.0))
+	}}.run()
+	s := must(structure.Analyse(run.Bundle, run.Columns))
 	cut, o, refusal := must(structure.FindCut(run.Bundle)), options(run, 1), new(Refusal)
-	if _, err := FitBlocks(t.Context(), run, cut, o); !errors.As(err, &refusal) || refusal.Ends == nil || cut.Scales != len(factorSizes) {
-		t.Fatalf("with %d scales: %v", cut.Scales, err)
+	if _, err := FitBlocks(t.Context(), run, cut, o); !errors.As(err, &refusal) || refusal.Ends == nil || cut.Correlations != 6 {
+		t.Fatalf("with %d correlations: %v", cut.Correlations, err)
 	}
 	o.Starts = refusal.Ends
 	_, modes, err := Fit(t.Context(), run, s, o)
-	if modes == nil {
-		t.Fatalf("no modes: %v", err)
+	if modes == nil || !errors.Is(err, errTooWide) {
+		t.Fatalf("the modes are %v: %v", modes, err)
 	}
-	// The prior favours +1 by the factor exp(2 · 0.1 / 2²).
-	checkSecondMode(t, modes, "mu", 0, -0.05, 0.5)
+	// The prior favours +1 by the factor exp(2 · 0.1 / 2²). Laplace's method is rough for ten wide scales.
+	checkSecondMode(t, modes, "mu", 0, -0.05, userPreference)
 }
 
 // TestBlockMapFindsDistantLocalMode gives one effect a second mode at 12, which no chain from (−2, 2) reaches.

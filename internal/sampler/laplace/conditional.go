@@ -182,7 +182,7 @@ func (p *problem) conjugate(a *average, g *normal, gradient []float64, tolerance
 func (p *problem) conditional(guess *normal, tolerance float64) *normal {
 	g := *guess
 	if !p.needsLocalMap() {
-		return &normal{theta: g.theta}
+		return &normal{theta: g.theta, mean: make([]float64, len(p.z)), sd: slices.Repeat([]float64{1}, len(p.z))}
 	}
 	refining := tolerance < roughTolerance // the guess has a useful factor
 	tolerance += tolerancePerElement * float64(len(g.mean))

@@ -37,7 +37,7 @@ type density struct {
 	engine           engine.Engine
 	full             *compiled.Session
 	detached         *compiled.Session   // see structure.Structure.Detached; nil if there is none
-	changed          []*compiled.Session // the results of open
+	changed          []*compiled.Session // the results of change and open
 	position, buffer []byte
 	// count is that of the gradients so far. It may not exceed the limit of the current part, or the budget of all parts.
 	count, limit, budget int
@@ -51,7 +51,7 @@ type density struct {
 // openDensity compiles a model.
 func openDensity(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *structure.Structure) (*density, error) {
 	d := &density{ctx: ctx, engine: cmp.Or[engine.Engine](eng, wasm.Engine{}), limit: maxGradients, budget: math.MaxInt, position: make([]byte, 8*run.Manifest.Dimension)}
-	f, err := inCoordinates(run, s.Coordinates)
+	f, err := inCoordinates(run, s.Coordinates, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -64,13 +64,38 @@ func openDensity(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s 
 	return d, nil
 }
 
-// inCoordinates returns a run's LogDensity as a function of the coordinates v of structure.Structure.
-func inCoordinates(run *bundle.Reduced, coordinates *tensor.Func) (*tensor.Func, error) {
+// standardisation is a change of coordinates after which x is nearly standard normal for every θ.
+type standardisation struct {
+	coordinates *tensor.Func      // like that of structure.Structure
+	columns     []dataset.Column  // that it reads
+	density     *compiled.Session // the model in these coordinates
+	model       *problem          // in the model's coordinates
+	// toModel takes x from these coordinates to the model's, and fromModel back.
+	toModel, fromModel func(theta, x []float64) []float64
+	// expandAt returns the problem in the coordinates that suit another mode, and that mode in them.
+	expandAt func(*normal) (*problem, *mode, error)
+}
+
+// change compiles the model in other coordinates. Closing d frees the result.
+func (d *density) change(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column) (*standardisation, error) {
+	s := &standardisation{coordinates: coordinates, columns: columns}
+	f, err := inCoordinates(run, coordinates, columns)
+	if err == nil {
+		s.density, err = compiled.Open(d.engine, f, slices.Concat(run.Columns, columns))
+	}
+	d.changed, d.err = append(d.changed, s.density), cmp.Or(d.err, err)
+	return s, err
+}
+
+// inCoordinates returns a run's LogDensity as a function of the coordinates v of structure.Structure. It takes the given
+// columns after the run's.
+func inCoordinates(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column) (*tensor.Func, error) {
 	if coordinates == nil {
 		return run.LogDensity, nil
 	}
-	return tensor.Trace(run.LogDensity.Name, tensor.F64, run.LogDensity.In, func(args []tensor.Value) []tensor.Value {
-		env := dataEnv(run.Columns, args[1:])
+	params := slices.Concat(run.LogDensity.In, dataParams(columns))
+	return tensor.Trace(run.LogDensity.Name, tensor.F64, params, func(args []tensor.Value) []tensor.Value {
+		env := dataEnv(slices.Concat(run.Columns, columns), args[1:])
 		changed := env.Apply(coordinates, args[0])
 		out := env.Apply(run.LogDensity, changed[0])
 		return []tensor.Value{out[0].Add(changed[1]), pullCoordinates(env, coordinates, args[0], out[1])}
@@ -162,8 +187,12 @@ func (d *density) limited(gradients int, part func()) error {
 
 // at evaluates the model.
 func (p *problem) at(theta, x []float64) evaluation {
-	p.put(p.full, 0, theta, x)
-	return p.run(p.full, len(theta))
+	f := p.full
+	if p.standard != nil {
+		f = p.standard.density
+	}
+	p.put(f, 0, theta, x)
+	return p.run(f, len(theta))
 }
 
 // anchored returns a function of x whose Hessian at the anchor has the sparse pattern, and its gradient there. known is

@@ -9,6 +9,9 @@
 // is a bijection with a known Jacobian, so a poor fit costs speed and never changes the posterior. A pilot chain then
 // checks the map, in the tails too. docs/adr/0062-laplace-transport.md has the reasons and the measurements.
 //
+// Many poorly determined scales are too much for that fit. If they belong to independent effects, as in MRP, spectral.go
+// gives the map of x in nearly closed form.
+//
 // FitBlocks, in the files block*.go, builds a map that factorises a fixed quadratic in each step instead, for models with
 // many scales or dense effects: see docs/adr/0081-block-maps.md.
 //

@@ -137,33 +137,34 @@ func (j *job) fit(d *density) (*pilot, report, error) {
 	manifest := &j.run.Manifest
 	j.structure = withLocal(j.structure, strays(manifest, j.structure))
 	p := newProblem(d, manifest, j.structure)
-	// Given starts, a block map's pilot chains are not dispersed or have disagreed. The census is then needed even without a map.
+	// Given starts, a block map's pilot chains are not dispersed or have met other modes. The census is then needed even without a map.
 	needsCensus := len(p.given) > 0
-	if p.smallGroups() > MaxWide && !p.layout.Complete && !needsCensus { // their scales will be wide, so spare the search
-		return nil, report{}, errTooWide
+	if p.smallGroups() > maxWide { // their scales will be wide, so spare the search
+		if c, r, err := j.fitSpectral(p); !errors.Is(err, errTooWide) || !p.layout.Complete && !needsCensus {
+			return c, r, err
+		}
 	}
 	if err := p.affordable(); err != nil {
 		return nil, report{}, err
-	}
-	if j.StageLimit > 0 && !needsCensus && !p.quadratic && p.layout.Colours > costlyColours {
-		return nil, report{}, ErrTooLong // each search would cost as much as a block map
 	}
 	m, err := p.findMode()
 	if err != nil {
 		return nil, report{}, err
 	}
-	if p.classify(m); p.tooWide(m) && !needsCensus {
+	if p.classify(m); p.tooWide(m) {
 		j.census = &census{problem: p, found: []*optimum{{mode: m}}}
-		return nil, report{}, errTooWide
+		if c, r, err := j.fitSpectral(p); !errors.Is(err, errTooWide) || !needsCensus {
+			return c, r, err
+		}
 	}
 	return j.fitHeaviest(p, m, func(m *mode) (*pilot, report, error) {
 		if len(m.wide)+len(m.narrow) == 0 {
 			p.classify(m)
 		}
 		if p.tooWide(m) {
-			return nil, report{}, errTooWide
+			return j.fitSpectral(p)
 		}
-		if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= MaxWide {
+		if other, itsMode := p.absorb(manifest, j.structure, m); other != nil && len(itsMode.wide) <= maxWide {
 			// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
 			if c, r, err := other.fitAround(itsMode, j.TargetAccept); err == nil {
 				return c, r, nil
@@ -189,7 +190,10 @@ func (j *job) fitHeaviest(p *problem, first *mode, fit func(*mode) (*pilot, repo
 		}
 	}
 	if !modes.found[0].saddle { // which lies between modes
-		if fitBest(); refusal == nil {
+		if fitBest(); j.census != modes { // the spectral map took its own
+			return c, r, refusal
+		}
+		if refusal == nil {
 			p.budget = math.MaxInt
 		} else if p.budget-p.count < modes.searches(j.Chains)*searched/2 {
 			return nil, report{}, refusal // the census could not finish: few searches cost less than half of the first

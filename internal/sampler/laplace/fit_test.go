@@ -219,7 +219,7 @@ func TestSteepTailShortensStep(t *testing.T) {
 
 // TestManyWideScalesAlone has more wide elements than a local map could follow, and no local parameters.
 func TestManyWideScalesAlone(t *testing.T) {
-	const scales = 2 * MaxWide
+	const scales = 2 * maxWide
 	run := runOf(func(c *model.Context) { c.Plate("i", scales).Sample("rate", dist.Gamma(2, 1)) })
 	if r := mustFit(t, run, firstGlobal(scales, 0), 1); r.Steps > promisingSteps {
 		t.Errorf("%.1f steps per draw", r.Steps)

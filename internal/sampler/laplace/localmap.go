@@ -85,6 +85,10 @@ func (p *problem) linearise(g *normal, sd []float64, last *localMap) *localMap {
 	if n == 0 {
 		return m
 	}
+	if !p.needsLocalMap() {
+		m.mean, m.logSD = expansions{{size: n}}, expansions{{size: n}}
+		return m
+	}
 	offset := p.offset(g)
 	a, base := p.average(g.theta, g.mean, offset), *g
 	base.lower, base.sd = p.factor(a, g.sd)

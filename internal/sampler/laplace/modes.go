@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -87,14 +88,24 @@ func (c *census) openValues(run *bundle.Reduced, coordinates *tensor.Func, sites
 			v.sites, v.results = append(v.sites, site), append(v.results, i)
 		}
 	}
+	coordinates, columns := c.toPosition(run, coordinates)
 	var err error
-	v.program, err = openPosition(run, coordinates, run.Constrain)
+	v.program, err = openPosition(run, coordinates, columns, run.Constrain)
 	return v, err
 }
 
+// toPosition returns the program from the problem's coordinates to the position, and the columns that it may read.
+// coordinates are those of the structure.
+func (p *problem) toPosition(run *bundle.Reduced, coordinates *tensor.Func) (*tensor.Func, []dataset.Column) {
+	if p.standard != nil {
+		return p.standard.coordinates, slices.Concat(run.Columns, p.standard.columns)
+	}
+	return coordinates, run.Columns
+}
+
 // openPosition compiles f as a function of some coordinates. Either may be nil, for the identity.
-func openPosition(run *bundle.Reduced, coordinates, f *tensor.Func) (*compiled.Session, error) {
-	program, err := traceWith("values", run.LogDensity.In[:1], run.Columns, func(env bundle.Env, args []tensor.Value) []tensor.Value {
+func openPosition(run *bundle.Reduced, coordinates *tensor.Func, columns []dataset.Column, f *tensor.Func) (*compiled.Session, error) {
+	program, err := traceWith("values", run.LogDensity.In[:1], columns, func(env bundle.Env, args []tensor.Value) []tensor.Value {
 		position := args[0]
 		if coordinates != nil {
 			position = env.Apply(coordinates, position)[0]
@@ -107,7 +118,7 @@ func openPosition(run *bundle.Reduced, coordinates, f *tensor.Func) (*compiled.S
 	if err != nil {
 		return nil, err
 	}
-	return compiled.Open(wasm.Engine{}, program, run.Columns)
+	return compiled.Open(wasm.Engine{}, program, columns)
 }
 
 // joined returns θ and x in the order of the position.

@@ -68,7 +68,10 @@ type threaded[P any] interface {
 func (d *density) evaluator() *density { return d }
 
 func (p problem) on(d *density) *problem {
-	p.density, p.random = d, random{}
+	if p.density, p.random = d, (random{}); p.standard != nil {
+		p.standard = new(*p.standard)
+		p.standard.model = p.standard.model.on(d)
+	}
 	return &p
 }
 

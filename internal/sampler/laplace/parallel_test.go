@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // checkThreads requires the same map, modes, refusal and count of gradients from any number of threads.
@@ -52,6 +53,10 @@ func TestThreadsChangeNoFit(t *testing.T) {
 			}
 		})
 	}
+	t.Run("spectral", func(t *testing.T) {
+		run, s := manyFactors(func(c *model.Context) tensor.Value { return c.Sample("mu", dist.Normal(0, 2)) })
+		checkThreads(t, options(run, 1), func(o Options) (*Result, *store.ModeSearch, error) { return Fit(t.Context(), run, s, o) })
+	})
 	for _, name := range []string{"correlated slopes", "lognormal"} {
 		t.Run(name, func(t *testing.T) {
 			run := blockCases[name].run()

@@ -26,10 +26,12 @@ type problem struct {
 	quadratic bool // the log density is quadratic in x, so one point gives the mean gradient and Hessian
 	// tighten scales the tolerance of conjugate gradients: see polish.
 	tighten float64
+	// standard is nil unless the problem is in coordinates that need no local map.
+	standard *standardisation
 }
 
 // needsLocalMap reports whether x has a distribution that must be fitted.
-func (p *problem) needsLocalMap() bool { return len(p.z) > 0 }
+func (p *problem) needsLocalMap() bool { return len(p.z) > 0 && p.standard == nil }
 
 // newProblem orders x by group, and analyses the pattern of its Hessian.
 func newProblem(model *density, manifest *bundle.Manifest, s *structure.Structure) *problem {

@@ -15,9 +15,9 @@ const (
 	// The width of an element of θ is how much one standard deviation of it changes a scale, on the log scale. Between
 	// these limits it counts as wide if its tails are not normal.
 	neverWide, alwaysWide = 0.1, 0.28
-	// MaxWide bounds the wide elements. A map that is a sum over them describes a few only, and the work of the regression
+	// maxWide bounds the wide elements. A map that is a sum over them describes a few only, and the work of the regression
 	// grows as their cube: with four correlated effects per group, it took six times as long as NUTS.
-	MaxWide = 4
+	maxWide = 4
 	// maxWideAlone is the same without local parameters, where there is no regression.
 	maxWideAlone = 16
 	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
@@ -61,7 +61,7 @@ func (p *problem) classify(m *mode) {
 }
 
 func (p *problem) tooWide(m *mode) bool {
-	return len(m.wide) > maxWideAlone || len(m.wide) > MaxWide && len(p.z) > 0
+	return len(m.wide) > maxWideAlone || len(m.wide) > maxWide && len(p.z) > 0
 }
 
 // normalTails reports whether the log density falls by about 4.5 within three standard deviations of element k, on both

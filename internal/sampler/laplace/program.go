@@ -27,6 +27,9 @@ type tracer struct {
 // trace returns the pilot's map as programs. states are the chains' starting points.
 func (c *pilot) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]float64) (*Map, error) {
 	t := &tracer{pilot: c, coordinates: coordinates}
+	if c.standard != nil {
+		t.coordinates, t.columns = c.standard.coordinates, slices.Clone(c.standard.columns)
+	}
 	t.selectFeatures()
 	t.addColumns(states)
 	return newMap(run, t.columns, t.forward, t.pullback)

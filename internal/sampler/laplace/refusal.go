@@ -81,8 +81,8 @@ func (p *problem) isTypical(m *mode) bool {
 // estimate, which is exact if its elements are independent.
 func (p *problem) variances(run *bundle.Reduced, coordinates *tensor.Func, m *mode) (out []float64, err error) {
 	position := p.joined
-	if coordinates != nil {
-		program, failure := openPosition(run, coordinates, nil)
+	if coordinates, columns := p.toPosition(run, coordinates); coordinates != nil {
+		program, failure := openPosition(run, coordinates, columns, nil)
 		if failure != nil {
 			return nil, failure
 		}

@@ -178,7 +178,16 @@ func (c *census) restart(count int, goesOn func() bool) {
 }
 
 // locate climbs from a guess to a mode, or into the basin of a known one. It returns nil if it fails.
-func (c *census) locate(guess *normal) *mode { return c.search(guess, c.isKnown) }
+func (c *census) locate(guess *normal) (m *mode) {
+	if c.standard == nil {
+		return c.search(guess, c.isKnown)
+	}
+	if nearer, converged := c.meanField(guess, maxQuasiNewton); converged { // climb would not move x
+		m = new(*c.found[0].mode)
+		m.normal = nearer
+	}
+	return m
+}
 
 // add moves each local parameter to its heaviest mode, and enters the result unless it is known. Without that, every
 // search would end in another combination of local modes. It returns where it stopped and the mode there, or nil.
@@ -198,7 +207,13 @@ func (c *census) add(m *mode) (*normal, *optimum) {
 			}
 		}
 		o := c.weigh(m)
-		if o.local = local; !finite(o.logMass) {
+		if o.local = local; c.standard != nil && len(c.found) > 0 { // these coordinates suit only the first mode
+			o.logMass = c.found[0].logMass // a mode that can't be weighed may matter
+			if q, own, err := c.standard.expandAt(m.normal); err == nil {
+				o.logMass = q.weigh(own).logMass
+			}
+		}
+		if !finite(o.logMass) {
 			break
 		}
 		c.found = append(c.found, o)
@@ -230,7 +245,7 @@ func (p *problem) near(known *mode, g *normal) bool {
 	if !known.within(g.theta, sameMode) {
 		return false
 	}
-	if p.quadratic { // θ determines x
+	if p.quadratic && p.standard == nil { // θ determines x
 		return true
 	}
 	difference, sd := plus(g.mean, -1, known.meanAt(g.theta)), slices.Clone(g.sd)

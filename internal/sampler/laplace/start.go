@@ -35,7 +35,7 @@ func (d *density) setStarts(run *bundle.Reduced, coordinates *tensor.Func, posit
 	if coordinates == nil || len(d.given) == 0 {
 		return nil
 	}
-	program, err := openPosition(run, coordinates, nil)
+	program, err := openPosition(run, coordinates, run.Columns, nil)
 	if err != nil {
 		return err
 	}
@@ -55,15 +55,30 @@ func (d *density) setStarts(run *bundle.Reduced, coordinates *tensor.Func, posit
 
 // userStart returns a guess at the user's start number i. It is displaced a little, since 0 is often a saddle point.
 func (p *problem) userStart(i int) *normal {
+	if s := p.standard; s != nil {
+		return s.guess(s.model.userStart(i))
+	}
 	g, at := p.start(1e-3), permuted(p.given[i], p.order)
 	addScaled(g.theta, 1, at[:len(g.theta)])
 	addScaled(g.mean, 1, at[len(g.theta):])
 	return g
 }
 
+// guess changes a guess from the model's coordinates to the standardised ones.
+func (s *standardisation) guess(g *normal) *normal {
+	g.mean, g.sd = s.fromModel(g.theta, g.mean), slices.Repeat([]float64{1}, len(g.sd))
+	return g
+}
+
 // dispersed returns a guess that rprop has moved from a start that is uniformly distributed in the model's coordinates. If
 // avoid is not nil, the start has the opposite of its signs.
 func (p *problem) dispersed(r random, avoid *normal) *normal {
+	if s := p.standard; s != nil {
+		if avoid != nil {
+			avoid = &normal{theta: avoid.theta, mean: s.toModel(avoid.theta, avoid.mean)}
+		}
+		return s.guess(s.model.dispersed(r, avoid))
+	}
 	at := r.uniforms(len(p.order))
 	if avoid != nil {
 		for i, v := range slices.Concat(avoid.theta, avoid.mean) {

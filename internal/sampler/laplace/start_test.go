@@ -43,7 +43,7 @@ func TestUserStartsSuffice(t *testing.T) {
 	}
 }
 
-func TestUserStartWithManyScales(t *testing.T) {
+func TestUserStartInSpectralCoordinates(t *testing.T) {
 	run, s := manyFactors(func(c *model.Context) tensor.Value {
 		mu := c.Sample("mu", dist.Normal(0, 2))
 		c.Factor("sign", mu.Square().Sub(1.0).Square().Mul(-20.0))

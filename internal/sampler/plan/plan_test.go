@@ -45,7 +45,7 @@ func noScale(f *Facts, _ *Config) { f.Structure.Scales = 0 }
 func field(f *Facts, _ *Config)   { f.Structure.Field = true }
 func smooth(f *Facts, _ *Config)  { f.Structure.DenseEffects = f.Structure.Effects }
 
-func manyScales(f *Facts, _ *Config) { f.Structure.EffectScales = 6 }
+func correlated(f *Facts, _ *Config) { f.Structure.Correlations = 3 }
 
 func blockFit(x MapFit) edit { return func(f *Facts, _ *Config) { f.BlockMap = &x } }
 func fit(x MapFit) edit      { return func(f *Facts, _ *Config) { f.Map = &x } }
@@ -121,14 +121,14 @@ var cases = []struct {
 	{"effects, long fit, slow block map", all(multilevel, effects, rows(2000), longFit, blockFit(MapFit{Steps: 20, StepSize: 0.1})),
 		"split, all rows, unit, 50, map", "structure map blocks map"},
 	{"effects, long fit of a field", all(multilevel, effects, field, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
-	{"many scales", all(multilevel, effects, manyScales, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
-	{"many scales of a field", all(multilevel, effects, manyScales, field, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
-	{"many scales, no block map", all(multilevel, effects, manyScales, rows(2000), noBlocks), "split, all rows, unit, 50, map", "structure blocks map"},
-	{"many scales, separate modes", all(multilevel, effects, manyScales, rows(2000), knownModes, separate),
+	{"correlations", all(multilevel, effects, correlated, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
+	{"correlations, a field", all(multilevel, effects, correlated, field, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
+	{"correlations, no block map", all(multilevel, effects, correlated, rows(2000), noBlocks), "split, all rows, unit, 50, map", "structure blocks map"},
+	{"correlations, separate modes", all(multilevel, effects, correlated, rows(2000), knownModes, separate),
 		"nuts, all rows, low-rank-diag, 1000", "structure blocks map blocks"},
-	{"many scales, a suspected mode", all(multilevel, effects, manyScales, rows(2000), refused, func(f *Facts, _ *Config) { f.BlockMap.OtherOptima = true }),
+	{"correlations, a suspected mode", all(multilevel, effects, correlated, rows(2000), refused, func(f *Facts, _ *Config) { f.BlockMap.OtherOptima = true }),
 		"split, all rows, unit, 50, block map", "structure blocks map"},
-	{"many scales, initial values", all(multilevel, effects, manyScales, rows(2000), refused, func(_ *Facts, c *Config) { c.InitStrategy = "median" }),
+	{"correlations, initial values", all(multilevel, effects, correlated, rows(2000), refused, func(_ *Facts, c *Config) { c.InitStrategy = "median" }),
 		"split, all rows, unit, 50, block map", "structure map blocks"},
 	{"small smooth", all(parameters(0, 20), effects, smooth, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
 	{"large smooth", all(parameters(0, 150), effects, smooth, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},

@@ -30,6 +30,8 @@ const (
 	poorMap = 12
 	// A block map's fit takes about blockGradients. The other map is the faster one where its own fit takes fewer.
 	blockGradients = 5000
+	// From manyCorrelations on, as with three correlated effects, that fit nearly always fails or takes longer.
+	manyCorrelations = 3
 	// Beyond maxDenseEffects, the search for modes runs on a large funnel, and does not converge within its budget.
 	maxDenseEffects = 32
 	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
@@ -123,7 +125,7 @@ const fitPending = "a transport map is fitted when the run starts, and used if i
 
 var (
 	errTooGlobal  = errors.New("too many parameters affect all others")
-	errManyScales = errors.New("the effects have many scales")
+	errCorrelated = errors.New("the effects have many correlations")
 )
 
 // fittedVerdict returns why the map from laplace.Fit is of no use.
@@ -136,18 +138,18 @@ func (p *Plan) fittedVerdict() error {
 	case block != nil && block.OtherOptima: // only the search for modes can weigh them
 		p.MapBudget = 0
 	case p.blockMapFirst() && (block == nil || block.Refusal == nil):
-		return errManyScales
+		return errCorrelated
 	case block == nil && p.hasBlocks() && !f.Structure.Field:
 		p.MapStageLimit = blockGradients
 	}
 	return p.measure(FitMap, fitPending)
 }
 
-// blockMapFirst reports whether the effects have more scales than the other map can usually follow. The search for modes
+// blockMapFirst reports whether the effects have more correlations than the other map can usually follow. The search for modes
 // still comes first if the pilot chains would not be dispersed, and for fields and series, whose scales often compete.
 func (p *Plan) blockMapFirst() bool {
 	s := p.Facts.Structure
-	return p.hasBlocks() && s.EffectScales > laplace.MaxWide && !s.Field && !p.given.HasStart()
+	return p.hasBlocks() && s.Correlations >= manyCorrelations && !s.Field && !p.given.HasStart()
 }
 
 func (p *Plan) hasBlocks() bool {

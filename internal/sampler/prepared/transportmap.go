@@ -34,7 +34,7 @@ func (b *builder) analyseStructure() (err error) {
 		b.facts.Structure.Scales += len(b.structure.GlobalIn(element, 1))
 	}
 	if b.cut, err = structure.FindCut(b.Bundle); err == nil && len(b.Bundle.LogDensity.In) == 1+len(b.Model.Columns) {
-		b.facts.Structure.EffectScales = b.cut.Scales
+		b.facts.Structure.Correlations = b.cut.Correlations
 		for _, site := range b.cut.Sites {
 			b.facts.Structure.Effects += site.Size
 			if site.Scaled {

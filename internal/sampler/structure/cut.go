@@ -17,7 +17,8 @@ import (
 type Cut struct {
 	Sites   []CutSite
 	Effects []Effect
-	Scales  int // the constrained elements of θ that the effects depend on, such as standard deviations and correlations
+	// Correlations counts those of the correlation and covariance matrices that the effects depend on.
+	Correlations int
 
 	density *tensor.Func
 	sources map[*tensor.Node]bool   // the slices of the position that belong to x
@@ -64,8 +65,8 @@ func FindCut(b *bundle.Bundle) (_ *Cut, err error) {
 		}
 	}
 	for s, effects := range found {
-		if f.demoted.Bit(s)&f.constrained.Bit(s) == 1 {
-			c.Scales += f.sites[s].Size
+		if f.demoted.Bit(s) == 1 {
+			c.Correlations += correlationsAt(&b.Manifest, f.sites[s].Offset)
 		}
 		if f.demoted.Bit(s) == 1 || len(effects) == 0 {
 			continue

@@ -2,9 +2,11 @@ package structure
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // Constraints that the Python exporter gives to PyMC's sites.
@@ -32,6 +34,20 @@ func Scales(m *bundle.Manifest) (elements []int) {
 		}
 	}
 	return elements
+}
+
+// correlationsAt returns the number of correlations in the site at an offset of the position.
+func correlationsAt(m *bundle.Manifest, offset int) int {
+	for _, s := range m.Sites {
+		switch rank, size := len(s.Shape), tensor.NumElements(s.Shape); {
+		case !s.IsLatent() || s.Offset != offset || s.UnconstrainedSize == 0:
+		case s.Constraint == PackedCholesky: // of n rows, with n(n+1)/2 elements
+			return size - int(math.Sqrt(float64(2*size)))
+		case rank >= 2 && s.Shape[rank-1] == s.Shape[rank-2] && s.UnconstrainedSize < size:
+			return (size - size/s.Shape[rank-1]) / 2
+		}
+	}
+	return 0
 }
 
 // Sites returns the elements of the position that belong to each latent site.
