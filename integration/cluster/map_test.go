@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"os"
@@ -35,6 +36,26 @@ func TestTransportMap(t *testing.T) {
 	t.Run("block", func(t *testing.T) {
 		sampleWithMap(t, "y ~ x + (1 + x + I(x^2) | person) + (1 + x | item)", "a block transport map for")
 	})
+}
+
+// TestAutoChainsGetMap: on a small cluster, a multilevel model gets a transport map, and stops long before its 4,000 draws.
+func TestAutoChainsGetMap(t *testing.T) {
+	u, worker, _ := open(t)
+	worker()
+	dir := filepath.Join(t.TempDir(), "run")
+	run := strings.TrimSpace(u.must(t, "submit", "y ~ x + (1 | person) + (1 | item)", "--data", answers(t), "--chains", "auto", "--seed", "1"))
+	u.must(t, "watch", run)
+	u.must(t, "pull", run, dir)
+	var summary struct {
+		Draws    int
+		Warnings []any
+	}
+	if err := json.Unmarshal([]byte(user{}.must(t, "summary", dir, "--json")), &summary); err != nil || summary.Draws > 2000 || len(summary.Warnings) > 0 {
+		t.Errorf("got %+v: %v", summary, err)
+	}
+	if _, err := os.Stat(filepath.Join(dir, "transport.json")); err != nil {
+		t.Error(err)
+	}
 }
 
 func sampleWithMap(t *testing.T, formula, plan string) {

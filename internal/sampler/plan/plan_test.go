@@ -123,6 +123,7 @@ var cases = []struct {
 	{"effects, long fit of a field", all(multilevel, effects, field, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
 	{"correlations", all(multilevel, effects, correlated, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
 	{"correlations, a field", all(multilevel, effects, correlated, field, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
+	{"correlations, many groups", all(parameters(6000, 12), effects, correlated, rows(8000)), "split, all rows, unit, 50, map", "structure map"},
 	{"correlations, no block map", all(multilevel, effects, correlated, rows(2000), noBlocks), "split, all rows, unit, 50, map", "structure blocks map"},
 	{"correlations, separate modes", all(multilevel, effects, correlated, rows(2000), knownModes, separate),
 		"nuts, all rows, low-rank-diag, 1000", "structure blocks map blocks"},

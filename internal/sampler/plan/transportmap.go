@@ -30,8 +30,9 @@ const (
 	poorMap = 12
 	// A block map's fit takes about blockGradients. The other map is the faster one where its own fit takes fewer.
 	blockGradients = 5000
-	// From manyCorrelations on, as with three correlated effects, that fit nearly always fails or takes longer.
-	manyCorrelations = 3
+	// From manyCorrelations on, as with three correlated effects, that fit nearly always fails or takes longer. More than
+	// manyEffects often determine their correlations well enough for it, and make a block map's fit slow.
+	manyCorrelations, manyEffects = 3, 3000
 	// Beyond maxDenseEffects, the search for modes runs on a large funnel, and does not converge within its budget.
 	maxDenseEffects = 32
 	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
@@ -149,7 +150,7 @@ func (p *Plan) fittedVerdict() error {
 // still comes first if the pilot chains would not be dispersed, and for fields and series, whose scales often compete.
 func (p *Plan) blockMapFirst() bool {
 	s := p.Facts.Structure
-	return p.hasBlocks() && s.Correlations >= manyCorrelations && !s.Field && !p.given.HasStart()
+	return p.hasBlocks() && s.Correlations >= manyCorrelations && s.Effects <= manyEffects && !s.Field && !p.given.HasStart()
 }
 
 func (p *Plan) hasBlocks() bool {
