@@ -42,6 +42,7 @@ func TestTransportMap(t *testing.T) {
 func TestAutoChainsGetMap(t *testing.T) {
 	u, worker, _ := open(t)
 	worker()
+	await(t, "the worker registers", func() bool { return strings.Contains(u.must(t, "workers"), "wasm") }) // an empty cluster counts as large
 	dir := filepath.Join(t.TempDir(), "run")
 	run := strings.TrimSpace(u.must(t, "submit", "y ~ x + (1 | person) + (1 | item)", "--data", answers(t), "--chains", "auto", "--seed", "1"))
 	u.must(t, "watch", run)
