@@ -150,6 +150,7 @@ var cases = []struct {
 	{"effects, both refused", all(multilevel, effects, rows(2000), refused, noBlocks),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
 	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure map blocks"},
+	{"many effects, poor map", all(parameters(2400, 3), effects, rows(8000), poor), "split, all rows, unit, 50, map", "structure map"},
 	{"effects, poorer block map", all(multilevel, effects, rows(2000), poor, blockFit(MapFit{Steps: 20, StepSize: 0.1})), "split, all rows, unit, 50, map", "structure map blocks"},
 	{"effects, costly block map", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06})),
 		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},

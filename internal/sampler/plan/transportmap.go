@@ -26,13 +26,13 @@ const (
 	nutsPerParameter, nutsLeast, nutsMost, nutsHard = 3, 12, 100, 400
 	// With a measured stiffness it needs at least nutsPerStiffness times that.
 	nutsPerStiffness = 8
-	// A block map is tried beside a map that needs more than poorMap gradients per effective draw.
+	// A block map of up to manyEffects is tried beside a map that needs more than poorMap gradients per effective draw.
 	poorMap = 12
 	// A block map's fit takes about blockGradients. The other map is the faster one where its own fit takes fewer.
 	blockGradients = 5000
 	// From manyCorrelations on, as with three correlated effects, that fit nearly always fails or takes longer. More than
 	// manyEffects often determine their correlations well enough for it, and make a block map's fit slow.
-	manyCorrelations, manyEffects = 3, 3000
+	manyCorrelations, manyEffects = 3, 2000
 	// Beyond maxDenseEffects, the search for modes runs on a large funnel, and does not converge within its budget.
 	maxDenseEffects = 32
 	// burnIn is the warmup of chains that start where their searches ended, with the step size of the map's pilot chain.
@@ -162,7 +162,7 @@ func (p *Plan) hasBlocks() bool {
 func (p *Plan) wantsBlockMap(refusal error) bool {
 	fit := p.Facts.Map
 	placed := fit == nil || !fit.OtherOptima || fit.Starts && (fit.OneMode || p.allowsModes())
-	return p.hasBlocks() && placed && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap)
+	return p.hasBlocks() && placed && (refusal != nil || fit.Rough || fit.gradientsPerESS() > poorMap && p.Facts.Structure.Effects <= manyEffects)
 }
 
 // blockVerdict sets UsesBlockMap if that is the better map, and returns nil if there is any.
