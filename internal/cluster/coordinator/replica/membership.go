@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 
@@ -30,6 +31,32 @@ func (r *Replica) Members() []string {
 // caused, and every voter remembers its votes. If a step is still in progress, the error says so: call Admit again, on
 // any leader, to resume.
 func (r *Replica) Admit(ctx context.Context, id, addr string) error {
+	if err := r.makeVoter(ctx, id, addr); err != nil {
+		return err
+	}
+	return r.checkKnown(ctx, Member{ID: id, Addr: addr, Votes: true})
+}
+
+// checkKnown returns an error until every voter that answers has a member in its configuration. The leader and that member
+// can commit its promotion alone. If the leader then failed, the third would refuse it its vote, and neither could lead.
+func (r *Replica) checkKnown(ctx context.Context, member Member) error {
+	future := r.raft.GetConfiguration()
+	if err := future.Error(); err != nil {
+		return r.translateError(err)
+	}
+	for _, m := range membersOf(future.Configuration()) {
+		if !m.Votes || m.ID == r.id {
+			continue
+		}
+		if s, err := r.probe(ctx, m.ID, m.Addr); err == nil && !slices.Contains(s.Group, member) {
+			return fmt.Errorf("%s does not know yet that %s votes", NameOf(m.ID), NameOf(member.ID))
+		}
+	}
+	return ctx.Err()
+}
+
+// makeVoter makes the changes of configuration for Admit.
+func (r *Replica) makeVoter(ctx context.Context, id, addr string) error {
 	future := r.raft.GetConfiguration()
 	if err := future.Error(); err != nil {
 		return r.translateError(err)

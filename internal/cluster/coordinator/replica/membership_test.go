@@ -51,6 +51,38 @@ func TestLostDisk(t *testing.T) {
 	}
 }
 
+// TestJoinWaitsForAllVoters promotes a replacement while the third coordinator is behind. The group can't yet survive
+// the loss of its leader, so the replacement has not joined.
+func TestJoinWaitsForAllVoters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped: elections take seconds")
+	}
+	g := newGroup(t, 3, nil)
+	_, leader := g.propose(&coordinator.Renew{})
+	joins := g.other(leader)
+	id, addr := g.members[joins].ID(), g.members[joins].address(joins)
+	for g.members[leader].raft.DemoteVoter(raft.ServerID(id), 0, 0).Error() != nil {
+		_, leader = g.propose(&coordinator.Renew{})
+	}
+	g.agree()
+	_, leader = g.propose(&coordinator.Renew{})
+	behind := g.third(leader, joins)
+	g.stop(behind)
+	g.members[leader].raft.AddVoter(raft.ServerID(id), raftAddress(id, addr), 0, 0).Error() // or Admit does it later
+	slow := g.open(behind)
+	if err := slow.Start(); err != nil {
+		t.Fatal(err)
+	}
+	slow.network.serving.Store(false) // it tells its status, but takes no entries
+	if err := g.members[leader].Admit(t.Context(), id, addr); err == nil && !slices.Contains(slow.Members(), id) {
+		t.Errorf("%s has joined, but %s counts only %v", joins, behind, slow.Members())
+	}
+	slow.network.serving.Store(true)
+	g.join(joins)
+	g.stop(leader)
+	g.agree()
+}
+
 // TestMoved checks that a coordinator that returns with its disk at a new address is reached there, so the group
 // survives the loss of another member.
 func TestMoved(t *testing.T) {
