@@ -104,6 +104,10 @@ func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		}
 	case tensor.OpTake:
 		return clampIndices(n, in)
+	case tensor.OpTriangularSolve:
+		if isWideSystem(n) {
+			return []tensor.Value{solveByRows(n.Attr, in[0], in[1])}, true
+		}
 	case tensor.OpDot:
 		d := n.Attr.Dot
 		if len(n.Shape) == 0 && in[0].Rank() == 1 && d.Order == tensor.SumLanes {
