@@ -134,6 +134,9 @@ var blockCases = map[string]blockCase{
 	"Gaussian process": {func(c *model.Context, g generator) tensor.Value {
 		return gaussianProcess(c, g, 14)
 	}, []stageForm{denseBlock}, true},
+	"effects of rows, added to a smooth": {func(c *model.Context, g generator) tensor.Value {
+		return tensor.Lift(g.matrix(blockRows, 8)).MatMul(scaled(c, "a", 8)).Add(scaled(c, "z", blockRows))
+	}, []stageForm{denseBlock, manyBlocks}, false},
 	"crossed slopes and coefficients": {func(c *model.Context, g generator) tensor.Value {
 		return slopes(c, g, "a", 2, 14).Add(slopes(c, g, "b", 2, 18)).Add(tensor.Lift(g.matrix(blockRows, 2)).MatMul(standard(c, "beta", 2)))
 	}, []stageForm{denseBlock, manyBlocks, manyBlocks}, false},
@@ -350,5 +353,13 @@ func TestCostlyPilotEndsEarly(t *testing.T) {
 	_, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o)
 	if !errors.Is(err, costly) || !errors.As(err, &refusal) || refusal.Gradients > 3000 {
 		t.Errorf("after %d gradients: %v", refusal.Gradients, err)
+	}
+}
+
+// TestEffectsWithoutDataHaveNoCurvature: a tiny one gives subnormal products, which made steps four times as slow.
+func TestEffectsWithoutDataHaveNoCurvature(t *testing.T) {
+	w := []float64{2, 0, 0, 0}
+	if makePositive(w, []int{0, 0}); math.Abs(w[0]-2) > 1e-6 || !slices.Equal(w[1:], []float64{0, 0, 0}) {
+		t.Errorf("the curvature is %v", w)
 	}
 }

@@ -99,6 +99,15 @@ func layeredPrecision(w, layers tensor.Value) (precision tensor.Value) {
 	return precision
 }
 
+// densePrecision returns SᵀWS. W is symmetric, so the derivative takes one more product of matrices, and not three.
+func densePrecision(w, design tensor.Value) tensor.Value {
+	return tensor.CustomVJP("precision", []tensor.Value{w, design}, func(args []tensor.Value) []tensor.Value {
+		return []tensor.Value{args[1].Transpose(1, 0).MatMul(args[0].MatMul(args[1]))}
+	}, func(args, _, cotangents []tensor.Value) []tensor.Value {
+		return []tensor.Value{tensor.ZerosLike(args[0]), args[0].MatMul(args[1]).MatMul(cotangents[0].Add(cotangents[0].Transpose(1, 0)))}
+	})[0]
+}
+
 func (t *blockTracer) denseBlock(s *blockStage, array func(string) tensor.Value, in tensor.Value) stageValues {
 	d, n, m := t.denseShape(s), len(s.columns), len(s.rows)
 	weights, slots, gradient := t.atOrigin(array("moments"), 0, slices.Concat(s.rows...))
@@ -114,7 +123,7 @@ func (t *blockTracer) denseBlock(s *blockStage, array func(string) tensor.Value,
 		linear = design.Mul(residual.Take(integers(d.entryRows()), 0)).Reshape(d.layers, n).Sum(0)
 	} else {
 		design = design.Reshape(len(d.coupled), n).Mul(weights.Take(coupled, 0).ExpandDims(1))
-		precision, linear = design.Transpose(1, 0).MatMul(w.MatMul(design)), residual.MatMul(design)
+		precision, linear = densePrecision(w, design), residual.MatMul(design)
 	}
 	var loneDesign tensor.Value
 	if lone, columns := integers(d.lone), integers(d.loneColumns); len(d.lone) > 0 {

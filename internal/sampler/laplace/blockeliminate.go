@@ -104,6 +104,9 @@ func (q *quadratic) findPattern(s *blockStage, blocks [][]float64) {
 	}
 }
 
+// A curvature below leastCurvature, as of an effect without data, is set to 0. Subnormal products would slow every step.
+const leastCurvature = 1e-100
+
 // makePositive zeroes a symmetric matrix outside its cliques, and makes each of those positive semidefinite. A negative
 // eigenvalue keeps a fifth of its size: the direction is poorly determined, but not flat.
 func makePositive(w []float64, clique []int) {
@@ -139,7 +142,9 @@ func makePositive(w []float64, clique []int) {
 		}
 		for i, a := range rows {
 			for j, b := range rows {
-				w[a*m+b] = scaled[i*n+j] * unit[i] * unit[j]
+				if w[a*m+b] = scaled[i*n+j] * unit[i] * unit[j]; math.Abs(w[a*m+b]) < leastCurvature {
+					w[a*m+b] = 0
+				}
 			}
 		}
 	}

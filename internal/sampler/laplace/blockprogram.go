@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
@@ -130,40 +131,54 @@ const maxInlinedProbes = 6
 // traceFactors is factorsAt.
 func (t *blockTracer) traceFactors(position tensor.Value) {
 	t.position = position
-	t.offsets = t.env.Apply(t.inner, position, tensor.ZerosLike(position))[0]
-	t.factors = tensor.In(position, vector([]float64{1}))
-	probes, effects := len(t.probes), len(t.effectOf)
+	f, err := tensor.TraceLike(t.inner, t.traceProbes)
+	if err != nil {
+		tensor.Fail("block map", "%v", err)
+	}
+	// The probes share all that depends on θ alone, such as a Cholesky factor. Merged before differentiation, they share its adjoint too.
+	out := t.env.Apply(simplify.Exact(f), position, tensor.ZerosLike(position))
+	t.factors, t.offsets = out[0], out[1]
+}
+
+// traceProbes returns the factors and the offsets, given the arguments of Cut.Inner.
+func (b *blockModel) traceProbes(args []tensor.Value) []tensor.Value {
+	position := args[0]
+	apply := func(f *tensor.Func, source *tensor.Array) tensor.Value {
+		return f.ApplyWith(nil, slices.Concat([]tensor.Value{position, tensor.In(position, source)}, args[2:])...)[0]
+	}
+	one, offsets := tensor.In(position, vector([]float64{1})), b.inner.ApplyWith(nil, args...)[0]
+	probes, effects := len(b.probes), len(b.effectOf)
 	if probes == 0 {
-		return
+		return []tensor.Value{one, offsets}
 	}
 	var all tensor.Value
-	at := make([]int32, len(t.factorRow)-1)
+	at := make([]int32, len(b.factorRow)-1)
 	if probes > maxInlinedProbes {
-		batched := make([]bool, len(t.inner.In))
+		batched := make([]bool, len(b.inner.In))
 		batched[1] = true
-		f, err := vmap.Of(t.inner, probes, batched)
+		f, err := vmap.Of(b.inner, probes, batched)
 		if err != nil {
 			tensor.Fail("block map", "%v", err)
 		}
-		all = t.env.Apply(f, position, tensor.In(position, matrix(transpose(t.probes))))[0].Reshape(effects * probes)
+		all = apply(f, matrix(transpose(b.probes))).Reshape(effects * probes)
 		for i := range at {
-			at[i] = t.factorRow[i+1]*int32(probes) + t.factorProbe[i+1]
+			at[i] = b.factorRow[i+1]*int32(probes) + b.factorProbe[i+1]
 		}
 	} else {
 		var each []tensor.Value
-		for _, probe := range t.probes {
-			each = append(each, t.env.Apply(t.inner, position, tensor.In(position, vector(probe)))[0])
+		for _, probe := range b.probes {
+			each = append(each, apply(b.inner, vector(probe)))
 		}
 		all = join(each...)
 		for i := range at {
-			at[i] = t.factorProbe[i+1]*int32(effects) + t.factorRow[i+1]
+			at[i] = b.factorProbe[i+1]*int32(effects) + b.factorRow[i+1]
 		}
 	}
 	factors := all.Take(integers(at), 0)
-	if slices.ContainsFunc(t.factorRow[1:], func(row int32) bool { return t.hasOffset[row] }) {
-		factors = factors.Sub(t.offsets.Take(integers(t.factorRow[1:]), 0))
+	if slices.ContainsFunc(b.factorRow[1:], func(row int32) bool { return b.hasOffset[row] }) {
+		factors = factors.Sub(offsets.Take(integers(b.factorRow[1:]), 0))
 	}
-	t.factors = join(t.factors, factors)
+	return []tensor.Value{join(one, factors), offsets}
 }
 
 // gather returns some elements of a vector, or a scalar if they are all the same one.

@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// This file traces a stage of many small blocks. Each element of a matrix is a vector over the blocks, or a scalar if they
-// share it. The absent Value is a structural zero.
+// This file traces a stage of many small blocks. Each element of a matrix is a vector over the blocks. The absent Value
+// is a structural zero.
 
 // packCliques returns the lower triangles of the cliques of a stage's curvature, with a row for each element.
 func packCliques(s *blockStage, blocks [][]float64) (rows [][]float64) {
@@ -59,7 +59,8 @@ func (t *blockTracer) unrolledDesign(s *blockStage) [][]tensor.Value {
 				}
 			}
 			if found {
-				design[i][a] = t.entries(entries).Mul(t.weightsOf(rows))
+				// If each use broadcast a scalar anew, the adjoint would have a sum over the blocks for each.
+				design[i][a] = t.entries(entries).Mul(t.weightsOf(rows)).BroadcastTo(s.blocks())
 			}
 		}
 	}

@@ -37,6 +37,9 @@ type Effect struct{ Site, From, To int }
 // MaxDenseEffects bounds the order of a dense block that is factorised in each step.
 const MaxDenseEffects = 160
 
+// A vector of minSmooth real elements that is added to scaled effects belongs to the predictor, even if it has a scale of its own.
+const minSmooth = 4
+
 var errNoEffects = errors.New("no parameters are scaled by others")
 
 // FindCut returns the cut of an unreduced bundle, or an error if no site has coefficients that depend on θ. A large
@@ -225,7 +228,9 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 			coefficients.Or(coefficients, reads)
 		}
 	}
+	hasSmooth := false
 	for other, site := range f.sites {
+		hasSmooth = hasSmooth || coefficients.Bit(other) == 1 && f.constrained.Bit(other) == 0 && site.Size >= minSmooth
 		isEffect := f.constrained.Bit(other) == 0 && (other < s && f.demoted.Bit(other) == 0 || site.Size > few)
 		if coefficients.Bit(other) == 1 && (other == s || isEffect) {
 			return nil
@@ -234,7 +239,7 @@ func (f *cutFinder) continues(n *tensor.Node, s int, chain map[*tensor.Node]*aff
 	out.cuttable = coefficients.Sign() != 0
 	linear, multiplies := linearIn(n.Op, operands)
 	// Once θ has scaled the effects, a gather, a product with data or a sum with coefficients leads to the rows.
-	addsCoefficients := out.cuttable && !multiplies && new(big.Int).And(coefficients, f.constrained).Sign() == 0
+	addsCoefficients := out.cuttable && !multiplies && (hasSmooth || new(big.Int).And(coefficients, f.constrained).Sign() == 0)
 	if !linear || out.scaled && (n.Op == tensor.OpTake || n.Op == tensor.OpDot && !out.cuttable || addsCoefficients) {
 		return nil
 	}
