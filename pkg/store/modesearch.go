@@ -11,13 +11,14 @@ type ModeSearch struct {
 	Optima   int `json:"optima"`   // distinct ones that the searches ended in
 	// Incomplete says that new optima kept appearing, so that a heavier one may exist.
 	Incomplete bool `json:"incomplete"`
-	// Others are the modes besides the heaviest, by falling mass. Only the first few are recorded.
+	// Others are the modes besides the heaviest, by falling mass. Only the first few are recorded. If the search did
+	// not finish, those that the pilot chains of a block map have found follow.
 	Others []OtherMode `json:"other_modes"`
 }
 
 // OtherMode is a mode that is not the heaviest.
 type OtherMode struct {
-	// LogMassRatio compares its mass with that of the heaviest mode, by Laplace's method.
+	// LogMassRatio compares its mass with that of the heaviest mode, by Laplace's method. It is NaN if the mode could not be weighed.
 	LogMassRatio Float `json:"log_mass_ratio"`
 	// Parameters are those that distinguish the two modes best. There is at least one.
 	Parameters []ModeParameter `json:"parameters"`

@@ -11,7 +11,8 @@ import (
 // OtherMode is a mode of store.ModeSearch, compared with the draws.
 type OtherMode struct {
 	store.OtherMode
-	// Mass is its estimated share of itself and the heaviest mode together, and Share the same for the draws.
+	// Mass is its estimated share of itself and the heaviest mode together, and Share the same for the draws. Mass is NaN if
+	// the mode could not be weighed.
 	Mass  store.Float `json:"mass"`
 	Share store.Float `json:"share_of_draws"`
 	// Mixed says that the chains often move between the two modes, or all stay in one.
@@ -24,12 +25,20 @@ type OtherMode struct {
 // weigh them better than Laplace's method does.
 const shareTolerance = 5
 
-// Matters reports whether the mode has enough mass or draws to change a summary.
-func (m OtherMode) Matters() bool { return !m.joined && max(m.Mass, m.Share) >= store.NegligibleMass }
+// Weighed reports whether its mass is known.
+func (m OtherMode) Weighed() bool { return !math.IsNaN(float64(m.Mass)) }
+
+// unvisited reports whether the draws can't tell the mass of an unweighed mode either, because they are all in one of the two.
+func (m OtherMode) unvisited() bool { return !m.Weighed() && (m.Share == 0 || m.Share == 1) }
+
+// Matters reports whether the mode has enough mass or draws to change a summary, or may have.
+func (m OtherMode) Matters() bool {
+	return !m.joined && (m.Mass >= store.NegligibleMass || m.Share >= store.NegligibleMass || m.unvisited())
+}
 
 // Missed reports whether the draws misrepresent the mode's mass, or that of the heaviest one.
 func (m OtherMode) Missed() bool {
-	return m.Matters() && (!m.Mixed || m.Share < m.Mass/shareTolerance || 1-m.Share < (1-m.Mass)/shareTolerance)
+	return m.Matters() && (!m.Mixed || m.unvisited() || m.Share < m.Mass/shareTolerance || 1-m.Share < (1-m.Mass)/shareTolerance)
 }
 
 // ModesOf compares the modes that a run's search found with its draws.
@@ -72,6 +81,8 @@ func (m OtherMode) String() string {
 // roughPercent formats an estimated share.
 func roughPercent(share float64) string {
 	switch {
+	case math.IsNaN(share):
+		return "an unknown share"
 	case share == 0:
 		return "none"
 	case share == 1:

@@ -1,6 +1,7 @@
 package results
 
 import (
+	"math"
 	"math/rand/v2"
 	"testing"
 
@@ -24,6 +25,9 @@ func TestMissedModes(t *testing.T) {
 		{"light and visited", 0.01, sometimes(0.01), false},
 		{"heavier than estimated, and visited often", 0.05, sometimes(0.4), false},
 		{"negligible, with all draws", 1e-9, sometimes(1), true},
+		{"unweighed and never visited", store.Float(math.NaN()), sometimes(0), true},
+		{"unweighed and visited", store.Float(math.NaN()), sometimes(0.01), false},
+		{"unweighed, with all draws", store.Float(math.NaN()), sometimes(1), true},
 		{"half of the chains in each", 0.5, func(chain, _ int) bool { return chain < 2 }, true},
 		{"one switch in each chain", 0.5, func(_, draw int) bool { return draw < 500 }, true},
 	} {

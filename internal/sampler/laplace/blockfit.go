@@ -25,6 +25,8 @@ const (
 	globalStretch = 1.2
 	// checkRounds are made with a fixed map and step size. Their chains must have an R-hat below maxPilotRHat.
 	checkRounds, maxPilotRHat = 32, 1.3
+	// A map that fails narrowly is refitted once, and checked for secondCheckRounds.
+	secondCheckRounds = 3 * checkRounds
 	// Beyond separateRHat the chains are in different optima, and shorter steps would not bring them together.
 	separateRHat = 6
 )
@@ -35,6 +37,7 @@ var blockSchedule = []struct{ draws, rounds, steps int }{{2 * pilotChains, 8, 6}
 
 var (
 	errDisagree     = errors.New("the pilot chains did not agree")
+	errSeparate     = fmt.Errorf("%w, and ended far apart", errDisagree)
 	errPoorBlockMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxBlockSteps)
 )
 
@@ -67,32 +70,39 @@ func FitBlocks(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o O
 		d.given[i] = model.polar.fromModel(position)
 	}
 	c := &blockPilot{blockModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford}
+	return c.result(polar.Coordinates, o)
+}
+
+// result runs the pilot, and returns as FitBlocks does. polar is as for ends.
+func (c *blockPilot) result(polar *tensor.Func, o Options) (*Result, error) {
 	r, refusal := c.tune()
-	if refusal == nil && (c.hasLocalMode() || c.hasScaleMode()) {
-		r.Ends = c.ends(polar.Coordinates)
+	if c.err != nil {
+		return nil, c.err
 	}
-	if d.err != nil {
-		return nil, d.err
+	suspects, err := c.describe(c.suspects(refusal), polar, o.Sites)
+	if err = cmp.Or(c.err, err); err != nil {
+		return nil, err
 	}
 	if refusal == nil {
 		if r.Map, err = c.trace(o.Chains); err != nil {
 			return nil, err
 		}
-		if r.Gradients = d.count; o.Accept != nil {
+		if r.Gradients = c.count; o.Accept != nil {
 			refusal = o.Accept(r)
 		}
 	}
-	if refusal == nil {
-		return r, nil
+	seen := PilotModes{Suspects: suspects}
+	if suspects != nil || refusal != nil && (c.originals < pilotChains || errors.Is(refusal, errDisagree)) {
+		seen.Ends = c.ends(polar)
 	}
-	refused := &Refusal{Reason: refusal, Gradients: d.count}
-	if c.originals < pilotChains || errors.Is(refusal, errDisagree) {
-		refused.Ends = c.ends(polar.Coordinates)
+	if refusal != nil {
+		return nil, cmp.Or[error](c.err, &Refusal{Reason: refusal, Gradients: c.count, PilotModes: seen})
 	}
-	return nil, cmp.Or[error](d.err, refused)
+	r.PilotModes = seen
+	return r, c.err
 }
 
-// ends returns Refusal.Ends. polar leads from the chains' coordinates to the model's, unless it is nil.
+// ends returns PilotModes.Ends. polar leads from the chains' coordinates to the model's, unless it is nil.
 func (c *blockPilot) ends(polar *tensor.Func) [][]float64 {
 	slices.SortStableFunc(c.chains, func(a, b state) int { return byValue(b, a) })
 	ends := positionsOf(c.chains)
@@ -130,15 +140,32 @@ func (c *blockPilot) tune() (*Result, error) {
 			return nil, errPoorBlockMap
 		}
 	}
+	r, refusal := c.check(checkRounds)
+	if refusal != errDisagree && refusal != errFarMass {
+		return r, refusal
+	}
+	// The chains may only mix slowly, or have met a tail since the last fit. NUTS would then do worse than a better map.
+	last := blockSchedule[len(blockSchedule)-1]
+	c.adapt(checkRounds, last.steps)
+	if err := c.remap(len(c.window), false); err != nil {
+		return nil, refusal
+	}
+	c.adapt(last.rounds, last.steps)
+	if r, err := c.check(secondCheckRounds); err == nil || errors.Is(err, errDisagree) {
+		return r, err
+	}
+	return nil, refusal
+}
+
+// freeze ends the adaptation. It reports whether the chains are near enough to each other to be checked.
+func (c *blockPilot) freeze() bool {
 	scale(c.metric.sd[:len(c.globals)], globalStretch)
 	c.window = nil
 	for r := range 6 { // the last refit has changed the best step size
 		c.advance(maxBlockSteps, 1/math.Sqrt(float64(r+1)), false, &tally{})
 	}
-	if rHat, _ := c.mixing(); rHat > separateRHat {
-		return nil, errDisagree
-	}
-	return c.check()
+	rHat, _ := c.mixing()
+	return !(rHat > separateRHat)
 }
 
 // checkCost asks whether the rest of the pilot is affordable, if each step multiplies large dense matrices that depend on θ.
@@ -155,12 +182,15 @@ func (c *blockPilot) checkCost() error {
 
 // check shortens the step until the chains don't diverge, agree, and reach the tails of θ. A chain that sticks, or has large
 // energy errors, is in a narrow region, and a shorter step is tried once for that too.
-func (c *blockPilot) check() (*Result, error) {
+func (c *blockPilot) check(rounds int) (*Result, error) {
+	if !c.freeze() {
+		return nil, errSeparate
+	}
 	refusal := errPoorBlockMap
 	for retried, least := false, max(c.step/4, quarterPeriod/maxBlockSteps); c.step >= least && c.err == nil; c.step *= 0.7 {
 		var t tally
 		c.window = nil
-		for r := 0; r < checkRounds && t.divergences == 0; r++ {
+		for r := 0; r < rounds && t.divergences == 0; r++ {
 			c.advance(maxBlockSteps, 0, false, &t)
 		}
 		if t.divergences > 0 {

@@ -1,12 +1,16 @@
 package laplace
 
 import (
+	"errors"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// This file looks for the modes that a block map's dispersed chains often miss, as localscan.go and scalescan.go do. It only
-// detects them, and leaves their masses to the census.
+// This file looks for the modes that a block map's dispersed chains often miss, as localscan.go and scalescan.go do. The census
+// weighs them if it can run. Otherwise they are reported as they were found.
 
 const (
 	// A scale is lowered by scaleDrop on the log scale. The others then follow for scaleIterations of L-BFGS.
@@ -15,15 +19,94 @@ const (
 	scaleRounds = 4
 )
 
-// hasScaleMode reports whether there is another mode in which other scales explain what one of them does now, as signal and
-// noise can. The map has nearly integrated x out, so the search is over the scales alone.
-func (c *blockPilot) hasScaleMode() bool {
-	scales := c.scales()
-	return slices.Contains(collect(c, len(scales), func(c *blockPilot, i int) bool { return c.settlesElsewhere(scales, i) }), true)
+// PilotModes is what the pilot of FitBlocks has seen of other modes.
+type PilotModes struct {
+	// Ends are the last positions of its chains, the best first; nil if there is no sign of another optimum.
+	Ends [][]float64
+	// Suspects are those that may matter, relative to the mode of the best chain.
+	Suspects []store.OtherMode
 }
 
-// settlesElsewhere lowers one of the scales, and reports whether they then climb to a high point far from the chains.
-func (c *blockPilot) settlesElsewhere(scales []int, lowered int) bool {
+// A suspect is a position that seems to lie in another mode than main does.
+type suspect struct {
+	main, other  []float64
+	logMassRatio float64 // NaN if it is unknown
+}
+
+// suspects returns the other modes of a pilot that has ended with the given verdict.
+func (c *blockPilot) suspects(refusal error) []suspect {
+	switch {
+	case refusal == nil:
+		return slices.Concat(c.scaleModes(), c.localModes())
+	case errors.Is(refusal, errSeparate):
+		return c.separateChains()
+	}
+	return nil
+}
+
+// describe names the parameters in which each suspect differs. Both of its modes are taken to be as wide as the steps of
+// the chains. polar is as for ends.
+func (c *blockPilot) describe(suspects []suspect, polar *tensor.Func, sites []store.Site) (modes []store.OtherMode, err error) {
+	if len(suspects) == 0 {
+		return nil, nil
+	}
+	v, err := (&problem{order: int32s(len(suspects[0].main))}).openValues(c.run, polar, sites)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
+	later := c.window[len(c.window)-2*pilotChains:]
+	summarise := func(centre []float64) moments {
+		return v.summarise(centre, nil, func(i int) (_, _ []float64) {
+			return plus(centre, 1/math.Sqrt2, plus(later[i].position, -1, c.window[i].position)), nil
+		})
+	}
+	for _, s := range suspects[:min(len(suspects), maxModes)] {
+		modes = addMode(modes, s.logMassRatio, v.differences(summarise(s.main), summarise(s.other)))
+	}
+	return modes, nil
+}
+
+// separateChains returns the centre of the chain that is furthest from the best one, among those of similar density, if
+// it is far. The fewer chains of NUTS may all end on one side.
+func (c *blockPilot) separateChains() (found []suspect) {
+	var centres []state
+	within := make([]float64, len(c.chains[0].q))
+	for _, chain := range transpose(slices.Collect(slices.Chunk(c.window, pilotChains))) {
+		mean, variances := columnMoments(positionsOf(chain))
+		centres = append(centres, state{value: slices.MaxFunc(chain, byValue).value, position: mean})
+		addScaled(within, 1.0/pilotChains, variances)
+	}
+	best, furthest := slices.MaxFunc(centres, byValue), 2*farDistance
+	for _, s := range centres {
+		for j, x := range s.position {
+			if distance := math.Abs(x-best.position[j]) / math.Sqrt(within[j]); distance > furthest && s.value > best.value-stragglerGap(len(within)) {
+				found, furthest = []suspect{{best.position, s.position, math.NaN()}}, distance
+			}
+		}
+	}
+	return found
+}
+
+// scaleModes returns the modes in which other scales explain what one of them does now, as signal and noise can. The map
+// has nearly integrated x out, so the search is over the scales alone. It is too inexact out there to give their masses.
+func (c *blockPilot) scaleModes() (found []suspect) {
+	scales, main := c.scales(), c.state(c.metric.centre).position
+	for _, values := range collect(c, len(scales), func(c *blockPilot, i int) []float64 { return c.settleElsewhere(scales, i) }) {
+		if values == nil {
+			continue
+		}
+		q := slices.Clone(c.metric.centre)
+		for i, k := range scales {
+			q[k] = c.skews[k].invert(values[i])
+		}
+		found = append(found, suspect{main, c.state(q).position, math.NaN()})
+	}
+	return found
+}
+
+// settleElsewhere lowers one of the scales. If they then climb to a high point far from the chains, it returns their values.
+func (c *blockPilot) settleElsewhere(scales []int, lowered int) []float64 {
 	from := c.chains[lowered%pilotChains].position
 	v, at, held := c.call(c.backward, []int{len(from)}, from)[0], make([]float64, len(scales)), true
 	for i, k := range scales {
@@ -46,12 +129,14 @@ func (c *blockPilot) settlesElsewhere(scales []int, lowered int) bool {
 	at[lowered] -= scaleDrop
 	var value float64
 	for round := 0; c.isFar(scales, at); round++ {
-		if held = round == 0; round > scaleRounds {
-			return value > here-nearTop
+		if held = round == 0; round > scaleRounds && value > here-nearTop {
+			return at
+		} else if round > scaleRounds {
+			break
 		}
 		at, value, _ = maximise(density, at, scaleIterations, func(int) bool { return true })
 	}
-	return false
+	return nil
 }
 
 // isFar reports whether one of some elements of θ has a value more than farDistance standard deviations out.
@@ -64,10 +149,10 @@ func (c *blockPilot) isFar(elements []int, values []float64) bool {
 	return false
 }
 
-// hasLocalMode reports whether the conditional density of an effect has another mode that matters.
-func (c *blockPilot) hasLocalMode() bool {
-	p, k := c.meanFieldProblem(), len(c.globals)
-	at, index := permuted(c.state(c.metric.centre).position, p.order), inverted(p.order, len(p.order), 0)
+// localModes returns the other modes that matter in the conditional densities of single effects, the heaviest first.
+func (c *blockPilot) localModes() (found []suspect) {
+	p, k, main := c.meanFieldProblem(), len(c.globals), c.state(c.metric.centre).position
+	at, index := permuted(main, p.order), inverted(p.order, len(p.order), 0)
 	g := &normal{theta: at[:k], mean: at[k:], sd: make([]float64, len(p.z))}
 	_, variances := columnMoments(positionsOf(c.window))
 	gradient := p.at(g.theta, g.mean).local
@@ -83,5 +168,8 @@ func (c *blockPilot) hasLocalMode() bool {
 			}
 		}
 	}
-	return len(p.scanLocals(g)) > 0
+	for _, m := range heaviestLocals(p.scanLocals(g)) {
+		found = append(found, suspect{main, moved(main, int(p.order[k+m.element]), m.at-g.mean[m.element]), m.logOdds})
+	}
+	return found
 }

@@ -2,6 +2,7 @@ package laplace
 
 import (
 	"errors"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -30,7 +32,8 @@ func TestManyScalesKeepTheirModes(t *testing.T) {
 	if modes == nil || !errors.Is(err, errTooWide) {
 		t.Fatalf("the modes are %v: %v", modes, err)
 	}
-	// The prior favours +1 by the factor exp(2 · 0.1 / 2²). Laplace's method is rough for ten wide scales.
+	// The prior favours +1 by the factor exp(2 · 0.1 / 2²). The bound is nearly flat in the correlations, so the two
+	// searches stop at different ones, whose curvatures give volumes that differ by a factor of three.
 	checkSecondMode(t, modes, "mu", 0, -0.05, userPreference)
 }
 
@@ -44,6 +47,15 @@ func TestBlockMapFindsDistantLocalMode(t *testing.T) {
 		})
 		if r := must(FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1))); (r.Ends != nil) != matters {
 			t.Errorf("with a log weight of %v, the ends are %v", logWeight, r.Ends)
+		}
+		o, refusal := options(run, 1), new(Refusal)
+		o.Accept = func(*Result) error { return errors.New("too slow") }
+		if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o); !errors.As(err, &refusal) || (refusal.Ends != nil) != matters {
+			t.Fatalf("with a log weight of %v, a refused map has the ends %v: %v", logWeight, refusal.Ends, err)
+		}
+		// tau is about 6.9, so the prior's ratio is (1 + 12² / (4 · 6.9²))^−2.5.
+		if s := refusal.Suspects; matters && (len(s) != 1 || s[0].Parameters[0].Label != "x[7]" || !(math.Abs(float64(s[0].LogMassRatio)+1.41) < 0.2)) {
+			t.Errorf("the suspects are %+v", s)
 		}
 	}
 }
@@ -62,5 +74,20 @@ func TestBlockMapFindsModeOfScales(t *testing.T) {
 		if r := must(FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o)); (r.Ends != nil) != matters {
 			t.Errorf("with a log median of %v, another mode is suspected: %v", logMedian, r.Ends != nil)
 		}
+	}
+}
+
+// TestMassAtWall climbs to where the gradient is NaN, as where a spectral density underflows. A pilot chain that is stuck
+// there can be replaced only if its mass is known.
+func TestMassAtWall(t *testing.T) {
+	run := runOf(func(c *model.Context) {
+		sd := c.Sample("sd", dist.LogNormal(5, 0.1))
+		c.Factor("wall", sd.Neg().Add(2.0).Sqrt().Mul(1e-9))
+		c.Factor("y", dist.Normal(1, 1).LogProb(standard(c, "z", 5).Mul(sd)).Sum())
+	})
+	d := open(t, run, must(polarStructure(run)))
+	b := must(openBlockModel(d, run, must(structure.FindCut(run.Bundle)), random{rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
+	if end, logMass := b.meanFieldProblem().weighFrom(make([]float64, 6)); math.Abs(end[0]-math.Ln2) > scaleStep || !(logMass < -900) {
+		t.Errorf("the climb ends at %v, with the log mass %v", end, logMass)
 	}
 }

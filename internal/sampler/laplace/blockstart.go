@@ -142,18 +142,25 @@ func (p *problem) weighFrom(position []float64) (end []float64, logMass float64)
 	logMass, gradient := p.meanFieldBound(at)
 	for i := range g.theta {
 		_, next := p.meanFieldBound(moved(at, i, scaleStep))
-		logMass -= log(math.Abs(next[i]-gradient[i])/scaleStep+1e-4) / 2
+		curvature := math.Abs(next[i]-gradient[i]) / scaleStep
+		if !finite(curvature) { // the climb has ended at a wall, as where a spectral density underflows. A flat direction weighs most
+			curvature = 0
+		}
+		logMass -= log(curvature+1e-4) / 2
 	}
 	return p.side(g, 1), logMass
 }
 
-// rescue lets each chain that is far below the best climb on. If the mass where it ends is negligible, the chain becomes a
-// copy of another, and moves behind the originals.
+// rescue lets each chain that is far below the best, or stuck below it, climb on. If the mass where it ends is negligible,
+// the chain becomes a copy of another, and moves behind the originals.
 func (c *blockPilot) rescue() error {
 	best := slices.MaxFunc(c.chains, byValue)
 	gap := stragglerGap(len(best.q))
-	isBehind := func(s state) bool { return s.value < best.value-gap }
-	if !slices.ContainsFunc(c.chains, isBehind) {
+	isBehind := func(i int) bool {
+		lag := best.value - c.chains[i].value
+		return lag > gap || lag > gap/2 && c.failures[i] >= 2
+	}
+	if !slices.ContainsFunc(indices(pilotChains), isBehind) {
 		return nil
 	}
 	p := c.meanFieldProblem()
@@ -162,7 +169,7 @@ func (c *blockPilot) rescue() error {
 	originals := 0
 	for i, s := range parallel(c, len(c.chains), func(c *blockPilot, i int) *state {
 		s := c.chains[i]
-		if isBehind(s) {
+		if isBehind(i) {
 			end, logMass := p.on(c.density).weighFrom(s.position)
 			if logMass < heaviest-gap {
 				return nil

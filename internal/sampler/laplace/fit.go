@@ -44,8 +44,7 @@ type Result struct {
 	Stiffness float64
 	// Gradients is the number that the fit took.
 	Gradients int
-	// Ends is as in Refusal. FitBlocks sets it if an effect or the scales seem to have another mode.
-	Ends [][]float64
+	PilotModes
 }
 
 // Options are the settings of a fit.
@@ -123,7 +122,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, s *structure.Structure, o Opt
 		return nil, modes, j.refuse(d, cmp.Or(d.err, refusal), multimodal)
 	}
 	m, err := c.trace(run, s.Coordinates, j.census.starts(c, o.Chains))
-	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, 0, d.count, nil}
+	result := &Result{m, c.step, max(1, quarterPeriod/c.step), r.correlation, multimodal, len(r.troubles) > 0, 0, d.count, PilotModes{}}
 	if err == nil && o.Accept != nil {
 		if reason := o.Accept(result); reason != nil {
 			return nil, modes, j.refuse(d, reason, multimodal)

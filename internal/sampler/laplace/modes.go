@@ -38,29 +38,34 @@ func (c *census) describe(run *bundle.Reduced, coordinates *tensor.Func, sites [
 	}
 	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
 	best := c.found[0]
-	main := v.summarise(best.mode)
-	for _, o := range others {
-		differences := v.differences(main, v.summarise(o.mode))
-		repeats := func(m store.OtherMode) bool { // as a local mode that a search has found too
-			a, b := m.Parameters[0], differences[0]
-			return a.Site == b.Site && a.Element == b.Element && len(m.Parameters) == len(differences) && math.Abs(float64(a.Value-b.Value)) < 0.1*math.Abs(float64(a.Value-a.Main))
-		}
-		if len(differences) > 0 && !slices.ContainsFunc(out.Others, repeats) {
-			out.Others = append(out.Others, store.OtherMode{LogMassRatio: store.Float(o.logMass - best.logMass), Parameters: differences})
-		}
-		if len(out.Others) == maxModes {
-			break
-		}
+	summarise := func(m *mode) moments {
+		root, r := m.root(), c.stream(0, 2)
+		return v.summarise(m.theta, m.mean, func(int) (_, _ []float64) { return c.draw(m, root, r) })
+	}
+	main := summarise(best.mode)
+	for i := 0; i < len(others) && len(out.Others) < maxModes; i++ {
+		out.Others = addMode(out.Others, others[i].logMass-best.logMass, v.differences(main, summarise(others[i].mode)))
 	}
 	return out, nil
+}
+
+// addMode appends a mode unless it has no differences, or repeats another, as a local mode that a search has found too.
+func addMode(modes []store.OtherMode, logMassRatio float64, differences []store.ModeParameter) []store.OtherMode {
+	repeats := func(m store.OtherMode) bool {
+		a, b := m.Parameters[0], differences[0]
+		return a.Site == b.Site && a.Element == b.Element && len(m.Parameters) == len(differences) && math.Abs(float64(a.Value-b.Value)) < 0.1*math.Abs(float64(a.Value-a.Main))
+	}
+	if len(differences) == 0 || slices.ContainsFunc(modes, repeats) {
+		return modes
+	}
+	return append(modes, store.OtherMode{LogMassRatio: store.Float(logMassRatio), Parameters: differences})
 }
 
 // others returns the optima after the first, with the local modes and plateaus of the first, the heaviest first.
 func (c *census) others() []*optimum {
 	best := c.found[0]
-	local := slices.SortedStableFunc(slices.Values(best.local), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
 	all := slices.Concat(c.found[1:], best.plateaus)
-	for _, l := range local[:min(len(local), maxModes)] {
+	for _, l := range heaviestLocals(best.local) {
 		m := *best.mode
 		m.normal = new(*m.normal)
 		m.mean = moved(m.mean, l.element, l.at-m.mean[l.element])
@@ -70,25 +75,31 @@ func (c *census) others() []*optimum {
 	return all
 }
 
+// heaviestLocals returns up to maxModes, by falling mass.
+func heaviestLocals(modes []localMode) []localMode {
+	modes = slices.SortedStableFunc(slices.Values(modes), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
+	return modes[:min(len(modes), maxModes)]
+}
+
 // values evaluates the stored sites that depend on the position alone, as one vector. After a failure, which err records,
 // they are 0.
 type values struct {
-	*census
+	*problem
 	program *compiled.Session
 	sites   []store.Site
 	results []int // of the program, for each site
 	err     error
 }
 
-func (c *census) openValues(run *bundle.Reduced, coordinates *tensor.Func, sites []store.Site) (*values, error) {
-	v := &values{census: c}
+func (p *problem) openValues(run *bundle.Reduced, coordinates *tensor.Func, sites []store.Site) (*values, error) {
+	v := &values{problem: p}
 	kept := run.Manifest.Kept()
 	for _, site := range sites {
 		if i := slices.IndexFunc(kept, func(s bundle.SiteInfo) bool { return s.Name == site.Name }); i >= 0 {
 			v.sites, v.results = append(v.sites, site), append(v.results, i)
 		}
 	}
-	coordinates, columns := c.toPosition(run, coordinates)
+	coordinates, columns := p.toPosition(run, coordinates)
 	var err error
 	v.program, err = openPosition(run, coordinates, columns, run.Constrain)
 	return v, err
@@ -152,14 +163,15 @@ func (p *problem) draw(m *mode, root [][]float64, r random) (theta, x []float64)
 	return theta, plus(m.meanAt(theta), 1, p.spread(m.normal, r.normals(len(p.z))))
 }
 
-// moments are the values at a mode, and their standard deviations under its Laplace approximation.
+// moments are the values at a mode, and their standard deviations around it.
 type moments struct{ centre, sd []float64 }
 
-func (v *values) summarise(m *mode) moments {
-	centre, r := v.at(m.theta, m.mean), v.stream(0, 2)
-	squares, root := make([]float64, len(centre)), m.root()
-	for range spreadDraws {
-		for i, value := range v.at(v.draw(m, root, r)) {
+// summarise returns the moments of the mode at θ and x, given its draws.
+func (v *values) summarise(theta, x []float64, draw func(int) (theta, x []float64)) moments {
+	centre := v.at(theta, x)
+	squares := make([]float64, len(centre))
+	for d := range spreadDraws {
+		for i, value := range v.at(draw(d)) {
 			squares[i] += square(value-centre[i]) / spreadDraws
 		}
 	}

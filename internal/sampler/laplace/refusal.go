@@ -27,8 +27,9 @@ type Refusal struct {
 	Starts []map[string][]float64
 	// Multimodal is as in Result.
 	Multimodal bool
-	// Ends are the last positions of the pilot chains of FitBlocks, the best first, if they reached different optima.
-	Ends [][]float64
+	// Searched says that the search for modes ran to its end.
+	Searched bool
+	PilotModes
 	// Variances are those of the position's elements under the Laplace approximation of the heaviest known mode. They are
 	// nil if no mode was found, or only a joint mode far from the posterior's mass, as in the neck of a funnel.
 	Variances []float64
@@ -47,6 +48,7 @@ func (j *job) refuse(d *density, reason error, multimodal bool) (err error) {
 	d.err, d.limit, d.budget = nil, d.count+refusalGradients, d.count+refusalGradients
 	if c != nil {
 		best := c.found[0].mode
+		r.Searched = c.checked
 		typical := c.isTypical(best)
 		if typical || len(c.z) > 0 { // integrating x out keeps the mode away from the neck of its funnel
 			r.Variances, err = c.variances(j.run, j.structure.Coordinates, best)

@@ -43,6 +43,8 @@ type Sampler struct {
 	arranged   bool              // Run has sorted and split rows
 	modes      []bundle.Mode     // what findModes found
 	modeSearch *store.ModeSearch // what the fit of a transport map found
+	searched   bool              // that search ran to its end
+	suspects   []store.OtherMode // laplace.PilotModes.Suspects
 }
 
 // builder holds the forms of the model that measurements have made, of which the final plan takes one.
@@ -57,7 +59,7 @@ type builder struct {
 	fitted    *laplace.Map
 	cut       *structure.Cut
 	blockMap  *laplace.Map
-	pilotEnds [][]float64 // laplace.Refusal.Ends
+	pilotEnds [][]float64 // laplace.PilotModes.Ends
 	fromMode  modeStart
 	separated *model.Reduced
 	expanded  *model.Reduced

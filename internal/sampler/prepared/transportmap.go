@@ -1,6 +1,7 @@
 package prepared
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file makes the measurements that decide whether a run has a transport map.
@@ -88,16 +90,19 @@ func (b *builder) attempt(fact **plan.MapFit, keep func(*laplace.Map) float64, f
 	return nil
 }
 
+// algebraSpeed is how much faster a dense block is factorised than other operations with the same static bound.
+const algebraSpeed = 5
+
 // fitBlockMap fits a block map. If the search has found several optima, its pilot chains start in those that matter.
 func (b *builder) fitBlockMap() error {
 	keep := func(m *laplace.Map) float64 {
 		b.blockMap = m
 		if w, bounded := workOf(m.Pullback().Body); bounded {
-			return w.all
+			return w.all - w.algebra + w.algebra/algebraSpeed
 		}
 		return plan.UnknownSeconds
 	}
-	var ends [][]float64
+	var seen laplace.PilotModes
 	err := b.attempt(&b.facts.BlockMap, keep, func(run *model.Reduced, o laplace.Options) (err error) {
 		if b.hasOtherOptima() {
 			if o.Starts, err = b.positionsOf(b.fromMode.starts); err != nil {
@@ -106,16 +111,27 @@ func (b *builder) fitBlockMap() error {
 		}
 		r, err := laplace.FitBlocks(b.given.Context, run, b.cut, o)
 		if refusal := (*laplace.Refusal)(nil); errors.As(err, &refusal) {
-			ends = refusal.Ends
+			seen = refusal.PilotModes
 		} else if err == nil {
-			ends = r.Ends
+			seen = r.PilotModes
 		}
 		return err
 	})
-	if err == nil && !b.hasOtherOptima() {
-		b.pilotEnds, b.facts.BlockMap.OtherOptima = ends, ends != nil
+	if b.suspects = seen.Suspects; err == nil && !b.hasOtherOptima() {
+		b.pilotEnds, b.facts.BlockMap.OtherOptima = seen.Ends, seen.Ends != nil
 	}
 	return err
+}
+
+// knownModes returns the modes that the run records. Those that a block map's pilot suspects stand in for a search that
+// could not run or finish.
+func (p *Sampler) knownModes() *store.ModeSearch {
+	if p.searched || p.suspects == nil {
+		return p.modeSearch
+	}
+	known := *cmp.Or(p.modeSearch, &store.ModeSearch{})
+	known.Others = slices.Concat(known.Others, p.suspects)
+	return &known
 }
 
 func (b *builder) hasOtherOptima() bool {
@@ -141,7 +157,7 @@ func (b *builder) fitMap() error {
 	}
 	fit := b.facts.Map
 	b.fromMode, fit.OtherOptima, fit.FromPilot = modeStart{}, b.hasOtherOptima(), b.pilotEnds != nil
-	if fit.Refusal == nil {
+	if b.searched = fit.Refusal == nil; b.searched {
 		return nil
 	}
 	refusal := &laplace.Refusal{}
@@ -151,6 +167,7 @@ func (b *builder) fitMap() error {
 	if b.fromMode.inverseMass = b.inverseMass(refusal.Variances); refusal.Starts != nil && !c.HasStart() {
 		b.fromMode.init, b.fromMode.starts = b.startAt(refusal.Starts)
 	}
+	b.searched = refusal.Searched
 	fit.OverBudget = b.MapBudget+b.MapStageLimit > 0 && errors.Is(fit.Refusal, laplace.ErrTooLong)
 	fit.Deferred = fit.OverBudget && b.MapStageLimit > 0 && (b.MapBudget == 0 || b.MapStageLimit < b.MapBudget)
 	fit.OneMode = refusal.Starts != nil && !refusal.Multimodal

@@ -27,6 +27,9 @@ func foundModesWarning(s *results.Summary) string {
 			}
 		}
 		text, named = fmt.Sprintf("The posterior has %s", m), m.Parameters[0]
+		if !m.Weighed() {
+			text = fmt.Sprintf("The posterior seems to have %s", m)
+		}
 		if !m.Mixed {
 			text += ", between which the chains rarely move"
 		}
