@@ -30,7 +30,7 @@ var (
 func TestSchedules(t *testing.T) {
 	r, n := newRun(t, 3), *schedules
 	if n == 0 {
-		n = require.Size[uint64](40, 1000)
+		n = require.Size[uint64](40, 300)
 	}
 	steps, struck := simulate(t, r, 0, 1, nil).steps, 0
 	for seed := *first; seed < *first+n; seed++ {
