@@ -141,7 +141,7 @@ func (c *blockPilot) tune() (*Result, error) {
 		}
 	}
 	r, refusal := c.check(checkRounds)
-	if refusal != errDisagree && refusal != errFarMass {
+	if refusal != errDisagree && refusal != errFarMass || c.isCostly() {
 		return r, refusal
 	}
 	// The chains may only mix slowly, or have met a tail since the last fit. NUTS would then do worse than a better map.
@@ -168,9 +168,15 @@ func (c *blockPilot) freeze() bool {
 	return !(rHat > separateRHat)
 }
 
-// checkCost asks whether the rest of the pilot is affordable, if each step multiplies large dense matrices that depend on θ.
+// isCostly reports whether each step multiplies large dense matrices that depend on θ.
+func (c *blockPilot) isCostly() bool {
+	s := c.stages[0]
+	return s.form == denseBlock && s.size() > cheapDense && c.fit.denseShape(s).layers == 0
+}
+
+// checkCost asks whether the rest of a costly pilot is affordable.
 func (c *blockPilot) checkCost() error {
-	if s := c.stages[0]; c.afford == nil || c.err != nil || s.form != denseBlock || s.size() <= cheapDense || c.fit.denseShape(s).layers > 0 {
+	if c.afford == nil || c.err != nil || !c.isCostly() {
 		return nil
 	}
 	m, err := c.trace(1)
