@@ -12,12 +12,12 @@ import (
 // This file looks for the modes that a block map's dispersed chains often miss, as localscan.go and scalescan.go do. The census
 // weighs them if it can run. Otherwise they are reported as they were found.
 
-const (
-	// A scale is lowered by scaleDrop on the log scale. The others then follow for scaleIterations of L-BFGS.
-	scaleDrop, scaleIterations = 4, 10
-	// After its release, all climb for up to scaleRounds times as long.
-	scaleRounds = 4
-)
+// A scale is lowered by scaleDrop on the log scale.
+const scaleDrop = 4
+
+// scaleIterations are the rounds of L-BFGS after that. The scale is held in the first. The last is long enough to leave the
+// plateau where it is near 0.
+var scaleIterations = []int{10, 10, 10, 10, 10, 100}
 
 // PilotModes is what the pilot of FitBlocks has seen of other modes.
 type PilotModes struct {
@@ -125,18 +125,22 @@ func (c *blockPilot) settleElsewhere(scales []int, lowered int) []float64 {
 		}
 		return out[0][0], gradient
 	}
-	here, _ := density(at)
-	at[lowered] -= scaleDrop
-	var value float64
-	for round := 0; c.isFar(scales, at); round++ {
-		if held = round == 0; round > scaleRounds && value > here-nearTop {
-			return at
-		} else if round > scaleRounds {
-			break
-		}
-		at, value, _ = maximise(density, at, scaleIterations, func(int) bool { return true })
+	here, isLog := slices.Clone(at), func(int) bool { return true }
+	if at[lowered] -= scaleDrop; !c.isFar(scales, at) {
+		return nil
 	}
-	return nil
+	var value float64
+	for round, iterations := range scaleIterations {
+		held = round == 0
+		if at, value, _ = maximise(density, at, iterations, isLog); !c.isFar(scales, at) {
+			return nil
+		}
+	}
+	// A draw lies below its mode by half the number of scales, so it would overstate the other mode's height.
+	if _, top, _ := maximise(density, here, slices.Max(scaleIterations), isLog); !(value > top-nearTop) {
+		return nil
+	}
+	return at
 }
 
 // isFar reports whether one of some elements of θ has a value more than farDistance standard deviations out.
