@@ -359,7 +359,7 @@ func TestCostlyPilotEndsEarly(t *testing.T) {
 // TestEffectsWithoutDataHaveNoCurvature: a tiny one gives subnormal products, which made steps four times as slow.
 func TestEffectsWithoutDataHaveNoCurvature(t *testing.T) {
 	w := []float64{2, 0, 0, 0}
-	if makePositive(w, []int{0, 0}); math.Abs(w[0]-2) > 1e-6 || !slices.Equal(w[1:], []float64{0, 0, 0}) {
+	if makePositive(w, []int{0, 0}, 1e-7); math.Abs(w[0]-2) > 1e-6 || !slices.Equal(w[1:], []float64{0, 0, 0}) {
 		t.Errorf("the curvature is %v", w)
 	}
 }

@@ -15,6 +15,7 @@ import (
 // Gaussian elimination. It reports whether every block has a positive definite precision there.
 func (q *quadratic) integrate() bool {
 	q.stageBlocks = make([][][]float64, len(q.stages))
+	_, ridge := q.differences()
 	for k, s := range slices.Backward(q.stages) {
 		m, all := len(s.rows), indices(s.blocks())
 		for g := range all {
@@ -27,7 +28,7 @@ func (q *quadratic) integrate() bool {
 			if !finite(numeric.Sum(w)) {
 				return false
 			}
-			makePositive(w, s.clique)
+			makePositive(w, s.clique, ridge)
 		}
 		if k > 0 && s.first < q.last && s.blocks() > 1 { // the later stages have coupled its blocks
 			w := q.ownCurvature(s, all)
@@ -108,8 +109,8 @@ func (q *quadratic) findPattern(s *blockStage, blocks [][]float64) {
 const leastCurvature = 1e-100
 
 // makePositive zeroes a symmetric matrix outside its cliques, and makes each of those positive semidefinite. A negative
-// eigenvalue keeps a fifth of its size: the direction is poorly determined, but not flat.
-func makePositive(w []float64, clique []int) {
+// eigenvalue keeps a fifth of its size: the direction is poorly determined, but not flat. The diagonal grows by the share ridge.
+func makePositive(w []float64, clique []int, ridge float64) {
 	m := len(clique)
 	members := make([][]int, m)
 	for a, c := range clique {
@@ -130,7 +131,7 @@ func makePositive(w []float64, clique []int) {
 			for j, b := range rows {
 				scaled = append(scaled, w[a*m+b]/unit[i]/unit[j])
 			}
-			scaled[i*n+i] += 1e-7 // the error of the differences
+			scaled[i*n+i] += ridge
 		}
 		if n > 0 && !lanes.Factor(slices.Clone(scaled), n) {
 			values, vectors := dense.Eigen(n, slices.Clone(scaled))

@@ -82,20 +82,30 @@ func (b *blockModel) curvatureProbes() (probes [][]int32) {
 	return append(probes, solitary)
 }
 
+// differences returns the factor on the steps that measure the curvature, and its relative error. A quadratic allows long
+// steps. A smooth needs that accuracy where the data cover little of its domain, which makes its basis nearly collinear.
+func (b *blockModel) differences() (stretch, relativeError float64) {
+	if b.quadratic {
+		return 1e4, 1e-12
+	}
+	return 1, 1e-7
+}
+
 // addCurvature adds a share of the curvature at a point.
 func (q *quadratic) addCurvature(at *probePoint, probes [][]int32, share float64) {
 	first, last := len(q.direct), q.stages[len(q.stages)-1]
+	stretch, _ := q.differences()
 	for p, change := range parallel(q.blockModel, len(probes), func(b *blockModel, p int) []float64 {
 		effects := slices.Clone(at.effects)
 		for _, slot := range probes[p] {
 			e := q.effect[int(slot)-first]
-			effects[e] += at.steps[e]
+			effects[e] += float64(stretch * at.steps[e])
 		}
 		return permuted(plus(b.outer(effects, at.position), -1, at.gradient), q.effect)
 	}) {
 		for _, s := range probes[p] {
 			slot, solitary := int(s), p == len(probes)-1
-			by := -share / at.steps[q.effect[slot-first]]
+			by := -share / (stretch * at.steps[q.effect[slot-first]])
 			if slot < q.last {
 				for i := range change {
 					if !solitary || first+i == slot {
