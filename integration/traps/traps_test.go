@@ -148,7 +148,7 @@ func sampled(t *testing.T, x target, cfg plan.Config) (results.Draws, *results.S
 // TestHiddenNeck: a run with good R-hat and no divergence misses the neck, and says where, in words and in JSON. The
 // harness sees the same warnings.
 func TestHiddenNeck(t *testing.T) {
-	x, seed, cfg := necks()[0], uint64(10), plan.DefaultConfig()
+	x, seed, cfg := necks()[0], uint64(8), plan.DefaultConfig() // with some seeds a block map reaches the neck
 	cfg.Seed = &seed
 	d, s := sampled(t, x, cfg)
 	v, err := judge(d, x.truths())
