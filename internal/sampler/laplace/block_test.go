@@ -269,21 +269,29 @@ func TestBlockMapOfHiddenNeck(t *testing.T) {
 		prior := dist.Normal(c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.Gamma(0.05, 0.05)))
 		c.Factor("y", dist.Normal(c.Plate("group", 8).Sample("x", prior), 1).LogProb(tensor.Lift([]float64{1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22})).Sum())
 	})
-	if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1)); !errors.As(err, new(*Refusal)) {
+	refusal := new(Refusal)
+	if _, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, 1)); !errors.As(err, &refusal) {
 		t.Errorf("got %v", err)
+	}
+	for seed := uint64(2); seed < 8 && !errors.Is(refusal, errFarMass); seed++ { // a chain may diverge first
+		_, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), options(run, seed))
+		errors.As(err, &refusal)
+	}
+	if s := refusal.Suspects; len(s) != 1 || s[0].Parameters[0].Site != "tau" || !(s[0].Parameters[0].Value < 0.4) {
+		t.Errorf("NUTS would miss the neck too, but the refusal has %+v: %v", s, refusal)
 	}
 }
 
 // TestFarMass shrinks the draws of a pilot, as if its chains had avoided the tails.
 func TestFarMass(t *testing.T) {
 	c, _ := tunedPilot(t, blockCases["centred"].run())
-	if c.hasFarMass() {
+	if len(c.farMasses()) > 0 {
 		t.Error("a good map has far mass")
 	}
 	for i, s := range c.window {
 		c.window[i].q = plus(c.metric.centre, 0.25, plus(s.q, -1, c.metric.centre))
 	}
-	if !c.hasFarMass() {
+	if len(c.farMasses()) == 0 {
 		t.Error("the profiles don't show the mass beyond the draws")
 	}
 }
@@ -297,8 +305,8 @@ func TestFarMassIsConfirmed(t *testing.T) {
 	})
 	c, _ := tunedPilot(t, run)
 	c.chains[0] = c.moved([]state{{position: moved(c.chains[0].position, 0, 14)}})[0]
-	if few := c.farMass(1, c.profiled(1)); few < maxFarMass || c.hasFarMass() {
-		t.Errorf("the chains' profiles have a far mass of %v, and the verdict is %v", few, c.hasFarMass())
+	if few, _ := c.farMass(1, c.profiled(1)); few < maxFarMass || len(c.farMasses()) > 0 {
+		t.Errorf("the chains' profiles have a far mass of %v, and %d are confirmed", few, len(c.farMasses()))
 	}
 }
 

@@ -92,7 +92,7 @@ func (c *blockPilot) result(polar *tensor.Func, o Options) (*Result, error) {
 		}
 	}
 	seen := PilotModes{Suspects: suspects}
-	if suspects != nil || refusal != nil && (c.originals < pilotChains || errors.Is(refusal, errDisagree)) {
+	if suspects != nil && len(c.far) == 0 || refusal != nil && (c.originals < pilotChains || errors.Is(refusal, errDisagree)) {
 		seen.Ends = c.ends(polar)
 	}
 	if refusal != nil {
@@ -210,7 +210,7 @@ func (c *blockPilot) check(rounds int) (*Result, error) {
 			retried = true
 			continue
 		}
-		if c.hasFarMass() {
+		if c.far = c.farMasses(); len(c.far) > 0 {
 			return nil, errFarMass
 		}
 		for ; quarterPeriod/c.step <= maxBlockSteps && c.err == nil; c.step *= 0.7 {

@@ -31,6 +31,7 @@ type PilotModes struct {
 type suspect struct {
 	main, other  []float64
 	logMassRatio float64 // NaN if it is unknown
+	window       []state // the pilot's when it was found
 }
 
 // suspects returns the other modes of a pilot that has ended with the given verdict.
@@ -39,9 +40,9 @@ func (c *blockPilot) suspects(refusal error) []suspect {
 	case refusal == nil:
 		return slices.Concat(c.scaleModes(), c.localModes())
 	case errors.Is(refusal, errSeparate):
-		return c.separateChains()
+		return append(c.separateChains(), c.far...)
 	}
-	return nil
+	return c.far // NUTS would miss that mass too
 }
 
 // describe names the parameters in which each suspect differs. Both of its modes are taken to be as wide as the steps of
@@ -55,14 +56,14 @@ func (c *blockPilot) describe(suspects []suspect, polar *tensor.Func, sites []st
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, v.err, v.program.Close()) }()
-	later := c.window[len(c.window)-2*pilotChains:]
-	summarise := func(centre []float64) moments {
+	summarise := func(centre []float64, window []state) moments {
+		later := window[len(window)-2*pilotChains:]
 		return v.summarise(centre, nil, func(i int) (_, _ []float64) {
-			return plus(centre, 1/math.Sqrt2, plus(later[i].position, -1, c.window[i].position)), nil
+			return plus(centre, 1/math.Sqrt2, plus(later[i].position, -1, window[i].position)), nil
 		})
 	}
 	for _, s := range suspects[:min(len(suspects), maxModes)] {
-		modes = addMode(modes, s.logMassRatio, v.differences(summarise(s.main), summarise(s.other)))
+		modes = addMode(modes, s.logMassRatio, v.differences(summarise(s.main, s.window), summarise(s.other, s.window)))
 	}
 	return modes, nil
 }
@@ -81,7 +82,7 @@ func (c *blockPilot) separateChains() (found []suspect) {
 	for _, s := range centres {
 		for j, x := range s.position {
 			if distance := math.Abs(x-best.position[j]) / math.Sqrt(within[j]); distance > furthest && s.value > best.value-stragglerGap(len(within)) {
-				found, furthest = []suspect{{best.position, s.position, math.NaN()}}, distance
+				found, furthest = []suspect{{best.position, s.position, math.NaN(), c.window}}, distance
 			}
 		}
 	}
@@ -100,7 +101,7 @@ func (c *blockPilot) scaleModes() (found []suspect) {
 		for i, k := range scales {
 			q[k] = c.skews[k].invert(values[i])
 		}
-		found = append(found, suspect{main, c.state(q).position, math.NaN()})
+		found = append(found, suspect{main, c.state(q).position, math.NaN(), c.window})
 	}
 	return found
 }
@@ -173,7 +174,7 @@ func (c *blockPilot) localModes() (found []suspect) {
 		}
 	}
 	for _, m := range heaviestLocals(p.scanLocals(g)) {
-		found = append(found, suspect{main, moved(main, int(p.order[k+m.element]), m.at-g.mean[m.element]), m.logOdds})
+		found = append(found, suspect{main, moved(main, int(p.order[k+m.element]), m.at-g.mean[m.element]), m.logOdds, c.window})
 	}
 	return found
 }

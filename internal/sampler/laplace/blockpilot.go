@@ -35,9 +35,10 @@ type blockPilot struct {
 	metric            *affineMap
 
 	chains       []state
-	originals    int     // the first chains, which are no copies
-	failures     []int   // for each chain, the latest trajectories that were hopeless
-	window       []state // recent states in the present coordinates, round by round
+	originals    int       // the first chains, which are no copies
+	failures     []int     // for each chain, the latest trajectories that were hopeless
+	window       []state   // recent states in the present coordinates, round by round
+	far          []suspect // the latest farMasses
 	step, target float64
 	afford       func(*Result) error // Options.Afford
 }

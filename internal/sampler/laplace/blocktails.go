@@ -136,13 +136,24 @@ func (c *blockPilot) profiles(k int, from, states []state) (profiles []profile) 
 	return profiles
 }
 
-// farMass returns the mass of element k beyond farDistance from the window's draws, on the side that has more.
-func (c *blockPilot) farMass(k int, from []state) float64 {
-	below, above := 0.0, 0.0
+// farMass returns the mass of element k beyond farDistance from the window's draws, on the side that has more, and a typical
+// value of θ there.
+func (c *blockPilot) farMass(k int, from []state) (mass, theta float64) {
+	var sums, medians [2]float64
 	for _, p := range c.profiles(k, from, c.window) {
-		below, above = below+p.mass[p.middle-farPoints], above+(1-p.mass[p.middle+farPoints])
+		for side, far := range []float64{p.mass[p.middle-farPoints], 1 - p.mass[p.middle+farPoints]} {
+			sums[side] += far
+			if median := p.quantile(math.Abs(float64(side) - far/2)); finite(median) {
+				medians[side] += float64(far * median)
+			}
+		}
 	}
-	return max(below, above) / float64(len(from))
+	side := 0
+	if sums[1] > sums[0] {
+		side = 1
+	}
+	theta, _, _ = c.skews[k].at(medians[side] / sums[side])
+	return max(sums[0], sums[1]) / float64(len(from)), theta
 }
 
 // quantile interpolates the log odds of the mass linearly.
@@ -189,14 +200,22 @@ func (c *blockPilot) farQuantiles(k int, profiles []profile) (quantiles [2]float
 	return quantiles
 }
 
-// hasFarMass reports whether a scale has mass where the chains would rarely go. A few profiles can overstate it: a correlation
+// farMasses returns where a scale has mass that the chains would rarely reach. A few profiles can overstate it: a correlation
 // is undetermined wherever one of its standard deviations is near 0. So their verdict is confirmed from many draws.
-func (c *blockPilot) hasFarMass() bool {
+func (c *blockPilot) farMasses() []suspect {
 	scales, many := c.scales(), slices.Clone(c.chains)
 	for i := 0; i < len(c.window); i += pilotChains - 1 {
 		many = append(many, c.window[i])
 	}
-	return slices.Contains(collect(c, len(scales), func(c *blockPilot, i int) bool {
-		return !(c.farMass(scales[i], c.profiled(scales[i])) < maxFarMass || c.farMass(scales[i], many) < maxFarMass)
-	}), true)
+	return slices.Concat(collect(c, len(scales), func(c *blockPilot, i int) []suspect {
+		mass, theta := c.farMass(scales[i], c.profiled(scales[i]))
+		if !(mass < maxFarMass) {
+			mass, theta = c.farMass(scales[i], many)
+		}
+		if mass < maxFarMass {
+			return nil
+		}
+		main, element := c.state(c.metric.centre).position, int(c.globals[scales[i]])
+		return []suspect{{main, moved(main, element, theta-main[element]), log(mass / (1 - mass)), c.window}}
+	})...)
 }
