@@ -19,11 +19,11 @@ const scaleDrop = 4
 // plateau where it is near 0.
 var scaleIterations = []int{10, 10, 10, 10, 10, 100}
 
-// PilotModes is what the pilot of FitBlocks has seen of other modes.
+// PilotModes is the evidence of multimodality from the pilot chains of FitBlocks.
 type PilotModes struct {
-	// Ends are the last positions of its chains, the best first; nil if there is no sign of another optimum.
+	// Ends are the chains' final positions, by decreasing log density, if the search for modes should start from them.
 	Ends [][]float64
-	// Suspects are those that may matter, relative to the mode of the best chain.
+	// Suspects are the candidate modes whose mass may not be negligible.
 	Suspects []store.OtherMode
 }
 
