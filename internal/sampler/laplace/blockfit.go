@@ -79,7 +79,8 @@ func (c *blockPilot) result(polar *tensor.Func, o Options) (*Result, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	suspects, err := c.describe(c.suspects(refusal), polar, o.Sites)
+	suspects := c.suspects(refusal)
+	described, err := c.describe(suspects, polar, o.Sites) // those that show in stored sites
 	if err = cmp.Or(c.err, err); err != nil {
 		return nil, err
 	}
@@ -91,8 +92,8 @@ func (c *blockPilot) result(polar *tensor.Func, o Options) (*Result, error) {
 			refusal = o.Accept(r)
 		}
 	}
-	seen := PilotModes{Suspects: suspects}
-	if suspects != nil && len(c.far) == 0 || refusal != nil && (c.originals < pilotChains || errors.Is(refusal, errDisagree)) {
+	seen := PilotModes{Suspects: described}
+	if len(suspects) > 0 && len(c.far) == 0 || refusal != nil && (c.originals < pilotChains || errors.Is(refusal, errDisagree)) {
 		seen.Ends = c.ends(polar)
 	}
 	if refusal != nil {

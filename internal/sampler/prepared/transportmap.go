@@ -117,7 +117,10 @@ func (b *builder) fitBlockMap() error {
 		}
 		return err
 	})
-	if b.suspects = seen.Suspects; err == nil && !b.hasOtherOptima() {
+	if seen.Suspects != nil { // a second pilot that misses a mode doesn't disprove it
+		b.suspects = seen.Suspects
+	}
+	if err == nil && !b.hasOtherOptima() {
 		b.pilotEnds, b.facts.BlockMap.OtherOptima = seen.Ends, seen.Ends != nil
 	}
 	return err
