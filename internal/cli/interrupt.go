@@ -31,12 +31,17 @@ const interruptGrace = 700 * time.Millisecond
 
 // shutdown counts the active sections that must shut down gracefully, however long that takes: a daemon, or chains with
 // unwritten draws.
-type shutdown struct{ active atomic.Int32 }
+type shutdown struct{ active, ended atomic.Int32 }
+
+func (o *shutdown) endSection() {
+	o.ended.Add(1)
+	o.active.Add(-1)
+}
 
 // gracefully calls f as such a section. f must return soon after the command's context ends.
 func (o *shutdown) gracefully(f func() error) error {
 	o.active.Add(1)
-	defer o.active.Add(-1)
+	defer o.endSection()
 	return f()
 }
 
@@ -45,7 +50,7 @@ func (o *shutdown) runChains(update func(progress.Run), f func(func(local.Progre
 	begun := false
 	defer func() {
 		if begun {
-			o.active.Add(-1)
+			o.endSection()
 		}
 	}()
 	return f(func(p local.Progress) {
@@ -60,7 +65,7 @@ func (o *shutdown) runChains(update func(progress.Run), f func(func(local.Progre
 }
 
 // interruptible returns the result of f, or errInterrupted soon after a signal that f ignores. In that case f ends with
-// the process.
+// the process. It has at least interruptGrace after its last graceful section, to release locks and say how to continue.
 func (o *shutdown) interruptible(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
@@ -72,11 +77,12 @@ func (o *shutdown) interruptible(ctx context.Context, f func() error) error {
 	tick := time.NewTicker(interruptGrace)
 	defer tick.Stop()
 	for {
+		ended := o.ended.Load()
 		select {
 		case err := <-done:
 			return err
 		case <-tick.C:
-			if o.active.Load() == 0 && errors.Is(context.Cause(ctx), errInterrupted) {
+			if o.active.Load() == 0 && o.ended.Load() == ended && errors.Is(context.Cause(ctx), errInterrupted) {
 				return context.Cause(ctx)
 			}
 		}
