@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"io"
+	"os"
 	"regexp"
 	"runtime"
 	"strings"
@@ -42,7 +44,7 @@ func TestVerdicts(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out strings.Builder
-			err := run(&out, c.steps, c.complete)
+			err := run(&out, c.steps, c.complete, "")
 			if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("error %v, want %q", err, c.err)
 			}
@@ -63,7 +65,32 @@ func TestOverlap(t *testing.T) {
 			`sleep 0.1; [ -e %[2]s ] && touch %[1]s.done &`, mine, other)
 	}
 	var out strings.Builder
-	if err := run(&out, []string{meet("a", "b"), meet("b", "a"), "ls a.done b.done"}, true); err != nil {
+	if err := run(&out, []string{meet("a", "b"), meet("b", "a"), "ls a.done b.done"}, true, ""); err != nil {
 		t.Errorf("%v\n%s", err, out.String())
+	}
+}
+
+// TestInterruptedRunContinues checks that only steps that passed are kept, with the outcomes of their tests, and only until
+// a run reaches its end.
+func TestInterruptedRunContinues(t *testing.T) {
+	needShell(t)
+	t.Chdir(t.TempDir())
+	const kept = progress("kept/commit")
+	steps := []string{"printf a >>ran; " + records("x", "skip") + " &", "printf b >>ran; grep -q c ran", "printf c >>ran", "printf d >>ran"}
+	runSteps(io.Discard, t.TempDir(), steps[:3], kept)
+	if err := os.Truncate(kept.file(steps[2]), 5); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []struct{ ran, prints string }{
+		{"abcbcd", `\nskipped earlier .*\n(ok +\d.*\n){3}.*since the interruption\nnever run: x`},
+		{"abcbcdabcd", `\nskipped +\d.*\n(ok +\d.*\n){3}.*in total\nnever run: x`},
+	} {
+		var out strings.Builder
+		if err := run(&out, steps, true, kept); err == nil || !regexp.MustCompile(want.prints).MatchString(out.String()) {
+			t.Errorf("error %v after\n%s\nwant one after a match of %s", err, out.String(), want.prints)
+		}
+		if ran, err := os.ReadFile("ran"); string(ran) != want.ran {
+			t.Errorf("ran %s (%v), want %s", ran, err, want.ran)
+		}
 	}
 }

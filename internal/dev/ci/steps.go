@@ -26,11 +26,12 @@ type result struct {
 	err     error
 	elapsed time.Duration
 	tests   []outcome.Test
+	earlier bool // it passed before an interruption
 }
 
 // runSteps starts the steps in order, each as soon as it has its cores, and waits for all. Their outcomes pass through
-// files in dir.
-func runSteps(w io.Writer, dir string, steps []string) []result {
+// files in dir. The steps that kept has are not repeated.
+func runSteps(w io.Writer, dir string, steps []string, kept progress) []result {
 	var (
 		mu      sync.Mutex // guards w
 		running sync.WaitGroup
@@ -39,6 +40,10 @@ func runSteps(w io.Writer, dir string, steps []string) []result {
 	for i, step := range steps {
 		command, shared := strings.CutSuffix(strings.TrimSpace(step), "&")
 		command = strings.TrimSpace(command)
+		if r, ok := kept.load(command); ok {
+			results[i] = r
+			continue
+		}
 		needed, prefix := cores, ""
 		if shared {
 			needed, prefix = 1, fmt.Sprintf("[%d] ", i+1)
@@ -54,6 +59,9 @@ func runSteps(w io.Writer, dir string, steps []string) []result {
 		say(fmt.Sprintf("ci: step %d of %d: %s", i+1, len(steps), command))
 		running.Go(func() {
 			results[i] = runStep(command, filepath.Join(dir, strconv.Itoa(i)), say)
+			if err := kept.save(results[i]); err != nil {
+				say("ci: an interrupted run would repeat this step: " + err.Error())
+			}
 			for range needed {
 				<-busy
 			}

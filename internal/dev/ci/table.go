@@ -14,6 +14,7 @@ import (
 func printTable(w io.Writer, results []result, total time.Duration) {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nresult\tminutes\tpassed\tfailed\tskipped\tstep")
+	label := "in total"
 	for _, r := range results {
 		count := map[outcome.Result]int{}
 		for _, t := range r.tests {
@@ -25,13 +26,16 @@ func printTable(w io.Writer, results []result, total time.Duration) {
 		} else if count[outcome.Skip] > 0 && count[outcome.Pass] == 0 {
 			verdict = "skipped"
 		}
+		if r.earlier {
+			verdict, label = verdict+" earlier", "since the interruption"
+		}
 		counts := "\t\t" // such as a linter's
 		if len(r.tests) > 0 {
 			counts = fmt.Sprintf("%d\t%d\t%d", count[outcome.Pass], count[outcome.Fail], count[outcome.Skip])
 		}
 		fmt.Fprintf(table, "%s\t%.1f\t%s\t%s\n", verdict, r.elapsed.Minutes(), counts, r.command)
 	}
-	fmt.Fprintf(table, "\t%.1f\t\t\t\tin total\n", total.Minutes())
+	fmt.Fprintf(table, "\t%.1f\t\t\t\t%s\n", total.Minutes(), label)
 	_ = table.Flush()
 }
 
