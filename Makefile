@@ -5,7 +5,7 @@
 export CGO_ENABLED ?= 0
 
 # Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
-run build test test-short test-long lint cross: export GOGC ?= 400
+run build test test-short test-long lint cross accuracy sbc traps soak: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.

@@ -19,6 +19,9 @@ type longTest struct {
 	reduced   bool // make test runs it too, with fewer cases or draws
 }
 
+// allTests is the name that stands for a whole package. make test then doesn't compile its tests either.
+const allTests = "all"
+
 // longTests is the content of long.txt.
 type longTests []longTest
 
@@ -40,21 +43,51 @@ func parseLong(text string) (longTests, error) {
 	return tests, nil
 }
 
-// arguments returns what go test needs to run a suite, which is a value of require.SuiteVariable.
-func (l longTests) arguments(suite string) ([]string, error) {
+// commands returns the arguments of each go test that a suite needs. suite is a value of require.SuiteVariable, args are
+// the caller's arguments, and list returns the directories that ./... stands for.
+func (l longTests) commands(suite string, args []string, list func() ([]string, error)) ([][]string, error) {
+	named, whole := l.split()
 	switch suite {
 	case "":
-		return nil, nil
+		return [][]string{args}, nil
 	case require.QuickSuite:
-		return []string{"-skip", l.moved().pattern()}, nil
-	case require.LongSuite:
-		var dirs []string
-		for _, t := range l {
-			dirs = append(dirs, "./"+t.dir)
+		if i := slices.Index(args, "./..."); i >= 0 {
+			dirs, err := list()
+			if err != nil {
+				return nil, err
+			}
+			dirs = slices.DeleteFunc(dirs, func(dir string) bool { return slices.Contains(whole.dirs(), dir) })
+			args = slices.Concat(args[:i], dirs, args[i+1:])
 		}
-		return append([]string{"-run", l.pattern()}, slices.Compact(dirs)...), nil
+		return [][]string{append([]string{"-skip", named.moved().pattern()}, args...)}, nil
+	case require.LongSuite: // one -run applies to all packages
+		commands := [][]string{slices.Concat([]string{"-run", named.pattern()}, named.dirs(), args)}
+		if len(whole) > 0 {
+			commands = append(commands, append(whole.dirs(), args...))
+		}
+		return commands, nil
 	}
 	return nil, fmt.Errorf("%s=%s: want %s or %s", require.SuiteVariable, suite, require.QuickSuite, require.LongSuite)
+}
+
+// split separates the named tests from the whole packages.
+func (l longTests) split() (named, whole longTests) {
+	for _, t := range l {
+		if t.name == allTests && !t.reduced {
+			whole = append(whole, t)
+		} else {
+			named = append(named, t)
+		}
+	}
+	return named, whole
+}
+
+// dirs returns the packages, as arguments of go test.
+func (l longTests) dirs() (dirs []string) {
+	for _, t := range l {
+		dirs = append(dirs, "./"+t.dir)
+	}
+	return slices.Compact(dirs)
 }
 
 // moved returns the tests that make test leaves out.

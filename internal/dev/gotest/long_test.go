@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -11,23 +12,27 @@ import (
 )
 
 func TestSuiteArguments(t *testing.T) {
-	tests, err := parseLong("# a comment\npackage a\n\tmoved TestA/x_(1|g)\n\treduced TestB\n\npackage b/c\n\tmoved TestC\n")
+	tests, err := parseLong("# a comment\npackage a\n\tmoved TestA/x_(1|g)\n\treduced TestB\n\npackage b/c\n\tmoved TestC\npackage b\n\tmoved all\n")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for suite, want := range map[string][]string{
-		"":      nil,
-		"quick": {"-skip", `^TestA$/^x_\(1\|g\)$|^TestC$`},
-		"long":  {"-run", `^TestA$/^x_\(1\|g\)$|^TestB$|^TestC$`, "./a", "./b/c"},
+	list := func() ([]string, error) { return []string{".", "./a", "./b", "./b/c"}, nil }
+	const skip = `-skip ^TestA$/^x_\(1\|g\)$|^TestC$`
+	for _, c := range []struct{ suite, args, want string }{
+		{"", "./...", "[[./...]]"},
+		{"quick", "-v ./... -short", "[[" + skip + " -v . ./a ./b/c -short]]"},
+		{"quick", "./b", "[[" + skip + " ./b]]"},
+		{"long", "-v", `[[-run ^TestA$/^x_\(1\|g\)$|^TestB$|^TestC$ ./a ./b/c -v] [./b -v]]`},
 	} {
-		if got, err := tests.arguments(suite); err != nil || !slices.Equal(got, want) {
-			t.Errorf("suite %q: got %q, %v, want %q", suite, got, err, want)
+		if got, err := tests.commands(c.suite, strings.Fields(c.args), list); err != nil || fmt.Sprint(got) != c.want {
+			t.Errorf("suite %q with %s: got %s, %v, want %s", c.suite, c.args, got, err, c.want)
 		}
 	}
-	if _, err := tests.arguments("slow"); err == nil {
+	if _, err := tests.commands("slow", nil, list); err == nil {
 		t.Error("an unknown suite is accepted")
 	}
-	got := tests.missing(map[string]bool{"TestA": true, "TestB": true, "TestC": true})
+	named, _ := tests.split()
+	got := named.missing(map[string]bool{"TestA": true, "TestB": true, "TestC": true})
 	if want := []string{"TestA/x_(1|g)"}; !slices.Equal(got, want) {
 		t.Errorf("missing are %q, want %q", got, want)
 	}
@@ -46,10 +51,25 @@ func TestLongNamesAreUnique(t *testing.T) {
 		t.Fatal(err)
 	}
 	declared := testFunctions(t, os.DirFS("../../.."))
-	for _, test := range tests {
+	named, _ := tests.split()
+	for _, test := range named {
 		function, _, _ := strings.Cut(test.name, "/")
 		if dirs := declared[function]; !slices.Equal(dirs, []string{test.dir}) {
 			t.Errorf("%s is declared in %q, want only %s: rename one, or update long.txt", function, dirs, test.dir)
+		}
+	}
+}
+
+// TestListPackages checks that the directories are spelled as longTests.dirs spells them.
+func TestListPackages(t *testing.T) {
+	t.Chdir("../../..")
+	listed, err := listPackages()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{".", "./deploy/helm", "./integration/exact", "./internal/dev/gotest"} {
+		if !slices.Contains(listed, dir) {
+			t.Errorf("%s is not among %q", dir, listed)
 		}
 	}
 }

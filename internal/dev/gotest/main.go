@@ -6,6 +6,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -35,14 +36,38 @@ func run(suite string, args []string) error {
 	if err != nil {
 		return err
 	}
-	selection, err := long.arguments(suite)
+	commands, err := long.commands(suite, args, listPackages)
 	if err != nil {
 		return err
 	}
+	r := report{w: os.Stdout, verbose: slices.Contains(args, "-v")}
+	var failed error
+	for _, command := range commands {
+		failed = errors.Join(failed, goTest(&r, command))
+	}
+	named, whole := long.split()
+	if suite == require.QuickSuite {
+		moved := len(named.moved())
+		fmt.Printf("make test-long runs %d more packages, %d more cases, and %d of these tests at full size\n", len(whole), moved, len(named)-moved)
+	}
+	r.close()
+	if path := os.Getenv(outcome.Variable); path != "" {
+		if err := outcome.Append(path, r.tests); err != nil {
+			return err
+		}
+	}
+	if missing := named.missing(r.ran); failed == nil && suite == require.LongSuite && len(missing) > 0 {
+		return fmt.Errorf("long.txt lists tests that did not run: %s", strings.Join(missing, ", "))
+	}
+	return failed
+}
+
+// goTest runs go test, and adds its events to r.
+func goTest(r *report, args []string) error {
 	// make lint runs go vet. More packages and tests at a time than there are CPUs keep those busy while cluster tests wait.
 	cpus := runtime.GOMAXPROCS(0)
 	defaults := []string{"test", "-json", "-vet=off", "-p", strconv.Itoa(cpus + 2), "-parallel", strconv.Itoa(cpus + 1)}
-	cmd := exec.Command("go", slices.Concat(defaults, selection, args)...)
+	cmd := exec.Command("go", append(defaults, args...)...)
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -51,24 +76,13 @@ func run(suite string, args []string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	r := report{w: os.Stdout, verbose: slices.Contains(args, "-v")}
-	unread := r.read(out)
-	failed := cmd.Wait()
-	if suite == require.QuickSuite {
-		moved := len(long.moved())
-		fmt.Printf("make test-long runs %d more cases, and %d of these tests at full size\n", moved, len(long)-moved)
-	}
-	r.close()
-	if path := os.Getenv(outcome.Variable); path != "" {
-		if err := outcome.Append(path, r.tests); err != nil {
-			return err
-		}
-	}
-	switch missing := long.missing(r.ran); {
-	case unread != nil:
-		return unread
-	case failed == nil && suite == require.LongSuite && len(missing) > 0:
-		return fmt.Errorf("long.txt lists tests that did not run: %s", strings.Join(missing, ", "))
-	}
-	return failed
+	return cmp.Or(r.read(out), cmd.Wait())
+}
+
+// listPackages returns the directories of the module's packages, from its root. go test reports those that are broken.
+func listPackages() ([]string, error) {
+	cmd := exec.Command("go", "list", "-e", "-find", "-buildvcs=false", "-f", ".{{slice .ImportPath (len .Module.Path)}}", "./...")
+	cmd.Stderr = os.Stderr
+	out, err := cmd.Output()
+	return strings.Fields(string(out)), err
 }

@@ -32,7 +32,9 @@ type report struct {
 
 // read prints the events from r until EOF. A line that is not an event is printed unchanged.
 func (p *report) read(r io.Reader) error {
-	p.output, p.ran = map[string][]string{}, map[string]bool{}
+	if p.ran == nil {
+		p.output, p.ran = map[string][]string{}, map[string]bool{}
+	}
 	lines := bufio.NewReader(r)
 	for {
 		line, err := lines.ReadString('\n')
