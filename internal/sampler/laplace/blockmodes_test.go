@@ -60,19 +60,66 @@ func TestBlockMapFindsDistantLocalMode(t *testing.T) {
 	}
 }
 
+// signalOrNoise explains the variance of y by either of two scales. logMedian is that of the signal's prior.
+func signalOrNoise(c *model.Context, y []float64, logMedian float64) {
+	noise, signal := c.Sample("noise", dist.LogNormal(-1.6, 0.35)), c.Sample("signal", dist.LogNormal(logMedian, 0.35))
+	c.Factor("y", dist.Normal(standard(c, "z", len(y)).Mul(signal), noise).LogProb(tensor.Lift(y)).Sum())
+}
+
 // TestBlockMapFindsModeOfScales starts all chains where the data's variance is noise. With equal priors, the mode in which
 // it is signal has the same mass.
 func TestBlockMapFindsModeOfScales(t *testing.T) {
 	y := generator{rand.New(rand.NewPCG(1, 2))}.normals(200, 2)
 	for logMedian, matters := range map[float64]bool{-1.6: true, -4: false} {
-		run := runOf(func(c *model.Context) {
-			noise, signal := c.Sample("noise", dist.LogNormal(-1.6, 0.35)), c.Sample("signal", dist.LogNormal(logMedian, 0.35))
-			c.Factor("y", dist.Normal(standard(c, "z", len(y)).Mul(signal), noise).LogProb(tensor.Lift(y)).Sum())
-		})
+		run := runOf(func(c *model.Context) { signalOrNoise(c, y, logMedian) })
 		o := options(run, 1)
 		o.Starts = [][]float64{slices.Concat([]float64{0.7, logMedian}, make([]float64, len(y)))}
 		if r := must(FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o)); (r.Ends != nil) != matters {
 			t.Errorf("with a log median of %v, another mode is suspected: %v", logMedian, r.Ends != nil)
+		}
+	}
+}
+
+// TestSuspectsOfExcludedSites has data whose variance is as likely signal as noise. The pilot must ask for the search for
+// modes even if no stored site shows the second one.
+func TestSuspectsOfExcludedSites(t *testing.T) {
+	y := generator{rand.New(rand.NewPCG(1, 2))}.normals(200, 2)
+	run := runOf(func(c *model.Context) {
+		c.Sample("apart", dist.Normal(0, 1))
+		signalOrNoise(c, y, -1.6)
+	})
+	for _, stored := range []int{1, 3} {
+		o := options(run, 1)
+		o.Sites, o.Starts = o.Sites[:stored], [][]float64{append([]float64{0, 0.7, -2.3}, make([]float64, len(y))...)}
+		r, err := FitBlocks(t.Context(), run, must(structure.FindCut(run.Bundle)), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Ends == nil || (r.Suspects != nil) != (stored > 1) {
+			t.Errorf("%d stored sites: %d starts for the search, and the suspects %+v", stored, len(r.Ends), r.Suspects)
+		}
+	}
+}
+
+// TestSeparateChains moves one of the chains away. It is a suspect if it is far, unless its density is negligible.
+func TestSeparateChains(t *testing.T) {
+	for _, c := range []struct {
+		shift, logDensity float64
+		want              int
+	}{{0, 0, 0}, {2, -1, 0}, {50, -1, 1}, {50, -1e4, 0}} {
+		var pilot blockPilot
+		r := rand.New(rand.NewPCG(1, 2))
+		for i := range 6 * pilotChains {
+			s := state{q: make([]float64, 2), position: []float64{r.NormFloat64(), r.NormFloat64()}}
+			if i%pilotChains == 3 {
+				s.position[1], s.value = s.position[1]+c.shift, c.logDensity
+			}
+			pilot.window = append(pilot.window, s)
+		}
+		pilot.chains = pilot.window[:pilotChains]
+		found := pilot.separateChains()
+		if len(found) != c.want || c.want > 0 && math.Abs(found[0].other[1]-found[0].main[1]-c.shift) > 2 {
+			t.Errorf("%+v: %d suspects, or at the wrong place", c, len(found))
 		}
 	}
 }
