@@ -22,31 +22,37 @@ type longTest struct {
 // allTests is the name that stands for a whole package. make test then doesn't compile its tests either.
 const allTests = "all"
 
-// longTests is the content of long.txt.
 type longTests []longTest
 
+// longList is the content of long.txt.
+type longList struct {
+	tests    longTests
+	packages []string // those moved whole, as arguments of go test
+}
+
 // parseLong reads the format that long.txt describes.
-func parseLong(text string) (longTests, error) {
-	var tests longTests
+func parseLong(text string) (longList, error) {
+	var l longList
 	dir := ""
 	for i, line := range strings.Split(text, "\n") {
 		switch words := strings.Fields(line); {
 		case len(words) == 0 || strings.HasPrefix(words[0], "#"):
 		case len(words) == 2 && words[0] == "package":
 			dir = words[1]
+		case dir != "" && slices.Equal(words, []string{"moved", allTests}):
+			l.packages = append(l.packages, "./"+dir)
 		case len(words) == 2 && dir != "" && (words[0] == "moved" || words[0] == "reduced"):
-			tests = append(tests, longTest{dir, words[1], words[0] == "reduced"})
+			l.tests = append(l.tests, longTest{dir, words[1], words[0] == "reduced"})
 		default:
-			return nil, fmt.Errorf(`long.txt:%d: want "package DIR", and then "moved TEST" or "reduced TEST"`, i+1)
+			return longList{}, fmt.Errorf(`long.txt:%d: want "package DIR", and then "moved TEST" or "reduced TEST"`, i+1)
 		}
 	}
-	return tests, nil
+	return l, nil
 }
 
 // commands returns the arguments of each go test that a suite needs. suite is a value of require.SuiteVariable, args are
 // the caller's arguments, and list returns the directories that ./... stands for.
-func (l longTests) commands(suite string, args []string, list func() ([]string, error)) ([][]string, error) {
-	named, whole := l.split()
+func (l longList) commands(suite string, args []string, list func() ([]string, error)) ([][]string, error) {
 	switch suite {
 	case "":
 		return [][]string{args}, nil
@@ -56,30 +62,18 @@ func (l longTests) commands(suite string, args []string, list func() ([]string, 
 			if err != nil {
 				return nil, err
 			}
-			dirs = slices.DeleteFunc(dirs, func(dir string) bool { return slices.Contains(whole.dirs(), dir) })
+			dirs = slices.DeleteFunc(dirs, func(dir string) bool { return slices.Contains(l.packages, dir) })
 			args = slices.Concat(args[:i], dirs, args[i+1:])
 		}
-		return [][]string{append([]string{"-skip", named.moved().pattern()}, args...)}, nil
+		return [][]string{append([]string{"-skip", l.tests.moved().pattern()}, args...)}, nil
 	case require.LongSuite: // one -run applies to all packages
-		commands := [][]string{slices.Concat([]string{"-run", named.pattern()}, named.dirs(), args)}
-		if len(whole) > 0 {
-			commands = append(commands, append(whole.dirs(), args...))
+		commands := [][]string{slices.Concat([]string{"-run", l.tests.pattern()}, l.tests.dirs(), args)}
+		if len(l.packages) > 0 {
+			commands = append(commands, slices.Concat(l.packages, args))
 		}
 		return commands, nil
 	}
 	return nil, fmt.Errorf("%s=%s: want %s or %s", require.SuiteVariable, suite, require.QuickSuite, require.LongSuite)
-}
-
-// split separates the named tests from the whole packages.
-func (l longTests) split() (named, whole longTests) {
-	for _, t := range l {
-		if t.name == allTests && !t.reduced {
-			whole = append(whole, t)
-		} else {
-			named = append(named, t)
-		}
-	}
-	return named, whole
 }
 
 // dirs returns the packages, as arguments of go test.

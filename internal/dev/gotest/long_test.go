@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -12,27 +11,29 @@ import (
 )
 
 func TestSuiteArguments(t *testing.T) {
-	tests, err := parseLong("# a comment\npackage a\n\tmoved TestA/x_(1|g)\n\treduced TestB\n\npackage b/c\n\tmoved TestC\npackage b\n\tmoved all\n")
+	long, err := parseLong("# a comment\npackage a\n\tmoved TestA/x_(1|g)\n\treduced TestB\n\npackage b/c\n\tmoved TestC\npackage b\n\tmoved all\n")
 	if err != nil {
 		t.Fatal(err)
 	}
 	list := func() ([]string, error) { return []string{".", "./a", "./b", "./b/c"}, nil }
-	const skip = `-skip ^TestA$/^x_\(1\|g\)$|^TestC$`
-	for _, c := range []struct{ suite, args, want string }{
-		{"", "./...", "[[./...]]"},
-		{"quick", "-v ./... -short", "[[" + skip + " -v . ./a ./b/c -short]]"},
-		{"quick", "./b", "[[" + skip + " ./b]]"},
-		{"long", "-v", `[[-run ^TestA$/^x_\(1\|g\)$|^TestB$|^TestC$ ./a ./b/c -v] [./b -v]]`},
+	const skip = `^TestA$/^x_\(1\|g\)$|^TestC$`
+	for _, c := range []struct {
+		suite, args string
+		want        [][]string
+	}{
+		{"", "./...", [][]string{{"./..."}}},
+		{"quick", "-v ./... -short", [][]string{{"-skip", skip, "-v", ".", "./a", "./b/c", "-short"}}},
+		{"quick", "./b", [][]string{{"-skip", skip, "./b"}}},
+		{"long", "-v", [][]string{{"-run", `^TestA$/^x_\(1\|g\)$|^TestB$|^TestC$`, "./a", "./b/c", "-v"}, {"./b", "-v"}}},
 	} {
-		if got, err := tests.commands(c.suite, strings.Fields(c.args), list); err != nil || fmt.Sprint(got) != c.want {
-			t.Errorf("suite %q with %s: got %s, %v, want %s", c.suite, c.args, got, err, c.want)
+		if got, err := long.commands(c.suite, strings.Fields(c.args), list); err != nil || !slices.EqualFunc(got, c.want, slices.Equal) {
+			t.Errorf("suite %q with %s: got %q, %v, want %q", c.suite, c.args, got, err, c.want)
 		}
 	}
-	if _, err := tests.commands("slow", nil, list); err == nil {
+	if _, err := long.commands("slow", nil, list); err == nil {
 		t.Error("an unknown suite is accepted")
 	}
-	named, _ := tests.split()
-	got := named.missing(map[string]bool{"TestA": true, "TestB": true, "TestC": true})
+	got := long.tests.missing(map[string]bool{"TestA": true, "TestB": true, "TestC": true})
 	if want := []string{"TestA/x_(1|g)"}; !slices.Equal(got, want) {
 		t.Errorf("missing are %q, want %q", got, want)
 	}
@@ -46,13 +47,12 @@ func TestSuiteArguments(t *testing.T) {
 // TestLongNamesAreUnique checks that each test of long.txt is declared in its package and in no other. go test applies
 // one pattern to all packages, so a second test of that name would be left out of make test, and never run.
 func TestLongNamesAreUnique(t *testing.T) {
-	tests, err := parseLong(longText)
+	long, err := parseLong(longText)
 	if err != nil {
 		t.Fatal(err)
 	}
 	declared := testFunctions(t, os.DirFS("../../.."))
-	named, _ := tests.split()
-	for _, test := range named {
+	for _, test := range long.tests {
 		function, _, _ := strings.Cut(test.name, "/")
 		if dirs := declared[function]; !slices.Equal(dirs, []string{test.dir}) {
 			t.Errorf("%s is declared in %q, want only %s: rename one, or update long.txt", function, dirs, test.dir)

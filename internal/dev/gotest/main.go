@@ -45,10 +45,9 @@ func run(suite string, args []string) error {
 	for _, command := range commands {
 		failed = errors.Join(failed, goTest(&r, command))
 	}
-	named, whole := long.split()
 	if suite == require.QuickSuite {
-		moved := len(named.moved())
-		fmt.Printf("make test-long runs %d more packages, %d more cases, and %d of these tests at full size\n", len(whole), moved, len(named)-moved)
+		moved := len(long.tests.moved())
+		fmt.Printf("make test-long runs %d more packages, %d more cases, and %d of these tests at full size\n", len(long.packages), moved, len(long.tests)-moved)
 	}
 	r.close()
 	if path := os.Getenv(outcome.Variable); path != "" {
@@ -56,7 +55,7 @@ func run(suite string, args []string) error {
 			return err
 		}
 	}
-	if missing := named.missing(r.ran); failed == nil && suite == require.LongSuite && len(missing) > 0 {
+	if missing := long.tests.missing(r.ran); failed == nil && suite == require.LongSuite && len(missing) > 0 {
 		return fmt.Errorf("long.txt lists tests that did not run: %s", strings.Join(missing, ", "))
 	}
 	return failed
