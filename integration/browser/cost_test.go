@@ -46,7 +46,8 @@ func TestCost(t *testing.T) {
 	c.must("submit", "wide.stan", "--name", "wide", "--seed", "1", "--chains", "10000", "--warmup", "0", "--step-size", "0.4", "--draws", "200", "--thin", "5")
 	p := b.open(t, c.must("page", "--link"), 1440, false)
 	p.click("tbody a", "wide")
-	p.until(2*time.Minute, `document.querySelectorAll('.picture svg').length === 4`)
+	// The charts need the first diagnostics of all chains, which takes one slow core about two minutes.
+	p.until(10*time.Minute, `document.querySelectorAll('.picture svg').length === 4`)
 	p.eval(`window.jerks = []; new PerformanceObserver((all) => jerks.push(...all.getEntries().map((e) => [Math.round(e.duration), ...e.scripts.map((s) => s.invoker + " " + Math.round(s.duration))].join(" ")))).observe({type: 'long-animation-frame'})`)
 	far := `document.querySelector('.far').innerText`
 	before := p.eval(far)
