@@ -19,16 +19,7 @@ const (
 	maxNeckSlope, leastNeckSlope = 0.4, 0.01
 	// A neck is weighed from several chains, since its mass depends on the other parameters.
 	minNeckChains, maxNeckChains = 2, 8
-	// Curvatures are differences over secantStep sds. Effects that would have to move by maxShrinkage sds form no neck
-	// with any mass, and a solver might struggle there.
-	secantStep, maxShrinkage = 0.1, 20
 )
-
-// A section is a position with some effects that are to be integrated out.
-type section struct {
-	position []float64
-	effects  []int
-}
 
 // neckMass returns the log mass of the heaviest plateau in a neck, relative to the chains'; -Inf without any. The probes
 // have been moved by nearProbe, and have a negligible density.
@@ -96,24 +87,14 @@ func (e *ensemble) effectsOf(p probe) (effects []int) {
 // integrate returns the log integral of the density over the effects of each section, up to a constant. It is NaN unless
 // one Newton step with a diagonal Hessian comes near their conditional mode.
 func (e *ensemble) integrate(sections []section) ([]float64, error) {
-	var positions [][]float64
-	for _, s := range sections {
-		beside := slices.Clone(s.position)
-		for _, k := range s.effects {
-			beside[k] += float64(secantStep * math.Sqrt(e.variance(e.metric, k)))
-		}
-		positions = append(positions, s.position, beside)
-	}
-	pairs, err := e.evaluate(positions)
+	normals, err := e.conditionals(sections)
 	if err != nil {
 		return nil, err
 	}
 	var modes [][]float64
-	curvatures := make([][]float64, len(sections))
-	for i, s := range sections {
-		var mode []float64
-		if mode, curvatures[i] = newtonStep(pairs[2*i], pairs[2*i+1], s.effects); mode != nil {
-			modes = append(modes, mode)
+	for _, n := range normals {
+		if n.mode != nil {
+			modes = append(modes, n.mode)
 		}
 	}
 	tops, err := e.evaluate(modes)
@@ -122,27 +103,11 @@ func (e *ensemble) integrate(sections []section) ([]float64, error) {
 	}
 	out := slices.Repeat([]float64{math.NaN()}, len(sections))
 	for i, s := range sections {
-		if curvatures[i] != nil {
-			out[i], tops = laplaceIntegral(tops[0], s.effects, curvatures[i]), tops[1:]
+		if normals[i].mode != nil {
+			out[i], tops = laplaceIntegral(tops[0], s.effects, normals[i].curvatures), tops[1:]
 		}
 	}
 	return out, nil
-}
-
-// newtonStep returns the conditional mode of some effects and their curvatures, from two points that are secantStep apart
-// in each. Both are nil if the density is not concave, or the mode is too far away.
-func newtonStep(a, b point, effects []int) (mode, curvatures []float64) {
-	mode = slices.Clone(a.position())
-	for _, k := range effects {
-		h := b.position()[k] - a.position()[k]
-		curvature := (a.gradient()[k] - b.gradient()[k]) / h
-		step := a.gradient()[k] / curvature
-		if !(curvature > 0 && math.Abs(step) < maxShrinkage/secantStep*h) {
-			return nil, nil
-		}
-		mode[k], curvatures = mode[k]+step, append(curvatures, curvature)
-	}
-	return mode, curvatures
 }
 
 // laplaceIntegral returns the log integral over some effects from a point near their mode, or NaN if it is not near.

@@ -99,9 +99,13 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 		return nil, err
 	}
 	plateau, err := e.plateauMass()
+	if err != nil {
+		return nil, err
+	}
 	if plateau > negligible && !(result.OtherMode > plateau) {
 		result.OtherMode = plateau
 	}
+	err = e.fillFunnels()
 	result.Gradients = float64(w.Gradients)
 	return e.decision(result), err
 }
@@ -164,4 +168,10 @@ func (e *ensemble) decision(r kernels.LockstepResult) *adapt.Decision {
 func (w *warmup) random(chain, n int) int {
 	counter := [4]uint32{0, uint32(rng.PurposeSwap) << 24, uint32(w.Rounds), uint32(w.FirstChain + chain)}
 	return int(uint64(rng.Philox(counter, [2]uint32{uint32(w.Seed), uint32(w.Seed >> 32)})[0]) * uint64(n) >> 32)
+}
+
+// uniform is random as a number in (0, 1).
+func (w *warmup) uniform(chain int) float64 {
+	const n = 1 << 30
+	return (float64(w.random(chain, n)) + 0.5) / n
 }
