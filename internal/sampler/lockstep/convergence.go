@@ -44,10 +44,10 @@ func (e *ensemble) accepts() bool {
 	return sum/float64(len(rounds)) > e.target-acceptanceSlack
 }
 
-// column returns element k of each chain's point.
-func (r roundRecord) column(k int) []float64 {
-	out := make([]float64, len(r.chains))
-	for i, p := range r.chains {
+// column returns element k of each point: the log density if k is 0, and otherwise element k-1 of the position.
+func column(points []point, k int) []float64 {
+	out := make([]float64, len(points))
+	for i, p := range points {
 		out[i] = p[k]
 	}
 	return out
@@ -59,7 +59,7 @@ func (e *ensemble) memory(k int) float64 {
 	var xy, xx, yy float64
 	lag := e.lag()
 	for t := max(lag, len(e.history)-1-lag/4); t < len(e.history); t++ {
-		x, y := e.history[t-lag].column(k), e.history[t].column(k)
+		x, y := column(e.history[t-lag].chains, k), column(e.history[t].chains, k)
 		mx, my := numeric.Mean(x), numeric.Mean(y)
 		for i := range x {
 			a, b := x[i]-mx, y[i]-my
@@ -80,7 +80,7 @@ func (e *ensemble) drifts(k int, critical float64) bool {
 	first, last := rounds[:n], rounds[len(rounds)-n:]
 	centre := 0.0
 	for t := range n {
-		centre += (numeric.Mean(first[t].column(k)) + numeric.Mean(last[t].column(k))) / float64(2*n)
+		centre += (numeric.Mean(column(first[t].chains, k)) + numeric.Mean(column(last[t].chains, k))) / float64(2*n)
 	}
 	mean, spread := make([]float64, e.Chains), make([]float64, e.Chains)
 	for t := range n {

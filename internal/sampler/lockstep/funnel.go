@@ -29,13 +29,17 @@ type funnel struct {
 func (e *ensemble) findFunnels(points []point) (funnels []funnel) {
 	scales := slices.Concat(slices.SortedStableFunc(slices.Values(e.Sites), func(a, b []int) int { return len(a) - len(b) })...)
 	scales = scales[:min(len(scales), probedScales)]
+	values := make([][]float64, len(scales))
+	for i, k := range scales {
+		values[i] = column(points, 1+k)
+	}
 	for _, site := range e.Sites {
 		if len(site) < 2 {
 			continue
 		}
 		curvatures, steepest := e.logCurvatures(points, site), funnel{effects: site}
-		for _, k := range scales {
-			if t := taper(coordinate(points, k), curvatures); t > steepest.taper && !slices.Contains(site, k) {
+		for i, k := range scales {
+			if t := taper(values[i], curvatures); t > steepest.taper && !slices.Contains(site, k) {
 				steepest.scale, steepest.taper = k, t
 			}
 		}
@@ -75,6 +79,3 @@ func taper(x, y []float64) float64 {
 	}
 	return math.Sqrt(explained / n)
 }
-
-// coordinate returns element k of each point's position.
-func coordinate(points []point, k int) []float64 { return roundRecord{chains: points}.column(1 + k) }

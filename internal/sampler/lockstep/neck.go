@@ -58,7 +58,7 @@ func (e *ensemble) tailMass(k int, from point, at, near, far float64) float64 {
 	if !(slope < maxNeckSlope) || math.IsNaN(at) {
 		return 0
 	}
-	values := e.recent(1)[0].column(1 + k)
+	values := column(e.recent(1)[0].chains, 1+k)
 	d, variance := from.position()[k]-numeric.Mean(values), numeric.SumOfSquares(values)/float64(len(values))+minVariance
 	density := numeric.Exp(min(near-at-d*d/(2*variance), -negligible)) / math.Sqrt(2*math.Pi*variance)
 	return float64(density * (nearProbe + 1/max(slope, leastNeckSlope)))

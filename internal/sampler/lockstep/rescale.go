@@ -23,13 +23,13 @@ const (
 func (e *ensemble) fillFunnels() error {
 	points := e.latestPoints()
 	for _, f := range e.findFunnels(points) {
-		scales := coordinate(points, f.scale)
+		scales := column(points, 1+f.scale)
 		r := rescaler{ensemble: e, funnel: f, location: numeric.Mean(scales)}
 		r.width = proposalWidth * math.Sqrt(numeric.SumOfSquares(scales)/float64(len(scales)))
 		for _, k := range f.effects {
-			r.reference = append(r.reference, numeric.Mean(coordinate(points, k)))
+			r.reference = append(r.reference, numeric.Mean(column(points, 1+k)))
 		}
-		current, err := r.conditionalsAt(coordinate(e.chains, f.scale))
+		current, err := r.conditionalsAt(column(e.chains, 1+f.scale))
 		for i, rate := 0, 1.0; i < rescalings && rate >= minRescaled && err == nil; i++ {
 			rate, err = r.rescale(current)
 		}
