@@ -4,16 +4,19 @@ package store
 // changes a 1 % quantile's probability by about its Monte Carlo error.
 const NegligibleMass = 0.002
 
-// ModeSearch is the result of the search for modes that precedes the fit of a transport map.
+// ModeSearch is the result of the search for modes that precedes sampling.
 type ModeSearch struct {
 	Searches int `json:"searches"` // from dispersed starts, that converged
 	Failed   int `json:"failed"`   // searches that did not, and so checked nothing
 	Optima   int `json:"optima"`   // distinct ones that the searches ended in
 	// Incomplete says that new optima kept appearing, so that a heavier one may exist.
 	Incomplete bool `json:"incomplete"`
-	// Others are the modes besides the heaviest, by falling mass. Only the first few are recorded. If the search did
-	// not finish, those that the pilot chains of a block map have found follow.
+	// Others are the modes besides the heaviest, by falling mass. Only the first few are recorded.
 	Others []OtherMode `json:"other_modes"`
+	// Coarse says that the budget allowed fewer starts or shorter profiles than usual.
+	Coarse bool `json:"coarse,omitempty"`
+	// NotMade is why the search is no evidence against further modes, as a clause; "" if it is. Any Others still count.
+	NotMade string `json:"not_made,omitempty"`
 }
 
 // OtherMode is a mode that is not the heaviest.

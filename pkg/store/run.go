@@ -106,7 +106,7 @@ type Run struct {
 	SolverCheck *SolverCheck `json:"solver_check,omitempty"`
 	// Plan is nil in runs from before it was recorded.
 	Plan *Plan `json:"plan,omitempty"`
-	// ModeSearch is nil if no transport map was tried, or if no mode was found for one.
+	// ModeSearch is nil for a variational fit, and for a run of an earlier version that made no search.
 	ModeSearch *ModeSearch `json:"mode_search,omitempty"`
 	// Language is what the model was written in; "" for Go, and in runs from before it was recorded.
 	Language string `json:"language,omitempty"`
