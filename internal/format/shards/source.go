@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
@@ -33,32 +34,33 @@ type Streamed struct {
 	project projector
 	columns []dataset.Column
 
-	mu   sync.Mutex // guards the following fields
-	held map[int]*Shard
-	room int // the number of further shards that may be held
+	mu     sync.Mutex // guards the following fields
+	held   map[int]*Shard
+	wanted []int // the shards to hold
 }
 
-// Hold makes the table keep the shards that are read first: as many as fit in the given bytes, and at most limit.
-func (t *Streamed) Hold(bytes int64, limit int) {
+// Hold makes the table keep the listed shards once they are read: as many as fit in the given bytes.
+func (t *Streamed) Hold(bytes int64, list []int) {
 	shard := int64(0)
 	for _, size := range rowSizes(t) {
 		shard += Size * int64(size)
 	}
-	t.held, t.room = map[int]*Shard{}, min(limit, int(bytes/max(1, shard)))
+	t.held = map[int]*Shard{}
+	t.wanted = list[:min(len(list), int(bytes/max(1, shard)))]
 }
 
-// keep holds a copy of a shard if there is room. The shard itself would keep its whole part in memory.
+// keep holds a copy of a shard if it is wanted. The shard itself would keep its whole part in memory.
 func (t *Streamed) keep(i int, s *Shard) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.room == 0 || t.held[i] != nil {
+	if !slices.Contains(t.wanted, i) || t.held[i] != nil {
 		return
 	}
 	kept := &Shard{First: s.First, Rows: s.Rows, Columns: outlines(s.Columns, -1)}
 	for k, c := range s.Columns {
 		kept.Columns[k].Bytes = bytes.Clone(c.Bytes)
 	}
-	t.held[i], t.room = kept, t.room-1
+	t.held[i] = kept
 }
 
 // Stream returns the source's table. columns are its columns without elements, and data has the model's columns.

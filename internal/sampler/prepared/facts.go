@@ -24,6 +24,7 @@ func (b *builder) deriveFacts() (err error) {
 		return err
 	}
 	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (*surrogate.Rows, error) { return m.Rows.prepare(m, *c) })
+	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
 		if b.base, err = b.withFlow(); err != nil {
 			return err

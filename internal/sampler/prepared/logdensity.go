@@ -5,52 +5,87 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/posterior"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// LogDensity is the log density that the chains sampled, compiled without its gradient. It is not safe for concurrent use.
+// LogDensity evaluates the posterior's log density without its gradient. It is not safe for concurrent use.
 type LogDensity struct {
-	program *compiled.Session
-	float   tensor.DType
+	at      func(x []float64) (float64, error)
+	close   func() error
+	seconds float64
 	err     error
 }
 
-// OpenLogDensity compiles the density on the model's unconstrained space. It fails unless the chains evaluate just that,
-// on all rows at once: only then does an evaluation cost no more than one of their gradients. The caller closes it.
+// OpenLogDensity compiles the density of Posterior, and fails where that does. The caller closes it.
+//
+// Streamed rows are replaced by the run's Taylor expansion if it has one, and only the other terms are then exact.
+// Otherwise each evaluation is a pass over them, as each of the run's gradients was.
 func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
-	if err := p.densityUnavailable(); err != nil {
-		return nil, err
-	}
-	b := p.unmapped
-	if p.Form != plan.InChains || p.Facts.Gibbs || len(p.Config.Transport.Text) > 0 || len(b.LogDensity.In) != 1+len(b.Columns) {
-		return nil, errors.New("the chains evaluate the density in parts or in other coordinates")
-	}
-	f, err := tensor.Trace("log_density", b.LogDensity.Float, b.LogDensity.In, func(in []tensor.Value) []tensor.Value {
-		return b.Manifest.DataEnv(in[1:]).Apply(b.LogDensity, in[0])[:1]
-	})
+	d, err := p.Posterior()
 	if err != nil {
 		return nil, err
 	}
-	program, err := compiled.Open(wasm.Engine{}, f, b.Columns)
-	if err != nil {
-		return nil, err
+	if d.Pass == nil {
+		return compileLogDensity(d.Run.LogDensity, d.Run.Columns)
 	}
-	return &LogDensity{program: program, float: f.Float}, nil
+	if run := p.unmapped; run.Surrogate != nil && run.Surrogate.Expansion != nil {
+		f, err := posterior.PromoteFunc(run.LogDensity, len(run.Columns))
+		if err != nil {
+			return nil, err
+		}
+		return compileLogDensity(f, run.Columns)
+	}
+	at := func(x []float64) (float64, error) {
+		value, _, err := d.Pass(x)
+		return value, err
+	}
+	return &LogDensity{at: at, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
 }
 
-// At returns the log density at a position. After an engine error, which Close returns, the density is 0 everywhere.
-func (d *LogDensity) At(x []float64) float64 {
-	var out []*tensor.Array
+// compileLogDensity compiles only the value of an f64 density with a gradient, which is quicker to compile and to run.
+func compileLogDensity(density *tensor.Func, columns []dataset.Column) (*LogDensity, error) {
+	f, err := tensor.TraceLike(density, func(in []tensor.Value) []tensor.Value { return density.ApplyWith(nil, in...)[:1] })
+	if err != nil {
+		return nil, err
+	}
+	f = simplify.Run(f)
+	program, err := compiled.Open(wasm.Engine{}, f, columns)
+	if err != nil {
+		return nil, err
+	}
+	at := func(x []float64) (float64, error) {
+		out, err := program.Call(tensor.ArrayOf(tensor.F64, []int{len(x)}, x))
+		if err != nil {
+			return 0, err
+		}
+		return out[0].Float64s()[0], nil
+	}
+	d := &LogDensity{at: at, close: program.Close, seconds: math.Inf(1)}
+	if w, ok := workOf(f.Body); ok {
+		d.seconds = w.all
+	}
+	return d, nil
+}
+
+// At returns the log density at an unconstrained position. After an error, which Close returns, the density is 0
+// everywhere.
+func (d *LogDensity) At(x []float64) (value float64) {
 	if d.err == nil {
-		out, d.err = d.program.Call(tensor.ArrayOf(d.float, []int{len(x)}, x))
+		value, d.err = d.at(x)
 	}
 	if d.err != nil {
 		return math.Inf(-1)
 	}
-	return out[0].Float64s()[0]
+	return value
 }
 
+// Seconds returns a static bound on the CPU time of one evaluation, without that of reading streamed rows. It is +Inf
+// if a loop has an unknown trip count, as in an ODE solver.
+func (d *LogDensity) Seconds() float64 { return d.seconds }
+
 // Close frees the program, and returns the first error of its evaluations.
-func (d *LogDensity) Close() error { return errors.Join(d.err, d.program.Close()) }
+func (d *LogDensity) Close() error { return errors.Join(d.err, d.close()) }

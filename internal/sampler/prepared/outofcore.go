@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -24,6 +25,7 @@ type Rows struct {
 	files  plan.Document // origin of the rows, for the run's directory
 	kept   shards.Table  // the prepared rows that passes read
 	digest string
+	sample *posterior.Sample // of the prepared rows
 
 	objects *datafile.Objects // the files, if they are in object storage
 }
@@ -93,6 +95,7 @@ func (r *Rows) prepare(m Model, cfg plan.Config) (*surrogate.Rows, error) {
 		return some, nil
 	}
 	digests, totals := make([]shards.Digest, shards.Count(r.table)), make([][]float64, shards.Count(r.table))
+	r.sample = posterior.NewSample(some.cut, r.Len(), r.room/8) // each session that evaluates it has a copy
 	convert := func(x *shards.Shard) ([]model.Column, error) {
 		of, err := models(x)
 		if err != nil {
@@ -101,8 +104,11 @@ func (r *Rows) prepare(m Model, cfg plan.Config) (*surrogate.Rows, error) {
 		i := x.First / shards.Size
 		digests[i] = shards.DigestOf(x.Columns)
 		columns, sums, err := of.part(x)
+		if err != nil {
+			return nil, err
+		}
 		totals[i] = sums
-		return columns, err
+		return columns, r.sample.Add(x, columns)
 	}
 	var prepared shards.Table
 	if r.objects != nil && cfg.WorkersRead {

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -38,6 +39,8 @@ type Sampler struct {
 	Began  time.Time
 	Trace  store.Float // seconds spent tracing
 
+	posterior func() (*posterior.Density, error) // see Posterior
+
 	given      plan.Config       // before defaults were resolved
 	unmapped   *model.Reduced    // Run without its transport map
 	arranged   bool              // Run has sorted and split rows
@@ -52,6 +55,8 @@ type builder struct {
 	*Sampler
 	facts plan.Facts
 	base  *model.Reduced // that the facts describe
+
+	dominant []float64 // the heaviest known mode on unconstrained space, or nil
 
 	inChains  func() (*model.Reduced, error)  // base with its rows arranged, made on first use
 	rows      func() (*surrogate.Rows, error) // out-of-core rows, read on first use; nil if they fit in memory

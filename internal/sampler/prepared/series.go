@@ -69,6 +69,7 @@ func (s *Series) Plan(m Model) (Member, error) {
 	if out.Sampler = &p; p.Model.Model != m.Model {
 		p.Model, p.Run = m, m.Whole(p.Run.Bundle)
 		p.unmapped = p.Run
+		p.setPosterior(p.separatePosterior)
 	}
 	if m.Seed != nil {
 		p.Config.Seed, p.Chain.Seed, out.Outlined.Seed = m.Seed, *m.Seed, *m.Seed

@@ -52,12 +52,12 @@ func (b *builder) expandRows() error {
 		if sub.Plate, sub.Size, err = b.subsample(); err != nil {
 			return &plan.InputError{Err: message.Errorf("--kernel %s: %w", c.Kernel, err)}
 		}
-		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, sub)
+		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, sub)
 		x.Subsample, x.Blocks = fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
 	} else if rows != nil {
-		b.expanded, x.Failure = surrogate.OfOutOfCore(c.Context, b.Engine, b.base, rows, c.Threads(), known)
+		b.expanded, x.Failure = surrogate.OfOutOfCore(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant)
 	} else {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), c.Threads(), known)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), c.Threads(), known, b.dominant)
 	}
 	switch {
 	case x.Failure == nil:

@@ -20,6 +20,7 @@ type optimizer struct {
 	prior   *priorTerms
 	n       int       // number of values
 	count   int       // number of rows
+	origin  []float64 // the values at the origin of unconstrained space
 	penalty []float64 // precision of a zero-centred ridge penalty, per value
 }
 
@@ -32,7 +33,7 @@ const (
 	// at the maximum.
 	tolerance = 1e-3
 	// A weakly identified value, such as the effect of a group without any failures, has a distant maximum or none. A
-	// ridge penalty of 1% of its initial curvature keeps it close. The cap makes the penalty negligible for
+	// ridge penalty of 1% of its curvature at the origin keeps it close. The cap makes the penalty negligible for
 	// well-identified values.
 	penaltyFraction, maxPenalty = 1e-2, 0.05
 	// Bounds on the Levenberg-Marquardt damping, which is added to the diagonal if a Newton step fails to ascend.
@@ -46,13 +47,25 @@ type iterate struct {
 	curvature []float64 // absCurvature of the objective, computed on demand
 }
 
+// errNotFinite means that a search cannot begin. The origin is the last start to be tried.
+var errNotFinite = errors.New("the likelihood of the rows is not finite where all unconstrained parameters are 0")
+
+// search returns the expansion about the maximum that it reaches from the values start.
+func (f *optimizer) search(rows *mapreduce.Holder, start []float64) (_ *bundle.Expansion, err error) {
+	g := *f
+	if start, g.penalty, err = f.warmStart(rows, f.count, start); err != nil {
+		return nil, err
+	}
+	return g.find(start)
+}
+
 func (f *optimizer) find(x []float64) (*bundle.Expansion, error) {
 	at, err := f.evaluate(x, mapreduce.Hessian)
 	if err != nil {
 		return nil, err
 	}
 	if !numeric.IsFinite(at.all.Value) {
-		return nil, errors.New("the likelihood of the rows is not finite where all unconstrained parameters are 0")
+		return nil, errNotFinite
 	}
 	if at, err = f.maximize(at, tolerance); err != nil {
 		return nil, err
@@ -119,22 +132,35 @@ func (f *optimizer) newton(at *iterate, near float64) (*iterate, error) {
 	return at, nil
 }
 
-// evaluate evaluates the objective at x.
+// evaluate evaluates the objective at x. The first evaluation, which must be of a Hessian, sets the penalty.
 func (f *optimizer) evaluate(x []float64, order mapreduce.Order) (*iterate, error) {
-	sums, err := f.rows.Sums(f.ctx, order, [][]float64{x})
+	positions := [][]float64{x}
+	if f.penalty == nil && !slices.Equal(x, f.origin) { // at a mode, a weakly identified value has no curvature left
+		positions = append(positions, f.origin)
+	}
+	sums, err := f.rows.Sums(f.ctx, order, positions)
 	if err != nil {
 		return nil, err
 	}
-	p := &iterate{x: x, rows: sums[0]}
+	if f.penalty == nil {
+		for i := range x {
+			curvature := -sums[len(sums)-1].Hessian[i*f.n+i]
+			if math.IsNaN(curvature) {
+				curvature = -sums[0].Hessian[i*f.n+i]
+			}
+			f.penalty = append(f.penalty, min(penaltyFraction*max(0, curvature), maxPenalty))
+		}
+	}
+	return f.objective(x, sums[0])
+}
+
+// objective adds the prior terms and the penalty to the sum over the rows at x.
+func (f *optimizer) objective(x []float64, rows mapreduce.Sum) (p *iterate, err error) {
+	p = &iterate{x: x, rows: rows}
 	if p.all, err = f.prior.at(x); err != nil {
 		return nil, err
 	}
 	p.all.Add(&p.rows)
-	if f.penalty == nil && order == mapreduce.Hessian {
-		for i := range x {
-			f.penalty = append(f.penalty, min(penaltyFraction*max(0, -p.rows.Hessian[i*f.n+i]), maxPenalty))
-		}
-	}
 	for i, v := range x {
 		p.all.Value -= float64(float64(f.penalty[i]*v) * v / 2)
 		p.all.Gradient[i] -= float64(f.penalty[i] * v)

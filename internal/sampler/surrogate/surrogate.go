@@ -20,13 +20,17 @@ import (
 const MaxValues = 2000
 
 // Of returns a model's bundle with the rows of its largest plate replaced by an expansion. threads is the number of
-// threads for the passes. known is the expansion of a resumed run, or nil.
-func Of(ctx context.Context, eng engine.Engine, r *bundle.Reduced, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
+// threads for the passes. known is the expansion of a resumed run, or nil. start is the unconstrained position at which
+// the search for the centre begins; nil means the origin.
+func Of(
+	ctx context.Context, eng engine.Engine, r *bundle.Reduced, threads int,
+	known *bundle.Expansion, start []float64,
+) (*bundle.Reduced, error) {
 	c, err := r.Cut("")
 	if err != nil {
 		return nil, err
 	}
-	return expand(ctx, eng, r, c, nil, threads, known)
+	return expand(ctx, eng, r, c, nil, threads, known, start)
 }
 
 // Transitions returns the number of transitions on a bundle's expansion between two passes over the rows. It is higher
@@ -43,12 +47,15 @@ type Rows struct {
 }
 
 // OfOutOfCore is Of for an out-of-core model.
-func OfOutOfCore(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
+func OfOutOfCore(
+	ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int,
+	known *bundle.Expansion, start []float64,
+) (*bundle.Reduced, error) {
 	c, err := r.CutMany(rows.Totals)
 	if err != nil {
 		return nil, err
 	}
-	return expand(ctx, eng, r, c, rows.Table, threads, known)
+	return expand(ctx, eng, r, c, rows.Table, threads, known, start)
 }
 
 // DefaultRows is the default subsample size. With second-order control variates it suffices for most regressions, and
@@ -65,7 +72,10 @@ type Subsample struct {
 
 // Subsampled is like Of (or OfOutOfCore, if rows is not nil), and adds the program that estimates the log density from
 // a subsample. It fills in the defaults in s.
-func Subsampled(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int, known *bundle.Expansion, s *Subsample) (*bundle.Reduced, error) {
+func Subsampled(
+	ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int,
+	known *bundle.Expansion, start []float64, s *Subsample,
+) (*bundle.Reduced, error) {
 	c, table, err := CutOf(r, rows, s.Plate)
 	if err != nil {
 		return nil, err
@@ -78,7 +88,7 @@ func Subsampled(ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows 
 	} else if rows != nil && s.Plate != own {
 		return nil, fmt.Errorf("plate %q: the rows that don't fit in memory are those of %q, so the subsample must be from that plate", s.Plate, own)
 	}
-	out, err := expand(ctx, eng, r, c, table, threads, known)
+	out, err := expand(ctx, eng, r, c, table, threads, known, start)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +127,10 @@ func (s *Subsample) resolveSize(rows int) error {
 }
 
 // expand expands the rows of a cut. Without a table they are in r's columns.
-func expand(ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce.Cut, table shards.Table, threads int, known *bundle.Expansion) (*bundle.Reduced, error) {
+func expand(
+	ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce.Cut, table shards.Table, threads int,
+	known *bundle.Expansion, start []float64,
+) (*bundle.Reduced, error) {
 	if p := c.Values.Out[0].Shape[0]; p > MaxValues {
 		return nil, fmt.Errorf("the rows depend on %d values, and an expansion is quadratic in them: want at most %d", p, MaxValues)
 	}
@@ -135,15 +148,21 @@ func expand(ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce
 			return nil, err
 		}
 		defer func() { err = errors.Join(err, p.Close()) }()
-		start, err := own.start()
+		origin, err := own.values(make([]float64, r.Manifest.Dimension))
 		if err != nil {
 			return nil, err
 		}
-		f := &optimizer{ctx: ctx, rows: p, prior: own, n: len(start), count: c.Rows}
-		if start, f.penalty, err = f.warmStart(p, c.Rows, start); err != nil {
-			return nil, err
+		f := &optimizer{ctx: ctx, rows: p, prior: own, n: len(origin), count: c.Rows, origin: origin}
+		if start != nil {
+			values, err := own.values(start)
+			if err != nil {
+				return nil, err
+			}
+			if x, err := f.search(p, values); !errors.Is(err, errNotFinite) { // a subsample's mode may rule out other rows
+				return x, err
+			}
 		}
-		return f.find(start)
+		return f.search(p, origin)
 	})
 }
 
@@ -166,9 +185,14 @@ func newPriorTerms(eng engine.Engine, c *reduce.Cut, columns []dataset.Column) (
 	return o, err
 }
 
-// start returns the values at the origin of unconstrained space.
-func (o *priorTerms) start() ([]float64, error) {
-	out, err := chain.EvaluateOnData(o.engine, o.cut.Values, o.columns)
+// values returns the rows' values at an unconstrained position.
+func (o *priorTerms) values(position []float64) ([]float64, error) {
+	e, err := chain.NewEvaluator(o.engine, o.cut.Values, o.columns...)
+	if err != nil {
+		return nil, err
+	}
+	defer e.Close()
+	out, err := e.At(position)
 	if err != nil {
 		return nil, err
 	}

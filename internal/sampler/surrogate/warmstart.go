@@ -1,8 +1,10 @@
 package surrogate
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -23,8 +25,13 @@ const (
 	chordSteps = 8
 )
 
-// SubsetShards returns the largest number of shards in the subset of a table with count shards.
-func SubsetShards(count int) int { return (count + partShards/2) / partShards }
+// SubsetShards returns the shards in the subset of a table with count shards.
+func SubsetShards(count int) (list []int) {
+	for i := partShards / 2; i < count-1; i += partShards { // the last shard may be short
+		list = append(list, i)
+	}
+	return list
+}
 
 // warmStart returns a point near the maximum and its penalty. If the subset is uninformative, it returns start and no
 // penalty.
@@ -43,26 +50,60 @@ func (f *optimizer) warmStart(rows *mapreduce.Holder, all int, start []float64) 
 			return start, nil, nil
 		}
 	}
-	if at, err = some.maximize(at, subsetTolerance); err != nil {
+	maximum, err := some.maximize(at, subsetTolerance)
+	if err != nil {
 		return start, nil, err
+	}
+	candidates := []*iterate{maximum}
+	if !slices.Equal(start, f.origin) { // a subset of sorted rows may lead away from the given mode
+		candidates = append(candidates, at)
 	}
 	near := *f
 	near.penalty = some.penalty
-	x, err = near.chordMethod(at)
+	at, onAll, err := near.highest(candidates)
+	if err != nil {
+		return start, nil, err
+	}
+	x, err = near.chordMethod(at, onAll)
 	return x, some.penalty, err
 }
 
-// chordMethod takes Newton steps with a fixed Hessian for as long as they converge.
-func (f *optimizer) chordMethod(at *iterate) ([]float64, error) {
+// highest returns the candidate with the highest objective on all rows, and that objective with its gradient. It makes
+// one pass.
+func (f *optimizer) highest(candidates []*iterate) (best, onAll *iterate, err error) {
+	var positions [][]float64
+	for _, c := range candidates {
+		positions = append(positions, c.x)
+	}
+	sums, err := f.rows.Sums(f.ctx, mapreduce.Gradient, positions)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i, c := range candidates {
+		at, err := f.objective(c.x, sums[i])
+		if err != nil {
+			return nil, nil, err
+		}
+		if best == nil || cmp.Less(onAll.all.Value, at.all.Value) { // NaN is the lowest
+			best, onAll = c, at
+		}
+	}
+	return best, onAll, nil
+}
+
+// chordMethod takes Newton steps with the fixed Hessian of at for as long as they converge. now is the objective on all
+// rows at the same point.
+func (f *optimizer) chordMethod(at, now *iterate) (_ []float64, err error) {
 	a := negative(at.all.Hessian)
 	if !lanes.Factor(a, f.n) {
 		return at.x, nil
 	}
 	best, x, left := at.x, at.x, math.Inf(1)
-	for range chordSteps {
-		now, err := f.evaluate(x, mapreduce.Gradient)
-		if err != nil {
-			return nil, err
+	for k := range chordSteps {
+		if k > 0 {
+			if now, err = f.evaluate(x, mapreduce.Gradient); err != nil {
+				return nil, err
+			}
 		}
 		step := dense.CholeskySolve(f.n, a, now.all.Gradient)
 		distance := lanes.Dot(step, now.all.Gradient)
@@ -88,10 +129,7 @@ type shardSubset struct {
 }
 
 func newShardSubset(rows *mapreduce.Holder, all int) *shardSubset {
-	p := &shardSubset{Holder: rows}
-	for i := partShards / 2; i < rows.Count()-1; i += partShards { // the last shard may be short
-		p.list = append(p.list, i)
-	}
+	p := &shardSubset{Holder: rows, list: SubsetShards(rows.Count())}
 	p.each = float64(all) / float64(len(p.list)*chain.ShardRows)
 	return p
 }

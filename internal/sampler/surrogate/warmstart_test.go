@@ -56,7 +56,7 @@ func TestManyShards(t *testing.T) {
 }
 
 // expansion returns the expansion of a model's rows.
-func expansion[D any](t *testing.T, fn func(*model.Context, D), data model.Data) *model.Expansion {
+func expansion[D any](t *testing.T, fn func(*model.Context, D), data model.Data, start ...float64) *model.Expansion {
 	t.Helper()
 	m, err := model.New("m", tensor.F64, fn, data)
 	if err != nil {
@@ -66,7 +66,7 @@ func expansion[D any](t *testing.T, fn func(*model.Context, D), data model.Data)
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := Of(t.Context(), wasm.Engine{}, m.Whole(b), 0, nil)
+	out, err := Of(t.Context(), wasm.Engine{}, m.Whole(b), 0, nil, start)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,125 @@
+package posterior
+
+// This file builds the density of a subsample.
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+)
+
+// InMemory returns the density of an unreduced f64 model m. reduced is m with its sufficient statistics, and run is
+// reduced, arranged or not.
+func InMemory(m, reduced, run *bundle.Reduced) (*Density, error) {
+	d := &Density{Model: m, Run: run}
+	c, err := cutManyRows(m, reduced)
+	inseparable := errors.Is(err, bundle.ErrSummed) || errors.As(err, new(*reduce.Obstacle))
+	if err != nil && !inseparable {
+		return nil, err
+	}
+	if c == nil {
+		return d, nil
+	}
+	rows := chooseRows(c.Rows, sampleSize(c))
+	var added []dataset.Column
+	for i, a := range c.Shared {
+		added = append(added, dataset.ColumnOf(fmt.Sprint("shared:", i), a))
+	}
+	for i := range c.Columns {
+		added = append(added, sampledColumn(c, i, rows))
+	}
+	sub, err := subsample(m, c, len(rows), added)
+	if errors.Is(err, errNoGradient) { // Run has the custom derivative that is missing
+		return d, nil
+	} else if err != nil {
+		return nil, err
+	}
+	d.Weight = float64(c.Rows) / float64(len(rows))
+	if d.Subsample, err = sub.Reduce(sub.Columns, false); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// cutManyRows separates the rows of m that reduced still reads, or returns nil if those are too few for a subsample.
+//
+// A subsample of reduced itself would be far noisier: its rows may have very unequal weights, and a term that has a
+// sufficient statistic would no longer cancel the sampling error of the others.
+func cutManyRows(m, reduced *bundle.Reduced) (*reduce.Cut, error) {
+	isLong := func(c dataset.Column) bool { return tensor.NumElements(c.Shape) >= minSaving*minRows }
+	if !slices.ContainsFunc(reduced.Read, isLong) {
+		return nil, nil
+	}
+	if len(reduced.Sums) == 0 {
+		reduced = m
+	}
+	c, err := reduced.Cut("")
+	if err != nil {
+		return nil, err
+	}
+	read := c.Rows
+	if reduced != m {
+		rows := read
+		if i := slices.IndexFunc(reduced.Sums, func(s reduce.Sum) bool { return s.Kinds == read }); i >= 0 {
+			rows = reduced.Sums[i].Rows
+		}
+		f, err := m.PlainDensity()
+		if err != nil {
+			return nil, err
+		}
+		data := func(param int) *tensor.Array { return m.Columns[param-1].Shared() }
+		if c, err = reduce.CutRows(simplify.Run(f), data, rows); err != nil {
+			return nil, err
+		}
+	}
+	if read < minSaving*sampleSize(c) {
+		return nil, nil
+	}
+	return c, nil
+}
+
+var errNoGradient = errors.New("the density of a subsample has no gradient")
+
+// subsample returns the unreduced model Rest + (c.Rows / size) × the sum over size rows. m is in f64, and its cut in any
+// precision. Its columns are m's and then added: the cut's shared data, and those rows of its columns.
+func subsample(m *bundle.Reduced, c *reduce.Cut, size int, added []dataset.Column) (*bundle.Reduced, error) {
+	sum, err := c.Sum(size)
+	if err != nil {
+		return nil, err
+	}
+	params := slices.Clone(sum.In[len(sum.In)-len(added):])
+	for i, column := range added {
+		params[i].Name = bundle.DataPrefix + column.Name
+	}
+	columns := slices.Concat(m.Columns, added)
+	b, err := variant(m.Bundle, columns, func(f *tensor.Func) (*tensor.Func, error) {
+		return retrace(f, slices.Concat(f.In, params), func(args []tensor.Value) []tensor.Value {
+			return f.ApplyWith(nil, args[:len(f.In)]...)
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	own := len(m.LogDensity.In)
+	f, err := retrace(m.LogDensity, slices.Concat(m.LogDensity.In, params), func(args []tensor.Value) []tensor.Value {
+		values := applyPromoted(c.Values, args[:own]...)[0]
+		rest := applyPromoted(c.Rest, args[:own]...)[0]
+		count := tensor.In(values, int32(size))
+		rows := applyPromoted(sum, append([]tensor.Value{values, count}, args[own:]...)...)[0]
+		return []tensor.Value{rest.Add(rows.Mul(float64(c.Rows) / float64(size)))}
+	})
+	if err != nil {
+		return nil, err
+	}
+	b.Density = simplify.Run(f)
+	if b.LogDensity, err = bundle.WithGradient(b.Density, false); err != nil {
+		return nil, fmt.Errorf("%w: %w", errNoGradient, err)
+	}
+	return b.Whole(columns), nil
+}

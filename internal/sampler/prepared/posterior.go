@@ -1,0 +1,99 @@
+package prepared
+
+// This file provides the posterior's exact density on every route.
+
+import (
+	"errors"
+	"slices"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/posterior"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// Posterior returns the density of the posterior in f64, on the model's own unconstrained space. It is made on first
+// use. The error is a clause that says why there is none.
+func (p *Sampler) Posterior() (*posterior.Density, error) {
+	isDrawn := func(s model.SiteInfo) bool { return s.Drawn }
+	isCircular := func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == structure.Circular }
+	switch sites := p.Bundle.Manifest.Sites; {
+	case p.Model.BlackBox() != nil:
+		return nil, errors.New("the density is a black-box function")
+	case slices.ContainsFunc(sites, isDrawn):
+		return nil, errors.New("the model has discrete parameters that are sampled")
+	case slices.ContainsFunc(sites, isCircular):
+		return nil, errors.New("the density is periodic in a circular parameter")
+	case len(p.Bundle.LogDensity.In) != 1+len(p.Model.Columns):
+		return nil, errors.New("the density subsamples its data")
+	case p.posterior == nil:
+		return nil, errors.New("the model has no plan")
+	}
+	return p.posterior()
+}
+
+// setPosterior sets the function that makes the result of Posterior.
+func (p *Sampler) setPosterior(build func() (*posterior.Density, error)) {
+	p.posterior = sync.OnceValues(func() (d *posterior.Density, err error) {
+		err = chain.Guard(func() (err error) {
+			d, err = build()
+			return err
+		})
+		return d, err
+	})
+}
+
+// offerPosterior enables Posterior. base and inChains must still be in the model's own coordinates.
+func (b *builder) offerPosterior() {
+	base, inChains := b.base, b.inChains
+	otherTarget := b.given.IsVariational() || b.given.Traits().Likelihood == settings.SubsampledLikelihood
+	switch {
+	case b.Model.Rows != nil:
+		b.setPosterior(b.streamedPosterior)
+	case otherTarget || b.Model.Precision() != model.F64:
+		b.setPosterior(b.separatePosterior)
+	default:
+		b.setPosterior(func() (*posterior.Density, error) {
+			run, err := inChains()
+			if err != nil {
+				return nil, err
+			}
+			return posterior.InMemory(b.Model.Whole(b.Bundle), base, run)
+		})
+	}
+}
+
+// separatePosterior makes a density that the chains do not share. Its rows are not arranged, since that would keep
+// another copy of them, in f64.
+func (p *Sampler) separatePosterior() (_ *posterior.Density, err error) {
+	whole := p.Model.Whole(p.Bundle)
+	if p.Model.Precision() != model.F64 {
+		if whole, err = posterior.Promote(whole); err != nil {
+			return nil, err
+		}
+	}
+	run := whole
+	if p.given.Reduce {
+		if run, err = whole.Reduce(whole.Columns, false); err != nil {
+			return nil, err
+		}
+	}
+	return posterior.InMemory(whole, run, run)
+}
+
+// streamedPosterior makes the density of out-of-core rows.
+func (b *builder) streamedPosterior() (*posterior.Density, error) {
+	rows, err := b.rows()
+	if err != nil {
+		return nil, err
+	}
+	whole := b.Model.Whole(b.Bundle)
+	cut, table, err := surrogate.CutOf(whole, rows, "")
+	if err != nil {
+		return nil, err
+	}
+	return posterior.Streamed(b.given.Context, whole, cut, table, b.Model.Rows.sample, b.given.Threads())
+}
