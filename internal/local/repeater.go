@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,7 @@ type Repeater struct {
 type sharedPlan struct {
 	*prepared.Sampler
 	program func() (*chain.Program, error) // nil if each run compiles its own
+	modes   *store.ModeSearch              // of a run that reuses the plan; otherwise nil
 }
 
 // Run returns the same draws as the function Run, for a configuration with one chain and a seed. It reports the
@@ -49,6 +51,7 @@ func (r *Repeater) Run(ctx context.Context, cfg plan.Config, done func(share flo
 	if err != nil {
 		return nil, err
 	}
+	run.ModeSearch = cmp.Or(p.modes, run.ModeSearch)
 	if announce != nil {
 		announce(run.Plan)
 	}
@@ -125,7 +128,11 @@ func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	}
 	if first := r.made[key]; first != nil {
 		start, err := first.StartOf(cfg.Init)
-		return first, start, err
+		if err != nil {
+			return nil, start, err
+		}
+		unlock()
+		return r.reuse(first, cfg, start)
 	}
 	p := &sharedPlan{}
 	cfg.OnMapFit = unlock // no other run can use this plan, so none needs to wait for it
@@ -143,6 +150,21 @@ func (r *Repeater) prepare(cfg plan.Config) (*sharedPlan, chain.Start, error) {
 	}
 	r.made[key] = p
 	return p, p.Starts[0], nil
+}
+
+// reuse returns the plan of an earlier run with this run's own search for modes, or a new plan if that changes it.
+func (r *Repeater) reuse(first *sharedPlan, cfg plan.Config, start chain.Start) (_ *sharedPlan, _ chain.Start, err error) {
+	p := *first
+	if p.modes, err = p.SearchModes(cfg.Context, *cfg.Seed, []chain.Start{start}); err != nil || !p.ChangesPlan(p.modes) {
+		return &p, start, err
+	}
+	r.Tracing.Lock()
+	defer r.Tracing.Unlock()
+	own, err := prepared.New(cfg, r.Model)
+	if err != nil {
+		return nil, start, err
+	}
+	return &sharedPlan{Sampler: own}, own.Starts[0], nil
 }
 
 // Close frees the programs. No Run may be under way.

@@ -92,6 +92,10 @@ func trace(cfg plan.Config, m prepared.Model) (*prepared.Sampler, error) {
 		end()
 		end = Stage(cfg.Stage, "fitting a transport map (--kernel nuts samples without one)")
 	}
+	cfg.OnModeSearch = func() {
+		end()
+		end = Stage(cfg.Stage, "searching for modes")
+	}
 	return prepared.New(cfg, m)
 }
 

@@ -14,7 +14,7 @@ import (
 
 // RunSeeds samples a model once for each seed, in memory and on one thread, and passes each run's draws to use. The
 // draws and checks are those of Run with the same seed, for kernels such as nuts whose program has all rows. The model is
-// traced and compiled once, unless a transport map is tried: that makes the plan depend on the seed.
+// traced and compiled once, unless the plan depends on the seed, as it does with a transport map.
 func RunSeeds(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []uint64, use func(results.Draws) error) (err error) {
 	p, err := prepared.New(cfg, m)
 	if err != nil {
@@ -33,6 +33,15 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []ui
 	}
 	defer func() { err = errors.Join(err, compiled.Close()) }()
 	for _, run.Seed = range seeds {
+		if run.ModeSearch, err = p.SearchModes(ctx, run.Seed, p.Starts); err != nil {
+			return err
+		}
+		if p.ChangesPlan(run.ModeSearch) {
+			if err := runEachSeed(ctx, cfg, m, []uint64{run.Seed}, use); err != nil {
+				return err
+			}
+			continue
+		}
 		program := compiled.WithSeed(run.Seed)
 		d, err := sample(ctx, prepared.Member{Sampler: p, Outlined: run}, program, p.Starts)
 		if err == nil {

@@ -3,6 +3,10 @@ package laplace
 import (
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file recognises variance-component models: each group of x holds independent normal effects with mean 0, whose
@@ -36,24 +40,24 @@ func (c component) precision(theta []float64) float64 {
 	if c.scale < 0 {
 		return 0
 	}
-	return exp(-2 * theta[c.scale])
+	return numeric.Exp(-2 * theta[c.scale])
 }
 
 // components returns one for each group, or nil unless all groups have that form. No group may have edges of its own.
-func (p *problem) components() (out []component) {
-	theta := scale(p.normals(len(p.transformed)), 0.01)
-	for k, transformed := range p.transformed {
+func components(p *marginal.Problem) (out []component) {
+	theta := vec.Scale(p.Normals(len(p.Transformed)), 0.01)
+	for k, transformed := range p.Transformed {
 		if transformed {
 			theta[k] = 0
 		}
 	}
-	origin := make([]float64, len(p.z))
-	base := p.at(theta, origin).local
-	for i := range len(p.groups) - 1 {
-		c, found := component{from: p.groups[i], to: p.groups[i+1]}, false
+	origin := make([]float64, len(p.Z))
+	base := p.At(theta, origin).Local
+	for i := range len(p.Groups) - 1 {
+		c, found := component{from: p.Groups[i], to: p.Groups[i+1]}, false
 		for k := 0; k < len(theta) && !found; k++ {
 			c.scale = k
-			found = p.transformed[k] && p.identify(&c, theta, base)
+			found = p.Transformed[k] && identify(p, &c, theta, base)
 		}
 		if !found {
 			return nil
@@ -68,41 +72,41 @@ func (p *problem) components() (out []component) {
 //
 // At x = 0 all effects are 0, whatever t is. So the gradient there changes with t only by the unit of x, and the curvature
 // in the effects only by their prior precision. One value of t determines both, and another tests them.
-func (p *problem) identify(c *component, theta, base []float64) bool {
+func identify(p *marginal.Problem, c *component, theta, base []float64) bool {
 	const step, tolerance = 0.01, 1e-6
 	size := c.to - c.from
 	// measure returns the unit of x at t, relative to that at 0, and the curvature in that unit.
 	measure := func(t float64) (unit, curvature []float64) {
-		at, x := moved(theta, c.scale, t), make([]float64, len(base))
+		at, x := vec.Moved(theta, c.scale, t), make([]float64, len(base))
 		before := base
 		if t != 0 {
-			before = p.at(at, x).local
+			before = p.At(at, x).Local
 		}
 		for j := c.from; j < c.to; j++ {
 			if x[j] = step; before[j] != 0 {
 				x[j] *= base[j] / before[j]
 			}
 		}
-		after := p.at(at, x).local
-		unit = scale(slices.Clone(x[c.from:c.to]), 1/step)
-		return unit, multiply(slope(after[c.from:c.to], before[c.from:c.to], step), unit)
+		after := p.At(at, x).Local
+		unit = vec.Scale(slices.Clone(x[c.from:c.to]), 1/step)
+		return unit, vec.Multiply(vec.Slope(after[c.from:c.to], before[c.from:c.to], step), unit)
 	}
 	_, curvature := measure(0)
 	unitAbove, above := measure(1)
 	unitBelow, below := measure(-1)
-	down, up := exp(-2)-1, exp(2)-1 // the changes of e^−2t
+	down, up := numeric.Exp(-2)-1, numeric.Exp(2)-1 // the changes of e^−2t
 	c.a, c.b = make([]float64, size), make([]float64, size)
 	for j := range size {
 		if base[c.from+j] == 0 { // a level without rows has only its prior, whose curvature gives the unit
-			unitAbove[j], unitBelow[j] = math.Sqrt(exp(-2)*curvature[j]/above[j]), math.Sqrt(exp(2)*curvature[j]/below[j])
-			above[j], below[j] = float64(exp(-2)*curvature[j]), float64(exp(2)*curvature[j])
+			unitAbove[j], unitBelow[j] = math.Sqrt(numeric.Exp(-2)*curvature[j]/above[j]), math.Sqrt(numeric.Exp(2)*curvature[j]/below[j])
+			above[j], below[j] = float64(numeric.Exp(-2)*curvature[j]), float64(numeric.Exp(2)*curvature[j])
 		}
-		share, prior := (square(unitBelow[j])-1)/up, (below[j]-curvature[j])/up
-		if !(math.Abs((square(unitAbove[j])-1)/down-share) < tolerance && math.Abs(share-0.5) < 0.5+tolerance &&
+		share, prior := (vec.Square(unitBelow[j])-1)/up, (below[j]-curvature[j])/up
+		if !(math.Abs((vec.Square(unitAbove[j])-1)/down-share) < tolerance && math.Abs(share-0.5) < 0.5+tolerance &&
 			math.Abs((above[j]-curvature[j])/down-prior) < 1e3*tolerance*prior) {
 			return false
 		}
-		share = clamp(share, 0, 1)
+		share = vec.Clamp(share, 0, 1)
 		c.a[j], c.b[j] = (1-share)/prior, share/prior
 	}
 	return true

@@ -12,9 +12,6 @@
 // Many poorly determined scales are too much for that fit. If they belong to independent effects, as in MRP, spectral.go
 // gives the map of x in nearly closed form.
 //
-// FitBlocks, in the files block*.go, builds a map that factorises a fixed quadratic in each step instead, for models with
-// many scales or dense effects: see docs/adr/0081-block-maps.md.
-//
 // Sources: Osmundsen, Kleppe & Liesenfeld (2021), "Importance sampling-based transport map Hamiltonian Monte Carlo for
 // Bayesian hierarchical models"; Rue, Martino & Chopin (2009), "Approximate Bayesian inference for latent Gaussian models
 // by using integrated nested Laplace approximations".

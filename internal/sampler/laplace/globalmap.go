@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // The splines of a wide element have their knots at the integers from −lastKnot to lastKnot.
@@ -39,13 +39,13 @@ type path struct {
 // hat returns the piecewise linear function that is 1 at knot j and 0 at the others, its derivative, and its integral
 // from 0.
 func hat(j int, u float64) (value, derivative, integral float64) {
-	inside := clamp(u, -lastKnot, lastKnot)
-	x := clamp(inside-float64(j-lastKnot), -1, 1)
+	inside := vec.Clamp(u, -lastKnot, lastKnot)
+	x := vec.Clamp(inside-float64(j-lastKnot), -1, 1)
 	value = 1 - math.Abs(x)
 	if inside == u && value > 0 {
 		derivative = -math.Copysign(1, x)
 	}
-	return value, derivative, hatArea(x) - hatArea(clamp(float64(lastKnot-j), -1, 1)) + float64((u-inside)*value)
+	return value, derivative, hatArea(x) - hatArea(vec.Clamp(float64(lastKnot-j), -1, 1)) + float64((u-inside)*value)
 }
 
 // hatArea is the integral of 1 − |x| from 0.
@@ -53,60 +53,41 @@ func hatArea(x float64) float64 { return x - float64(x*math.Abs(x)/2) }
 
 // at returns θ, the log determinant up to a constant, and a function from the gradient in θ to that in q.
 func (m *globalMap) at(q []float64) (theta []float64, logDet float64, pull func([]float64) []float64) {
-	u := plus(m.shift, 1, multiply(slices.Clone(q), m.gain))
+	u := vec.Plus(m.shift, 1, vec.Multiply(slices.Clone(q), m.gain))
 	theta = slices.Clone(m.centre)
 	wide := len(m.paths)
 	logScale, rise := make([]float64, len(m.root)), make([]float64, wide)
 	for k, path := range m.paths {
 		for j := range knots {
 			value, _, integral := hat(j, u[k])
-			addScaled(theta, integral, path.slopes[j])
-			addScaled(logScale, value, path.logScales[j])
+			vec.AddScaled(theta, integral, path.slopes[j])
+			vec.AddScaled(logScale, value, path.logScales[j])
 			rise[k] += float64(value * path.slopes[j][path.axis])
 		}
 	}
-	scales := each(logScale, exp)
+	scales := vec.Each(logScale, numeric.Exp)
 	for i, r := range m.root {
-		addScaled(theta, u[wide+i]*scales[i], r)
+		vec.AddScaled(theta, u[wide+i]*scales[i], r)
 	}
-	return theta, numeric.Sum(each(rise, log)) + numeric.Sum(logScale), func(gradient []float64) []float64 {
+	return theta, numeric.Sum(vec.Each(rise, numeric.Log)) + numeric.Sum(logScale), func(gradient []float64) []float64 {
 		out, toScale := make([]float64, len(u)), make([]float64, len(m.root))
 		for i, r := range m.root {
-			out[wide+i] = dot(r, gradient) * scales[i]
+			out[wide+i] = vec.Dot(r, gradient) * scales[i]
 			toScale[i] = float64(out[wide+i]*u[wide+i]) + 1
 		}
 		for k, path := range m.paths {
 			for j := range knots {
 				value, derivative, _ := hat(j, u[k])
-				out[k] += float64(value*dot(path.slopes[j], gradient)) +
-					float64(derivative*(dot(path.logScales[j], toScale)+path.slopes[j][path.axis]/rise[k]))
+				out[k] += float64(value*vec.Dot(path.slopes[j], gradient)) +
+					float64(derivative*(vec.Dot(path.logScales[j], toScale)+path.slopes[j][path.axis]/rise[k]))
 			}
 		}
-		return multiply(out, m.gain)
+		return vec.Multiply(out, m.gain)
 	}
 }
 
 // along returns θ where element k of q is u and the others are 0.
 func (m *globalMap) along(k int, u float64) []float64 {
-	theta, _, _ := m.at(moved(make([]float64, len(m.centre)), k, u))
+	theta, _, _ := m.at(vec.Moved(make([]float64, len(m.centre)), k, u))
 	return theta
-}
-
-// rootOf returns the columns of L⁻ᵀ as vectors in all of θ, where L·Lᵀ is the precision of the free elements.
-func rootOf(precision []float64, free []int, globals int) [][]float64 {
-	n := len(free)
-	l := slices.Clone(precision)
-	lanes.Factor(l, n)
-	root := make([][]float64, n)
-	for c := range root {
-		root[c] = make([]float64, globals)
-		root[c][free[c]] = 1
-		for i := c; i >= 0; i-- {
-			for j := i + 1; j <= c; j++ {
-				root[c][free[i]] -= float64(l[j*n+i] * root[c][free[j]])
-			}
-			root[c][free[i]] /= l[i*n+i]
-		}
-	}
-	return root
 }

@@ -7,6 +7,12 @@ import (
 	"testing"
 
 	"gonum.org/v1/gonum/mat"
+
+	"github.com/drey-sampler/drey/internal/dev/testmodels"
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 func TestElementaryFunctions(t *testing.T) {
@@ -22,11 +28,11 @@ func TestElementaryFunctions(t *testing.T) {
 		xs = append(xs, random.NormFloat64()*math.Exp(4*random.Float64()))
 	}
 	for _, x := range xs {
-		check("exp", x, exp(x), math.Exp(x))
-		check("log", x, log(x), math.Log(x))
+		check("exp", x, numeric.Exp(x), math.Exp(x))
+		check("log", x, numeric.Log(x), math.Log(x))
 	}
 	for epsilon := 0.01; epsilon < 2; epsilon += 0.01 {
-		tangent, sine := rotation(epsilon)
+		tangent, sine := transportmap.rotation(epsilon)
 		check("tan", epsilon/2, tangent, math.Tan(epsilon/2))
 		check("sin", epsilon, sine, math.Sin(epsilon))
 	}
@@ -36,33 +42,33 @@ func TestElementaryFunctions(t *testing.T) {
 // least squares gives.
 func TestRegression(t *testing.T) {
 	const points, size = 90, 4
-	g := generator{rand.New(rand.NewPCG(1, 2))}
-	features := linearFeatures(make([]float64, 3), []float64{1, 1, 1})
-	truth := expansion{size, []term{{}, {0, 0, 1}, {0, 1, 3}}, [][]float64{g.normals(size, 1), g.normals(size, 2), g.normals(size, 1)}}
+	g := testmodels.Generator{rand.New(rand.NewPCG(1, 2))}
+	features := marginal.LinearFeatures(make([]float64, 3), []float64{1, 1, 1})
+	truth := marginal.Expansion{size, []marginal.Term{{}, {0, 0, 1}, {0, 1, 3}}, [][]float64{g.Normals(size, 1), g.Normals(size, 2), g.Normals(size, 1)}}
 	var values, ys [][]float64
 	for range points {
-		v, _ := featureValues(features, g.normals(3, 1))
-		values, ys = append(values, v), append(ys, plus(expansions{truth}.at(v), 1, g.normals(size, 0.01)))
+		v, _ := marginal.FeatureValues(features, g.Normals(3, 1))
+		values, ys = append(values, v), append(ys, vec.Plus(marginal.Expansions{truth}.at(v), 1, g.Normals(size, 0.01)))
 	}
-	weights := each(g.normals(points, 0.3), exp)
+	weights := vec.Each(g.Normals(points, 0.3), numeric.Exp)
 	got := fitExpansion(features, values, weights, ys, ys, 0.01)
-	for _, want := range truth.terms {
-		if !slices.Contains(got.terms, want) || len(got.terms) > len(truth.terms)+1 {
-			t.Fatalf("the terms are %v, want %v", got.terms, truth.terms)
+	for _, want := range truth.Terms {
+		if !slices.Contains(got.Terms, want) || len(got.Terms) > len(truth.Terms)+1 {
+			t.Fatalf("the terms are %v, want %v", got.Terms, truth.Terms)
 		}
 	}
-	design, responses := mat.NewDense(points, len(got.terms), nil), mat.NewDense(points, size, nil)
+	design, responses := mat.NewDense(points, len(got.Terms), nil), mat.NewDense(points, size, nil)
 	for i, w := range weights {
-		for j, t := range got.terms {
-			design.Set(i, j, w*t.at(values[i]))
+		for j, t := range got.Terms {
+			design.Set(i, j, w*t.At(values[i]))
 		}
-		responses.SetRow(i, scale(slices.Clone(ys[i]), w))
+		responses.SetRow(i, vec.Scale(slices.Clone(ys[i]), w))
 	}
 	var want mat.Dense
 	if err := want.Solve(design, responses); err != nil {
 		t.Fatal(err)
 	}
-	if !mat.EqualApprox(mat.NewDense(len(got.terms), size, slices.Concat(got.coefficients...)), &want, 1e-10) {
-		t.Errorf("the coefficients are %v, want %v", got.coefficients, want.RawMatrix().Data)
+	if !mat.EqualApprox(mat.NewDense(len(got.Terms), size, slices.Concat(got.Coefficients...)), &want, 1e-10) {
+		t.Errorf("the coefficients are %v, want %v", got.Coefficients, want.RawMatrix().Data)
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
@@ -32,45 +35,45 @@ var (
 
 // station is a point on a profile.
 type station struct {
-	*normal
+	*marginal.Normal
 	value     float64
 	logScales []float64 // of the narrow elements
 }
 
 // classify sorts the elements of θ into wide and narrow ones.
-func (p *problem) classify(m *mode) {
-	top := p.bound(m.normal)
-	for k, isWide := range parallel(p, len(m.theta), func(p *problem, k int) bool {
+func classify(p *marginal.Problem, m *marginal.Mode) {
+	top := p.Bound(m.Normal)
+	for k, isWide := range marginal.Parallel(p, len(m.Theta), func(p *marginal.Problem, k int) bool {
 		sensitivity := 0.0
-		if p.transformed[k] {
+		if p.Transformed[k] {
 			sensitivity = 1
-		} else if len(p.z) > 0 {
-			if i := slices.Index(m.tangent.logSD[0].terms, term{1 + k}); i >= 0 {
-				sensitivity = norm(m.tangent.logSD[0].coefficients[i]) / math.Sqrt(float64(len(p.z)))
+		} else if len(p.Z) > 0 {
+			if i := slices.Index(m.Tangent.LogSD[0].Terms, marginal.Term{1 + k}); i >= 0 {
+				sensitivity = vec.Norm(m.Tangent.LogSD[0].Coefficients[i]) / math.Sqrt(float64(len(p.Z)))
 			}
 		}
-		width := sensitivity * m.deviation[k]
-		return width > alwaysWide || width > neverWide && !p.normalTails(m, k, top)
+		width := sensitivity * m.Deviation[k]
+		return width > alwaysWide || width > neverWide && !normalTails(p, m, k, top)
 	}) {
 		if isWide {
-			m.wide = append(m.wide, k)
+			m.Wide = append(m.Wide, k)
 		} else {
-			m.narrow = append(m.narrow, k)
+			m.Narrow = append(m.Narrow, k)
 		}
 	}
 }
 
-func (p *problem) tooWide(m *mode) bool {
-	return len(m.wide) > maxWideAlone || len(m.wide) > maxWide && len(p.z) > 0
+func tooWide(p *marginal.Problem, m *marginal.Mode) bool {
+	return len(m.Wide) > maxWideAlone || len(m.Wide) > maxWide && len(p.Z) > 0
 }
 
 // normalTails reports whether the log density falls by about 4.5 within three standard deviations of element k, on both
 // sides.
-func (p *problem) normalTails(m *mode, k int, top float64) bool {
-	n := len(m.theta)
+func normalTails(p *marginal.Problem, m *marginal.Mode, k int, top float64) bool {
+	n := len(m.Theta)
 	for _, distance := range []float64{-3, 3} {
-		guess := m.tangent.at(plus(m.theta, distance/m.deviation[k], m.covariance[k*n:][:n]))
-		if drop := top - p.bound(p.conditional(guess, fineTolerance)); !(drop > 3 && drop < 8) {
+		guess := m.Tangent.At(vec.Plus(m.Theta, distance/m.Deviation[k], m.Covariance[k*n:][:n]))
+		if drop := top - p.Bound(p.Conditional(guess, fineTolerance)); !(drop > 3 && drop < 8) {
 			return false
 		}
 	}
@@ -79,22 +82,22 @@ func (p *problem) normalTails(m *mode, k int, top float64) bool {
 
 // profiler fits a globalMap.
 type profiler struct {
-	*problem
-	mode     *mode
-	local    *localMap // a map for the whole range of θ; nil if there is none yet
+	*marginal.Problem
+	mode     *marginal.Mode
+	local    *marginal.LocalMap // a map for the whole range of θ; nil if there is none yet
 	narrow   []int
 	out      *globalMap
-	stations []*normal
+	stations []*marginal.Normal
 }
 
 // fitGlobal returns the map of θ, and the conditional distributions that it computed on the way. Without a local map it
 // can't optimise the other elements along a profile, and takes them from the covariance matrix.
-func (p *problem) fitGlobal(m *mode, local *localMap) (*globalMap, []*normal, error) {
-	wide, narrow := m.wide, m.narrow
-	k := len(m.theta)
-	f := &profiler{problem: p, mode: m, local: local, narrow: narrow, out: &globalMap{
-		shift: make([]float64, k), gain: slices.Repeat([]float64{1}, k), centre: m.theta,
-		root: rootOf(submatrix(inverse(k, m.covariance), k, narrow), narrow, k),
+func fitGlobal(p *marginal.Problem, m *marginal.Mode, local *marginal.LocalMap) (*globalMap, []*marginal.Normal, error) {
+	wide, narrow := m.Wide, m.Narrow
+	k := len(m.Theta)
+	f := &profiler{Problem: p, mode: m, local: local, narrow: narrow, out: &globalMap{
+		shift: make([]float64, k), gain: slices.Repeat([]float64{1}, k), centre: m.Theta,
+		root: vec.RootOf(vec.Submatrix(vec.Inverse(k, m.Covariance), k, narrow), narrow, k),
 	}}
 	for i, axis := range wide {
 		stations := f.profile(axis, slices.Concat(narrow, wide[i+1:]))
@@ -106,19 +109,10 @@ func (p *problem) fitGlobal(m *mode, local *localMap) (*globalMap, []*normal, er
 	return f.out, f.stations, nil
 }
 
-func submatrix(a []float64, n int, keep []int) (out []float64) {
-	for _, i := range keep {
-		for _, j := range keep {
-			out = append(out, a[i*n+j])
-		}
-	}
-	return out
-}
-
 // profile returns the stations along an axis in ascending order, or nil if a tail does not end.
 func (f *profiler) profile(axis int, free []int) []station {
-	middle := f.visit(f.mode.normal, f.out.centre, free)
-	if !finite(middle.value) {
+	middle := f.visit(f.mode.Normal, f.out.centre, free)
+	if !numeric.IsFinite(middle.value) {
 		return nil
 	}
 	below, above := f.walk(middle, axis, free, -1), f.walk(middle, axis, free, 1)
@@ -131,35 +125,35 @@ func (f *profiler) profile(axis int, free []int) []station {
 
 // walk goes outwards in steps that lower the density by about as much as one standard deviation of a normal would.
 func (f *profiler) walk(from station, axis int, free []int, sign float64) (out []station) {
-	k, top, start := len(from.theta), from.value, from.theta[axis]
-	sd := f.mode.deviation[axis]
+	k, top, start := len(from.Theta), from.value, from.Theta[axis]
+	sd := f.mode.Deviation[axis]
 	depth := func(s station) float64 { return math.Sqrt(2 * max(0, top-s.value)) }
 	for step, tries := min(sd, 0.7), 0; len(out) < maxStations && tries < 2*maxStations; tries++ {
-		theta := moved(from.theta, axis, sign*step)
+		theta := vec.Moved(from.Theta, axis, sign*step)
 		if math.Abs(theta[axis]-start) < 2*sd { // further out, the other elements usually level off
 			for _, j := range free {
-				theta[j] += float64(sign * step * f.mode.covariance[j*k+axis] / square(sd))
+				theta[j] += float64(sign * step * f.mode.Covariance[j*k+axis] / vec.Square(sd))
 			}
 		}
-		next := f.visit(from.normal, theta, free)
+		next := f.visit(from.Normal, theta, free)
 		change := depth(next) - depth(from)
 		if !(change < 2) {
 			step /= 2
 			continue
 		}
 		out, from, top = append(out, next), next, max(top, next.value)
-		f.stations = append(f.stations, next.normal)
+		f.stations = append(f.stations, next.Normal)
 		if top-next.value > profileDrop {
 			return out
 		}
-		step = min(step*clamp(1/max(change, 0.1), 0.6, 1.7), max(3, sd))
+		step = min(step*vec.Clamp(1/max(change, 0.1), 0.6, 1.7), max(3, sd))
 	}
 	return nil
 }
 
 // visit returns the station near θ. Its value comes from a new conditional fit and not from the local map, whose errors
 // would otherwise hide the tail in which it is wrong.
-func (f *profiler) visit(last *normal, theta []float64, free []int) station {
+func (f *profiler) visit(last *marginal.Normal, theta []float64, free []int) station {
 	s := station{logScales: make([]float64, len(f.narrow))}
 	guess, logVolume := *last, 0.0
 	if f.local != nil {
@@ -170,16 +164,16 @@ func (f *profiler) visit(last *normal, theta []float64, free []int) station {
 		f.measure(&s, curvature, len(free))
 		lanes.Factor(curvature, len(free))
 		for i := range free {
-			logVolume -= log(curvature[i*len(free)+i])
+			logVolume -= numeric.Log(curvature[i*len(free)+i])
 		}
-		guess = *f.local.at(theta)
+		guess = *f.local.At(theta)
 	}
-	guess.theta = theta
-	if f.local != nil && !f.quadratic {
-		guess.mean = f.better(&guess, last.mean)
+	guess.Theta = theta
+	if f.local != nil && !f.Quadratic {
+		guess.Mean = f.Better(&guess, last.Mean)
 	}
-	s.normal = f.conditional(&guess, fineTolerance)
-	s.value = f.bound(s.normal) + logVolume
+	s.Normal = f.Conditional(&guess, fineTolerance)
+	s.value = f.Bound(s.Normal) + logVolume
 	return s
 }
 
@@ -192,25 +186,25 @@ func (f *profiler) measure(s *station, curvature []float64, n int) {
 				precision += float64(r[j] * curvature[a*n+b] * r[l])
 			}
 		}
-		s.logScales[i] = -log(precision) / 2
+		s.logScales[i] = -numeric.Log(precision) / 2
 	}
 }
 
 // optimise maximises the marginal density over the free elements, and returns its curvature there; nil if it fails.
 func (f *profiler) optimise(theta []float64, free []int) (_, curvature []float64) {
-	value, gradient := f.marginal(f.local, theta)
+	value, gradient := f.Marginal(f.local, theta)
 	if len(free) == 0 {
 		return theta, []float64{}
 	}
 	for range 4 {
-		if curvature, _ = f.curvature(f.local, theta, gradient, free, f.mode.deviation); curvature == nil {
+		if curvature, _ = f.Curvature(f.local, theta, gradient, free, f.mode.Deviation); curvature == nil {
 			break
 		}
-		step := f.newtonStep(curvature, gradient, free)
-		gain := dot(step, gradient) / 2
+		step := f.NewtonStep(curvature, gradient, free)
+		gain := vec.Dot(step, gradient) / 2
 		for by := 1.0; by > 0.1; by /= 3 {
-			next := plus(theta, by, step)
-			if v, g := f.marginal(f.local, next); v > value {
+			next := vec.Plus(theta, by, step)
+			if v, g := f.Marginal(f.local, next); v > value {
 				theta, value, gradient = next, v, g
 				break
 			}
@@ -234,8 +228,8 @@ func (f *profiler) addPath(axis int, stations []station) {
 			probability = 1 - probability
 		}
 		i, share := quantile(probability)
-		between := func(a, b []float64) []float64 { return plus(a, share, plus(b, -1, a)) }
-		return between(stations[i].theta, stations[i+1].theta), between(stations[i].logScales, stations[i+1].logScales)
+		between := func(a, b []float64) []float64 { return vec.Plus(a, share, vec.Plus(b, -1, a)) }
+		return between(stations[i].Theta, stations[i+1].Theta), between(stations[i].logScales, stations[i+1].logScales)
 	}
 	path := path{axis: axis}
 	centre, atCentre := at(0)
@@ -243,10 +237,10 @@ func (f *profiler) addPath(axis int, stations []station) {
 		below, _ := at(2*(j-lastKnot) - 1)
 		above, _ := at(2*(j-lastKnot) + 1)
 		_, logScales := at(2 * (j - lastKnot))
-		path.slopes[j], path.logScales[j] = plus(above, -1, below), plus(logScales, -1, atCentre)
+		path.slopes[j], path.logScales[j] = vec.Plus(above, -1, below), vec.Plus(logScales, -1, atCentre)
 	}
 	for i, r := range f.out.root {
-		scale(r, exp(atCentre[i]))
+		vec.Scale(r, numeric.Exp(atCentre[i]))
 	}
 	f.out.centre, f.out.paths = centre, append(f.out.paths, path)
 }
@@ -259,7 +253,7 @@ func quantileFunction(axis int, stations []station) func(probability float64) (i
 	for _, s := range stations {
 		top = max(top, s.value)
 	}
-	width := func(i, j int) float64 { return stations[j].theta[axis] - stations[i].theta[axis] }
+	width := func(i, j int) float64 { return stations[j].Theta[axis] - stations[i].Theta[axis] }
 	rise := func(i int) float64 { return (stations[i+1].value - stations[i].value) / width(i, i+1) }
 	bend := func(i int) float64 { // half the second derivative near station i
 		i = min(max(i, 1), last-1)
@@ -272,7 +266,7 @@ func quantileFunction(axis int, stations []station) func(probability float64) (i
 			share := float64((float64(c) + 0.5) / cells)
 			curve := float64((1-share)*bend(i)) + float64(share*bend(i+1))
 			value := stations[i].value - top + float64(share*h*(rise(i)-float64((1-share)*h*curve)))
-			mass = append(mass, mass[len(mass)-1]+float64(h*exp(value)))
+			mass = append(mass, mass[len(mass)-1]+float64(h*numeric.Exp(value)))
 		}
 	}
 	return func(probability float64) (int, float64) {
@@ -280,4 +274,19 @@ func quantileFunction(axis int, stations []station) func(probability float64) (i
 		c, _ := slices.BinarySearch(mass[1:], target)
 		return c / cells, (float64(c%cells) + (target-mass[c])/(mass[c+1]-mass[c])) / cells
 	}
+}
+
+// wideFeatures returns the features of an element of θ with the given quantiles at −1.5, 0, 1.5 and 3 standard
+// deviations.
+func wideFeatures(axis int, quantiles [4]float64) (features []marginal.Feature) {
+	// Far below a knot the features are powers of the scale itself, and at 0 they are functions of a correlation.
+	knots := append(quantiles[:], quantiles[3]+2)
+	if quantiles[0] < 1 && quantiles[2] > -1 {
+		knots = append(knots, 0)
+	}
+	for _, c := range knots {
+		features = append(features,
+			marginal.Feature{marginal.Logistic, axis, c, 2}, marginal.Feature{marginal.Logistic, axis, c, -2}, marginal.Feature{marginal.Softplus, axis, c, 2}, marginal.Feature{marginal.Sech, axis, c, 1})
+	}
+	return features
 }

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -18,42 +21,42 @@ type tracer struct {
 	*pilot
 	coordinates *tensor.Func
 	columns     []dataset.Column
-	features    []feature // those in use, sorted by shape
-	renumbered  []int     // the index in features of each of the local map's
-	entries     int       // of N, after pruning
-	levels      []int     // from sparse.Schedule
+	features    []marginal.Feature // those in use, sorted by shape
+	renumbered  []int              // the index in features of each of the local map's
+	entries     int                // of N, after pruning
+	levels      []int              // from sparse.Schedule
 }
 
 // trace returns the pilot's map as programs. states are the chains' starting points.
-func (c *pilot) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]float64) (*Map, error) {
+func (c *pilot) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]float64) (*transportmap.Map, error) {
 	t := &tracer{pilot: c, coordinates: coordinates}
-	if c.standard != nil {
-		t.coordinates, t.columns = c.standard.coordinates, slices.Clone(c.standard.columns)
+	if c.Standard != nil {
+		t.coordinates, t.columns = c.Standard.Coordinates, slices.Clone(c.Standard.Columns)
 	}
 	t.selectFeatures()
 	t.addColumns(states)
-	return newMap(run, t.columns, t.forward, t.pullback)
+	return transportmap.New(run, t.columns, t.forward, t.pullback)
 }
 
-func (t *tracer) parts() map[string]expansions {
-	return map[string]expansions{"mean": t.local.mean, "log_sd": t.local.logSD, "lower": t.local.lower}
+func (t *tracer) parts() map[string]marginal.Expansions {
+	return map[string]marginal.Expansions{"mean": t.local.Mean, "log_sd": t.local.LogSD, "lower": t.local.Lower}
 }
 
 var partNames = []string{"mean", "log_sd", "lower"}
 
 func (t *tracer) selectFeatures() {
-	used := make([]bool, len(t.local.features))
+	used := make([]bool, len(t.local.Features))
 	for _, parts := range t.parts() {
 		for _, part := range parts {
-			for _, term := range part.terms {
+			for _, term := range part.Terms {
 				used[term[0]], used[term[1]], used[term[2]] = true, true, true
 			}
 		}
 	}
-	t.features, t.renumbered = []feature{{}}, make([]int, len(used))
-	for s := linear; s <= sech; s++ {
-		for i, f := range t.local.features {
-			if used[i] && f.shape == s {
+	t.features, t.renumbered = []marginal.Feature{{}}, make([]int, len(used))
+	for s := marginal.Linear; s <= marginal.Sech; s++ {
+		for i, f := range t.local.Features {
+			if used[i] && f.Shape == s {
 				t.features, t.renumbered[i] = append(t.features, f), len(t.features)
 			}
 		}
@@ -62,87 +65,63 @@ func (t *tracer) selectFeatures() {
 
 func (t *tracer) addColumns(states [][]float64) {
 	add := func(name string, a *tensor.Array) {
-		t.columns = append(t.columns, dataset.ColumnOf(columnPrefix+name, a))
+		t.columns = append(t.columns, dataset.ColumnOf(transportmap.ColumnPrefix+name, a))
 	}
-	add(startsColumn, matrix(states))
-	if len(t.z) == 0 {
+	add(transportmap.StartsColumn, vec.Matrix(states))
+	if len(t.Z) == 0 {
 		return
 	}
-	kept := t.local.keptEntries()
-	order, levels := sparse.Schedule(len(t.z), permuted(t.layout.Row, kept), permuted(t.layout.Col, kept))
-	order, t.levels, t.entries = permuted(kept, order), levels, len(kept)
+	kept := keptEntries(t.local)
+	order, levels := sparse.Schedule(len(t.Z), vec.Permuted(t.Layout.Row, kept), vec.Permuted(t.Layout.Col, kept))
+	order, t.levels, t.entries = vec.Permuted(kept, order), levels, len(kept)
 	for _, name := range partNames {
 		for i, part := range t.parts()[name] {
-			rows := slices.Clone(part.coefficients)
+			rows := slices.Clone(part.Coefficients)
 			if name == "lower" {
 				for j := range rows {
-					rows[j] = permuted(rows[j], order)
+					rows[j] = vec.Permuted(rows[j], order)
 				}
 			}
 			if len(rows) > 0 && len(rows[0]) > 0 {
-				add(fmt.Sprint(name, i), matrix(rows))
+				add(fmt.Sprint(name, i), vec.Matrix(rows))
 			}
 		}
 	}
 	if len(order) > 0 {
-		add("row", integers(permuted(t.layout.Row, order)))
-		add("col", integers(permuted(t.layout.Col, order)))
+		add("row", vec.Integers(vec.Permuted(t.Layout.Row, order)))
+		add("col", vec.Integers(vec.Permuted(t.Layout.Col, order)))
 	}
-	if len(t.local.directions) > 0 {
-		add("directions", matrix(t.local.directions))
+	if len(t.local.Directions) > 0 {
+		add("directions", vec.Matrix(t.local.Directions))
 	}
-	back := make([]int32, len(t.order))
-	for i, at := range t.order {
+	back := make([]int32, len(t.Order))
+	for i, at := range t.Order {
 		back[at] = int32(i)
 	}
-	add("order", integers(t.order))
-	add("back", integers(back))
+	add("order", vec.Integers(t.Order))
+	add("back", vec.Integers(back))
 }
-
-func permuted[T any](x []T, order []int32) []T {
-	out := make([]T, len(order))
-	for i, k := range order {
-		out[i] = x[k]
-	}
-	return out
-}
-
-func matrix(rows [][]float64) *tensor.Array {
-	return tensor.ArrayOf(tensor.F64, []int{len(rows), len(rows[0])}, slices.Concat(rows...))
-}
-
-func vector(x []float64) *tensor.Array { return tensor.ArrayOf(tensor.F64, []int{len(x)}, x) }
-
-func integers[T int | int32](x []T) *tensor.Array {
-	values := make([]float64, len(x))
-	for i, v := range x {
-		values[i] = float64(v)
-	}
-	return tensor.ArrayOf(tensor.I32, []int{len(x)}, values)
-}
-
-func column(env bundle.Env, name string) tensor.Value { return env.Data[columnPrefix+name] }
 
 // forward is Map.forward. It saves v, sd, y, w and N for pullback.
 func (t *tracer) forward(env bundle.Env, args []tensor.Value) []tensor.Value {
-	q, k := args[0], len(t.transformed)
+	q, k := args[0], len(t.Transformed)
 	v, logDet := t.globalMap(q)
 	var saved []tensor.Value
-	if len(t.z) > 0 {
+	if len(t.Z) > 0 {
 		features := t.featureValues(v)
 		logSD := t.expand(env, "log_sd", features)
 		sd := logSD.Exp()
-		y := traceStretch(env, t.local.stretches, q.Slice(0, k, q.Dim(0))).Mul(sd)
+		y := transportmap.TraceStretch(env, t.local.Stretches, q.Slice(0, k, q.Dim(0))).Mul(sd)
 		w := y
 		saved = []tensor.Value{sd, y}
 		if t.entries > 0 {
 			lower := t.expand(env, "lower", features)
-			w = sparse.Substitute(y, lower, column(env, "col"), column(env, "row"), t.levels, true)
+			w = sparse.Substitute(y, lower, transportmap.Column(env, "col"), transportmap.Column(env, "row"), t.levels, true)
 			saved = append(saved, w, lower)
 		}
-		v, logDet = join(v, t.expand(env, "mean", features).Add(w)), logDet.Add(logSD.Sum())
-		if !slices.IsSorted(t.order) {
-			v = v.Take(column(env, "back"), 0)
+		v, logDet = transportmap.Join(v, t.expand(env, "mean", features).Add(w)), logDet.Add(logSD.Sum())
+		if !slices.IsSorted(t.Order) {
+			v = v.Take(transportmap.Column(env, "back"), 0)
 		}
 	}
 	position := v
@@ -155,24 +134,24 @@ func (t *tracer) forward(env bundle.Env, args []tensor.Value) []tensor.Value {
 
 // pullback is Map.pullback.
 func (t *tracer) pullback(env bundle.Env, args []tensor.Value) []tensor.Value {
-	q, gradient, v, k := args[0], args[1], args[2], len(t.transformed)
+	q, gradient, v, k := args[0], args[1], args[2], len(t.Transformed)
 	if t.coordinates != nil {
-		gradient = pullCoordinates(env, t.coordinates, v, gradient)
+		gradient = marginal.PullCoordinates(env, t.coordinates, v, gradient)
 	}
-	if !slices.IsSorted(t.order) {
-		gradient = gradient.Take(column(env, "order"), 0)
+	if !slices.IsSorted(t.Order) {
+		gradient = gradient.Take(transportmap.Column(env, "order"), 0)
 	}
 	toVectors := map[string]tensor.Value{}
 	toZ := q.Slice(0, k, q.Dim(0))
-	if len(t.z) > 0 {
+	if len(t.Z) > 0 {
 		a := gradient.Slice(0, k, q.Dim(0))
 		toVectors["mean"] = a
 		if t.entries > 0 {
-			row, col := column(env, "row"), column(env, "col")
+			row, col := transportmap.Column(env, "row"), transportmap.Column(env, "col")
 			a = sparse.Substitute(a, args[6], row, col, t.levels, false)
 			toVectors["lower"] = args[5].Take(row, 0).Mul(a.Take(col, 0)).Neg()
 		}
-		toVectors["log_sd"], toZ = a.Mul(args[4]).Add(1.0), traceStretch(env, t.local.stretches, a.Mul(args[3]))
+		toVectors["log_sd"], toZ = a.Mul(args[4]).Add(1.0), transportmap.TraceStretch(env, t.local.Stretches, a.Mul(args[3]))
 	}
 	if k == 0 {
 		return []tensor.Value{toZ}
@@ -187,28 +166,17 @@ func (t *tracer) pullback(env bundle.Env, args []tensor.Value) []tensor.Value {
 		}
 		return total
 	}, q.Slice(0, 0, k))
-	return []tensor.Value{join(toU, toZ)}
-}
-
-// join concatenates vectors, which may be empty.
-func join(parts ...tensor.Value) tensor.Value {
-	var kept []any
-	for _, p := range parts {
-		if p.Size() > 0 {
-			kept = append(kept, p)
-		}
-	}
-	return tensor.Concat(0, kept...)
+	return []tensor.Value{transportmap.Join(toU, toZ)}
 }
 
 // globalMap is globalMap.at for the first elements of q.
 func (t *tracer) globalMap(q tensor.Value) (theta, logDet tensor.Value) {
-	m, k, wide := t.global, len(t.transformed), len(t.global.paths)
+	m, k, wide := t.global, len(t.Transformed), len(t.global.paths)
 	u, logDet := q.Slice(0, 0, k), tensor.In(q, 0.0)
 	if k == 0 {
 		return u, logDet
 	}
-	u, theta = u.Mul(vector(m.gain)).Add(vector(m.shift)), tensor.In(q, vector(m.centre))
+	u, theta = u.Mul(vec.Vector(m.gain)).Add(vec.Vector(m.shift)), tensor.In(q, vec.Vector(m.centre))
 	narrow := u.Slice(0, wide, k)
 	if wide > 0 {
 		var slopes, logScales, rises [][]float64
@@ -219,14 +187,14 @@ func (t *tracer) globalMap(q tensor.Value) (theta, logDet tensor.Value) {
 			}
 		}
 		values, integrals := hats(u.Slice(0, 0, wide))
-		theta, logDet = theta.Add(integrals.Reshape(wide*knots).MatMul(matrix(slopes))), values.Mul(matrix(rises)).Sum(1).Log().Sum()
+		theta, logDet = theta.Add(integrals.Reshape(wide*knots).MatMul(vec.Matrix(slopes))), values.Mul(vec.Matrix(rises)).Sum(1).Log().Sum()
 		if wide < k {
-			logScale := values.Reshape(wide * knots).MatMul(matrix(logScales))
+			logScale := values.Reshape(wide * knots).MatMul(vec.Matrix(logScales))
 			narrow, logDet = narrow.Mul(logScale.Exp()), logDet.Add(logScale.Sum())
 		}
 	}
 	if wide < k {
-		theta = theta.Add(narrow.MatMul(matrix(m.root)))
+		theta = theta.Add(narrow.MatMul(vec.Matrix(m.root)))
 	}
 	return theta, logDet
 }
@@ -235,55 +203,55 @@ func (t *tracer) globalMap(q tensor.Value) (theta, logDet tensor.Value) {
 func hats(u tensor.Value) (values, integrals tensor.Value) {
 	var positions, atZero []float64
 	for j := range knots {
-		positions, atZero = append(positions, float64(j-lastKnot)), append(atZero, hatArea(clamp(float64(lastKnot-j), -1, 1)))
+		positions, atZero = append(positions, float64(j-lastKnot)), append(atZero, hatArea(vec.Clamp(float64(lastKnot-j), -1, 1)))
 	}
 	u = u.ExpandDims(1)
 	inside := u.Clamp(-float64(lastKnot), float64(lastKnot))
-	x := inside.Sub(vector(positions)).Clamp(-1.0, 1.0)
+	x := inside.Sub(vec.Vector(positions)).Clamp(-1.0, 1.0)
 	values = tensor.Sub(1.0, x.Abs())
-	return values, x.Sub(x.Mul(x.Abs()).Mul(0.5)).Sub(vector(atZero)).Add(u.Sub(inside).Mul(values))
+	return values, x.Sub(x.Mul(x.Abs()).Mul(0.5)).Sub(vec.Vector(atZero)).Add(u.Sub(inside).Mul(values))
 }
 
 // featureValues is featureValues for the features in use.
 func (t *tracer) featureValues(theta tensor.Value) tensor.Value {
-	parts := []tensor.Value{tensor.In(theta, vector([]float64{1}))}
-	for s := linear; s <= sech; s++ {
+	parts := []tensor.Value{tensor.In(theta, vec.Vector([]float64{1}))}
+	for s := marginal.Linear; s <= marginal.Sech; s++ {
 		var axes []int
 		var centres, slopes []float64
 		for _, f := range t.features {
-			if f.shape == s {
-				axes, centres, slopes = append(axes, f.axis), append(centres, f.centre), append(slopes, f.slope)
+			if f.Shape == s {
+				axes, centres, slopes = append(axes, f.Axis), append(centres, f.Centre), append(slopes, f.Slope)
 			}
 		}
 		if len(axes) == 0 {
 			continue
 		}
-		x := theta.Take(integers(axes), 0).Sub(vector(centres)).Mul(vector(slopes))
+		x := theta.Take(vec.Integers(axes), 0).Sub(vec.Vector(centres)).Mul(vec.Vector(slopes))
 		switch s {
-		case exponential:
+		case marginal.Exponential:
 			x = x.Exp()
-		case logistic:
+		case marginal.Logistic:
 			x = x.Sigmoid()
-		case softplus:
+		case marginal.Softplus:
 			x = x.Softplus()
-		case sech:
+		case marginal.Sech:
 			e := x.Abs().Neg().Exp()
 			x = e.Mul(2.0).Div(e.Square().Add(1.0))
 		}
 		parts = append(parts, x)
 	}
-	return join(parts...)
+	return transportmap.Join(parts...)
 }
 
 // terms returns the values of a part's terms.
-func (t *tracer) terms(part expansion, features tensor.Value) tensor.Value {
+func (t *tracer) terms(part marginal.Expansion, features tensor.Value) tensor.Value {
 	product := tensor.In(features, 1.0)
-	for k := range len(term{}) {
+	for k := range len(marginal.Term{}) {
 		var factors []int
-		for _, term := range part.terms {
+		for _, term := range part.Terms {
 			factors = append(factors, t.renumbered[term[k]])
 		}
-		product = product.Mul(features.Take(integers(factors), 0))
+		product = product.Mul(features.Take(vec.Integers(factors), 0))
 	}
 	return product
 }
@@ -292,34 +260,25 @@ func (t *tracer) terms(part expansion, features tensor.Value) tensor.Value {
 func (t *tracer) expand(env bundle.Env, name string, features tensor.Value) tensor.Value {
 	var parts []tensor.Value
 	for i, part := range t.parts()[name] {
-		if len(part.terms) == 0 {
-			parts = append(parts, tensor.In(features, tensor.Zeros(tensor.F64, part.size)))
+		if len(part.Terms) == 0 {
+			parts = append(parts, tensor.In(features, tensor.Zeros(tensor.F64, part.Size)))
 		} else {
-			parts = append(parts, t.terms(part, features).MatMul(column(env, fmt.Sprint(name, i))))
+			parts = append(parts, t.terms(part, features).MatMul(transportmap.Column(env, fmt.Sprint(name, i))))
 		}
 	}
-	return join(parts...)
+	return transportmap.Join(parts...)
 }
 
 // contract returns the product of expand's result with a vector, in the order that is cheapest to differentiate.
 func (t *tracer) contract(env bundle.Env, name string, features, with tensor.Value) tensor.Value {
 	total, from := tensor.In(features, 0.0), 0
 	for i, part := range t.parts()[name] {
-		if len(part.terms) > 0 {
-			coefficients := column(env, fmt.Sprint(name, i))
+		if len(part.Terms) > 0 {
+			coefficients := transportmap.Column(env, fmt.Sprint(name, i))
 			products := coefficients.MatMul(with.Slice(0, from, from+coefficients.Dim(1)))
 			total = total.Add(t.terms(part, features).Mul(products).Sum())
 		}
-		from += part.size
+		from += part.Size
 	}
 	return total
-}
-
-// traceStretch is the stretch of a localMap or an affineMap, whose directions are a column.
-func traceStretch(env bundle.Env, stretches []float64, z tensor.Value) tensor.Value {
-	if len(stretches) == 0 {
-		return z
-	}
-	directions := column(env, "directions")
-	return z.Add(directions.MatMul(z).Mul(vector(stretches)).MatMul(directions))
 }

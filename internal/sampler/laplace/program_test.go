@@ -7,54 +7,28 @@ import (
 	"strings"
 	"testing"
 
-	"gonum.org/v1/gonum/mat"
-
+	"github.com/drey-sampler/drey/internal/dev/testmodels"
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-func must[T any](x T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return x
-}
-
-// runOf compiles a model whose data are constants.
-func runOf(body func(c *model.Context)) *bundle.Reduced {
-	m := must(model.New("m", tensor.F64, func(c *model.Context, _ struct{}) { body(c) }, nil))
-	return m.Whole(must(model.Compile(m, model.Options{})))
-}
-
-func open(t *testing.T, run *bundle.Reduced, s *structure.Structure) *density {
+func open(t *testing.T, run *bundle.Reduced, s *structure.Structure) *marginal.Density {
 	t.Helper()
-	d := must(openDensity(t.Context(), nil, run, s))
+	d := testmodels.Must(marginal.Open(t.Context(), nil, run, s))
 	t.Cleanup(func() {
-		if err := d.close(); err != nil {
+		if err := d.Close(); err != nil {
 			t.Error(err)
 		}
 	})
 	return d
-}
-
-// evaluator returns a program's first two results as a function of its first argument. The others are columns, by name.
-func evaluator(f *tensor.Func, columns []dataset.Column) func(q []float64) (first, second []float64) {
-	program, args := must(eval.Compile(f)), []*tensor.Array{nil}
-	for _, p := range f.In[1:] {
-		i := slices.IndexFunc(columns, func(c dataset.Column) bool { return bundle.DataPrefix+c.Name == p.Name })
-		args = append(args, columns[i].Shared())
-	}
-	return func(q []float64) (_, _ []float64) {
-		args[0] = vector(q)
-		out := must(program.Run(args))
-		return out[0].Float64s(), out[1].Float64s()
-	}
 }
 
 // mapShape describes a map with random coefficients. Tests of those don't depend on what a fit happens to choose.
@@ -75,14 +49,8 @@ var mapShapes = map[string]mapShape{
 	"one local alone":  {locals: 1},
 }
 
-type generator struct{ *rand.Rand }
-
-func (g generator) normals(n int, sd float64) []float64 {
-	return each(make([]float64, n), func(float64) float64 { return sd * g.NormFloat64() })
-}
-
 // structure scatters the global elements among the local ones, whose two groups alternate.
-func (g generator) structure(shape mapShape, q tensor.Param) *structure.Structure {
+func structure(g testmodels.Generator, shape mapShape, q tensor.Param) *structure.Structure {
 	s, edges := &structure.Structure{}, sparse.NewBuilder(shape.locals)
 	for element, rank := range g.Perm(q.Shape[0]) {
 		if i := int32(len(s.Local)); rank >= shape.locals {
@@ -93,7 +61,7 @@ func (g generator) structure(shape mapShape, q tensor.Param) *structure.Structur
 		}
 	}
 	if s.Graph = edges.Graph(); shape.coordinates {
-		s.Coordinates = must(tensor.Trace("coordinates", tensor.F64, []tensor.Param{q}, func(v []tensor.Value) []tensor.Value {
+		s.Coordinates = testmodels.Must(tensor.Trace("coordinates", tensor.F64, []tensor.Param{q}, func(v []tensor.Value) []tensor.Value {
 			soft := v[0].Square().Add(1.0)
 			return []tensor.Value{v[0].Add(v[0].Div(soft.Sqrt())).Cumsum(0), soft.Pow(-1.5).Log1p().Sum()}
 		}))
@@ -101,22 +69,22 @@ func (g generator) structure(shape mapShape, q tensor.Param) *structure.Structur
 	return s
 }
 
-func (g generator) globalMap(shape mapShape) *globalMap {
+func globalMap(g testmodels.Generator, shape mapShape) *globalMap {
 	k := shape.wide + shape.narrow
 	axes := g.Perm(k)
 	wide, narrow := axes[:shape.wide], axes[shape.wide:]
-	m := &globalMap{shift: g.normals(k, 0.2), gain: each(g.normals(k, 0.2), exp), centre: g.normals(k, 0.3)}
+	m := &globalMap{shift: g.Normals(k, 0.2), gain: vec.Each(g.Normals(k, 0.2), numeric.Exp), centre: g.Normals(k, 0.3)}
 	precision := make([]float64, shape.narrow*shape.narrow)
 	for i := range precision {
 		if precision[i] = 3; i/shape.narrow == i%shape.narrow {
 			precision[i] = 10
 		}
 	}
-	m.root = rootOf(precision, narrow, k)
+	m.root = vec.RootOf(precision, narrow, k)
 	for i, axis := range wide {
 		p := path{axis: axis}
 		for j := range knots {
-			p.slopes[j], p.logScales[j] = g.normals(k, 0.1), g.normals(shape.narrow, 0.3)
+			p.slopes[j], p.logScales[j] = g.Normals(k, 0.1), g.Normals(shape.narrow, 0.3)
 			for _, earlier := range wide[:i] {
 				p.slopes[j][earlier] = 0
 			}
@@ -127,66 +95,60 @@ func (g generator) globalMap(shape mapShape) *globalMap {
 	return m
 }
 
-func (g generator) localMap(shape mapShape, p *problem) *localMap {
-	m := &localMap{features: []feature{{}}}
+func localMap(g testmodels.Generator, shape mapShape, p *marginal.Problem) *marginal.LocalMap {
+	m := &marginal.LocalMap{Features: []marginal.Feature{{}}}
 	for axis := range shape.wide + shape.narrow {
-		for s := sech; s >= linear; s-- {
-			m.features = append(m.features, feature{s, axis, 0.3 * g.NormFloat64(), 2*g.Float64() - 1})
+		for s := marginal.Sech; s >= marginal.Linear; s-- {
+			m.Features = append(m.Features, marginal.Feature{s, axis, 0.3 * g.NormFloat64(), 2*g.Float64() - 1})
 		}
 	}
-	random := func(size int) expansion {
-		e := expansion{size, []term{{}}, [][]float64{g.normals(size, 0.3)}}
-		for range len(m.features) / 2 {
-			t := term{g.IntN(len(m.features)), g.IntN(len(m.features)), g.IntN(len(m.features))}
-			e.terms, e.coefficients = append(e.terms, t), append(e.coefficients, g.normals(size, 0.05))
+	random := func(size int) marginal.Expansion {
+		e := marginal.Expansion{size, []marginal.Term{{}}, [][]float64{g.Normals(size, 0.3)}}
+		for range len(m.Features) / 2 {
+			t := marginal.Term{g.IntN(len(m.Features)), g.IntN(len(m.Features)), g.IntN(len(m.Features))}
+			e.Terms, e.Coefficients = append(e.Terms, t), append(e.Coefficients, g.Normals(size, 0.05))
 		}
 		return e
 	}
-	for i := range len(p.groups) - 1 {
-		size := p.groups[i+1] - p.groups[i]
-		m.mean, m.logSD = append(m.mean, random(size)), append(m.logSD, random(size))
+	for i := range len(p.Groups) - 1 {
+		size := p.Groups[i+1] - p.Groups[i]
+		m.Mean, m.LogSD = append(m.Mean, random(size)), append(m.LogSD, random(size))
 	}
-	if len(p.layout.Row) > 0 {
-		m.lower = expansions{random(len(p.layout.Row))}
+	if len(p.Layout.Row) > 0 {
+		m.Lower = marginal.Expansions{random(len(p.Layout.Row))}
 	}
 	for range shape.directions {
-		d := g.normals(shape.locals, 1)
-		for _, earlier := range m.directions {
-			addScaled(d, -dot(earlier, d), earlier)
+		d := g.Normals(shape.locals, 1)
+		for _, earlier := range m.Directions {
+			vec.AddScaled(d, -vec.Dot(earlier, d), earlier)
 		}
-		m.directions, m.stretches = append(m.directions, scale(d, 1/norm(d))), append(m.stretches, g.Float64()-0.3)
+		m.Directions, m.Stretches = append(m.Directions, vec.Scale(d, 1/vec.Norm(d))), append(m.Stretches, g.Float64()-0.3)
 	}
 	return m
 }
 
 func near(x, y, tolerance float64) bool { return math.Abs(x-y) <= tolerance*(1+math.Abs(y)) }
 
-// centralDifference returns the derivative of f in element i.
-func centralDifference(f func([]float64) []float64, q []float64, i int) []float64 {
-	const h = 1e-6
-	return slope(f(moved(q, i, -h)), f(moved(q, i, h)), 2*h)
-}
-
 // TestTracedMap compares the programs that chains run, after a round trip through their stored form, with the Go map
 // that the pilot chain checked. It compares their gradient and log determinant with finite differences.
 func TestTracedMap(t *testing.T) {
 	for name, shape := range mapShapes {
 		t.Run(name, func(t *testing.T) {
-			g, n := generator{rand.New(rand.NewPCG(1, 2))}, shape.wide+shape.narrow+shape.locals
-			run := runOf(func(c *model.Context) { c.Plate("i", n).Sample("x", dist.StudentT(4, g.normals(n, 1), 2)) })
-			s := g.structure(shape, run.LogDensity.In[0])
-			c := &pilot{problem: newProblem(open(t, run, s), &run.Manifest, s), global: g.globalMap(shape)}
-			if c.local = g.localMap(shape, c.problem); shape.coupled != (len(c.layout.Row) > 0) {
-				t.Fatalf("the factor has %d entries off its diagonal", len(c.layout.Row))
+			g, n := testmodels.Generator{rand.New(rand.NewPCG(1, 2))}, shape.wide+shape.narrow+shape.locals
+			run := testmodels.RunOf(func(c *model.Context) { c.Plate("i", n).Sample("x", dist.StudentT(4, g.Normals(n, 1), 2)) })
+			s := structure(g, shape, run.LogDensity.In[0])
+			c := &pilot{Problem: marginal.NewProblem(open(t, run, s), &run.Manifest, s), global: globalMap(g, shape)}
+			if c.local = localMap(g, shape, c.Problem); shape.coupled != (len(c.Layout.Row) > 0) {
+				t.Fatalf("the factor has %d entries off its diagonal", len(c.Layout.Row))
 			}
-			m := must(Decode(must(must(c.trace(run, s.Coordinates, [][]float64{make([]float64, n)})).Encode())))
-			mapped := must(m.Apply(run))
-			density, forward := evaluator(mapped.LogDensity, mapped.Columns), evaluator(m.forward, m.columns)
+			m := testmodels.Must(transportmap.Decode(testmodels.Must(testmodels.Must(c.trace(run, s.Coordinates, [][]float64{make([]float64, n)})).Encode())))
+			mapped := testmodels.Must(m.Apply(run))
+			density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Evaluator(m.forward, m.columns)
 			var offsets []float64
 			for _, first := range []float64{-3.9, -1.3, 0.4, 4.2} { // between the knots and beyond them
-				q := append([]float64{first}, g.normals(n-1, 1)...)
+				q := append([]float64{first}, g.Normals(n-1, 1)...)
 				compareDensities(t, density, c.state(q))
-				offsets = append(offsets, logDetError(forward, q))
+				offsets = append(offsets, testmodels.LogDetError(forward, q))
 			}
 			if !(slices.Max(offsets)-slices.Min(offsets) < 1e-6) {
 				t.Errorf("the log determinant's errors are not constant: %v", offsets)
@@ -195,33 +157,22 @@ func TestTracedMap(t *testing.T) {
 	}
 }
 
-func compareDensities(t *testing.T, density func([]float64) (value, gradient []float64), want state) {
+func compareDensities(t *testing.T, density func([]float64) (value, gradient []float64), want transportmap.State) {
 	t.Helper()
-	value, gradient := density(want.q)
-	if !near(value[0], want.value, 1e-11) {
-		t.Errorf("at %.2f the log density is %v, and %v in Go", want.q, value[0], want.value)
+	value, gradient := density(want.Q)
+	if !near(value[0], want.Value, 1e-11) {
+		t.Errorf("at %.2f the log density is %v, and %v in Go", want.Q, value[0], want.Value)
 	}
 	for i, got := range gradient {
-		numerical := centralDifference(func(q []float64) []float64 { value, _ := density(q); return value }, want.q, i)[0]
-		if !near(got, want.gradient[i], 1e-10) || !near(got, numerical, 1e-6) {
-			t.Errorf("at %.2f derivative %d is %v, %v in Go and %v by differences", want.q, i, got, want.gradient[i], numerical)
+		numerical := CentralDifference(func(q []float64) []float64 { value, _ := density(q); return value }, want.Q, i)[0]
+		if !near(got, want.Gradient[i], 1e-10) || !near(got, numerical, 1e-6) {
+			t.Errorf("at %.2f derivative %d is %v, %v in Go and %v by differences", want.Q, i, got, want.Gradient[i], numerical)
 		}
 	}
 }
 
-// logDetError returns a map's log determinant less that of its numerical Jacobian.
-func logDetError(forward func([]float64) (position, logDet []float64), q []float64) float64 {
-	var jacobian []float64
-	for i := range q {
-		jacobian = append(jacobian, centralDifference(func(q []float64) []float64 { x, _ := forward(q); return x }, q, i)...)
-	}
-	numerical, _ := mat.LogDet(mat.NewDense(len(q), len(q), jacobian))
-	_, logDet := forward(q)
-	return logDet[0] - numerical
-}
-
 func TestDecodeNamesNewerVersion(t *testing.T) {
-	if _, err := Decode([]byte(`{"map_version": 99}`)); err == nil || !strings.Contains(err.Error(), "version 99") {
+	if _, err := transportmap.Decode([]byte(`{"map_version": 99}`)); err == nil || !strings.Contains(err.Error(), "version 99") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // Most of the fill-in of a field's factor is tiny, yet every leapfrog step would read it four times.
@@ -16,30 +19,30 @@ const (
 
 // prune sets the smallest entries of a map's N to zero, as far as the budget allows at some values of θ. The traced map
 // omits them.
-func (p *problem) prune(m *localMap, thetas [][]float64) {
-	if len(p.layout.Row) <= minFill*len(p.z) {
+func prune(p *marginal.Problem, m *marginal.LocalMap, thetas [][]float64) {
+	if len(p.Layout.Row) <= minFill*len(p.Z) {
 		return
 	}
 	budget := pruneBudget
-	if !p.quadratic {
-		budget += float64(prunePerElement * float64(len(p.z)))
+	if !p.Quadratic {
+		budget += float64(prunePerElement * float64(len(p.Z)))
 	}
 	// effects has, for each θ and entry, what the entry adds to its column's z in one draw.
-	effects, size := make([][]float64, len(thetas)), make([]float64, len(p.layout.Row))
+	effects, size := make([][]float64, len(thetas)), make([]float64, len(p.Layout.Row))
 	for i, theta := range thetas {
-		g := m.at(theta)
-		w := p.spread(g, p.noise)
-		for k, row := range p.layout.Row {
-			relative := g.lower[k] / g.sd[p.layout.Col[k]]
-			effects[i], size[k] = append(effects[i], relative*w[row]), max(size[k], math.Abs(relative)*g.sd[row])
+		g := m.At(theta)
+		w := p.Spread(g, p.Noise)
+		for k, row := range p.Layout.Row {
+			relative := g.Lower[k] / g.SD[p.Layout.Col[k]]
+			effects[i], size[k] = append(effects[i], relative*w[row]), max(size[k], math.Abs(relative)*g.SD[row])
 		}
 	}
-	order := indices(len(size))
+	order := vec.Indices(len(size))
 	slices.SortFunc(order, func(a, b int) int { return cmp.Or(cmp.Compare(size[a], size[b]), a-b) })
 	for _, effect := range effects {
-		errors, divergence := make([]float64, len(p.z)), 0.0
+		errors, divergence := make([]float64, len(p.Z)), 0.0
 		for dropped, k := range order {
-			e := &errors[p.layout.Col[k]]
+			e := &errors[p.Layout.Col[k]]
 			if divergence += float64(effect[k] * (*e + float64(effect[k]/2))); divergence > budget {
 				order = order[:dropped]
 				break
@@ -47,7 +50,7 @@ func (p *problem) prune(m *localMap, thetas [][]float64) {
 			*e += effect[k]
 		}
 	}
-	for _, coefficients := range m.lower[0].coefficients {
+	for _, coefficients := range m.Lower[0].Coefficients {
 		for _, k := range order {
 			coefficients[k] = 0
 		}
@@ -55,10 +58,10 @@ func (p *problem) prune(m *localMap, thetas [][]float64) {
 }
 
 // keptEntries returns the entries of N that are not zero for all θ.
-func (m *localMap) keptEntries() (kept []int32) {
-	for _, part := range m.lower {
-		for k := range part.size {
-			if slices.ContainsFunc(part.coefficients, func(c []float64) bool { return c[k] != 0 }) {
+func keptEntries(m *marginal.LocalMap) (kept []int32) {
+	for _, part := range m.Lower {
+		for k := range part.Size {
+			if slices.ContainsFunc(part.Coefficients, func(c []float64) bool { return c[k] != 0 }) {
 				kept = append(kept, int32(k))
 			}
 		}

@@ -6,14 +6,18 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-func mustRefuse(t *testing.T, run *bundle.Reduced, s *structure.Structure, o Options) (r *Refusal) {
+func mustRefuse(t *testing.T, run *bundle.Reduced, s *structure.Structure, o transportmap.Options) (r *transportmap.Refusal) {
 	t.Helper()
 	if _, _, err := Fit(t.Context(), run, s, o); !errors.As(err, &r) {
 		t.Fatalf("got %v, want a refusal", err)
@@ -23,16 +27,16 @@ func mustRefuse(t *testing.T, run *bundle.Reduced, s *structure.Structure, o Opt
 
 // TestBudgetBoundsFailure ends the attempt in each of its parts. The census of a good map may exceed the budget.
 func TestBudgetBoundsFailure(t *testing.T) {
-	run, s := funnel()
+	run, s := testmodels.Funnel()
 	o := options(run, 1)
 	whole := mustFit(t, run, s, 1).Gradients
 	for o.Budget = 1; o.Budget < whole/2; o.Budget = 2*o.Budget + 20 {
-		if r := mustRefuse(t, run, s, o); !errors.Is(r, ErrTooLong) || r.Gradients > o.Budget || r.Starts != nil {
+		if r := mustRefuse(t, run, s, o); !errors.Is(r, marginal.ErrTooLong) || r.Gradients > o.Budget || r.Starts != nil {
 			t.Errorf("budget %d: %d gradients and %d starts: %v", o.Budget, r.Gradients, len(r.Starts), r)
 		}
 	}
 	o.Budget = whole - 100
-	if r, modes, err := Fit(t.Context(), run, s, o); err != nil || r.Gradients != whole || modes.Searches < minCheapSearches {
+	if r, modes, err := Fit(t.Context(), run, s, o); err != nil || r.Gradients != whole || modes.Searches < audit.minCheapSearches {
 		t.Errorf("budget %d: got %+v and %+v: %v", o.Budget, r, modes, err)
 	}
 }
@@ -40,12 +44,12 @@ func TestBudgetBoundsFailure(t *testing.T) {
 // TestRefusalDescribesMode has a scale with a flat tail, which no map follows and the Hessian hardly sees. Its
 // two plateaus have 9 % of the mass, so a chain starts on each.
 func TestRefusalDescribesMode(t *testing.T) {
-	run := runOf(func(c *model.Context) {
+	run := testmodels.RunOf(func(c *model.Context) {
 		u := c.Sample("scale", dist.LogNormal(1, 100)).Log()
 		c.Factor("peak", u.Sub(1.0).Square().Mul(-0.5).LogAddExp(-7.0))
 		c.Plate("i", 3).Sample("x", dist.Normal(u.Mul(4.0), 3))
 	})
-	r := mustRefuse(t, run, firstGlobal(1, 3), options(run, 1))
+	r := mustRefuse(t, run, testmodels.FirstGlobal(1, 3), options(run, 1))
 	if !slices.EqualFunc(r.Variances, []float64{1, 25, 25, 25}, func(a, b float64) bool { return math.Abs(a/b-1) < 0.02 }) {
 		t.Errorf("the variances are %v", r.Variances)
 	}
@@ -58,14 +62,14 @@ func TestRefusalDescribesMode(t *testing.T) {
 // TestRefusalStartsInEachMode has modes at ±3, of which the lower may be negligible.
 func TestRefusalStartsInEachMode(t *testing.T) {
 	for logMassRatio, want := range map[float64]int{-1: 2, -30: 0} {
-		run := runOf(func(c *model.Context) {
+		run := testmodels.RunOf(func(c *model.Context) {
 			side := c.Sample("side", dist.Normal(0, 30))
 			c.Factor("modes", side.Sub(3.0).Square().Mul(-10.0).LogAddExp(side.Add(3.0).Square().Mul(-10.0).Add(logMassRatio)))
 			c.Plate("i", 3).Sample("x", dist.Normal(side, 1))
 		})
 		o := options(run, 1)
-		o.Accept = func(*Result) error { return errTail }
-		r := mustRefuse(t, run, firstGlobal(1, 3), o)
+		o.Accept = func(*transportmap.Result) error { return errTail }
+		r := mustRefuse(t, run, testmodels.FirstGlobal(1, 3), o)
 		lower := slices.DeleteFunc(slices.Clone(r.Starts), func(s map[string][]float64) bool { return s["side"][0] > 0 })
 		if len(r.Starts) != 4 || len(lower) != want || r.Multimodal != (want > 0) {
 			t.Errorf("log mass ratio %v: the starts are %v; multimodal: %v", logMassRatio, r.Starts, r.Multimodal)
@@ -75,41 +79,26 @@ func TestRefusalStartsInEachMode(t *testing.T) {
 
 // TestVariancesAreThePositions: the map's coordinates are the states of a random walk, and the position has its steps.
 func TestVariancesAreThePositions(t *testing.T) {
-	run, s := randomWalk(t)
-	p := newProblem(open(t, run, s), &run.Manifest, s)
-	variances := must(p.variances(run, s.Coordinates, must(p.findMode())))
+	run, s := testmodels.RandomWalk(t)
+	p := marginal.NewProblem(open(t, run, s), &run.Manifest, s)
+	variances := testmodels.Must(audit.Variances(p, run, s.Coordinates, testmodels.Must(p.FindMode())))
 	// Each is the mean of 32 squares, whose standard error is at most a quarter.
-	if mean := numeric.Sum(variances[1:]) / walkSteps; !(math.Abs(mean-1) < 0.25 && math.Abs(variances[0]/4-1) < 0.01) {
+	if mean := numeric.Sum(variances[1:]) / testmodels.WalkSteps; !(math.Abs(mean-1) < 0.25 && math.Abs(variances[0]/4-1) < 0.01) {
 		t.Errorf("the variances are %v", variances)
 	}
 }
 
-const walkSteps = 60
-
-// randomWalk has a coefficient with sd 2, and standard normal steps about which the data say almost nothing.
-func randomWalk(t *testing.T) (*bundle.Reduced, *structure.Structure) {
-	run := runOf(func(c *model.Context) {
-		c.Sample("b", dist.Normal(0, 2))
-		c.Factor("y", dist.Normal(0, 1e3).LogProb(c.Plate("t", walkSteps).Sample("step", dist.Normal(0, 1)).Cumsum(0)).Sum())
-	})
-	s := must(structure.Analyse(run.Bundle, run.Columns))
-	if s.Coordinates == nil {
-		t.Fatal("the walk keeps its coordinates")
-	}
-	return run, s
-}
-
 // TestNeckGivesNoStarts takes the effects of a centred model as global, so that the mode has a scale of e⁻⁹.
 func TestNeckGivesNoStarts(t *testing.T) {
-	run := runOf(func(c *model.Context) {
+	run := testmodels.RunOf(func(c *model.Context) {
 		c.Plate("i", 9).Sample("x", dist.Normal(0, c.Sample("scale", dist.LogNormal(0, 1))))
 	})
-	s := firstGlobal(10, 0)
+	s := testmodels.FirstGlobal(10, 0)
 	d := open(t, run, s)
-	p := newProblem(d, &run.Manifest, s)
-	j := &job{Options: options(run, 1), run: run, structure: s, census: p.newCensus(must(p.findMode()), 1)}
-	j.census.checked = true
-	var r *Refusal
+	p := marginal.NewProblem(d, &run.Manifest, s)
+	j := &job{Options: options(run, 1), run: run, structure: s, census: audit.NewCensus(p, testmodels.Must(p.FindMode()), 1)}
+	j.census.Checked = true
+	var r *transportmap.Refusal
 	if err := j.refuse(d, errTail, false); !errors.As(err, &r) || r.Starts != nil || r.Variances != nil {
 		t.Errorf("got %+v: %v", r, err)
 	}
@@ -117,13 +106,13 @@ func TestNeckGivesNoStarts(t *testing.T) {
 
 // TestStageLimitKeepsCensus: a fit that gives way to a block map must still have searched for modes.
 func TestStageLimitKeepsCensus(t *testing.T) {
-	run, s := funnel()
+	run, s := testmodels.Funnel()
 	o := options(run, 1)
 	o.StageLimit = 400
-	if r := mustRefuse(t, run, s, o); !errors.Is(r, ErrTooLong) || r.Gradients >= mustFit(t, run, s, 1).Gradients {
+	if r := mustRefuse(t, run, s, o); !errors.Is(r, marginal.ErrTooLong) || r.Gradients >= mustFit(t, run, s, 1).Gradients {
 		t.Errorf("%d gradients: %v", r.Gradients, r)
 	}
-	if _, modes, _ := Fit(t.Context(), run, s, o); modes == nil || modes.Searches < minCheapSearches {
+	if _, modes, _ := Fit(t.Context(), run, s, o); modes == nil || modes.Searches < audit.minCheapSearches {
 		t.Errorf("the modes are %+v", modes)
 	}
 }

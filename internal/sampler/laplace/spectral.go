@@ -8,8 +8,11 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -47,7 +50,7 @@ type stage struct {
 
 // spectral fits the stages of a problem whose θ has only transformed elements.
 type spectral struct {
-	*problem
+	*marginal.Problem
 	components []component // in the order of x
 	stages     []stage
 	theta      []float64
@@ -57,59 +60,46 @@ type spectral struct {
 }
 
 // fitSpectral is fit for a variance-component model. It returns errTooWide for other models.
-func (j *job) fitSpectral(p *problem) (*pilot, report, error) {
-	f := p.newSpectral(j.structure)
+func (j *job) fitSpectral(p *marginal.Problem) (*pilot, report, error) {
+	f := newSpectral(p, j.structure)
 	if f == nil {
 		return nil, report{}, errTooWide
 	}
-	start := f.start(1e-3)
-	if len(f.given) > 0 {
-		start = f.userStart(0)
-	}
-	start, _ = f.meanField(start, maxQuasiNewton)
-	unit := each(units(f.components, start.theta), func(u float64) float64 { return 1 / u })
-	f.theta, f.effects, f.sd = start.theta, multiply(slices.Clone(start.mean), unit), multiply(start.sd, unit)
+	start := f.Translate(j.found, j.mode)
+	unit := vec.Each(units(f.components, start.Theta), func(u float64) float64 { return 1 / u })
+	f.theta, f.effects, f.sd = start.Theta, vec.Multiply(slices.Clone(start.Mean), unit), vec.Multiply(start.SD, unit)
 	q, m, err := f.settle(j.run)
 	if err != nil {
 		return nil, report{}, err
 	}
-	m.fromUser = len(f.given) > 0
-	return j.fitHeaviest(q, m, func(best *mode) (_ *pilot, _ report, err error) {
-		own := q
-		if best != m {
-			if own, best, err = q.standard.expandAt(best.normal); err != nil {
-				return nil, report{}, err
-			}
-		}
-		own.classify(best)
-		return own.fitAround(best, j.TargetAccept)
-	})
+	classify(q, m)
+	return fitAround(q, m, j.TargetAccept)
 }
 
 // settle expands the model until its mode stays in place, and returns the standardised problem with that mode.
-func (f *spectral) settle(run *bundle.Reduced) (*problem, *mode, error) {
+func (f *spectral) settle(run *bundle.Reduced) (*marginal.Problem, *marginal.Mode, error) {
 	for round := 1; ; round++ {
 		if !f.expand() {
-			return nil, nil, errConditional
+			return nil, nil, transportmap.ErrConditional
 		}
 		q, err := f.standardised(run)
 		if err != nil {
 			return nil, nil, err
 		}
-		m := q.climb(&normal{theta: f.theta}, nil)
+		m := q.Climb(&marginal.Normal{Theta: f.theta}, nil)
 		if m == nil {
-			return nil, nil, errNoMode
+			return nil, nil, marginal.ErrNoMode
 		}
-		if round == maxExpansions || round > 1 && m.within(f.theta, settled) {
+		if round == maxExpansions || round > 1 && m.Within(f.theta, settled) {
 			return q, m, nil
 		}
-		f.theta, f.effects = m.theta, f.draw(m.theta, make([]float64, len(f.z)))
+		f.theta, f.effects = m.Theta, f.draw(m.Theta, make([]float64, len(f.Z)))
 	}
 }
 
 // newSpectral moves the coefficients to x. It returns nil unless the model has only variance components.
-func (p *problem) newSpectral(s *structure.Structure) *spectral {
-	if len(p.order) > maxSpectral || len(s.Local) == 0 || s.Coordinates != nil || s.Detached != nil {
+func newSpectral(p *marginal.Problem, s *structure.Structure) *spectral {
+	if len(p.Order) > maxSpectral || len(s.Local) == 0 || s.Coordinates != nil || s.Detached != nil {
 		return nil
 	}
 	for i, group := range s.Group {
@@ -117,13 +107,13 @@ func (p *problem) newSpectral(s *structure.Structure) *spectral {
 			return nil
 		}
 	}
-	components := p.components()
+	components := components(p)
 	if components == nil {
 		return nil
 	}
 	var scales, coefficients []int32
 	for k, element := range s.Global {
-		if !p.transformed[k] {
+		if !p.Transformed[k] {
 			coefficients = append(coefficients, element)
 		} else {
 			scales = append(scales, element)
@@ -135,16 +125,16 @@ func (p *problem) newSpectral(s *structure.Structure) *spectral {
 	for i, c := range components {
 		components[i].scale = slices.Index(scales, s.Global[c.scale])
 	}
-	groups := slices.Clone(p.groups)
+	groups := slices.Clone(p.Groups)
 	if n, k := len(s.Local), len(coefficients); k > 0 {
 		components = append(components, component{n, n + k, -1, slices.Repeat([]float64{1}, k), make([]float64, k)})
 		groups = append(groups, n+k)
 	}
 	n := groups[len(groups)-1]
-	return &spectral{components: components, problem: &problem{
-		density: p.density, random: p.random, order: slices.Concat(scales, p.order[len(s.Global):], coefficients),
-		layout: sparse.Analyse(sparse.NewBuilder(n).Graph(), make([]int32, n)), groups: groups,
-		transformed: slices.Repeat([]bool{true}, len(scales)), z: p.signs(n), noise: p.normals(n), tighten: 1,
+	return &spectral{components: components, Problem: &marginal.Problem{
+		Density: p.Density, Random: p.Random, Order: slices.Concat(scales, p.Order[len(s.Global):], coefficients),
+		Layout: sparse.Analyse(sparse.NewBuilder(n).Graph(), make([]int32, n)), Groups: groups,
+		Transformed: slices.Repeat([]bool{true}, len(scales)), Z: p.Signs(n), Noise: p.Normals(n), Tighten: 1,
 	}}
 }
 
@@ -152,13 +142,13 @@ func (p *problem) newSpectral(s *structure.Structure) *spectral {
 func (f *spectral) expand() bool {
 	unit := units(f.components, f.theta)
 	gradient := func(effects []float64) []float64 {
-		return multiply(f.at(f.theta, multiply(slices.Clone(effects), unit)).local, unit)
+		return vec.Multiply(f.At(f.theta, vec.Multiply(slices.Clone(effects), unit)).Local, unit)
 	}
 	linear := gradient(f.effects)
 	f.hessian = make([][]float64, len(unit))
 	for i, sd := range f.sd {
-		h := float64(probeSize * sd)
-		row := slope(gradient(moved(f.effects, i, h)), linear, h)
+		h := float64(marginal.ProbeSize * sd)
+		row := vec.Slope(gradient(vec.Moved(f.effects, i, h)), linear, h)
 		for j := range i {
 			row[j] = (row[j] + f.hessian[j][i]) / 2
 			f.hessian[j][i] = row[j]
@@ -168,19 +158,19 @@ func (f *spectral) expand() bool {
 	if f.stages != nil {
 		clear(linear)
 		for range linearPairs {
-			z := f.normals(len(unit))
-			addScaled(linear, 0.5/linearPairs, gradient(f.draw(f.theta, z)))
-			addScaled(linear, 0.5/linearPairs, gradient(f.draw(f.theta, scale(z, -1))))
+			z := f.Normals(len(unit))
+			vec.AddScaled(linear, 0.5/linearPairs, gradient(f.draw(f.theta, z)))
+			vec.AddScaled(linear, 0.5/linearPairs, gradient(f.draw(f.theta, vec.Scale(z, -1))))
 		}
 	}
 	for i, row := range f.hessian {
-		linear[i] += dot(row, f.effects)
+		linear[i] += vec.Dot(row, f.effects)
 	}
-	if !finite(numeric.Sum(linear) + numeric.Sum(f.sd)) {
+	if !numeric.IsFinite(numeric.Sum(linear) + numeric.Sum(f.sd)) {
 		return false
 	}
 	f.eliminate(linear)
-	return finite(numeric.Sum(f.draw(f.theta, f.z)))
+	return numeric.IsFinite(numeric.Sum(f.draw(f.theta, f.Z)))
 }
 
 // eliminate sets the stages, from the last to the first, by block Gaussian elimination.
@@ -195,11 +185,11 @@ func (f *spectral) eliminate(linear []float64) {
 			order = append(order, int32(i))
 		}
 	}
-	rows := permuted(f.hessian, order)
+	rows := vec.Permuted(f.hessian, order)
 	for i, row := range rows {
-		rows[i] = permuted(row, order)
+		rows[i] = vec.Permuted(row, order)
 	}
-	linear, f.stages = permuted(linear, order), make([]stage, len(sorted))
+	linear, f.stages = vec.Permuted(linear, order), make([]stage, len(sorted))
 	for k, c := range slices.Backward(sorted) {
 		earlier, s := len(rows)-(c.to-c.from), stage{component: c}
 		var own [][]float64
@@ -210,15 +200,15 @@ func (f *spectral) eliminate(linear []float64) {
 		for i, v := range s.vectors {
 			coupling := make([]float64, earlier)
 			for j, row := range rows[earlier:] {
-				addScaled(coupling, v[j], row[:earlier])
+				vec.AddScaled(coupling, v[j], row[:earlier])
 			}
 			s.values[i] = max(0, s.values[i]-c.precision(f.theta))
-			s.coupling, s.linear = append(s.coupling, coupling), append(s.linear, dot(v, linear[earlier:len(rows)]))
+			s.coupling, s.linear = append(s.coupling, coupling), append(s.linear, vec.Dot(v, linear[earlier:len(rows)]))
 			variance := 1 / (s.values[i] + c.precision(f.theta))
 			for j, row := range rows[:earlier] {
-				addScaled(row, -variance*coupling[j], coupling)
+				vec.AddScaled(row, -variance*coupling[j], coupling)
 			}
-			addScaled(linear, -variance*s.linear[i], coupling)
+			vec.AddScaled(linear, -variance*s.linear[i], coupling)
 		}
 		f.stages[k], rows = s, rows[:earlier]
 	}
@@ -232,49 +222,25 @@ func (f *spectral) draw(theta, z []float64) []float64 {
 		own := effects[s.from:s.to]
 		for i, v := range s.vectors {
 			precision := s.values[i] + s.precision(theta)
-			addScaled(own, (s.linear[i]-dot(s.coupling[i], earlier))/precision+z[s.from+i]/math.Sqrt(precision), v)
+			vec.AddScaled(own, (s.linear[i]-vec.Dot(s.coupling[i], earlier))/precision+z[s.from+i]/math.Sqrt(precision), v)
 		}
 		earlier = append(earlier, own...)
 	}
 	return effects
 }
 
-// innovationsOf is the inverse of draw.
-func (f *spectral) innovationsOf(theta, effects []float64) []float64 {
-	z := make([]float64, len(effects))
-	var earlier []float64
-	for _, s := range f.stages {
-		own := effects[s.from:s.to]
-		for i, v := range s.vectors {
-			precision := s.values[i] + s.precision(theta)
-			z[s.from+i] = (dot(v, own) - (s.linear[i]-dot(s.coupling[i], earlier))/precision) * math.Sqrt(precision)
-		}
-		earlier = append(earlier, own...)
-	}
-	return z
-}
-
 // standardised returns the problem in the coordinates (θ, z).
-func (f *spectral) standardised(run *bundle.Reduced) (*problem, error) {
-	q := *f.problem
-	q.order, q.groups, q.quadratic = make([]int32, len(f.order)), []int{0, len(f.z)}, true
-	for i := range q.order {
-		q.order[i] = int32(i)
+func (f *spectral) standardised(run *bundle.Reduced) (*marginal.Problem, error) {
+	q := *f.Problem
+	q.Order, q.Groups, q.Quadratic = make([]int32, len(f.Order)), []int{0, len(f.Z)}, true
+	for i := range q.Order {
+		q.Order[i] = int32(i)
 	}
 	coordinates, columns, err := f.coordinates(run.LogDensity.In[0])
 	if err != nil {
 		return nil, err
 	}
-	q.standard, err = f.change(run, coordinates, columns)
-	q.standard.model = f.problem
-	q.standard.expandAt = func(g *normal) (*problem, *mode, error) {
-		other := &spectral{problem: f.problem, components: f.components, theta: g.theta, effects: f.draw(g.theta, g.mean), sd: slices.Clone(f.sd)}
-		return other.settle(run)
-	}
-	q.standard.toModel = func(theta, z []float64) []float64 { return multiply(f.draw(theta, z), units(f.components, theta)) }
-	q.standard.fromModel = func(theta, x []float64) []float64 {
-		return f.innovationsOf(theta, multiply(each(units(f.components, theta), func(u float64) float64 { return 1 / u }), x))
-	}
+	q.Standard, err = f.Change(run, coordinates, columns)
 	return &q, err
 }
 
@@ -282,40 +248,40 @@ func (f *spectral) standardised(run *bundle.Reduced) (*problem, error) {
 func (f *spectral) coordinates(position tensor.Param) (*tensor.Func, []dataset.Column, error) {
 	var columns []dataset.Column
 	add := func(name string, k int, a *tensor.Array) {
-		columns = append(columns, dataset.ColumnOf(fmt.Sprint(columnPrefix, name, k), a))
+		columns = append(columns, dataset.ColumnOf(fmt.Sprint(transportmap.ColumnPrefix, name, k), a))
 	}
-	back := make([]int32, len(f.order))
-	for i, at := range f.order {
+	back := make([]int32, len(f.Order))
+	for i, at := range f.Order {
 		back[at] = int32(i)
 	}
 	for k, s := range f.stages {
-		add("vectors", k, matrix(s.vectors))
-		add("diagonals", k, matrix([][]float64{s.values, s.linear, s.a, s.b}))
+		add("vectors", k, vec.Matrix(s.vectors))
+		add("diagonals", k, vec.Matrix([][]float64{s.values, s.linear, s.a, s.b}))
 		if k > 0 {
-			add("coupling", k, matrix(s.coupling))
+			add("coupling", k, vec.Matrix(s.coupling))
 		}
 	}
-	params := append([]tensor.Param{position}, dataParams(columns)...)
+	params := append([]tensor.Param{position}, marginal.DataParams(columns)...)
 	program, err := tensor.Trace("spectral", tensor.F64, params, func(args []tensor.Value) []tensor.Value {
-		env, v, globals := dataEnv(columns, args[1:]), args[0], len(f.theta)
+		env, v, globals := marginal.DataEnv(columns, args[1:]), args[0], len(f.theta)
 		parts, logDet := make([]tensor.Value, len(f.stages)), tensor.In(v, 0.0)
 		var earlier []tensor.Value
 		for k, s := range f.stages {
-			array := func(name string) tensor.Value { return column(env, fmt.Sprint(name, k)) }
+			array := func(name string) tensor.Value { return transportmap.Column(env, fmt.Sprint(name, k)) }
 			diagonals, prior := array("diagonals"), tensor.In(v, 0.0)
 			linear := diagonals.At(1)
 			if s.scale >= 0 {
 				prior = v.At(s.scale).Mul(-2.0).Exp()
 			}
 			if k > 0 {
-				linear = linear.Sub(array("coupling").MatMul(join(earlier...)))
+				linear = linear.Sub(array("coupling").MatMul(transportmap.Join(earlier...)))
 			}
 			sd, unit := diagonals.At(0).Add(prior).Rsqrt(), diagonals.At(3).Mul(prior).Add(diagonals.At(2)).Sqrt()
 			effects := linear.Mul(sd).Add(v.Slice(0, globals+s.from, globals+s.to)).Mul(sd).MatMul(array("vectors"))
 			earlier, logDet = append(earlier, effects), logDet.Add(sd.Mul(unit).Log().Sum())
 			parts[slices.IndexFunc(f.components, func(c component) bool { return c.from == s.from })] = effects.Mul(unit)
 		}
-		return []tensor.Value{join(v.Slice(0, 0, globals), join(parts...)).Take(integers(back), 0), logDet}
+		return []tensor.Value{transportmap.Join(v.Slice(0, 0, globals), transportmap.Join(parts...)).Take(vec.Integers(back), 0), logDet}
 	})
 	return program, columns, err
 }

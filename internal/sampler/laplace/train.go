@@ -2,11 +2,13 @@ package laplace
 
 import (
 	"cmp"
-	"errors"
 	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file fits the localMap: it computes the conditional distribution of x at points spread over the posterior of θ,
@@ -24,63 +26,61 @@ const (
 	sampledPoints = 12
 )
 
-var errConditional = errors.New("the local parameters are far from normal for some values of the global ones")
-
 // design returns random values of u, spread over the posterior and its tails. They come in opposite pairs, so that odd and
 // even terms don't disturb each other.
-func (p *problem) design(m *mode) (us [][]float64) {
-	wide := len(m.wide)
-	for pair := range p.designPairs(wide) {
-		u := scale(p.normals(len(m.theta)), designSpread)
+func design(p *marginal.Problem, m *marginal.Mode) (us [][]float64) {
+	wide := len(m.Wide)
+	for pair := range designPairs(p, wide) {
+		u := vec.Scale(p.Normals(len(m.Theta)), designSpread)
 		if wide > 0 && pair%2 == 1 { // half of the points go to the tails of one wide element
-			scale(u[:wide], 1/designSpread)
+			vec.Scale(u[:wide], 1/designSpread)
 			u[pair/2%wide] = designLimit * (0.3 + float64(0.7*p.Float64()))
 		}
-		us = append(us, u, scale(slices.Clone(u), -1))
+		us = append(us, u, vec.Scale(slices.Clone(u), -1))
 	}
 	return us
 }
 
 // designPairs returns the number of pairs in a design, given that of the wide elements.
-func (p *problem) designPairs(wide int) int {
-	if wide > 0 && len(p.z) >= cheapLocals { // points are costly, and fitMaps adds more where they are needed
-		return 2 + len(p.transformed) + 3*wide
+func designPairs(p *marginal.Problem, wide int) int {
+	if wide > 0 && len(p.Z) >= cheapLocals { // points are costly, and fitMaps adds more where they are needed
+		return 2 + len(p.Transformed) + 3*wide
 	}
-	return 7 + len(p.transformed) + 8*wide
+	return 7 + len(p.Transformed) + 8*wide
 }
 
 // around returns random values of u near the given ones.
-func (p *problem) around(spots [][]float64) (us [][]float64) {
+func around(p *marginal.Problem, spots [][]float64) (us [][]float64) {
 	for _, spot := range spots[:min(len(spots), 8)] {
 		for range 6 {
-			us = append(us, plus(spot, 0.6, p.normals(len(spot))))
+			us = append(us, vec.Plus(spot, 0.6, p.Normals(len(spot))))
 		}
 	}
 	return us
 }
 
 // conditionals returns the conditional distributions at some values of u. guide gives the starting points.
-func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [][]float64) (points []*normal, err error) {
-	began := p.count
-	for i, g := range parallel(p, len(us), func(p *problem, i int) *normal {
-		theta, _, _ := global.at(each(us[i], func(x float64) float64 { return clamp(x, -designLimit, designLimit) }))
-		guess := guide.at(theta)
-		if guide == m.tangent && len(m.wide) > 0 { // a tangent is no guide far from its point
-			guess.lower, guess.sd = m.lower, m.sd
+func conditionals(p *marginal.Problem, m *marginal.Mode, global *globalMap, guide *marginal.LocalMap, us [][]float64) (points []*marginal.Normal, err error) {
+	began := p.Count
+	for i, g := range marginal.Parallel(p, len(us), func(p *marginal.Problem, i int) *marginal.Normal {
+		theta, _, _ := global.at(vec.Each(us[i], func(x float64) float64 { return vec.Clamp(x, -designLimit, designLimit) }))
+		guess := guide.At(theta)
+		if guide == m.Tangent && len(m.Wide) > 0 { // a tangent is no guide far from its point
+			guess.Lower, guess.SD = m.Lower, m.SD
 		}
-		if !p.quadratic {
-			guess.mean = p.better(guess, m.mean)
+		if !p.Quadratic {
+			guess.Mean = p.Better(guess, m.Mean)
 		}
-		return p.conditional(guess, fineTolerance)
+		return p.Conditional(guess, fineTolerance)
 	}) {
 		if g != nil {
 			points = append(points, g)
 		} else if failed := i + 1 - len(points); 10*failed > len(us) {
-			return nil, errConditional
+			return nil, transportmap.ErrConditional
 		}
-		if done := i + 1; done >= sampledPoints && (p.count-began)*(len(us)-done)/done > p.left() {
-			p.err = cmp.Or(p.err, ErrTooLong)
-			return nil, p.err
+		if done := i + 1; done >= sampledPoints && (p.Count-began)*(len(us)-done)/done > p.Left() {
+			p.Err = cmp.Or(p.Err, marginal.ErrTooLong)
+			return nil, p.Err
 		}
 	}
 	return points, nil
@@ -88,10 +88,10 @@ func (p *problem) conditionals(m *mode, global *globalMap, guide *localMap, us [
 
 // trainer regresses the parts of a localMap.
 type trainer struct {
-	*problem
-	points    []*normal
-	reference *normal
-	features  []feature
+	*marginal.Problem
+	points    []*marginal.Normal
+	reference *marginal.Normal
+	features  []marginal.Feature
 	values    [][]float64
 	// precision has, for each group and point, the geometric mean of the reference's sd over the point's. It makes errors
 	// count for more in the neck of a funnel.
@@ -99,8 +99,8 @@ type trainer struct {
 }
 
 // fitLocal returns the map that fits the points.
-func (p *problem) fitLocal(m *mode, global *globalMap, points []*normal) *localMap {
-	t := &trainer{problem: p, points: points, reference: m.normal, features: linearFeatures(global.centre, m.deviation)}
+func fitLocal(p *marginal.Problem, m *marginal.Mode, global *globalMap, points []*marginal.Normal) *marginal.LocalMap {
+	t := &trainer{Problem: p, points: points, reference: m.Normal, features: marginal.LinearFeatures(global.centre, m.Deviation)}
 	for k, path := range global.paths {
 		var quantiles [4]float64
 		for i := range quantiles {
@@ -108,47 +108,47 @@ func (p *problem) fitLocal(m *mode, global *globalMap, points []*normal) *localM
 		}
 		t.features = append(t.features, wideFeatures(path.axis, quantiles)...)
 	}
-	for _, k := range m.narrow {
-		if p.transformed[k] && len(m.wide) > 0 { // the neck of a funnel needs exact ratios of the other scales
-			t.features = append(t.features, feature{exponential, k, global.centre[k], 1}, feature{exponential, k, global.centre[k], -1})
+	for _, k := range m.Narrow {
+		if p.Transformed[k] && len(m.Wide) > 0 { // the neck of a funnel needs exact ratios of the other scales
+			t.features = append(t.features, marginal.Feature{marginal.Exponential, k, global.centre[k], 1}, marginal.Feature{marginal.Exponential, k, global.centre[k], -1})
 		}
 	}
 	for _, g := range points {
-		values, _ := featureValues(t.features, g.theta)
+		values, _ := marginal.FeatureValues(t.features, g.Theta)
 		t.values = append(t.values, values)
 	}
-	out := &localMap{features: t.features}
-	for i := range len(p.groups) - 1 {
-		out.logSD = append(out.logSD, t.logSD(p.groups[i], p.groups[i+1]))
-		out.mean = append(out.mean, t.mean(p.groups[i], p.groups[i+1], t.precision[i]))
+	out := &marginal.LocalMap{Features: t.features}
+	for i := range len(p.Groups) - 1 {
+		out.LogSD = append(out.LogSD, t.logSD(p.Groups[i], p.Groups[i+1]))
+		out.Mean = append(out.Mean, t.mean(p.Groups[i], p.Groups[i+1], t.precision[i]))
 	}
-	if len(p.layout.Row) > 0 {
-		out.lower = expansions{t.lower()}
+	if len(p.Layout.Row) > 0 {
+		out.Lower = marginal.Expansions{t.lower()}
 	}
 	return out
 }
 
 // fit is fitExpansion for the vectors that part selects. whiten scales a vector by the cost of its errors.
-func (t *trainer) fit(weights []float64, part func(*normal) []float64, whiten func([]float64) []float64) expansion {
+func (t *trainer) fit(weights []float64, part func(*marginal.Normal) []float64, whiten func([]float64) []float64) marginal.Expansion {
 	var ys, errors [][]float64
 	for _, g := range t.points {
 		y := part(g)
 		ys, errors = append(ys, y), append(errors, whiten(y))
 	}
 	gain := termGain * (1 + float64(len(ys[0]))/termSize)
-	if !t.quadratic { // skewness leaves a larger divergence than that anyway
+	if !t.Quadratic { // skewness leaves a larger divergence than that anyway
 		gain *= 3
 	}
 	return fitExpansion(t.features, t.values, weights, ys, errors, 2*gain)
 }
 
-func (t *trainer) logSD(from, to int) expansion {
+func (t *trainer) logSD(from, to int) marginal.Expansion {
 	var precision []float64
-	reference := numeric.Sum(each(t.reference.sd[from:to], log))
+	reference := numeric.Sum(vec.Each(t.reference.SD[from:to], numeric.Log))
 	e := t.fit(slices.Repeat([]float64{math.Sqrt2}, len(t.points)),
-		func(g *normal) []float64 {
-			y := each(g.sd[from:to], log)
-			precision = append(precision, exp((reference-numeric.Sum(y))/float64(to-from)))
+		func(g *marginal.Normal) []float64 {
+			y := vec.Each(g.SD[from:to], numeric.Log)
+			precision = append(precision, numeric.Exp((reference-numeric.Sum(y))/float64(to-from)))
 			return y
 		},
 		func(y []float64) []float64 { return y })
@@ -156,12 +156,12 @@ func (t *trainer) logSD(from, to int) expansion {
 	return e
 }
 
-func (t *trainer) mean(from, to int, weights []float64) expansion {
-	return t.fit(weights, func(g *normal) []float64 { return g.mean[from:to] }, func(y []float64) []float64 {
-		x := make([]float64, len(t.z))
+func (t *trainer) mean(from, to int, weights []float64) marginal.Expansion {
+	return t.fit(weights, func(g *marginal.Normal) []float64 { return g.Mean[from:to] }, func(y []float64) []float64 {
+		x := make([]float64, len(t.Z))
 		copy(x[from:], y)
-		out := t.innovations(t.reference.lower, x, t.reference.sd, true)
-		if len(t.layout.Row) == 0 {
+		out := t.Innovations(t.reference.Lower, x, t.reference.SD, true)
+		if len(t.Layout.Row) == 0 {
 			return slices.Clone(out[from:to])
 		}
 		return out
@@ -169,46 +169,31 @@ func (t *trainer) mean(from, to int, weights []float64) expansion {
 }
 
 // lower measures errors of N by their effect on one draw of x.
-func (t *trainer) lower() expansion {
-	w := t.spread(t.reference, t.z)
+func (t *trainer) lower() marginal.Expansion {
+	w := t.Spread(t.reference, t.Z)
 	// An entry matters more as the sd of its column shrinks relative to that of its row.
 	weights := slices.Repeat([]float64{1}, len(t.points))
 	group := func(element int32) int {
-		i, _ := slices.BinarySearch(t.groups, int(element)+1)
+		i, _ := slices.BinarySearch(t.Groups, int(element)+1)
 		return i - 1
 	}
-	for k := 0; k < len(t.layout.Row); k += 1 + len(t.layout.Row)/97 {
-		row, col := t.precision[group(t.layout.Row[k])], t.precision[group(t.layout.Col[k])]
+	for k := 0; k < len(t.Layout.Row); k += 1 + len(t.Layout.Row)/97 {
+		row, col := t.precision[group(t.Layout.Row[k])], t.precision[group(t.Layout.Col[k])]
 		for i := range weights {
 			weights[i] = max(weights[i], col[i]/row[i])
 		}
 	}
-	return t.fit(weights, func(g *normal) []float64 { return g.lower }, func(y []float64) []float64 { return t.innovations(y, w, t.reference.sd, false) })
-}
-
-// innovations returns Nᵀx, plus x if diagonal is set, in units of sd.
-func (p *problem) innovations(lower, x, sd []float64, diagonal bool) []float64 {
-	out := make([]float64, len(x))
-	if diagonal {
-		copy(out, x)
-	}
-	for k, row := range p.layout.Row {
-		out[p.layout.Col[k]] += float64(lower[k] * x[row])
-	}
-	for i := range out {
-		out[i] /= sd[i]
-	}
-	return out
+	return t.fit(weights, func(g *marginal.Normal) []float64 { return g.Lower }, func(y []float64) []float64 { return t.Innovations(y, w, t.reference.SD, false) })
 }
 
 // divergence returns the mean Kullback–Leibler divergence of a map from the conditional distributions at some points,
 // to second order and estimated from one draw.
-func (p *problem) divergence(m *localMap, points []*normal) (mean float64) {
+func divergence(p *marginal.Problem, m *marginal.LocalMap, points []*marginal.Normal) (mean float64) {
 	for _, g := range points {
-		fitted := m.at(g.theta)
-		x := plus(plus(fitted.mean, -1, g.mean), 1, p.spread(fitted, p.z))
-		z := plus(p.innovations(g.lower, x, g.sd, true), -1, p.z)
-		mean += dot(z, z) / float64(2*len(points))
+		fitted := m.At(g.Theta)
+		x := vec.Plus(vec.Plus(fitted.Mean, -1, g.Mean), 1, p.Spread(fitted, p.Z))
+		z := vec.Plus(p.Innovations(g.Lower, x, g.SD, true), -1, p.Z)
+		mean += vec.Dot(z, z) / float64(2*len(points))
 	}
 	return mean
 }

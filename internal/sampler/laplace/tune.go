@@ -1,10 +1,12 @@
 package laplace
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file decides from the pilot chain whether to move, refit, accept or reject a map.
@@ -25,36 +27,32 @@ const (
 	cornerProbes, cornerDistance = 64, 1.8
 )
 
-var (
-	errPoorMap   = fmt.Errorf("the map needs more than %d leapfrog steps per draw", MaxSteps)
-	errDivergent = errors.New("the pilot chain diverged under the map")
-	errPoorTails = errors.New("the map is inaccurate in the tails")
-)
+var errPoorMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw", transportmap.MaxSteps)
 
 // tune runs the pilot chain, and refits the maps where it finds them wanting. It returns the chain's last report.
 func (c *pilot) tune() (report, error) {
 	draws := pilotDraws
-	if len(c.mode.wide) > 0 {
-		if draws = widePilotDraws; len(c.z) < cheapLocals {
+	if len(c.mode.Wide) > 0 {
+		if draws = widePilotDraws; len(c.Z) < cheapLocals {
 			draws *= 3
 		}
 	}
-	q := append(make([]float64, len(c.mode.theta)), c.normals(len(c.z))...)
+	q := append(make([]float64, len(c.mode.Theta)), c.Normals(len(c.Z))...)
 	for refits := 0; ; refits++ {
-		c.prune(c.local, c.extremes())
+		prune(c.Problem, c.local, c.extremes())
 		c.now = c.state(q)
-		if c.run(adaptDraws, 2); quarterPeriod/c.step > MaxSteps {
+		if c.run(adaptDraws, 2); transportmap.QuarterPeriod/c.step > transportmap.MaxSteps {
 			return report{}, errPoorMap
 		}
-		if refits == 0 && quarterPeriod/c.step <= promisingSteps && c.budget < math.MaxInt/2 {
-			c.budget += c.budget / 2 // few such maps are refused, and each would be a large gain
+		if refits == 0 && transportmap.QuarterPeriod/c.step <= promisingSteps && c.Budget < math.MaxInt/2 {
+			c.Budget += c.Budget / 2 // few such maps are refused, and each would be a large gain
 		}
 		r := c.run(draws, 0.7)
 		c.probeCorners(&r)
 		if refits == maxRefits {
 			// A direction that is stretched a hundredfold magnifies small errors of the factor, which makes the density
 			// stiff. Unlike other errors of a map, that one yields to a shorter step.
-			if r.divergences > 0 && len(c.local.stretches) > 0 && quarterPeriod/c.step <= MaxSteps/2 {
+			if r.divergences > 0 && len(c.local.Stretches) > 0 && transportmap.QuarterPeriod/c.step <= transportmap.MaxSteps/2 {
 				c.step /= 2
 				if shorter := c.run(2*draws, 0); len(shorter.troubles) == 0 {
 					r = shorter
@@ -62,16 +60,16 @@ func (c *pilot) tune() (report, error) {
 			}
 			return c.finish(r)
 		}
-		if len(r.troubles) > 0 && c.needsLocalMap() {
-			if err := c.refit(c.around(r.troubles)); err != nil {
+		if len(r.troubles) > 0 && c.NeedsLocalMap() {
+			if err := c.refit(around(c.Problem, r.troubles)); err != nil {
 				return r, err
 			}
 		}
-		if q = c.now.q; c.recentre(r, q) {
-			if err := c.refit(c.design(c.mode)); err != nil {
+		if q = c.now.Q; c.recentre(r, q) {
+			if err := c.refit(design(c.Problem, c.mode)); err != nil {
 				return r, err
 			}
-		} else if len(r.troubles) == 0 || !c.needsLocalMap() {
+		} else if len(r.troubles) == 0 || !c.NeedsLocalMap() {
 			return c.finish(r)
 		}
 	}
@@ -82,8 +80,8 @@ func (c *pilot) tune() (report, error) {
 // much as a few steps, and runs of rejections lower the tail ESS most, so that is faster than the usual 20 %.
 func (c *pilot) finish(r report) (report, error) {
 	if c.target == 0 && r.rejection > runRejection {
-		step := max(c.step*math.Sqrt(runRejection/r.rejection), min(c.step, quarterPeriod/MaxSteps))
-		rejection := float64(r.rejection * square(step/c.step))
+		step := max(c.step*math.Sqrt(runRejection/r.rejection), min(c.step, transportmap.QuarterPeriod/transportmap.MaxSteps))
+		rejection := float64(r.rejection * vec.Square(step/c.step))
 		c.step, r.correlation = step, max(0, 1-(1-r.correlation)*(1-rejection)/(1-r.rejection))
 	}
 	return r, c.check(r)
@@ -91,10 +89,10 @@ func (c *pilot) finish(r report) (report, error) {
 
 // extremes returns the centre of θ, and a point in each tail of each wide element.
 func (c *pilot) extremes() [][]float64 {
-	centre, _, _ := c.global.at(make([]float64, len(c.mode.theta)))
+	centre, _, _ := c.global.at(make([]float64, len(c.mode.Theta)))
 	thetas := [][]float64{centre}
 	for k := range c.global.paths {
-		thetas = append(thetas, c.global.along(k, -tailDistance), c.global.along(k, tailDistance))
+		thetas = append(thetas, c.global.along(k, -transportmap.TailDistance), c.global.along(k, transportmap.TailDistance))
 	}
 	return thetas
 }
@@ -106,7 +104,7 @@ func (c *pilot) recentre(r report, q []float64) bool {
 	for k, mean := range r.mean {
 		sd := math.Sqrt(r.variance[k])
 		if wide := k < len(c.global.paths); math.Abs(mean) > 1 || sd < 0.55 || sd > 1.5 || wide && (math.Abs(mean) > 0.5 || sd > 1.3) {
-			sd = clamp(sd, 0.3, 3)
+			sd = vec.Clamp(sd, 0.3, 3)
 			c.global.shift[k] += float64(mean * c.global.gain[k])
 			c.global.gain[k] *= sd
 			q[k], moved = (q[k]-mean)/sd, true
@@ -120,26 +118,26 @@ func (c *pilot) recentre(r report, q []float64) bool {
 // the coefficient of a rare event has a steep tail too.
 func (c *pilot) check(r report) error {
 	if r.divergences > 0 {
-		return errDivergent
+		return transportmap.ErrDivergent
 	}
 	tails := c.globals(r.rejection > normalRejection)
-	if len(c.z) <= checkedLocals && r.rejection > normalRejection {
-		tails = append(tails, indices(len(c.now.q))[len(c.transformed):]...)
+	if len(c.Z) <= checkedLocals && r.rejection > normalRejection {
+		tails = append(tails, vec.Indices(len(c.now.Q))[len(c.Transformed):]...)
 	}
-	for ; quarterPeriod/c.step <= MaxSteps && c.err == nil; c.step *= 0.7 {
+	for ; transportmap.QuarterPeriod/c.step <= transportmap.MaxSteps && c.Err == nil; c.step *= 0.7 {
 		if c.reachesTails(tails, r.states) {
 			return nil
 		}
 	}
-	return errPoorTails
+	return transportmap.ErrPoorTails
 }
 
 // globals returns the indices in u of the wide and the transformed elements of θ, or of all.
 func (c *pilot) globals(all bool) []int {
-	elements := indices(len(c.mode.wide))
-	for i, k := range c.mode.narrow {
-		if all || c.transformed[k] {
-			elements = append(elements, len(c.mode.wide)+i)
+	elements := vec.Indices(len(c.mode.Wide))
+	for i, k := range c.mode.Narrow {
+		if all || c.Transformed[k] {
+			elements = append(elements, len(c.mode.Wide)+i)
 		}
 	}
 	return elements
@@ -149,16 +147,16 @@ func (c *pilot) globals(all bool) []int {
 // as with a small sd and a correlation near -1. A run gets there a few times, and the shorter pilot chain rarely.
 func (c *pilot) probeCorners(r *report) {
 	scales := c.globals(false)
-	if len(c.mode.wide) == 0 || len(scales) < 2 || !c.needsLocalMap() {
+	if len(c.mode.Wide) == 0 || len(scales) < 2 || !c.NeedsLocalMap() {
 		return
 	}
 	for i := range cornerProbes {
-		q, direction := slices.Clone(r.states[i%len(r.states)]), c.normals(len(scales))
+		q, direction := slices.Clone(r.states[i%len(r.states)]), c.Normals(len(scales))
 		for j, k := range scales {
-			q[k] = direction[j] * (math.Sqrt(float64(len(scales))) + cornerDistance) / norm(direction)
+			q[k] = direction[j] * (math.Sqrt(float64(len(scales))) + cornerDistance) / vec.Norm(direction)
 		}
-		if _, energyError := c.trajectory(c.state(q)); energyError > largeEnergyError {
-			r.troubles = append(r.troubles, q[:len(c.transformed)])
+		if _, energyError := c.trajectory(c.state(q)); energyError > transportmap.LargeEnergyError {
+			r.troubles = append(r.troubles, q[:len(c.Transformed)])
 		}
 	}
 }

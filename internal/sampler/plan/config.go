@@ -67,7 +67,7 @@ type Config struct {
 	// ELBO.
 	DropConstants bool
 
-	Context context.Context // if not nil, cancelling it interrupts the fit of a transport map
+	Context context.Context // if not nil, cancelling it interrupts the search for modes and the fit of a transport map
 
 	Began time.Time // start of the run's total time; default now
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
@@ -75,8 +75,9 @@ type Config struct {
 	Stage func(text string, took time.Duration)
 	// OnPlan, if not nil, receives the final plan, which Model.Notice otherwise gets in one line.
 	OnPlan func(*store.Plan)
-	// OnMapFit, if not nil, is called when the fit of a transport map begins.
-	OnMapFit func()
+	// OnMapFit, if not nil, is called when the work on a transport map begins, with the search for modes. A run that tries
+	// no map calls OnModeSearch instead.
+	OnMapFit, OnModeSearch func()
 	// LiveDiagnostics adds R-hat and ESS to the progress of a run with a Dir. It costs about 1% of a small model's run time.
 	LiveDiagnostics bool
 	// Notice, if not nil, receives one-line notes: which engine engines.Auto chose and why, or a chain that may stall the

@@ -45,13 +45,17 @@ const (
 	boundShare, fitSeconds, fitElementSeconds = 0.25, 15e-6, 5e-8
 )
 
-// mapBudget returns the most gradients that a failed attempt to fit a transport map may take.
-func (p *Plan) mapBudget() int {
-	d := float64(p.Facts.Dimension)
-	share := attemptShare * p.given.transitions() * min(math.Round(nutsStepsFactor*math.Cbrt(d)), nutsMaxSteps)
-	gradient := float64(boundShare * p.gradientSeconds())
-	negligible := min(negligibleSeconds/(gradient+fitSeconds+float64(fitElementSeconds*d)), smallFit)
-	return int(min(max(share, negligible), math.MaxInt32))
+// attemptBudget returns the most gradients that work on the host may take before a run of so many transitions, such as a
+// failed attempt to fit a transport map.
+func (p *Plan) attemptBudget(transitions, gradientSeconds float64) int {
+	steps := min(math.Round(nutsStepsFactor*math.Cbrt(float64(p.Facts.Dimension))), nutsMaxSteps)
+	negligible := min(negligibleSeconds/p.hostSeconds(gradientSeconds), smallFit)
+	return int(min(max(attemptShare*transitions*steps, negligible), math.MaxInt32))
+}
+
+// hostSeconds estimates the time of a gradient in such work, given its bound.
+func (p *Plan) hostSeconds(gradientSeconds float64) float64 {
+	return float64(boundShare*gradientSeconds) + fitSeconds + float64(fitElementSeconds*float64(p.Facts.Dimension))
 }
 
 // AffordsBlockMap returns an error if the steps of a block map would take its pilot beyond the budget. The arguments are early

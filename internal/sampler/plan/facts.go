@@ -23,7 +23,7 @@ type Facts struct {
 	BlackBox       bool  // another process evaluates a term of the density
 	Minibatches    bool  // a variational fit reads the subsamples that the model's plates request
 	CustomGradient bool  // the gradient has rules of its own, so that the density cannot be cut into parts
-	Unsearchable   error // why the density cannot be optimised outside the chains; nil if it can
+	Unsearchable   error // why a transport map cannot evaluate the density; nil if it can
 	NoPriorDraws   error // why the prior cannot be the reference distribution of SMC; nil if it can
 
 	Fit settings.Fit // of a variational fit, completed by package svi
@@ -36,8 +36,9 @@ type Facts struct {
 
 	// The rest are nil until a plan has asked for them.
 	Structure  *Structure
-	Map        *MapFit
-	BlockMap   *MapFit
+	Audit      *Audit
+	Maps       [numAttempts]*MapFit
+	Placement  *Placement
 	Separation *Separation
 	Expansion  *Expansion
 }
@@ -49,8 +50,9 @@ type Measurement int
 const (
 	Nothing Measurement = iota
 	AnalyseStructure
-	FitMap
-	FitBlockMap
+	SearchModes
+	FitMap // for Plan.Attempt
+	PlaceChains
 	SeparateRows
 	ExpandRows
 )
@@ -66,22 +68,49 @@ type Structure struct {
 	Field         bool // local parameters depend on their neighbours, as in a spatial field or a time series
 }
 
-// MapFit is the outcome of an attempt to fit a transport map.
+// Audit is the outcome of the search for modes.
+type Audit struct {
+	Modes   Modes
+	Failure error // why they are UnknownModes
+}
+
+// Modes says what is known of a posterior's modes.
+type Modes int
+
+// The values of Modes.
+const (
+	UnknownModes Modes = iota // the search was not made, or failed
+	OneOptimum
+	DominantMode // there are other optima, whose mass is negligible
+	SeveralModes // more than one matters, or a heavier one may exist
+)
+
+// MapFit is the result of an attempt to fit a transport map.
 type MapFit struct {
-	Refusal    error // nil if the map passed its checks, and Plan.MapPays
-	OverBudget bool  // it was refused for exceeding Plan.MapBudget or Plan.MapStageLimit
-	Deferred   bool  // the same, under a MapStageLimit, so that it may pass without one
+	Outcome Outcome
+	Reason  error // why the map can't be used; nil if it can
 	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
 	StepSize, Steps, Correlation float64
 	Seconds                      float64 // a bound on what the map adds to a leapfrog step
-	Stiffness                    float64 // of the posterior under a diagonal metric, as in laplace.Result; 0 if it is unknown
+	Stiffness                    float64 // as in transportmap.Result; 0 if it is unknown
+}
 
-	Rough       bool // a few of its trajectories had large energy errors
-	OneMode     bool // the search for modes ran to its end, and found only one that matters
-	OtherOptima bool // it found several, whether or not they matter; of a block map, its pilot met or suspects some
-	FromPilot   bool // it also began where those chains had ended
-	// Starts and Variances say that a refusal has left initial values in the modes that matter, and the variances of the best.
-	Starts, Variances bool
+// An Outcome says how such an attempt ended.
+type Outcome int
+
+// The values of Outcome.
+const (
+	Passed     Outcome = iota // its checks, and Plan.MapPays
+	Rough                     // it passed, but a few of its trajectories had large energy errors
+	Refused                   // it did not pass, or exceeded Plan.MapBudget
+	CutShort                  // it exceeded Plan.MapLimit, and may pass without one
+	Superseded                // the audit has since found further optima
+)
+
+// Placement says what the audit can give to chains without a map.
+type Placement struct {
+	Starts    bool // initial values in the dominant mode
+	Variances bool // of that mode
 }
 
 // Separation describes the sum over the rows, apart from the rest of the log density.

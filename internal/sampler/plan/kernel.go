@@ -84,7 +84,7 @@ func (p *Plan) suitsSurrogate() (string, error) {
 		unless(!f.Gibbs && !f.BlackBox && !c.Series && len(c.Transport.Text) == 0, "the rows stay in the chains"),
 		unless(c.ShareRows == "", "share_rows was given"),
 		unless(c.Warmup >= burnIn && c.StepSize == 0, "it needs a warmup on the surrogate"),
-		unless(f.Map == nil || f.Map.OneMode, "it describes one mode, and the posterior may have several"),
+		unless(p.allowsOneMode(), "it describes one mode, and the posterior may have several"),
 	); err != nil {
 		return "", err
 	}

@@ -15,14 +15,17 @@ type Plan struct {
 	// measurement finds nothing of use.
 	Next Measurement
 
-	Form         Form
-	UsesMap      bool // the chains move in the coordinates of a transport map
-	UsesBlockMap bool // that is Facts.BlockMap, not Facts.Map
+	Form    Form
+	UsesMap bool // the chains move in the coordinates of a transport map
+	// TriesMap says that a map is fitted once the modes are known.
+	TriesMap bool
+	// Attempt is the one that Next asks for, or whose map is used.
+	Attempt Attempt
 	// MapBudget is the most gradients that the fit of a map may take; 0 for its own limits.
 	MapBudget int
-	// MapStageLimit is the same for each stage of that fit, if a block map can be tried instead.
-	MapStageLimit int
-	// StartsAtMode and MetricFromMode say that the chains use what a refused map has left: see MapFit.
+	// MapLimit is a smaller number for a fit after which a block map can be tried; 0 for none.
+	MapLimit int
+	// StartsAtMode and MetricFromMode say that the chains use the audit's Placement.
 	StartsAtMode, MetricFromMode bool
 
 	Reasons map[string]string // for the defaults that were chosen, by key in run.json
@@ -38,6 +41,7 @@ func Decide(c Config, f Facts) (Plan, error) {
 	c = c.Provisional()
 	p := &Plan{Config: c, Facts: f, given: c, Reasons: map[string]string{}}
 	p.chooseMap()
+	p.requestAudit()
 	p.chooseKernel()
 	p.dropUnused()
 	p.startFromMode()

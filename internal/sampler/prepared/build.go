@@ -81,18 +81,16 @@ func (b *builder) arrangeRows() (run *model.Reduced, err error) {
 
 // applyMap moves Run into the coordinates of the transport map. That has the chains' starts, and ignores given values.
 func (b *builder) applyMap() (err error) {
+	fitted := b.maps[b.Attempt]
 	if b.Config.Stored {
-		b.fitted, err = b.storedMap()
+		fitted, err = b.storedMap()
 	} else {
-		if b.UsesBlockMap {
-			b.fitted = b.blockMap
-		}
-		b.Config.Map.Text, err = b.fitted.Encode()
+		b.Config.Map.Text, err = fitted.Encode()
 	}
 	if err != nil {
 		return err
 	}
-	if b.Run, err = b.fitted.Apply(b.Run); err != nil {
+	if b.Run, err = fitted.Apply(b.Run); err != nil {
 		return fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
 	}
 	b.Starts = slices.Repeat([]chain.Start{{Init: b.Run.Init, Given: b.Starts[0].Given}}, len(b.Starts))

@@ -63,7 +63,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		Events: p.Model.Events, ReferenceLevels: p.Model.References,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
 		Weights:    p.Model.storedWeights(),
-		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.knownModes(),
+		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.modeSearch,
 	}, err
 }
 

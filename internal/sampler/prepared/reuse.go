@@ -3,8 +3,10 @@ package prepared
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // CacheKey returns a cache key for single-chain configurations. Two have the same key if they differ only in the seed
@@ -19,8 +21,14 @@ func CacheKey(c plan.Config) (string, error) {
 }
 
 // DependsOnSeed reports whether another seed or other initial values need another sampler, because a measurement used them.
+// Otherwise they need only SearchModes, unless its result ChangesPlan.
 func (p *Sampler) DependsOnSeed() bool {
-	return p.Facts.Map != nil || p.Facts.BlockMap != nil
+	return p.TriesMap || p.Facts.Expansion != nil || p.ChangesPlan(p.modeSearch)
+}
+
+// ChangesPlan reports whether the result of a search for modes may move the chains' starts.
+func (p *Sampler) ChangesPlan(search *store.ModeSearch) bool {
+	return search != nil && search.Optima > 1 && audit.Dominant(search) && p.AvoidsLightOptima()
 }
 
 // StartOf returns the initial point for another configuration with the same CacheKey, given its Init. The

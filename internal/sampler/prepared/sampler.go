@@ -13,13 +13,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -45,9 +46,7 @@ type Sampler struct {
 	unmapped   *model.Reduced    // Run without its transport map
 	arranged   bool              // Run has sorted and split rows
 	modes      []bundle.Mode     // what findModes found
-	modeSearch *store.ModeSearch // what the fit of a transport map found
-	searched   bool              // that search ran to its end
-	suspects   []store.OtherMode // laplace.PilotModes.Suspects
+	modeSearch *store.ModeSearch // what the audit found
 }
 
 // builder holds the forms of the model that measurements have made, of which the final plan takes one.
@@ -61,23 +60,26 @@ type builder struct {
 	inChains  func() (*model.Reduced, error)  // base with its rows arranged, made on first use
 	rows      func() (*surrogate.Rows, error) // out-of-core rows, read on first use; nil if they fit in memory
 	structure *structure.Structure
-	fitted    *laplace.Map
 	cut       *structure.Cut
-	blockMap  *laplace.Map
-	pilotEnds [][]float64 // laplace.PilotModes.Ends
+	audit     *audit.Audit // nil if it was not made
+	maps      map[plan.Attempt]*transportmap.Map
 	fromMode  modeStart
 	separated *model.Reduced
 	expanded  *model.Reduced
 }
 
 // New traces the model, checks data and configuration against it, and executes its plan.
-func New(cfg plan.Config, m Model) (*Sampler, error) {
+func New(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	traced := time.Now()
 	p, err := compile(cfg, m)
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{Sampler: p}
+	b := &builder{Sampler: p, maps: map[plan.Attempt]*transportmap.Map{}}
+	defer func() {
+		err = cmp.Or(err, b.audit.Close())
+		b.audit = nil
+	}()
 	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, p.findModes, p.configureChains} {
 		if err := step(); err != nil {
 			return nil, err
@@ -148,15 +150,19 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 // decide sets the plan, after the measurements that it asks for.
 func (b *builder) decide() (err error) {
 	measurements := map[plan.Measurement]func() error{
-		plan.AnalyseStructure: b.analyseStructure, plan.FitMap: b.fitMap,
-		plan.FitBlockMap: b.fitBlockMap, plan.SeparateRows: b.separateRows, plan.ExpandRows: b.expandRows,
+		plan.AnalyseStructure: b.analyseStructure,
+		plan.SearchModes:      b.searchModes,
+		plan.FitMap:           b.fitMap,
+		plan.PlaceChains:      b.placeChains,
+		plan.SeparateRows:     b.separateRows,
+		plan.ExpandRows:       b.expandRows,
 	}
 	for {
 		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil || b.Next == plan.Nothing {
 			return err
 		}
 		err := chain.Guard(measurements[b.Next])
-		interruptible := b.Next == plan.FitMap || b.Next == plan.FitBlockMap || b.Next == plan.ExpandRows // and their failure would then be no fact
+		interruptible := b.Next != plan.AnalyseStructure && b.Next != plan.SeparateRows // and their failure would then be no fact
 		if cause := context.Cause(b.given.Context); cause != nil && interruptible {
 			return fmt.Errorf("interrupted: %w", cause)
 		} else if err != nil {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -15,8 +15,8 @@ import (
 
 // storedMap returns the transport map of a stored run. A map reads the model's columns by name, and those of a Stan
 // program are numbered differently by each version's compiler. Where they differ, the map gets the run's own copies.
-func (p *Sampler) storedMap() (*laplace.Map, error) {
-	m, err := laplace.Decode(p.Config.Map.Text)
+func (p *Sampler) storedMap() (*transportmap.Map, error) {
+	m, err := transportmap.Decode(p.Config.Map.Text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", store.TransportFile, err)
 	}

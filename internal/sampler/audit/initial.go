@@ -1,0 +1,129 @@
+package audit
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file gives chains without a transport map their initial values and an initial inverse mass matrix.
+
+// typicalDraws test a mode's Laplace approximation, and varianceProbes estimate the variances of x within about 25 %.
+const typicalDraws, varianceProbes = 12, 32
+
+// isTypical reports whether a mode's Laplace approximation describes the density around it. The log density of k normal
+// elements is on average k/2 below its maximum. In the neck of a funnel it falls by many times that.
+func isTypical(p *marginal.Problem, m *marginal.Mode) bool {
+	r, root := stream(0, 0, 1), m.Root()
+	top, _ := p.Marginal(m.Tangent, m.Theta)
+	fall := 0.0
+	for range typicalDraws {
+		theta, _ := p.Draw(m, root, r)
+		value, _ := p.Marginal(m.Tangent, theta)
+		fall += (top - value) / typicalDraws
+	}
+	return !m.Saddle && fall < float64(2*len(m.Theta)+4)
+}
+
+// Centre returns the unconstrained position of the heaviest mode, or nil if none was found.
+func (a *Audit) Centre() ([]float64, error) {
+	p, m := a.Heaviest()
+	if m == nil {
+		return nil, nil
+	}
+	positions, err := a.target.toPositions([][]float64{p.Joined(m.Theta, m.Mean)})
+	if err != nil {
+		return nil, err
+	}
+	return positions[0], nil
+}
+
+// Variances returns those of the position's elements under the Laplace approximation of the heaviest mode, by the delta
+// method. The part from θ is exact, and that from x is Hutchinson's estimate. They are nil without Hessians, and for a
+// joint mode far from the posterior's mass, as in the neck of a funnel.
+func (a *Audit) Variances() ([]float64, error) {
+	p, m := a.Heaviest()
+	if m == nil || p.Diagonal || (len(p.Z) == 0 && !isTypical(p, m)) {
+		return nil, a.search.Err
+	}
+	points := [][]float64{p.Joined(m.Theta, m.Mean)}
+	for _, column := range m.Root() {
+		theta := vec.Plus(m.Theta, marginal.DifferenceStep, column)
+		points = append(points, p.Joined(theta, m.MeanAt(theta)))
+	}
+	r, step := stream(0, 0, 2), marginal.DifferenceStep/math.Sqrt(varianceProbes)
+	for range varianceProbes {
+		points = append(points, p.Joined(m.Theta, vec.Plus(m.Mean, step, p.Spread(m.Normal, r.Signs(len(p.Z))))))
+	}
+	positions, err := a.target.toPositions(points)
+	if err != nil {
+		return nil, err
+	}
+	out := make([]float64, len(p.Order))
+	for _, position := range positions[1:] {
+		vec.AddScaled(out, 1, vec.Each(vec.Slope(positions[0], position, marginal.DifferenceStep), vec.Square))
+	}
+	if slices.ContainsFunc(out, func(v float64) bool { return !(v > 0 && numeric.IsFinite(v)) }) {
+		return nil, nil
+	}
+	return out, nil
+}
+
+// draws returns n points in the coordinates of the structure, from the modes that matter in turn. It returns nil if
+// dispersed starts are safer. With several optima, even a poor start is better than one that ends in a light mode.
+func (s *search) draws(n int) (points [][]float64) {
+	if s.verdict() != nil || s.incomplete() || s.Diagonal {
+		return nil
+	}
+	if len(s.found) == 1 && !isTypical(s.Problem, s.found[0].Mode) {
+		return nil
+	}
+	modes := slices.DeleteFunc(slices.Concat(s.found[:1], s.others()), func(o *optimum) bool { return !s.matters(o) })
+	for i := range n {
+		m := modes[i%len(modes)].Mode
+		theta, x := s.Draw(m, m.Root(), stream(s.seed, i, 1))
+		if !numeric.IsFinite(s.At(theta, x).Value) {
+			theta, x = m.Theta, m.Mean
+		}
+		points = append(points, s.Joined(theta, x))
+	}
+	return points
+}
+
+// InitialPositions returns n unconstrained positions, from the modes that matter in turn, or nil if chains should be dispersed.
+func (a *Audit) InitialPositions(n int) ([][]float64, error) {
+	positions, err := a.target.toPositions(a.search.draws(n))
+	return positions, errors.Join(err, a.search.Err)
+}
+
+// InitialValues is InitialPositions as the values of the latent sites, row-major.
+func (a *Audit) InitialValues(n int) (starts []map[string][]float64, err error) {
+	points := a.search.draws(n)
+	if points == nil || a.search.Err != nil {
+		return nil, a.search.Err
+	}
+	var latent []store.Site
+	for _, s := range a.target.Run.Manifest.Kept() {
+		if s.IsLatent() {
+			latent = append(latent, store.Site{Name: s.Name, Shape: s.Shape})
+		}
+	}
+	v, err := a.openValues(latent)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, v.close()) }()
+	for _, point := range points {
+		start, rest := map[string][]float64{}, v.at(point)
+		for _, site := range v.sites {
+			start[site.Name], rest = rest[:site.Size()], rest[site.Size():]
+		}
+		starts = append(starts, start)
+	}
+	return starts, nil
+}

@@ -1,0 +1,159 @@
+package audit
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
+)
+
+// This file merges and weighs the modes, wherever their candidates came from.
+
+// optimum is a mode that the search has found.
+type optimum struct {
+	*marginal.Mode
+	height, logMass float64     // the bound at the mode, and Laplace's approximation of its integral
+	preference      float64     // added to logMass in the ranking
+	hits            int         // dispersed searches that ended here
+	local           []localMode // the other modes of single elements of x
+	plateaus        []*optimum  // at the ends of its profiles
+	scanned         bool
+}
+
+// beside returns a mode at g that is taken to have the shape of o, given its relative mass.
+func (o *optimum) beside(g *marginal.Normal, logOdds float64) *optimum {
+	m := *o.Mode
+	m.Normal = g
+	return &optimum{Mode: &m, logMass: o.logMass + logOdds}
+}
+
+// add enters the end of a search unless it is known, and returns its mode. That is nil if m is, or can't be weighed.
+func (s *search) add(m *marginal.Mode) (o *optimum) {
+	if m == nil {
+		return nil
+	}
+	if err := s.Limited(s.budget.Stage, func() { o = s.settle(m) }); err != nil {
+		s.coarse = true
+	}
+	if o != nil && !slices.Contains(s.found, o) {
+		s.found = append(s.found, o)
+		s.rank()
+	}
+	return o
+}
+
+// settle moves each local parameter to its heaviest mode, as far as the search from there succeeds. Without that, every
+// search would end in another combination of local modes. It returns a known mode, a new one or nil.
+func (s *search) settle(m *marginal.Mode) (last *optimum) {
+	for flips := 0; s.unlessCut(m) != nil; flips++ {
+		if known := s.basin(m.Normal); known != nil || m.Tangent == nil {
+			return known
+		}
+		m = s.Polish(m)
+		if known := s.basin(m.Normal); known != nil {
+			return known
+		}
+		o := weigh(s.Problem, m)
+		if !numeric.IsFinite(o.logMass) {
+			break
+		}
+		if len(s.found) == 0 {
+			s.Quadratic = s.Quadratic && staysQuadratic(s.Problem, m.Normal)
+		}
+		last = o
+		o.local = scanLocals(s.Problem, m.Normal)
+		better := flipped(m.Normal, o.local)
+		if better == nil || flips == maxFlipRounds {
+			break
+		}
+		m = s.Climb(better, s.isKnown)
+	}
+	return last
+}
+
+// rank sorts the modes by falling mass, with a preference for those that the user's starts lead to.
+func (s *search) rank() {
+	slices.SortStableFunc(s.found, func(a, b *optimum) int { return cmp.Compare(b.logMass+b.preference, a.logMass+a.preference) })
+}
+
+// others returns all modes but the first, with its local modes and plateaus, the heaviest first.
+func (s *search) others() []*optimum {
+	best := s.found[0]
+	all := slices.Concat(s.found[1:], best.plateaus, s.unconfirmed)
+	local := slices.SortedStableFunc(slices.Values(best.local), func(a, b localMode) int { return cmp.Compare(b.logOdds, a.logOdds) })
+	for _, l := range local[:min(len(local), maxModes)] {
+		g := *best.Normal
+		g.Mean = vec.Moved(g.Mean, l.element, l.at-g.Mean[l.element])
+		all = append(all, best.beside(&g, l.logOdds))
+	}
+	slices.SortStableFunc(all, func(a, b *optimum) int { return cmp.Compare(b.logMass, a.logMass) })
+	return all
+}
+
+// matters reports whether a mode is known to have more than a negligible mass.
+func (s *search) matters(o *optimum) bool { return o.logMass > s.found[0].logMass+negligible }
+
+// basin returns the known mode that g belongs to, or nil.
+func (s *search) basin(g *marginal.Normal) *optimum {
+	for _, o := range s.found {
+		if near(s.Problem, o.Mode, g) || (s.Diagonal && s.connected(o, g)) {
+			return o
+		}
+	}
+	return nil
+}
+
+// isKnown reports whether a search may stop at g. Searches pass near saddle points and light modes on their way elsewhere.
+func (s *search) isKnown(g *marginal.Normal) bool {
+	o := s.basin(g)
+	return o != nil && !o.Saddle && s.matters(o)
+}
+
+// connected reports whether the density halfway between a mode and g is not negligible. Without Hessians the standard
+// deviations are conditional ones, so two searches can end many of them apart on one ridge.
+func (s *search) connected(o *optimum, g *marginal.Normal) bool {
+	halfway := func(a, b []float64) []float64 { return vec.Scale(vec.Plus(a, 1, b), 0.5) }
+	middle := &marginal.Normal{Theta: halfway(o.Theta, g.Theta), Mean: halfway(o.Mean, g.Mean), SD: halfway(o.SD, g.SD)}
+	return s.Bound(middle) > min(o.height, s.Bound(g))+negligible
+}
+
+// near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes
+// of one effect only in one element.
+func near(p *marginal.Problem, known *marginal.Mode, g *marginal.Normal) bool {
+	if !known.Within(g.Theta, sameMode) {
+		return false
+	}
+	if p.Quadratic { // θ determines x
+		return true
+	}
+	difference, sd := vec.Plus(g.Mean, -1, known.MeanAt(g.Theta)), slices.Clone(g.SD)
+	squares := 0.0
+	for i, d := range difference {
+		sd[i] = max(sd[i], known.SD[i])
+		squares += vec.Square(d / sd[i])
+	}
+	// The variance along the direction of Polish, which the factor lacks, is spread over all elements.
+	n, weak := float64(len(sd)), 1/vec.Square(p.Tighten)-1
+	far := func(w float64) bool { return !(vec.Square(w) <= vec.Square(sameMode)*(1+weak/n)) }
+	return squares <= sameLocalMode*(n+weak) && !slices.ContainsFunc(p.Innovations(known.Lower, difference, sd, true), far)
+}
+
+// weigh returns a mode with its mass, up to a constant.
+func weigh(p *marginal.Problem, m *marginal.Mode) *optimum {
+	o := &optimum{Mode: m, height: p.Bound(m.Normal)}
+	o.logMass = o.height
+	if !p.Exact() && p.NeedsLocalMap() { // the factor's few large errors would cost the bound several units
+		directions, stretches := p.FindDirections(m.Normal, slices.Clone(p.Z))
+		for i, d := range directions {
+			sd := 1 + stretches[i]
+			o.logMass += numeric.Log(sd) - float64(vec.Square(vec.Dot(d, p.Noise))*(1-1/vec.Square(sd))/2)
+		}
+	}
+	for k, column := range m.Root() {
+		o.logMass += numeric.Log(math.Abs(column[k]))
+	}
+	return o
+}

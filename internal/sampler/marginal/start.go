@@ -1,0 +1,89 @@
+package marginal
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
+)
+
+// This file leads from a dispersed start, or the user's, to a guess from which a search can begin.
+
+const (
+	// StartRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
+	StartRadius = 2
+	// startAttempts points are tried for a finite density, as in Stan.
+	startAttempts = 100
+	// The settings of rprop. In that many steps an element can move by hundreds, or find a scale of 10⁻⁶.
+	rpropSteps, rpropFirstStep, rpropGrowth = 30, 0.2, 1.3
+)
+
+// Uniforms returns a dispersed start with n elements.
+func Uniforms(r vec.Random, n int) []float64 {
+	at := make([]float64, n)
+	for i := range at {
+		at[i] = StartRadius * (float64(2*r.Float64()) - 1)
+	}
+	return at
+}
+
+// Rprop moves θ and x towards the typical set by Rprop (Riedmiller & Braun 1993), which follows the gradient's signs with
+// a step for each element, and so needs no scales. An element rests while its step would gain less than 1. Otherwise the
+// scales of centred effects would go down the neck of their funnel.
+func (p *Problem) Rprop(at []float64) *Normal {
+	k := len(p.Transformed)
+	steps, moves := slices.Repeat([]float64{rpropFirstStep}, len(at)), make([]float64, len(at))
+	for range rpropSteps {
+		e := p.At(at[:k], at[k:])
+		gradient := slices.Concat(e.Global, e.Local)
+		if !numeric.IsFinite(e.Value + numeric.Sum(gradient)) { // go half of the way back
+			vec.AddScaled(at, -1, vec.Scale(moves, 0.5))
+			vec.Scale(steps, 0.5)
+			continue
+		}
+		for i, g := range gradient {
+			if turn := g * moves[i]; turn > 0 {
+				steps[i] *= rpropGrowth
+			} else if turn < 0 {
+				steps[i] /= 2
+			}
+			if moves[i] = 0; math.Abs(g)*steps[i] >= 1 {
+				moves[i] = math.Copysign(steps[i], g)
+			}
+			at[i] += moves[i]
+		}
+		if vec.Norm(moves) == 0 { // all rest, and would go on resting
+			break
+		}
+	}
+	sd := vec.Each(steps[k:], func(step float64) float64 { return min(step, 0.1) })
+	return &Normal{Theta: at[:k:k], Mean: at[k:], Lower: make([]float64, len(p.Layout.Row)), SD: sd}
+}
+
+// GuessAt returns a guess at a point in the coordinates of the structure. It is displaced a little, since 0 is often a
+// saddle point.
+func (p *Problem) GuessAt(point []float64) *Normal {
+	g, at := p.Start(1e-3), vec.Permuted(point, p.Order)
+	vec.AddScaled(g.Theta, 1, at[:len(g.Theta)])
+	vec.AddScaled(g.Mean, 1, at[len(g.Theta):])
+	return g
+}
+
+// Dispersed returns a guess that Rprop has moved from a uniformly distributed start, or nil if no such start has a finite
+// density. If avoid is not nil, the first start that it tries has the opposite of its signs.
+func (p *Problem) Dispersed(r vec.Random, avoid *Normal) *Normal {
+	k := len(p.Transformed)
+	for attempt := range startAttempts {
+		at := Uniforms(r, len(p.Order))
+		if avoid != nil && attempt == 0 {
+			for i, v := range slices.Concat(avoid.Theta, avoid.Mean) {
+				at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
+			}
+		}
+		if numeric.IsFinite(p.At(at[:k], at[k:]).Value) {
+			return p.Rprop(at)
+		}
+	}
+	return nil
+}

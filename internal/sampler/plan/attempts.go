@@ -1,0 +1,118 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/drey-sampler/drey/internal/sampler/blockmap"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+)
+
+// This file lists the attempts to fit a transport map, and chooses among their results.
+
+// An Attempt is the fit of a regression map (package laplace) or of a block map (package blockmap).
+type Attempt int
+
+// The attempts, in the order in which they are made.
+const (
+	FirstRegression Attempt = iota
+	FirstBlock
+	SecondBlock
+	SecondRegression
+	numAttempts
+)
+
+// IsBlockMap reports which kind of map it fits.
+func (a Attempt) IsBlockMap() bool { return a == FirstBlock || a == SecondBlock }
+
+// attempts says when each is made, given the outcomes of those before it. best is the best map so far, or nil.
+var attempts = [numAttempts]func(p *Plan, best *MapFit) bool{
+	// A regression map has the cheaper steps.
+	FirstRegression: func(p *Plan, _ *MapFit) bool {
+		return p.regressionPossible() && !p.hasManyCorrelations()
+	},
+	// A block map follows any number of scales.
+	FirstBlock: func(p *Plan, best *MapFit) bool {
+		if best == nil || best.Outcome == Rough {
+			return p.hasBlocks()
+		}
+		return p.hasBlocks() && best.gradientsPerESS() > poorMap && p.Facts.Structure.Effects <= manyEffects
+	},
+	// Its pilot chains have led the audit to further optima. They now start in those that matter.
+	SecondBlock: func(p *Plan, _ *MapFit) bool {
+		fit := p.Facts.Maps[FirstBlock]
+		return fit != nil && fit.Outcome == Superseded
+	},
+	// The block map did not serve, and the regression map has not had its whole budget in the heaviest mode.
+	SecondRegression: func(p *Plan, best *MapFit) bool {
+		switch fit := p.Facts.Maps[FirstRegression]; {
+		case fit == nil || fit.Outcome == Superseded:
+			return p.regressionPossible() && best == nil
+		case fit.Outcome == CutShort:
+			return best == nil || best.Steps > transportmap.MaxSteps
+		}
+		return false
+	},
+}
+
+// attemptMaps asks for the next attempt, or sets Attempt to the best one. It returns why there is no map, or nil.
+func (p *Plan) attemptMaps() error {
+	var best *MapFit
+	var noRegression, noBlocks error
+	for attempt := range numAttempts {
+		fit := p.Facts.Maps[attempt]
+		switch {
+		case fit == nil && attempts[attempt](p, best):
+			p.Attempt = attempt
+			p.MapLimit = p.mapLimit()
+			return p.measure(FitMap, fitPending)
+		case fit == nil:
+		case fit.Reason != nil && attempt.IsBlockMap():
+			noBlocks = fit.Reason
+		case fit.Reason != nil:
+			noRegression = fit.Reason
+		case best == nil || p.isBetter(fit, best):
+			p.Attempt = attempt
+			best = fit
+		}
+	}
+	switch {
+	case best != nil:
+		return nil
+	case noRegression != nil && noBlocks != nil:
+		return fmt.Errorf("a transport map was tried and rejected, because %w, and a block map because %w", noRegression, noBlocks)
+	}
+	return fmt.Errorf("a transport map was tried and rejected, because %w", first(noRegression, noBlocks, p.Facts.Audit.Failure))
+}
+
+// isBetter reports whether a map is safer or faster than another.
+func (p *Plan) isBetter(fit, other *MapFit) bool {
+	safer := fit.Outcome == Passed && other.Outcome == Rough
+	return safer || p.mapCost(fit) < p.mapCost(other)
+}
+
+// mapLimit returns MapLimit. The first regression map gives way once it has cost as much as a block map would.
+func (p *Plan) mapLimit() int {
+	givesWay := p.Attempt == FirstRegression && p.hasBlocks() && !p.Facts.Structure.Field
+	if givesWay && (p.MapBudget == 0 || blockGradients < p.MapBudget) {
+		return blockGradients
+	}
+	return 0
+}
+
+// regressionPossible reports whether a regression map can be fitted. All its chains start in one mode, so it needs the audit.
+func (p *Plan) regressionPossible() bool {
+	s := p.Facts.Structure
+	tooDense := p.hasBlocks() && s.DenseEffects > maxDenseEffects
+	return p.Facts.Audit.Modes != UnknownModes && s.Global <= marginal.MaxGlobal && !tooDense
+}
+
+// hasManyCorrelations reports whether the effects have more than a regression map can usually follow.
+func (p *Plan) hasManyCorrelations() bool {
+	s := p.Facts.Structure
+	return p.hasBlocks() && s.Correlations >= manyCorrelations && s.Effects <= manyEffects && !s.Field
+}
+
+func (p *Plan) hasBlocks() bool {
+	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= blockmap.MaxElements
+}

@@ -1,0 +1,99 @@
+package plan
+
+import (
+	"cmp"
+	"math"
+
+	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/settings"
+)
+
+// This file requests the search for modes, and lets chains without a transport map use its result.
+
+const (
+	// optionalGradients is the budget of each optional part of the audit: about a tenth of the work of a quick default run.
+	optionalGradients = 4000
+	// Without a map, the chains may run on far more cores than the audit, or on a device. Each of its stages then gets at
+	// most maxAuditSeconds.
+	maxAuditSeconds = 5
+)
+
+// requestAudit asks for the audit of every new MCMC run. The data sets of a Series each get their own, when they run.
+func (p *Plan) requestAudit() {
+	c, f := &p.given, &p.Facts
+	switch {
+	case c.Stored || c.DryRun || c.Series || c.IsVariational() || f.Dimension == 0:
+	case f.Structure == nil:
+		p.Next = cmp.Or(p.Next, AnalyseStructure)
+	case f.Audit == nil:
+		p.Next = cmp.Or(p.Next, SearchModes)
+	}
+}
+
+// AuditBudget returns the budget on a density with the given GradientSeconds. A longer run than the default has no larger one.
+func (p *Plan) AuditBudget(gradientSeconds float64) audit.Budget {
+	optional := optionalGradients
+	if math.IsInf(gradientSeconds, 1) { // far from the mode, a solver can take a thousand times as long
+		optional = 0
+		gradientSeconds = UnknownSeconds
+	}
+	stage := p.attemptBudget(DefaultConfig().transitions(), gradientSeconds)
+	if !p.TriesMap {
+		affordable := int(maxAuditSeconds / p.hostSeconds(gradientSeconds))
+		stage = min(stage, p.attemptBudget(p.given.transitions(), gradientSeconds), affordable)
+	}
+	return audit.Budget{Stage: stage, Optional: min(stage, optional)}
+}
+
+// allowsOneMode reports whether the plan may choose a kernel that describes one mode. Where the modes are unknown, it may
+// only for rows that don't fit in memory, which NUTS would read in each step.
+func (p *Plan) allowsOneMode() bool {
+	a := p.Facts.Audit
+	if a == nil { // the plan is made again once it is known
+		return true
+	}
+	return a.Modes != SeveralModes && (a.Modes != UnknownModes || p.Facts.OutOfCore)
+}
+
+// sharesOneMode reports whether the chains are copied in warmup or share an expansion, so that R-hat can't show modes.
+func (p *Plan) sharesOneMode() bool {
+	k := p.Config.Traits()
+	return k.Lockstep || k.Likelihood != settings.FullLikelihood
+}
+
+// AvoidsLightOptima reports whether the chains would start in a dominant mode. A kernel that is named keeps its dispersed
+// starts where R-hat can judge them, and a run with AutoChains must be repeatable by naming its kernel.
+func (p *Plan) AvoidsLightOptima() bool {
+	c := &p.given
+	chosen := (p.auto() || p.TriesMap) && !c.AutoChains
+	return (chosen || p.sharesOneMode()) && len(c.Transport.Text) == 0
+}
+
+// startFromMode starts the chains in the dominant mode where dispersed ones could end in another optimum. After a refused
+// map, the mode and its Hessian also shorten the warmup of a slow model.
+func (p *Plan) startFromMode() {
+	c, a := &p.given, p.Facts.Audit
+	if a == nil || p.UsesMap {
+		return
+	}
+	afterRefusal := p.TriesMap && !c.AutoChains && !p.sharesOneMode()
+	avoidsOptima := a.Modes == DominantMode && p.AvoidsLightOptima()
+	wantsStarts := !c.HasStart() && (avoidsOptima || (afterRefusal && a.Modes == OneOptimum))
+	wantsMetric := afterRefusal && c.Metric == MetricAuto
+	if !wantsStarts && !wantsMetric {
+		return
+	}
+	placement := p.Facts.Placement
+	if placement == nil {
+		p.Next = cmp.Or(p.Next, PlaceChains)
+		return
+	}
+	p.StartsAtMode = wantsStarts && placement.Starts
+	if p.StartsAtMode {
+		p.Reasons["init"] = "the chains start in the only mode that has appreciable mass"
+	}
+	p.MetricFromMode = wantsMetric && placement.Variances
+	if p.MetricFromMode {
+		p.Reasons["inverse_mass_matrix"] = "warmup starts from the Hessian at the mode"
+	}
+}

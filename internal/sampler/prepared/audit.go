@@ -1,0 +1,209 @@
+package prepared
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"math"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file runs the audit of the posterior that the plan requests.
+
+// analyseStructure divides the parameters into local and global ones.
+func (b *builder) analyseStructure() (err error) {
+	whole := b.Model.Whole(b.Bundle)
+	if d, err := b.Posterior(); err == nil { // otherwise the audit says why there is none
+		whole = d.Model
+	}
+	if b.structure, err = structure.Analyse(whole.Bundle, whole.Columns); err != nil { // the Hessian is dense, or unknown
+		b.structure = &structure.Structure{}
+		for i := range b.facts.Dimension {
+			b.structure.Global = append(b.structure.Global, int32(i))
+		}
+	}
+	b.facts.Structure = &plan.Structure{Local: len(b.structure.Local), Global: len(b.structure.Global), Field: b.structure.HasField()}
+	for _, element := range structure.Scales(&b.Bundle.Manifest) {
+		b.facts.Structure.Scales += len(b.structure.GlobalIn(element, 1))
+	}
+	if b.cut, err = structure.FindCut(whole.Bundle); err == nil && len(b.Bundle.LogDensity.In) == 1+len(b.Model.Columns) {
+		b.facts.Structure.Correlations = b.cut.Correlations
+		for _, site := range b.cut.Sites {
+			b.facts.Structure.Effects += site.Size
+			if site.Scaled {
+				b.facts.Structure.DenseEffects += len(b.structure.GlobalIn(site.Offset, site.Size))
+			}
+		}
+	}
+	return nil
+}
+
+// searchModes runs the audit. If that fails the run goes on, and records why it was not made.
+func (b *builder) searchModes() error {
+	announce := b.given.OnModeSearch
+	if b.TriesMap {
+		announce = b.given.OnMapFit
+	}
+	if announce != nil {
+		announce()
+	}
+	b.recordAudit(b.runAudit)
+	return nil
+}
+
+func (b *builder) runAudit() error {
+	d, err := b.Posterior()
+	if err != nil {
+		return err
+	}
+	schema, _ := schemaOf(b.given, &b.Bundle.Manifest) // Outline reports its error
+	o := audit.Options{
+		Seed:    *b.given.Seed,
+		Budget:  b.AuditBudget(b.facts.GradientSeconds),
+		AllRows: b.TriesMap,
+		Sites:   schema.Sites,
+		Threads: b.hostThreads(),
+	}
+	if d.Subsample != nil {
+		o.SubsampleBudget = b.AuditBudget(gradientBound(d.Subsample))
+	}
+	if o.Engine, err = b.watched(d.Run); err != nil {
+		return err
+	}
+	if o.Starts, err = b.givenPositions(); err != nil {
+		return err
+	}
+	b.audit, err = audit.Run(b.given.Context, audit.Target{Density: d, Structure: b.structure, Cut: b.cut}, o)
+	return err
+}
+
+// consider gives candidate modes to the audit, and reports whether it found new optima.
+func (b *builder) consider(candidates []audit.Candidate) (added bool) {
+	if b.audit != nil && len(candidates) > 0 {
+		b.recordAudit(func() (err error) {
+			added, err = b.audit.Consider(candidates)
+			return err
+		})
+	}
+	return added
+}
+
+// recordAudit runs a step of the audit, and updates the run's record and the plan's fact. After an error, the record keeps
+// the modes that were known before.
+func (b *builder) recordAudit(step func() error) {
+	err := chain.Guard(func() error {
+		if err := step(); err != nil {
+			return err
+		}
+		record, err := b.audit.Record()
+		if err != nil {
+			return err
+		}
+		b.modeSearch = record
+		b.dominant, err = b.audit.Centre()
+		return err
+	})
+	if err != nil {
+		err = errors.Join(err, b.audit.Close())
+		b.audit = nil
+		b.modeSearch = cmp.Or(b.modeSearch, &store.ModeSearch{Others: []store.OtherMode{}})
+		b.modeSearch.NotMade, _, _ = strings.Cut(err.Error(), "\n")
+	}
+	b.facts.Audit = b.auditFact()
+}
+
+func (b *builder) auditFact() *plan.Audit {
+	record := b.modeSearch
+	// A model that needs the user's starts, as many with differential equations do, has no dispersed chains under NUTS either.
+	fromUser := b.audit != nil && record.Optima > 0 && b.given.HasStart()
+	switch {
+	case record.NotMade != "" && !fromUser:
+		return &plan.Audit{Modes: plan.UnknownModes, Failure: errors.New(record.NotMade)}
+	case !audit.Dominant(record):
+		return &plan.Audit{Modes: plan.SeveralModes}
+	case record.Optima > 1:
+		return &plan.Audit{Modes: plan.DominantMode}
+	}
+	return &plan.Audit{Modes: plan.OneOptimum}
+}
+
+// SearchModes audits the posterior for a run that reuses this sampler with other data, or another seed and other starts.
+// It returns nil if the run has no audit, and fails only on cancellation.
+func (p *Sampler) SearchModes(ctx context.Context, seed uint64, starts []chain.Start) (*store.ModeSearch, error) {
+	if p.Config.IsVariational() || p.Facts.Dimension == 0 {
+		return nil, nil
+	}
+	b := &builder{Sampler: new(*p), facts: p.Facts}
+	b.given.Context = ctx
+	b.given.Seed = &seed
+	b.given.Workers = 1 // such runs have a thread each
+	b.Starts = starts
+	b.modeSearch = nil
+	b.recordAudit(func() error { return errors.Join(b.analyseStructure(), b.runAudit()) })
+	return b.modeSearch, errors.Join(b.audit.Close(), context.Cause(ctx))
+}
+
+// minThreadedSeconds is the bound on a gradient's time from which waking other threads for a few of them pays.
+const minThreadedSeconds = 2e-4
+
+// hostThreads returns the threads of the audit and of the fit of a map.
+func (b *builder) hostThreads() int {
+	if b.facts.GradientSeconds < minThreadedSeconds {
+		return 1
+	}
+	return min(b.given.Threads(), runtime.GOMAXPROCS(0))
+}
+
+// watched returns the engine for a model with loops of unknown length, and otherwise nil. An interrupt ends such a loop,
+// and so does the run's time limit. NUTS then runs, and names the loop if it meets it too.
+func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
+	timeout, err := watchdog.Timeout()
+	if err != nil || !math.IsInf(b.facts.GradientSeconds, 1) {
+		return nil, err
+	}
+	if limit := b.given.MaxTime; limit > 0 && (timeout == 0 || limit < timeout) {
+		timeout = limit
+	}
+	w := watchdog.New(watchdog.Config{
+		LogDensity: run.LogDensity, Constrain: run.Constrain, Timeout: timeout, Halted: func() bool { return b.given.Context.Err() != nil },
+	})
+	w.Hold()
+	return w.Engine(wasm.Engine{}), nil
+}
+
+// givenPositions returns the initial positions that the user has asked for, if any.
+func (b *builder) givenPositions() (positions [][]float64, err error) {
+	if !b.given.HasStart() {
+		return nil, nil
+	}
+	columns := b.Model.Columns
+	if b.Run != nil { // the starts of a finished sampler take its columns
+		columns = b.Run.Columns
+	}
+	for i, start := range b.Starts[:min(len(b.Starts), audit.MaxStarts)] {
+		key := [][]byte{binary.LittleEndian.AppendUint64(nil, *b.given.Seed), binary.LittleEndian.AppendUint32(nil, uint32(i)), make([]byte, 4)}
+		in, init := slices.Concat(key, start.Given), newHostProgram(start.Init, len(key)+len(start.Given))
+		for _, k := range init.columns {
+			in = append(in, columns[k].Bytes)
+		}
+		out, err := chain.Evaluate(wasm.Engine{}, init.f, in)
+		if err != nil {
+			return nil, err
+		}
+		positions = append(positions, out[0].Float64s())
+	}
+	return positions, nil
+}

@@ -1,0 +1,80 @@
+package prepared
+
+import (
+	"encoding/json"
+
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/warmstart"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// This file starts chains without a transport map in the audit's dominant mode.
+
+// modeStart is what the audit gives to the chains. It has the form of the user's own inputs, so that the run stores it.
+type modeStart struct {
+	init, inverseMass plan.Document
+	starts            []chain.Start // nil if the model takes no initial values
+}
+
+// placeChains sets fromMode. If that fails, the chains start as they would without an audit.
+func (b *builder) placeChains() error {
+	if b.audit != nil {
+		b.recordAudit(b.describeMode)
+	}
+	b.facts.Placement = &plan.Placement{Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil}
+	return nil
+}
+
+func (b *builder) describeMode() error {
+	if b.TriesMap {
+		variances, err := b.audit.Variances()
+		if err != nil {
+			return err
+		}
+		b.fromMode.inverseMass = b.inverseMass(variances)
+	}
+	if b.given.HasStart() {
+		return nil
+	}
+	draws, err := b.audit.InitialValues(min(b.Config.Chains, plan.MaxAutoChains))
+	if draws != nil && err == nil {
+		b.fromMode.init, b.fromMode.starts = b.startAt(draws)
+	}
+	return err
+}
+
+func (b *builder) startAt(draws []map[string][]float64) (init plan.Document, starts []chain.Start) {
+	cfg := b.given
+	cfg.Chains = b.Config.Chains
+	values := make([]map[string]any, cfg.Chains)
+	for i := range values {
+		values[i] = map[string]any{}
+		for name, x := range draws[i%len(draws)] {
+			if len(x) > 0 {
+				values[i][name] = warmstart.Nested(x, b.Bundle.Manifest.Site(name).Shape)
+			}
+		}
+	}
+	init.Text, _ = json.Marshal(values) // nil if a value is not finite
+	if parsed, err := parseStarts(init, len(values)); err == nil && parsed != nil {
+		if bundle, err := model.Compile(b.Model.Model, b.given.ModelOptions(parsed.given(0))); err == nil {
+			starts, _ = chainStarts(b.Model, bundle, cfg, parsed)
+		}
+	}
+	return init, starts
+}
+
+func (b *builder) inverseMass(variances []float64) (doc plan.Document) {
+	if variances == nil {
+		return doc
+	}
+	sites := map[string][]float64{}
+	for _, site := range b.Bundle.Manifest.Sites {
+		if site.IsLatent() && site.UnconstrainedSize > 0 {
+			sites[site.Name] = variances[site.Offset:][:site.UnconstrainedSize]
+		}
+	}
+	doc.Text, _ = json.Marshal(sites) // they are finite
+	return doc
+}

@@ -1,0 +1,101 @@
+package vec
+
+import (
+	"math"
+	"slices"
+)
+
+// This file has arithmetic that gives the same bits on every machine: no product is fused with a sum, and exp and log
+// don't come from package math, whose versions differ between architectures.
+
+func Dot(x, y []float64) float64 {
+	var a, b, c, d float64
+	y = y[:len(x)]
+	i := 0
+	for ; i+4 <= len(x); i += 4 {
+		p, q := x[i:i+4:i+4], y[i:i+4:i+4]
+		a, b, c, d = a+float64(p[0]*q[0]), b+float64(p[1]*q[1]), c+float64(p[2]*q[2]), d+float64(p[3]*q[3])
+	}
+	for ; i < len(x); i++ {
+		a += float64(x[i] * y[i])
+	}
+	return (a + c) + (b + d)
+}
+
+func Norm(x []float64) float64 { return math.Sqrt(Dot(x, x)) }
+
+// AddScaled adds a·x to y.
+func AddScaled(y []float64, a float64, x []float64) {
+	y = y[:len(x)]
+	i := 0
+	for ; i+4 <= len(x); i += 4 {
+		p, q := x[i:i+4:i+4], y[i:i+4:i+4]
+		q[0], q[1], q[2], q[3] = q[0]+float64(a*p[0]), q[1]+float64(a*p[1]), q[2]+float64(a*p[2]), q[3]+float64(a*p[3])
+	}
+	for ; i < len(x); i++ {
+		y[i] += float64(a * x[i])
+	}
+}
+
+// Plus returns y + a·x.
+func Plus(y []float64, a float64, x []float64) []float64 {
+	out := slices.Clone(y)
+	AddScaled(out, a, x)
+	return out
+}
+
+// Scale multiplies x by a in place, and returns it.
+func Scale(x []float64, a float64) []float64 {
+	for i := range x {
+		x[i] *= a
+	}
+	return x
+}
+
+// Multiply multiplies x by y elementwise in place, and returns it.
+func Multiply(x, y []float64) []float64 {
+	for i := range x {
+		x[i] *= y[i]
+	}
+	return x
+}
+
+// Slope returns the difference quotient (after − before)/h.
+func Slope(before, after []float64, h float64) []float64 { return Scale(Plus(after, -1, before), 1/h) }
+
+// Each returns f of each element.
+func Each(x []float64, f func(float64) float64) []float64 {
+	out := make([]float64, len(x))
+	for i, v := range x {
+		out[i] = f(v)
+	}
+	return out
+}
+
+// Moved returns x with h added to element k.
+func Moved(x []float64, k int, h float64) []float64 {
+	out := slices.Clone(x)
+	out[k] += float64(h) // h may be a product, once this is inlined
+	return out
+}
+
+func Clamp(x, lo, hi float64) float64 { return min(max(x, lo), hi) }
+
+func Square(x float64) float64 { return float64(x * x) }
+
+// Indices returns 0, 1, …, n−1.
+func Indices(n int) []int {
+	out := make([]int, n)
+	for i := range out {
+		out[i] = i
+	}
+	return out
+}
+
+func Permuted[T any](x []T, order []int32) []T {
+	out := make([]T, len(order))
+	for i, k := range order {
+		out[i] = x[k]
+	}
+	return out
+}
