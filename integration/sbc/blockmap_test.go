@@ -8,12 +8,13 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/sampler/blockmap"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -80,8 +81,8 @@ func planWithBlockMap(m *model.Model) (*prepared.Sampler, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, err := laplace.FitBlocks(context.Background(), m.Whole(b), cut, laplace.Options{Seed: testseed.Shift(chainSeed), Chains: 1})
-	if errors.As(err, new(*laplace.Refusal)) {
+	r, _, err := blockmap.Fit(context.Background(), m.Whole(b), cut, transportmap.Options{Seed: testseed.Shift(chainSeed), Chains: 1})
+	if errors.As(err, new(*transportmap.Refusal)) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err

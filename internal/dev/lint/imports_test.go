@@ -73,7 +73,7 @@ var below = map[string][]string{
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/numeric", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/numeric", "pkg/model"},
 	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},
@@ -91,6 +91,15 @@ var below = map[string][]string{
 	"internal/sampler/modesearch": {"internal/sampler/mvnormal", "internal/sampler/compiled", "pkg/lbfgs"},
 	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
 	"internal/analysis/bridge":    {"internal/numeric", "internal/sampler/modesearch", "pkg/diag"},
+
+	// The audit depends on no transport map, and neither kind of map on the other.
+	"internal/sampler/vec":          {"internal/sampler/dense", "pkg/rng"},
+	"internal/sampler/marginal":     {"internal/sampler/vec", "internal/sampler/compiled", "internal/sampler/structure", "internal/concurrent"},
+	"internal/sampler/posterior":    {"internal/sampler/mapreduce", "pkg/bundle"},
+	"internal/sampler/audit":        {"internal/sampler/marginal", "internal/sampler/posterior"},
+	"internal/sampler/transportmap": {"internal/sampler/marginal", "pkg/kernels"},
+	"internal/sampler/laplace":      {"internal/sampler/transportmap"},
+	"internal/sampler/blockmap":     {"internal/sampler/transportmap", "internal/sampler/audit", "internal/sampler/fisher"},
 
 	"internal/cluster":         {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
 	"internal/cluster/image":   {},
@@ -121,7 +130,8 @@ var below = map[string][]string{
 	"deploy/manifests": {},
 	"deploy/release":   {"internal/version/build"}, // compiled before every wheel, so it stays small
 
-	"internal/dev": {},
+	"internal/dev":            {},
+	"internal/dev/testmodels": {"internal/dev", "internal/sampler"},
 
 	"integration": {everything},
 	"bench":       {everything},
@@ -160,6 +170,7 @@ var foreign = map[string][]string{
 	"deploy/helm":                          {"sigs.k8s.io/yaml"},
 	"internal/cli":                         {"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/sys", "golang.org/x/term"},
 	"integration":                          {"gonum.org/v1/gonum"},
+	"internal/dev/testmodels":              {"gonum.org/v1/gonum"},
 	"integration/reference":                {"github.com/spf13/cobra"},
 }
 

@@ -1,15 +1,18 @@
 package testmodels
 
 import (
+	"encoding/json"
 	"slices"
 
 	"gonum.org/v1/gonum/mat"
 
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
+	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 
 // Evaluator returns a program's first two results as a function of its first argument. The others are columns, by name.
@@ -41,4 +44,13 @@ func LogDetError(forward func([]float64) (position, logDet []float64), q []float
 func CentralDifference(f func([]float64) []float64, q []float64, i int) []float64 {
 	const h = 1e-6
 	return vec.Slope(f(vec.Moved(q, i, -h)), f(vec.Moved(q, i, h)), 2*h)
+}
+
+// Forward returns the Evaluator of the forward program in a map's stored form. mapped is the result of its Apply.
+func Forward(m *transportmap.Map, mapped *bundle.Reduced) func(q []float64) (position, logDet []float64) {
+	var stored struct{ Forward string }
+	if err := json.Unmarshal(Must(m.Encode()), &stored); err != nil {
+		panic(err)
+	}
+	return Evaluator(Must(stablehlo.Parse(stored.Forward)), mapped.Columns)
 }

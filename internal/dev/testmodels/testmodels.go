@@ -1,3 +1,4 @@
+// Package testmodels has the small posteriors and the checks that the tests of the audit and of transport maps share.
 package testmodels
 
 import (
@@ -15,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
+// Standard samples an array of independent standard normal parameters.
 func Standard(c *model.Context, name string, shape ...int) tensor.Value {
 	return c.Plate(name+"s", tensor.NumElements(shape)).Sample(name, dist.Normal(0, 1)).Reshape(shape...)
 }
@@ -39,7 +41,7 @@ const funnelGroups = 30
 
 // Funnel is a centred multilevel model whose data allow a scale of 0.
 func Funnel() (*bundle.Reduced, *structure.Structure) {
-	y := Generator{rand.New(rand.NewPCG(1, 2))}.Normals(funnelGroups, 1.1)
+	y := NewGenerator(1).Normals(funnelGroups, 1.1)
 	return RunOf(func(c *model.Context) {
 		mu, tau := c.Sample("mu", dist.Normal(0, 1)), c.Sample("tau", dist.HalfNormal(1))
 		x := c.Plate("group", funnelGroups).Sample("x", dist.Normal(mu, tau))
@@ -47,6 +49,7 @@ func Funnel() (*bundle.Reduced, *structure.Structure) {
 	}), FirstGlobal(2, funnelGroups)
 }
 
+// Must returns x, and panics if there is an error.
 func Must[T any](x T, err error) T {
 	if err != nil {
 		panic(err)
@@ -60,12 +63,18 @@ func RunOf(body func(c *model.Context)) *bundle.Reduced {
 	return m.Whole(Must(model.Compile(m, model.Options{})))
 }
 
+// Generator draws the data of a test.
 type Generator struct{ *rand.Rand }
 
+// NewGenerator returns the generator of a seed, which it does not shift.
+func NewGenerator(seed uint64) Generator { return Generator{rand.New(rand.NewPCG(seed, 2))} }
+
+// Normals returns n normal numbers with mean 0.
 func (g Generator) Normals(n int, sd float64) []float64 {
 	return vec.Each(make([]float64, n), func(float64) float64 { return sd * g.NormFloat64() })
 }
 
+// WalkSteps is the length of RandomWalk.
 const WalkSteps = 60
 
 // RandomWalk has a coefficient with sd 2, and standard normal steps about which the data say almost nothing.
@@ -93,7 +102,7 @@ var factorSizes = []int{4, 5, 6, 8, 13}
 // the mean of the rows.
 func ManyFactors(intercept func(c *model.Context) tensor.Value) (*bundle.Reduced, *structure.Structure) {
 	const rows = 420
-	g := Generator{rand.New(rand.NewPCG(1, 2))}
+	g := NewGenerator(1)
 	y, levels := g.Normals(rows, 1), make([][]int32, len(factorSizes))
 	for k, size := range factorSizes {
 		effects := g.Normals(size, 0.6/float64(k+1))

@@ -1,17 +1,15 @@
-package audit
+package audit_test
 
 import (
-	"errors"
 	"math"
-	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -20,27 +18,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// modesOf returns what a fit has learnt about the modes, whether or not it has a map.
-func modesOf(t *testing.T, run *bundle.Reduced, s *structure.Structure, seed uint64) *store.ModeSearch {
+// recordOf returns the record of an audit.
+func recordOf(t *testing.T, target audit.Target, o audit.Options) *store.ModeSearch {
 	t.Helper()
-	_, modes, err := laplace.Fit(t.Context(), run, s, laplace.options(run, seed))
-	if err != nil && !errors.As(err, new(*transportmap.Refusal)) || modes == nil {
-		t.Fatalf("no modes: %v", err)
-	}
-	return modes
+	return testmodels.Must(testmodels.Audit(t, target, o).Record())
 }
 
-// checkSecondMode checks that the only other mode has the opposite sign in one element, and the given log mass ratio.
-func checkSecondMode(t *testing.T, modes *store.ModeSearch, site string, element int, logRatio, tolerance float64) {
+// modesOf is recordOf with the default options.
+func modesOf(t *testing.T, run *bundle.Reduced, s *structure.Structure, seed uint64) *store.ModeSearch {
 	t.Helper()
-	if len(modes.Others) != 1 {
-		t.Fatalf("got the modes %+v", modes)
-	}
-	other := modes.Others[0]
-	p := other.Parameters[0]
-	if p.Site != site || p.Element != element || !(p.Main*p.Value < 0) || !(math.Abs(float64(other.LogMassRatio)-logRatio) < tolerance) {
-		t.Errorf("got %+v, want the other sign of %s[%d] with the log mass ratio %.2f", other, site, element, logRatio)
-	}
+	return recordOf(t, testmodels.Target(run, s), testmodels.AuditOptions(run, seed))
 }
 
 // TestModesAreWeighed hides a second mode in one global or local element. Laplace's method is exact for these modes, and
@@ -55,7 +42,7 @@ func TestModesAreWeighed(t *testing.T) {
 				c.Factor("mixture", testmodels.TwoNormals(last, weight).Sub(dist.Normal(0, 2).LogProb(last)))
 			})
 			modes := modesOf(t, run, testmodels.FirstGlobal(size[0], size[1]), 1)
-			checkSecondMode(t, modes, "x", n-1, -math.Abs(math.Log(weight/(1-weight))), 0.15)
+			testmodels.CheckSecondMode(t, modes, "x", n-1, -math.Abs(math.Log(weight/(1-weight))), 0.15)
 			if main := modes.Others[0].Parameters[0].Main; (main > 0) != (weight > 0.5) {
 				t.Errorf("%v parameters, weight %v: the heaviest mode is at %v", size, weight, main)
 			}
@@ -71,9 +58,9 @@ func TestNegligibleModesAreIgnored(t *testing.T) {
 		x := c.Plate("i", size).Sample("x", dist.Normal(0, 2))
 		c.Factor("mixture", testmodels.TwoNormals(x, 1-1e-9).Sum())
 	})
-	r, modes, err := laplace.Fit(t.Context(), run, testmodels.FirstGlobal(0, size), laplace.options(run, 1))
-	if err != nil || r.Multimodal || modes.Optima != 1 {
-		t.Fatalf("got %+v: %v", modes, err)
+	modes := modesOf(t, run, testmodels.FirstGlobal(0, size), 1)
+	if modes.NotMade != "" || !audit.Dominant(modes) || modes.Optima != 1 {
+		t.Fatalf("got %+v", modes)
 	}
 }
 
@@ -82,11 +69,11 @@ func TestOneElementIsNotNear(t *testing.T) {
 	const size = 1000
 	run := testmodels.RunOf(func(c *model.Context) { c.Plate("i", size).Sample("x", dist.StudentT(5, 0, 1)) })
 	s := testmodels.FirstGlobal(0, size)
-	p := marginal.NewProblem(laplace.open(t, run, s), &run.Manifest, s)
-	m := testmodels.Must(p.FindMode())
+	p := testmodels.Problem(t, run, s)
+	m := p.Polish(p.FindMode())
 	for distance, want := range map[float64]bool{1: true, 5: false} {
 		g := *m.Normal
-		if g.Mean = vec.Moved(g.Mean, 7, distance*g.SD[7]); near(p, m, &g) != want {
+		if g.Mean = vec.Moved(g.Mean, 7, distance*g.SD[7]); audit.Near(p, m, &g) != want {
 			t.Errorf("%v sd away: near is %v", distance, !want)
 		}
 	}
@@ -129,39 +116,9 @@ func TestFailedSearchesCheckNothing(t *testing.T) {
 		x := c.Plate("i", 10).Sample("x", dist.Normal(0, 0.05))
 		c.Factor("wall", tensor.Sub(1.0, x.Square()).Log().Sum())
 	})
-	_, modes, err := laplace.Fit(t.Context(), run, testmodels.FirstGlobal(10, 0), laplace.options(run, 1))
-	if !errors.Is(err, errUnchecked) || modes.Failed == 0 {
-		t.Errorf("got %+v: %v", modes, err)
-	}
-}
-
-// TestChainsStartWhereTheirSearchesEnd also checks that no two chains or seeds share a start.
-func TestChainsStartWhereTheirSearchesEnd(t *testing.T) {
-	run, s := testmodels.Funnel()
-	var seen []float64
-	for _, seed := range []uint64{1, 2} {
-		j, c, _, err := laplace.fit(t, run, s, laplace.options(run, seed))
-		if err != nil {
-			t.Fatal(err)
-		}
-		starts := laplace.starts(j.census, c, 4)
-		for _, q := range starts {
-			seen = append(seen, q[len(q)-1])
-		}
-		if slices.EqualFunc(j.census.Ends[0], j.census.Ends[1], func(a, b float64) bool { return a == b }) {
-			t.Errorf("seed %d: two searches end at %v", seed, j.census.Ends[0])
-		}
-		g := testmodels.Generator{rand.New(rand.NewPCG(seed, 2))}
-		for range 10 {
-			u := vec.Each(g.Normals(len(c.Transformed), 1), func(x float64) float64 { return vec.Clamp(x, -marginal.StartRadius, marginal.StartRadius) })
-			theta, _, _ := c.global.at(u)
-			if got := c.invert(theta); !(vec.Norm(vec.Plus(got, -1, u)) < 0.05) {
-				t.Errorf("the inverse of %v is %v", u, got)
-			}
-		}
-	}
-	if slices.Sort(seen); len(slices.Compact(seen)) != 8 {
-		t.Errorf("8 chains start from %v", seen)
+	modes := modesOf(t, run, testmodels.FirstGlobal(10, 0), 1)
+	if !strings.Contains(modes.NotMade, "other modes") || modes.Failed == 0 {
+		t.Errorf("got %+v", modes)
 	}
 }
 
@@ -172,7 +129,7 @@ func TestOneBimodalElement(t *testing.T) {
 		x := c.Plate("i", 120).Sample("x", dist.Normal(0, 1)).Take(0, 0).Mul(4.0)
 		c.Factor("peaks", x.Add(x.Mul(-2.0).Softplus())) // log 2·cosh
 	})
-	checkSecondMode(t, modesOf(t, run, testmodels.FirstGlobal(0, 120), 1), "x", 0, 0, 0.2)
+	testmodels.CheckSecondMode(t, modesOf(t, run, testmodels.FirstGlobal(0, 120), 1), "x", 0, 0, 0.2)
 }
 
 // TestPlateauIsWeighed compares the mass where a scale is near 0 with quadrature, for both parameterisations. Laplace's method
@@ -213,11 +170,44 @@ func TestPlateauIsWeighed(t *testing.T) {
 	}
 }
 
-// TestSearchLeavesInvalidOrigin has a density that is finite on an eighth of the range of dispersed starts.
-func TestSearchLeavesInvalidOrigin(t *testing.T) {
-	run := testmodels.RunOf(func(c *model.Context) { c.Factor("wall", c.Sample("x", dist.Normal(9, 0.1)).Sub(1.5).Log()) })
-	s := testmodels.FirstGlobal(1, 0)
-	if m, err := marginal.NewProblem(laplace.open(t, run, s), &run.Manifest, s).FindMode(); err != nil || !m.Within([]float64{9}, 0.5) {
-		t.Errorf("got %+v: %v", m, err)
+// TestPreciseCrossedEffects has so little noise that only the priors identify the difference of two factors' means. All
+// searches must end at the one mode, and the intercept must have its whole variance.
+func TestPreciseCrossedEffects(t *testing.T) {
+	const levels, rows = 200, 4000
+	g := testmodels.NewGenerator(1)
+	effects, y, user, item := g.Normals(2*levels, 1), g.Normals(rows, 0.01), make([]int32, rows), make([]int32, rows)
+	for i := range y {
+		user[i], item[i] = int32(i%levels), g.Int32N(levels)
+		y[i] += effects[user[i]] + effects[levels+item[i]]
 	}
+	run := testmodels.RunOf(func(c *model.Context) {
+		mean, sigma := c.Sample("intercept", dist.Normal(0, 5)), c.Sample("sigma", dist.HalfNormal(1))
+		mean = mean.Add(c.Plate("user", levels).Sample("u", dist.Normal(0, 1)).Take(user, 0))
+		mean = mean.Add(c.Plate("item", levels).Sample("v", dist.Normal(0, 1)).Take(item, 0))
+		c.Factor("y", dist.Normal(mean, sigma).LogProb(tensor.Lift(y)).Sum())
+	})
+	s, graph := testmodels.FirstGlobal(2, 2*levels), sparse.NewBuilder(2*levels)
+	for i := range y {
+		graph.Add(user[i], levels+item[i])
+		s.Group[levels+item[i]] = 1
+	}
+	s.Graph = graph.Graph()
+	a := testmodels.DefaultAudit(t, run, s)
+	p, m := a.Heaviest()
+	if want := math.Sqrt(2.0 / levels); p.Exact() || !(math.Abs(m.Deviation[0]/want-1) < 0.03) {
+		t.Errorf("the intercept's sd is %v, want %v; complete factor: %v", m.Deviation[0], want, p.Exact())
+	}
+	if modes := testmodels.Must(a.Record()); modes.Optima != 1 || modes.NotMade != "" {
+		t.Errorf("got %+v", modes)
+	}
+}
+
+func TestManyFactorsKeepBothSigns(t *testing.T) {
+	run, s := testmodels.ManyFactors(func(c *model.Context) tensor.Value {
+		mu := c.Sample("mu", dist.Normal(0.1, 2))
+		c.Factor("sign", mu.Square().Sub(1.0).Square().Mul(-20.0))
+		return mu.Square().Sub(1.0)
+	})
+	// The prior favours +1 by the factor exp(2 · 0.1 / 2²).
+	testmodels.CheckSecondMode(t, modesOf(t, run, s, 1), "mu", 0, -0.05, 0.5)
 }

@@ -1,4 +1,4 @@
-package audit
+package audit_test
 
 import (
 	"math"
@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -23,11 +23,11 @@ func TestUserStartChoosesAmongEqualModes(t *testing.T) {
 			ctx.Factor("mixture", testmodels.TwoNormals(x, c.weight))
 			ctx.Plate("i", 5).Sample("effect", dist.Normal(0, 1))
 		})
-		o := laplace.options(run, 1)
-		o.Starts = slices.Repeat([][]float64{{c.start, 0, 0, 0, 0, 0}}, o.Chains)
-		r, modes, err := laplace.Fit(t.Context(), run, testmodels.FirstGlobal(1, 5), o)
-		if err != nil || !r.Multimodal || !(math.Abs(float64(modes.Others[0].Parameters[0].Main)-c.want) < 0.1) {
-			t.Errorf("%+v: got %+v: %v", c, modes, err)
+		o := testmodels.AuditOptions(run, 1)
+		o.Starts = slices.Repeat([][]float64{{c.start, 0, 0, 0, 0, 0}}, 4)
+		modes := recordOf(t, testmodels.Target(run, testmodels.FirstGlobal(1, 5)), o)
+		if audit.Dominant(modes) || !(math.Abs(float64(modes.Others[0].Parameters[0].Main)-c.want) < 0.1) {
+			t.Errorf("%+v: got %+v", c, modes)
 		}
 	}
 }
@@ -38,26 +38,28 @@ func TestUserStartsSuffice(t *testing.T) {
 		x := c.Sample("x", dist.Normal(0, 100))
 		c.Factor("mixture", testmodels.TwoNormals(x.Sub(50.0), 0.5).Add(x.Sub(40.0).Log()))
 	})
-	o := laplace.options(run, 1)
-	laplace.mustRefuse(t, run, testmodels.FirstGlobal(1, 0), o)
+	o := testmodels.AuditOptions(run, 1)
+	if modes := modesOf(t, run, testmodels.FirstGlobal(1, 0), 1); modes.NotMade == "" || modes.Optima != 0 {
+		t.Errorf("without starts, got %+v", modes)
+	}
 	o.Starts = [][]float64{{51}, {51.1}, {51}, {48}}
-	if r, modes, err := laplace.Fit(t.Context(), run, testmodels.FirstGlobal(1, 0), o); err != nil || !r.Multimodal || modes.Searches != 0 {
-		t.Errorf("got %+v: %v", modes, err)
+	if modes := recordOf(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), o); audit.Dominant(modes) || modes.Searches != 0 {
+		t.Errorf("got %+v", modes)
 	}
 }
 
-func TestUserStartInSpectralCoordinates(t *testing.T) {
+func TestUserStartWithManyFactors(t *testing.T) {
 	run, s := testmodels.ManyFactors(func(c *model.Context) tensor.Value {
 		mu := c.Sample("mu", dist.Normal(0, 2))
 		c.Factor("sign", mu.Square().Sub(1.0).Square().Mul(-20.0))
 		return mu.Square().Sub(1.0)
 	})
 	for _, sign := range []float64{-1, 1} {
-		o := laplace.options(run, 1)
+		o := testmodels.AuditOptions(run, 1)
 		o.Starts = [][]float64{vec.Moved(make([]float64, run.Manifest.Dimension), 0, sign), vec.Moved(make([]float64, run.Manifest.Dimension), 0, 1.1*sign)}
-		_, modes, err := laplace.Fit(t.Context(), run, s, o)
-		if modes == nil || len(modes.Others) != 1 || !(float64(modes.Others[0].Parameters[0].Main)*sign > 0) {
-			t.Errorf("start %v: got %+v: %v", sign, modes, err)
+		modes := recordOf(t, testmodels.Target(run, s), o)
+		if len(modes.Others) != 1 || !(float64(modes.Others[0].Parameters[0].Main)*sign > 0) {
+			t.Errorf("start %v: got %+v", sign, modes)
 		}
 	}
 }
@@ -65,9 +67,8 @@ func TestUserStartInSpectralCoordinates(t *testing.T) {
 // TestUserStartInOtherCoordinates: the steps of a walk are no start for its states.
 func TestUserStartInOtherCoordinates(t *testing.T) {
 	run, s := testmodels.RandomWalk(t)
-	d := laplace.open(t, run, s)
-	err := d.SetStarts(run, s.Coordinates, [][]float64{slices.Repeat([]float64{3}, 1+testmodels.WalkSteps)})
-	if err != nil || d.Given[0][0] != 3 || d.Given[0][testmodels.WalkSteps] != 0 {
-		t.Errorf("got %v: %v", d.Given, err)
+	points, err := audit.ToStructure(testmodels.Target(run, s), [][]float64{slices.Repeat([]float64{3}, 1+testmodels.WalkSteps)})
+	if err != nil || points[0][0] != 3 || points[0][testmodels.WalkSteps] != 0 {
+		t.Errorf("got %v: %v", points, err)
 	}
 }

@@ -23,7 +23,7 @@ import (
 const MaxElements = 20_000
 
 const (
-	blockAcceptance = 0.87
+	defaultAcceptance = 0.87
 	// The elements of θ are the least normal and mix worst, so their trajectories are longer by the factor globalStretch.
 	globalStretch = 1.2
 	// checkRounds are made with a fixed map and step size. Their chains must have an R-hat below maxPilotRHat.
@@ -34,14 +34,14 @@ const (
 	separateRHat = 6
 )
 
-// blockSchedule has, for each phase of the pilot, the latest draws that its map is fitted to, its rounds, and the most steps
+// schedule has, for each phase of the pilot, the latest draws that its map is fitted to, its rounds, and the most steps
 // of a trajectory.
-var blockSchedule = []struct{ draws, rounds, steps int }{{2 * pilotChains, 8, 6}, {40, 12, 10}, {80, 20, 16}, {192, 20, maxBlockSteps}}
+var schedule = []struct{ draws, rounds, steps int }{{2 * pilotChains, 8, 6}, {40, 12, 10}, {80, 20, 16}, {192, 20, maxSteps}}
 
 var (
-	errDisagree     = errors.New("the pilot chains did not agree")
-	errSeparate     = fmt.Errorf("%w, and ended far apart", errDisagree)
-	errPoorBlockMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxBlockSteps)
+	errDisagree = errors.New("the pilot chains did not agree")
+	errSeparate = fmt.Errorf("%w, and ended far apart", errDisagree)
+	errPoorMap  = fmt.Errorf("the map needs more than %d leapfrog steps per draw", maxSteps)
 )
 
 // Fit fits and checks the block map of a run in f64. It returns a Refusal if there is no good one, and in either case what
@@ -62,11 +62,11 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 	}()
 	d.AddThreads(o.Threads)
 	d.Limit = math.MaxInt
-	model, err := openBlockModel(d, run, cut, vec.Random{Stream: rng.NewStream(o.Seed, 0, 3, rng.PurposeInit, 0)})
+	model, err := openCutModel(d, run, cut, vec.Random{Stream: rng.NewStream(o.Seed, 0, 3, rng.PurposeInit, 0)})
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &pilot{cutModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford}
+	c := &pilot{cutModel: model, run: run, target: cmp.Or(o.TargetAccept, defaultAcceptance), afford: o.Afford}
 	for _, position := range o.Starts {
 		c.given = append(c.given, model.polar.fromModel(slices.Clone(position)))
 	}
@@ -94,7 +94,7 @@ func (c *pilot) tune() (*transportmap.Result, error) {
 	if !c.start() {
 		return nil, marginal.ErrNoMode
 	}
-	for i, phase := range blockSchedule {
+	for i, phase := range schedule {
 		if err := c.remap(phase.draws, i%2 == 0); err != nil {
 			return nil, err
 		}
@@ -110,8 +110,8 @@ func (c *pilot) tune() (*transportmap.Result, error) {
 				return nil, err
 			}
 		}
-		if i >= 2 && transportmap.QuarterPeriod/c.step > maxBlockSteps {
-			return nil, errPoorBlockMap
+		if i >= 2 && transportmap.QuarterPeriod/c.step > maxSteps {
+			return nil, errPoorMap
 		}
 	}
 	r, refusal := c.check(checkRounds)
@@ -119,7 +119,7 @@ func (c *pilot) tune() (*transportmap.Result, error) {
 		return r, refusal
 	}
 	// The chains may only mix slowly, or have met a tail since the last fit. NUTS would then do worse than a better map.
-	last := blockSchedule[len(blockSchedule)-1]
+	last := schedule[len(schedule)-1]
 	c.adapt(checkRounds, last.steps)
 	if err := c.remap(len(c.window), false); err != nil {
 		return nil, refusal
@@ -136,7 +136,7 @@ func (c *pilot) freeze() bool {
 	vec.Scale(c.metric.sd[:len(c.globals)], globalStretch)
 	c.window = nil
 	for r := range 6 { // the last refit has changed the best step size
-		c.advance(maxBlockSteps, 1/math.Sqrt(float64(r+1)), false, &tally{})
+		c.advance(maxSteps, 1/math.Sqrt(float64(r+1)), false, &tally{})
 	}
 	rHat, _ := c.mixing()
 	return !(rHat > separateRHat)
@@ -166,12 +166,12 @@ func (c *pilot) check(rounds int) (*transportmap.Result, error) {
 	if !c.freeze() {
 		return nil, errSeparate
 	}
-	refusal := errPoorBlockMap
-	for retried, least := false, max(c.step/4, transportmap.QuarterPeriod/maxBlockSteps); c.step >= least && c.Err == nil; c.step *= 0.7 {
+	refusal := errPoorMap
+	for retried, least := false, max(c.step/4, transportmap.QuarterPeriod/maxSteps); c.step >= least && c.Err == nil; c.step *= 0.7 {
 		var t tally
 		c.window = nil
 		for r := 0; r < rounds && t.divergences == 0; r++ {
-			c.advance(maxBlockSteps, 0, false, &t)
+			c.advance(maxSteps, 0, false, &t)
 		}
 		if t.divergences > 0 {
 			refusal = transportmap.ErrDivergent
@@ -187,7 +187,7 @@ func (c *pilot) check(rounds int) (*transportmap.Result, error) {
 		if c.far = c.farMasses(); len(c.far) > 0 {
 			return nil, errFarMass
 		}
-		for ; transportmap.QuarterPeriod/c.step <= maxBlockSteps && c.Err == nil; c.step *= 0.7 {
+		for ; transportmap.QuarterPeriod/c.step <= maxSteps && c.Err == nil; c.step *= 0.7 {
 			if c.reachesTails() {
 				r := &transportmap.Result{StepSize: c.step, Steps: max(1, transportmap.QuarterPeriod/c.step), Correlation: correlation, Rough: t.troubles > 0, Stiffness: c.stiffness(c.Random)}
 				return r, nil

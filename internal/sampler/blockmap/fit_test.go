@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -23,15 +22,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// A blockCase is a linear predictor of blockRows normal observations, and the forms of its stages.
-type blockCase struct {
+// A mapCase is a linear predictor of caseRows normal observations, and the forms of its stages.
+type mapCase struct {
 	predictor func(c *model.Context, g testmodels.Generator) tensor.Value
 	forms     []stageForm
 	// exact says that x is normal given θ and that the map can follow it, so that z is standard normal.
 	exact bool
 }
 
-const blockRows = 240
+const caseRows = 240
 
 func matrix(g testmodels.Generator, rows, columns int) *tensor.Array {
 	return tensor.ArrayOf(tensor.F64, []int{rows, columns}, g.Normals(rows*columns, 1))
@@ -39,7 +38,7 @@ func matrix(g testmodels.Generator, rows, columns int) *tensor.Array {
 
 // levels assigns the rows to groups.
 func levels(g testmodels.Generator, groups int) []int32 {
-	out := make([]int32, blockRows)
+	out := make([]int32, caseRows)
 	for i := range out {
 		out[i] = int32(g.IntN(groups))
 	}
@@ -50,7 +49,7 @@ func levels(g testmodels.Generator, groups int) []int32 {
 func slopes(c *model.Context, g testmodels.Generator, name string, terms, groups int) tensor.Value {
 	sd := c.Plate(name+"term", terms).Sample(name+"sd", dist.LogNormal(0, 0.3))
 	effects := c.Sample(name+"L", dist.LKJCholesky(terms, 2)).Mul(sd.ExpandDims(1)).MatMul(testmodels.Standard(c, name, terms, groups))
-	return effects.Take(levels(g, groups), 1).Mul(matrix(g, terms, blockRows)).Sum(0)
+	return effects.Take(levels(g, groups), 1).Mul(matrix(g, terms, caseRows)).Sum(0)
 }
 
 // packedSlopes is slopes in the coordinates of PyMC's LKJCholeskyCov. The standard deviations have exponential priors, and
@@ -67,7 +66,7 @@ func packedSlopes(c *model.Context, g testmodels.Generator) tensor.Value {
 		rows = append(rows, row.Pad(0.0, []int{0}, []int{terms - 1 - k}).Reshape(1, terms))
 	}
 	effects := tensor.Concat(0, rows...).MatMul(testmodels.Standard(c, "z", terms, groups))
-	return effects.Take(levels(g, groups), 1).Mul(matrix(g, terms, blockRows)).Sum(0)
+	return effects.Take(levels(g, groups), 1).Mul(matrix(g, terms, caseRows)).Sum(0)
 }
 
 func scaled(c *model.Context, name string, size int) tensor.Value {
@@ -80,7 +79,7 @@ func gaussianProcess(c *model.Context, g testmodels.Generator, points int) tenso
 	return kernel.Cholesky().MatMul(testmodels.Standard(c, "z", points)).Take(levels(g, points), 0)
 }
 
-var blockCases = map[string]blockCase{
+var mapCases = map[string]mapCase{
 	"correlated slopes":      {func(c *model.Context, g testmodels.Generator) tensor.Value { return slopes(c, g, "z", 3, 20) }, []stageForm{manyBlocks}, true},
 	"few groups":             {func(c *model.Context, g testmodels.Generator) tensor.Value { return slopes(c, g, "z", 2, 6) }, []stageForm{denseBlock}, true},
 	"packed Cholesky factor": {packedSlopes, []stageForm{manyBlocks}, true},
@@ -98,11 +97,11 @@ var blockCases = map[string]blockCase{
 	}, []stageForm{manyBlocks}, false},
 	"separate sites of the same groups": {func(c *model.Context, g testmodels.Generator) tensor.Value {
 		levels := levels(g, 30)
-		return scaled(c, "a", 30).Take(levels, 0).Add(scaled(c, "b", 30).Take(levels, 0).Mul(g.Normals(blockRows, 1)))
+		return scaled(c, "a", 30).Take(levels, 0).Add(scaled(c, "b", 30).Take(levels, 0).Mul(g.Normals(caseRows, 1)))
 	}, []stageForm{manyBlocks}, true},
 	"scaled row by row": {func(c *model.Context, g testmodels.Generator) tensor.Value {
 		sd := c.Plate("term", 2).Sample("sd", dist.LogNormal(0, 0.3))
-		smooth := tensor.Lift(matrix(g, blockRows, 5)).MatMul(testmodels.Standard(c, "b", 5))
+		smooth := tensor.Lift(matrix(g, caseRows, 5)).MatMul(testmodels.Standard(c, "b", 5))
 		return sd.At(0).Mul(testmodels.Standard(c, "a", 8).Take(levels(g, 8), 0)).Add(smooth.Mul(sd.At(1)))
 	}, []stageForm{denseBlock}, true},
 	"sites joined before their prior": {func(c *model.Context, g testmodels.Generator) tensor.Value {
@@ -110,7 +109,7 @@ var blockCases = map[string]blockCase{
 		a, b, levels := group.Sample("a", flat).Reshape(1, 15), group.Sample("b", flat).Reshape(1, 15), levels(g, 15)
 		root := c.Sample("L", dist.LKJCholesky(2, 2)).Mul(c.Sample("sd", dist.LogNormal(0, 0.3)))
 		c.Factor("prior", root.TriangularSolve(tensor.Concat(0, a, b), true, false).Square().Sum().Mul(-0.5).Sub(root.Diagonal().Log().Sum().Mul(15.0)))
-		return a.At(0).Take(levels, 0).Add(b.At(0).Take(levels, 0).Mul(g.Normals(blockRows, 1)))
+		return a.At(0).Take(levels, 0).Add(b.At(0).Take(levels, 0).Mul(g.Normals(caseRows, 1)))
 	}, []stageForm{manyBlocks}, true},
 	"mean subtracted before scaling": {func(c *model.Context, g testmodels.Generator) tensor.Value {
 		z := testmodels.Standard(c, "z", 12)
@@ -125,7 +124,7 @@ var blockCases = map[string]blockCase{
 		return testmodels.Standard(c, "z", 50).Cumsum(0).Mul(c.Sample("sd", dist.LogNormal(-2, 0.3))).Take(levels(g, 50), 0)
 	}, []stageForm{eigenBlock}, true},
 	"smooths": {func(c *model.Context, g testmodels.Generator) tensor.Value {
-		design := func(columns int) tensor.Value { return tensor.Lift(matrix(g, blockRows, columns)) }
+		design := func(columns int) tensor.Value { return tensor.Lift(matrix(g, caseRows, columns)) }
 		return design(8).MatMul(scaled(c, "a", 8)).Add(design(30).MatMul(scaled(c, "b", 30)))
 	}, []stageForm{denseBlock}, true},
 	"relatedness matrix": {func(c *model.Context, g testmodels.Generator) tensor.Value {
@@ -136,10 +135,10 @@ var blockCases = map[string]blockCase{
 		return gaussianProcess(c, g, 14)
 	}, []stageForm{denseBlock}, true},
 	"effects of rows, added to a smooth": {func(c *model.Context, g testmodels.Generator) tensor.Value {
-		return tensor.Lift(matrix(g, blockRows, 8)).MatMul(scaled(c, "a", 8)).Add(scaled(c, "z", blockRows))
+		return tensor.Lift(matrix(g, caseRows, 8)).MatMul(scaled(c, "a", 8)).Add(scaled(c, "z", caseRows))
 	}, []stageForm{denseBlock, manyBlocks}, false},
 	"crossed slopes and coefficients": {func(c *model.Context, g testmodels.Generator) tensor.Value {
-		return slopes(c, g, "a", 2, 14).Add(slopes(c, g, "b", 2, 18)).Add(tensor.Lift(matrix(g, blockRows, 2)).MatMul(testmodels.Standard(c, "beta", 2)))
+		return slopes(c, g, "a", 2, 14).Add(slopes(c, g, "b", 2, 18)).Add(tensor.Lift(matrix(g, caseRows, 2)).MatMul(testmodels.Standard(c, "beta", 2)))
 	}, []stageForm{denseBlock, manyBlocks, manyBlocks}, false},
 	"relatedness matrix and groups": {func(c *model.Context, g testmodels.Generator) tensor.Value {
 		root := tensor.Lift(matrix(g, 50, 50)).Tril(0).Mul(0.2)
@@ -148,11 +147,11 @@ var blockCases = map[string]blockCase{
 	}, []stageForm{denseBlock, eigenBlock, manyBlocks}, false},
 }
 
-func (b blockCase) run() *bundle.Reduced {
+func (b mapCase) run() *bundle.Reduced {
 	run := testmodels.RunOf(func(c *model.Context) {
-		g := testmodels.Generator{rand.New(rand.NewPCG(1, 2))}
+		g := testmodels.NewGenerator(1)
 		mean := b.predictor(c, g)
-		c.Factor("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))).LogProb(tensor.Lift(g.Normals(blockRows, 1.5))).Sum())
+		c.Factor("y", dist.Normal(mean, c.Sample("sigma", dist.LogNormal(0, 0.3))).LogProb(tensor.Lift(g.Normals(caseRows, 1.5))).Sum())
 	})
 	if site := run.Manifest.Site("packed"); site != nil {
 		site.Constraint = structure.PackedCholesky
@@ -160,11 +159,15 @@ func (b blockCase) run() *bundle.Reduced {
 	return run
 }
 
+func fit(t *testing.T, run *bundle.Reduced, o transportmap.Options) (*transportmap.Result, []audit.Candidate, error) {
+	return Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), o)
+}
+
 func tunedPilot(t *testing.T, run *bundle.Reduced) (*pilot, *transportmap.Result) {
 	t.Helper()
-	d := laplace.open(t, run, testmodels.Must(polarStructure(run)))
-	b := testmodels.Must(openBlockModel(d, run, testmodels.Must(structure.FindCut(run.Bundle)), vec.Random{Stream: rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
-	c := &pilot{cutModel: b, run: run, target: blockAcceptance}
+	d := testmodels.Open(t, run, testmodels.Must(polarStructure(run)))
+	b := testmodels.Must(openCutModel(d, run, testmodels.Must(structure.FindCut(run.Bundle)), vec.Random{Stream: rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
+	c := &pilot{cutModel: b, run: run, target: defaultAcceptance}
 	r, err := c.tune()
 	if err != nil || d.Err != nil {
 		t.Fatal(err, d.Err)
@@ -175,7 +178,7 @@ func tunedPilot(t *testing.T, run *bundle.Reduced) (*pilot, *transportmap.Result
 // TestBlockMap checks each form of stage: its inverse, its stored program against the pilot's, its determinant against
 // differences, and that it marginalises a normal model.
 func TestBlockMap(t *testing.T) {
-	for name, b := range blockCases {
+	for name, b := range mapCases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run := b.run()
@@ -190,7 +193,7 @@ func TestBlockMap(t *testing.T) {
 			fresh := testmodels.Must(c.trace(4))
 			m := testmodels.Must(transportmap.Decode(testmodels.Must(fresh.Encode())))
 			mapped, unstored := testmodels.Must(m.Apply(run)), testmodels.Must(fresh.Apply(run))
-			density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Evaluator(m.forward, slices.Concat(run.Columns, m.columns))
+			density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Forward(m, mapped)
 			var valueErrors, logDetErrors []float64
 			for range 3 {
 				q := c.Normals(run.Manifest.Dimension)
@@ -218,16 +221,17 @@ func TestBlockMap(t *testing.T) {
 }
 
 func TestBlockMapIsRepeatable(t *testing.T) {
-	run := blockCases["centred"].run()
-	fit := func() []byte {
-		return testmodels.Must(testmodels.Must(Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), laplace.options(run, 1))).Map.Encode())
+	run := mapCases["centred"].run()
+	encoded := func() []byte {
+		r, _, err := fit(t, run, testmodels.MapOptions(1))
+		return testmodels.Must(testmodels.Must(r, err).Map.Encode())
 	}
-	if !bytes.Equal(fit(), fit()) {
+	if !bytes.Equal(encoded(), encoded()) {
 		t.Error("two fits of the same model differ")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := Fit(ctx, run, testmodels.Must(structure.FindCut(run.Bundle)), laplace.options(run, 1)); !errors.Is(err, context.Canceled) || errors.As(err, new(*transportmap.Refusal)) {
+	if _, _, err := Fit(ctx, run, testmodels.Must(structure.FindCut(run.Bundle)), testmodels.MapOptions(1)); !errors.Is(err, context.Canceled) || errors.As(err, new(*transportmap.Refusal)) {
 		t.Errorf("a cancelled fit returned %v", err)
 	}
 }
@@ -245,13 +249,13 @@ func TestBlockMapOfTwoModes(t *testing.T) {
 		refused := 0
 		for seed := range uint64(4) {
 			var r *transportmap.Refusal
-			if _, err := Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), laplace.options(run, seed)); errors.As(err, &r) {
+			if _, candidates, err := fit(t, run, testmodels.MapOptions(seed)); errors.As(err, &r) {
 				refused++
 				endsAt := func(side float64) bool {
-					return slices.ContainsFunc(r.Ends, func(x []float64) bool { return x[0]*side > 0 })
+					return slices.ContainsFunc(candidates, func(c audit.Candidate) bool { return c.Position[0]*side > 0 })
 				}
 				if logMassRatio == 0 && !(endsAt(-1) && endsAt(1)) {
-					t.Errorf("seed %d: the chains ended at %v: %v", seed, r.Ends, r)
+					t.Errorf("seed %d: the chains ended at %v: %v", seed, candidates, r)
 				}
 			} else if err != nil {
 				t.Fatal(err)
@@ -271,21 +275,25 @@ func TestBlockMapOfHiddenNeck(t *testing.T) {
 		c.Factor("y", dist.Normal(c.Plate("group", 8).Sample("x", prior), 1).LogProb(tensor.Lift([]float64{1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22})).Sum())
 	})
 	refusal := new(transportmap.Refusal)
-	if _, err := Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), laplace.options(run, 1)); !errors.As(err, &refusal) {
+	_, candidates, err := fit(t, run, testmodels.MapOptions(1))
+	if !errors.As(err, &refusal) {
 		t.Errorf("got %v", err)
 	}
 	for seed := uint64(2); seed < 8 && !errors.Is(refusal, errFarMass); seed++ { // a chain may diverge first
-		_, err := Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), laplace.options(run, seed))
+		_, candidates, err = fit(t, run, testmodels.MapOptions(seed))
 		errors.As(err, &refusal)
 	}
-	if s := refusal.Suspects; len(s) != 1 || s[0].Parameters[0].Site != "tau" || !(s[0].Parameters[0].Value < 0.4) {
-		t.Errorf("NUTS would miss the neck too, but the refusal has %+v: %v", s, refusal)
+	if far := apart(candidates); len(far) != 1 || !(math.Exp(far[0].Position[1]) < 0.4) {
+		t.Errorf("the candidates are %+v: %v", candidates, refusal)
+	}
+	if s := considered(t, run, testmodels.AuditOptions(run, 1), candidates).Others; len(s) != 1 || s[0].Parameters[0].Site != "tau" || !(s[0].Parameters[0].Value < 0.4) {
+		t.Errorf("NUTS would miss the neck too, but the audit has %+v: %v", s, refusal)
 	}
 }
 
 // TestFarMass shrinks the draws of a pilot, as if its chains had avoided the tails.
 func TestFarMass(t *testing.T) {
-	c, _ := tunedPilot(t, blockCases["centred"].run())
+	c, _ := tunedPilot(t, mapCases["centred"].run())
 	if len(c.farMasses()) > 0 {
 		t.Error("a good map has far mass")
 	}
@@ -326,14 +334,14 @@ func TestLargeGaussianProcessHasNoCut(t *testing.T) {
 
 func TestCorrelationsAreCounted(t *testing.T) {
 	for name, want := range map[string]int{"centred": 0, "few groups": 1, "crossed slopes and coefficients": 2, "correlated slopes": 3, "packed Cholesky factor": 3} {
-		if got := testmodels.Must(structure.FindCut(blockCases[name].run().Bundle)).Correlations; got != want {
+		if got := testmodels.Must(structure.FindCut(mapCases[name].run().Bundle)).Correlations; got != want {
 			t.Errorf("%s: %d correlations, want %d", name, got, want)
 		}
 	}
 }
 
 func TestSkew(t *testing.T) {
-	g := testmodels.Generator{rand.New(rand.NewPCG(1, 2))}
+	g := testmodels.NewGenerator(1)
 	s := fitSkew(vec.Each(g.Normals(2000, 1), func(x float64) float64 { return numeric.Log(math.Abs(x)) }))
 	for x, want := range map[float64]float64{-2: -3.557, 0: -0.394, 2: 0.823} { // the quantiles of a half-normal's logarithm
 		if got, _, _ := s.at(x); math.Abs(got-want) > 0.2 || math.Abs(s.invert(got)-x) > 1e-8 {
@@ -351,15 +359,15 @@ func TestSkew(t *testing.T) {
 // TestCostlyPilotEndsEarly has a dense matrix that depends on θ. Its refusal must come before the pilot's longer phases.
 func TestCostlyPilotEndsEarly(t *testing.T) {
 	const points = cheapDense + 1
-	run := blockCase{predictor: func(c *model.Context, g testmodels.Generator) tensor.Value { return gaussianProcess(c, g, points) }}.run()
-	o, costly, refusal := laplace.options(run, 1), errors.New("too costly"), new(transportmap.Refusal)
+	run := mapCase{predictor: func(c *model.Context, g testmodels.Generator) tensor.Value { return gaussianProcess(c, g, points) }}.run()
+	o, costly, refusal := testmodels.MapOptions(1), errors.New("too costly"), new(transportmap.Refusal)
 	o.Afford = func(r *transportmap.Result) error {
 		if r.Map == nil || !(r.Stiffness > 1) {
 			t.Errorf("asked about %+v", r)
 		}
 		return costly
 	}
-	_, err := Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), o)
+	_, _, err := fit(t, run, o)
 	if !errors.Is(err, costly) || !errors.As(err, &refusal) || refusal.Gradients > 3000 {
 		t.Errorf("after %d gradients: %v", refusal.Gradients, err)
 	}
@@ -370,5 +378,17 @@ func TestEffectsWithoutDataHaveNoCurvature(t *testing.T) {
 	w := []float64{2, 0, 0, 0}
 	if makePositive(w, []int{0, 0}, 1e-7); math.Abs(w[0]-2) > 1e-6 || !slices.Equal(w[1:], []float64{0, 0, 0}) {
 		t.Errorf("the curvature is %v", w)
+	}
+}
+
+func TestThreadsChangeNoFit(t *testing.T) {
+	for _, name := range []string{"correlated slopes", "lognormal"} {
+		t.Run(name, func(t *testing.T) {
+			run := mapCases[name].run()
+			testmodels.CheckThreads(t, testmodels.MapOptions(1), func(o transportmap.Options) (*transportmap.Result, any, error) {
+				r, candidates, err := fit(t, run, o)
+				return testmodels.Must(r, err), candidates, nil
+			})
+		})
 	}
 }

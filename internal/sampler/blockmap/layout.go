@@ -32,13 +32,13 @@ const (
 
 var errLargeBlock = errors.New("too many effects are coupled")
 
-// blockStage is a set of blocks of equal shape.
+// stage is a set of blocks of equal shape.
 type blockStage struct {
 	form stageForm
 	// columns[i][g] is the index in the position of element i of block g, and rows[a][g] that of its effect a.
 	columns, rows [][]int32
 	independent   bool // the outer density has no terms between different blocks
-	first         int  // slot of rows[0][0]: see blockModel
+	first         int  // slot of rows[0][0]: see cutModel
 
 	// The rest is the pattern of the quadratic, which the first fit sets.
 	clique  []int   // for each row, the first of the rows that are coupled to it

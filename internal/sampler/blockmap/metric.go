@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// This file has the affine map from q to (t, z), which is fitted to the draws of a blockPilot.
+// This file has the affine map from q to (t, z), which is fitted to the draws of a pilot.
 
 // affineMap takes q to centre + R·(sd ∘ (q + Σ stretch·u·uᵀq)). R is root in the first elements, and the identity in the others.
 type affineMap struct {
@@ -47,7 +47,7 @@ func (m *affineMap) stretch(x []float64) []float64 {
 	return out
 }
 
-// push returns the linear part times a vector.
+// Push returns the linear part times a vector.
 func (m *affineMap) Push(q []float64) []float64 {
 	v := vec.Multiply(m.stretch(q), m.sd)
 	for i, row := range slices.Backward(m.root) {
@@ -56,7 +56,7 @@ func (m *affineMap) Push(q []float64) []float64 {
 	return v
 }
 
-// pull returns the transposed linear part times a gradient.
+// Pull returns the transposed linear part times a gradient.
 func (m *affineMap) Pull(gradient []float64) []float64 {
 	return m.stretch(vec.Multiply(m.pullRoot(gradient), m.sd))
 }

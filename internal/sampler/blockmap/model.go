@@ -27,7 +27,7 @@ type cutModel struct {
 	innerCall, outerCall *compiled.Session
 
 	globals     []int32   // the indices in the position of θ
-	transformed []bool    // for each of them, as in problem
+	transformed []bool    // for each of them, as in marginal.Problem
 	effectOf    []int     // for each element of the vector of effects, its array in the cut
 	solitary    []bool    // for each such array: no term of the outer density has an element of it and any other, as in a prior
 	colours     [][]int32 // sets of elements of x, by their indices in the position, that share no term of the density
@@ -52,8 +52,8 @@ type probePoint struct {
 // The steps of differences are differenceShare of the spread of an array of effects, and scaleStep in θ's sd or log scale.
 const differenceShare, scaleStep = 3e-7, 1e-3
 
-// openBlockModel compiles the two parts of a cut. Closing d frees them.
-func openBlockModel(d *marginal.Density, run *bundle.Reduced, cut *structure.Cut, r vec.Random) (*cutModel, error) {
+// openCutModel compiles the two parts of a cut. Closing d frees them.
+func openCutModel(d *marginal.Density, run *bundle.Reduced, cut *structure.Cut, r vec.Random) (*cutModel, error) {
 	b := &cutModel{Density: d, Random: r, cut: cut, polar: findPolarRows(&run.Manifest)}
 	local := make([]bool, run.Manifest.Dimension)
 	for _, s := range cut.Sites {

@@ -21,8 +21,8 @@ import (
 
 const (
 	pilotChains = 8
-	// maxBlockSteps bounds the leapfrog steps per draw.
-	maxBlockSteps = 32
+	// maxSteps bounds the leapfrog steps per draw.
+	maxSteps = 32
 	// After a trajectory with an acceptance probability below hopeless, each further one has steps that are shorter by the
 	// factor retreat.
 	hopeless, retreat = 0.01, 0.4
@@ -53,14 +53,14 @@ type pilot struct {
 func (c *pilot) state(q []float64) transportmap.State {
 	if c.Count++; c.fit == nil {
 		out := c.Call(c.Full, []int{1, len(q)}, q)
-		return transportmap.State{q, out[1], out[0][0], q}
+		return transportmap.State{Q: q, Gradient: out[1], Value: out[0][0], Position: q}
 	}
 	v, slopes, bends := slices.Clone(q), make([]float64, len(c.skews)), make([]float64, len(c.skews))
 	for k, s := range c.skews {
 		v[k], slopes[k], bends[k] = s.at(q[k])
 	}
 	out := c.Call(c.forward, []int{1, len(q), len(q)}, v)
-	s := transportmap.State{q, out[1], out[0][0], out[2]}
+	s := transportmap.State{Q: q, Gradient: out[1], Value: out[0][0], Position: out[2]}
 	for k, slope := range slopes {
 		s.Gradient[k], s.Value = float64(s.Gradient[k]*slope)+bends[k]/slope, s.Value+numeric.Log(slope)
 	}
@@ -92,7 +92,7 @@ type proposal struct {
 
 // tally describes some rounds.
 type tally struct {
-	divergences, troubles int // trajectories with an energy error beyond kernels.MaxEnergyError, and largeEnergyError
+	divergences, troubles int // trajectories with an energy error beyond kernels.MaxEnergyError, and transportmap.LargeEnergyError
 }
 
 // advance makes one trajectory in each chain, limited to the given number of steps, and adapts the step size at the rate gain.

@@ -2,7 +2,6 @@ package blockmap
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -16,7 +15,7 @@ import (
 
 // TestPolarCoordinates has two packed factors of each order between other parameters.
 func TestPolarCoordinates(t *testing.T) {
-	g := testmodels.Generator{rand.New(rand.NewPCG(1, 2))}
+	g := testmodels.NewGenerator(1)
 	for order := 1; order <= 4; order++ {
 		size := order * (order + 1) / 2
 		run := testmodels.RunOf(func(c *model.Context) {

@@ -20,7 +20,7 @@ import (
 //
 // The fitted numbers are data columns, so one compiled program serves all fits of a model.
 
-// blockTracer traces the map of a quadratic.
+// tracer traces the map of a quadratic.
 type blockTracer struct {
 	*quadratic
 	env     bundle.Env

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
-// This file leads the chains of a blockPilot from dispersed points into the posterior, and replaces those that end in an
+// This file leads the chains of a pilot from dispersed points into the posterior, and replaces those that end in an
 // optimum of negligible mass. Any other stays where it is, so that the chains disagree where those of NUTS would.
 
 const (
@@ -25,7 +25,7 @@ const (
 
 var errStragglers = errors.New("most pilot chains ended in other optima")
 
-// meanFieldProblem returns a problem for meanField, in which x has a group for each site of the cut.
+// meanFieldProblem returns a problem for MeanField, in which x has a group for each site of the cut.
 func (b *cutModel) meanFieldProblem() *marginal.Problem {
 	p := &marginal.Problem{Density: b.Density, Order: slices.Clone(b.globals), Transformed: b.transformed, Layout: &sparse.Layout{}, Groups: []int{0}}
 	for _, s := range b.cut.Sites {

@@ -47,7 +47,7 @@ func (m *affineMap) axis(k int) (direction []float64, sd float64) {
 	return vec.Scale(m.Push(inQ), 1/vec.Dot(inQ, inQ)), vec.Norm(inQ)
 }
 
-// reachesTails is pilot.reachesTails for the scales. A trajectory ends when it has crossed the centre: from a scale's steep
+// reachesTails is package laplace's tail check, for the scales. A trajectory ends when it has crossed the centre: from a scale's steep
 // upper tail it would swing on to values like e⁻⁴⁰, where a centred model fails from rounding.
 func (c *pilot) reachesTails() bool {
 	scales, streams := c.scales(), c.Fold(int(c.Uint32()>>1))
@@ -64,7 +64,7 @@ func (c *pilot) reachesTails() bool {
 func (c *pilot) reachesTail(k int, sign float64, r vec.Random) bool {
 	direction, sd := c.metric.axis(k)
 	accepted, inTail := 0.0, func(i int, s transportmap.State) bool {
-		return i < maxBlockSteps && sign*(s.Q[k]-c.metric.centre[k]) > 0
+		return i < maxSteps && sign*(s.Q[k]-c.metric.centre[k]) > 0
 	}
 	for i := 0; i < pilotChains && (i == 0 || accepted < min(transportmap.TailAcceptance*pilotChains, 0.6*float64(i))); i++ {
 		from := c.chains[(i+k)%pilotChains].Q

@@ -12,6 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
+// This file runs a pilot chain of kernels.Split in the map's coordinates, on the host. It adapts the step size, and
+// measures whether the map is worth using.
+
 // keptStates is the number of the pilot's states that the tail check starts from.
 const keptStates = 4
 
@@ -31,7 +34,7 @@ func (c *pilot) state(q []float64) transportmap.State {
 	k := len(c.Transformed)
 	theta, logDet, pull := c.global.at(q[:k])
 	e := c.Mapped(c.local, theta, q[k:])
-	return transportmap.State{q, append(pull(e.Global), e.Local...), e.Value + logDet, nil}
+	return transportmap.State{Q: q, Gradient: append(pull(e.Global), e.Local...), Value: e.Value + logDet}
 }
 
 // trajectory returns a proposal and its energy error.

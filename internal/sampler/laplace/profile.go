@@ -286,7 +286,10 @@ func wideFeatures(axis int, quantiles [4]float64) (features []marginal.Feature) 
 	}
 	for _, c := range knots {
 		features = append(features,
-			marginal.Feature{marginal.Logistic, axis, c, 2}, marginal.Feature{marginal.Logistic, axis, c, -2}, marginal.Feature{marginal.Softplus, axis, c, 2}, marginal.Feature{marginal.Sech, axis, c, 1})
+			marginal.Feature{Shape: marginal.Logistic, Axis: axis, Centre: c, Slope: 2},
+			marginal.Feature{Shape: marginal.Logistic, Axis: axis, Centre: c, Slope: -2},
+			marginal.Feature{Shape: marginal.Softplus, Axis: axis, Centre: c, Slope: 2},
+			marginal.Feature{Shape: marginal.Sech, Axis: axis, Centre: c, Slope: 1})
 	}
 	return features
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// This file traces the maps of globalmap.go and localmap.go, and their gradients, for the chains.
+// This file traces a globalMap and a marginal.LocalMap, and their gradients, for the chains.
 
-// tracer builds a Map. Arrays that grow with the model become data columns, so that programs stay small.
+// tracer builds a transportmap.Map. Arrays that grow with the model become data columns, so that programs stay small.
 type tracer struct {
 	*pilot
 	coordinates *tensor.Func
@@ -102,7 +102,7 @@ func (t *tracer) addColumns(states [][]float64) {
 	add("back", vec.Integers(back))
 }
 
-// forward is Map.forward. It saves v, sd, y, w and N for pullback.
+// forward traces the map's forward program. It saves v, sd, y, w and N for pullback.
 func (t *tracer) forward(env bundle.Env, args []tensor.Value) []tensor.Value {
 	q, k := args[0], len(t.Transformed)
 	v, logDet := t.globalMap(q)
@@ -132,7 +132,7 @@ func (t *tracer) forward(env bundle.Env, args []tensor.Value) []tensor.Value {
 	return append([]tensor.Value{position, logDet, v}, saved...)
 }
 
-// pullback is Map.pullback.
+// pullback traces the map's program for the gradient.
 func (t *tracer) pullback(env bundle.Env, args []tensor.Value) []tensor.Value {
 	q, gradient, v, k := args[0], args[1], args[2], len(t.Transformed)
 	if t.coordinates != nil {
@@ -212,7 +212,7 @@ func hats(u tensor.Value) (values, integrals tensor.Value) {
 	return values, x.Sub(x.Mul(x.Abs()).Mul(0.5)).Sub(vec.Vector(atZero)).Add(u.Sub(inside).Mul(values))
 }
 
-// featureValues is featureValues for the features in use.
+// featureValues is marginal.FeatureValues for the features in use.
 func (t *tracer) featureValues(theta tensor.Value) tensor.Value {
 	parts := []tensor.Value{tensor.In(theta, vec.Vector([]float64{1}))}
 	for s := marginal.Linear; s <= marginal.Sech; s++ {
@@ -256,7 +256,7 @@ func (t *tracer) terms(part marginal.Expansion, features tensor.Value) tensor.Va
 	return product
 }
 
-// expand is expansions.at.
+// expand traces the value of marginal.Expansions.
 func (t *tracer) expand(env bundle.Env, name string, features tensor.Value) tensor.Value {
 	var parts []tensor.Value
 	for i, part := range t.parts()[name] {

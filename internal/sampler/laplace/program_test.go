@@ -2,9 +2,7 @@ package laplace
 
 import (
 	"math"
-	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
@@ -14,22 +12,10 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
-	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
-
-func open(t *testing.T, run *bundle.Reduced, s *structure.Structure) *marginal.Density {
-	t.Helper()
-	d := testmodels.Must(marginal.Open(t.Context(), nil, run, s))
-	t.Cleanup(func() {
-		if err := d.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	return d
-}
 
 // mapShape describes a map with random coefficients. Tests of those don't depend on what a fit happens to choose.
 type mapShape struct {
@@ -49,8 +35,8 @@ var mapShapes = map[string]mapShape{
 	"one local alone":  {locals: 1},
 }
 
-// structure scatters the global elements among the local ones, whose two groups alternate.
-func structure(g testmodels.Generator, shape mapShape, q tensor.Param) *structure.Structure {
+// randomStructure scatters the global elements among the local ones, whose two groups alternate.
+func randomStructure(g testmodels.Generator, shape mapShape, q tensor.Param) *structure.Structure {
 	s, edges := &structure.Structure{}, sparse.NewBuilder(shape.locals)
 	for element, rank := range g.Perm(q.Shape[0]) {
 		if i := int32(len(s.Local)); rank >= shape.locals {
@@ -69,7 +55,7 @@ func structure(g testmodels.Generator, shape mapShape, q tensor.Param) *structur
 	return s
 }
 
-func globalMap(g testmodels.Generator, shape mapShape) *globalMap {
+func randomGlobalMap(g testmodels.Generator, shape mapShape) *globalMap {
 	k := shape.wide + shape.narrow
 	axes := g.Perm(k)
 	wide, narrow := axes[:shape.wide], axes[shape.wide:]
@@ -95,15 +81,15 @@ func globalMap(g testmodels.Generator, shape mapShape) *globalMap {
 	return m
 }
 
-func localMap(g testmodels.Generator, shape mapShape, p *marginal.Problem) *marginal.LocalMap {
+func randomLocalMap(g testmodels.Generator, shape mapShape, p *marginal.Problem) *marginal.LocalMap {
 	m := &marginal.LocalMap{Features: []marginal.Feature{{}}}
 	for axis := range shape.wide + shape.narrow {
 		for s := marginal.Sech; s >= marginal.Linear; s-- {
-			m.Features = append(m.Features, marginal.Feature{s, axis, 0.3 * g.NormFloat64(), 2*g.Float64() - 1})
+			m.Features = append(m.Features, marginal.Feature{Shape: s, Axis: axis, Centre: 0.3 * g.NormFloat64(), Slope: 2*g.Float64() - 1})
 		}
 	}
 	random := func(size int) marginal.Expansion {
-		e := marginal.Expansion{size, []marginal.Term{{}}, [][]float64{g.Normals(size, 0.3)}}
+		e := marginal.Expansion{Size: size, Terms: []marginal.Term{{}}, Coefficients: [][]float64{g.Normals(size, 0.3)}}
 		for range len(m.Features) / 2 {
 			t := marginal.Term{g.IntN(len(m.Features)), g.IntN(len(m.Features)), g.IntN(len(m.Features))}
 			e.Terms, e.Coefficients = append(e.Terms, t), append(e.Coefficients, g.Normals(size, 0.05))
@@ -134,16 +120,16 @@ func near(x, y, tolerance float64) bool { return math.Abs(x-y) <= tolerance*(1+m
 func TestTracedMap(t *testing.T) {
 	for name, shape := range mapShapes {
 		t.Run(name, func(t *testing.T) {
-			g, n := testmodels.Generator{rand.New(rand.NewPCG(1, 2))}, shape.wide+shape.narrow+shape.locals
+			g, n := testmodels.NewGenerator(1), shape.wide+shape.narrow+shape.locals
 			run := testmodels.RunOf(func(c *model.Context) { c.Plate("i", n).Sample("x", dist.StudentT(4, g.Normals(n, 1), 2)) })
-			s := structure(g, shape, run.LogDensity.In[0])
-			c := &pilot{Problem: marginal.NewProblem(open(t, run, s), &run.Manifest, s), global: globalMap(g, shape)}
-			if c.local = localMap(g, shape, c.Problem); shape.coupled != (len(c.Layout.Row) > 0) {
+			s := randomStructure(g, shape, run.LogDensity.In[0])
+			c := &pilot{Problem: testmodels.Problem(t, run, s), global: randomGlobalMap(g, shape)}
+			if c.local = randomLocalMap(g, shape, c.Problem); shape.coupled != (len(c.Layout.Row) > 0) {
 				t.Fatalf("the factor has %d entries off its diagonal", len(c.Layout.Row))
 			}
 			m := testmodels.Must(transportmap.Decode(testmodels.Must(testmodels.Must(c.trace(run, s.Coordinates, [][]float64{make([]float64, n)})).Encode())))
 			mapped := testmodels.Must(m.Apply(run))
-			density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Evaluator(m.forward, m.columns)
+			density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Forward(m, mapped)
 			var offsets []float64
 			for _, first := range []float64{-3.9, -1.3, 0.4, 4.2} { // between the knots and beyond them
 				q := append([]float64{first}, g.Normals(n-1, 1)...)
@@ -164,15 +150,9 @@ func compareDensities(t *testing.T, density func([]float64) (value, gradient []f
 		t.Errorf("at %.2f the log density is %v, and %v in Go", want.Q, value[0], want.Value)
 	}
 	for i, got := range gradient {
-		numerical := CentralDifference(func(q []float64) []float64 { value, _ := density(q); return value }, want.Q, i)[0]
+		numerical := testmodels.CentralDifference(func(q []float64) []float64 { value, _ := density(q); return value }, want.Q, i)[0]
 		if !near(got, want.Gradient[i], 1e-10) || !near(got, numerical, 1e-6) {
 			t.Errorf("at %.2f derivative %d is %v, %v in Go and %v by differences", want.Q, i, got, want.Gradient[i], numerical)
 		}
-	}
-}
-
-func TestDecodeNamesNewerVersion(t *testing.T) {
-	if _, err := transportmap.Decode([]byte(`{"map_version": 99}`)); err == nil || !strings.Contains(err.Error(), "version 99") {
-		t.Errorf("got %v", err)
 	}
 }

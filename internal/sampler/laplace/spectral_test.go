@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
-	"github.com/drey-sampler/drey/internal/sampler/audit"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -18,13 +16,13 @@ import (
 // the expansion, and that the log determinant is right.
 func TestSpectralMap(t *testing.T) {
 	run, s := testmodels.ManyFactors(func(c *model.Context) tensor.Value { return c.Sample("mu", dist.Normal(0, 2)) })
-	_, c, r, err := fit(t, run, s, transportmap.Options{})
+	c, r, err := fit(t, run, s, transportmap.Options{})
 	if err != nil || c.Standard == nil {
 		t.Fatalf("no spectral map: %v", err)
 	}
 	m := testmodels.Must(transportmap.Decode(testmodels.Must(testmodels.Must(c.trace(run, nil, r.states)).Encode())))
 	mapped := testmodels.Must(m.Apply(run))
-	density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Evaluator(m.forward, m.columns)
+	density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Forward(m, mapped)
 	var offsets []float64
 	for _, q := range r.states[:2] {
 		compareDensities(t, density, c.state(q))
@@ -36,16 +34,6 @@ func TestSpectralMap(t *testing.T) {
 	if residual := vec.Norm(vec.Plus(c.At(c.mode.Theta, c.Noise).Local, 1, c.Noise)); !(residual < 0.1*vec.Norm(c.Noise)) {
 		t.Errorf("at the mode, the gradient in z is %v from that of a standard normal", residual)
 	}
-}
-
-func TestSpectralMapFindsBothSigns(t *testing.T) {
-	run, s := testmodels.ManyFactors(func(c *model.Context) tensor.Value {
-		mu := c.Sample("mu", dist.Normal(0.1, 2))
-		c.Factor("sign", mu.Square().Sub(1.0).Square().Mul(-20.0))
-		return mu.Square().Sub(1.0)
-	})
-	// The prior favours +1 by the factor exp(2 · 0.1 / 2²).
-	audit.checkSecondMode(t, audit.modesOf(t, run, s, 1), "mu", 0, -0.05, 0.5)
 }
 
 // TestOnlyVarianceComponentsAreRecognised: the spectral map would not follow the scale of these effects.
@@ -61,7 +49,7 @@ func TestOnlyVarianceComponentsAreRecognised(t *testing.T) {
 			c.Factor("y", dist.Normal(x, 1).LogProb(tensor.Lift([]float64{1, -2, math.Pi})).Sum())
 		})
 		s := testmodels.FirstGlobal(2, 3)
-		if got := components(marginal.NewProblem(open(t, run, s), &run.Manifest, s)); (got != nil) != (name == "normal") {
+		if got := components(testmodels.Problem(t, run, s)); (got != nil) != (name == "normal") {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

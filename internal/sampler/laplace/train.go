@@ -11,11 +11,11 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
-// This file fits the localMap: it computes the conditional distribution of x at points spread over the posterior of θ,
+// This file fits the marginal.LocalMap: it computes the conditional distribution of x at points spread over the posterior of θ,
 // and regresses its mean and factor on features of θ. Errors are weighted as Kullback–Leibler divergences.
 
 const (
-	// fineTolerance is the tolerance of conditional at the points of the regression.
+	// fineTolerance is the tolerance of Problem.Conditional at the points of the regression.
 	fineTolerance = 0.1
 	// The points are designSpread times as widely spread as the posterior, up to designLimit standard deviations.
 	designSpread, designLimit = 1.4, 5.2
@@ -86,7 +86,7 @@ func conditionals(p *marginal.Problem, m *marginal.Mode, global *globalMap, guid
 	return points, nil
 }
 
-// trainer regresses the parts of a localMap.
+// trainer regresses the parts of a marginal.LocalMap.
 type trainer struct {
 	*marginal.Problem
 	points    []*marginal.Normal
@@ -110,7 +110,9 @@ func fitLocal(p *marginal.Problem, m *marginal.Mode, global *globalMap, points [
 	}
 	for _, k := range m.Narrow {
 		if p.Transformed[k] && len(m.Wide) > 0 { // the neck of a funnel needs exact ratios of the other scales
-			t.features = append(t.features, marginal.Feature{marginal.Exponential, k, global.centre[k], 1}, marginal.Feature{marginal.Exponential, k, global.centre[k], -1})
+			t.features = append(t.features,
+				marginal.Feature{Shape: marginal.Exponential, Axis: k, Centre: global.centre[k], Slope: 1},
+				marginal.Feature{Shape: marginal.Exponential, Axis: k, Centre: global.centre[k], Slope: -1})
 		}
 	}
 	for _, g := range points {

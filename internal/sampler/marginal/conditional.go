@@ -160,7 +160,7 @@ func (p *Problem) conjugate(a *average, g *Normal, gradient []float64, tolerance
 	return p.Spread(g, z)
 }
 
-// Conditional fits x given guess.theta by Newton's method, from a guess. It stops after a step whose squared length, in
+// Conditional fits x given guess.Theta by Newton's method, from a guess. It stops after a step whose squared length, in
 // standard deviations, is below the tolerance. It returns nil if it does not get there.
 func (p *Problem) Conditional(guess *Normal, tolerance float64) *Normal {
 	g := *guess
@@ -231,7 +231,7 @@ func (p *Problem) ascend(a *average, mean, offset, step []float64, length float6
 	return mean
 }
 
-// Bound estimates the marginal log density of g.theta, up to a constant, by the evidence lower bound. It is −Inf for nil.
+// Bound estimates the marginal log density of g.Theta, up to a constant, by the evidence lower bound. It is −Inf for nil.
 func (p *Problem) Bound(g *Normal) float64 {
 	value, _ := p.boundAt(g, p.Noise)
 	return value

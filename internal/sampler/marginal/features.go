@@ -15,6 +15,7 @@ import (
 // shape is a function of one variable.
 type shape uint8
 
+// The shapes of a Feature.
 const (
 	constant shape = iota
 	Linear
@@ -24,14 +25,14 @@ const (
 	Sech
 )
 
-// Feature is shape((θ[axis] − centre)·slope).
+// Feature is Shape((θ[Axis] − Centre)·Slope).
 type Feature struct {
 	Shape         shape
 	Axis          int
 	Centre, Slope float64
 }
 
-// at returns the feature's value and its derivative in θ[axis].
+// at returns the feature's value and its derivative in θ[Axis].
 func (f Feature) at(theta []float64) (value, derivative float64) {
 	if f.Shape == constant {
 		return 1, 0
@@ -61,6 +62,7 @@ func (f Feature) at(theta []float64) (value, derivative float64) {
 // Term is a product of features, by their indices. Feature 0 is the constant 1.
 type Term [3]int
 
+// At returns the product, given the values of all features.
 func (t Term) At(values []float64) float64 { return values[t[0]] * values[t[1]] * values[t[2]] }
 
 // FeatureValues evaluates features, with their derivatives.

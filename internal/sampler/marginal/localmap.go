@@ -11,11 +11,11 @@ import (
 //
 //	x = mean(θ) + (I+N(θ))⁻ᵀ·(exp(logSD(θ)) ∘ stretch(z))
 //
-// program.go traces the same map for the chains.
+// Package laplace traces the same map for the chains.
 type LocalMap struct {
 	Features           []Feature
 	Mean, LogSD, Lower Expansions
-	// Directions are orthonormal, and z is multiplied by 1 + stretches along them. They correct for the entries of the
+	// Directions are orthonormal, and z is multiplied by 1 + Stretches along them. They correct for the entries of the
 	// Hessian that the factor lacks.
 	Directions [][]float64
 	Stretches  []float64
@@ -68,7 +68,7 @@ func (p *Problem) Mapped(m *LocalMap, theta, z []float64) evaluation {
 	return evaluation{e.Value + numeric.Sum(logSD), e.Global, m.stretch(vec.Multiply(a, sd))}
 }
 
-// Marginal estimates the marginal log density of θ and its gradient, by the mean of the mapped density at ±noise.
+// Marginal estimates the marginal log density of θ and its gradient, by the mean of the mapped density at ±Noise.
 func (p *Problem) Marginal(m *LocalMap, theta []float64) (value float64, gradient []float64) {
 	e := p.Mapped(m, theta, p.Noise)
 	if len(p.Z) == 0 {
@@ -78,7 +78,7 @@ func (p *Problem) Marginal(m *LocalMap, theta []float64) (value float64, gradien
 	return (e.Value + opposite.Value) / 2, vec.Scale(vec.Plus(e.Global, 1, opposite.Global), 0.5)
 }
 
-// linearise returns the map that has g's mean and factor at g.theta, and their first derivatives. sd is about the
+// linearise returns the map that has g's mean and factor at g.Theta, and their first derivatives. sd is about the
 // posterior's standard deviation of each element of θ. last, which may be nil, is the result at a point nearby.
 func (p *Problem) linearise(g *Normal, sd []float64, last *LocalMap) *LocalMap {
 	n := len(g.Mean)
@@ -109,10 +109,10 @@ func (p *Problem) linearise(g *Normal, sd []float64, last *LocalMap) *LocalMap {
 	return m
 }
 
-// derivative is that of a normal in one element of θ. It has only the mean if the factor is constant.
+// derivative is that of a Normal in one element of θ. It has only the mean if the factor is constant.
 type derivative struct{ mean, logSD, lower []float64 }
 
-// differentiate is linearise for element k. a is the average at g.mean ± offset.
+// differentiate is linearise for element k. a is the average at g.Mean ± offset.
 func (p *Problem) differentiate(g *Normal, a *average, offset []float64, last *LocalMap, k int, sd float64) derivative {
 	h, dm := DifferenceStep*sd, make([]float64, len(g.Mean))
 	theta := vec.Moved(g.Theta, k, h)

@@ -14,6 +14,7 @@ import (
 // the scales away from the joint mode at 0.
 
 const (
+	// MaxQuasiNewton bounds the iterations of a search, and quasiNewtonHistory the curvature pairs that it keeps.
 	MaxQuasiNewton, quasiNewtonHistory = 400, 12
 	// The search has converged when quasiNewtonHistory iterations raise the bound by less than stalledGain.
 	stalledGain = 0.1

@@ -17,11 +17,11 @@ import (
 
 const (
 	maxClimb = 60
-	// roughTolerance is the tolerance of conditional while θ is still moving.
+	// roughTolerance is the tolerance of Conditional while θ is still moving.
 	roughTolerance = 1
 	// minCurvature is the least curvature assumed for a transformed element, whose density can be flat far from its mode.
 	minCurvature = 0.25
-	// With more colours than costlyColours, one iteration of climb costs about as much as a whole search by L-BFGS.
+	// With more colours than costlyColours, one iteration of Climb costs about as much as a whole search by L-BFGS.
 	costlyColours = 16
 	// wellConditioned is the least eigenvalue of the whitened Hessian for which the usual tolerances suffice.
 	wellConditioned = 0.02
@@ -38,7 +38,7 @@ type Mode struct {
 	Precision  []float64 // its inverse
 	Deviation  []float64 // the standard deviations of θ
 	Saddle     bool      // the curvature had to be made positive definite
-	// Wide lists the elements of θ that need a path in the globalMap, and narrow the others.
+	// Wide lists the elements of θ that need a path in package laplace's map of θ, and Narrow the others.
 	Wide, Narrow []int
 }
 
@@ -68,7 +68,7 @@ func (p *Problem) Polish(m *Mode) *Mode {
 	return cmp.Or(p.Climb(m.Normal, nil), m)
 }
 
-// Search is climb from a distant guess, which L-BFGS moves first if climb fails without it, or if Hessians are costly.
+// Search is Climb from a distant guess, which L-BFGS moves first if Climb fails without it, or if Hessians are costly.
 func (p *Problem) Search(guess *Normal, known func(*Normal) bool) *Mode {
 	if p.Diagonal || !p.NeedsLocalMap() {
 		return p.Climb(guess, known)
@@ -91,7 +91,7 @@ func (p *Problem) Start(spread float64) *Normal {
 }
 
 // Climb searches from a guess. It returns nil if it fails. It stops as soon as known, if not nil, holds, and the mode
-// then has only its normal.
+// then has only its Normal.
 func (p *Problem) Climb(guess *Normal, known func(*Normal) bool) *Mode {
 	if p.Diagonal {
 		return p.meanFieldMode(guess)
@@ -187,7 +187,7 @@ func (p *Problem) lineSearch(tangent *LocalMap, g *Normal, value float64, step [
 	return nil, 0
 }
 
-// Better returns g.mean or another value of x, whichever has the higher density.
+// Better returns g.Mean or another value of x, whichever has the higher density.
 func (p *Problem) Better(g *Normal, other []float64) []float64 {
 	if len(other) == 0 || p.At(g.Theta, g.Mean).Value > p.At(g.Theta, other).Value {
 		return g.Mean

@@ -36,7 +36,7 @@ func (d *Density) AddThreads(threads int) {
 	}
 }
 
-// own returns this thread's session of a program. It is valid unless d.err is set.
+// own returns this thread's session of a program. It is valid unless d.Err is set.
 func (d *Density) own(s *compiled.Session) *compiled.Session {
 	if d.forks == nil || d.Err != nil {
 		return s
@@ -98,7 +98,7 @@ func Parallel[P threaded[P], T any](p P, n int, task func(P, int) T) iter.Seq2[i
 	}
 }
 
-// Collect returns all results of parallel.
+// Collect returns all results of Parallel.
 func Collect[P threaded[P], T any](p P, n int, task func(P, int) T) (results []T) {
 	for _, result := range Parallel(p, n, task) {
 		results = append(results, result)

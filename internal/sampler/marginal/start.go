@@ -11,11 +11,11 @@ import (
 // This file leads from a dispersed start, or the user's, to a guess from which a search can begin.
 
 const (
-	// StartRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
-	StartRadius = 2
+	// startRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
+	startRadius = 2
 	// startAttempts points are tried for a finite density, as in Stan.
 	startAttempts = 100
-	// The settings of rprop. In that many steps an element can move by hundreds, or find a scale of 10⁻⁶.
+	// The settings of Rprop. In that many steps an element can move by hundreds, or find a scale of 10⁻⁶.
 	rpropSteps, rpropFirstStep, rpropGrowth = 30, 0.2, 1.3
 )
 
@@ -23,7 +23,7 @@ const (
 func Uniforms(r vec.Random, n int) []float64 {
 	at := make([]float64, n)
 	for i := range at {
-		at[i] = StartRadius * (float64(2*r.Float64()) - 1)
+		at[i] = startRadius * (float64(2*r.Float64()) - 1)
 	}
 	return at
 }

@@ -47,21 +47,28 @@ func smooth(f *Facts, _ *Config)  { f.Structure.DenseEffects = f.Structure.Effec
 
 func correlated(f *Facts, _ *Config) { f.Structure.Correlations = 3 }
 
-func blockFit(x MapFit) edit { return func(f *Facts, _ *Config) { f.BlockMap = &x } }
-func fit(x MapFit) edit      { return func(f *Facts, _ *Config) { f.Map = &x } }
+// blockFit and fit set the result of each kind of map. See attempt for the meaning of its Outcome.
+func blockFit(x MapFit) edit { return func(f *Facts, _ *Config) { f.Maps[FirstBlock] = new(x) } }
+func fit(x MapFit) edit      { return func(f *Facts, _ *Config) { f.Maps[FirstRegression] = new(x) } }
+
+// What the audit would find, and give to chains without a map.
+func modes(m Modes) edit               { return func(f *Facts, _ *Config) { f.Audit = &Audit{Modes: m} } }
+func unknownModes(f *Facts, _ *Config) { f.Audit = &Audit{Failure: errors.New("no search converged")} }
+func placed(f *Facts, _ *Config)       { f.Placement = &Placement{Starts: true, Variances: true} }
 
 var (
 	regression, schools, multilevel = parameters(0, 5), parameters(8, 2), parameters(197, 3)
 
-	longFit    = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Deferred: true})
-	noBlocks   = blockFit(MapFit{Refusal: errors.New("disagree")})
-	rough      = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, Rough: true})
-	overBudget = fit(MapFit{Steps: 2, StepSize: 0.8, OneMode: true, OverBudget: true})
-	knownModes = fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, Starts: true})
-	separate   = blockFit(MapFit{Refusal: errors.New("disagree"), OtherOptima: true})
-	refused    = fit(MapFit{Refusal: errors.New("poor tails"), OneMode: true, Starts: true, Variances: true})
-	poor       = fit(MapFit{Steps: 14, StepSize: 0.1, OneMode: true})
-	twoModes   = fit(MapFit{Refusal: errors.New("poor tails")})
+	longFit    = fit(MapFit{Steps: 2, StepSize: 0.8, Outcome: CutShort})
+	noBlocks   = blockFit(MapFit{Reason: errors.New("disagree")})
+	rough      = fit(MapFit{Steps: 2, StepSize: 0.8, Outcome: Rough})
+	overBudget = fit(MapFit{Steps: 2, StepSize: 0.8, Outcome: Refused})
+	separate   = blockFit(MapFit{Reason: errors.New("disagree"), Outcome: Superseded})
+	newOptimum = blockFit(MapFit{Steps: 2, StepSize: 0.8, Outcome: Superseded})
+	poorTails  = fit(MapFit{Reason: errors.New("poor tails")})
+	refused    = all(poorTails, placed)
+	poor       = fit(MapFit{Steps: 14, StepSize: 0.1})
+	twoModes   = all(poorTails, modes(SeveralModes))
 )
 
 func set(name string, value any) edit {
@@ -92,144 +99,144 @@ var cases = []struct {
 	want, measured string
 }{
 	// Cost and geometry, with the defaults.
-	{"small regression", all(regression, rows(10)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"summed regression", all(regression, rows(10), summed), "nuts, sufficient statistics, dense-grad, 1000", "structure"},
-	{"slow regression", all(regression, rows(10_000)), "split, all rows, unit, 50, map", "structure map"},
-	{"solver", all(regression, rows(10), solver), "split, all rows, unit, 50, map", "structure map"},
+	{"small regression", all(regression, rows(10)), "nuts, all rows, dense-grad, 1000", "structure audit"},
+	{"summed regression", all(regression, rows(10), summed), "nuts, sufficient statistics, dense-grad, 1000", "structure audit"},
+	{"slow regression", all(regression, rows(10_000)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"solver", all(regression, rows(10), solver), "split, all rows, unit, 50, map", "structure audit map"},
 	{"no parameters", all(parameters(0, 0), rows(10_000)), "nuts, all rows, dense-grad, 1000", ""},
-	{"one parameter", all(parameters(0, 1), rows(10)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"small multilevel", all(schools, rows(8)), "split, all rows, unit, 50, map", "structure map"},
-	{"small, no scale", all(schools, noScale, rows(8)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"larger, no scale", all(schools, noScale, rows(30)), "split, all rows, unit, 50, map", "structure map"},
-	{"197 levels", all(multilevel, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
-	{"dense", all(parameters(0, 500), rows(2000)), "nuts, all rows, low-rank-diag, 1000", "structure"},
-	{"autocorrelated map", all(multilevel, rows(2000), fit(MapFit{Steps: 2, StepSize: 1, Correlation: 0.5})), "split, all rows, unit, 50, map, thin 2", "structure map"},
-	{"rough map", all(regression, rows(200), rough), "nuts, all rows, dense-grad, 1000", "structure map"},
-	{"rough map, funnel", all(schools, rows(200), rough), "split, all rows, unit, 50, map", "structure map"},
-	{"rough map, slow model", all(regression, rows(2000), rough), "split, all rows, unit, 50, map", "structure map"},
-	{"over budget", all(multilevel, rows(2000), overBudget), "nuts, all rows, low-rank-diag, 1000", "structure map"},
-	{"long fit", all(multilevel, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
-	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure map"},
-	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map"},
-	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+	{"one parameter", all(parameters(0, 1), rows(10)), "nuts, all rows, dense-grad, 1000", "structure audit"},
+	{"small multilevel", all(schools, rows(8)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"small, no scale", all(schools, noScale, rows(8)), "nuts, all rows, dense-grad, 1000", "structure audit"},
+	{"larger, no scale", all(schools, noScale, rows(30)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"197 levels", all(multilevel, rows(2000)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"dense", all(parameters(0, 500), rows(2000)), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
+	{"autocorrelated map", all(multilevel, rows(2000), fit(MapFit{Steps: 2, StepSize: 1, Correlation: 0.5})), "split, all rows, unit, 50, map, thin 2", "structure audit map"},
+	{"rough map", all(regression, rows(200), rough), "nuts, all rows, dense-grad, 1000", "structure audit map placement"},
+	{"rough map, funnel", all(schools, rows(200), rough), "split, all rows, unit, 50, map", "structure audit map"},
+	{"rough map, slow model", all(regression, rows(2000), rough), "split, all rows, unit, 50, map", "structure audit map"},
+	{"over budget", all(multilevel, rows(2000), overBudget), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
+	{"long fit", all(multilevel, rows(2000), longFit), "split, all rows, unit, 50, map", "structure audit map"},
+	{"slow map", all(regression, rows(10_000), fit(MapFit{Steps: 15, StepSize: 0.1})), "nuts, all rows, dense-grad, 1000", "structure audit map placement"},
+	{"refused map", all(multilevel, rows(2000), refused), "nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure audit map placement"},
+	{"refused map, two modes", all(multilevel, rows(2000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
 
 	// Block maps.
-	{"effects, good map", all(multilevel, effects, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
-	{"effects, refused map", all(multilevel, effects, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"effects, long fit", all(multilevel, effects, rows(2000), longFit), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"effects, long fit, no block map", all(multilevel, effects, rows(2000), longFit, noBlocks), "split, all rows, unit, 50, map", "structure map blocks map"},
+	{"effects, good map", all(multilevel, effects, rows(2000)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"effects, refused map", all(multilevel, effects, rows(2000), refused), "split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"effects, long fit", all(multilevel, effects, rows(2000), longFit), "split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"effects, long fit, no block map", all(multilevel, effects, rows(2000), longFit, noBlocks), "split, all rows, unit, 50, map", "structure audit map blocks map"},
 	{"effects, long fit, slow block map", all(multilevel, effects, rows(2000), longFit, blockFit(MapFit{Steps: 20, StepSize: 0.1})),
-		"split, all rows, unit, 50, map", "structure map blocks map"},
-	{"effects, long fit of a field", all(multilevel, effects, field, rows(2000), longFit), "split, all rows, unit, 50, map", "structure map"},
-	{"correlations", all(multilevel, effects, correlated, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
-	{"correlations, a field", all(multilevel, effects, correlated, field, rows(2000)), "split, all rows, unit, 50, map", "structure map"},
-	{"correlations, many groups", all(parameters(6000, 12), effects, correlated, rows(8000)), "split, all rows, unit, 50, map", "structure map"},
-	{"correlations, no block map", all(multilevel, effects, correlated, rows(2000), noBlocks), "split, all rows, unit, 50, map", "structure blocks map"},
-	{"correlations, separate modes", all(multilevel, effects, correlated, rows(2000), knownModes, separate),
-		"nuts, all rows, low-rank-diag, 1000", "structure blocks map blocks"},
-	{"correlations, a suspected mode", all(multilevel, effects, correlated, rows(2000), refused, func(f *Facts, _ *Config) { f.BlockMap.OtherOptima = true }),
-		"split, all rows, unit, 50, block map", "structure blocks map"},
+		"split, all rows, unit, 50, map", "structure audit map blocks map"},
+	{"effects, long fit of a field", all(multilevel, effects, field, rows(2000), longFit), "split, all rows, unit, 50, map", "structure audit map"},
+	{"correlations", all(multilevel, effects, correlated, rows(2000)), "split, all rows, unit, 50, block map", "structure audit blocks"},
+	{"correlations, a field", all(multilevel, effects, correlated, field, rows(2000)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"correlations, many groups", all(parameters(6000, 12), effects, correlated, rows(8000)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"correlations, no block map", all(multilevel, effects, correlated, rows(2000), noBlocks), "split, all rows, unit, 50, map", "structure audit blocks map"},
+	{"correlations, separate modes", all(multilevel, effects, correlated, rows(2000), twoModes, separate),
+		"nuts, all rows, low-rank-diag, 1000", "structure audit blocks map placement"},
+	{"correlations, a suspected mode", all(multilevel, effects, correlated, rows(2000), refused, newOptimum),
+		"split, all rows, unit, 50, block map", "structure audit blocks blocks"},
 	{"correlations, initial values", all(multilevel, effects, correlated, rows(2000), refused, func(_ *Facts, c *Config) { c.InitStrategy = "median" }),
-		"split, all rows, unit, 50, block map", "structure map blocks"},
-	{"small smooth", all(parameters(0, 20), effects, smooth, rows(2000), refused), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"large smooth", all(parameters(0, 150), effects, smooth, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
-	{"effects, two modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true})),
-		"nuts, all rows, low-rank-diag, 1000", "structure map"},
-	{"effects, negligible modes", all(multilevel, effects, rows(2000), fit(MapFit{Refusal: errors.New("poor tails"), OtherOptima: true, OneMode: true, Starts: true})),
-		"split, all rows, unit, 50, block map", "structure map blocks"},
-	{"effects, known modes", all(multilevel, effects, rows(2000), knownModes), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"effects, known modes, one chain", all(multilevel, effects, rows(2000), knownModes, func(_ *Facts, c *Config) { c.Chains = 1 }),
-		"nuts, all rows, low-rank-diag, 1000", "structure map"},
-	{"effects, separate modes", all(multilevel, effects, rows(2000), knownModes, separate), "nuts, all rows, low-rank-diag, 1000", "structure map blocks"},
+		"split, all rows, unit, 50, block map", "structure audit blocks"},
+	{"small smooth", all(parameters(0, 20), effects, smooth, rows(2000), refused), "split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"large smooth", all(parameters(0, 150), effects, smooth, rows(2000)), "split, all rows, unit, 50, block map", "structure audit blocks"},
+	{"effects, two modes", all(multilevel, effects, rows(2000), twoModes, noBlocks),
+		"nuts, all rows, low-rank-diag, 1000", "structure audit map blocks placement"},
+	{"effects, negligible modes", all(multilevel, effects, rows(2000), refused, modes(DominantMode)),
+		"split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"effects, known modes", all(multilevel, effects, rows(2000), twoModes), "split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"effects, known modes, one chain", all(multilevel, effects, rows(2000), twoModes, func(_ *Facts, c *Config) { c.Chains = 1 }),
+		"nuts, all rows, low-rank-diag, 1000", "structure audit placement"},
+	{"effects, separate modes", all(multilevel, effects, rows(2000), twoModes, separate), "nuts, all rows, low-rank-diag, 1000", "structure audit map blocks placement"},
 	{"effects, over budget, pilot chains in several optima", all(multilevel, effects, rows(2000), overBudget, separate),
-		"split, all rows, unit, 50, map", "structure map blocks map"},
+		"nuts, all rows, low-rank-diag, 1000", "structure audit map blocks blocks map placement"},
 	{"effects, one mode found, pilot chains in several optima", all(multilevel, effects, rows(2000), refused, separate),
-		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks map"},
-	{"effects, over budget, then refused", all(multilevel, effects, rows(2000), knownModes, separate, func(f *Facts, _ *Config) { f.Map.OverBudget = true }),
-		"nuts, all rows, low-rank-diag, 1000", "structure map blocks map blocks"},
+		"nuts, all rows, low-rank-diag, 1000, from its Hessian", "structure audit map blocks blocks map placement"},
+	{"effects, over budget, then refused", all(multilevel, effects, rows(2000), twoModes, separate, func(f *Facts, _ *Config) { f.Maps[FirstRegression].Outcome = Refused }),
+		"nuts, all rows, low-rank-diag, 1000", "structure audit map blocks map placement"},
 	{"effects, both refused", all(multilevel, effects, rows(2000), refused, noBlocks),
-		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
-	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"many effects, poor map", all(parameters(2400, 3), effects, rows(8000), poor), "split, all rows, unit, 50, map", "structure map"},
-	{"effects, poorer block map", all(multilevel, effects, rows(2000), poor, blockFit(MapFit{Steps: 20, StepSize: 0.1})), "split, all rows, unit, 50, map", "structure map blocks"},
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure audit map blocks placement"},
+	{"effects, poor map", all(multilevel, effects, rows(2000), poor), "split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"many effects, poor map", all(parameters(2400, 3), effects, rows(8000), poor), "split, all rows, unit, 50, map", "structure audit map"},
+	{"effects, poorer block map", all(multilevel, effects, rows(2000), poor, blockFit(MapFit{Steps: 20, StepSize: 0.1})), "split, all rows, unit, 50, map", "structure audit map blocks"},
 	{"effects, costly block map", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06})),
-		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure audit map blocks placement"},
 	{"effects, slow steps", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 10, StepSize: 0.15, Seconds: 0.003})),
-		"split, all rows, unit, 50, block map", "structure map blocks"},
+		"split, all rows, unit, 50, block map", "structure audit map blocks"},
 	{"effects, many slow steps", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 20, StepSize: 0.08, Seconds: 0.003})),
-		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure map blocks"},
+		"nuts, all rows, low-rank-diag, 1000, from the mode, from its Hessian", "structure audit map blocks placement"},
 	{"effects, costly block map, stiff", all(multilevel, effects, rows(2000), refused, blockFit(MapFit{Steps: 2, StepSize: 1, Seconds: 0.06, Stiffness: 100})),
-		"split, all rows, unit, 50, block map", "structure map blocks"},
-	{"effects, rough map, slow model", all(multilevel, effects, rows(2000), rough), "split, all rows, unit, 50, block map", "structure map blocks"},
-	{"dense effects", all(parameters(0, 500), effects, rows(2000)), "split, all rows, unit, 50, block map", "structure blocks"},
-	{"few dense effects", all(parameters(0, 20), effects, rows(1)), "split, all rows, unit, 50, map", "structure map"},
-	{"too many effects", all(parameters(50_000, 3), effects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
+		"split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"effects, rough map, slow model", all(multilevel, effects, rows(2000), rough), "split, all rows, unit, 50, block map", "structure audit map blocks"},
+	{"dense effects", all(parameters(0, 500), effects, rows(2000)), "split, all rows, unit, 50, block map", "structure audit blocks"},
+	{"few dense effects", all(parameters(0, 20), effects, rows(1)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"too many effects", all(parameters(50_000, 3), effects, rows(60_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
 
 	// Many rows.
-	{"many rows", all(regression, rows(150_000)), "split, all rows, unit, 50, map", "structure map"},
-	{"very many rows", all(regression, rows(1e6)), "split, shared rows, unit, 50, map", "structure map separation"},
-	{"many rows, no map", all(regression, rows(150_000), refused), "surrogate, Taylor surrogate, dense, 1000", "structure map separation expansion"},
-	{"many rows, two modes", all(regression, rows(1e6), twoModes), "nuts, shared rows, dense-grad, 1000", "structure map separation"},
-	{"many rows and levels", all(parameters(5000, 3), rows(150_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure map"},
-	{"many inseparable rows", all(regression, rows(1e6), twoModes, inseparable), "nuts, all rows, dense-grad, 1000", "structure map separation"},
-	{"out of core", all(regression, rows(1e8), outOfCore), "surrogate, Taylor surrogate, dense, 1000", "separation expansion"},
+	{"many rows", all(regression, rows(150_000)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"very many rows", all(regression, rows(1e6)), "split, shared rows, unit, 50, map", "structure audit map separation"},
+	{"many rows, no map", all(regression, rows(150_000), refused), "surrogate, Taylor surrogate, dense, 1000", "structure audit map separation expansion"},
+	{"many rows, two modes", all(regression, rows(1e6), twoModes), "nuts, shared rows, dense-grad, 1000", "structure audit map placement separation"},
+	{"many rows and levels", all(parameters(5000, 3), rows(150_000), twoModes), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
+	{"many inseparable rows", all(regression, rows(1e6), twoModes, inseparable), "nuts, all rows, dense-grad, 1000", "structure audit map placement separation"},
+	{"out of core", all(regression, rows(1e8), outOfCore), "surrogate, Taylor surrogate, dense, 1000", "structure audit separation expansion"},
 	{"out of core, no expansion", all(regression, rows(1e8), outOfCore, func(f *Facts, _ *Config) { f.Expansion.Failure = errors.New("flat") }),
-		"nuts, shared rows, dense-grad, 1000", "separation expansion"},
-	{"out of core, many levels", all(parameters(1e5, 3), rows(1e8), outOfCore), "nuts, shared rows, diag-windows, 1000", "separation"},
-	{"out of core, inseparable", all(regression, rows(1e8), outOfCore, inseparable), "error: the rows don't fit in memory", "separation"},
-	{"out of core, not shared", all(regression, rows(1e8), outOfCore, set("share-rows", No)), "error: --share-rows no", ""},
-	{"share-rows yes", all(regression, rows(150_000), twoModes, set("share-rows", Yes)), "nuts, shared rows, dense-grad, 1000", "structure map separation"},
+		"nuts, shared rows, dense-grad, 1000", "structure audit separation expansion"},
+	{"out of core, many levels", all(parameters(1e5, 3), rows(1e8), outOfCore), "nuts, shared rows, diag-windows, 1000", "structure audit separation"},
+	{"out of core, inseparable", all(regression, rows(1e8), outOfCore, inseparable), "error: the rows don't fit in memory", "structure audit separation"},
+	{"out of core, not shared", all(regression, rows(1e8), outOfCore, set("share-rows", No)), "error: --share-rows no", "structure audit"},
+	{"share-rows yes", all(regression, rows(150_000), twoModes, set("share-rows", Yes)), "nuts, shared rows, dense-grad, 1000", "structure audit map placement separation"},
 
 	// Tuning keeps the map, and the plan names what has no effect.
-	{"target", all(multilevel, rows(2000), set("target-accept", 0.99)), "split, all rows, unit, 50, map, target 0.99", "structure map"},
-	{"depth", all(multilevel, rows(2000), set("max-tree-depth", 12)), "split, all rows, unit, 50, map, no effect of max_tree_depth", "structure map"},
-	{"metric", all(multilevel, rows(2000), set("metric", "dense")), "split, all rows, unit, 50, map, no effect of metric", "structure map"},
-	{"adapt", all(multilevel, rows(2000), set("adapt", AdaptPerChain)), "split, all rows, unit, 50, map, no effect of adapt", "structure map"},
-	{"halving", all(multilevel, rows(2000), set("halve-steps", No)), "split, all rows, unit, 50, map, no effect of halve_steps", "structure map"},
-	{"init", all(multilevel, rows(2000), initialValues), "split, all rows, unit, 50, map", "structure map"},
-	{"init strategy", all(multilevel, rows(2000), set("init-strategy", "feasible")), "split, all rows, unit, 50, map", "structure map"},
-	{"warmup", all(multilevel, rows(2000), set("warmup", 2000)), "split, all rows, unit, 2000, map", "structure map"},
+	{"target", all(multilevel, rows(2000), set("target-accept", 0.99)), "split, all rows, unit, 50, map, target 0.99", "structure audit map"},
+	{"depth", all(multilevel, rows(2000), set("max-tree-depth", 12)), "split, all rows, unit, 50, map, no effect of max_tree_depth", "structure audit map"},
+	{"metric", all(multilevel, rows(2000), set("metric", "dense")), "split, all rows, unit, 50, map, no effect of metric", "structure audit map"},
+	{"adapt", all(multilevel, rows(2000), set("adapt", AdaptPerChain)), "split, all rows, unit, 50, map, no effect of adapt", "structure audit map"},
+	{"halving", all(multilevel, rows(2000), set("halve-steps", No)), "split, all rows, unit, 50, map, no effect of halve_steps", "structure audit map"},
+	{"init", all(multilevel, rows(2000), initialValues), "split, all rows, unit, 50, map", "structure audit map"},
+	{"init strategy", all(multilevel, rows(2000), set("init-strategy", "feasible")), "split, all rows, unit, 50, map", "structure audit map"},
+	{"warmup", all(multilevel, rows(2000), set("warmup", 2000)), "split, all rows, unit, 2000, map", "structure audit map"},
 	{"tuning, refused map", all(multilevel, rows(2000), refused, initialValues, set("target-accept", 0.99), set("max-tree-depth", 12)),
-		"nuts, all rows, low-rank-diag, 1000, target 0.99, depth 12, from its Hessian", "structure map"},
+		"nuts, all rows, low-rank-diag, 1000, target 0.99, depth 12, from its Hessian", "structure audit map placement"},
 
 	// What rules a map out.
-	{"step size", all(multilevel, rows(2000), set("step-size", 0.1), set("target-accept", 0.9)), "nuts, all rows, low-rank-diag, 1000, target 0.9, no effect of target_accept", ""},
-	{"mass matrix", all(multilevel, rows(2000), func(_ *Facts, c *Config) { c.InverseMassMatrix.Text = []byte("{}") }), "nuts, all rows, low-rank-diag, 1000", ""},
-	{"no warmup", all(multilevel, rows(2000), set("warmup", 0)), "nuts, all rows, low-rank-diag, 0", ""},
-	{"few draws", all(regression, rows(100), set("chains", 1), set("draws", 0)), "split, all rows, unit, 50, map", "structure map"},
-	{"many draws", all(regression, rows(10), set("draws", 1_000_000)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"short run", all(multilevel, rows(2000), set("warmup", 100), set("draws", 100)), "nuts, all rows, low-rank-diag, 100", ""},
-	{"f32", all(multilevel, rows(2000), func(f *Facts, _ *Config) { f.F64 = false }), "nuts, all rows, low-rank-diag, 1000", ""},
-	{"gibbs", all(multilevel, rows(1e6), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"step size", all(multilevel, rows(2000), set("step-size", 0.1), set("target-accept", 0.9)), "nuts, all rows, low-rank-diag, 1000, target 0.9, no effect of target_accept", "structure audit"},
+	{"mass matrix", all(multilevel, rows(2000), func(_ *Facts, c *Config) { c.InverseMassMatrix.Text = []byte("{}") }), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
+	{"no warmup", all(multilevel, rows(2000), set("warmup", 0)), "nuts, all rows, low-rank-diag, 0", "structure audit"},
+	{"few draws", all(regression, rows(100), set("chains", 1), set("draws", 0)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"many draws", all(regression, rows(10), set("draws", 1_000_000)), "nuts, all rows, dense-grad, 1000", "structure audit"},
+	{"short run", all(multilevel, rows(2000), set("warmup", 100), set("draws", 100)), "nuts, all rows, low-rank-diag, 100", "structure audit"},
+	{"f32", all(multilevel, rows(2000), func(f *Facts, _ *Config) { f.F64 = false }), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
+	{"gibbs", all(multilevel, rows(1e6), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
 	{"each", all(multilevel, rows(150_000), func(_ *Facts, c *Config) { c.Series = true }), "nuts, all rows, low-rank-diag, 1000", ""},
-	{"xla", all(multilevel, rows(2000), onXLA), "nuts, all rows, low-rank-diag, 1000", ""},
+	{"xla", all(multilevel, rows(2000), onXLA), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
 
 	// A kernel that was given.
-	{"nuts", all(multilevel, rows(150_000), set("kernel", "nuts")), "nuts, all rows, low-rank-diag, 1000", ""},
-	{"nuts, very many rows", all(regression, rows(1e6), set("kernel", "nuts")), "nuts, shared rows, dense-grad, 1000", "separation"},
-	{"split", all(regression, rows(10), set("kernel", "split"), set("init-strategy", "prior")), "split, all rows, unit, 50, map", "structure map"},
-	{"split, refused map", all(regression, rows(10), set("kernel", "split"), twoModes), "split, all rows, dense-grad, 1000", "structure map"},
-	{"hmcecs", all(regression, rows(1e6), set("kernel", "hmcecs")), "hmcecs, subsample, dense, 1000", "expansion"},
-	{"surrogate, no warmup", all(regression, rows(1e6), set("kernel", "surrogate"), set("warmup", 0)), "error: --kernel surrogate: --warmup 0", ""},
-	{"aies, shared", all(regression, rows(10), set("kernel", "aies"), set("share-rows", Yes)), "error: --share-rows yes", ""},
+	{"nuts", all(multilevel, rows(150_000), set("kernel", "nuts")), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
+	{"nuts, very many rows", all(regression, rows(1e6), set("kernel", "nuts")), "nuts, shared rows, dense-grad, 1000", "structure audit separation"},
+	{"split", all(regression, rows(10), set("kernel", "split"), set("init-strategy", "prior")), "split, all rows, unit, 50, map", "structure audit map"},
+	{"split, refused map", all(regression, rows(10), set("kernel", "split"), twoModes), "split, all rows, dense-grad, 1000", "structure audit map placement"},
+	{"hmcecs", all(regression, rows(1e6), set("kernel", "hmcecs")), "hmcecs, subsample, dense, 1000", "structure audit expansion"},
+	{"surrogate, no warmup", all(regression, rows(1e6), set("kernel", "surrogate"), set("warmup", 0)), "error: --kernel surrogate: --warmup 0", "structure audit"},
+	{"aies, shared", all(regression, rows(10), set("kernel", "aies"), set("share-rows", Yes)), "error: --share-rows yes", "structure audit"},
 
 	// Many chains.
-	{"15 chains", all(regression, rows(1), set("chains", 15)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"16 chains", all(regression, rows(1), set("chains", 16)), "lockstep, all rows, dense-grad", "structure"},
-	{"short chains", all(regression, rows(1), set("chains", 256), set("draws", 10)), "lockstep, all rows, dense-grad", "structure"},
-	{"many chains, map", all(multilevel, rows(2000), set("chains", 32)), "split, all rows, unit, 50, map", "structure map"},
-	{"many chains, refused map", all(multilevel, rows(2000), refused, set("chains", 4096)), "lockstep, all rows, low-rank-diag", "structure map"},
-	{"many chains and parameters", all(parameters(0, 5000), rows(1), set("chains", 1000)), "lockstep, all rows, diag-windows", "structure"},
-	{"many chains, shared rows", all(regression, rows(1e6), twoModes, set("chains", 32)), "nuts, shared rows, dense-grad, 1000", "structure map separation"},
-	{"many chains, inseparable rows", all(regression, rows(1e6), twoModes, inseparable, set("chains", 32)), "lockstep, all rows, dense-grad", "structure map separation"},
-	{"short chains on xla", all(regression, rows(10), set("chains", 64), set("draws", 99), onXLA), "lockstep, all rows, dense-grad", ""},
-	{"short chains, warmup", all(regression, rows(1), set("chains", 256), set("draws", 10), set("warmup", 300)), "laps, all rows, dense-grad, 300", "structure"},
-	{"lockstep, dense", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "dense")), "lockstep, all rows, dense-grad", ""},
-	{"lockstep, large dense", all(multilevel, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "dense")), "lockstep, all rows, low-rank-diag", ""},
-	{"lockstep, diagonal", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "diag")), "lockstep, all rows, diag-windows", ""},
-	{"lockstep, unit", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "unit")), "lockstep, all rows, unit", ""},
-	{"short chains, per chain", all(regression, rows(1), set("chains", 256), set("draws", 10), set("adapt", AdaptPerChain)), "nuts, all rows, dense-grad, 1000", "structure"},
-	{"chains on xla", all(regression, rows(10), set("chains", 64), set("max-tree-depth", 8), onXLA), "chees, all rows, dense-grad, 1000, no effect of max_tree_depth", ""},
+	{"15 chains", all(regression, rows(1), set("chains", 15)), "nuts, all rows, dense-grad, 1000", "structure audit"},
+	{"16 chains", all(regression, rows(1), set("chains", 16)), "lockstep, all rows, dense-grad", "structure audit"},
+	{"short chains", all(regression, rows(1), set("chains", 256), set("draws", 10)), "lockstep, all rows, dense-grad", "structure audit"},
+	{"many chains, map", all(multilevel, rows(2000), set("chains", 32)), "split, all rows, unit, 50, map", "structure audit map"},
+	{"many chains, refused map", all(multilevel, rows(2000), refused, set("chains", 4096)), "lockstep, all rows, low-rank-diag", "structure audit map"},
+	{"many chains and parameters", all(parameters(0, 5000), rows(1), set("chains", 1000)), "lockstep, all rows, diag-windows", "structure audit"},
+	{"many chains, shared rows", all(regression, rows(1e6), twoModes, set("chains", 32)), "nuts, shared rows, dense-grad, 1000", "structure audit map separation placement"},
+	{"many chains, inseparable rows", all(regression, rows(1e6), twoModes, inseparable, set("chains", 32)), "lockstep, all rows, dense-grad", "structure audit map separation"},
+	{"short chains on xla", all(regression, rows(10), set("chains", 64), set("draws", 99), onXLA), "lockstep, all rows, dense-grad", "structure audit"},
+	{"short chains, warmup", all(regression, rows(1), set("chains", 256), set("draws", 10), set("warmup", 300)), "laps, all rows, dense-grad, 300", "structure audit"},
+	{"lockstep, dense", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "dense")), "lockstep, all rows, dense-grad", "structure audit"},
+	{"lockstep, large dense", all(multilevel, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "dense")), "lockstep, all rows, low-rank-diag", "structure audit"},
+	{"lockstep, diagonal", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "diag")), "lockstep, all rows, diag-windows", "structure audit"},
+	{"lockstep, unit", all(regression, rows(1), set("kernel", "lockstep"), set("chains", 16), set("metric", "unit")), "lockstep, all rows, unit", "structure audit"},
+	{"short chains, per chain", all(regression, rows(1), set("chains", 256), set("draws", 10), set("adapt", AdaptPerChain)), "nuts, all rows, dense-grad, 1000", "structure audit"},
+	{"chains on xla", all(regression, rows(10), set("chains", 64), set("max-tree-depth", 8), onXLA), "chees, all rows, dense-grad, 1000, no effect of max_tree_depth", "structure audit"},
 }
 
 // frontEnds are the ways to start a run, each with what it sets apart from the user's settings. All get the same plan.
@@ -314,44 +321,41 @@ func TestCostlyBlockMap(t *testing.T) {
 
 // TestSingleChain checks a client of CmdStan, whose own R-hat needs dispersed chains if there are several modes.
 func TestSingleChain(t *testing.T) {
-	for multimodal, want := range map[bool]string{false: "split", true: "nuts"} {
-		truth, cfg := world(all(multilevel, rows(2000), set("chains", 1), fit(MapFit{Steps: 1, StepSize: 1, OneMode: !multimodal})))
+	for m, want := range map[Modes]string{OneOptimum: "split", DominantMode: "split", SeveralModes: "nuts"} {
+		truth, cfg := world(all(multilevel, rows(2000), set("chains", 1), fit(MapFit{Steps: 1, StepSize: 1}), modes(m)))
 		if p, _, _ := decide(cfg, truth); p.Config.Kernel != want {
-			t.Errorf("multimodal %v: %s", multimodal, p.Record().Summary)
+			t.Errorf("modes %v: %s", m, p.Record().Summary)
 		}
 	}
 }
 
 // world returns all facts of a case, with a good map unless it says otherwise.
 func world(e edit) (Facts, Config) {
-	f, c := Facts{F64: true, Map: &MapFit{Steps: 2, StepSize: 0.8, OneMode: true}}, DefaultConfig()
-	f.BlockMap = new(*f.Map)
-	e(&f, &c)
+	f := Facts{F64: true, Audit: &Audit{Modes: OneOptimum}, Placement: &Placement{}}
+	c, good := DefaultConfig(), MapFit{Steps: 2, StepSize: 0.8}
+	all(fit(good), blockFit(good), e)(&f, &c)
 	return f, c
 }
 
 // decide plans as package prepared does, but looks the costly facts up instead of measuring them.
 func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 	f := truth
-	f.Structure, f.Map, f.BlockMap, f.Separation, f.Expansion = nil, nil, nil, nil, nil
-	for range 8 {
+	f.Structure, f.Audit, f.Placement, f.Separation, f.Expansion = nil, nil, nil, nil, nil
+	clear(f.Maps[:])
+	for range 12 {
 		p, err := Decide(c, f)
 		switch p.Next {
 		case Nothing:
 			return p, strings.TrimSpace(measured), err
 		case AnalyseStructure:
 			f.Structure, measured = truth.Structure, measured+" structure"
+		case SearchModes:
+			f.Audit, measured = truth.Audit, measured+" audit"
 		case FitMap:
-			f.Map, measured = new(*truth.Map), measured+" map"
-			f.Map.Deferred = f.Map.Deferred && p.MapStageLimit > 0
-			if f.Map.OverBudget = f.Map.Deferred || f.Map.OverBudget && p.MapBudget > 0; f.Map.OverBudget {
-				f.Map = &MapFit{Refusal: errors.New("too many gradients"), OverBudget: true, Deferred: f.Map.Deferred}
-			}
-			f.Map.Refusal, f.Map.FromPilot = cmp.Or(f.Map.Refusal, p.MapPays(f.Map)), f.BlockMap != nil
-		case FitBlockMap:
-			f.BlockMap, measured = new(*truth.BlockMap), measured+" blocks"
-			f.BlockMap.Refusal = cmp.Or(f.BlockMap.Refusal, p.MapPays(f.BlockMap))
-			f.BlockMap.OtherOptima = f.BlockMap.OtherOptima && (f.Map == nil || !f.Map.OtherOptima)
+			attempt(&p, &f, truth)
+			measured += map[bool]string{false: " map", true: " blocks"}[p.Attempt.IsBlockMap()]
+		case PlaceChains:
+			f.Placement, measured = truth.Placement, measured+" placement"
 		case SeparateRows:
 			f.Separation, measured = truth.Separation, measured+" separation"
 		case ExpandRows:
@@ -359,6 +363,38 @@ func decide(c Config, truth Facts) (_ Plan, measured string, _ error) {
 		}
 	}
 	return Plan{}, measured, errors.New("the plan asks for a fact twice")
+}
+
+// attempt records the fit that a plan asks for. In the truth, CutShort marks a fit that exceeds any limit, Refused one that
+// exceeds any budget too, and Superseded a block map whose pilot chains reach a second mode.
+func attempt(p *Plan, f *Facts, truth Facts) {
+	x := *truth.Maps[FirstRegression]
+	if p.Attempt.IsBlockMap() {
+		x = *truth.Maps[FirstBlock]
+	}
+	f.Maps[p.Attempt] = &x
+	kind, tooLong := x.Outcome, errors.New("too many gradients")
+	x.Reason = cmp.Or(x.Reason, p.MapPays(&x))
+	switch {
+	case (kind == CutShort || kind == Refused) && p.MapLimit > 0:
+		x = MapFit{Outcome: CutShort, Reason: tooLong}
+	case kind == Refused && p.MapBudget > 0:
+		x = MapFit{Outcome: Refused, Reason: tooLong}
+	case x.Reason != nil:
+		x.Outcome = Refused
+	case kind != Rough:
+		x.Outcome = Passed
+	}
+	if kind != Superseded || f.Audit.Modes == SeveralModes {
+		return
+	}
+	f.Audit = &Audit{Modes: SeveralModes}
+	for _, earlier := range f.Maps {
+		if earlier != nil {
+			earlier.Outcome = Superseded
+			earlier.Reason = cmp.Or(earlier.Reason, errors.New("several optima"))
+		}
+	}
 }
 
 func describe(p Plan, err error) string {
@@ -373,8 +409,8 @@ func describe(p Plan, err error) string {
 		}
 	}
 	add(!c.Traits().Lockstep, "%d", c.Warmup)
-	add(p.UsesMap && !p.UsesBlockMap, "map")
-	add(p.UsesBlockMap, "block map")
+	add(p.UsesMap && !p.Attempt.IsBlockMap(), "map")
+	add(p.UsesMap && p.Attempt.IsBlockMap(), "block map")
 	add(c.Thin > 1, "thin %d", c.Thin)
 	add(p.Reasons["target_accept"] == "", "target %v", c.TargetAccept)
 	add(c.MaxTreeDepth != 10, "depth %d", c.MaxTreeDepth)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -84,7 +85,7 @@ func TestSmallMultilevelGetsMap(t *testing.T) {
 			t.Fatal(err)
 		}
 		cfg := plan.DefaultConfig()
-		cfg.Seed = new(uint64(1))
+		cfg.Seed = new(testseed.Shift(1))
 		if p := mustPlan(t, cfg, Model{Model: m}); !p.UsesMap || p.Facts.Structure.Scales != 1 {
 			t.Errorf("centred %v: %+v: %s", centred, p.Facts.Structure, p.Record().Summary)
 		}
@@ -145,7 +146,7 @@ func TestRefusedMapStartsInHeaviestMode(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg := plan.DefaultConfig()
-	cfg.Seed = new(uint64(1))
+	cfg.Seed = new(testseed.Shift(1))
 	p := mustPlan(t, cfg, Model{Model: m})
 	var starts []struct{ Scale float64 }
 	if err := json.Unmarshal(p.Config.Init.Text, &starts); err != nil || p.UsesMap || len(starts) != cfg.Chains || p.modeSearch == nil {

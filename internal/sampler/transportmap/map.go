@@ -27,10 +27,11 @@ type Map struct {
 }
 
 const (
+	// ColumnPrefix begins the names of a map's own columns.
 	ColumnPrefix = "map:"
 	StartsColumn = "starts" // f[S, D]: a chain starts from row (chain + seed) mod S
-	// Version is that of the stored form, which docs/reference/run-directory.md describes.
-	Version = 1
+	// formatVersion is that of the stored form, which docs/reference/run-directory.md describes.
+	formatVersion = 1
 )
 
 // New traces the programs of a Map, which may read the run's columns and its own.
@@ -156,7 +157,7 @@ type storedArray struct {
 
 // Encode returns the stored form.
 func (m *Map) Encode() (text []byte, err error) {
-	s := stored{Version: Version}
+	s := stored{Version: formatVersion}
 	if s.Forward, err = stablehlo.Print(m.forward); err != nil {
 		return nil, err
 	}
@@ -175,8 +176,8 @@ func Decode(text []byte) (m *Map, err error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, err
 	}
-	if s.Version != Version {
-		return nil, fmt.Errorf("the map has format version %d, and this drey reads %d: use a newer drey", s.Version, Version)
+	if s.Version != formatVersion {
+		return nil, fmt.Errorf("the map has format version %d, and this drey reads %d: use a newer drey", s.Version, formatVersion)
 	}
 	m = &Map{}
 	if m.forward, err = stablehlo.Parse(s.Forward); err != nil {
@@ -195,6 +196,7 @@ func Decode(text []byte) (m *Map, err error) {
 	return m, nil
 }
 
+// Column returns one of the map's own columns, by its name without ColumnPrefix.
 func Column(env bundle.Env, name string) tensor.Value { return env.Data[ColumnPrefix+name] }
 
 // Join concatenates vectors, which may be empty.

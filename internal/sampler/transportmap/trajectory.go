@@ -9,12 +9,10 @@ import (
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
-func (s State) IsFinite() bool { return numeric.IsFinite(s.Value + vec.Dot(s.Gradient, s.Gradient)) }
-
-// This file runs a pilot chain of kernels.Split in the map's coordinates, on the host. It adapts the step size, and
-// measures whether the map is worth using.
+// This file integrates the trajectories of kernels.Split on the host, for pilot chains.
 
 const (
+	// QuarterPeriod is the mean duration of a trajectory.
 	QuarterPeriod = kernels.SplitDuration
 	// MaxSteps bounds the leapfrog steps per draw. A map that needs more is too poor to be trusted in its tails.
 	MaxSteps = 16
@@ -25,11 +23,15 @@ const (
 	TailDistance, TailAcceptance = 3, 0.3
 )
 
+// State is a point Q in a map's coordinates, with its log density and gradient.
 type State struct {
 	Q, Gradient []float64
 	Value       float64
-	Position    []float64 // the model's; only a blockPilot sets it
+	Position    []float64 // the model's; only package blockmap sets it
 }
+
+// IsFinite reports whether the log density and its gradient are.
+func (s State) IsFinite() bool { return numeric.IsFinite(s.Value + vec.Dot(s.Gradient, s.Gradient)) }
 
 // Trajectory holds the random choices of one trajectory of kernels.Split.
 type Trajectory struct {
@@ -38,6 +40,7 @@ type Trajectory struct {
 	momentum    []float64
 }
 
+// NewTrajectory draws the length and the momentum of a trajectory in dim dimensions, for a step size.
 func NewTrajectory(r vec.Random, step float64, dim int) Trajectory {
 	steps := max(1, int(min(QuarterPeriod/step, 1e9)+r.Float64()))
 	kick, drift := rotation(QuarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*r.Float64())) / float64(steps))

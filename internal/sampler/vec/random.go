@@ -7,7 +7,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/rng"
 )
 
-// Random draws the fit's random numbers.
+// Random draws vectors of random numbers from a stream.
 type Random struct{ *rng.Stream }
 
 // Normals returns n standard normal numbers, by Marsaglia's polar method.

@@ -5,9 +5,7 @@ import (
 	"slices"
 )
 
-// This file has arithmetic that gives the same bits on every machine: no product is fused with a sum, and exp and log
-// don't come from package math, whose versions differ between architectures.
-
+// Dot returns the inner product of x and the first len(x) elements of y.
 func Dot(x, y []float64) float64 {
 	var a, b, c, d float64
 	y = y[:len(x)]
@@ -22,6 +20,7 @@ func Dot(x, y []float64) float64 {
 	return (a + c) + (b + d)
 }
 
+// Norm returns the Euclidean length of x.
 func Norm(x []float64) float64 { return math.Sqrt(Dot(x, x)) }
 
 // AddScaled adds a·x to y.
@@ -79,8 +78,10 @@ func Moved(x []float64, k int, h float64) []float64 {
 	return out
 }
 
+// Clamp returns the number in [lo, hi] that is nearest to x, or NaN for NaN.
 func Clamp(x, lo, hi float64) float64 { return min(max(x, lo), hi) }
 
+// Square returns x², rounded so that it is never fused with a sum.
 func Square(x float64) float64 { return float64(x * x) }
 
 // Indices returns 0, 1, …, n−1.
@@ -92,6 +93,7 @@ func Indices(n int) []int {
 	return out
 }
 
+// Permuted returns the slice whose element i is x[order[i]].
 func Permuted[T any](x []T, order []int32) []T {
 	out := make([]T, len(order))
 	for i, k := range order {

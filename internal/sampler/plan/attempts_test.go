@@ -1,0 +1,91 @@
+package plan
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+// fits are the results of the attempts so far.
+type fits = [numAttempts]*MapFit
+
+var (
+	fastFit    = &MapFit{Outcome: Passed, Steps: 2}
+	poorFit    = &MapFit{Outcome: Passed, Steps: 14}
+	slowFit    = &MapFit{Outcome: Passed, Steps: 20}
+	roughFit   = &MapFit{Outcome: Rough, Steps: 1}
+	refusedFit = &MapFit{Outcome: Refused, Reason: errors.New("refused")}
+	cutFit     = &MapFit{Outcome: CutShort, Reason: errors.New("cut short")}
+	voidFit    = &MapFit{Outcome: Superseded, Reason: errors.New("superseded"), Steps: 1}
+)
+
+// attemptCases has what follows each outcome of each attempt, for a multilevel model with effects.
+var attemptCases = []struct {
+	model edit
+	fits  fits
+	want  string
+}{
+	{all(), fits{}, "fit first regression, with a limit"},
+	{field, fits{}, "fit first regression"},
+	{multilevel, fits{}, "fit first regression"}, // without the effects
+	{correlated, fits{}, "fit first block"},
+	{smooth, fits{}, "fit first block"},
+	{unknownModes, fits{}, "fit first block"},
+	{all(multilevel, unknownModes), fits{}, "no search converged"},
+
+	{all(), fits{fastFit}, "use first regression"},
+	{all(), fits{poorFit}, "fit first block"},
+	{all(), fits{roughFit}, "fit first block"},
+	{all(), fits{refusedFit}, "fit first block"},
+	{all(), fits{cutFit}, "fit first block"},
+	{multilevel, fits{refusedFit}, "refused"},
+
+	{all(), fits{poorFit, fastFit}, "use first block"},
+	{all(), fits{poorFit, slowFit}, "use first regression"},
+	{all(), fits{poorFit, roughFit}, "use first block"},
+	{all(), fits{roughFit, slowFit}, "use first block"},
+	{all(), fits{roughFit, refusedFit}, "use first regression"},
+	{all(), fits{refusedFit, refusedFit}, "refused, and a block map because refused"},
+	{all(), fits{cutFit, fastFit}, "use first block"},
+	{all(), fits{cutFit, roughFit}, "use first block"},
+	{all(), fits{cutFit, slowFit}, "fit second regression"},
+	{all(), fits{cutFit, refusedFit}, "fit second regression"},
+	{all(), fits{voidFit, voidFit}, "fit second block"},
+	{correlated, fits{nil, slowFit}, "use first block"},
+	{correlated, fits{nil, refusedFit}, "fit second regression"},
+	{smooth, fits{nil, refusedFit}, "refused"},
+	{unknownModes, fits{nil, refusedFit}, "refused"},
+	{unknownModes, fits{cutFit, refusedFit}, "cut short, and a block map because refused"}, // the audit failed on the candidates
+
+	{all(), fits{voidFit, voidFit, fastFit}, "use second block"},
+	{all(), fits{voidFit, voidFit, roughFit}, "use second block"},
+	{all(), fits{voidFit, voidFit, refusedFit}, "fit second regression"},
+	{all(), fits{voidFit, voidFit, voidFit}, "fit second regression"},
+	{smooth, fits{nil, voidFit, voidFit}, "superseded"},
+
+	{all(), fits{cutFit, slowFit, nil, fastFit}, "use second regression"},
+	{all(), fits{cutFit, slowFit, nil, refusedFit}, "use first block"},
+	{all(), fits{cutFit, refusedFit, nil, roughFit}, "use second regression"},
+	{all(), fits{voidFit, voidFit, voidFit, refusedFit}, "refused, and a block map because superseded"},
+}
+
+func TestAttempts(t *testing.T) {
+	names := [numAttempts]string{"first regression", "first block", "second block", "second regression"}
+	for i, c := range attemptCases {
+		facts, cfg := world(all(slow, effects, c.model))
+		facts.Maps = c.fits
+		p, err := Decide(cfg, facts)
+		got := strings.TrimPrefix(p.mapping.Reason, "a transport map was tried and rejected, because ")
+		if p.Next == FitMap {
+			got = "fit " + names[p.Attempt]
+		} else if p.UsesMap {
+			got = "use " + names[p.Attempt]
+		}
+		if p.MapLimit > 0 {
+			got += ", with a limit"
+		}
+		if err != nil || got != c.want {
+			t.Errorf("case %d: got %q, want %q: %v", i, got, c.want, err)
+		}
+	}
+}

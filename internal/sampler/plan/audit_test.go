@@ -1,0 +1,90 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/settings"
+)
+
+// TestEveryRouteIsAudited crosses all kernels with what else has a say in the plan.
+func TestEveryRouteIsAudited(t *testing.T) {
+	routes := map[string]edit{
+		"default":         all(),
+		"xla":             onXLA,
+		"device":          all(onXLA, func(f *Facts, _ *Config) { f.Device = true }),
+		"lower precision": func(f *Facts, _ *Config) { f.F64 = false },
+		"short":           all(set("warmup", 10), set("draws", 1)),
+		"long":            set("draws", 1_000_000),
+		"one chain":       set("chains", 1),
+		"128 chains":      set("chains", 128),
+		"cluster":         slots(1024),
+		"streamed":        all(rows(1e8), outOfCore),
+		"dense":           parameters(0, 5000),
+		"solver":          solver,
+		"gibbs":           func(f *Facts, _ *Config) { f.Gibbs = true },
+		"initial values":  initialValues,
+	}
+	for _, kernel := range append(settings.KernelsWhere(func(settings.KernelTraits) bool { return true }), KernelAuto) {
+		for name, route := range routes {
+			truth, cfg := world(all(slow, route))
+			cfg.Kernel = kernel
+			p, measured, _ := decide(cfg, truth)
+			if audited := strings.Count(measured, "audit") == 1; audited == cfg.IsVariational() {
+				t.Errorf("%s, %s: measured %q", kernel, name, measured)
+			}
+			if budget := p.AuditBudget(slowGradient); budget.Stage <= 0 {
+				t.Errorf("%s, %s: the budget is %+v", kernel, name, budget)
+			}
+		}
+	}
+}
+
+// slowGradient is the GradientSeconds of a large subsample.
+const slowGradient = 0.01
+
+// TestStoredRunIsNotAudited: it resumes with the starts and the record that it began with.
+func TestStoredRunIsNotAudited(t *testing.T) {
+	truth, cfg := world(all(slow, set("kernel", "nuts")))
+	cfg.Stored = true
+	if _, measured, err := decide(cfg, truth); measured != "" || err != nil {
+		t.Errorf("measured %q: %v", measured, err)
+	}
+}
+
+// TestWhoStartsInTheMode lists, for each run without a map, the results of the audit after which its chains do.
+func TestWhoStartsInTheMode(t *testing.T) {
+	for name, c := range map[string]struct {
+		model edit
+		want  []Modes
+	}{
+		"default":           {quick, []Modes{DominantMode}},
+		"refused map":       {all(slow, refused), []Modes{OneOptimum, DominantMode}},
+		"lockstep":          {all(quick, set("kernel", "lockstep"), set("chains", 16)), []Modes{DominantMode}},
+		"surrogate":         {all(regression, rows(1e6), set("kernel", "surrogate")), []Modes{DominantMode}},
+		"initial values":    {all(quick, initialValues), nil},
+		"nuts":              {all(quick, set("kernel", "nuts")), nil},
+		"nuts, slow":        {all(slow, set("kernel", "nuts")), nil},
+		"nuts, shared rows": {all(regression, rows(1e6), set("kernel", "nuts")), nil},
+	} {
+		for _, found := range []edit{unknownModes, modes(OneOptimum), modes(DominantMode), modes(SeveralModes)} {
+			truth, cfg := world(all(c.model, placed, found))
+			p, _, err := decide(cfg, truth)
+			if err != nil || p.StartsAtMode != slices.Contains(c.want, truth.Audit.Modes) || (cfg.Kernel == "nuts" && p.MetricFromMode) {
+				t.Errorf("%s, modes %v: %s", name, truth.Audit.Modes, describe(p, err))
+			}
+		}
+	}
+}
+
+// TestSurrogateNeedsOneMode has a precision that rules a map out, which says nothing about the modes.
+func TestSurrogateNeedsOneMode(t *testing.T) {
+	for m, want := range map[Modes]string{UnknownModes: "nuts", OneOptimum: "surrogate", DominantMode: "surrogate", SeveralModes: "nuts"} {
+		truth, cfg := world(all(regression, rows(150_000), modes(m)))
+		truth.F64 = false
+		if p, _, err := decide(cfg, truth); err != nil || p.Config.Kernel != want {
+			t.Errorf("modes %v: %s, want %s", m, describe(p, err), want)
+		}
+	}
+}
