@@ -17,12 +17,8 @@ import (
 const (
 	// AutoESS is the stop rule of a run with AutoChains: the ESS that Vehtari et al. (2021) ask of four chains.
 	AutoESS = 400
-	// MaxAutoChains is the number of chains beyond which a lockstep warmup hardly gets shorter.
-	MaxAutoChains = 128
 	// maxEnsemble bounds chains × parameters in a lockstep warmup, whose recent points one process holds.
 	maxEnsemble = 1 << 21
-	// maxSeparateChains bounds the chains of other kernels. Their warmup does not shorten with more, and is most of the run.
-	maxSeparateChains = 8
 	// Unless the draws are given, the chains stop after autoDraws in all, but each after Stan's 1,000 to maxAutoDraws.
 	autoDraws, maxAutoDraws = 64_000, 4000
 	// The stop rule is checked about every ruleDraws draws of all chains, and at most every minRuleBlock of each.
@@ -239,10 +235,6 @@ func (p *Plan) suitsLockstep() (string, error) {
 	return "the chains warm up together in a few hundred gradients each", first(
 		p.lockstepPossible(), unless(!vectorised || p.poolsWarmup() != nil, "chees samples long chains faster on XLA"))
 }
-
-// The fit of a map keeps about fitCores busy. A lockstep warmup ends sooner if it has more than chainsPerFitCore chains for
-// each of them: see docs/adr/0081-block-maps.md.
-const fitCores, chainsPerFitCore = 8, 8
 
 // mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit runs on this machine, so it pays
 // only if the chains don't have far more cores, or if it is quick. The structure may still be unknown.

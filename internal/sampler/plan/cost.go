@@ -9,11 +9,6 @@ const (
 	// PlainSeconds is the time of an elementary operation, and OverheadSeconds that of a leapfrog step apart from the
 	// gradient, per parameter.
 	PlainSeconds, OverheadSeconds = 2e-9, 0.01e-6
-	// UnknownSeconds is assumed for a gradient whose loops have no known length, such as that of an ODE solver.
-	UnknownSeconds = 1e-4
-	// TypicalSteps is the length of a NUTS trajectory of depth 3; the built-in models average 3 to 10. With local
-	// parameters it has a depth of 4 or more.
-	TypicalSteps, hierarchicalSteps = 7, 15
 )
 
 // gradientSeconds is Facts.GradientSeconds, but finite.
@@ -34,16 +29,6 @@ func (p *Plan) stepSeconds(gradient float64) float64 {
 func (p *Plan) nutsSeconds(steps float64) float64 {
 	return DefaultConfig().transitions() * steps * p.stepSeconds(p.gradientSeconds())
 }
-
-const (
-	// An attempt to fit a map that fails may take attemptShare of the gradients of the NUTS run that follows, or else
-	// negligibleSeconds, but at most the smallFit gradients that the hardest small maps need. docs/adr/0062-laplace-transport.md has the measurements.
-	attemptShare, negligibleSeconds, smallFit = 0.1, 1, 11_000
-	// In such a model a transition of NUTS takes about nutsStepsFactor·∛D gradients in D dimensions, and at most nutsMaxSteps.
-	nutsStepsFactor, nutsMaxSteps = 4, 63
-	// A gradient takes about boundShare of its bound. The fit adds fitSeconds, and fitElementSeconds per parameter.
-	boundShare, fitSeconds, fitElementSeconds = 0.25, 15e-6, 5e-8
-)
 
 // attemptBudget returns the most gradients that work on the host may take before a run of so many transitions, such as a
 // failed attempt to fit a transport map.

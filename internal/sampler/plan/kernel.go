@@ -14,16 +14,6 @@ import (
 // KernelAuto, the default, leaves the kernel to the plan.
 const KernelAuto = settings.Auto
 
-const (
-	// surrogateRows is the number of rows per gradient from which the surrogate kernel is chosen. With fewer, NUTS finishes
-	// in about the time it takes to find the expansion.
-	surrogateRows = 100_000
-	// With at least manyChains chains of fewer than fewDraws draws each, warmup is most of the work.
-	manyChains, fewDraws = 256, 100
-	// CPUPack is the number of chains that fill a CPU's vectors on XLA. Wider packs overflow the caches on large data.
-	CPUPack = 64
-)
-
 // candidates are the kernels that a plan chooses from, the most specialised first. Each returns the reason to choose it, or
 // an error that rejects it. NUTS remains, since no kernel fails less often on the posteriors of docs/inference/samplers.md.
 var candidates = []struct {
