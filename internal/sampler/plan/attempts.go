@@ -49,7 +49,7 @@ var attempts = [numAttempts]func(p *Plan, best *MapFit) bool{
 		case fit == nil || fit.Outcome == Superseded:
 			return p.regressionPossible() && best == nil
 		case fit.Outcome == CutShort:
-			return best == nil || best.Steps > transportmap.MaxSteps
+			return p.regressionPossible() && (best == nil || best.Steps > transportmap.MaxSteps)
 		}
 		return false
 	},
