@@ -179,6 +179,11 @@ func (s *search) moveTo(d *marginal.Density, budget Budget) {
 			s.coarse = true
 			continue
 		}
+		if i == 0 { // their masses are relative to this mode's
+			for _, u := range s.unconfirmed {
+				u.logMass += o.logMass - before[0].logMass
+			}
+		}
 		o.hits += before[i].hits
 		o.preference = max(o.preference, before[i].preference)
 	}
