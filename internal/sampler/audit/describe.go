@@ -44,7 +44,8 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 	best := s.found[0]
 	main := v.summarise(best.Mode)
 	for _, o := range s.others() {
-		if len(out.Others) < maxModes {
+		inValley := o.Saddle && o.logMass < best.logMass+negligible // as the origin is between two signs
+		if len(out.Others) < maxModes && !inValley {
 			out.Others = addMode(out.Others, o.logMass-best.logMass, v.differences(main, v.summarise(o.Mode)))
 		}
 	}
