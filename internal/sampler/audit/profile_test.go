@@ -103,7 +103,10 @@ func TestDenseEffectsAreIntegratedOut(t *testing.T) {
 			if len(target.Structure.Local) > 0 {
 				t.Fatal("the effects are not dense")
 			}
-			main, _ := checkOnlyOther(t, recordOf(t, target, testmodels.AuditOptions(run, 1)), "sigma", want, 0.3)
+			modes := recordOf(t, target, testmodels.AuditOptions(run, 1))
+			// A search may also stop where tau is near 0. The density is flat there, at e⁻⁵⁰ of its maximum.
+			modes.Others = slices.DeleteFunc(modes.Others, func(m store.OtherMode) bool { return m.LogMassRatio < -40 })
+			main, _ := checkOnlyOther(t, modes, "sigma", want, 0.3)
 			if !(math.Abs(main-0.1) < 0.01) {
 				t.Errorf("the heaviest mode has sigma %v, want 0.1", main)
 			}

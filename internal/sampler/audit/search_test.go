@@ -110,13 +110,14 @@ func TestManyModesAreIncomplete(t *testing.T) {
 	}
 }
 
-// TestFailedSearchesCheckNothing has a density that is finite only around its mode.
+// TestFailedSearchesCheckNothing has a density that is finite only around its mode. Each start tries 100 points, and so
+// gets there with a probability of 10⁻⁴.
 func TestFailedSearchesCheckNothing(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
-		x := c.Plate("i", 10).Sample("x", dist.Normal(0, 0.05))
+		x := c.Plate("i", 20).Sample("x", dist.Normal(0, 0.05))
 		c.Factor("wall", tensor.Sub(1.0, x.Square()).Log().Sum())
 	})
-	modes := modesOf(t, run, testmodels.FirstGlobal(10, 0), 1)
+	modes := modesOf(t, run, testmodels.FirstGlobal(20, 0), 1)
 	if !strings.Contains(modes.NotMade, "other modes") || modes.Failed == 0 {
 		t.Errorf("got %+v", modes)
 	}

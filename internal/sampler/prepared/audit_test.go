@@ -41,7 +41,6 @@ func TestFailedAuditIsNotMade(t *testing.T) {
 		if record == nil || record.NotMade == "" || record.Others == nil || b.Facts.Audit.Modes != plan.UnknownModes || b.StartsAtMode {
 			t.Errorf("%s: the record is %+v, and the plan has %+v", name, record, b.Facts.Audit)
 		}
-		t.Logf("%s: %+v", name, record)
 	}
 }
 
