@@ -11,7 +11,7 @@ import (
 // mayFuse lists the packages, with their subpackages, that determine neither draws nor warnings.
 var mayFuse = []string{
 	// Tests and tools, and the examples, whose simulated data depend on math.Log anyway.
-	"bench", "deploy", "examples", "integration", "pkg/engine/enginetest",
+	"bench", "deploy", "examples", "integration", "internal/dev/testmodels", "pkg/engine/enginetest",
 	// The geometry of plots.
 	"internal/view/canvas", "internal/view/modelgraph", "internal/view/plot",
 	// These only start servers or move bytes, and their dependencies take minutes to compile.

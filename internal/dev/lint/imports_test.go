@@ -95,7 +95,7 @@ var below = map[string][]string{
 	// The audit depends on no transport map, and neither kind of map on the other.
 	"internal/sampler/vec":          {"internal/sampler/dense", "pkg/rng"},
 	"internal/sampler/marginal":     {"internal/sampler/vec", "internal/sampler/compiled", "internal/sampler/structure", "internal/concurrent"},
-	"internal/sampler/posterior":    {"internal/sampler/mapreduce", "pkg/bundle"},
+	"internal/sampler/posterior":    {"internal/sampler/chain"},
 	"internal/sampler/audit":        {"internal/sampler/marginal", "internal/sampler/posterior"},
 	"internal/sampler/transportmap": {"internal/sampler/marginal", "pkg/kernels"},
 	"internal/sampler/laplace":      {"internal/sampler/transportmap"},
@@ -383,7 +383,7 @@ func TestKernelsMeetAdaptation(t *testing.T) {
 // TestHiddenRandomness checks that pkg/rng is the only source of random numbers.
 func TestHiddenRandomness(t *testing.T) {
 	for _, p := range packages(t) {
-		if withinAny(p.path, []string{"pkg/engine/enginetest", "integration", "bench"}) {
+		if withinAny(p.path, []string{"pkg/engine/enginetest", "internal/dev/testmodels", "integration", "bench"}) {
 			continue
 		}
 		for _, i := range p.imports {

@@ -19,7 +19,7 @@ var checkedCalls = []string{
 	// Integer powers, which take only multiplications.
 	"math.Pow(each.n, float64(places))", "math.Exp2(float64(dtype.Bits()))",
 	// Four times the root of an integer is rounded, and is never near a tie.
-	"math.Cbrt(d)",
+	"math.Cbrt(float64(p.Facts.Dimension))",
 }
 
 // mayDependOnMachine lists the files and packages in the digest that may call any of them.
