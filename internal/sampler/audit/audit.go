@@ -23,7 +23,8 @@ type Target struct {
 
 // A Budget is a number of gradients. A smaller one makes the audit coarser.
 type Budget struct {
-	// Stage bounds each of the first mode, the dispersed starts, the profiles, and a set of candidates.
+	// Stage bounds each of the first mode, the dispersed starts and a set of candidates. One further search gets half of
+	// it, and so do the profiles through a mode.
 	Stage int
 	// Optional bounds each part that is left out where it is costly: the starts beyond a few, and the scans of coefficients.
 	Optional int
@@ -86,7 +87,12 @@ func (a *Audit) explore(run *bundle.Reduced, budget Budget, given [][]float64) e
 	if err != nil {
 		return err
 	}
-	a.search = &search{seed: a.options.Seed, budget: budget, onSubsample: run == a.target.Subsample}
+	a.search = &search{
+		seed:         a.options.Seed,
+		budget:       budget,
+		onSubsample:  run == a.target.Subsample,
+		correlations: structure.Correlations(&run.Manifest),
+	}
 	for p := range a.target.problems(d, budget) {
 		if a.search.begin(p, given) {
 			a.search.explore(given)

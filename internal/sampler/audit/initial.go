@@ -16,6 +16,9 @@ import (
 // typicalDraws test a mode's Laplace approximation, and varianceProbes estimate the variances of x within about 25 %.
 const typicalDraws, varianceProbes = 12, 32
 
+// pilotSpread keeps θ where the linear approximation of x holds, even in a funnel.
+const pilotSpread = 0.25
+
 // isTypical reports whether a mode's Laplace approximation describes the density around it. The log density of k normal
 // elements is on average k/2 below its maximum. In the neck of a funnel it falls by many times that.
 func isTypical(p *marginal.Problem, m *marginal.Mode) bool {
@@ -76,7 +79,8 @@ func (a *Audit) Variances() ([]float64, error) {
 
 // draws returns n points in the coordinates of the structure, from the modes that matter in turn. It returns nil if
 // dispersed starts are safer. With several optima, even a poor start is better than one that ends in a light mode.
-func (s *search) draws(n int) (points [][]float64) {
+// spread multiplies the standard deviations of θ.
+func (s *search) draws(n int, spread float64) (points [][]float64) {
 	if s.verdict() != nil || s.incomplete() || s.Diagonal {
 		return nil
 	}
@@ -86,7 +90,11 @@ func (s *search) draws(n int) (points [][]float64) {
 	modes := slices.DeleteFunc(slices.Concat(s.found[:1], s.others()), func(o *optimum) bool { return !s.matters(o) })
 	for i := range n {
 		m := modes[i%len(modes)].Mode
-		theta, x := s.Draw(m, m.Root(), stream(s.seed, i, 1))
+		root := m.Root()
+		for _, column := range root {
+			vec.Scale(column, spread)
+		}
+		theta, x := s.Draw(m, root, stream(s.seed, i, 1))
 		if !numeric.IsFinite(s.At(theta, x).Value) {
 			theta, x = m.Theta, m.Mean
 		}
@@ -97,13 +105,13 @@ func (s *search) draws(n int) (points [][]float64) {
 
 // InitialPositions returns n unconstrained positions, from the modes that matter in turn, or nil if chains should be dispersed.
 func (a *Audit) InitialPositions(n int) ([][]float64, error) {
-	positions, err := a.target.toPositions(a.search.draws(n))
+	positions, err := a.target.toPositions(a.search.draws(n, pilotSpread))
 	return positions, errors.Join(err, a.search.Err)
 }
 
-// InitialValues is InitialPositions as the values of the latent sites, row-major.
+// InitialValues is like InitialPositions, but returns draws as the values of the latent sites, row-major.
 func (a *Audit) InitialValues(n int) (starts []map[string][]float64, err error) {
-	points := a.search.draws(n)
+	points := a.search.draws(n, 1)
 	if points == nil || a.search.Err != nil {
 		return nil, a.search.Err
 	}

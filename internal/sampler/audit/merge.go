@@ -15,11 +15,12 @@ import (
 // optimum is a mode that the search has found.
 type optimum struct {
 	*marginal.Mode
-	height, logMass float64     // the bound at the mode, and Laplace's approximation of its integral
-	preference      float64     // added to logMass in the ranking
-	hits            int         // dispersed searches that ended here
-	local           []localMode // the other modes of single elements of x
-	plateaus        []*optimum  // at the ends of its profiles
+	height, logMass float64            // the bound at the mode, and Laplace's approximation of its integral
+	preference      float64            // added to logMass in the ranking
+	hits            int                // dispersed searches that ended here
+	local           []localMode        // the other modes of single elements of x
+	plateaus        []*optimum         // at the ends of its profiles
+	meanFields      []*marginal.Normal // the optima of the mean-field bound that have led here
 	scanned         bool
 }
 
@@ -57,8 +58,11 @@ func (s *search) settle(m *marginal.Mode) (last *optimum) {
 			return known
 		}
 		o := weigh(s.Problem, m)
-		if !numeric.IsFinite(o.logMass) {
+		if !numeric.IsFinite(o.logMass) || s.isRoundingError(o) {
 			break
+		}
+		if flips == 0 && len(s.found) > 0 && s.onSameHill(s.found[0], o) {
+			return s.found[0].keepHigher(o)
 		}
 		if len(s.found) == 0 {
 			s.Quadratic = s.Quadratic && staysQuadratic(s.Problem, m.Normal)
@@ -72,6 +76,47 @@ func (s *search) settle(m *marginal.Mode) (last *optimum) {
 		m = s.Climb(better, s.isKnown)
 	}
 	return last
+}
+
+// isRoundingError reports whether an indefinite Hessian contradicts the density itself, which then hardly changes within
+// several standard deviations of the narrowest scale. The jittered Cholesky factor of a Gaussian process does that.
+func (s *search) isRoundingError(o *optimum) bool {
+	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool { return !s.Transformed[k] })
+	if !o.Saddle || s.Diagonal || len(scales) == 0 {
+		return false
+	}
+	k := slices.MinFunc(scales, func(a, b int) int { return cmp.Compare(o.Deviation[a], o.Deviation[b]) })
+	ascent := s.NewAscent(o.Mode, -1, 0)
+	beside := ascent.At(o.Normal, vec.Moved(o.Theta, k, sameMode*o.Deviation[k]))
+	return math.Abs(beside.Value-ascent.Height()) < 1
+}
+
+// onSameHill reports whether the straight path from one optimum to another crosses no valley: the hill-valley test of
+// Ursem (1999). The bound is noisy, so a search can stop on a flat slope, several standard deviations from its mode.
+func (s *search) onSameHill(from, to *optimum) bool {
+	if s.Diagonal || len(s.Z) == 0 {
+		return false
+	}
+	ascent := s.NewAscent(from.Mode, -1, 0)
+	floor := min(ascent.Height(), s.NewAscent(to.Mode, -1, 0).Height()) - minDip
+	at := marginal.Point{Normal: from.Normal}
+	for _, share := range []float64{0.1, 0.25, 0.5, 0.75, 0.9} {
+		at = ascent.At(at.Normal, vec.Plus(from.Theta, share, vec.Plus(to.Theta, -1, from.Theta)))
+		if !(at.Value > floor) {
+			return false
+		}
+	}
+	return near(s.Problem, to.Mode, at.Normal)
+}
+
+// keepHigher moves o to another point of the same mode if that is clearly higher, and returns it.
+func (o *optimum) keepHigher(other *optimum) *optimum {
+	if other.height > o.height+minRise {
+		o.Mode = other.Mode
+		o.height = other.height
+		o.logMass = other.logMass
+	}
+	return o
 }
 
 // rank sorts the modes by falling mass, with a preference for those that the user's starts lead to.
@@ -99,7 +144,7 @@ func (s *search) matters(o *optimum) bool { return o.logMass > s.found[0].logMas
 // basin returns the known mode that g belongs to, or nil.
 func (s *search) basin(g *marginal.Normal) *optimum {
 	for _, o := range s.found {
-		if near(s.Problem, o.Mode, g) || (s.Diagonal && s.connected(o, g)) {
+		if near(s.Problem, o.Mode, g) || (s.Diagonal && s.connected(o.Normal, g)) {
 			return o
 		}
 	}
@@ -112,12 +157,12 @@ func (s *search) isKnown(g *marginal.Normal) bool {
 	return o != nil && !o.Saddle && s.matters(o)
 }
 
-// connected reports whether the density halfway between a mode and g is not negligible. Without Hessians the standard
+// connected reports whether the mean-field bound halfway between two of its optima is not negligible. Their standard
 // deviations are conditional ones, so two searches can end many of them apart on one ridge.
-func (s *search) connected(o *optimum, g *marginal.Normal) bool {
-	halfway := func(a, b []float64) []float64 { return vec.Scale(vec.Plus(a, 1, b), 0.5) }
-	middle := &marginal.Normal{Theta: halfway(o.Theta, g.Theta), Mean: halfway(o.Mean, g.Mean), SD: halfway(o.SD, g.SD)}
-	return s.Bound(middle) > min(o.height, s.Bound(g))+negligible
+func (s *search) connected(a, b *marginal.Normal) bool {
+	halfway := func(x, y []float64) []float64 { return vec.Scale(vec.Plus(x, 1, y), 0.5) }
+	middle := &marginal.Normal{Theta: halfway(a.Theta, b.Theta), Mean: halfway(a.Mean, b.Mean), Lower: a.Lower, SD: halfway(a.SD, b.SD)}
+	return s.MeanFieldValue(middle) > min(s.MeanFieldValue(a), s.MeanFieldValue(b))+negligible
 }
 
 // near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes

@@ -28,9 +28,12 @@ type profile struct {
 
 // profileScales records the plateaus of a mode, and returns the peaks of its profiles.
 func (s *search) profileScales(o *optimum) (guesses []*marginal.Normal) {
-	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool { return !s.isScale(o, k) })
-	each := s.budget.Stage / max(1, len(scales)) // twice its share, since most profiles end early
-	profiles := round(s, 2*len(scales), each, s.budget.Stage, func(s *search, i int) profile {
+	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool {
+		return !s.isScale(o, k) || slices.Contains(s.correlations, int(s.Order[k]))
+	})
+	total := s.budget.Stage / 2
+	each := total / max(1, len(scales)) // twice its share, since most profiles end early
+	profiles := round(s, 2*len(scales), each, total, func(s *search, i int) profile {
 		return s.walk(o.Mode, scales[i/2], sideOf(i))
 	})
 	for i, p := range profiles {
@@ -54,16 +57,16 @@ func (s *search) isScale(o *optimum, k int) bool {
 
 // walk follows the profile of one element of θ to one side.
 func (s *search) walk(m *marginal.Mode, axis int, side float64) (p profile) {
-	ascent := s.NewAscent(m, axis, profileSlack)
+	ascent := s.NewAscent(m, axis, slack)
 	top := ascent.Height()
 	hopeless := -hopelessDrop - float64(hopelessPerLocal*float64(len(s.Z)))
 	last := point{Point: marginal.Point{Normal: m.Normal}}
 	for step := 1.0; last.distance < scanRange && last.Value > hopeless; {
 		at := ascent.At(last.Normal, vec.Moved(last.Theta, axis, side*step))
 		// The first step measures the curvature here. Later ones must promise to regain a good part of the fall.
-		at, rising := ascent.Step(at, leastGain)
+		at, rising := ascent.Step(at, profileGain)
 		for i := 1; rising && i < maxFollow; i++ {
-			at, rising = ascent.Step(at, max(leastGain, (top-at.Value)/8))
+			at, rising = ascent.Step(at, max(profileGain, (top-at.Value)/8))
 		}
 		if !numeric.IsFinite(at.Value) {
 			break
@@ -71,8 +74,11 @@ func (s *search) walk(m *marginal.Mode, axis int, side float64) (p profile) {
 		at.Value -= top
 		next := point{Point: at, distance: last.distance + step, slope: float64(side * at.Gradient[axis])}
 		step = max(1, next.distance/2)
-		if next.Value > RoughlyNegligible && math.Abs(next.slope-last.slope) > 1 {
+		bend := math.Abs(next.slope - last.slope)
+		if next.Value > RoughlyNegligible && bend > 1 {
 			step = fineStep
+		} else if bend < structure.PlateauSlope && next.slope < -structure.PlateauSlope { // an exponential tail
+			step = next.distance
 		}
 		last = next
 		p.points = append(p.points, next)

@@ -22,9 +22,10 @@ var (
 // search is the state of an audit between its rounds.
 type search struct {
 	*marginal.Problem
-	seed        uint64
-	budget      Budget
-	onSubsample bool
+	seed         uint64
+	budget       Budget
+	onSubsample  bool
+	correlations []int // the elements of the position that belong to correlation matrices
 
 	found       []*optimum // the heaviest first
 	unconfirmed []*optimum // see Candidate.ApartFrom
@@ -127,7 +128,7 @@ func (s *search) guessesAt(points [][]float64) (guesses []*marginal.Normal) {
 // follow searches from each guess, and returns the mode that it leads to, or nil.
 func (s *search) follow(guesses []*marginal.Normal) []*optimum {
 	reached := make([]*optimum, len(guesses))
-	for i, m := range round(s, len(guesses), s.budget.Stage/searchesPerBudget, s.budget.Stage, func(s *search, i int) *marginal.Mode {
+	for i, m := range round(s, len(guesses), s.budget.Stage/2, s.budget.Stage, func(s *search, i int) *marginal.Mode {
 		return s.locate(guesses[i])
 	}) {
 		reached[i] = s.add(m)
@@ -138,22 +139,25 @@ func (s *search) follow(guesses []*marginal.Normal) []*optimum {
 
 // locate climbs from a guess to a mode, or into a known one, which then has only its Normal. It returns nil if it fails.
 func (s *search) locate(guess *marginal.Normal) *marginal.Mode {
-	if len(s.found) > 0 && !s.Diagonal {
-		ascent := s.NewAscent(s.found[0].Mode, -1, 0)
-		at := ascent.At(guess, guess.Theta)
-		for i, rising := 0, numeric.IsFinite(at.Value); rising && i < maxAscent; i++ {
-			if guess = at.Normal; s.isKnown(guess) {
-				return &marginal.Mode{Normal: guess}
-			}
-			at, rising = ascent.Step(at, leastGain)
-		}
-		if numeric.IsFinite(at.Value) { // L-BFGS on the mean-field bound would undo its work
-			if m := s.Climb(guess, s.isKnown); m != nil || len(s.Z) == 0 {
-				return s.unlessCut(m)
-			}
-		}
+	if len(s.found) == 0 || s.Diagonal {
+		return s.unlessCut(s.Search(guess, s.isKnown))
 	}
-	return s.unlessCut(s.Search(guess, s.isKnown))
+	ascent := s.NewAscent(s.found[0].Mode, -1, slack)
+	at := ascent.At(guess, guess.Theta)
+	if !numeric.IsFinite(at.Value) {
+		return s.unlessCut(s.Search(guess, s.isKnown))
+	}
+	rising := true
+	for i := 0; rising && i < maxAscent; i++ {
+		if s.isKnown(at.Normal) {
+			return &marginal.Mode{Normal: at.Normal}
+		}
+		at, rising = ascent.Step(at, searchGain)
+	}
+	if light := s.basin(at.Normal); light != nil && !light.Saddle && !rising {
+		return s.unlessCut(&marginal.Mode{Normal: at.Normal})
+	}
+	return s.unlessCut(s.Climb(at.Normal, s.isKnown))
 }
 
 // unlessCut returns m, or nil if the search for it has reached its limit. It may then be no mode.

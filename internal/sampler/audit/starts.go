@@ -4,43 +4,69 @@ import "github.com/drey-sampler/drey/internal/sampler/marginal"
 
 // This file makes the multistart search.
 
-// disperse searches from dispersed starts. The rounds double, so that later searches can stop in the modes of earlier ones.
+// disperse searches from dispersed starts. The rounds double, so that later searches can stop where earlier ones did.
 func (s *search) disperse() {
 	for began := s.Count; s.starts < MaxStarts && s.Err == nil; {
 		allowed := s.budget.Optional
-		lacking := s.converged < minStarts && s.failed < 2*minStarts
-		if lacking || len(s.found) > 1 { // where there are two modes there may be more
+		if s.converged < minStarts && s.failed < 2*minStarts {
 			allowed = s.budget.Stage
+		} else if len(s.found) > 1 { // where there are two modes there may be more
+			allowed = max(allowed, s.budget.Stage/2)
 		}
 		left := allowed - (s.Count - began)
 		if left <= 0 {
 			return
 		}
-		count := min(max(minStarts, s.starts), MaxStarts-s.starts)
-		for _, m := range round(s, count, s.budget.Stage/searchesPerBudget, left, (*search).fromDispersed) {
+		count := min(max(1, s.starts), MaxStarts-s.starts)
+		for _, end := range round(s, count, s.budget.Stage/2, left, (*search).fromDispersed) {
 			s.starts++
-			if o := s.add(m); o != nil {
-				o.hits++
-				s.converged++
-			} else {
+			o := s.add(end.mode)
+			if o == nil {
 				s.failed++
+				continue
+			}
+			s.converged++
+			o.hits++
+			if end.meanField != nil {
+				o.meanFields = append(o.meanFields, end.meanField)
 			}
 		}
 	}
 }
 
-// fromDispersed is task i of such a round. Modes often differ only in a sign, so the first start has the opposite signs of
+// searchEnd is the result of a search from a dispersed start.
+type searchEnd struct {
+	mode      *marginal.Mode   // as from locate
+	meanField *marginal.Normal // a new optimum of the mean-field bound on its way, or nil
+}
+
+// fromDispersed is task i of such a round. Modes often differ only in a sign, so some starts have the opposite signs of
 // the heaviest.
-func (s *search) fromDispersed(i int) *marginal.Mode {
+func (s *search) fromDispersed(i int) searchEnd {
 	var avoid *marginal.Normal
-	if i == 0 {
+	if (s.starts+i)%(2*minStarts) == 0 {
 		avoid = s.found[0].Normal
 	}
 	guess := s.Dispersed(stream(s.seed, s.starts+i, 0), avoid)
 	if guess == nil {
-		return nil
+		return searchEnd{}
 	}
-	return s.locate(guess)
+	if s.Diagonal || s.FitsFromAfar() {
+		return searchEnd{mode: s.locate(guess)}
+	}
+	guess, converged := s.MeanField(guess, marginal.MaxQuasiNewton)
+	if !converged {
+		return searchEnd{mode: s.locate(guess)}
+	}
+	// The rest of the way takes Hessians, and is known if an earlier search has passed here.
+	for _, o := range s.found {
+		for _, earlier := range o.meanFields {
+			if o.beside(earlier, 0).Within(guess.Theta, sameMode) && s.connected(earlier, guess) {
+				return searchEnd{mode: &marginal.Mode{Normal: o.Normal}}
+			}
+		}
+	}
+	return searchEnd{mode: s.locate(guess), meanField: guess}
 }
 
 // incomplete reports whether the searches suggest that a heavier mode has yet to be found.

@@ -18,8 +18,6 @@ var RoughlyNegligible = 2 * negligible
 const (
 	// There are MaxStarts dispersed starts where they are cheap, and Stan's minStarts otherwise.
 	minStarts, MaxStarts = 4, 32
-	// One search may take this fraction of a stage's budget.
-	searchesPerBudget = 3
 	// maxAscent bounds the quasi-Newton steps of a search, and maxFollow those at each point of a profile.
 	maxAscent, maxFollow = 60, 6
 	// maxFlipRounds bounds how often a search moves local parameters to their better modes.
@@ -41,8 +39,10 @@ const (
 	// A mode that the user's start leads to is kept unless another has four times its mass, which is about the error of
 	// Laplace's method for skewed modes.
 	userPreference = 2 * math.Ln2
-	// An ascent ends when its next step promises less than leastGain.
-	leastGain = 0.25
+	// A search ends when its next step promises less than searchGain, and the ascent at a point of a profile at profileGain.
+	searchGain, profileGain = 0.03, 0.5
+	// Two optima are one mode unless the density between them falls by minDip below the lower.
+	minDip = 0.1
 
 	// A profile reaches scanRange to each side of the mode, on the log scale. Its points are fineStep apart where it is
 	// curved and its height matters. Elsewhere they are 1 apart, or half of their distance if that is more.
@@ -52,8 +52,8 @@ const (
 	hopelessDrop, hopelessPerLocal = 50, 0.25
 	// minRise is more than the error of a profile's values.
 	minRise = 2
-	// profileSlack, for each element of x, loosens the fit of x along a profile. The error after its last step is far smaller.
-	profileSlack = 0.02
+	// slack, for each element of x, loosens the fit of x in an ascent. The error after its last step is far smaller.
+	slack = 0.02
 	// leastSlope bounds the mass of a plateau that is flat, as under an improper prior.
 	leastSlope = 0.01
 

@@ -66,7 +66,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &pilot{cutModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford}
+	c := &pilot{cutModel: model, run: run, target: cmp.Or(o.TargetAccept, blockAcceptance), afford: o.Afford, inModes: o.InModes}
 	for _, position := range o.Starts {
 		c.given = append(c.given, model.polar.fromModel(slices.Clone(position)))
 	}

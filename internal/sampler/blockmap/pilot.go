@@ -40,6 +40,7 @@ type pilot struct {
 	metric            *affineMap
 
 	given        [][]float64 // Options.Starts, in the chains' coordinates
+	inModes      bool        // Options.InModes
 	chains       []transportmap.State
 	originals    int                  // the first chains, which are no copies
 	failures     []int                // for each chain, the latest trajectories that were hopeless

@@ -46,6 +46,13 @@ func side(p *marginal.Problem, g *marginal.Normal, sign float64) []float64 {
 // start climbs from a dispersed point, or the user's, for each chain. It reports whether all have a finite density.
 func (c *pilot) start() bool {
 	c.failures, c.originals = make([]int, pilotChains), pilotChains
+	if c.inModes {
+		for i := range 2 * pilotChains {
+			c.window = append(c.window, c.state(c.given[i%len(c.given)]))
+		}
+		c.chains = slices.Clone(c.window[:pilotChains])
+		return true
+	}
 	for attempts := 0; len(c.chains) < pilotChains && attempts < 8*pilotChains && c.Err == nil; {
 		var climbs []climber
 		var at []float64

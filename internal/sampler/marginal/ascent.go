@@ -11,6 +11,9 @@ import (
 // This file maximises the marginal density of θ by L-BFGS, preconditioned with the covariance matrix of a known mode. An
 // iteration fits x once, where one of Climb measures a Hessian for each element of θ. That makes many searches affordable.
 
+// maxBacktracks bounds the points of a line search. Where more would be needed, the gradient is mostly noise.
+const maxBacktracks = 3
+
 // A Point is a value of θ, with the distribution of x there.
 type Point struct {
 	*Normal
@@ -86,7 +89,7 @@ func (a *Ascent) Step(from Point, leastGain float64) (_ Point, ok bool) {
 			by = min(by, 1/math.Abs(s))
 		}
 	}
-	for a.p.Err == nil {
+	for range maxBacktracks {
 		next := a.At(from.Normal, vec.Plus(from.Theta, by, step))
 		if next.Value > from.Value {
 			// Where the density is convex the history is dropped, and the steps double.

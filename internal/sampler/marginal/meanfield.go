@@ -25,6 +25,12 @@ func (p *Problem) MeanField(guess *Normal, iterations int) (_ *Normal, converged
 	return p.maximiseBound(p.MeanFieldBound, guess, iterations)
 }
 
+// MeanFieldValue returns the bound that MeanField maximises, given a distribution like its results.
+func (p *Problem) MeanFieldValue(g *Normal) float64 {
+	value, _ := p.boundAt(g, p.Z)
+	return value
+}
+
 // maximiseBound is MeanField for a variant of MeanFieldBound.
 func (p *Problem) maximiseBound(bound func([]float64) (float64, []float64), guess *Normal, iterations int) (_ *Normal, converged bool) {
 	k, n := len(guess.Theta), len(guess.Mean)
@@ -43,6 +49,9 @@ func Maximise(f func([]float64) (float64, []float64), at []float64, iterations i
 	var history curvaturePairs
 	var values []float64
 	for i := 0; i < iterations && numeric.IsFinite(value) && !converged; i++ {
+		if vec.Norm(gradient) == 0 {
+			return at, value, true
+		}
 		step := history.solve(gradient)
 		longest := 1.0 // logarithms move by at most 1
 		for j, s := range step {

@@ -68,18 +68,28 @@ func (p *Problem) Polish(m *Mode) *Mode {
 	return cmp.Or(p.Climb(m.Normal, nil), m)
 }
 
-// Search is climb from a distant guess, which L-BFGS moves first if climb fails without it, or if Hessians are costly.
+// Search is climb from a distant guess, which L-BFGS moves first if climb fails without it, or unless FitsFromAfar.
 func (p *Problem) Search(guess *Normal, known func(*Normal) bool) *Mode {
 	if p.Diagonal || !p.NeedsLocalMap() {
 		return p.Climb(guess, known)
 	}
-	if p.Layout.Colours <= costlyColours {
+	if p.FitsFromAfar() {
 		if m := p.Climb(guess, known); m != nil {
 			return m
 		}
 	}
 	nearer, _ := p.MeanField(guess, MaxQuasiNewton)
-	return p.Climb(nearer, known)
+	if m := p.Climb(nearer, known); m != nil || p.FitsFromAfar() {
+		return m
+	}
+	return p.Climb(guess, known)
+}
+
+// FitsFromAfar reports whether Newton's method should fit x even far from a mode. Elsewhere the Hessians are costly or
+// indefinite there, and MeanField comes near in fewer gradients. A field is too correlated for that.
+func (p *Problem) FitsFromAfar() bool {
+	oneStep := p.Quadratic && p.Exact()
+	return len(p.Z) == 0 || (p.Layout.Colours <= costlyColours && (oneStep || p.field))
 }
 
 // Start returns a random guess around the origin.

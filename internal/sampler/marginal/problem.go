@@ -26,6 +26,7 @@ type Problem struct {
 	Z, Noise  []float64
 	Quadratic bool // the log density is quadratic in x, so one point gives the mean gradient and Hessian
 	Diagonal  bool // the Hessian in x is never measured: see WithoutHessians
+	field     bool // see structure.Structure.HasField
 	// Tighten scales the tolerance of conjugate gradients: see Polish.
 	Tighten float64
 	// Standard is nil unless the problem is in coordinates that need no local map.
@@ -41,6 +42,7 @@ func NewProblem(model *Density, manifest *bundle.Manifest, s *structure.Structur
 	slices.SortStableFunc(byGroup, func(i, j int) int { return cmp.Compare(s.Group[i], s.Group[j]) })
 	p := &Problem{Density: model, Random: vec.Random{Stream: rng.NewStream(0, 0, 0, rng.PurposeMomentum, 0)}, Order: slices.Clone(s.Global)}
 	p.Tighten = 1
+	p.field = s.HasField()
 	groups := make([]int32, len(byGroup))
 	for i, old := range byGroup {
 		p.Order, groups[i] = append(p.Order, s.Local[old]), s.Group[old]

@@ -11,8 +11,9 @@ import (
 // This file requests the search for modes, and lets chains without a transport map use its result.
 
 const (
-	// optionalGradients is the budget of each optional part of the audit: about a tenth of the work of a quick default run.
-	optionalGradients = 4000
+	// Each optional part of the audit gets optionalSeconds, but between leastOptional and mostOptional gradients. The quickest
+	// default runs take about ten times the former, and 32 starts of a small multilevel model take the latter.
+	optionalSeconds, leastOptional, mostOptional = 0.2, 1000, 6000
 	// Without a map, the chains may run on far more cores than the audit, or on a device. Each of its stages then gets at
 	// most maxAuditSeconds.
 	maxAuditSeconds = 5
@@ -32,12 +33,12 @@ func (p *Plan) requestAudit() {
 
 // AuditBudget returns the budget on a density with the given GradientSeconds. A longer run than the default has no larger one.
 func (p *Plan) AuditBudget(gradientSeconds float64) audit.Budget {
-	optional := optionalGradients
+	optional := min(max(int(optionalSeconds/p.hostSeconds(gradientSeconds)), leastOptional), mostOptional)
 	if math.IsInf(gradientSeconds, 1) { // far from the mode, a solver can take a thousand times as long
 		optional = 0
 		gradientSeconds = UnknownSeconds
 	}
-	stage := p.attemptBudget(DefaultConfig().transitions(), gradientSeconds)
+	stage := min(p.attemptBudget(DefaultConfig().transitions(), gradientSeconds), smallFit)
 	if !p.TriesMap {
 		affordable := int(maxAuditSeconds / p.hostSeconds(gradientSeconds))
 		stage = min(stage, p.attemptBudget(p.given.transitions(), gradientSeconds), affordable)

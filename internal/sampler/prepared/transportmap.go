@@ -49,7 +49,7 @@ func (b *builder) fitMap() error {
 			_, err = laplace.Fit(problem, mode, run, b.structure, o)
 			return err
 		}
-		if o.Starts, err = b.pilotStarts(); err == nil {
+		if err = b.setPilotStarts(&o); err == nil {
 			_, candidates, err = blockmap.Fit(b.given.Context, run, b.cut, o)
 		}
 		return err
@@ -99,20 +99,22 @@ func (b *builder) mapOptions(fit *plan.MapFit) transportmap.Options {
 
 var errSeveralOptima = errors.New("the posterior has several optima")
 
-// pilotStarts returns the positions of a block map's pilot chains, or nil for dispersed ones. They must not be left to find
+// setPilotStarts sets the positions of a block map's pilot chains, unless they are dispersed. They must not be left to find
 // the right one among known optima. They start in all that matter, and agree if those are only bumps of one mode.
-func (b *builder) pilotStarts() ([][]float64, error) {
+func (b *builder) setPilotStarts(o *transportmap.Options) (err error) {
 	modes := b.facts.Audit.Modes
 	if modes == plan.DominantMode || modes == plan.SeveralModes {
-		starts, err := b.audit.InitialPositions(transportmap.MaxStarts)
-		if starts != nil || err != nil {
-			return starts, err
+		o.Starts, err = b.audit.InitialPositions(transportmap.MaxStarts)
+		o.InModes = o.Starts != nil
+		if o.InModes || err != nil {
+			return err
 		}
 	}
 	if modes == plan.SeveralModes {
-		return nil, errSeveralOptima
+		return errSeveralOptima
 	}
-	return b.givenPositions()
+	o.Starts, err = b.givenPositions()
+	return err
 }
 
 // supersedeMaps voids the attempts so far, which may have been made in a light mode.

@@ -50,6 +50,16 @@ func correlationsAt(m *bundle.Manifest, offset int) int {
 	return 0
 }
 
+// Correlations returns the elements of the position that belong to correlation matrices or their Cholesky factors.
+func Correlations(m *bundle.Manifest) (elements []int) {
+	for _, site := range Sites(m) {
+		if len(site) > 0 && correlationsAt(m, site[0]) == len(site) {
+			elements = append(elements, site...)
+		}
+	}
+	return elements
+}
+
 // Sites returns the elements of the position that belong to each latent site.
 func Sites(m *bundle.Manifest) (sites [][]int) {
 	for _, s := range m.Sites {

@@ -38,6 +38,8 @@ type Options struct {
 	Limit int
 	// Starts are the unconstrained positions from which a block map's pilot chains start in turn; nil for dispersed ones.
 	Starts [][]float64
+	// InModes says that Starts are typical of known modes, which a climb could leave.
+	InModes bool
 	// Engine evaluates a block map. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
 	Engine engine.Engine
 	// Threads is the most that may evaluate it at once. No result depends on it.
