@@ -46,11 +46,12 @@ func TestWideComponent(t *testing.T) {
 	}
 }
 
-// TestLostComponent: the search misses these slabs, which are not normal. The draws are then wrong, and the summary says so.
+// TestLostComponent: the search misses the first slab, which no barrier separates from the spike. The second has such
+// heavy tails that particles stay in them. The draws are then wrong, and the summary says so.
 func TestLostComponent(t *testing.T) {
 	for program, want := range map[string]string{
 		spikeAndSlab(1, 0.05, "double_exponential_lpdf(x | 0, 100)"): "lies beyond nearly all draws, in the tails of x[1]",
-		spikeAndSlab(10, 0.05, "student_t_lpdf(x | 5, 0, 10)"):       "has 95 % of the posterior mass but 0 % of the draws",
+		spikeAndSlab(10, 0.05, "cauchy_lpdf(x | 0, 10)"):             "of the draws, so means and intervals are biased",
 	} {
 		if s, _ := sample(t, compile(t, program, nil), "smc", 1, fullDraws); !says(s, want) || says(s, "--transport") || says(s, "--each") {
 			t.Errorf("want %q, got %q", want, summary.Advice(s))

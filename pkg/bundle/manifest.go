@@ -31,6 +31,9 @@ type Mode struct {
 	Factor []float64 `json:"factor"`
 	// LogDensity is the height of the approximation: that of the mode, or less where the approximation is far too wide.
 	LogDensity float64 `json:"log_density"`
+	// Variational marks a wide component without a maximum of its own, whose approximation maximises the ELBO instead.
+	// Such a fit understates the tails.
+	Variational bool `json:"variational,omitempty"`
 }
 
 // Reference is a normal distribution over the position with diagonal covariance.

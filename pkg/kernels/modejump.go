@@ -1,6 +1,9 @@
 package kernels
 
 import (
+	"math"
+	"slices"
+
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -23,6 +26,10 @@ type ModeJumps struct {
 // modeMixture is the mixture of the Laplace approximations at K modes.
 type modeMixture struct {
 	positions, factors, heights tensor.Value // f[K, D], f[K, D, D], f[K]
+	// defensive gives half of each approximation's mass to a copy whose whitened elements are Student-t. Otherwise a
+	// state in a tail that the approximation lacks rejects every jump, which biases SMC. Source: Hesterberg (1995),
+	// "Weighted average importance sampling and defensive mixture distributions".
+	defensive bool
 }
 
 func mixtureOf(modes []bundle.Mode, position tensor.Value) modeMixture {
@@ -32,13 +39,37 @@ func mixtureOf(modes []bundle.Mode, position tensor.Value) modeMixture {
 		heights = append(heights, m.LogDensity-modes[0].LogDensity)
 	}
 	n, dim := len(modes), position.Dim(0)
-	return modeMixture{tensor.In(position, positions).Reshape(n, dim), tensor.In(position, factors).Reshape(n, dim, dim), tensor.In(position, heights)}
+	return modeMixture{
+		positions: tensor.In(position, positions).Reshape(n, dim),
+		factors:   tensor.In(position, factors).Reshape(n, dim, dim),
+		heights:   tensor.In(position, heights),
+		defensive: slices.ContainsFunc(modes, func(m bundle.Mode) bool { return m.Variational }),
+	}
 }
 
 // at returns a position in the whitened coordinates of each component, f[K, D], and their weighted log densities there, f[K].
 func (q modeMixture) at(position tensor.Value) (whitened, logDensities tensor.Value) {
 	whitened = q.factors.Mul(position.Sub(q.positions).ExpandDims(2)).Sum(1)
-	return whitened, q.heights.Sub(whitened.Square().Sum(1).Mul(0.5))
+	logDensities = q.heights.Sub(whitened.Square().Sum(1).Mul(0.5))
+	if !q.defensive {
+		return whitened, logDensities
+	}
+	// With 4 degrees of freedom and the scale √3/2, the Student-t is close to the standard normal in its bulk. Its density
+	// is √3/4 (1 + z²/3)^-2.5; like the normal one, it is multiplied by √(2π).
+	student := whitened.Square().Div(3.0).Log1p().Mul(-2.5)
+	constant := tensor.In(position, math.Sqrt(3*math.Pi/8)).Log()
+	return whitened, logDensities.LogAddExp(q.heights.Add(student.Add(constant).Sum(1)))
+}
+
+// draw returns a draw in the whitened coordinates of any component, f[D]. It uses the words 0, 4 and 5 of r.
+func (q modeMixture) draw(r rng.Series) tensor.Value {
+	dim := q.positions.Dim(1)
+	z := r.Fold(0).Normals(dim)
+	if !q.defensive {
+		return z
+	}
+	chiSquared := r.Fold(4).Uniforms(2, dim).Log().Sum(0).Mul(-2.0) // 4 degrees of freedom
+	return tensor.Select(r.Uniform(5).Lt(0.5), z, z.Mul(chiSquared.Div(3.0).Rsqrt()))
 }
 
 // categorical draws an index, i32[], with probability proportional to exp(logits), using the uniform number u.
@@ -59,7 +90,7 @@ func (c *ModeJumps) move(k rng.Key, t Target, e bundle.Env, from Point) (Point, 
 	return foriLoop(tensor.ZerosLike(count), count, from, func(i tensor.Value, here Point) Point {
 		r := series.Part(i)
 		whitened, before := q.at(here.Position)
-		z := tensor.Select(i.And(1).Eq(0), whitened.Row(categorical(before, r.Uniform(1))), r.Fold(0).Normals(t.Dim()))
+		z := tensor.Select(i.And(1).Eq(0), whitened.Row(categorical(before, r.Uniform(1))), q.draw(r))
 		to := categorical(logMasses, r.Uniform(2))
 		there := evalPoint(t, e, q.positions.Row(to).Add(q.factors.Row(to).TriangularSolve(z, true, true)))
 		there.Energy = here.Energy

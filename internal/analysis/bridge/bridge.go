@@ -71,6 +71,10 @@ func Estimate(d *modesearch.Density, chains [][]Draw, modes []bundle.Mode, seed 
 	if err != nil {
 		return e, err
 	}
+	if all := b.withWideComponents(); len(all) > len(b.modes) {
+		b.modes = all
+		return b.run()
+	}
 	if slab, ok := b.slabOfLostSpike(e.LogEvidence); ok {
 		b.modes = append(b.modes, slab)
 		return b.run()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/sampler/wide"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
@@ -95,14 +96,8 @@ func (b *bridge) slabOfLostSpike(logEvidence float64) (slab bundle.Mode, ok bool
 	var outside [][]float64
 	dim, n := len(b.chains[0][0].Position), len(b.chains)*b.half
 	for k, m := range b.modes {
-		inside := 0
-		for _, x := range b.drawsIn(k, 0, b.half) {
-			if mvnormal.Laplace(m).SquaredDistance(x.Position) > mvnormal.OutlierDistance(dim) {
-				outside = append(outside, x.Position)
-			} else {
-				inside++
-			}
-		}
+		beyond, inside := b.outliersOf(k)
+		outside = append(outside, beyond...)
 		ok = ok || math.Exp(modesearch.LaplaceMass(m)-logEvidence) > leastShare+2*float64(inside)/float64(n)
 	}
 	if !ok || 2*len(outside) < n {
@@ -114,4 +109,34 @@ func (b *bridge) slabOfLostSpike(logEvidence float64) (slab bundle.Mode, ok bool
 		slab.Factor[i*dim+i] = 1 / q.Factor[i*dim+i]
 	}
 	return slab, ok
+}
+
+// withWideComponents returns the modes and the wide components that the draws visit. Bridge sampling trusts the draws
+// within a region, so it would not notice that such a component has the wrong share of them.
+func (b *bridge) withWideComponents() []bundle.Mode {
+	outliers := make([][][]float64, len(b.modes))
+	for k := range b.modes {
+		if beyond, _ := b.outliersOf(k); len(beyond) >= minFitDraws {
+			outliers[k] = beyond
+		}
+	}
+	density := func(x []float64) (float64, []float64) {
+		at := b.density.Maximise(x, 1)
+		return at.LogDensity, at.Gradient
+	}
+	return wide.FromDraws(density, b.modes, outliers)
+}
+
+// outliersOf returns the draws of region k that lie beyond its Laplace approximation, and the number of its other draws,
+// in the first half of the chains.
+func (b *bridge) outliersOf(k int) (beyond [][]float64, inside int) {
+	laplace := mvnormal.Laplace(b.modes[k])
+	for _, x := range b.drawsIn(k, 0, b.half) {
+		if laplace.SquaredDistance(x.Position) > mvnormal.OutlierDistance(len(x.Position)) {
+			beyond = append(beyond, x.Position)
+		} else {
+			inside++
+		}
+	}
+	return beyond, inside
 }

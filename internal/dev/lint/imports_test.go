@@ -88,7 +88,8 @@ var below = map[string][]string{
 
 	// The plan decides when these algorithms run. They do not depend on it.
 	"internal/sampler/mvnormal":   {"internal/numeric", "pkg/bundle"},
-	"internal/sampler/modesearch": {"internal/sampler/mvnormal", "internal/sampler/compiled", "pkg/lbfgs"},
+	"internal/sampler/wide":       {"internal/sampler/mvnormal", "pkg/rng"},
+	"internal/sampler/modesearch": {"internal/sampler/wide", "internal/sampler/compiled", "pkg/lbfgs"},
 	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
 	"internal/analysis/bridge":    {"internal/numeric", "internal/sampler/modesearch", "pkg/diag"},
 
