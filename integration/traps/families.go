@@ -7,23 +7,13 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // stanTarget returns the target of a Stan program without data, one of whose marginals is known.
 func stanTarget(name, program string, m marginal) target {
-	return target{
-		name: name,
-		model: func() (*model.Model, error) {
-			p, err := stan.Read(program, nil)
-			if err != nil {
-				return nil, err
-			}
-			return p.Function().New("f64", name, model.Data{})
-		},
-		truths: func() []truth { return quantileTruths(m.site, m.quantiles(probabilities)) },
-	}
+	truths := func() []truth { return quantileTruths(m.site, m.quantiles(probabilities)) }
+	return target{name: name, fixed: problem{stan: program, data: model.Data{}, truths: truths}}
 }
 
 // scalePrior is the prior of a positive parameter: its text in Stan, and the log density of the parameter's logarithm.

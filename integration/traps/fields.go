@@ -12,7 +12,7 @@ import (
 
 // fieldTargets are ordinary time-series and spatial models.
 func fieldTargets() []target {
-	return ofKind(healthyLarge,
+	targets := ofKind(healthyLarge,
 		simulated("rw1-formula", func(r *rand.Rand) problem { return walkProblem("rw1(month)", firstOrderWalk, localLevel(r)) }),
 		simulated("rw2-formula", func(r *rand.Rand) problem {
 			return walkProblem("rw2(month)", secondOrderWalk, seasonal(normals(r, months, 0.3), 0))
@@ -21,6 +21,10 @@ func fieldTargets() []target {
 		simulated("ar1-formula", autoregression),
 		simulated("icar-centred", spatial),
 	)
+	for i := range targets {
+		targets[i].needsMap = true
+	}
+	return targets
 }
 
 // localLevel returns a random walk with noise.

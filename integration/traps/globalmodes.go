@@ -70,7 +70,8 @@ func slowScepticalPrior(r *rand.Rand) problem {
 	}
 	y := normals(r, 12, 1)
 	y[0] = withWeight(0.85, 0.4, 0.9, func(y float64) float64 { return posterior(y).logOdds(0.125) })
-	return problem{function: func(c *model.Context, _ struct{}) {
+	inStan := func() problem { return slowScepticalPriorInStan(y) }
+	return problem{inStan: inStan, function: func(c *model.Context, _ struct{}) {
 		b, others := c.Sample("b", dist.StudentT(4, 0, 0.002)), c.Plate("means", len(y)-1)
 		c.Observe("first", dist.Normal(b, 0.1), y[0])
 		others.Observe("y", dist.Normal(others.Sample("others", dist.Normal(0, 1)), 0.1), y[1:])

@@ -61,6 +61,7 @@ func mirroredSubjects(r *rand.Rand) problem {
 	return problem{
 		formula: "y ~ 1 + (1 | subject); family student",
 		data:    model.Data{"y": y, "subject": levels(group)}, truths: nearlySymmetric("r_subject", 2, variance),
+		inStan: func() problem { return studentInterceptsInStan(y, group) },
 	}
 }
 

@@ -1,6 +1,7 @@
 // Command traps samples targets with exact answers, many of them built to hide a mode, neck, spike, wall or tail, and
-// counts the runs that are right, wrong with a warning, and wrong in silence. It compares the default settings with
-// plain NUTS, and fails if the default is silently wrong more often, or warns about healthy targets.
+// counts the runs that are right, wrong with a warning, and wrong in silence. It does so on routes, which change how
+// drey samples but not the posterior. It fails if a route is silently wrong more often than the default or plain NUTS,
+// or warns about healthy targets.
 package main
 
 import (
@@ -11,16 +12,17 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
 	"runtime"
-	"slices"
+	"time"
 
 	"github.com/drey-sampler/drey/integration/internal/survey"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 )
 
 func main() {
+	actAsCmdStan()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := run(ctx, os.Args[1:], os.Stdout)
+	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()
 	if err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintf(os.Stderr, "traps: %v\n", err)
@@ -28,45 +30,33 @@ func main() {
 	}
 }
 
-// run measures the targets that the command line names, prints their table, and returns the requirements that fail.
-func run(ctx context.Context, args []string, out io.Writer) error {
+// run measures the cells that the command line names, and returns the requirements that fail. log gets the results as
+// they come, and out the table, also after an interrupt.
+func run(ctx context.Context, args []string, out, log io.Writer) error {
 	flags := flag.NewFlagSet("traps", flag.ContinueOnError)
-	pattern := flags.String("models", "", "regular expression of the names or kinds of targets; all where empty")
-	var e experiment
-	flags.IntVar(&e.count, "seeds", 0, "runs of each target with each of the two settings; 0 means 20, or 12 if its data are simulated")
-	flags.IntVar(&e.first, "first", 101, "the first seed; the warning about necks was tuned on 1 to 20")
-	flags.BoolVar(&e.baseline, "baseline", true, "compare with plain NUTS; if false, it counts as never silently wrong")
-	flags.IntVar(&e.cores, "cores", 0, "test the lockstep kernel, with --chains auto on so many cores, instead of the default")
-	verbose := flags.Bool("v", false, "describe each run on standard error")
-	workers := flags.Int("workers", runtime.GOMAXPROCS(0), "targets at a time")
-	if err := survey.Parse(flags, args, map[string]int{"seeds": 0, "cores": 0, "first": 0, "workers": 1}); err != nil {
+	e := experiment{log: log}
+	models := flags.String("models", "all", "comma-separated regular expressions for whole names or kinds of targets, "+
+		"or all, traps, fixed or simulated; the reserved targets must be named")
+	ways := flags.String("routes", "", "likewise for routes, or all; by default those on which a target was reported, or default")
+	cover := flags.Int("cover", 0, "sample the table: so many routes for each target, and one seed unless it is silently wrong")
+	flags.IntVar(&e.count, "seeds", 0, "runs in each cell; 0 means 20, or 12 if the target's data are simulated")
+	flags.IntVar(&e.first, "first", 101, "the first seed, and that of -cover; the warning about necks was tuned on 1 to 20")
+	flags.BoolVar(&e.references, "baseline", true, "run default and nuts where the verdict needs them; if false, they count as never silently wrong")
+	flags.DurationVar(&e.limit, "limit", 2*time.Minute, "give up a cell, and report that, if one run takes longer; 0 for no limit")
+	flags.BoolVar(&e.verbose, "v", false, "describe every run, with the text of its warnings")
+	flags.IntVar(&e.workers, "workers", runtime.GOMAXPROCS(0), "cells at a time")
+	if err := survey.Parse(flags, args, map[string]int{"seeds": 0, "cover": 0, "first": 0, "workers": 1}); err != nil {
 		return err
 	}
-	targets, err := matching(*pattern)
+	cells, err := selectCells(*models, *ways)
 	if err != nil {
 		return err
 	}
-	if e.log = io.Discard; *verbose {
-		e.log = os.Stderr
+	if *cover > 0 {
+		e.sampled = true
+		cells = covering(cells, *cover, testseed.Shift(uint64(e.first)))
 	}
-	rows, err := e.measure(ctx, targets, *workers)
-	if err != nil {
-		return err
-	}
-	_, err = io.WriteString(out, table(rows))
-	return errors.Join(err, check(rows))
-}
-
-// matching returns the targets whose names or kinds match a regular expression.
-func matching(pattern string) ([]target, error) {
-	name, err := regexp.Compile(pattern)
-	if err != nil {
-		return nil, fmt.Errorf("-models: %w", err)
-	}
-	targets, err := allTargets()
-	targets = slices.DeleteFunc(targets, func(t target) bool { return !name.MatchString(t.name) && !name.MatchString(string(t.kind)) })
-	if err == nil && len(targets) == 0 {
-		err = fmt.Errorf("-models %q: no target has such a name", pattern)
-	}
-	return targets, err
+	cells, err = e.measure(ctx, cells)
+	_, unwritten := io.WriteString(out, table(cells))
+	return errors.Join(err, unwritten, check(cells))
 }

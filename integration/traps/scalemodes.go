@@ -42,6 +42,7 @@ func walkProblem(term string, walk func() field, y []float64) problem {
 	month := generate(months, func(t int) float64 { return float64(t + 1) })
 	return problem{
 		formula: "y ~ " + term, data: model.Data{"y": y, "month": month},
+		inStan: func() problem { return walkInStan(term, walk(), y) },
 		truths: func() []truth { return walkPosterior(term, walk(), y).truths() },
 	}
 }

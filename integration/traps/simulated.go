@@ -19,7 +19,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// This file has what the simulated targets share. Each has a new data set for every seed, and all but the smooths are
+// This file has what the simulated targets share. Each has a new data set for every seed, and most are
 // large enough for the default to try a transport map.
 
 // problem is a model with one data set.
@@ -29,6 +29,16 @@ type problem struct {
 	function      func(c *model.Context, noData struct{})
 	data          model.Data
 	truths        func() []truth // nil if only warnings are checked
+	inStan        func() problem // the same posterior as a Stan program, if the model is not one; may be nil
+	table         *part          // the same posterior in Go, which can stream its rows; nil unless there are manyRows
+}
+
+// answers returns the truths, if there are any.
+func (p problem) answers() []truth {
+	if p.truths == nil {
+		return nil
+	}
+	return p.truths()
 }
 
 // simulator returns a problem with new data.
@@ -36,35 +46,44 @@ type simulator func(r *rand.Rand) problem
 
 func simulated(name string, s simulator) target { return target{name: name, simulate: s} }
 
-// problem returns a simulated target's data set for a seed.
+// problem returns a target's data set for a seed.
 func (t target) problem(seed uint64) problem {
+	if t.simulate == nil {
+		return t.fixed
+	}
 	return t.simulate(rand.New(rand.NewPCG(seed, rng.SiteHash(t.name))))
 }
 
-// bind returns the model as drey run reads it. funnel is plan.Config.Funnel.
-func (p problem) bind() (m prepared.Model, funnel bool, err error) {
-	if p.model != nil {
-		m.Model, err = p.model()
-		return m, false, err
-	}
-	if p.function != nil {
-		m.Model, err = model.New("model", tensor.F64, p.function, nil)
-		return m, false, err
-	}
-	if p.formula != "" {
-		f, err := formula.Read(p.formula)
-		if err != nil {
-			return m, false, err
+// bind returns the model as drey run reads it, in f64 or mixed precision.
+func (p problem) bind(precision model.Precision) (m prepared.Model, err error) {
+	switch {
+	case p.model != nil:
+		if m.Model, err = p.model(); err == nil && precision == model.Mixed {
+			m.Model, err = m.Mixed()
 		}
-		m.Model, err = f.New(model.F64, f.Name(), p.data)
-		return m, f.TargetAccept() != 0, err
+	case p.function != nil:
+		m.Model, err = model.NewIn(precision, "model", p.function, nil)
+	case p.formula != "":
+		var f *formula.Formula
+		if f, err = formula.Read(p.formula); err == nil {
+			m.Model, err = f.New(precision, f.Name(), p.data)
+		}
+	default:
+		var program *stan.Program
+		if program, err = stan.Read(p.stan, nil); err == nil {
+			m.Model, m.Debugger, err = program.New(precision, "model", p.data)
+		}
 	}
-	program, err := stan.Read(p.stan, nil)
-	if err != nil {
-		return m, false, err
+	return m, err
+}
+
+// isFunnel returns plan.Config.Funnel.
+func (p problem) isFunnel() (bool, error) {
+	if p.formula == "" {
+		return false, nil
 	}
-	m.Model, m.Debugger, err = program.New(model.F64, "model", p.data)
-	return m, false, err
+	f, err := formula.Read(p.formula)
+	return err == nil && f.TargetAccept() != 0, err
 }
 
 // stanProblem puts a data block before a program. It declares the data, which are vectors and arrays of integers.

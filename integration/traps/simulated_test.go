@@ -28,10 +28,8 @@ func TestQuickSimulated(t *testing.T) {
 		"student-discordant-far", "sceptical-prior-equal", "sign-table-narrow", "rw2-seasonal", "intercepts-formula", "smooth-cyclic",
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, err := experiment{first: 101, count: 3, log: t.Output()}.compare(t.Context(), named(t, name))
-			switch runs := r.byDefault; {
-			case err != nil:
-				t.Fatal(err)
+			r := named(t, name)
+			switch runs := measured(t, r, routeNamed(byDefault), 101, 3).tally(); {
 			case runs.wrongSilent > 1, r.alwaysRight && runs.right < 3, r.kind.isHealthy() && runs.warned > 1,
 				r.kind == healthyLarge && (runs.mapped < 3 || runs.right < 3):
 				t.Errorf("%d right, %d silently wrong, %d warned, %d with a map", runs.right, runs.wrongSilent, runs.warned, runs.mapped)
@@ -54,18 +52,19 @@ func TestEnoughSimulatedTargets(t *testing.T) {
 func TestSimulatedRunIsWhole(t *testing.T) {
 	seed := testseed.Shift(101)
 	p := named(t, "intercepts-centred").problem(seed)
-	m, _, err := p.bind()
+	m, err := p.bind(model.F64)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for mapped, cfg := range map[bool]plan.Config{true: plan.DefaultConfig(), false: plainNUTS()} {
 		cfg.Draws = 30 // too few, so that there is a warning
-		v, err := p.sample(t.Context(), cfg, seed)
+		r := route{settings: func() plan.Config { return cfg }, taken: hasChains(4)}
+		v, err := inProcess(t.Context(), nil, job{problem: p, route: r, seed: seed})
 		if err != nil {
 			t.Fatal(err)
 		}
 		cfg.Seed = &seed
-		_, s := sampled(t, target{model: func() (*model.Model, error) { return m.Model, nil }}, cfg)
+		_, s := sampled(t, target{fixed: p}, cfg)
 		if want := summary.Advice(s); v.mapped != mapped || len(want) == 0 || !slices.Equal(v.warnings, want) {
 			t.Errorf("the harness sees %+v, a run %q", v, want)
 		}

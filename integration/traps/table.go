@@ -1,49 +1,70 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 )
 
-// worstTargets is the number of targets in the table of those with the most silent errors.
-const worstTargets = 4
-
-// table returns the rows in Markdown, followed by their sums by kind and the worst targets.
-func table(rows []row) string {
-	var b strings.Builder
-	b.WriteString(header("target", "kind", "default: right", "wrong, warned", "wrong, silent", "all warned", "with a map",
-		"NUTS: right", "wrong, warned", "wrong, silent", "all warned"))
-	for _, r := range rows {
-		fmt.Fprintf(&b, "| %s | %s | %s | %d | %s |\n", r.name, r.kind, r.byDefault, r.byDefault.mapped, r.baseline)
-	}
-	return b.String() + "\n" + kindTable(rows) + "\n" + worstTable(rows)
-}
-
-// header returns the first two lines of a Markdown table.
-func header(columns ...string) string {
-	return "| " + strings.Join(columns, " | ") + " |\n" + strings.Repeat("|---", len(columns)) + "|\n"
-}
-
-// kindTable has the sums for each kind of target.
-func kindTable(rows []row) string {
-	text := header("kind of target", "default: runs", "with a map", "right", "wrong, warned", "wrong, silent", "all warned",
-		"NUTS: right", "wrong, warned", "wrong, silent", "all warned")
-	for _, r := range totals(rows) {
-		text += fmt.Sprintf("| %s | %d | %d | %s | %s |\n", r.kind, r.byDefault.runs(), r.byDefault.mapped, r.byDefault, r.baseline)
+// table returns the cells in Markdown, then their sums, then the cells and runs to look at.
+func table(cells []*cell) string {
+	text := matrix(cells) + "\n" + sums(groupBy(cells, byKindAndRoute)) + "\n" + sums(groupBy(cells, byRoute)) + "\n"
+	for _, c := range cells {
+		if c.err != nil {
+			text += fmt.Sprintf("- %s: %v\n", c, c.err)
+		}
+		for _, o := range c.runs {
+			if o.isSilent() || o.falseAlarm {
+				text += "- " + c.describe(o) + "\n"
+			}
+		}
 	}
 	return text
 }
 
-// worstTable has the targets on which the default settings are most often silently wrong.
-func worstTable(rows []row) string {
-	sorted := slices.SortedStableFunc(slices.Values(rows), func(a, b row) int {
-		return cmp.Compare(b.byDefault.wrongSilent, a.byDefault.wrongSilent)
-	})
-	text := header("target", "runs", "silently wrong: default", "NUTS")
-	for _, r := range sorted[:min(worstTargets, len(sorted))] {
-		text += fmt.Sprintf("| `%s` | %d | %d | %d |\n", r.name, r.byDefault.runs(), r.byDefault.wrongSilent, r.baseline.wrongSilent)
+func tableRow(columns ...string) string { return "| " + strings.Join(columns, " | ") + " |\n" }
+
+// header returns the first two lines of a Markdown table.
+func header(columns ...string) string {
+	return tableRow(columns...) + strings.Repeat("|---", len(columns)) + "|\n"
+}
+
+// matrix has a row for each target, and a column for each route.
+func matrix(cells []*cell) string {
+	columns := []string{"right / wrong, warned / wrong, silent"}
+	for _, r := range routes {
+		if slices.ContainsFunc(cells, func(c *cell) bool { return c.route.name == r.name }) {
+			columns = append(columns, r.name)
+		}
+	}
+	text := header(columns...)
+	for _, g := range groupBy(cells, func(c *cell) string { return c.target.name }) {
+		row := []string{g.name}
+		for _, route := range columns[1:] {
+			row = append(row, entry(findCell(cells, g.name, route)))
+		}
+		text += tableRow(row...)
+	}
+	return text
+}
+
+func entry(c *cell) string {
+	switch {
+	case c == nil:
+		return ""
+	case len(c.runs) == 0:
+		return "not run"
+	}
+	t := c.tally()
+	return fmt.Sprintf("%d/%d/%d", t.right, t.wrongWarned, t.wrongSilent)
+}
+
+func sums(groups []cellGroup) string {
+	text := header("cells", "runs", "with a map", "right", "wrong, warned", "wrong, silent", "all warned", "false alarms", "seconds")
+	for _, g := range groups {
+		t := total(g.cells)
+		text += fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d | %d of %d | %.0f |\n",
+			g.name, t.runs(), t.mapped, t.right, t.wrongWarned, t.wrongSilent, t.warned, t.falseAlarms, t.healthy, t.seconds)
 	}
 	return text
 }

@@ -1,109 +1,144 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"math"
 	"slices"
+	"time"
 
-	"gonum.org/v1/gonum/stat/combin"
+	"github.com/drey-sampler/drey/internal/text/message"
 )
+
+// cell has the runs of a target on a route.
+type cell struct {
+	target target
+	route  route
+	wanted int       // the number of runs to make
+	runs   []outcome // of consecutive seeds
+	err    error     // why it has fewer runs than wanted
+	added  bool      // it was not asked for, and only serves as a reference
+}
+
+// outcome is a verdict in its cell.
+type outcome struct {
+	verdict
+	seed       int // before testseed.Shift
+	took       time.Duration
+	falseAlarm bool
+}
+
+func (c *cell) String() string { return c.target.name + " × " + c.route.name }
+
+func (c *cell) isPending() bool { return c.err == nil && len(c.runs) < c.wanted }
+
+// mustBeRight reports whether a warning is not enough.
+func (c *cell) mustBeRight() bool { return c.target.alwaysRight && c.route.name == byDefault }
+
+func (c *cell) add(v verdict, seed int, took time.Duration) outcome {
+	v.wrong = v.wrong || (c.mustBeRight() && v.far)
+	o := outcome{verdict: v, seed: seed, took: took, falseAlarm: c.isFalseAlarm(v)}
+	c.runs = append(c.runs, o)
+	return o
+}
+
+// isFalseAlarm reports whether a run of a healthy target has a warning, other than a true one about poor mixing.
+func (c *cell) isFalseAlarm(v verdict) bool {
+	var expected []message.Kind
+	switch {
+	case c.target.needsMap && !v.mapped && c.route.name != byDefault:
+		expected = []message.Kind{
+			message.ESS, message.RHat, message.TreeDepth, message.EBFMI, message.Divergences, message.StepHalving,
+		}
+	case c.route.fewDraws:
+		expected = []message.Kind{message.ESS, message.RHat}
+	}
+	unexpected := func(k message.Kind) bool { return !slices.Contains(expected, k) }
+	return c.target.kind.isHealthy() && slices.ContainsFunc(v.kinds, unexpected)
+}
+
+// describe returns a line about a run, with the arguments of make traps that repeat it alone.
+func (c *cell) describe(o outcome) string {
+	label := "right"
+	switch {
+	case o.isSilent():
+		label = "SILENT"
+	case o.falseAlarm:
+		label = "FALSE ALARM"
+	case o.wrong:
+		label = "wrong"
+	}
+	return fmt.Sprintf("%s %v: MODELS=%s ROUTES=%s FIRST=%d SEEDS=1 (%s; %s)",
+		label, o.kinds, c.target.name, c.route.name, o.seed, o.worst, o.kernel)
+}
 
 // tally counts runs by their outcome.
 type tally struct {
 	right, wrongWarned, wrongSilent int
 	warned                          int // right or wrong
+	healthy, falseAlarms            int // runs of healthy targets, and those among them with a false alarm
 	mapped                          int // runs that took a transport map
-}
-
-func (t *tally) add(v verdict) {
-	warned := len(v.warnings) > 0
-	switch {
-	case !v.wrong:
-		t.right++
-	case warned:
-		t.wrongWarned++
-	default:
-		t.wrongSilent++
-	}
-	if warned {
-		t.warned++
-	}
-	if v.mapped {
-		t.mapped++
-	}
-}
-
-func (t tally) plus(u tally) tally {
-	return tally{t.right + u.right, t.wrongWarned + u.wrongWarned, t.wrongSilent + u.wrongSilent, t.warned + u.warned, t.mapped + u.mapped}
+	seconds                         float64
 }
 
 func (t tally) runs() int { return t.right + t.wrongWarned + t.wrongSilent }
 
-func (t tally) String() string {
-	if t.runs() == 0 {
-		return "– | – | – | –"
+func (c *cell) tally() tally { return total([]*cell{c}) }
+
+func total(cells []*cell) (t tally) {
+	count := func(n *int, condition bool) {
+		if condition {
+			*n++
+		}
 	}
-	return fmt.Sprintf("%d | %d | %d | %d", t.right, t.wrongWarned, t.wrongSilent, t.warned)
+	for _, c := range cells {
+		for _, o := range c.runs {
+			count(&t.right, !o.wrong)
+			count(&t.wrongWarned, o.wrong && !o.isSilent())
+			count(&t.wrongSilent, o.isSilent())
+			count(&t.warned, len(o.warnings) > 0)
+			count(&t.healthy, c.target.kind.isHealthy())
+			count(&t.falseAlarms, o.falseAlarm)
+			count(&t.mapped, o.mapped)
+			t.seconds += o.took.Seconds()
+		}
+	}
+	return t
 }
 
-// row is the outcome of a target, or the sum over several.
-type row struct {
-	target
-	byDefault, baseline tally // the baseline has no runs if it was skipped
+// cellGroup is a named set of cells.
+type cellGroup struct {
+	name  string
+	cells []*cell
 }
 
-// totals returns a row for each kind of target.
-func totals(rows []row) (out []row) {
-	for _, r := range rows {
-		i := slices.IndexFunc(out, func(sum row) bool { return sum.kind == r.kind })
+// groupBy returns the cells that were asked for, grouped by a name, in the order of first appearance.
+func groupBy(cells []*cell, name func(*cell) string) (groups []cellGroup) {
+	for _, c := range cells {
+		if c.added {
+			continue
+		}
+		own := name(c)
+		i := slices.IndexFunc(groups, func(g cellGroup) bool { return g.name == own })
 		if i < 0 {
-			i, out = len(out), append(out, row{target: target{name: "all", kind: r.kind}})
+			i = len(groups)
+			groups = append(groups, cellGroup{name: own})
 		}
-		out[i].byDefault, out[i].baseline = out[i].byDefault.plus(r.byDefault), out[i].baseline.plus(r.baseline)
+		groups[i].cells = append(groups[i].cells, c)
 	}
-	return out
+	return groups
 }
 
-const (
-	// chance is the p-value below which more silent errors are no accident: 7 of 20 or 6 of 12 against none. Only
-	// the few targets with any silent errors can reach it by accident.
-	chance = 0.01
-	// mostFalseAlarms is the share of the runs of each healthy kind of target that may have a warning.
-	mostFalseAlarms = 0.05
-)
+func byRoute(c *cell) string { return "all × " + c.route.name }
 
-// check returns the requirements that the rows fail. The sums of each kind are tested too: they show a small excess
-// that is spread over many targets. A baseline that was skipped counts as never silently wrong.
-func check(rows []row) error {
-	var failed []error
-	sums := totals(rows)
-	for _, r := range slices.Concat(rows, sums) {
-		a, b, n := r.byDefault.wrongSilent, r.baseline.wrongSilent, r.byDefault.runs()
-		if p := fisher(a, b, n); p < chance {
-			failed = append(failed, fmt.Errorf("%s (%s): silently wrong in %d of %d runs by default, in %d with plain NUTS (p = %.2g)",
-				r.name, r.kind, a, n, b, p))
-		}
-	}
-	for _, r := range rows {
-		if t := r.byDefault; r.alwaysRight && t.right < t.runs() {
-			failed = append(failed, fmt.Errorf("%s: right in only %d of %d runs", r.name, t.right, t.runs()))
-		}
-	}
-	for _, r := range sums {
-		if t := r.byDefault; r.kind.isHealthy() && float64(t.warned) > mostFalseAlarms*float64(t.runs()) {
-			failed = append(failed, fmt.Errorf("all (%s): a warning in %d of %d runs, more than %g %%",
-				r.kind, t.warned, t.runs(), 100*mostFalseAlarms))
-		}
-	}
-	return errors.Join(failed...)
+func byKindAndRoute(c *cell) string {
+	return fmt.Sprintf("all (%s) × %s", c.target.kind, c.route.name)
 }
 
-// fisher returns the one-sided p-value of Fisher's exact test that a of n is more than b of n.
-func fisher(a, b, n int) (p float64) {
-	choose := func(n, k int) float64 { return combin.LogGeneralizedBinomial(float64(n), float64(k)) }
-	for k := a; k <= min(n, a+b); k++ {
-		p += math.Exp(choose(n, k) + choose(n, a+b-k) - choose(2*n, a+b))
+// findCell returns nil if the table lacks the cell.
+func findCell(cells []*cell, target, route string) *cell {
+	for _, c := range cells {
+		if c.target.name == target && c.route.name == route {
+			return c
+		}
 	}
-	return p
+	return nil
 }

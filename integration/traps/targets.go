@@ -27,9 +27,8 @@ const (
 	heldOut      kind = "held out"
 	healthyLarge kind = "healthy, large"
 	smooth       kind = "healthy smooth"
-
-	// Under lockstep a series or field has no transport map. It then does mix poorly, so a warning is no false alarm.
-	unmappedField kind = "field without a map"
+	reported     kind = "reported"
+	reserved     kind = "reserved"
 )
 
 // isHealthy reports whether a warning is a false alarm.
@@ -37,14 +36,17 @@ func (k kind) isHealthy() bool { return k == healthy || k == healthyLarge || k =
 
 // target is a posterior with exact answers.
 type target struct {
-	name   string
-	kind   kind
-	model  func() (*model.Model, error)
-	truths func() []truth
-	// simulate replaces model and truths in a target that has new data for each seed.
+	name  string
+	kind  kind
+	fixed problem
+	// simulate replaces fixed in a target that has new data for each seed.
 	simulate simulator
 	// alwaysRight says that a warning is not enough: every default run must be right, and close to the truths.
 	alwaysRight bool
+	// needsMap says that the target mixes poorly without a transport map.
+	needsMap bool
+	// routes replaces the default of the flag -routes.
+	routes string
 }
 
 func ofKind(k kind, targets ...target) []target {
@@ -54,12 +56,12 @@ func ofKind(k kind, targets ...target) []target {
 	return targets
 }
 
-// allTargets returns the targets with fixed data, then the simulated ones.
+// allTargets returns the targets with fixed data, then the simulated ones, without those that are reserved.
 func allTargets() ([]target, error) {
 	known, err := exactTargets()
 	return slices.Concat(necks(), spikes(), separateModes(), walls(), tails(), healthyTargets(), known,
 		localModes(), globalModes(), symmetricModes(), scaleModes(), multilevelTargets(), fieldTargets(), smooths(),
-		heldOutTargets()), err
+		heldOutTargets(), reportedTargets()), err
 }
 
 // hiddenNeckData make tau look well identified: its density dips before the neck, which holds 2 % of the mass.
@@ -100,7 +102,7 @@ func spikes() []target {
 func separateModes() []target {
 	signs := func(name, density string) target {
 		t := stanTarget(name, "parameters { vector[10] x; } model { "+density+" }", marginal{})
-		t.truths = symmetric("x")
+		t.fixed.truths = symmetric("x")
 		return t
 	}
 	return ofKind(twoModes,
@@ -173,15 +175,19 @@ func exactTargets() ([]target, error) {
 		if c.Configure != nil || c.Name == "gaussian_wishart_250" || c.Name == "mixture_2d" {
 			continue
 		}
-		k := healthy
-		if c.Name == "local_level_unknown_scales" { // a centred random walk: a funnel in the scale of its steps
-			k = neck
-		}
-		out = append(out, target{
-			name: c.Name, kind: k,
+		t := target{name: c.Name, kind: healthy, fixed: problem{
 			model:  func() (*model.Model, error) { return c.Model(c.Data) },
 			truths: func() []truth { return figureTruths(c) },
-		})
+		}}
+		if c.Name == "local_level_unknown_scales" { // a centred random walk: a funnel in the scale of its steps
+			program, err := localLevelInStan(c)
+			if err != nil {
+				return nil, err
+			}
+			t.kind = neck
+			t.fixed.inStan = func() problem { return program }
+		}
+		out = append(out, t)
 	}
 	return out, err
 }

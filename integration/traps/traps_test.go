@@ -1,65 +1,98 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/model"
 )
+
+func TestMain(m *testing.M) {
+	actAsCmdStan()
+	m.Run()
+}
+
+// measured returns the cell of a target on a route, with so many seeds from the first.
+func measured(t *testing.T, x target, r route, first, count int) *cell {
+	t.Helper()
+	c := &cell{target: x, route: r}
+	e := experiment{first: first, count: count, workers: 1, log: t.Output()}
+	_, err := e.measure(t.Context(), []*cell{c})
+	if r.name == "xla" && errors.Is(c.err, errCannotRun) {
+		require.Skip(t, "xla", c.err.Error())
+	}
+	if err := errors.Join(err, c.err); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// saying counts the runs with a warning that matches a regular expression.
+func (c *cell) saying(pattern string) (count int) {
+	warning := regexp.MustCompile(pattern)
+	for _, o := range c.runs {
+		if slices.ContainsFunc(o.warnings, warning.MatchString) {
+			count++
+		}
+	}
+	return count
+}
 
 // TestQuickTraps is the quick part of make traps. Without the warning about necks both traps fail it.
 func TestQuickTraps(t *testing.T) {
 	var out strings.Builder
 	pattern := "^(hidden-neck|normal-gamma|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
-	if err := run(t.Context(), []string{"-models", pattern, "-seeds", "12"}, &out); err != nil {
+	if err := run(t.Context(), []string{"-models", pattern, "-seeds", "12"}, &out, io.Discard); err != nil {
 		t.Errorf("%v\n%s", err, &out)
 	}
 }
 
 // TestQuickLockstepTraps: a lockstep run warns of a spike and of a mode that its warmup replaced, and not of a steep tail.
 func TestQuickLockstepTraps(t *testing.T) {
-	targets, err := matching("^(spike-in-tail|narrow-and-wide-modes|exponential)$")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows, err := experiment{first: 5, count: 6, cores: 128, log: io.Discard}.measure(t.Context(), targets, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, r := range rows {
-		if got := r.byDefault; got.wrongSilent > 0 || r.kind.isHealthy() && got.warned > 0 {
-			t.Errorf("%s: %+v", r.name, got)
+	for _, name := range []string{"spike-in-tail", "narrow-and-wide-modes", "exponential"} {
+		if got := measured(t, named(t, name), routeNamed("chains-128"), 5, 6).tally(); got.wrongSilent > 0 || got.falseAlarms > 0 {
+			t.Errorf("%s: %+v", name, got)
 		}
 	}
 }
 
 // TestLockstepTrapsOfHierarchies: a lockstep run warns of the necks of a shrinkage prior and of centred effects, and of a
-// second mode of a global parameter: one that nearly fixes the local parameters, and one that only slow stragglers reach.
+// second mode of a global parameter that nearly fixes the local parameters.
 func TestLockstepTrapsOfHierarchies(t *testing.T) {
-	for name, e := range map[string]experiment{
-		"normal-gamma": {first: 105, count: 6}, "hidden-neck": {first: 101, count: 10},
-		"held-out-ma-root": {first: 101, count: 2}, "held-out-flip-flop": {first: 122, count: 1},
+	for name, seeds := range map[string]struct{ first, count int }{
+		"normal-gamma": {105, 6}, "hidden-neck": {101, 10}, "held-out-ma-root": {101, 2},
 	} {
-		targets, err := matching("^" + name + "$")
-		if err != nil {
-			t.Fatal(err)
+		if got := measured(t, named(t, name), routeNamed("chains-16"), seeds.first, seeds.count).tally(); got.wrongSilent > 0 {
+			t.Errorf("%s: %+v", name, got)
 		}
-		e.cores, e.log = 16, io.Discard
-		if rows, err := e.measure(t.Context(), targets, 1); err != nil || rows[0].byDefault.wrongSilent > 0 {
-			t.Errorf("%s: %+v, %v", name, rows[0].byDefault, err)
-		}
+	}
+}
+
+// TestLockstepModeOfStragglers checks how often a mode is reported that only slow stragglers reach: in all of 24 runs, half
+// of which had no chain left in it. The warmup decides that, so the runs are short, and only warnings about modes count.
+func TestLockstepModeOfStragglers(t *testing.T) {
+	r := routeNamed("chains-16")
+	cfg := r.config()
+	cfg.Draws = drawUnit
+	r.settings = func() plan.Config { return cfg }
+	runs := measured(t, named(t, "held-out-flip-flop"), r, 101, 8).runs
+	missed := slices.DeleteFunc(runs, func(o outcome) bool { return slices.Contains(o.kinds, message.Multimodality) })
+	if len(missed) > 1 {
+		t.Errorf("%d of 8 runs report no second mode: %+v", len(missed), missed)
 	}
 }
 
@@ -67,14 +100,9 @@ func TestLockstepTrapsOfHierarchies(t *testing.T) {
 func TestLockstepChecksTails(t *testing.T) {
 	x := stanTarget("wide", `parameters { vector[20] x; }
 		model { target += log_mix(0.05, normal_lpdf(x[1] | 0, 1000), normal_lpdf(x[1] | 0, 1)); x[2:] ~ std_normal(); }`, marginal{})
-	x.truths = nil
-	err := x.sampleInLockstep(t.Context(), 16, []uint64{testseed.Shift(1)}, func(v verdict) {
-		if !strings.Contains(strings.Join(v.warnings, " "), "in the tails of x[1]") {
-			t.Errorf("warnings %q", v.warnings)
-		}
-	})
-	if err != nil {
-		t.Fatal(err)
+	x.fixed.truths = nil
+	if c := measured(t, x, routeNamed("chains-16"), 1, 1); c.saying(`in the tails of x\[1\]`) == 0 {
+		t.Errorf("warnings %q", c.runs[0].warnings)
 	}
 }
 
@@ -103,39 +131,15 @@ func TestQuadrature(t *testing.T) {
 	}
 }
 
-// TestCheck: the requirements can fail, and chance alone does not fail them.
-func TestCheck(t *testing.T) {
-	silent := func(n int) tally { return tally{right: 20 - n, wrongSilent: n} }
-	for _, c := range []struct {
-		row   row
-		fails bool
-	}{
-		{row{target{kind: neck}, silent(7), silent(0)}, true},
-		{row{target{kind: neck}, silent(3), silent(1)}, false},
-		{row{target{kind: neck}, silent(0), silent(20)}, false},
-		{row{target{kind: healthy}, tally{right: 20, warned: 2}, silent(0)}, true},
-		{row{target{kind: healthy}, tally{right: 20, warned: 1}, silent(0)}, false},
-		{row{target{kind: healthyLarge}, tally{right: 20, warned: 2}, tally{}}, true},
-		{row{target{kind: smooth}, tally{right: 20, warned: 2}, tally{}}, true},
-		{row{target{kind: localMode}, silent(7), tally{}}, true},
-		{row{target{kind: scaleMode, alwaysRight: true}, tally{right: 11, wrongWarned: 1}, tally{}}, true},
-		{row{target{kind: scaleMode, alwaysRight: true}, tally{right: 12}, tally{}}, false},
-	} {
-		if err := check([]row{c.row}); (err != nil) != c.fails {
-			t.Errorf("%v against %v: %v", c.row.byDefault, c.row.baseline, err)
-		}
-	}
-}
-
 // sampled returns a whole run of a target, with a coordinator and files, as drey run makes it.
 func sampled(t *testing.T, x target, cfg plan.Config) (results.Draws, *results.Summary) {
 	t.Helper()
-	m, err := x.model()
+	m, err := x.fixed.bind(model.F64)
 	if err != nil {
 		t.Fatal(err)
 	}
 	cfg.Dir = t.TempDir()
-	r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+	r, err := local.Run(t.Context(), cfg, m, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,19 +154,10 @@ func sampled(t *testing.T, x target, cfg plan.Config) (results.Draws, *results.S
 // TestHiddenNeck checks how often a neck that R-hat can't see is detected. Package summary tests the warnings' text.
 func TestHiddenNeck(t *testing.T) {
 	x := necks()[0]
-	x.truths = sync.OnceValue(x.truths)
-	seeds := generate(12, func(i int) uint64 { return testseed.Shift(uint64(i + 1)) })
-	var verdicts []verdict
-	var outcomes tally
-	err := x.sampleFixed(t.Context(), plan.DefaultConfig(), seeds, func(v verdict) {
-		verdicts = append(verdicts, v)
-		outcomes.add(v)
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := measured(t, x, routeNamed(byDefault), 1, 12)
+	outcomes := c.tally()
 	if outcomes.wrongWarned == 0 || outcomes.wrongSilent > 0 { // half of all runs are wrong
-		t.Errorf("seeds %v: %+v, want some wrong runs, and a warning in each", seeds, outcomes)
+		t.Errorf("%+v, want some wrong runs, and a warning in each", outcomes)
 	}
 	// The rates are those of the seeds 1001 to 1040. At those, a count falls short with a probability below 0.001.
 	for pattern, least := range map[string]int{
@@ -170,38 +165,29 @@ func TestHiddenNeck(t *testing.T) {
 		"with tau below|diverged":  8,  // 38 of 40: divergences replace the warning about halved steps
 		"a second mode, where tau": 10, // 40 of 40
 	} {
-		warning, count := regexp.MustCompile(pattern), 0
-		for _, v := range verdicts {
-			if slices.ContainsFunc(v.warnings, warning.MatchString) {
-				count++
-			}
-		}
-		if count < least {
-			t.Errorf("seeds %v: %d runs say %q, want at least %d", seeds, count, pattern, least)
+		if count := c.saying(pattern); count < least {
+			t.Errorf("%d runs say %q, want at least %d", count, pattern, least)
 		}
 	}
 
 	cfg := plan.DefaultConfig()
-	cfg.Seed = &seeds[0]
+	seed := testseed.Shift(1)
+	cfg.Seed = &seed
 	d, _ := sampled(t, x, cfg)
-	if whole, err := judge(d, nil); err != nil || !slices.Equal(whole.warnings, verdicts[0].warnings) {
-		t.Errorf("the harness sees %q, a run %q, %v", verdicts[0].warnings, whole.warnings, err)
+	if whole, err := judge(d, nil); err != nil || !slices.Equal(whole.warnings, c.runs[0].warnings) {
+		t.Errorf("the harness sees %q, a run %q, %v", c.runs[0].warnings, whole.warnings, err)
 	}
 }
 
 // TestUnstableStepInFunnel: the draws' tail shows nothing of the neck, but a trajectory has reached into it.
+// That is the evidence in 38 of the 200 runs with the seeds from 1001. Most others diverge or show the neck in their
+// tail, which takes precedence, and 4 are silently wrong. At those rates a bound fails with a probability below 0.001.
 func TestUnstableStepInFunnel(t *testing.T) {
-	x, err := matching("^normal-gamma$")
-	if err != nil {
-		t.Fatal(err)
-	}
-	seed, cfg := testseed.Shift(7), plan.DefaultConfig()
-	cfg.Seed = &seed
-	d, s := sampled(t, x[0], cfg)
-	v, err := judge(d, x[0].truths())
-	if err != nil || !v.wrong || s.Divergences > 0 || s.Halving.Neck != nil || len(v.warnings) != 1 ||
-		!strings.Contains(v.warnings[0], "b is centred and weakly identified") || !strings.Contains(v.warnings[0], "multiplier=lambda") {
-		t.Errorf("%+v, %+v, %d divergences, %v", v, s.Halving, s.Divergences, err)
+	c := measured(t, named(t, "normal-gamma"), routeNamed(byDefault), 1, 60)
+	const symptom = "b is centred and weakly identified, and a step"
+	found, advised := c.saying(symptom), c.saying(symptom+".*multiplier=lambda")
+	if silent := c.tally().wrongSilent; found < 3 || advised < found || silent > 6 {
+		t.Errorf("of 60 runs, %d report an unstable step, %d with its remedy, and %d are silently wrong", found, advised, silent)
 	}
 }
 

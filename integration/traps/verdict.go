@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/integration/exact"
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -108,8 +110,18 @@ type verdict struct {
 	far      bool // a probability is off by farFrom
 	mapped   bool // the run took a transport map
 	warnings []string
-	kernel   string // why it was chosen, if a map was tried; of many chains, the work of each
-	worst    string // describes the estimate with the most standard errors
+	kinds    []message.Kind // of the warnings, each once
+	kernel   string         // as the plan describes it; with many chains, also the work of each
+	worst    string         // describes the estimate with the most standard errors
+}
+
+func (v verdict) isSilent() bool { return v.wrong && len(v.warnings) == 0 }
+
+func (v *verdict) warn(kind message.Kind, text string) {
+	v.warnings = append(v.warnings, text)
+	if !slices.Contains(v.kinds, kind) {
+		v.kinds = append(v.kinds, kind)
+	}
 }
 
 // judge compares a run with the truths, and collects the warnings that drey run prints below its summary.
@@ -121,20 +133,34 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 	if err := summary.Explain(s, d, func() summary.Data { return summary.Data{} }); err != nil {
 		return v, err
 	}
-	v.warnings, v.mapped, v.kernel = summary.Advice(s), plan.HasMap(d.Run()), d.Run().Defaults["kernel"]
+	for _, w := range summary.Warnings(s) {
+		v.warn(w.Kind, w.Text)
+	}
+	v.mapped, v.kernel = plan.HasMap(d.Run()), d.Run().Settings.Kernel
+	if chosen := d.Run().Plan; chosen != nil {
+		v.kernel, _, _ = strings.Cut(chosen.Summary, ":")
+	}
 	if run := d.Run(); run.Settings.Chains > diag.FewChains {
 		chains, counts := int64(run.Settings.Chains), run.Counts
-		v.kernel = fmt.Sprintf("%d draws, %d + %d gradients", d.Len(store.Sampling), counts.WarmupLeapfrogs/chains, counts.Leapfrogs/chains)
+		v.kernel += fmt.Sprintf(", %d draws, %d + %d gradients", d.Len(store.Sampling), counts.WarmupLeapfrogs/chains, counts.Leapfrogs/chains)
 	}
+	err = v.compare(truths, func(name string, k int) ([][]float64, error) {
+		site, err := d.Site(name, store.Sampling)
+		if err != nil {
+			return nil, err
+		}
+		return site.Element(k)
+	})
+	return v, err
+}
+
+// compare records how far the draws are from the truths. element returns those of a site's element as [chain][draw].
+func (v *verdict) compare(truths []truth, element func(site string, k int) ([][]float64, error)) error {
 	most := 0.0
 	for _, t := range truths {
-		site, err := d.Site(t.Site, store.Sampling)
+		draws, err := element(t.Site, t.Element)
 		if err != nil {
-			return v, err
-		}
-		draws, err := site.Element(t.Element)
-		if err != nil {
-			return v, err
+			return err
 		}
 		got, off := t.estimate(draws)
 		v.wrong, v.far = v.wrong || !(off < wrongFrom), v.far || t.probability && math.Abs(got-t.Mean) >= farFrom
@@ -142,5 +168,5 @@ func judge(d results.Draws, truths []truth) (v verdict, err error) {
 			most, v.worst = off, fmt.Sprintf("%s: %.3g for %.3g, %.1f standard errors", t.Name, got, t.Mean, off)
 		}
 	}
-	return v, nil
+	return nil
 }
