@@ -278,8 +278,10 @@ bench-compare: ## compare the Go benchmarks with those of a commit: make bench-c
 	for i in 1 2 3 4 5 6; do (cd bench/out/ref && $(GOBENCH)) >>bench/out/ref.txt && $(GOBENCH) >>bench/out/here.txt || exit 1; done
 	go tool benchstat bench/out/ref.txt bench/out/here.txt
 
-traps: ## targets with exact answers, many built to mislead: runs that are right, wrong and warned, or wrong and silent; 7 CPU minutes; CORES=16 or 128 tests lockstep
-	go run ./integration/traps $(if $(CORES),-cores $(CORES))
+TRAPS_ROUTES = $(or $(ROUTES),$(CORES:%=chains-%))
+traps: ## count silent errors on targets with exact answers; MODELS, ROUTES, SEEDS, FIRST and COVER choose the runs (CONTRIBUTING.md)
+	go run ./integration/traps $(if $(MODELS),-models '$(MODELS)') $(if $(TRAPS_ROUTES),-routes '$(TRAPS_ROUTES)') \
+		$(SEEDS:%=-seeds %) $(FIRST:%=-first %) $(COVER:%=-cover %) $(ARGS)
 
 cover: ## coverage of the short tests
 	go test -short $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out ./...

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"io"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -63,5 +66,30 @@ func TestEveryCellBinds(t *testing.T) {
 		} else if p.stan == "" && !x.kind.isHealthy() {
 			t.Errorf("%s has no Stan program", x.name)
 		}
+	}
+}
+
+// TestSampleOfRoutes is a seeded sample of the table. The routes rows and xla cost ten times as much as most others, and
+// simulated targets ten times as much as fixed ones, so they get fewer cells.
+func TestSampleOfRoutes(t *testing.T) {
+	var quick []string
+	for _, r := range routes {
+		if !slices.Contains([]string{byNUTS, "rows", "xla"}, r.name) {
+			quick = append(quick, r.name)
+		}
+	}
+	onQuickRoutes := " -cover 1 -routes " + strings.Join(quick, ",")
+	for name, flags := range map[string]string{
+		"fixed": "-models fixed" + onQuickRoutes,
+		"simulated": "-models sceptical-prior-(minor|equal|slow-gradient),held-out-cauchy-effect,intercepts-centred" +
+			onQuickRoutes,
+		"costly":   "-models wide-component,spike-in-tail -cover 1 -routes rows,xla",
+		"reported": "-models reported -seeds 1",
+	} {
+		t.Run(name, func(t *testing.T) {
+			if err := run(t.Context(), strings.Fields(flags), io.Discard, t.Output()); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
