@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
@@ -53,6 +54,9 @@ func (c *command) pullFromCluster(ctx context.Context, f *clusterFlags, conn *cl
 	if err := f.pull(ctx, conn, run, dir); err != nil {
 		return clusterError(err)
 	}
+	if err := c.checkPulled(ctx, dir); err != nil {
+		return err
+	}
 	place, err := c.saveRun(ctx, dir, outputFlags{})
 	if err != nil {
 		return err
@@ -62,6 +66,21 @@ func (c *command) pullFromCluster(ctx context.Context, f *clusterFlags, conn *cl
 		c.note(fmt.Sprintf("%s is still running: %s has the draws so far", run, place))
 	}
 	return nil
+}
+
+// checkPulled records the checks of a finished run, if its model is available. A cluster makes none, and readers such as the
+// dashboard show only those that are stored.
+func (c *command) checkPulled(ctx context.Context, dir string) error {
+	stored, err := store.ReadRun(dir)
+	if err != nil || stored.State != store.Done {
+		return err
+	}
+	return c.withRun("pull", localLocation(dir), func(r *fitted.Run) error {
+		if !r.EnsureChecks(ctx) {
+			return nil
+		}
+		return store.SaveChecks(dir, r.Draws.Run())
+	})
 }
 
 func (c *command) pullArchived(ctx context.Context, url, dir string) error {

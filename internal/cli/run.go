@@ -208,7 +208,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 // withCheckedRun records the checks of a downloaded run, and calls f with it.
 func (c *command) withCheckedRun(ctx context.Context, dir string, planned *prepared.Sampler, f func(*fitted.Run) error) error {
 	return c.withRun("summary", localLocation(dir), func(r *fitted.Run) error {
-		if err := r.RecordChecks(ctx, planned); err != nil {
+		if err := r.RecordChecks(ctx, fitted.Checker{}, planned); err != nil {
 			return err
 		}
 		evidence.Ensure(r)

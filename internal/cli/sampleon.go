@@ -34,6 +34,8 @@ func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cf
 			return err
 		}
 		_ = conn.Remove(ctx, id, false) // if this fails, drey rm or the cluster's --keep will
-		return c.withRun("summary", localLocation(cfg.Dir), func(r *fitted.Run) error { return r.RecordSolverCheck(ctx, planned) })
+		return c.withRun("summary", localLocation(cfg.Dir), func(r *fitted.Run) error {
+			return r.RecordChecks(ctx, fitted.ConsoleChecker(), planned)
+		})
 	})
 }

@@ -6,9 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -24,17 +22,13 @@ func recordChecks(ctx context.Context, p *prepared.Sampler, w *store.BlockWriter
 	if err != nil {
 		return err
 	}
-	priors, tails := loo.CheckPriors(ctx, p.Model, p.Bundle, d), fitted.CheckTails(ctx, p, d)
-	solvers := tolerance.Check(ctx, p.Model, p.Bundle, d)
+	fitted.Checker{}.Check(ctx, p, d)
+	checked := d.Run()
 	diagnoseRejections(ctx, p, d, w)
-	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats an interrupted check of the priors
+	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats interrupted checks
 		return err
 	}
-	return w.Update(func(run *store.Run) {
-		run.PriorCheck = priors
-		run.TailCheck = tails
-		run.SolverCheck = solvers
-	})
+	return w.Update(func(run *store.Run) { run.SetChecks(checked) })
 }
 
 // recordEvidence adds the bridge sampling estimate to the description of a finished run. See recordChecks for

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -92,10 +92,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (
 	if err != nil {
 		return nil, err
 	}
-	if !p.Config.SkipPriorCheck {
-		d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
-		d.Run().SolverCheck = tolerance.Check(ctx, p.Model, p.Bundle, d)
-	}
+	fitted.SeriesChecker(p.Config, &f.checks).Check(ctx, p.Sampler, d)
 	return d, nil
 }
 

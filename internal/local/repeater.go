@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -110,7 +110,9 @@ func (p *sharedPlan) sample(ctx context.Context, program *chain.Program, start c
 		done(float64(c.Totals().Transitions) / float64(max(1, cfg.Warmup+cfg.Draws*cfg.Thin)))
 	}
 	mem.Run().State = store.Done
-	mem.Run().SolverCheck = tolerance.Check(ctx, p.Model, p.Bundle, mem)
+	totals := c.Totals()
+	mem.Run().Counts = store.RunCounts{Leapfrogs: totals.Leapfrogs, WarmupLeapfrogs: totals.WarmupLeapfrogs, Divergences: totals.Divergences}
+	fitted.ConsoleChecker().Check(ctx, p.Sampler, mem)
 	return mem, nil
 }
 

@@ -8,9 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -62,9 +60,7 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 		state, err := session.run(ctx, &run)
 		result := &Result{mem, state}
 		if err == nil {
-			mem.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, mem)
-			mem.Run().TailCheck = fitted.CheckTails(ctx, p, mem)
-			mem.Run().SolverCheck = tolerance.Check(ctx, p.Model, p.Bundle, mem)
+			fitted.Checker{}.Check(ctx, p, mem)
 			diagnoseSolvers(p, result)
 			diagnoseRejections(ctx, p, mem, blocks)
 			mem.Run().Evidence = evidence.Estimate(p, mem)

@@ -5,9 +5,7 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
@@ -36,9 +34,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []ui
 		program := compiled.WithSeed(run.Seed)
 		d, err := sample(ctx, prepared.Member{Sampler: p, Outlined: run}, program, p.Starts)
 		if err == nil {
-			d.Run().PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, d)
-			d.Run().TailCheck = fitted.CheckTails(ctx, p, d)
-			d.Run().SolverCheck = tolerance.Check(ctx, p.Model, p.Bundle, d)
+			fitted.Checker{}.Check(ctx, p, d)
 			err = errors.Join(use(d), d.Close())
 		}
 		if err = errors.Join(err, program.Close()); err != nil {

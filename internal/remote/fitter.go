@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -111,10 +111,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (
 	if err != nil {
 		return nil, err
 	}
-	if !p.Config.SkipPriorCheck {
-		d.Run().PriorCheck = f.checks.Check(ctx, p.Model, p.Bundle, d)
-		d.Run().SolverCheck = tolerance.Check(ctx, p.Model, p.Bundle, d)
-	}
+	fitted.SeriesChecker(p.Config, &f.checks).Check(ctx, p.Sampler, d)
 	return temporaryDraws{d, dir}, nil
 }
 

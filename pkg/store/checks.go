@@ -54,8 +54,17 @@ type TailCheck struct {
 	Draws int `json:"draws"` // per chain, at the time of the check
 	// MissedMass is the estimated share of the posterior beyond the draws. It is 0 unless chance can't explain it.
 	MissedMass Float `json:"missed_mass"`
-	// Parameter is the element or site in whose tails that mass lies; "" if it lies far out in all parameters at once.
+	// Parameter is the element or site in whose tails that mass lies; "" if it lies far out in several sites at once.
 	Parameter string `json:"parameter,omitempty"`
+	// Coarse says that the run's length allowed fewer directions than usual, or only a large mass to be found near the draws.
+	Coarse bool `json:"coarse,omitempty"`
+}
+
+// ChecksNotMade says why a run has no TailCheck or no SolverCheck. Each reason is a clause, or "" if none is known.
+type ChecksNotMade struct {
+	Draws   int    `json:"draws"` // per chain, at the time
+	Tails   string `json:"tails,omitempty"`
+	Solvers string `json:"solvers,omitempty"`
 }
 
 // SolverCheck is the result of reweighting some of a run's draws to the density that more accurate solvers give.
@@ -91,6 +100,19 @@ func (r *Run) CurrentPriorCheck(draws int) *PriorCheck {
 		return nil
 	}
 	return r.PriorCheck
+}
+
+// SetChecks replaces the results of all checks of the draws by those of another description.
+func (r *Run) SetChecks(from *Run) {
+	r.PriorCheck = from.PriorCheck
+	r.TailCheck = from.TailCheck
+	r.SolverCheck = from.SolverCheck
+	r.ChecksNotMade = from.ChecksNotMade
+}
+
+// SaveChecks is SetChecks for run.json of a directory that no process writes.
+func SaveChecks(dir string, from *Run) error {
+	return amendRun(dir, func(run *Run) { run.SetChecks(from) })
 }
 
 // SavePriorCheck records a check in run.json of a directory that no process writes.

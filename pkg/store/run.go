@@ -104,6 +104,8 @@ type Run struct {
 	TailCheck *TailCheck `json:"tail_check,omitempty"`
 	// SolverCheck is nil if the log density calls no solver, and until the draws have been checked. It is valid like TailCheck.
 	SolverCheck *SolverCheck `json:"solver_check,omitempty"`
+	// ChecksNotMade is nil until the draws have been checked, and in runs of earlier versions. It is valid like TailCheck.
+	ChecksNotMade *ChecksNotMade `json:"checks_not_made,omitempty"`
 	// Plan is nil in runs from before it was recorded.
 	Plan *Plan `json:"plan,omitempty"`
 	// ModeSearch is nil for a variational fit, and for a run of an earlier version that made no search.

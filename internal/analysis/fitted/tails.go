@@ -4,103 +4,166 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/analysis/tails"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/audit/tails"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
+// Resource bounds of the check for unexplored tails. Seconds are static estimates, never measurements.
 const (
-	fewestTailDraws   = 400 // of all chains; with fewer, a tenth of the mass could go unreported
-	mostTailDimension = 100
-	gradientsPerProbe = 50 // of the run, for each evaluation of the check: it then adds at most 2 % to them
-	lpTolerance       = 0.1
-	// A lockstep run has too few gradients for that rule. It is checked anyway if that is estimated to take less than this,
-	// on the one core that the check uses.
-	quickTailSeconds = 2
+	tailShare = 0.015 // of the run's cost, for screening
+	// fewestTailEvaluations screen about 30 lines, however cheap the run was. mostTailSeconds takes precedence: the check has
+	// one core, and the run may have had a cluster or a GPU.
+	fewestTailEvaluations = 100
+	mostTailSeconds       = 30
+
+	evaluationsPerGradient = 2
+	compileSeconds         = 0.1  // that any run spends
+	secondsPerValue        = 1e-7 // to store and summarise an element of a draw
+	callSeconds            = 5e-7 // of an evaluation, besides its operations
 )
 
-// CheckTails looks for posterior mass beyond the draws d of a plan: see package tails. It returns nil if the check does
-// not apply or fails, since the run is worth having without it.
-func CheckTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (check *store.TailCheck) {
-	if !canCheckTails(p, d) {
-		return nil
-	}
-	if err := chain.Guard(func() (err error) {
-		check, err = checkTails(ctx, p, d)
-		return err
-	}); err != nil {
-		return nil
-	}
-	return check
-}
-
-func canCheckTails(p *prepared.Sampler, d results.Draws) bool {
-	run, dimension := d.Run(), p.Bundle.Manifest.Dimension
-	traits, gradients := settings.TraitsOf(run.Settings.Kernel), run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs
-	if p.UsesMap { // a faster sampler must not lose the check that NUTS would have had
-		gradients = max(gradients, int64(2*plan.TypicalSteps*run.Settings.Chains*d.Len(store.Sampling)))
-	}
-	if traits.Lockstep && float64(tails.Cost(dimension))*p.GradientSeconds() < quickTailSeconds {
-		gradients = math.MaxInt64
-	}
-	return !traits.Variational && p.Bundle.Unconstrain != nil &&
-		run.Settings.Engine == engines.Wasm && run.Settings.Chains*d.Len(store.Sampling) >= fewestTailDraws &&
-		dimension > 0 && dimension <= mostTailDimension && int64(tails.Cost(dimension))*gradientsPerProbe <= gradients
-}
-
+// checkTails looks for posterior mass beyond the draws d of a plan: see package tails. An error says why it could not.
 func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *store.TailCheck, err error) {
-	positions, err := NewPositions(p, d)
-	if err != nil {
+	run, manifest := d.Run(), &p.Bundle.Manifest
+	if err := tailsUnavailable(p, run); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, positions.Close()) }()
 	density, err := p.OpenLogDensity()
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, density.Close()) }()
-
-	var failed error
-	n := d.Len(store.Sampling)
-	posterior := tails.Posterior{LogDensity: density.At, Draws: n * d.Run().Settings.Chains, Draw: func(i int) []float64 {
-		x, err := positions.At(i/n, i%n)
-		if failed = cmp.Or(failed, err, ctx.Err()); failed != nil {
-			return make([]float64, p.Bundle.Manifest.Dimension)
-		}
-		return x
-	}}
-	posterior.Strays = p.Config.Traits().Tempers()
-	if err := reproducesLP(posterior, d); err != nil {
+	defer func() { err = cmp.Or(density.Close(), err) }() // a failed evaluation explains any other error
+	positions, err := results.OpenPositions(wasm.Engine{}, p.Bundle.Unconstrain, p.Model.Columns, d)
+	if err != nil {
 		return nil, err
 	}
-	missed, check := tails.Find(posterior), &store.TailCheck{Draws: n}
-	if missed.Mass > 0 {
-		check.MissedMass, check.Parameter = store.Float(missed.Mass), prepared.CoordinateLabel(&p.Bundle.Manifest, missed.Axis)
+	defer func() { err = errors.Join(err, positions.Close()) }()
+
+	var unread error
+	n := d.Len(store.Sampling)
+	posterior := tails.Posterior{Draws: n * run.Settings.Chains, Strays: p.Config.Traits().Tempers()}
+	posterior.LogDensity = func(x []float64) float64 {
+		if ctx.Err() != nil {
+			return math.NaN()
+		}
+		return density.At(x)
 	}
-	return check, failed
+	posterior.Draw = func(i int) (x []float64) {
+		if unread == nil && ctx.Err() == nil {
+			if x, unread = positions.At(i/n, i%n); unread == nil {
+				return x
+			}
+		}
+		return make([]float64, manifest.Dimension)
+	}
+	names, covered := []string{}, 0
+	for _, site := range manifest.Sites {
+		if hasTails(site) {
+			names = append(names, publicName(site))
+			posterior.Sites = append(posterior.Sites, tails.Site{Offset: site.Offset, Size: site.UnconstrainedSize})
+			covered += site.UnconstrainedSize
+		}
+	}
+	found, err := tails.Find(posterior, tailBudget(run, posterior.Draws, manifest.Dimension, density.Seconds()))
+	if found.Mass > 0 && covered == manifest.Dimension && storesExactLP(p) {
+		err = reproducesLP(posterior, d)
+	}
+	check := &store.TailCheck{Draws: n, MissedMass: store.Float(found.Mass), Coarse: found.Coarse}
+	switch {
+	case found.Mass == 0:
+	case found.Axis != tails.Several:
+		check.Parameter = prepared.CoordinateLabel(manifest, found.Axis)
+	case found.Site != tails.Several:
+		check.Parameter = names[found.Site]
+	}
+	return check, cmp.Or(context.Cause(ctx), unread, err)
+}
+
+// tailsUnavailable says why a run's draws are not positions of a Markov chain, or returns nil.
+func tailsUnavailable(p *prepared.Sampler, run *store.Run) error {
+	switch {
+	case p.Config.IsVariational():
+		return errors.New(results.IsApproximation)
+	case p.Bundle.Unconstrain == nil:
+		return errors.New("the model can't map its draws to unconstrained space")
+	}
+	for _, site := range p.Bundle.Manifest.Sites {
+		if site.IsLatent() && site.UnconstrainedSize > 0 && run.Schema.Site(site.Name) == nil {
+			return fmt.Errorf("the run did not store the draws of %s", site.Name)
+		}
+	}
+	return nil
+}
+
+// hasTails reports whether a site has coordinates to move along. An angle is periodic, and the draws of a unit vector lack
+// its length, so the density around either would look unexplored.
+func hasTails(site model.SiteInfo) bool {
+	compact := func(name string) bool { return strings.Contains(site.Constraint, name) }
+	return site.IsLatent() && !site.Drawn &&
+		!slices.ContainsFunc([]string{structure.Circular, dist.UnitVector.String(), "unit_vector"}, compact)
+}
+
+// publicName returns the name that users know a site by: that of the site which an auxiliary one stands for.
+func publicName(site model.SiteInfo) string {
+	if site.Kind == model.Auxiliary {
+		return strings.TrimSuffix(site.Name, "_base")
+	}
+	return site.Name
+}
+
+// tailBudget returns the evaluations that the check may spend on a run with the given draws of all chains. seconds bounds one
+// evaluation, and is +Inf if that is unknown.
+func tailBudget(run *store.Run, draws, dimension int, seconds float64) int {
+	if math.IsInf(seconds, 1) {
+		seconds = plan.UnknownSeconds
+	}
+	seconds += callSeconds + float64(plan.PlainSeconds*float64(dimension))
+	// The gradients of a Gibbs block, a surrogate or a subsample cost far less than one of the whole density.
+	cost := float64(draws)
+	if settings.TraitsOf(run.Settings.Kernel).Likelihood == settings.FullLikelihood && run.Settings.Gibbs == "" {
+		cost = max(cost, float64(evaluationsPerGradient*(run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs)))
+	}
+	cost += (compileSeconds + float64(secondsPerValue*float64(draws)*float64(dimension))) / seconds
+	return int(min(max(tailShare*cost, fewestTailEvaluations), mostTailSeconds/seconds))
+}
+
+// storesExactLP reports whether the statistic lp is the model's whole log density, in f64 and in its own coordinates.
+func storesExactLP(p *prepared.Sampler) bool {
+	c := &p.Config
+	return p.Model.Precision() == model.F64 && c.Traits().Likelihood == settings.FullLikelihood && c.Gibbs == "" &&
+		len(c.Transport.Text) == 0
 }
 
 // reproducesLP fails unless the density differs from the stored lp by a constant. It does not where the draws don't
-// determine the sampler's positions, as with a unit vector.
+// determine the sampler's positions, as under an imported transform that has no inverse.
 func reproducesLP(p tails.Posterior, d results.Draws) error {
+	// A lost normal coordinate changes lp with a standard deviation of 0.7, and rounding by far less than the tolerance.
+	const draws, lpTolerance = 8, 0.1
 	lp, err := d.Stat("lp", store.Sampling)
 	if err != nil {
 		return err
 	}
-	n, offsets := d.Len(store.Sampling), make([]float64, tails.Probes)
-	for k := range offsets {
-		i := k * p.Draws / len(offsets)
-		offsets[k] = p.LogDensity(p.Draw(i)) - lp.At(i/n, i%n)
+	n, low, high := d.Len(store.Sampling), math.Inf(1), math.Inf(-1)
+	for k := range draws {
+		i := k * p.Draws / draws
+		if offset := p.LogDensity(p.Draw(i)) - lp.At(i/n, i%n); !math.IsNaN(offset) && !math.IsInf(offset, 0) {
+			low, high = min(low, offset), max(high, offset)
+		}
 	}
-	if spread := slices.Max(offsets) - slices.Min(offsets); math.IsNaN(spread) || spread > lpTolerance {
+	if high-low > lpTolerance {
 		return errors.New("the stored draws do not reproduce the sampler's log density")
 	}
 	return nil

@@ -110,8 +110,10 @@ func (k *priorChecker) check(ctx context.Context, out *store.PriorCheck) error {
 	if err := k.possible(); err != nil {
 		return err
 	}
+	var uncorrected error // the draws are then checked as they are, which can show a conflict but not exclude one
 	if k.wantsResponse() {
-		if d, err := k.openResponse(); err == nil { // otherwise the draws are checked as they are
+		var d *responseDraws
+		if d, uncorrected = k.openResponse(); uncorrected == nil {
 			defer d.Close()
 			k.draws = d
 		}
@@ -126,6 +128,9 @@ func (k *priorChecker) check(ctx context.Context, out *store.PriorCheck) error {
 		return err
 	}
 	k.record(found, out)
+	if uncorrected != nil && len(out.Conflicts) == 0 {
+		return fmt.Errorf("the fit may be too narrow, and could not be corrected: %w", uncorrected)
+	}
 	if out.Checked = len(out.Priors) > 0; !out.Checked {
 		out.Reason = "no prior could be tested"
 		if len(k.priors) == 0 {

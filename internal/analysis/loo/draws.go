@@ -39,8 +39,8 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	run.Files, run.Schema, run.State, run.Digest = nil, store.Schema{Sites: sites}, store.Running, e.density.Digest()
 	run.Cluster, run.Error, run.Warmup, run.MadeBy, run.StoppedAfter, run.Segments = "", "", nil, nil, "", 0
 	run.Seconds, run.Counts, run.Created = store.Seconds{}, store.RunCounts{}, time.Now().UTC().Format(time.RFC3339)
-	run.PriorCheck, run.TailCheck, run.ModeSearch = nil, nil, nil
-	run.SolverCheck = nil
+	run.SetChecks(&store.Run{})
+	run.ModeSearch = nil
 	run.Settings = store.Settings{Chains: e.chains, Draws: e.draws, Thin: run.Settings.Thin, Precision: run.Settings.Precision, Engine: engines.Wasm}
 	if dir == "" {
 		m := results.NewMemory(run)

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -12,8 +13,8 @@ const (
 	ReasonNotTopLevel  = "flat, hierarchical, or part of the likelihood's statements"
 	ReasonFlat         = "flat wherever there are draws"
 	ReasonNaturalLimit = "uniform, with draws up to a natural limit"
-	ReasonReachesBound = "uniform, with draws up to a bound"
-	ReasonNoOptimum    = "dominant, and no optimum of the likelihood was found to compare with"
+	ReasonReachesBound = results.PriorReachesBound
+	ReasonNoOptimum    = results.PriorWithoutOptimum
 )
 
 // findings are the results of the tests of a check.

@@ -76,6 +76,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()}, {"lockstep", s.lockstepObject()},
 		{"kernel", run.Settings.Kernel}, {"thin", run.Settings.Thin}, {"plan", plan}, {"solver_check", solverCheck},
+		{"checks", s.checksObject()},
 	} {
 		if f.value == nil { // does not apply to this run
 			continue

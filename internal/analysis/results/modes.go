@@ -3,7 +3,9 @@ package results
 import (
 	"fmt"
 	"math"
+	"slices"
 
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -18,7 +20,8 @@ type OtherMode struct {
 	// Mixed says that the chains often move between the two modes, or all stay in one.
 	Mixed bool `json:"mixed"`
 
-	joined bool // the draws peak between the two optima, which are therefore bumps of one mode
+	joined    bool // the draws peak between the two optima, which are therefore bumps of one mode
+	plausible bool // a kernel that weighs modes gave it this share, and Mass is no evidence against that
 }
 
 // shareTolerance is the factor by which the draws may contradict an estimated mass. Where chains move between modes, they
@@ -38,20 +41,32 @@ func (m OtherMode) Matters() bool {
 
 // Missed reports whether the draws misrepresent the mode's mass, or that of the heaviest one.
 func (m OtherMode) Missed() bool {
-	return m.Matters() && (!m.Mixed || m.unvisited() || m.Share < m.Mass/shareTolerance || 1-m.Share < (1-m.Mass)/shareTolerance)
+	return m.Matters() && !m.plausible && (!m.Mixed || m.unvisited() || m.Share < m.Mass/shareTolerance || 1-m.Share < (1-m.Mass)/shareTolerance)
 }
 
-// ModesOf compares the modes that a run's search found with its draws.
+// MayLackHeavierMode reports whether the search kept finding new optima, and the kernel does not look for modes itself.
+func (s *Summary) MayLackHeavierMode() bool {
+	search := s.Run.ModeSearch
+	return s.Run.Schema.SampleStats && search != nil && search.Incomplete && !weighsModes(s.Run)
+}
+
+// weighsModes reports whether a run tempers all of its parameters.
+func weighsModes(run *store.Run) bool {
+	return settings.TraitsOf(run.Settings.Kernel).Tempers() && run.Settings.Gibbs == ""
+}
+
+// ModesOf compares the modes that a run's search found with its draws. It omits those whose parameters were not stored.
 func ModesOf(d Draws) (modes []OtherMode, _ error) {
 	search := d.Run().ModeSearch
 	if search == nil || d.Len(store.Sampling) == 0 {
 		return nil, nil
 	}
 	for _, found := range search.Others {
-		if len(found.Parameters) == 0 {
+		stored := slices.IndexFunc(found.Parameters, func(p store.ModeParameter) bool { return d.Run().Schema.Site(p.Site) != nil })
+		if stored < 0 {
 			continue
 		}
-		p := found.Parameters[0]
+		p := found.Parameters[stored]
 		site, err := d.Site(p.Site, store.Sampling)
 		if err != nil {
 			return nil, err
@@ -61,11 +76,29 @@ func ModesOf(d Draws) (modes []OtherMode, _ error) {
 			return nil, err
 		}
 		mass := max(math.SmallestNonzeroFloat64, 1/(1+math.Exp(-float64(found.LogMassRatio))))
-		share, mixed := visits(draws, float64(p.Main), float64(p.Value))
-		joined := mixed && peaksBetween(draws, float64(p.Main), float64(p.Value))
-		modes = append(modes, OtherMode{found, store.Float(mass), store.Float(share), mixed, joined})
+		mode := compareMode(draws, float64(p.Main), float64(p.Value), mass, weighsModes(d.Run()))
+		mode.OtherMode = found
+		modes = append(modes, mode)
 	}
 	return modes, nil
+}
+
+// minExpected is the number of draws that a mode's mass must promise before their absence is evidence: by chance it has
+// the probability exp(-minExpected).
+const minExpected = 5
+
+// compareMode compares the draws of a parameter, by chain, with its values in two modes and the second one's mass.
+//
+// tempered draws have their own diagnostics of mixing, and the order of SMC particles says nothing about it. Where they
+// visit both modes often, they weigh them better than Laplace's method does.
+func compareMode(draws [][]float64, main, other, mass float64, tempered bool) OtherMode {
+	counts, mixed := visits(draws, main, other)
+	total := float64(max(1, counts[0]+counts[1]))
+	m := OtherMode{Mass: store.Float(mass), Share: store.Float(float64(counts[1]) / total), Mixed: mixed || tempered}
+	m.joined = m.Mixed && peaksBetween(draws, main, other)
+	tooLightToShow := mass*total < minExpected && counts[1] < counts[0]
+	m.plausible = tempered && (min(counts[0], counts[1]) >= minAtCentre || tooLightToShow)
+	return m
 }
 
 // String compares the mode with the heaviest one.
@@ -98,11 +131,10 @@ func roughPercent(share float64) string {
 // minSwitches between two modes give their shares to about 0.05.
 const minSwitches = 100
 
-// visits returns Share and Mixed, given the centres of two modes. It counts the draws beyond each centre, on the side away
-// from the other. That is half of a mode's draws, and excludes the other's tail.
-func visits(draws [][]float64, main, other float64) (share float64, mixed bool) {
-	var counts [2]int
-	switches := 0
+// visits returns the draws in each of two modes, given their centres, and Mixed. It counts the draws beyond each centre, on
+// the side away from the other. That is half of a mode's draws, and excludes the other's tail.
+func visits(draws [][]float64, main, other float64) (counts [2]int, mixed bool) {
+	switches, pairs := 0, 0
 	for _, chain := range draws {
 		last := -1
 		for _, x := range chain {
@@ -114,12 +146,17 @@ func visits(draws [][]float64, main, other float64) (share float64, mixed bool) 
 			if counts[mode]++; last == 1-mode {
 				switches++
 			}
+			if last >= 0 {
+				pairs++
+			}
 			last = mode
 		}
 	}
 	// The few draws of a light mode can't bring many switches.
 	needed := min(minSwitches, min(counts[0], counts[1])/2)
-	return float64(counts[1]) / float64(max(1, counts[0]+counts[1])), switches >= needed
+	// Nor can the first draw of a chain, and many short chains consist largely of those.
+	observable := float64(max(1, pairs)) / float64(max(1, counts[0]+counts[1]))
+	return counts, float64(switches) >= observable*float64(needed)
 }
 
 // minAtCentre draws near an optimum show that the chains reach it.

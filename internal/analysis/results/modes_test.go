@@ -42,9 +42,46 @@ func TestMissedModes(t *testing.T) {
 				draws[chain] = append(draws[chain], x)
 			}
 		}
-		share, mixed := visits(draws, 0, 4)
-		if m := (OtherMode{Mass: c.mass, Share: store.Float(share), Mixed: mixed, joined: peaksBetween(draws, 0, 4)}); m.Missed() != c.missed {
-			t.Errorf("%s: missed is %v, with the share %v; mixed: %v", c.name, m.Missed(), share, mixed)
+		if m := compareMode(draws, 0, 4, float64(c.mass), false); m.Missed() != c.missed {
+			t.Errorf("%s: missed is %v, with the share %v; mixed: %v", c.name, m.Missed(), m.Share, m.Mixed)
+		}
+	}
+}
+
+// TestModesOfOtherKernels has modes at 0 and 20, in the draws of tempering, SMC and many short chains.
+func TestModesOfOtherKernels(t *testing.T) {
+	random := rand.New(rand.NewPCG(testseed.Shift(1), 3))
+	independent := func(int, int) bool { return random.Float64() < 0.3 }
+	first := func(n int) func(int, int) bool { return func(_, draw int) bool { return draw < n } }
+	for _, c := range []struct {
+		name             string
+		chains, draws    int
+		mass             float64
+		inOther          func(chain, draw int) bool
+		tempered, missed bool
+	}{
+		{"particles in the order of their ancestors", 4, 1000, 0.3, first(300), true, false},
+		{"lighter than Laplace's method says", 4, 1000, 0.45, first(50), true, false},
+		{"too light for a short run", 2, 250, 0.004, first(0), true, false},
+		{"lost by the particles", 4, 1000, 0.05, first(0), true, true},
+		{"negligible, with all particles", 4, 1000, 1e-9, first(1000), true, true},
+		{"short chains", 128, 32, 0.3, independent, false, false},
+		{"very short chains", 128, 4, 0.3, independent, false, false},
+		{"chains of two draws", 512, 2, 0.3, independent, false, false},
+		{"short chains that never switch", 128, 4, 0.3, func(chain, _ int) bool { return chain < 64 }, false, true},
+	} {
+		draws := make([][]float64, c.chains)
+		for chain := range draws {
+			for draw := range c.draws {
+				x := random.NormFloat64()
+				if c.inOther(chain, draw) {
+					x += 20
+				}
+				draws[chain] = append(draws[chain], x)
+			}
+		}
+		if m := compareMode(draws, 0, 20, c.mass, c.tempered); m.Missed() != c.missed {
+			t.Errorf("%s: missed is %v, with the share %v; mixed: %v", c.name, m.Missed(), m.Share, m.Mixed)
 		}
 	}
 }

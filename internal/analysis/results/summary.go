@@ -34,6 +34,7 @@ type Summary struct {
 	Tempering   *Tempering   // nil unless the kernel is tempering or SMC
 	Lockstep    *Lockstep    // nil unless the chains warmed up in lockstep, and have draws
 	Modes       []OtherMode  // those of Run.ModeSearch
+	SharedStart string       // why R-hat can't reveal another mode, as a clause; "" if it can
 	KernelNote  string       // the kernel's own phrase for the last line; "" if it has none
 	Superchains int          // number of groups for nested R-hat; 0 for ordinary R-hat
 	Parameters  []Parameter  // without auxiliary sites, unless Settings.Save names them
@@ -133,6 +134,7 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 		if s.Modes, err = ModesOf(d); err != nil {
 			return nil, err
 		}
+		s.SharedStart = sharedStart(d, s.Lockstep)
 	}
 	if err := s.describeAll(d, diverged, brief); err != nil {
 		return nil, err

@@ -101,6 +101,9 @@ func evaluate(ctx context.Context, m prepared.Model, b *model.Bundle, d results.
 		positions = append(positions, x)
 		logWeights = append(logWeights, accurate-sampled)
 	}
+	if 2*len(positions) < count {
+		return nil, nil, errors.New("the log density of most draws is not finite")
+	}
 	return positions, logWeights, nil
 }
 

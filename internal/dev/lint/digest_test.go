@@ -17,7 +17,7 @@ var outsideDigest = []string{
 	// These schedule chains, and carry or store their draws.
 	"internal/cluster", "pkg/fields", "pkg/store", "pkg/transport",
 	// These read finished draws.
-	"internal/analysis",
+	"internal/analysis", "internal/sampler/audit/tails",
 	// These compute no numbers of a run.
 	"internal/cachedir", "internal/concurrent", "internal/freemem", "internal/memo", "internal/version",
 }

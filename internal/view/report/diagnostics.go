@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -20,7 +21,20 @@ import (
 
 // diagnostics returns what the checks of a run found, and a table of their values.
 func diagnostics(s *results.Summary) []Block {
-	return append(verdict(s), convergenceTable(s))
+	return append(verdict(s), convergenceTable(s), checksTable(s))
+}
+
+// checksTable says which checks of the posterior passed, failed or were not made.
+func checksTable(s *results.Summary) Block {
+	t := &Table{Header: []string{"Check", "Result", "Reason"}, Prose: true}
+	for _, c := range s.Checks() {
+		result := strings.ReplaceAll(string(c.Status), "_", " ")
+		if c.Coarse {
+			result += " (coarse)"
+		}
+		t.Rows = append(t.Rows, []string{strings.ToUpper(c.Title[:1]) + c.Title[1:], result, c.Reason})
+	}
+	return Block{Table: t, Caption: "Checks of the posterior."}
 }
 
 // verdict returns the warnings about a run. If there are none it says which checks were made and which were not, since
@@ -40,17 +54,10 @@ func verdict(s *results.Summary) []Block {
 		return out
 	}
 	names := samplerChecks(s)
-	if search := s.Run.ModeSearch; search != nil && s.Run.Schema.SampleStats && search.Failed < search.Searches {
-		names = append(names, "other modes")
-	}
-	if s.TailCheck() != nil {
-		names = append(names, "unexplored tails")
-	}
-	if s.SolverCheck() != nil {
-		names = append(names, "solver tolerances")
-	}
-	if check := s.PriorCheck(); check.Checked && summary.UncheckedPriors(s) == "" {
-		names = append(names, "prior-data conflict")
+	for _, c := range s.Checks() {
+		if c.Status == results.Passed {
+			names = append(names, c.Title)
+		}
 	}
 	if names == nil {
 		return []Block{{Text: sentences("No check applies to these draws.", priors)}}

@@ -2,10 +2,8 @@ package summary
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -72,16 +70,9 @@ func PriorCheck(s *results.Summary) string {
 // UncheckedPriors names the priors that could not be tested and may hide a conflict; "" for none.
 func UncheckedPriors(s *results.Summary) string {
 	if check := s.PriorCheck(); check != nil {
-		return notChecked(mayHideConflict(check))
+		return notChecked(results.MayHideConflict(check))
 	}
 	return ""
-}
-
-// mayHideConflict returns the unchecked priors other than those that most models have, such as hierarchical ones.
-func mayHideConflict(check *store.PriorCheck) []store.UncheckedPrior {
-	return slices.DeleteFunc(slices.Clone(check.Unchecked), func(u store.UncheckedPrior) bool {
-		return u.Reason != loo.ReasonReachesBound && u.Reason != loo.ReasonNoOptimum
-	})
 }
 
 // notChecked lists priors by the reason why they were not checked; "" for none.

@@ -37,7 +37,7 @@ func checkCells(s *results.Summary) []any {
 
 // suspectSites returns the sites that UncheckedPriors names.
 func suspectSites(check *store.PriorCheck) (sites []string) {
-	for _, u := range mayHideConflict(check) {
+	for _, u := range results.MayHideConflict(check) {
 		sites = append(sites, u.Site)
 	}
 	return sites

@@ -18,6 +18,8 @@ func foundModesWarning(s *results.Summary) string {
 	var text string
 	var named store.ModeParameter
 	switch {
+	case modeWeightWarning(s) != "": // bridge sampling gives better masses
+		return ""
 	case len(missed) > 0:
 		// Draws that are all in a light mode are on its side of several others too: name the one that has most of them.
 		m := missed[0]
@@ -39,10 +41,13 @@ func foundModesWarning(s *results.Summary) string {
 		if search.Incomplete {
 			text += "; a heavier one may exist"
 		}
-	case search != nil && search.Incomplete && len(s.Modes) > 0:
+	case s.MayLackHeavierMode() && len(s.Modes) > 0:
 		named = s.Modes[0].Parameters[0]
 		text = fmt.Sprintf("The posterior has many modes, which differ in %s: %d searches ended in %d, and a heavier one may exist",
 			named.Label, search.Searches, search.Optima)
+	case s.MayLackHeavierMode():
+		named.Label = "the parameters"
+		text = "The posterior has many modes: " + s.ModesOutcome().Reason
 	default:
 		return lockstepModeWarning(s)
 	}
@@ -62,10 +67,15 @@ func inLocalMode(s *results.Summary, site string, element int) bool {
 	})
 }
 
-// modeNotes returns a note on the heaviest other mode, if it matters and the draws represent it.
+// modeNotes returns a note if nothing could have revealed another mode. Otherwise it returns one on the heaviest other mode, if
+// that matters and the draws represent it. Tempering lists its modes itself.
 func modeNotes(s *results.Summary) []string {
+	if outcome := s.ModesOutcome(); outcome.Status == results.NotMade && s.SharedStart != "" && s.Draws > 0 {
+		return []string{fmt.Sprintf("Note: %s, so R-hat may not reveal other modes, and the check for those was not made: %s.",
+			s.SharedStart, outcome.Reason)}
+	}
 	i := slices.IndexFunc(s.Modes, results.OtherMode.Matters)
-	if i < 0 || foundModesWarning(s) != "" {
+	if i < 0 || s.Tempering != nil || foundModesWarning(s) != "" {
 		return nil
 	}
 	return []string{fmt.Sprintf("Note: the posterior has %s; the chains move between them.", s.Modes[i])}

@@ -5,27 +5,37 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // tailWarning reports posterior mass beyond the range of the draws; "" where none was found, or a mode explains it.
 func tailWarning(s *results.Summary) string {
-	check := s.TailCheck()
-	if check == nil || !(check.MissedMass > 0) || modeWeightWarning(s) != "" {
+	if s.TailsOutcome().Status != results.Failed || s.ModesOutcome().Status == results.Failed {
 		return ""
-	}
-	where := "far out in several parameters at once"
-	if check.Parameter != "" {
-		where = "in the tails of " + check.Parameter
 	}
 	set := &s.Run.Settings
 	traits, do := settings.TraitsOf(set.Kernel), s.Style.Sprintf("--kernel tempering")
 	if traits.Tempering == settings.ParallelTempering {
 		do = s.Style.Sprintf("--reach %g and more --replicas", 10*set.Reach)
 	}
-	draws, why := "all", "no chain went there"
-	if traits.Tempers() { // see tails.Posterior.Strays
-		draws, why = "nearly all", "the chains rarely went there"
+	why := "no chain went there"
+	if traits.Tempers() {
+		why = "the chains rarely went there"
 	}
-	return fmt.Sprintf("About %.0f %% of the posterior lies beyond %s draws, %s: %s, so intervals are too narrow; run again with %s.",
-		100*float64(check.MissedMass), draws, where, why, do)
+	return fmt.Sprintf("About %s: %s, so intervals are too narrow; run again with %s.", s.MissedTail(), why, do)
+}
+
+// explainsTails reports whether missed tails may be a symptom of another warning. They are none of a run's length, if its
+// chains mix and should have had several effective draws there.
+func explainsTails(s *results.Summary, w message.Warning) bool {
+	const expectedDraws = 3 // which chance withholds from one run in 20
+	check := s.TailCheck()
+	switch {
+	case w.Text == "":
+		return false
+	case check == nil || (w.Kind != message.RHat && w.Kind != message.ESS):
+		return true
+	}
+	ess := s.MinESS()
+	return !(ess >= essPerChain && ess*float64(check.MissedMass) >= expectedDraws)
 }

@@ -106,7 +106,7 @@ func samplerWarnings(s *results.Summary) []message.Warning {
 	if diverged == "" && mixed.Text == "" {
 		all = append(all, warn(message.EBFMI, ebfmiWarning(s)))
 	}
-	if !slices.ContainsFunc(all, func(w message.Warning) bool { return w.Text != "" }) { // else missed tails are a symptom
+	if !slices.ContainsFunc(all, func(w message.Warning) bool { return explainsTails(s, w) }) {
 		all = append(all, warn(message.UnexploredTails, tailWarning(s)))
 	}
 	return append(all, warn(message.WarmupDeadline, deadlineWarning(s)))

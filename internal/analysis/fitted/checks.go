@@ -1,0 +1,143 @@
+package fitted
+
+import (
+	"context"
+	"errors"
+
+	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/analysis/tolerance"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Checker makes the checks that follow sampling: of the priors, the tails and the solvers. Every way of sampling calls
+// it, and its zero value makes them all.
+type Checker struct {
+	// SkipPriors, SkipTails and SkipSolvers are the reasons to leave out a check, which the run then records.
+	SkipPriors, SkipTails, SkipSolvers string
+
+	priors *loo.PriorChecks // shares compiled programs between runs; may be nil
+}
+
+// SeriesChecker returns the Checker for the fits of one model to many data sets.
+func SeriesChecker(cfg plan.Config, priors *loo.PriorChecks) Checker {
+	if cfg.SkipPriorCheck {
+		const reason = "refits are not checked"
+		return Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
+	}
+	// That check compiles two programs, which takes longer than a small fit.
+	return Checker{SkipTails: "the fits of many data sets leave it out, for speed", priors: priors}
+}
+
+// Check checks the draws d of a plan, and sets the results in their description in memory. It keeps those that are
+// already recorded for these draws. What prevents a check is its reason and no error: the run is worth having without it.
+func (c Checker) Check(ctx context.Context, p *prepared.Sampler, d results.Draws) {
+	run, draws := d.Run(), d.Len(store.Sampling)
+	missing, notMade := missingChecks(d), results.NotMadeFor(run, draws)
+	switch {
+	case !missing.priors:
+	case c.SkipPriors != "":
+		run.PriorCheck = loo.NotChecked(d, c.SkipPriors)
+	case c.priors != nil:
+		run.PriorCheck = c.priors.Check(ctx, p.Model, p.Bundle, d)
+	default:
+		run.PriorCheck = loo.CheckPriors(ctx, p.Model, p.Bundle, d)
+	}
+	switch {
+	case !missing.tails:
+	case c.SkipTails != "":
+		run.TailCheck, notMade.Tails = nil, c.SkipTails
+	default:
+		if err := chain.Guard(func() (err error) {
+			run.TailCheck, err = checkTails(ctx, p, d)
+			return err
+		}); err != nil {
+			run.TailCheck, notMade.Tails = nil, err.Error()
+		}
+	}
+	switch {
+	case !missing.solvers:
+	case c.SkipSolvers != "":
+		run.SolverCheck, notMade.Solvers = nil, c.SkipSolvers
+	default:
+		if run.SolverCheck = tolerance.Check(ctx, p.Model, p.Bundle, d); run.SolverCheck == nil {
+			notMade.Solvers = "the log density calls no solver"
+		}
+	}
+	run.ChecksNotMade = &notMade
+}
+
+// checkSet is a subset of the checks.
+type checkSet struct{ priors, tails, solvers bool }
+
+// missingChecks returns the checks for which a run has neither a result nor a reason that is valid for its draws.
+func missingChecks(d results.Draws) checkSet {
+	run, draws := d.Run(), d.Len(store.Sampling)
+	notMade := results.NotMadeFor(run, draws)
+	return checkSet{
+		priors:  run.CurrentPriorCheck(draws) == nil,
+		tails:   notMade.Tails == "" && (run.TailCheck == nil || run.TailCheck.Draws != draws),
+		solvers: notMade.Solvers == "" && (run.SolverCheck == nil || run.SolverCheck.Draws != draws),
+	}
+}
+
+// EnsureChecks makes the checks that the run does not record, and sets the results in its description in memory. Detached
+// runs of a cluster and unfinished ones record none, and runs of earlier versions only some. It reports whether it had the
+// model to make any, so that the results are worth storing.
+func (r *Run) EnsureChecks(ctx context.Context) (made bool) {
+	if !r.Info.Schema.SampleStats || r.Draws.Len(store.Sampling) == 0 || missingChecks(r.Draws) == (checkSet{}) {
+		return false
+	}
+	var checker Checker
+	p, err := r.evaluable(ctx)
+	if err != nil {
+		reason := err.Error()
+		checker = Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
+	}
+	checker.Check(ctx, p, r.Draws)
+	return err == nil && ctx.Err() == nil
+}
+
+// evaluable returns the run's model with the programs that its checks need.
+func (r *Run) evaluable(ctx context.Context) (*prepared.Sampler, error) {
+	if OutOfCore(r.Info) {
+		return nil, errors.New("the data have more rows than fit in memory")
+	}
+	m, err := r.Model()
+	if err != nil {
+		return nil, errors.New("the model is not available here")
+	}
+	cfg := plan.ConfigOf(r.Info)
+	cfg.Context, cfg.Engine = ctx, engines.Wasm
+	m.Notice = nil
+	if r.Dir != "" {
+		if err := prepared.ReadDocuments(&cfg, r.Dir, r.Info); err != nil {
+			return nil, err
+		}
+	}
+	p, err := prepared.Unplanned(cfg, m)
+	if err != nil {
+		return nil, err
+	}
+	return p, m.CheckAgainst(r.Info, p.Bundle, version.Of(p.Engine))
+}
+
+// RecordChecks checks a run that was downloaded from a cluster, given the plan that it was submitted with. The directory
+// keeps the results, since the model may not be available when it is read again.
+func (r *Run) RecordChecks(ctx context.Context, c Checker, p *prepared.Sampler) error {
+	c.Check(ctx, p, r.Draws)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return store.SaveChecks(r.Dir, r.Draws.Run())
+}
+
+// ConsoleChecker returns the Checker for a chain of the CmdStan interface.
+func ConsoleChecker() Checker {
+	return Checker{SkipPriors: "CmdStan's clients have their own tools for prior sensitivity"}
+}

@@ -1,0 +1,32 @@
+package cmdstan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// checkWarnings returns the console's lines for the checks that a chain failed. All chains may miss the same mode or tail, or
+// have the same solver error, so that the client's R-hat passes.
+func checkWarnings(d results.Draws) (lines string, _ error) {
+	modes, err := results.ModesOf(d)
+	if err != nil {
+		return "", err
+	}
+	s := &results.Summary{Run: d.Run(), Draws: d.Len(store.Sampling), Modes: modes} // the checks need no statistics
+	search, beyond := s.ModesOutcome(), s.TailsOutcome()
+	switch {
+	case slices.ContainsFunc(modes, results.OtherMode.Missed):
+		lines = fmt.Sprintf("Warning: %s of this chain.\n", search.Reason)
+	case search.Status == results.Failed:
+		lines = fmt.Sprintf("Warning: %s.\n", search.Reason)
+	case beyond.Status == results.Failed: // a missed mode would explain it
+		lines = fmt.Sprintf("Warning: %s: this chain never went there, so intervals may be too narrow.\n", beyond.Reason)
+	}
+	if warning := results.SolverWarning(s.SolverCheck()); warning != "" {
+		lines += fmt.Sprintf("Warning: %s\n", warning)
+	}
+	return lines, nil
+}

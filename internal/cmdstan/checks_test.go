@@ -1,0 +1,28 @@
+package cmdstan
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+func TestTailWarningReachesClients(t *testing.T) {
+	f := newFolder(t, DreyDefaults, `
+parameters { real x; }
+model { target += log_mix(0.05, normal_lpdf(x | 0, 1e5), normal_lpdf(x | 0, 1)); }`)
+	console := f.must("m", strings.Fields("random seed=1 output file=@o.csv sample num_samples=250")...)
+	if !strings.Contains(console, "of the posterior lies beyond all draws, in the tails of x:") {
+		t.Errorf("no warning:\n%s", console)
+	}
+}
+
+func TestIncompleteSearchReachesClients(t *testing.T) {
+	run := store.Run{ModeSearch: &store.ModeSearch{Searches: 32, Optima: 30, Incomplete: true}}
+	run.Settings.Chains, run.Schema.SampleStats = 1, true
+	const want = "Warning: 32 searches ended in 30 modes, and a heavier one may exist.\n"
+	if got, err := checkWarnings(results.NewMemory(run)); got != want || err != nil {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
