@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// checkWarnings returns the console's lines for the checks that a chain failed. All chains may miss the same mode or tail, or
-// have the same solver error, so that the client's R-hat passes.
+// checkWarnings returns the console's lines for a mode or a tail that a chain missed. All chains may miss the same one, so
+// that the client's R-hat passes.
 func checkWarnings(d results.Draws) (lines string, _ error) {
 	modes, err := results.ModesOf(d)
 	if err != nil {
@@ -24,9 +24,6 @@ func checkWarnings(d results.Draws) (lines string, _ error) {
 		lines = fmt.Sprintf("Warning: %s.\n", search.Reason)
 	case beyond.Status == results.Failed: // a missed mode would explain it
 		lines = fmt.Sprintf("Warning: %s: this chain never went there, so intervals may be too narrow.\n", beyond.Reason)
-	}
-	if warning := results.SolverWarning(s.SolverCheck()); warning != "" {
-		lines += fmt.Sprintf("Warning: %s\n", warning)
 	}
 	return lines, nil
 }

@@ -165,9 +165,17 @@ func (r *run) sampleChain(c chain) (err error) {
 		return err
 	}
 	r.printf("%s%s", warning, failed)
+	r.warnOfSolvers(d)
 	shown.advance(1) // clients now assume that the file is complete, and cmdstanr shows no further line
 	r.printf("%s\n", strings.Join(times, "\n"))
 	return nil
+}
+
+// warnOfSolvers prints the warning of the check of the solvers' tolerances, if it has one.
+func (r *run) warnOfSolvers(d results.Draws) {
+	if warning := results.SolverWarning(d.Run().SolverCheck); warning != "" {
+		r.printf("Warning: %s\n", warning)
+	}
 }
 
 // execute samples a run and returns its draws. If cfg has a directory, the run goes to the cluster.

@@ -6,14 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/audit/tails"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -81,7 +79,8 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 	if found.Mass > 0 && covered == manifest.Dimension && storesExactLP(p) {
 		err = reproducesLP(posterior, d)
 	}
-	check := &store.TailCheck{Draws: n, MissedMass: store.Float(found.Mass), Coarse: found.Coarse}
+	expanded := p.Model.Rows != nil && p.Config.Traits().Likelihood != settings.FullLikelihood // see OpenLogDensity
+	check := &store.TailCheck{Draws: n, MissedMass: store.Float(found.Mass), Coarse: found.Coarse || expanded}
 	switch {
 	case found.Mass == 0:
 	case found.Axis != tails.Several:
@@ -108,12 +107,11 @@ func tailsUnavailable(p *prepared.Sampler, run *store.Run) error {
 	return nil
 }
 
-// hasTails reports whether a site has coordinates to move along. An angle is periodic, and the draws of a unit vector lack
-// its length, so the density around either would look unexplored.
+// hasTails reports whether a site has coordinates to move along. The draws of a unit vector lack its length, so the density
+// around them would look unexplored.
 func hasTails(site model.SiteInfo) bool {
-	compact := func(name string) bool { return strings.Contains(site.Constraint, name) }
-	return site.IsLatent() && !site.Drawn &&
-		!slices.ContainsFunc([]string{structure.Circular, dist.UnitVector.String(), "unit_vector"}, compact)
+	unit := strings.Contains(site.Constraint, dist.UnitVector.String()) || strings.Contains(site.Constraint, "unit_vector")
+	return site.IsLatent() && !unit
 }
 
 // publicName returns the name that users know a site by: that of the site which an auxiliary one stands for.

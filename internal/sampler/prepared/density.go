@@ -11,5 +11,8 @@ func Unplanned(cfg plan.Config, m Model) (*Sampler, error) {
 		return nil, err
 	}
 	p.Run, err = (&builder{Sampler: p}).withSufficientStatistics(p.Bundle)
+	if m.Rows == nil {
+		p.setPosterior(p.separatePosterior)
+	}
 	return p, err
 }

@@ -48,13 +48,14 @@ func posterior(logDensity func([]float64) float64, draw func(*rand.Rand) float64
 	return p
 }
 
-// matches allows for g, whose scale has a standard error of 8 %. On a ray the error of the centre adds to it.
+// matches allows about 4.5 standard errors of the log mass. That of g's scale is 0.08. On a ray in 60 dimensions the error of
+// the centre spreads the probes by 0.7, and their median by 0.16.
 func matches(got, want Result) bool {
-	tolerance := 0.3
+	factor := 1.45
 	if want.Axis == Several {
-		tolerance = 0.6
+		factor = 2.2
 	}
-	return got.Site == want.Site && got.Axis == want.Axis && math.Abs(got.Mass-want.Mass) <= tolerance*want.Mass
+	return got.Site == want.Site && got.Axis == want.Axis && want.Mass/factor <= got.Mass && got.Mass <= factor*want.Mass
 }
 
 func TestFind(t *testing.T) {
