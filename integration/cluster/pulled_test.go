@@ -75,6 +75,9 @@ func TestPulledRun(t *testing.T) {
 	for name, r := range runs {
 		there, here := filepath.Join(dir, name+" there"), filepath.Join(dir, name+" here")
 		must(r.program, "pull", ids[name], there)
+		if text, err := os.ReadFile(filepath.Join(there, "run.json")); err != nil || !bytes.Contains(text, []byte(`"tail_check"`)) {
+			t.Errorf("%s: the tails were not checked: %v", name, err)
+		}
 		must(r.program, "run", append(append([]string{"--quiet", "--out", here}, r.args...), settings...)...)
 		for _, file := range r.files {
 			got, err := os.ReadFile(filepath.Join(there, file))

@@ -27,8 +27,8 @@ import (
 
 // Tuned constants. The cases are those of the package's tests.
 const (
-	// minMass is the least mass that is reported. At the negligible mass itself, chance fails "Cauchy" and "too little to
-	// report"; at 25 times that, "wide in one coordinate" is missed.
+	// minMass is the least mass that is reported. At the negligible mass itself, "too little to report" warns by chance.
+	// At 25 times that, "wide in one coordinate" is missed.
 	minMass = 5 * store.NegligibleMass
 	// chanceDraws is the number of draws whose share a run may miss by chance: four effective ones, at an ESS of a tenth.
 	// With 4, "Cauchy" warns in short runs. With 400, "ten times as wide" is missed in them.
@@ -215,6 +215,10 @@ func (s *search) regionsOf(lines []*line) (regions []region) {
 		// What a short run misses by chance lies next to its draws: even a Cauchy tail has only 1/k of it beyond k times
 		// their range. So minMass that far out is as unlikely as the larger mass next to them.
 		if chance > minMass {
+			if l.axis() != Several { // the centre of a few draws may lie next to one end of their range
+				l.high = max(l.high, -l.low)
+				l.low = -l.high
+			}
 			regions = append(regions, region{line: l, reach: chance / minMass, limit: margin * minMass})
 		}
 	}

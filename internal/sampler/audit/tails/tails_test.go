@@ -98,6 +98,22 @@ func TestFind(t *testing.T) {
 	}
 }
 
+// TestVeryShortRuns: among many coordinates, some have a range that says little about their distribution.
+func TestVeryShortRuns(t *testing.T) {
+	lopsided := []float64{0, 0.001, 0.002, 1, 0.5, 0.8, 1.2, 0.3}
+	p := edited(posterior(standard, gaussian, 1, len(lopsided), 1), func(i int, x []float64) { x[0] = lopsided[i] })
+	if got, err := Find(p, ample); err != nil || got.Mass > 0 {
+		t.Errorf("lopsided draws: got %+v, %v", got, err)
+	}
+	for _, n := range []int{fewestDraws, 20, 100} {
+		for seed := range uint64(10) {
+			if got, err := Find(posterior(standard, gaussian, seed, n, 200), ample); err != nil || got.Mass > 0 {
+				t.Errorf("%d draws, seed %d: got %+v, %v", n, seed, got, err)
+			}
+		}
+	}
+}
+
 // edited returns p with a change to its draws.
 func edited(p Posterior, edit func(i int, x []float64)) Posterior {
 	draw := p.Draw
@@ -134,7 +150,8 @@ func TestOddDraws(t *testing.T) {
 
 // TestBudget: a healthy run stays within its budget, and none is too small for a scalar that follows a large site.
 func TestBudget(t *testing.T) {
-	const large, lastLine = 500, 30
+	const large = 500
+	const excess = 100 // for the last line, and a few flagged ones at about 12 each
 	for _, budget := range []int{0, 1, 1000} {
 		evaluations := 0
 		counted := func(x []float64) float64 {
@@ -142,7 +159,7 @@ func TestBudget(t *testing.T) {
 			return standard(x)
 		}
 		got, err := Find(posterior(counted, gaussian, 1, 4000, large, 1), budget)
-		if err != nil || got != (Result{Coarse: true}) || evaluations > screeningDraws+budget+lastLine {
+		if err != nil || got != (Result{Coarse: true}) || evaluations > screeningDraws+budget+excess {
 			t.Errorf("budget %d: %+v, %v after %d evaluations", budget, got, err, evaluations)
 		}
 		got, err = Find(posterior(wide(large, large+1, 0.05, 1000), gaussian, 1, 500, large, 1), budget)
