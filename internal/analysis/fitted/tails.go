@@ -31,6 +31,7 @@ const (
 	compileSeconds         = 0.1  // that any run spends
 	secondsPerValue        = 1e-7 // to store and summarise an element of a draw
 	callSeconds            = 5e-7 // of an evaluation, besides its operations
+	copySeconds            = 1e-8 // likewise, for each coordinate
 )
 
 // checkTails looks for posterior mass beyond the draws d of a plan: see package tails. An error says why it could not.
@@ -128,7 +129,7 @@ func tailBudget(run *store.Run, draws, dimension int, seconds float64) int {
 	if math.IsInf(seconds, 1) {
 		seconds = plan.UnknownSeconds
 	}
-	seconds += callSeconds + float64(plan.PlainSeconds*float64(dimension))
+	seconds += callSeconds + float64(copySeconds*float64(dimension))
 	// The gradients of a Gibbs block, a surrogate or a subsample cost far less than one of the whole density.
 	cost := float64(draws)
 	if settings.TraitsOf(run.Settings.Kernel).Likelihood == settings.FullLikelihood && run.Settings.Gibbs == "" {

@@ -175,21 +175,3 @@ func integrate(dimension int, offset float64, f func(u float64) float64) (sum fl
 	}
 	return max(sum, shell)
 }
-
-// normal is a normal distribution.
-type normal struct{ mean, sd float64 }
-
-// fitNormal matches the quartiles of some values, which it sorts.
-func fitNormal(values []float64) normal {
-	const iqr = 1.349 // of the standard normal
-	slices.Sort(values)
-	n := len(values)
-	return normal{values[n/2], (values[3*n/4] - values[n/4]) / iqr}
-}
-
-func (g normal) standardise(x float64) float64 { return (x - g.mean) / g.sd }
-
-func (g normal) logDensity(x float64) float64 {
-	z := g.standardise(x)
-	return float64(-z*z/2) - math.Log(g.sd*math.Sqrt(2*math.Pi))
-}

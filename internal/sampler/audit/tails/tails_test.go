@@ -3,6 +3,7 @@ package tails
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
@@ -180,6 +181,21 @@ func TestScreeningSuffices(t *testing.T) {
 	}
 	if read > 3*4000 {
 		t.Errorf("%d draws were read", read)
+	}
+}
+
+func TestFitNormal(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	for n := 4; n < 100; n++ {
+		values := make([]float64, n)
+		for i := range values {
+			values[i] = float64(r.IntN(n)) // with ties
+		}
+		sorted := slices.Sorted(slices.Values(values))
+		want := normal{mean: sorted[n/2], sd: (sorted[3*n/4] - sorted[n/4]) / 1.349}
+		if got := fitNormal(values); got != want {
+			t.Errorf("%v: got %v, want %v", sorted, got, want)
+		}
 	}
 }
 
