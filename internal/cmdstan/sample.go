@@ -157,14 +157,14 @@ func (r *run) sampleChain(c chain) (err error) {
 	if err != nil {
 		return err
 	}
-	modes, err := modeWarnings(d)
+	failed, err := checkWarnings(d)
 	if err != nil {
 		return err
 	}
 	if err := r.write(c, marked, o, every, given, times); err != nil {
 		return err
 	}
-	r.printf("%s%s", warning, modes)
+	r.printf("%s%s", warning, failed)
 	r.warnOfSolvers(d)
 	shown.advance(1) // clients now assume that the file is complete, and cmdstanr shows no further line
 	r.printf("%s\n", strings.Join(times, "\n"))
