@@ -21,7 +21,8 @@ type Checker struct {
 	// SkipPriors, SkipTails and SkipSolvers are the reasons to leave out a check, which the run then records.
 	SkipPriors, SkipTails, SkipSolvers string
 
-	priors *loo.PriorChecks // shares compiled programs between runs; may be nil
+	searchesModes bool             // the plan serves many data sets, and has made no search
+	priors        *loo.PriorChecks // shares compiled programs between runs; may be nil
 }
 
 // SeriesChecker returns the Checker for the fits of one model to many data sets.
@@ -30,8 +31,7 @@ func SeriesChecker(cfg plan.Config, priors *loo.PriorChecks) Checker {
 		const reason = "refits are not checked"
 		return Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
 	}
-	// That check compiles two programs, which takes longer than a small fit.
-	return Checker{SkipTails: "the fits of many data sets leave it out, for speed", priors: priors}
+	return Checker{searchesModes: true, priors: priors}
 }
 
 // Check checks the draws d of a plan, and sets the results in their description in memory. It keeps those that are
@@ -39,6 +39,9 @@ func SeriesChecker(cfg plan.Config, priors *loo.PriorChecks) Checker {
 func (c Checker) Check(ctx context.Context, p *prepared.Sampler, d results.Draws) {
 	run, draws := d.Run(), d.Len(store.Sampling)
 	missing, notMade := missingChecks(d), results.NotMadeFor(run, draws)
+	if c.searchesModes {
+		run.ModeSearch, _ = p.SearchModes(ctx, run.Seed, p.Starts) // the record has the cancellation too
+	}
 	switch {
 	case !missing.priors:
 	case c.SkipPriors != "":

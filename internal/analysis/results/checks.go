@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -91,7 +92,7 @@ func (s *Summary) ModesOutcome() Outcome {
 		return notMade("the run records no search")
 	case search.NotMade != "":
 		return notMade(search.NotMade)
-	case search.Failed >= search.Searches: // earlier versions recorded no reason
+	case search.Searches == 0 || (search.Failed > search.Searches && search.Searches < audit.MinStarts): // earlier versions recorded no reason
 		return notMade("too few searches converged")
 	case len(s.Modes) < len(search.Others):
 		return notMade("the run has no draws of the parameters in which the modes differ")

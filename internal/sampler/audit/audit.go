@@ -23,8 +23,8 @@ type Target struct {
 
 // A Budget is a number of gradients. A smaller one makes the audit coarser.
 type Budget struct {
-	// Stage bounds each of the first mode, the dispersed starts and a set of candidates. One further search gets half of
-	// it, and so do the profiles through a mode.
+	// Stage bounds the search for the first mode, and those from a set of candidates. Any one further search gets half
+	// of it, and so do the profiles through a mode.
 	Stage int
 	// Optional bounds each part that is left out where it is costly: the starts beyond a few, and the scans of coefficients.
 	Optional int

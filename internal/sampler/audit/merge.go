@@ -31,6 +31,14 @@ func (o *optimum) beside(g *marginal.Normal, logOdds float64) *optimum {
 	return &optimum{Mode: &m, logMass: o.logMass + logOdds}
 }
 
+// hit counts a search that has ended in o. via is a new optimum of the mean-field bound on its way, or nil.
+func (o *optimum) hit(via *marginal.Normal) {
+	o.hits++
+	if via != nil {
+		o.meanFields = append(o.meanFields, via)
+	}
+}
+
 // add enters the end of a search unless it is known, and returns its mode. That is nil if m is, or can't be weighed.
 func (s *search) add(m *marginal.Mode) (o *optimum) {
 	if m == nil {
@@ -148,7 +156,21 @@ func (s *search) basin(g *marginal.Normal) *optimum {
 			return o
 		}
 	}
+	if s.Diagonal && len(s.found) > 0 && s.differInScale(s.found[0], g) {
+		return s.found[0]
+	}
 	return nil
+}
+
+// differInScale reports whether a scale differs by more than a factor of e. The mean-field bound has false optima at which
+// a group of effects has collapsed (Turner & Sahani 2011), so without Hessians that is no evidence of another mode.
+func (s *search) differInScale(o *optimum, g *marginal.Normal) bool {
+	for k, isScale := range s.Transformed {
+		if isScale && math.Abs(g.Theta[k]-o.Theta[k]) > 1 {
+			return true
+		}
+	}
+	return false
 }
 
 // isKnown reports whether a search may stop at g. Searches pass near saddle points and light modes on their way elsewhere.

@@ -28,6 +28,9 @@ type profile struct {
 
 // profileScales records the plateaus of a mode, and returns the peaks of its profiles.
 func (s *search) profileScales(o *optimum) (guesses []*marginal.Normal) {
+	if s.Diagonal { // see differInScale
+		return nil
+	}
 	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool {
 		return !s.isScale(o, k) || slices.Contains(s.correlations, int(s.Order[k]))
 	})

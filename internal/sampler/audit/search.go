@@ -85,7 +85,7 @@ func (s *search) begin(p *marginal.Problem, given [][]float64) bool {
 	if first == nil {
 		return false
 	}
-	first.hits++
+	first.hit(m.Via)
 	if fromUser {
 		first.preference = userPreference
 	}
@@ -198,7 +198,7 @@ func (s *search) verdict() error {
 	switch {
 	case len(s.found) == 0:
 		return errNoMode
-	case s.converged < min(max(minStarts/2, s.failed), minStarts):
+	case s.converged < min(max(MinStarts/2, s.failed), MinStarts):
 		return errUnchecked
 	}
 	return nil

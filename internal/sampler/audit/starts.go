@@ -8,8 +8,8 @@ import "github.com/drey-sampler/drey/internal/sampler/marginal"
 func (s *search) disperse() {
 	for began := s.Count; s.starts < MaxStarts && s.Err == nil; {
 		allowed := s.budget.Optional
-		if s.converged < minStarts && s.failed < 2*minStarts {
-			allowed = s.budget.Stage
+		if s.converged < MinStarts && s.failed < 2*MinStarts {
+			allowed = 2 * s.budget.Stage
 		} else if len(s.found) > 1 { // where there are two modes there may be more
 			allowed = max(allowed, s.budget.Stage/2)
 		}
@@ -26,10 +26,7 @@ func (s *search) disperse() {
 				continue
 			}
 			s.converged++
-			o.hits++
-			if end.meanField != nil {
-				o.meanFields = append(o.meanFields, end.meanField)
-			}
+			o.hit(end.meanField)
 		}
 	}
 }
@@ -44,7 +41,7 @@ type searchEnd struct {
 // the heaviest.
 func (s *search) fromDispersed(i int) searchEnd {
 	var avoid *marginal.Normal
-	if (s.starts+i)%(2*minStarts) == 0 {
+	if (s.starts+i)%(2*MinStarts) == 0 {
 		avoid = s.found[0].Normal
 	}
 	guess := s.Dispersed(stream(s.seed, s.starts+i, 0), avoid)

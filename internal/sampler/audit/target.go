@@ -21,7 +21,7 @@ func (t Target) problems(d *marginal.Density, budget Budget) iter.Seq[*marginal.
 		effects := t.denseEffects(s)
 		if len(s.Global) <= marginal.MaxGlobal {
 			p := marginal.NewProblem(d, manifest, marginal.WithLocal(s, effects...))
-			if minStarts*p.ClimbCost() <= budget.Stage && (!yield(p) || len(p.Z) == 0) {
+			if p.ClimbCost() <= budget.Stage/2 && (!yield(p) || len(p.Z) == 0) {
 				return
 			}
 		}

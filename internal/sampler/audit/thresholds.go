@@ -16,8 +16,8 @@ var RoughlyNegligible = 2 * negligible
 
 // Resource bounds.
 const (
-	// There are MaxStarts dispersed starts where they are cheap, and Stan's minStarts otherwise.
-	minStarts, MaxStarts = 4, 32
+	// There are MaxStarts dispersed starts where they are cheap, and Stan's MinStarts otherwise.
+	MinStarts, MaxStarts = 4, 32
 	// maxAscent bounds the quasi-Newton steps of a search, and maxFollow those at each point of a profile.
 	maxAscent, maxFollow = 60, 6
 	// maxFlipRounds bounds how often a search moves local parameters to their better modes.

@@ -167,9 +167,6 @@ func (p *Problem) Conditional(guess *Normal, tolerance float64) *Normal {
 	if !p.NeedsLocalMap() {
 		return &Normal{Theta: g.Theta, Mean: make([]float64, len(p.Z)), SD: slices.Repeat([]float64{1}, len(p.Z))}
 	}
-	if p.Diagonal {
-		return p.meanFieldGiven(guess)
-	}
 	refining := tolerance < roughTolerance // the guess has a useful factor
 	tolerance += float64(tolerancePerElement * float64(len(g.Mean)))
 	for range maxNewton {

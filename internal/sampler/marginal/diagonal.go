@@ -14,7 +14,7 @@ import (
 // mean-field distribution of meanfield.go, whose volume, and so the mass of a mode, can be off by many units on the log scale.
 
 // WithoutHessians returns a problem that needs only gradients. The groups are global elements of s that become local.
-// Only the elements that were local before have colours.
+// Only the elements that were local before have colours. It serves Search and Climb, but not Conditional.
 func WithoutHessians(d *Density, manifest *bundle.Manifest, s *structure.Structure, groups [][]int32) *Problem {
 	t := moveToLocal(s, groups)
 	t.Graph = sparse.NewBuilder(len(t.Local)).Graph()
@@ -26,16 +26,6 @@ func WithoutHessians(d *Density, manifest *bundle.Manifest, s *structure.Structu
 	p.Layout.Colours = known.Colours
 	p.Layout.Colour = slices.Concat(known.Colour, slices.Repeat([]int32{-1}, len(t.Local)-len(s.Local)))
 	return p
-}
-
-// meanFieldGiven is Conditional for such a problem.
-func (p *Problem) meanFieldGiven(guess *Normal) *Normal {
-	g, _ := p.maximiseBound(func(at []float64) (float64, []float64) {
-		value, gradient := p.MeanFieldBound(at)
-		clear(gradient[:len(guess.Theta)])
-		return value, gradient
-	}, guess, MaxQuasiNewton)
-	return g
 }
 
 // meanFieldMode is Climb for such a problem. The covariance matrix of θ is that given x.

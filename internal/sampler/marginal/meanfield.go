@@ -22,7 +22,14 @@ const (
 // MeanField returns a normal distribution with independent elements that is near a mode, and whether the search for it
 // converged within some iterations.
 func (p *Problem) MeanField(guess *Normal, iterations int) (_ *Normal, converged bool) {
-	return p.maximiseBound(p.MeanFieldBound, guess, iterations)
+	k, n := len(guess.Theta), len(guess.Mean)
+	at := slices.Concat(guess.Theta, guess.Mean)
+	for _, from := range p.Groups[:len(p.Groups)-1] {
+		at = append(at, numeric.Log(guess.SD[from]))
+	}
+	isLog := func(j int) bool { return j >= k+n || (j < k && p.Transformed[j]) }
+	at, _, converged = Maximise(p.MeanFieldBound, at, iterations, isLog)
+	return p.independent(at), converged
 }
 
 // MeanFieldValue returns the bound that MeanField maximises, given a distribution like its results.
@@ -31,27 +38,12 @@ func (p *Problem) MeanFieldValue(g *Normal) float64 {
 	return value
 }
 
-// maximiseBound is MeanField for a variant of MeanFieldBound.
-func (p *Problem) maximiseBound(bound func([]float64) (float64, []float64), guess *Normal, iterations int) (_ *Normal, converged bool) {
-	k, n := len(guess.Theta), len(guess.Mean)
-	at := slices.Concat(guess.Theta, guess.Mean)
-	for _, from := range p.Groups[:len(p.Groups)-1] {
-		at = append(at, numeric.Log(guess.SD[from]))
-	}
-	isLog := func(j int) bool { return j >= k+n || (j < k && p.Transformed[j]) }
-	at, _, converged = Maximise(bound, at, iterations, isLog)
-	return p.independent(at), converged
-}
-
 // Maximise runs L-BFGS on a function that returns its value and gradient. isLog marks the arguments that are logarithms.
 func Maximise(f func([]float64) (float64, []float64), at []float64, iterations int, isLog func(int) bool) (_ []float64, value float64, converged bool) {
 	value, gradient := f(at)
 	var history curvaturePairs
 	var values []float64
 	for i := 0; i < iterations && numeric.IsFinite(value) && !converged; i++ {
-		if vec.Norm(gradient) == 0 {
-			return at, value, true
-		}
 		step := history.solve(gradient)
 		longest := 1.0 // logarithms move by at most 1
 		for j, s := range step {

@@ -38,6 +38,7 @@ type Mode struct {
 	Precision  []float64 // its inverse
 	Deviation  []float64 // the standard deviations of θ
 	Saddle     bool      // the curvature had to be made positive definite
+	Via        *Normal   // the optimum of the mean-field bound from which Search came here, or nil
 	// Wide lists the elements of θ that need a path in the globalMap, and narrow the others.
 	Wide, Narrow []int
 }
@@ -78,11 +79,15 @@ func (p *Problem) Search(guess *Normal, known func(*Normal) bool) *Mode {
 			return m
 		}
 	}
-	nearer, _ := p.MeanField(guess, MaxQuasiNewton)
-	if m := p.Climb(nearer, known); m != nil || p.FitsFromAfar() {
-		return m
+	nearer, converged := p.MeanField(guess, MaxQuasiNewton)
+	m := p.Climb(nearer, known)
+	if m == nil && !p.FitsFromAfar() {
+		return p.Climb(guess, known)
 	}
-	return p.Climb(guess, known)
+	if m != nil && converged {
+		m.Via = nearer
+	}
+	return m
 }
 
 // FitsFromAfar reports whether Newton's method should fit x even far from a mode. Elsewhere the Hessians are costly or

@@ -61,7 +61,7 @@ type Config struct {
 
 	Predictions bool // also compile the predictive programs into the plan's Bundle
 
-	SkipPriorCheck bool // the fits of a Series are not checked for prior-data conflict or solver error
+	SkipPriorCheck bool // the fits of a Series get none of the checks of modes, tails, priors and solvers
 
 	// DropConstants keeps lp as in CmdStan, without normalising constants, even if the run reports an evidence or an
 	// ELBO.
