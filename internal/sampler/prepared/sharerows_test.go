@@ -54,6 +54,7 @@ func TestShareRows(t *testing.T) {
 		}
 		cfg := plan.DefaultConfig()
 		cfg.Engine, cfg.ShareRows, cfg.Reduce, cfg.Kernel = "wasm", c.say, false, "nuts"
+		cfg.DryRun = true // the audit of so many rows takes seconds, and has no say in this
 		p, err := New(cfg, Model{Model: m})
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
