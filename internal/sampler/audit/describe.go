@@ -19,6 +19,9 @@ import (
 // spreadDraws from each mode give the standard deviations by which differences are ranked.
 const spreadDraws = 12
 
+// All differences beyond farApart standard deviations are equally telling. A state probability of 10⁻⁵⁰ would otherwise come first.
+const farApart = 100
+
 // Record returns what a run stores of the audit.
 func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 	s := a.search
@@ -154,7 +157,7 @@ func (v *values) differences(main, other moments) []store.ModeParameter {
 		shown = auxiliary
 	}
 	rank := func(c candidate) float64 { // the largest of many elements stands out by chance, and explains less
-		return c.distance / math.Sqrt(float64(c.site.Size()))
+		return min(c.distance, farApart) / math.Sqrt(float64(c.site.Size()))
 	}
 	slices.SortStableFunc(shown, func(a, b candidate) int { return cmp.Compare(rank(b), rank(a)) })
 	var out []store.ModeParameter

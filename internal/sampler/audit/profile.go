@@ -78,7 +78,7 @@ func (s *search) walk(m *marginal.Mode, axis int, side float64) (p profile) {
 		next := point{Point: at, distance: last.distance + step, slope: float64(side * at.Gradient[axis])}
 		step = max(1, next.distance/2)
 		bend := math.Abs(next.slope - last.slope)
-		if next.Value > RoughlyNegligible && bend > 1 {
+		if next.Value > -fineDrop && bend > 1 {
 			step = fineStep
 		} else if bend < structure.PlateauSlope && next.slope < -structure.PlateauSlope { // an exponential tail
 			step = next.distance
@@ -115,7 +115,7 @@ func peaks(points []point) (out []point) {
 			next = points[i+1]
 		}
 		height := at.Value + float64(max(float64(at.slope*(next.distance-at.distance)), float64(at.slope*(before.distance-at.distance)))/2)
-		higher := at.Value > valley+minRise && at.Value > before.Value
+		higher := at.Value > before.Value && (at.Value > valley+minRise || at.Value > RoughlyNegligible)
 		turns := at.slope > minRise && next.slope < 0
 		if (higher || turns) && next.Value < at.Value && height > min(valley/2, RoughlyNegligible) {
 			out = append(out, at)

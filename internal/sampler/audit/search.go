@@ -129,6 +129,9 @@ func (s *search) guessesAt(points [][]float64) (guesses []*marginal.Normal) {
 func (s *search) follow(guesses []*marginal.Normal) []*optimum {
 	reached := make([]*optimum, len(guesses))
 	for i, m := range round(s, len(guesses), s.budget.Stage/2, s.budget.Stage, func(s *search, i int) *marginal.Mode {
+		if s.FitsFromAfar() { // Newton's method is then cheap, and less likely to step over a small mode
+			return s.unlessCut(s.Search(guesses[i], s.isKnown))
+		}
 		return s.locate(guesses[i])
 	}) {
 		reached[i] = s.add(m)

@@ -45,8 +45,8 @@ const (
 	minDip = 0.1
 
 	// A profile reaches scanRange to each side of the mode, on the log scale. Its points are fineStep apart where it is
-	// curved and its height matters. Elsewhere they are 1 apart, or half of their distance if that is more.
-	scanRange, fineStep = 12, 0.5
+	// curved and has fallen by less than fineDrop. Elsewhere they are 1 apart, or half of their distance if that is more.
+	scanRange, fineStep, fineDrop = 12, 0.5, 25
 	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
 	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
 	hopelessDrop, hopelessPerLocal = 50, 0.25
