@@ -40,7 +40,8 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	keeps := sink.Config{Path: c.runDir, Scratch: scratch, Inputs: backups.Over(t.Objects(transport.Inputs)), Figures: true, Log: log}
 	cfg := shell.Config{
 		Name: transport.PartyID(r.ID()), Version: c.Version, Machine: r, Transport: t, Backups: backups, Decide: warmup.Decide, Verify: verify(&c.Common),
-		Check: job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Restricted: auth.IsUser, Log: log,
+		ReadModes: job.WarmupModes,
+		Check:     job.Check, SharedRows: job.SharedRows, OnLead: led, Keep: c.Keep, Page: link, Restricted: auth.IsUser, Log: log,
 	}
 	cfg.Convergence, cfg.Autoscales = c.convergence, c.Scale != ""
 	if len(c.Peers) > 1 {

@@ -141,9 +141,10 @@ func sample(ctx context.Context, p prepared.Member, program *chain.Program, star
 		t, n := c.Totals(), &run.Counts
 		n.Leapfrogs, n.WarmupLeapfrogs, n.Divergences = n.Leapfrogs+t.Leapfrogs, n.WarmupLeapfrogs+t.WarmupLeapfrogs, n.Divergences+t.Divergences
 	}
-	if d := chains[0].Decision(); d != nil && len(d.Suspects) > 0 {
+	modes := chains[0].WarmupModes()
+	if d := chains[0].Decision(); d != nil && (len(d.Suspects) > 0 || len(modes) > 0) {
 		warmup := int(chains[0].Totals().Transitions) - p.Config.Draws*p.Config.Thin
-		run.Warmup = &store.Warmed{Transitions: warmup, Suspects: d.Suspects}
+		run.Warmup = &store.Warmed{Transitions: warmup, Suspects: d.Suspects, Modes: modes}
 	}
 	run.Evidence = evidence.Estimate(p.Sampler, mem)
 	return mem, nil

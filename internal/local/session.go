@@ -177,7 +177,8 @@ func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	}
 	sh, err := shell.New(shell.Config{
 		Name: coordinatorName, Machine: syncingMachine{r.machine, r.objects, &r.reports, r.fault}, Transport: r.connect(), Sink: s, Decide: warmup.Decide,
-		OnLead: func() { close(leads) }, Faulty: faulty, Log: log,
+		ReadModes: job.WarmupModes,
+		OnLead:    func() { close(leads) }, Faulty: faulty, Log: log,
 	})
 	if err != nil {
 		return err

@@ -30,7 +30,7 @@ type Decision struct {
 	// Shared are the means of Report.Shared.
 	Shared []float64
 	// Points, after a warmup in lockstep, are the states of the chains from FirstPoint on: the log density, the position
-	// and the gradient of each.
+	// and the gradient of each. Rows beyond the last chain describe the modes that warmup found.
 	Points     [][]float64
 	FirstPoint int
 }

@@ -104,6 +104,7 @@ func (r *Run) CurrentPriorCheck(draws int) *PriorCheck {
 
 // SetChecks replaces the results of all checks of the draws by those of another description.
 func (r *Run) SetChecks(from *Run) {
+	r.ModeSearch = from.ModeSearch
 	r.PriorCheck = from.PriorCheck
 	r.TailCheck = from.TailCheck
 	r.SolverCheck = from.SolverCheck

@@ -17,6 +17,20 @@ type ModeSearch struct {
 	Coarse bool `json:"coarse,omitempty"`
 	// NotMade is why the search is no evidence against further modes, as a clause; "" if it is. Any Others still count.
 	NotMade string `json:"not_made,omitempty"`
+	// Warmup is the verdict on Warmed.Modes; "" if there are none, and until the search has been repeated with them.
+	Warmup string `json:"warmup,omitempty"`
+}
+
+// The values of ModeSearch.Warmup.
+const (
+	WarmupModesConsidered = "considered" // Others has those that the search could name
+	WarmupModesNegligible = "negligible" // it has weighed them all, and only the sampled one matters
+)
+
+// WarmupMode is a mode that a lockstep warmup found, and a candidate for ModeSearch.
+type WarmupMode struct {
+	Position     []float64 `json:"position"`       // unconstrained
+	LogMassRatio Float     `json:"log_mass_ratio"` // a rough estimate, relative to the sampled mode
 }
 
 // OtherMode is a mode that is not the heaviest.

@@ -110,6 +110,9 @@ type Run struct {
 	Plan *Plan `json:"plan,omitempty"`
 	// ModeSearch is nil for a variational fit, and for a run of an earlier version that made no search.
 	ModeSearch *ModeSearch `json:"mode_search,omitempty"`
+	// JumpStarts are unconstrained positions in modes that tempering or smc know only from ModeSearch. They let a resumed
+	// run make the same jumps.
+	JumpStarts [][]float64 `json:"jump_starts,omitempty"`
 	// Language is what the model was written in; "" for Go, and in runs from before it was recorded.
 	Language string `json:"language,omitempty"`
 	// Like is the ID of the earlier run whose draws supplied this one's initial points and metric.
@@ -156,6 +159,8 @@ type Warmed struct {
 	Transitions int            `json:"transitions"`        // per chain; fewer than Settings.Warmup if it ended early
 	Suspects    []int          `json:"suspects,omitempty"` // outlier chains at its end, which may be in a separate mode
 	Late        []LateDecision `json:"late,omitempty"`     // decisions that excluded late packs
+	// Modes are those of a lockstep warmup that found several: the sampled one, and then the others.
+	Modes []WarmupMode `json:"modes,omitempty"`
 }
 
 // LateDecision is a pooled warmup decision that excluded some packs. Pack p starts at chain p·Settings.Batch.

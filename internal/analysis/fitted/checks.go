@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Checker makes the checks that follow sampling: of the priors, the tails and the solvers. Every way of sampling calls
-// it, and its zero value makes them all.
+// Checker makes the checks that follow sampling: of the modes that warmup found, the priors, the tails and the solvers.
+// Every way of sampling calls it, and its zero value makes them all.
 type Checker struct {
 	// SkipPriors, SkipTails and SkipSolvers are the reasons to leave out a check, which the run then records.
 	SkipPriors, SkipTails, SkipSolvers string
@@ -39,6 +39,12 @@ func SeriesChecker(cfg plan.Config, priors *loo.PriorChecks) Checker {
 func (c Checker) Check(ctx context.Context, p *prepared.Sampler, d results.Draws) {
 	run, draws := d.Run(), d.Len(store.Sampling)
 	missing, notMade := missingChecks(d), results.NotMadeFor(run, draws)
+	if missing.modes && p != nil {
+		// After an error the record has no verdict on these modes, so the warmup's own warning stands.
+		if record, err := p.AuditWarmup(ctx, run); err == nil {
+			run.ModeSearch = record
+		}
+	}
 	switch {
 	case !missing.priors:
 	case c.SkipPriors != "":
@@ -73,13 +79,15 @@ func (c Checker) Check(ctx context.Context, p *prepared.Sampler, d results.Draws
 }
 
 // checkSet is a subset of the checks.
-type checkSet struct{ priors, tails, solvers bool }
+type checkSet struct{ modes, priors, tails, solvers bool }
 
 // missingChecks returns the checks for which a run has neither a result nor a reason that is valid for its draws.
 func missingChecks(d results.Draws) checkSet {
 	run, draws := d.Run(), d.Len(store.Sampling)
 	notMade := results.NotMadeFor(run, draws)
+	hasCandidates := run.Warmup != nil && len(run.Warmup.Modes) > 0
 	return checkSet{
+		modes:   hasCandidates && (run.ModeSearch == nil || run.ModeSearch.Warmup == ""),
 		priors:  run.CurrentPriorCheck(draws) == nil,
 		tails:   notMade.Tails == "" && (run.TailCheck == nil || run.TailCheck.Draws != draws),
 		solvers: notMade.Solvers == "" && (run.SolverCheck == nil || run.SolverCheck.Draws != draws),
@@ -96,6 +104,7 @@ func (r *Run) EnsureChecks(ctx context.Context) (made bool) {
 	var checker Checker
 	p, err := r.evaluable(ctx)
 	if err != nil {
+		p = nil // it may be that of a model that has changed
 		reason := err.Error()
 		checker = Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
 	}

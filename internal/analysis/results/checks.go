@@ -112,7 +112,7 @@ func (s *Summary) modesFinding() string {
 	case s.MayLackHeavierMode():
 		search := s.Run.ModeSearch
 		return fmt.Sprintf("%d searches ended in %d modes, and a heavier one may exist", search.Searches, search.Optima)
-	case s.Lockstep.FoundOtherMode():
+	case s.LacksWarmupMode():
 		return "warmup found a mode that the draws lack"
 	case s.Tempering != nil && s.Tempering.Bridged() && len(Misweighted(s.Tempering.Bridge.Modes)) > 0:
 		return "a mode has the wrong share of the draws"

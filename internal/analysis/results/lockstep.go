@@ -16,8 +16,12 @@ type Lockstep struct {
 	NUTS      bool        `json:"nuts"` // warmup handed the chains over to NUTS
 }
 
-// FoundOtherMode reports whether warmup found a mode that the draws lack. l may be nil.
-func (l *Lockstep) FoundOtherMode() bool { return l != nil && !math.IsNaN(float64(l.OtherMode)) }
+// LacksWarmupMode reports whether warmup found a mode that the draws lack, unless the audit has shown it to be negligible.
+func (s *Summary) LacksWarmupMode() bool {
+	search := s.Run.ModeSearch
+	dismissed := search != nil && search.Warmup == store.WarmupModesNegligible
+	return s.Lockstep != nil && !math.IsNaN(float64(s.Lockstep.OtherMode)) && !dismissed
+}
 
 // lockstepOf reads a Lockstep from the statistics, which repeat it in every draw; nil if there are no draws. depths are
 // the tree depths.

@@ -70,7 +70,7 @@ func (s *Sink) compactRun(ctx context.Context, l View, run transport.RunID) erro
 		return err
 	}
 	files, ok := d.blocks.(*store.BlockWriter)
-	if _, err = d.flushLedger(l, run, s.cfg.Group != nil); err == nil && ok {
+	if _, err = d.flushLedger(ctx, l, run, s.cfg.Group != nil); err == nil && ok {
 		schema := files.Run().Schema
 		err = files.Gather(ctx, func(b *store.Block) error { return verify(run, &schema, b) })
 		if err == nil {

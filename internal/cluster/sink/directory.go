@@ -32,7 +32,7 @@ var errClosed = errors.New("the directory is closed")
 // flushLedger writes the ledger file. Once the run has ended it also records the outcome, closes the directory and
 // returns true. In a group it writes only the locally stored prefix of the ledger, and a run ends only when all of it
 // is stored locally.
-func (d *directory) flushLedger(l View, run transport.RunID, group bool) (over bool, err error) {
+func (d *directory) flushLedger(ctx context.Context, l View, run transport.RunID, group bool) (over bool, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed {
@@ -55,7 +55,7 @@ func (d *directory) flushLedger(l View, run transport.RunID, group bool) (over b
 	if n := lag(here, ledger); n > 0 {
 		return false, transport.Errorf(transport.Unavailable, "sink", "run %s lacks blocks that are still to be fetched from the other coordinators: %d", run, n)
 	}
-	if err := d.end(ending, ledger.Draws); err != nil || d.pins > 0 {
+	if err := d.end(ctx, l, run, ending, ledger.Draws); err != nil || d.pins > 0 {
 		return false, err
 	}
 	d.closed = true
@@ -195,13 +195,16 @@ func (d *directory) block(b *transport.Block, c *transport.Content) (store.Block
 }
 
 // end records the outcome of a run with the given target of draws per chain. The caller holds mu.
-func (d *directory) end(e Ending, draws uint64) error {
+func (d *directory) end(ctx context.Context, l View, id transport.RunID, e Ending, draws uint64) error {
 	if d.state == e.State && d.blocks.Run().Seconds == e.Seconds { // otherwise it was extended and has ended again
 		return nil
 	}
 	counts, err := d.blocks.Counts()
 	if err != nil {
 		return err
+	}
+	if e.Warmup != nil {
+		e.Warmup.Modes = l.WarmupModes(ctx, id)
 	}
 	err = d.blocks.Update(func(run *store.Run) {
 		run.State, run.Error, run.Counts, run.Seconds, run.Warmup, run.MadeBy = e.State, e.Error, counts, e.Seconds, e.Warmup, e.MadeBy

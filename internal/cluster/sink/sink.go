@@ -22,6 +22,8 @@ type View interface {
 	Manifest(ctx context.Context, run transport.RunID) (*transport.Manifest, error)
 	// Ledger returns a run's committed blocks and its status.
 	Ledger(run transport.RunID) (store.Ledger, Ending, error)
+	// WarmupModes returns store.Warmed.Modes, which Ledger leaves out because it may take a download.
+	WarmupModes(ctx context.Context, run transport.RunID) []store.WarmupMode
 	// Lineage returns the digests of a pack's committed blocks, starting at index from.
 	Lineage(run transport.RunID, pack transport.PackID, from uint64) []transport.Digest
 }
@@ -264,7 +266,7 @@ func (s *Sink) Note(ctx context.Context, l View, run transport.RunID) error {
 		if err != nil {
 			return err
 		}
-		over, err := d.flushLedger(l, run, s.cfg.Group != nil)
+		over, err := d.flushLedger(ctx, l, run, s.cfg.Group != nil)
 		if over {
 			s.drop(run, d)
 		}

@@ -81,14 +81,15 @@ var below = map[string][]string{
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
 	"internal/sampler/dense":     {"internal/numeric", "pkg/lanes"},
 	"internal/sampler/fisher":    {"internal/numeric", "internal/sampler/dense", "pkg/adapt"},
-	"internal/sampler/lockstep":  {"internal/numeric", "internal/sampler/fisher", "internal/sampler/structure", "pkg/adapt", "pkg/kernels"},
+	"internal/sampler/modemass":  {"internal/numeric", "pkg/store"},
+	"internal/sampler/lockstep":  {"internal/sampler/modemass", "internal/sampler/fisher", "internal/sampler/structure", "pkg/adapt", "pkg/kernels"},
 	"internal/sampler/structure": {"internal/numeric", "internal/sampler/sparse", "pkg/bundle"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
 
 	// The plan decides when these algorithms run. They do not depend on it.
 	"internal/sampler/mvnormal":   {"internal/numeric", "pkg/bundle"},
-	"internal/sampler/modesearch": {"internal/sampler/mvnormal", "internal/sampler/compiled", "pkg/lbfgs"},
+	"internal/sampler/modesearch": {"internal/sampler/mvnormal", "internal/sampler/modemass", "internal/sampler/compiled", "pkg/lbfgs"},
 	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
 	"internal/analysis/bridge":    {"internal/numeric", "internal/sampler/modesearch", "pkg/diag"},
 

@@ -3,16 +3,14 @@ package audit
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 )
 
-// negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter.
-var negligible = numeric.Log(store.NegligibleMass)
-
-// RoughlyNegligible is the same for an estimate that is only good enough to select candidates. It allows for an error as
-// large as the threshold itself.
-var RoughlyNegligible = 2 * negligible
+// The limits of package modemass.
+var (
+	negligible        = modemass.Negligible
+	RoughlyNegligible = modemass.RoughlyNegligible
+)
 
 // Resource bounds.
 const (

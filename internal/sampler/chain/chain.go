@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -21,8 +22,9 @@ type Chain struct {
 	window  int // current warmup window; len(c.windows()) while sampling
 	// decision is the latest decision of pooled warmup; nil before the first.
 	decision        *adapt.Decision
-	parts           [][]byte // the arrays listed in layout.state; nil for one outside its lifetime
-	warmupLeapfrogs int64    // total at the end of warmup
+	warmupModes     []store.WarmupMode // see WarmupModes
+	parts           [][]byte           // the arrays listed in layout.state; nil for one outside its lifetime
+	warmupLeapfrogs int64              // total at the end of warmup
 	// earlierDivergences is the total before sampling or, during warmup, before the windows that reduceStepSize
 	// inspects.
 	earlierDivergences int64

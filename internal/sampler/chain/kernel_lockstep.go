@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -135,8 +136,14 @@ func (p *Program) warmUpHere(chains []*Chain) (_ *adapt.Decision, err error) {
 		e.Starts = append(e.Starts, c.start)
 	}
 	d, _, err := p.WarmUp(context.Background(), e, rounds)
+	if err == nil {
+		chains[0].warmupModes = lockstep.ModesOf(d, len(chains))
+	}
 	return d, err
 }
+
+// WarmupModes returns store.Warmed.Modes for the first of the chains of DecideTogether. Checkpoints don't keep them.
+func (c *Chain) WarmupModes() []store.WarmupMode { return c.warmupModes }
 
 // initialiser computes initial positions without evaluating the density there.
 type initialiser struct {

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -81,6 +83,23 @@ func Decide(m *transport.Manifest, reports [][]byte, last []byte) (d *adapt.Deci
 	}
 	next, err = nextBlock(m, pooling.PooledSchedule(cfg.Warmup), d)
 	return d, next, err
+}
+
+// WarmupModes returns the modes that a lockstep warmup has found. load returns its encoded decision, and is not called
+// for other kernels.
+func WarmupModes(m *transport.Manifest, load func() ([]byte, error)) ([]store.WarmupMode, error) {
+	if !chain.Kernel(m.Kernel.Name).Traits().Lockstep {
+		return nil, nil
+	}
+	encoded, err := load()
+	if err != nil {
+		return nil, err
+	}
+	d, err := adapt.ParseDecision(encoded)
+	if err != nil {
+		return nil, err
+	}
+	return lockstep.ModesOf(d, int(m.Chains)), nil
 }
 
 // nextBlock returns the index in a manifest's warmup of the block after a decision. A warmup that ends early skips

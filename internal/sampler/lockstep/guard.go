@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 )
 
 // This file guards against the loss of a mode. A replaced chain may have been a straggler, or the only witness of a
@@ -25,8 +26,6 @@ const (
 	forecastRound = 15
 	// guardSearch replaces firstSearch in a guard. Most have joined the others by then.
 	guardSearch = 24
-	// A guard that has stopped rising below the log mass dismissed is not followed further.
-	dismissed = -15
 )
 
 // box is an interval for each of the first elements of a vector.
@@ -80,7 +79,7 @@ func (e *ensemble) otherModes() (found []*ensemble, err error) {
 		var apart bool
 		if apart, err = guard.settle(joins, main); apart {
 			found, known = append(found, guard), append(known, guard.visited())
-			matters = matters || guard.weigh().atMost(main) > negligible
+			matters = matters || guard.weigh().atMost(main) > modemass.Negligible
 		}
 		left = guard.lost(joins)
 	}
@@ -126,12 +125,12 @@ func (e *ensemble) home(chains []point, joins func(point) bool) (left []point, s
 }
 
 // settle advances a guard until its log density has stopped rising, and reports whether it has stayed apart. Unless it is
-// dismissed it must also converge, or slow stragglers would be taken for a mode. Once a chain joins a known mode, its origin
+// far too light it must also converge, or slow stragglers would be taken for a mode. Once a chain joins a known mode, its origin
 // is known to lead there, and all chains of that origin are replaced.
 func (e *ensemble) settle(joins func(point) bool, main weight) (apart bool, err error) {
 	joined, lastJoin := make([]bool, len(e.rejected)), 0
 	settled := func() bool {
-		return e.round >= minGuardRounds && e.level() && (e.weigh().atMost(main) < dismissed || e.round-lastJoin >= e.lag() && e.converged())
+		return e.round >= minGuardRounds && e.level() && (e.weigh().atMost(main) < modemass.RoughlyNegligible || e.round-lastJoin >= e.lag() && e.converged())
 	}
 	defer func() {
 		for origin, has := range joined {
@@ -179,7 +178,7 @@ func (e *ensemble) outOfReach(main weight) bool {
 		return false
 	}
 	forecast := 2 * max(0, e.rise()) * float64(maxGuardRounds-e.round) / float64(e.lag())
-	return e.weigh().atMost(main)+forecast+e.largeGain() < dismissed
+	return e.weigh().atMost(main)+forecast+e.largeGain() < modemass.RoughlyNegligible
 }
 
 // survivors returns the recent points of the chains, without those of the chains that they have replaced.

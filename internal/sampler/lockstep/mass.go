@@ -9,9 +9,9 @@ import (
 // This file weighs the modes in which ensembles have settled, as if they were normal.
 
 const (
-	// negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter. It allows for the
-	// error of the estimate in similar modes.
-	negligible = -10
+	// weightError bounds the error of a log mass ratio between similar modes, or of a plateau's. Tuned: TestGuard allows
+	// errors of 2.5, and a larger bound warns of more modes that don't matter wherever the audit can't weigh them.
+	weightError = 4
 	// A mode of many parameters can be e⁴⁰⁰ times as dense as another of the same mass. A metric that misses some
 	// correlations then gives the difference of their log volumes only to the share volumeError.
 	volumeError = 0.15
@@ -26,7 +26,7 @@ func (w weight) logMass() float64 { return w.density + w.volume }
 
 // atMost returns an upper bound on a mode's log mass relative to another's.
 func (w weight) atMost(other weight) float64 {
-	return w.logMass() - other.logMass() + float64(volumeError*math.Abs(w.volume-other.volume))
+	return w.logMass() - other.logMass() + weightError + float64(volumeError*math.Abs(w.volume-other.volume))
 }
 
 // weigh returns the weight of the mode around the chains. On a plateau the gradient hardly varies, so the metric is far
@@ -44,17 +44,6 @@ func (e *ensemble) weigh() weight {
 }
 
 func (e *ensemble) logMass() float64 { return e.weigh().logMass() }
-
-// otherMass returns the relative log mass of the heaviest of some modes that may matter beside the chains'; NaN if none does.
-func (e *ensemble) otherMass(byMass []*ensemble) float64 {
-	own := e.weigh()
-	for _, mode := range byMass {
-		if w := mode.weigh(); !(w.atMost(own) <= negligible) {
-			return w.logMass() - own.logMass()
-		}
-	}
-	return math.NaN()
-}
 
 func meanLogDensity(points []point) (mean float64) {
 	for _, p := range points {

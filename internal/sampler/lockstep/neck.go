@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 )
 
 // This file weighs the plateau of a centred model, which lies in the neck of a funnel. Moving the scale alone leaves the
@@ -21,9 +22,9 @@ const (
 	minNeckChains, maxNeckChains = 2, 8
 )
 
-// neckMass returns the log mass of the heaviest plateau in a neck, relative to the chains'; -Inf without any. The probes
+// necks returns the plateau in the neck beside each probe, which has no mass if there is none. The probes
 // have been moved by nearProbe, and have a negligible density.
-func (e *ensemble) neckMass(probes []probe) (heaviest float64, _ error) {
+func (e *ensemble) necks(probes []probe) (plateaus []mode, _ error) {
 	probes = slices.DeleteFunc(probes, func(p probe) bool { return len(e.effectsOf(p)) == 0 })
 	distances := []float64{0, nearProbe, nearProbe + neckSpan}
 	chains := min(max(e.Chains/max(1, len(probes)*len(distances)), minNeckChains), maxNeckChains)
@@ -38,7 +39,7 @@ func (e *ensemble) neckMass(probes []probe) (heaviest float64, _ error) {
 	}
 	marginals, err := e.integrate(sections)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	for _, p := range probes {
 		mass := 0.0
@@ -46,9 +47,9 @@ func (e *ensemble) neckMass(probes []probe) (heaviest float64, _ error) {
 			mass += e.tailMass(p.element, from, marginals[0], marginals[1], marginals[2]) / float64(chains)
 			marginals = marginals[len(distances):]
 		}
-		heaviest = max(heaviest, mass)
+		plateaus = append(plateaus, e.plateauAt(p, numeric.Log(mass)))
 	}
-	return numeric.Log(heaviest), nil
+	return plateaus, nil
 }
 
 // tailMass returns one chain's estimate of a plateau's mass, or 0 if there is no plateau. The log marginal densities of the
@@ -60,7 +61,7 @@ func (e *ensemble) tailMass(k int, from point, at, near, far float64) float64 {
 	}
 	values := column(e.recent(1)[0].chains, 1+k)
 	d, variance := from.position()[k]-numeric.Mean(values), numeric.SumOfSquares(values)/float64(len(values))+minVariance
-	density := numeric.Exp(min(near-at-d*d/(2*variance), -negligible)) / math.Sqrt(2*math.Pi*variance)
+	density := numeric.Exp(min(near-at-d*d/(2*variance), -modemass.RoughlyNegligible)) / math.Sqrt(2*math.Pi*variance)
 	return float64(density * (nearProbe + 1/max(slope, leastNeckSlope)))
 }
 

@@ -10,7 +10,8 @@ import (
 )
 
 // This file looks for mass where a scale is near 0. A dip in the density can separate such a plateau from the
-// mode, and short chains then don't reach it.
+// mode, and short chains then don't reach it. The audit's profiles find plateaus too, but a costly gradient cuts them short,
+// whereas these probes take a few rounds on the cores of all chains.
 
 const (
 	// Each of the first probedScales is moved both ways on the unconstrained scale, by nearProbe and then by farProbe. The
@@ -18,16 +19,15 @@ const (
 	probedScales, nearProbe, farProbe = 32, 5, 30
 )
 
-// plateauMass returns the log mass of the heaviest plateau that the chains have not reached, relative to theirs; -Inf
-// without any.
-func (e *ensemble) plateauMass() (heaviest float64, _ error) {
+// plateaus returns those that the chains have not reached.
+func (e *ensemble) plateaus() ([]mode, error) {
 	visited := e.visited()
 	found, steep, err := e.findPlateaus(visited)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	slices.SortStableFunc(found, func(a, b probe) int { return cmp.Compare(b.logDensity(), a.logDensity()) })
-	heaviest, err = e.neckMass(steep)
+	plateaus, err := e.necks(steep)
 	for i := 0; i < min(len(found), guards) && err == nil; i++ {
 		guard := e.newEnsemble([]point{found[i].point}, e.metric, e.step)
 		// The derivative along a plateau hardly varies, so a refitted metric would be far too wide to move the chains.
@@ -36,10 +36,17 @@ func (e *ensemble) plateauMass() (heaviest float64, _ error) {
 			err = guard.advance()
 		}
 		if err == nil {
-			heaviest = max(heaviest, guard.weighPlateau(found[i], visited)-e.logMass())
+			plateaus = append(plateaus, e.plateauAt(found[i], guard.weighPlateau(found[i], visited)-e.logMass()))
 		}
 	}
-	return heaviest, err
+	return plateaus, err
+}
+
+// plateauAt describes the plateau in a probe's direction, given its log mass relative to the chains'.
+func (e *ensemble) plateauAt(p probe, logMass float64) mode {
+	position := e.meanPosition()
+	position[p.element] += float64(p.sign * nearProbe)
+	return mode{position: position, logMass: logMass, atMost: logMass + weightError}
 }
 
 // weighPlateau is logMass for a guard that started at a probe. Its chains are slow to spread along the plateau, so that is

@@ -83,13 +83,14 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	}
 	modes = slices.Insert(modes, 0, e)
 	slices.SortStableFunc(modes, func(a, b *ensemble) int { return cmp.Compare(b.logMass(), a.logMass()) })
-	if modes[0] != e {
+	moved := modes[0] != e
+	if moved {
 		e, result.Replaced = modes[0], float64(w.Chains)
 		if smooth, err = e.converge(); err != nil {
 			return nil, err
 		}
 	}
-	result.OtherMode = e.otherMass(modes[1:])
+	others := e.compare(modes[1:])
 	if fewest, most := e.stepRange(); smooth {
 		result.Steps, result.MostSteps = float64(fewest), float64(most)
 	} else {
@@ -98,16 +99,24 @@ func (w *warmup) decide() (*adapt.Decision, error) {
 	if err != nil {
 		return nil, err
 	}
-	plateau, err := e.plateauMass()
+	plateaus, err := e.plateaus()
 	if err != nil {
 		return nil, err
 	}
-	if plateau > negligible && !(result.OtherMode > plateau) {
-		result.OtherMode = plateau
+	others = thatMayMatter(append(others, plateaus...))
+	result.OtherMode = math.NaN()
+	if len(others) > 0 {
+		result.OtherMode = others[0].logMass
+	}
+	var rows [][]float64
+	if moved || len(others) > 0 { // the audit may not know the mode that the chains have moved to
+		rows = e.modeRows(others)
 	}
 	err = e.fillFunnels()
 	result.Gradients = float64(w.Gradients)
-	return e.decision(result), err
+	d := e.decision(result)
+	d.Points = append(d.Points, rows...)
+	return d, err
 }
 
 // converge advances the ensemble until its kernel can be frozen, and reports whether fixed trajectories suit the

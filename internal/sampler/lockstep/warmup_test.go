@@ -19,6 +19,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -33,6 +34,7 @@ type outcome struct {
 	*adapt.Decision
 	lockstep.Progress
 	steps, replaced, otherMode float64
+	modes                      []store.WarmupMode
 }
 
 // column returns a coordinate of the chains' positions.
@@ -85,6 +87,8 @@ func (w warmer) try(ctx context.Context, chains int, seed uint64) (o outcome, er
 	o.Decision, o.Progress, err = p.WarmUp(ctx, chain.Ensemble{Chains: chains, Starts: []chain.Start{w.start}}, rounds)
 	if err == nil {
 		o.steps, o.replaced, o.otherMode = o.Shared[0], o.Shared[2], o.Shared[3]
+		o.modes = lockstep.ModesOf(o.Decision, chains)
+		o.Points = o.Points[:chains]
 	}
 	return o, errors.Join(err, rounds.Close(), p.Close())
 }
@@ -152,6 +156,16 @@ func TestGuard(t *testing.T) {
 			}
 			if at := stat.Mean(o.column(0), nil); !weighed || o.replaced == 0 || math.Abs(at+math.Copysign(1, logMass)) > 0.2 {
 				t.Errorf("log mass %v, %d chains: other mode %.1f, %v replaced, mean %.2f", logMass, chains, o.otherMode, o.replaced, at)
+			}
+			var centres, want []float64
+			for _, m := range o.modes {
+				centres = append(centres, m.Position[0])
+			}
+			if side := math.Copysign(1, logMass); !math.IsNaN(o.otherMode) {
+				want = []float64{-side, side}
+			}
+			if !floats.EqualApprox(centres, want, 0.2) {
+				t.Errorf("log mass %v, %d chains: the candidates are at %v, want %v", logMass, chains, centres, want)
 			}
 		}
 	}

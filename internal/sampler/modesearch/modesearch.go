@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
@@ -25,9 +26,6 @@ const (
 	MaxDim = 100
 	// maxModes accommodates the 24 labellings of a four-component mixture. maxCandidates bounds memory during a search.
 	maxModes, maxCandidates = 32, 256
-	// negligible is the log ratio of Laplace masses beyond which a mode is dropped: a thousandth, with a margin of e⁵ for
-	// the error of the approximation.
-	negligible = 12
 	// Two optimisation results count as the same mode if their squared Mahalanobis distance and their difference in log
 	// density are below sameMode, which is ten times the tolerance of package lbfgs.
 	sameMode = 0.1
@@ -75,6 +73,23 @@ func Extend(d *Density, known []bundle.Mode, starts [][]float64) (modes []bundle
 		f.optimise(start)
 	}
 	return f.heaviest(), len(f.ranked()) > maxModes
+}
+
+// Adopt is Extend for the modes of another search. It also returns the starts that have led to new ones, which alone give
+// the same result.
+func Adopt(d *Density, known []bundle.Mode, starts [][]float64) (modes []bundle.Mode, used [][]float64) {
+	f := &finder{density: d, modes: slices.Clone(known)}
+	for _, start := range starts {
+		before := len(f.modes)
+		f.optimise(start)
+		if len(f.modes) != before {
+			used = append(used, start)
+		}
+	}
+	if used == nil {
+		return known, nil
+	}
+	return f.heaviest(), used
 }
 
 // nearlyNormal returns an approximately standard normal number. An exact one needs math.Log, whose bits differ between
@@ -196,7 +211,7 @@ func (f *finder) ranked() []bundle.Mode {
 	modes := slices.Clone(f.modes)
 	slices.SortStableFunc(modes, func(a, b bundle.Mode) int { return cmp.Compare(rank(b), rank(a)) })
 	n := len(modes)
-	for n > 1 && LaplaceMass(modes[n-1]) < LaplaceMass(modes[0])-negligible {
+	for n > 1 && LaplaceMass(modes[n-1]) < LaplaceMass(modes[0])+modemass.RoughlyNegligible {
 		n--
 	}
 	return modes[:n]

@@ -67,6 +67,8 @@ type Config struct {
 	// ELBO.
 	DropConstants bool
 
+	JumpStarts [][]float64 // of a Stored run: see store.Run.JumpStarts
+
 	Context context.Context // if not nil, cancelling it interrupts the search for modes and the fit of a transport map
 
 	Began time.Time // start of the run's total time; default now
@@ -229,5 +231,5 @@ func (c Config) Threads() int {
 // ConfigOf returns the configuration of a stored run.
 func ConfigOf(r *store.Run) Config {
 	seed := r.Seed
-	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, Stored: true, DropConstants: !r.Normalised}
+	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, Stored: true, DropConstants: !r.Normalised, JumpStarts: r.JumpStarts}
 }

@@ -153,6 +153,7 @@ func (p *Sampler) SearchModes(ctx context.Context, seed uint64, starts []chain.S
 	b.Starts = starts
 	b.modeSearch = nil
 	b.recordAudit(func() error { return errors.Join(b.analyseStructure(), b.runAudit()) })
+	b.considerProposals()
 	return b.modeSearch, errors.Join(b.audit.Close(), context.Cause(ctx))
 }
 

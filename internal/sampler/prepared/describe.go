@@ -64,6 +64,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
 		Weights:    p.Model.storedWeights(),
 		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.modeSearch,
+		JumpStarts: p.jumpStarts,
 	}, err
 }
 

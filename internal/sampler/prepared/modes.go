@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -14,33 +15,59 @@ const (
 	// The mode search gets searchPerWarmup gradients per warmup transition, about a tenth of what four default chains
 	// use. The budget is at most searchSeconds by the plan's static estimate, and at least minSearchGradients.
 	searchPerWarmup, searchSeconds, minSearchGradients = 50, 10, 2000
-	// Chains jump to modes whose Laplace mass is at least e^-jumpRange (a thousandth) of the largest. Their Cholesky
-	// factors may have at most jumpNumbers elements in total, since each proposal reads them all.
-	jumpRange, jumpNumbers = 7, 1 << 16
+	// The Cholesky factors of the modes that chains jump to have at most jumpNumbers elements, since each proposal reads
+	// them all.
+	jumpNumbers = 1 << 16
 )
 
 // HasEvidence reports whether the run estimates the log evidence.
 func (p *Sampler) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.usesGibbs() }
 
-// findModes searches for the posterior's modes, and enables mode jumps if there are several.
-func (p *Sampler) findModes() error {
-	if !p.HasEvidence() || p.searchesLater() || p.Bundle.Manifest.Dimension > modesearch.MaxDim || p.densityUnavailable() != nil {
+// findModes fits a normal proposal to each mode of the posterior, and enables mode jumps if there are several. Its search
+// and the audit each get the other's modes.
+func (b *builder) findModes() error {
+	dim := b.Bundle.Manifest.Dimension
+	if !b.HasEvidence() || b.searchesLater() || dim > modesearch.MaxDim || b.densityUnavailable() != nil {
 		return nil
 	}
-	d, err := p.OpenDensity()
+	audited, err := b.auditedModes()
 	if err != nil {
 		return err
 	}
-	p.modes = p.search(d)
-	dim := p.Bundle.Manifest.Dimension
-	n := min(len(p.modes), jumpNumbers/(dim*dim))
-	for n > 1 && modesearch.LaplaceMass(p.modes[n-1]) < modesearch.LaplaceMass(p.modes[0])-jumpRange {
-		n--
+	d, err := b.OpenDensity()
+	if err != nil {
+		return err
 	}
-	if n > 1 {
-		p.Run.Manifest.Modes = p.modes[:n]
+	b.modes, b.jumpStarts = modesearch.Adopt(d, b.search(d), audited)
+	if n := min(len(b.modes), jumpNumbers/(dim*dim)); n > 1 {
+		b.Run.Manifest.Modes = b.modes[:n]
 	}
+	b.considerProposals()
 	return d.Close()
+}
+
+// auditedModes returns the positions of the audit's modes. A stored run makes no audit, and has kept those that it needs.
+func (b *builder) auditedModes() ([][]float64, error) {
+	switch {
+	case b.given.Stored:
+		misfits := func(start []float64) bool { return len(start) != b.Bundle.Manifest.Dimension }
+		if slices.ContainsFunc(b.given.JumpStarts, misfits) {
+			return nil, errors.New("the model has changed since: it has another number of parameters; sample it with run, or restore the old one")
+		}
+		return b.given.JumpStarts, nil
+	case b.audit == nil:
+		return nil, nil
+	}
+	return b.audit.Positions()
+}
+
+// considerProposals gives the audit the modes of findModes as candidates.
+func (b *builder) considerProposals() {
+	var candidates []audit.Candidate
+	for _, m := range b.modes {
+		candidates = append(candidates, audit.Candidate{Position: m.Position})
+	}
+	b.consider(candidates)
 }
 
 // searchesLater reports whether the chains cannot use modes, so that the search is deferred to Modes.

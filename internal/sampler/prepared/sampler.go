@@ -46,6 +46,7 @@ type Sampler struct {
 	unmapped   *model.Reduced    // Run without its transport map
 	arranged   bool              // Run has sorted and split rows
 	modes      []bundle.Mode     // what findModes found
+	jumpStarts [][]float64       // see store.Run.JumpStarts
 	modeSearch *store.ModeSearch // what the audit found
 }
 
@@ -80,7 +81,7 @@ func New(cfg plan.Config, m Model) (_ *Sampler, err error) {
 		err = cmp.Or(err, b.audit.Close())
 		b.audit = nil
 	}()
-	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, p.findModes, p.configureChains} {
+	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, p.configureChains} {
 		if err := step(); err != nil {
 			return nil, err
 		}

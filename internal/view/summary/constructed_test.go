@@ -81,7 +81,7 @@ func TestNeckText(t *testing.T) {
 }
 
 func TestLostModeText(t *testing.T) {
-	for logMass, share := range map[float64]string{math.Log(0.25): "perhaps 20 %", -9: "perhaps 1 %", -11: "an unknown share"} {
+	for logMass, share := range map[float64]string{math.Log(0.25): "perhaps 20 %", -6: "perhaps 1 %", -7: "an unknown share"} {
 		s := &results.Summary{
 			Run:      &store.Run{Schema: store.Schema{SampleStats: true}},
 			Lockstep: &results.Lockstep{OtherMode: store.Float(logMass)},

@@ -5,20 +5,21 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/settings"
 )
 
 // This file has what is particular to runs whose chains warmed up in lockstep.
 
-// lockstepModeWarning returns the warning that warmup found a mode which the draws lack, or "".
+// lockstepModeWarning returns the warning that warmup found a mode which the draws lack, or "". It serves where
+// the audit could not name that mode.
 func lockstepModeWarning(s *results.Summary) string {
-	if !s.Lockstep.FoundOtherMode() {
+	if !s.LacksWarmupMode() {
 		return ""
 	}
-	// The guard's estimate can be off by a factor of ten. It reports one below unknownMass only if it may be off by far more.
-	const unknownMass = -10
+	// The guard's estimate can be off by a factor of ten. It reports a negligible one only because it may be that far off.
 	share := fmt.Sprintf("perhaps %.0f %%", min(max(100/(1+math.Exp(-float64(s.Lockstep.OtherMode))), 1), 99))
-	if s.Lockstep.OtherMode < unknownMass {
+	if float64(s.Lockstep.OtherMode) < modemass.Negligible {
 		share = "an unknown share"
 	}
 	neck := ""

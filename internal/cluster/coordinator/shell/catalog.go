@@ -2,6 +2,7 @@ package shell
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +21,10 @@ type catalog struct {
 	inputs transport.Objects
 	verify func(manifest, key, signature []byte) error // Config.Verify
 
+	outcome   transport.Objects
+	readModes ModeReader
+	log       *slog.Logger
+
 	mu        sync.Mutex // guards the fields below
 	manifests map[transport.RunID]*submission
 	decisions map[transport.RunID][]*transport.Decision // warmup decisions
@@ -30,6 +35,7 @@ func newBook(cfg *Config) *catalog {
 	return &catalog{
 		view: cfg.Machine.View, inputs: cfg.Backups.Over(cfg.Transport.Objects(transport.Inputs)), verify: cfg.Verify, manifests: map[transport.RunID]*submission{},
 		decisions: map[transport.RunID][]*transport.Decision{}, fetched: map[transport.RunID][]transport.Digest{},
+		outcome: cfg.Backups.Over(cfg.Transport.Objects(transport.Outcome)), readModes: cfg.ReadModes, log: cfg.Log,
 	}
 }
 

@@ -49,6 +49,8 @@ type Config struct {
 	// Decide computes a pooled warmup decision, and must be a pure function. If it is nil, runs with pooled warmup are
 	// rejected.
 	Decide func(b *Barrier) (*Answer, error)
+	// ReadModes may be nil. Runs then record no modes of their warmup.
+	ReadModes ModeReader
 	// Membership lets other coordinators join the group. It is nil for a standalone coordinator.
 	Membership Membership
 	// Verify returns an error unless a manifest is signed by a trusted key. If it is nil, all are trusted.

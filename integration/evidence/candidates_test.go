@@ -1,0 +1,127 @@
+package evidence
+
+import (
+	"fmt"
+	"math"
+	"reflect"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file tests the exchange of modes between the audit, the lockstep warmup and the search for jump proposals.
+
+func configFor(kernel string, chains int) plan.Config {
+	cfg := plan.DefaultConfig()
+	cfg.Kernel = kernel
+	cfg.Chains = chains
+	cfg.Draws = 50
+	cfg.Seed = new(uint64(1))
+	return cfg
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+// TestWarmupModesReachAudit: the run records the modes of its warmup, and the audit weighs them. With 1,200 parameters the
+// decision is too large for the coordinator's log.
+func TestWarmupModesReachAudit(t *testing.T) {
+	for _, c := range []struct {
+		unrelated int
+		logMass   float64
+		verdict   string
+		status    results.Status
+	}{
+		{1, -1, store.WarmupModesConsidered, results.Failed},
+		{1, -9, store.WarmupModesNegligible, results.Passed},
+		{1200, -1, store.WarmupModesConsidered, results.Failed},
+	} {
+		m := compile(t, fmt.Sprintf(`parameters { real m; vector[30] z; vector[%d] u; }
+			model {
+				real s = m > 0 ? 0.0002 : 0.1;
+				target += normal_lpdf(abs(m) | 1, 0.05) + normal_lpdf(z | 0, s) + (m > 0 ? 0 : %g);
+				u ~ std_normal();
+			}`, c.unrelated, c.logMass), nil)
+		check := func(d results.Draws) error {
+			s := must(results.Summarise(d))
+			if s.Run.ModeSearch.Warmup != c.verdict || s.ModesOutcome().Status != c.status {
+				t.Errorf("%+v: search %+v, warmup %+v, outcome %+v", c, s.Run.ModeSearch, s.Lockstep, s.ModesOutcome())
+			}
+			return nil
+		}
+		cfg := configFor("lockstep", 16)
+		if c.unrelated == 1 {
+			if err := local.RunSeeds(t.Context(), cfg, m, []uint64{2}, check); err != nil {
+				t.Fatal(err)
+			}
+		}
+		cfg.Dir = t.TempDir()
+		r := must(local.Run(t.Context(), cfg, m, nil))
+		check(r.Draws)
+		r.Draws.Close()
+	}
+}
+
+// TestAuditOfWarmupModes gives the audit a mode that none of its starts reaches, as for a run fetched from a cluster.
+func TestAuditOfWarmupModes(t *testing.T) {
+	const far = "normal_lpdf(x | 300, 0.1)"
+	origin, there := []float64{0, 0}, []float64{300, 300}
+	for name, c := range map[string]struct {
+		share     float64
+		component string
+		positions [][]float64
+		verdict   string
+		logRatio  float64 // of the mode that is named; NaN for none
+	}{
+		"lighter":         {0.2, far, [][]float64{origin, there}, store.WarmupModesConsidered, math.Log(0.25)},
+		"negligible":      {1e-4, far, [][]float64{origin, there}, store.WarmupModesNegligible, math.Log(1e-4)},
+		"moved there":     {0.9999, far, [][]float64{there}, store.WarmupModesNegligible, math.Log(1e-4)},
+		"moved in error":  {1e-4, far, [][]float64{there}, store.WarmupModesConsidered, math.Log(1e-4)},
+		"without optimum": {0.2, "normal_lpdf(x | 0, 100)", [][]float64{origin, {1, -1}}, store.WarmupModesConsidered, math.NaN()},
+	} {
+		p := must(prepared.Unplanned(configFor("lockstep", 16), compile(t, spikeAndSlab(2, c.share, c.component), nil)))
+		fromPilot := store.OtherMode{LogMassRatio: -20, Parameters: []store.ModeParameter{{Site: "x", Value: -50}}}
+		run := &store.Run{Warmup: &store.Warmed{}, ModeSearch: &store.ModeSearch{Others: []store.OtherMode{fromPilot}}}
+		for _, position := range c.positions {
+			run.Warmup.Modes = append(run.Warmup.Modes, store.WarmupMode{Position: position})
+		}
+		got := must(p.AuditWarmup(t.Context(), run))
+		named := len(got.Others) == 2 && math.Abs(float64(got.Others[0].LogMassRatio)-c.logRatio) < 0.05
+		if math.IsNaN(c.logRatio) {
+			named = len(got.Others) == 1
+		}
+		if !named || got.Warmup != c.verdict || !reflect.DeepEqual(got.Others[len(got.Others)-1], fromPilot) {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// TestJumpsShareModesWithAudit: whichever search finds a mode, the record names it and the chains jump to it, also when the
+// run is resumed.
+func TestJumpsShareModesWithAudit(t *testing.T) {
+	for name, c := range map[string]struct {
+		component  string
+		jumpStarts int
+	}{
+		"far along an axis":    {"normal_lpdf(x | [150, 0]', 1)", 1},
+		"within the reference": {"normal_lpdf(x | 15, 0.5)", 0},
+	} {
+		m := compile(t, spikeAndSlab(2, 0.3, c.component), nil)
+		p := must(prepared.New(configFor("tempering", 1), m))
+		run := must(p.Outline())
+		if len(p.Run.Manifest.Modes) != 2 || len(run.ModeSearch.Others) != 1 || len(run.JumpStarts) != c.jumpStarts {
+			t.Errorf("%s: %d proposals, starts %v, search %+v", name, len(p.Run.Manifest.Modes), run.JumpStarts, run.ModeSearch)
+		}
+		if resumed := must(prepared.New(plan.ConfigOf(&run), m)); !reflect.DeepEqual(resumed.Run.Manifest.Modes, p.Run.Manifest.Modes) {
+			t.Errorf("%s: a resumed run has other proposals", name)
+		}
+	}
+}
