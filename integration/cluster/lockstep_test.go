@@ -3,10 +3,13 @@
 package cluster
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -81,4 +84,26 @@ func TestLockstepLeaderKilled(t *testing.T) {
 	driverOf(t, workers)
 	g.lose(t, leader)
 	inLockstep.check(t, g.user, run)
+}
+
+// TestLockstepModes: the modes that a worker's warmup finds reach the audit when the run is fetched.
+func TestLockstepModes(t *testing.T) {
+	const text = `parameters { real m; vector[30] z; }
+		model { target += normal_lpdf(abs(m) | 1, 0.05) + normal_lpdf(z | 0, m > 0 ? 0.0002 : 0.1); }`
+	u, worker, _ := open(t)
+	worker()
+	program, dir := filepath.Join(t.TempDir(), "two.stan"), filepath.Join(t.TempDir(), "run")
+	if err := os.WriteFile(program, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	id := strings.TrimSpace(u.must(t, "submit", program, "--kernel=lockstep", "--chains=16", "--draws=20", "--seed=1"))
+	u.must(t, "watch", id)
+	u.must(t, "pull", id, dir)
+	run, err := store.ReadRun(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if search := run.ModeSearch; len(run.Warmup.Modes) < 2 || search.Warmup != store.WarmupModesConsidered || len(search.Others) == 0 {
+		t.Errorf("warmup %+v, search %+v", run.Warmup, search)
+	}
 }

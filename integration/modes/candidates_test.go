@@ -1,22 +1,35 @@
-package evidence
+package modes
 
 import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// This file tests the exchange of modes between the audit, the lockstep warmup and the search for jump proposals.
+func compile(program string) prepared.Model {
+	return prepared.Model{Model: must(must(stan.Read(program, nil)).Function().New(model.F64, "target", nil))}
+}
+
+// mixture returns a model in which a share of x comes from a component, a log density, and the rest is standard normal.
+func mixture(share float64, component string) prepared.Model {
+	return compile(fmt.Sprintf(`parameters { vector[2] x; }
+		model { target += log_mix(%g, %s, normal_lpdf(x | 0, 1)); }`, share, component))
+}
 
 func configFor(kernel string, chains int) plan.Config {
 	cfg := plan.DefaultConfig()
+	cfg.Engine = "wasm"
 	cfg.Kernel = kernel
 	cfg.Chains = chains
 	cfg.Draws = 50
@@ -44,20 +57,23 @@ func TestWarmupModesReachAudit(t *testing.T) {
 		{1, -9, store.WarmupModesNegligible, results.Passed},
 		{1200, -1, store.WarmupModesConsidered, results.Failed},
 	} {
-		m := compile(t, fmt.Sprintf(`parameters { real m; vector[30] z; vector[%d] u; }
+		m := compile(fmt.Sprintf(`parameters { real m; vector[30] z; vector[%d] u; }
 			model {
 				real s = m > 0 ? 0.0002 : 0.1;
 				target += normal_lpdf(abs(m) | 1, 0.05) + normal_lpdf(z | 0, s) + (m > 0 ? 0 : %g);
 				u ~ std_normal();
-			}`, c.unrelated, c.logMass), nil)
+			}`, c.unrelated, c.logMass))
 		check := func(d results.Draws) error {
-			s := must(results.Summarise(d))
+			s := must(results.Summarise(d, 0.9))
 			if s.Run.ModeSearch.Warmup != c.verdict || s.ModesOutcome().Status != c.status {
 				t.Errorf("%+v: search %+v, warmup %+v, outcome %+v", c, s.Run.ModeSearch, s.Lockstep, s.ModesOutcome())
 			}
 			return nil
 		}
 		cfg := configFor("lockstep", 16)
+		// Otherwise no chain would start in a mode that the audit knows to be negligible.
+		starts := slices.Repeat([]string{`{"m": 1}`, `{"m": -1}`}, cfg.Chains/2)
+		cfg.Init.Text = []byte("[" + strings.Join(starts, ",") + "]")
 		if c.unrelated == 1 {
 			if err := local.RunSeeds(t.Context(), cfg, m, []uint64{2}, check); err != nil {
 				t.Fatal(err)
@@ -87,7 +103,7 @@ func TestAuditOfWarmupModes(t *testing.T) {
 		"moved in error":  {1e-4, far, [][]float64{there}, store.WarmupModesConsidered, math.Log(1e-4)},
 		"without optimum": {0.2, "normal_lpdf(x | 0, 100)", [][]float64{origin, {1, -1}}, store.WarmupModesConsidered, math.NaN()},
 	} {
-		p := must(prepared.Unplanned(configFor("lockstep", 16), compile(t, spikeAndSlab(2, c.share, c.component), nil)))
+		p := must(prepared.Unplanned(configFor("lockstep", 16), mixture(c.share, c.component)))
 		fromPilot := store.OtherMode{LogMassRatio: -20, Parameters: []store.ModeParameter{{Site: "x", Value: -50}}}
 		run := &store.Run{Warmup: &store.Warmed{}, ModeSearch: &store.ModeSearch{Others: []store.OtherMode{fromPilot}}}
 		for _, position := range c.positions {
@@ -114,7 +130,7 @@ func TestJumpsShareModesWithAudit(t *testing.T) {
 		"far along an axis":    {"normal_lpdf(x | [150, 0]', 1)", 1},
 		"within the reference": {"normal_lpdf(x | 15, 0.5)", 0},
 	} {
-		m := compile(t, spikeAndSlab(2, 0.3, c.component), nil)
+		m := mixture(0.3, c.component)
 		p := must(prepared.New(configFor("tempering", 1), m))
 		run := must(p.Outline())
 		if len(p.Run.Manifest.Modes) != 2 || len(run.ModeSearch.Others) != 1 || len(run.JumpStarts) != c.jumpStarts {
