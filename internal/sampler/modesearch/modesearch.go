@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/sampler/wide"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -16,7 +17,7 @@ import (
 // Config configures Search.
 type Config struct {
 	Centre, Scale []float64 // of the region that starting points come from
-	Evaluations   int       // gradient budget, after which no further optimisation starts; wide components get half as much
+	Evaluations   int       // gradient budget, after which no further optimisation starts; each search for wide components gets half
 	Seed          uint64
 }
 
@@ -59,6 +60,11 @@ func Search(d *Density, s Config) []bundle.Mode {
 		f.optimise(start)
 	}
 	f.addWideComponents(f.evaluations + s.Evaluations/2)
+	density := func(x []float64) (float64, []float64) {
+		at := f.at(x)
+		return at.LogDensity, at.Gradient
+	}
+	f.modes = wide.Search(density, f.modes, s.Evaluations/2)
 	return f.heaviest()
 }
 
