@@ -54,7 +54,7 @@ func TestWarmupModesReachAudit(t *testing.T) {
 		status    results.Status
 	}{
 		{1, -1, store.WarmupModesConsidered, results.Failed},
-		{1, -9, store.WarmupModesNegligible, results.Passed},
+		{1, -12, store.WarmupModesNegligible, results.Passed},
 		{1200, -1, store.WarmupModesConsidered, results.Failed},
 	} {
 		m := compile(fmt.Sprintf(`parameters { real m; vector[30] z; vector[%d] u; }
@@ -107,7 +107,7 @@ func TestAuditOfWarmupModes(t *testing.T) {
 		fromPilot := store.OtherMode{LogMassRatio: -20, Parameters: []store.ModeParameter{{Site: "x", Value: -50}}}
 		run := &store.Run{Warmup: &store.Warmed{}, ModeSearch: &store.ModeSearch{Others: []store.OtherMode{fromPilot}}}
 		for _, position := range c.positions {
-			run.Warmup.Modes = append(run.Warmup.Modes, store.WarmupMode{Position: position})
+			run.Warmup.Modes = append(run.Warmup.Modes, store.WarmupMode{Position: position, LogMassRatio: -8})
 		}
 		got := must(p.AuditWarmup(t.Context(), run))
 		named := len(got.Others) == 2 && math.Abs(float64(got.Others[0].LogMassRatio)-c.logRatio) < 0.05
@@ -117,6 +117,21 @@ func TestAuditOfWarmupModes(t *testing.T) {
 		if !named || got.Warmup != c.verdict || !reflect.DeepEqual(got.Others[len(got.Others)-1], fromPilot) {
 			t.Errorf("%s: %+v", name, got)
 		}
+	}
+}
+
+// TestPlateauIsNotDismissed: the plateau at small scales has 1 % of the mass, and an optimum of negligible mass.
+func TestPlateauIsNotDismissed(t *testing.T) {
+	m := compile(`parameters { real<lower=0> tau; vector[8] z; }
+		model {
+			tau ~ gamma(0.05, 0.05);
+			z ~ std_normal();
+			2.3 * [-1.534, -0.887, -0.489, -0.157, 0.157, 0.489, 0.887, 1.534] ~ normal(tau * z, 1);
+		}`)
+	r := must(local.Run(t.Context(), configFor("lockstep", 16), m, nil))
+	defer r.Draws.Close()
+	if search := r.Draws.Run().ModeSearch; search.Warmup != store.WarmupModesConsidered {
+		t.Errorf("%+v", search)
 	}
 }
 

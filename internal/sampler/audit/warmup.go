@@ -61,10 +61,11 @@ func keepFindings(record, earlier, repeated *store.ModeSearch) {
 
 // dismisses reports whether the first mode is the heaviest optimum, and each other one a negligible optimum. That a search
 // leads from a mode to such an optimum is not enough: a plateau or a wide component has mass, but no optimum of its own.
-// So its centre must lie there, and Laplace's approximation must hold.
+// So its centre must lie there, and Laplace's approximation must hold. A plateau can also have a slight bump, so the
+// profiles must be complete, and the warmup's own estimate must agree.
 func (a *Audit) dismisses(modes []store.WarmupMode) (bool, error) {
 	s := a.search
-	if len(s.found) == 0 || s.Diagonal || s.onSubsample {
+	if len(s.found) == 0 || s.coarse || s.onSubsample || slices.ContainsFunc(s.others(), s.matters) {
 		return false, nil
 	}
 	var positions [][]float64
@@ -80,7 +81,8 @@ func (a *Audit) dismisses(modes []store.WarmupMode) (bool, error) {
 		if o == nil || !isTypical(s.Problem, o.Mode) {
 			return false, s.Err
 		}
-		if (i == 0 && o != s.found[0]) || (i > 0 && s.matters(o)) {
+		isLight := !s.matters(o) && float64(modes[i].LogMassRatio) <= negligible
+		if (i == 0 && o != s.found[0]) || (i > 0 && !isLight) {
 			return false, s.Err
 		}
 	}
