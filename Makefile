@@ -57,6 +57,7 @@ build: ## build bin/drey
 # the tests that run it, so they get a copy that changes only with its content.
 DREY    := drey$(shell go env GOEXE)
 RUN_DREY = test test-long test-xla test-objects test-browser test-manual test-load soak integration
+RUN_DREY += test-kubernetes test-kubernetes-quick
 $(RUN_DREY): bin/test/$(DREY)
 $(RUN_DREY): export DREY_TEST_BINARY = $(CURDIR)/bin/test/$(DREY)
 
@@ -68,11 +69,15 @@ bin/test/$(DREY): build
 test: ## the tests that every change must pass
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) ./integration/cluster ./pkg/dist ./pkg/transport/nats ./...
 
-.PHONY: ci test-release test-stablehlo test-cgo
+.PHONY: ci bin/ci test-release test-stablehlo test-cgo test-kubernetes-quick race-quick
 ci test-release: export GOFLAGS := $(USER_GOFLAGS)
 
 ci: ## what CI runs, after installing what its tests use: at most an hour
 	.ci/run
+
+# .ci/run builds its runner here, so that the standard library is compiled with one set of flags.
+bin/ci:
+	go build -o $@ ./internal/dev/ci
 
 test-release: ## what CI runs and all the slower tests; fails if any test is skipped
 	.ci/run release
@@ -146,6 +151,9 @@ image: ## build the container image as dist/image and dist/image.tar, without Do
 test-kubernetes: ## a cluster on real Kubernetes, with lost nodes and an upgrade: as root, about five minutes
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/kubernetes -kubernetes
 
+test-kubernetes-quick: ## the Helm chart's defaults and one run on real Kubernetes: as root
+	go run ./internal/dev/gotest $(TIMEOUT) -run TestCluster/without_values ./integration/kubernetes -kubernetes
+
 test-objects: ## s3:// and gs:// against SeaweedFS (weed in the PATH) on loopback; ROWS=10000000 and OUTAGE=3m for the full tests
 	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestObjectStorage' -parallel 4 ./integration/cluster -objects $(if $(ROWS),-object-rows $(ROWS)) $(if $(OUTAGE),-object-outage $(OUTAGE))
 
@@ -203,6 +211,17 @@ check-page: ## lint and type-check the dashboard's JavaScript, and verify its co
 
 race: ## the short tests under the race detector
 	CGO_ENABLED=1 go run ./internal/dev/gotest $(TIMEOUT) -short -race ./...
+
+# Most of the time goes to compiling with instrumentation, so only the packages that have one of these tests are built.
+RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
+RACE_CLUSTER  = Cluster|Drain|Group|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs
+RACE_TESTS    = Test($(RACE_FITS)|$(RACE_CLUSTER))
+RACE_FOLDERS  = ./internal/sampler ./internal/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
+RACE_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(RACE_TESTS)\b' $(RACE_FOLDERS))))
+
+race-quick: ## the threaded fits, and coordinators and workers in one process, under the race detector
+	@command -v $$(go env CC) >/dev/null || { echo 'skipped: the race detector needs a C compiler'; exit 0; }; \
+		go run -exec 'env CGO_ENABLED=1' ./internal/dev/gotest $(TIMEOUT) -short -race -run '^$(RACE_TESTS)$$' $(RACE_PACKAGES)
 
 lint: ## gofmt, go vet, staticcheck, types on the other platforms, and fused operations on arm64; imports, comments and sizes are tests in internal/dev/lint
 	@! gofmt -l . | grep .

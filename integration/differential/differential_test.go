@@ -15,11 +15,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/integration/internal/executable"
 )
 
 var (
-	designs    = flag.String("designs", "testdata", "the `folder` that generate.R wrote")
-	executable = flag.String("drey", "", "the `executable` to test (default: one built from this tree)")
+	designs  = flag.String("designs", "testdata", "the `folder` that generate.R wrote")
+	dreyPath = flag.String("drey", "", "the `executable` to test (default: one built from this tree)")
 )
 
 // The tolerances, in units of R's standard error and of the width of its interval. The Monte Carlo error is about 0.03
@@ -222,15 +224,20 @@ func (s session) checkFormats(d design) {
 	}
 }
 
+func TestMain(m *testing.M) {
+	defer executable.Remove()
+	m.Run()
+}
+
 func build(t *testing.T) string {
-	if *executable != "" {
-		return *executable
+	if *dreyPath != "" {
+		return *dreyPath
 	}
-	dir := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", dir, "../../cmd/drey").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
+	path, err := executable.Drey()
+	if err != nil {
+		t.Fatal(err)
 	}
-	return filepath.Join(dir, "drey")
+	return path
 }
 
 func TestAgainstR(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/integration/internal/executable"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
@@ -34,15 +35,22 @@ func (p person) run(t *testing.T, args ...string) string {
 // chart is where the chart lies, and chartTag the image's tag that it has unless it is told another.
 const chart, chartTag = "../../deploy/helm", build.Number
 
+func TestMain(m *testing.M) {
+	defer executable.Remove()
+	m.Run()
+}
+
 func TestCluster(t *testing.T) {
 	m := start(t)
 	t.Setenv("DREY_CLUSTER", "")
 	if err := errors.Join(os.Unsetenv("DREY_CLUSTER"), os.Unsetenv("DREY_CERTS")); err != nil {
 		t.Fatal(err)
 	}
-	now := person{m, filepath.Join(t.TempDir(), "drey")}
-	// No flags: with the ambient GOFLAGS, the build reuses the packages that other targets have compiled.
-	output(t, exec.Command("go", "build", "-o", now.drey, "../../cmd/drey"))
+	drey, err := executable.Drey()
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := person{m, drey}
 	m.image(t, "drey", chartTag, now.drey)
 	m.startRegistry(t)
 	t.Run("without values", func(t *testing.T) { withoutValues(t, m, now) })

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Three nodes of Kubernetes on this machine, for tests: processes with namespaces of their own, whose network leads nowhere else.
 #
+#   machines.sh prepare DIR   checks that this machine can run them, and fetches Kubernetes
 #   machines.sh up DIR        starts them. DIR/run COMMAND… then runs a command where the cluster is to be reached
 #   machines.sh start DIR N   starts node N, 1 to 3, again
 #   machines.sh off DIR N     cuts the power of node N
@@ -26,7 +27,7 @@ boot() {
 	if [ "$n" = 0 ]; then
 		echo 'admin,admin,admin,system:masters' > users
 		openssl genrsa -out key 2048
-		etcd --data-dir etcd &
+		etcd --data-dir etcd --unsafe-no-fsync & # other tests' writes would delay its syncs, and time out requests
 		kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address $api --secure-port 443 --service-cluster-ip-range 10.96.0.0/16 \
 			--token-auth-file users --authorization-mode RBAC --cert-dir certs --kubelet-preferred-address-types InternalIP \
 			--service-account-issuer https://kubernetes.default.svc --service-account-key-file key --service-account-signing-key-file key &
@@ -139,12 +140,31 @@ off() {
 	kill -KILL "$(cat "$dir/$1.pid")" 2>/dev/null || true # and all in its namespace of processes
 }
 
+# prepare tries each kernel feature that the nodes need, since root in a container may lack any of them.
+prepare() {
+	local group
+	group=/sys/fs/cgroup/memory$(sed -n 's/^[0-9]*:memory://p' /proc/self/cgroup)/$name-probe
+	mkdir "$group"
+	rmdir "$group"
+	mkdir -p "$dir"/probe/{lower,upper,work,merged,cgroup}
+	unshare --net --mount --pid --uts --ipc --cgroup --fork --mount-proc --wd "$dir/probe" sh -e <<-END
+		ip link add cables type bridge
+		ip link add cable type veth peer name eth0
+		echo 1 > /proc/sys/net/ipv4/ip_forward
+		mount -t cgroup -o memory cgroup cgroup
+		mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged
+		: < /dev/kmsg
+	END
+	if [ ! -e "$dir/conda/bin/kubelet" ]; then
+		MAMBA_ROOT_PREFIX=$dir/mamba micromamba create -qy -p "$dir/conda" -c conda-forge \
+			kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm=4.2.0 etcd
+	fi
+}
+
 up() {
 	[ ! -e "$dir/0.pid" ] || { echo "there is a cluster in $dir: machines.sh down $dir ends it" >&2; exit 1; }
 	mkdir -p "$dir/bin" "$dir/images"
-	if [ ! -e "$dir/conda/bin/kubelet" ]; then
-		MAMBA_ROOT_PREFIX=$dir/mamba micromamba create -qy -p "$dir/conda" -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 kubernetes-helm etcd
-	fi
+	prepare
 	ln -sf ../conda/bin/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler,kubelet,kubectl,helm} "$dir/bin"
 	cat > "$dir/kubeconfig" <<-END
 		{"apiVersion": "v1", "kind": "Config", "current-context": "test",
@@ -179,7 +199,7 @@ down() {
 }
 
 case $action in
-up | down) $action ;;
+prepare | up | down) $action ;;
 start | off) $action "$n" ;;
 boot) boot ;;
 *) echo "unknown: $action" >&2; exit 2 ;;

@@ -31,7 +31,8 @@ type machines struct {
 
 // needs are programs, and the Debian packages that have them.
 var needs = [][2]string{
-	{"containerd", "containerd"}, {"runc", "runc"}, {"/usr/lib/cni/ptp", "containernetworking-plugins"}, {"ip", "iproute2"}, {"openssl", "openssl"}, {"micromamba", "micromamba"},
+	{"containerd", "containerd"}, {"ctr", "containerd"}, {"runc", "runc"}, {"/usr/lib/cni/ptp", "containernetworking-plugins"},
+	{"nsenter", "util-linux"}, {"ip", "iproute2"}, {"openssl", "openssl"}, {"micromamba", "micromamba"},
 }
 
 // start returns a Kubernetes that ends with the test.
@@ -45,10 +46,10 @@ func start(t *testing.T) *machines {
 		return &machines{dir: *there}
 	}
 	if runtime.GOOS != "linux" || os.Getuid() != 0 {
-		require.Skip(t, "kubernetes", "wants root on Linux")
+		require.Skip(t, "kubernetes", "needs root on Linux")
 	}
 	if groups, err := os.ReadFile("/proc/self/cgroup"); err != nil || !bytes.Contains(groups, []byte(":memory:")) {
-		require.Skip(t, "kubernetes", "wants version 1 of control groups")
+		require.Skip(t, "kubernetes", "needs version 1 of control groups")
 	}
 	for _, n := range needs {
 		if _, err := exec.LookPath(n[0]); err != nil {
@@ -66,6 +67,9 @@ func start(t *testing.T) *machines {
 		}
 		m.script(t, "down")
 	})
+	if out, err := exec.Command("./machines.sh", "prepare", dir).CombinedOutput(); err != nil {
+		require.Skip(t, "kubernetes", "this machine cannot run Kubernetes: "+strings.Join(strings.Fields(string(out)), " "))
+	}
 	names := filepath.Join(dir, "bin", "names")
 	output(t, exec.Command("go", "build", "-o", names, "./names"))
 	m.image(t, "names", "1", names)
@@ -166,7 +170,7 @@ func (m *machines) apply(t *testing.T, objects string) {
 
 // tell logs how the cluster is.
 func (m *machines) tell(t *testing.T) {
-	for _, args := range [][]string{{"get", "nodes,pods", "-o", "wide"}, {"logs", "--selector=app.kubernetes.io/component=coordinator", "--tail=30", "--prefix"}} {
+	for _, args := range [][]string{{"get", "nodes,pods,events", "--all-namespaces", "-o", "wide"}, {"logs", "--selector=app.kubernetes.io/component=coordinator", "--tail=30", "--prefix"}} {
 		out, _ := m.command(append([]string{"kubectl"}, args...)...).CombinedOutput()
 		t.Logf("kubectl %s:\n%s", strings.Join(args, " "), out)
 	}
