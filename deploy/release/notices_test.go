@@ -30,7 +30,7 @@ func TestNoticesOfDrey(t *testing.T) {
 	got := sections(t, root, linux)
 	for name, wants := range map[string][]string{
 		"Go's":                                   {"The Go Authors", "src/vendor/golang.org/x/net/LICENSE"},
-		"github.com/drey-sampler/drey":           {"Leon Sorokin", "Data set examples/eight-schools/schools.json: Rubin (1981)"},
+		"github.com/drey-sampler/drey":           {"Leon Sorokin", "Data set examples/eight-schools/schools.json: Rubin (1981)", "--- examples/LICENSE-posteriordb"},
 		"github.com/hashicorp/raft":              {"Source Code Form is available", "https://proxy.golang.org/github.com/hashicorp/raft/@v/v1."},
 		"github.com/aws/aws-sdk-go-v2":           {"--- NOTICE.txt", "Amazon.com"},
 		"github.com/klauspost/compress":          {"--- zstd/internal/xxhash/LICENSE.txt", "The same text as LICENSE.txt of github.com/cespare/xxhash/v2"},
