@@ -15,7 +15,7 @@ import (
 func TestWorkerGivesUp(t *testing.T) {
 	address := addresses(t, 1)[0]
 	out := start(t, "worker", "--idle", "300ms", "--cluster", "nats://"+address).ends(t, 1)
-	if !strings.Contains(out, "gives up: nobody has answered at nats://"+address) {
+	if !strings.Contains(out, "worker exiting: no response from nats://"+address) {
 		t.Error("the worker does not say why it ends")
 	}
 }

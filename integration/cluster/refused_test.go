@@ -48,10 +48,10 @@ func TestRefused(t *testing.T) {
 	refuse("signed by others", user{url, with(t, certs, map[string]string{auth.SigningFile: filepath.Join(others, "client", auth.SigningFile)})},
 		"not in the trust root", "signed by a key that is not in the trust root")
 	refuse("without certificates", user{cluster: url}, "certificate", "TLS handshake error")
-	if _, said, err := (user{url, filepath.Join(certs, "worker")}).run(t, "ls"); err == nil || !strings.Contains(said, "the credentials are those of a worker") {
+	if _, said, err := (user{url, filepath.Join(certs, "worker")}).run(t, "ls"); err == nil || !strings.Contains(said, "the credentials are for a worker") {
 		t.Errorf("as a worker: %v: %s", err, said)
 	}
-	for said, own := range map[string][]string{"wants credentials: --certs": nil, "does not take these credentials": {"--certs", filepath.Join(others, "worker")}} {
+	for said, own := range map[string][]string{"wants credentials: --certs": nil, "rejects these credentials": {"--certs", filepath.Join(others, "worker")}} {
 		worker := start(t, append([]string{"worker", "--nats", url}, own...)...)
 		<-worker.exited
 		if worker.cmd.ProcessState.ExitCode() == 0 {

@@ -291,7 +291,7 @@ var badInput = []struct {
 	{"submit schools --cluster http://127.0.0.1:1", 2, []string{`"http://127.0.0.1:1"`, "nats://HOST:PORT"}},
 	{"submit schools --cluster nats://127.0.0.1:1 --stop-rhat 1", 2, []string{"--stop-rhat 1"}},
 	{"submit schools --cluster nats://127.0.0.1:1 --stop-ess -1", 2, []string{"--stop-ess -1"}},
-	{"submit schools --cluster nats://127.0.0.1:1 --stop-rhat 1.01 --stop-ess 400 --chains 64", 1, []string{"nobody answers at nats://127.0.0.1:1"}},
+	{"submit schools --cluster nats://127.0.0.1:1 --stop-rhat 1.01 --stop-ess 400 --chains 64", 1, []string{"no response from nats://127.0.0.1:1"}},
 	{"submit schools --cluster nats://127.0.0.1:1 --chains 0", 2, []string{"submit: --chains 0"}},
 	{"submit schools --cluster nats://127.0.0.1:1 --chains 1000000000", 2, []string{"submit: --chains 1000000000", "at most 1048576"}},
 	{"submit schools --cluster nats://127.0.0.1:1 --name \x1b[2J", 2, []string{`--name "\x1b[2J"`, "printable"}},

@@ -116,7 +116,7 @@ func connectWorker(ctx context.Context, cfg *config.Worker, name transport.Party
 	case err != nil:
 		return nil, fmt.Errorf("the cluster at %s: %w", at, err)
 	case t == nil && ctx.Err() == nil:
-		return nil, fmt.Errorf("the worker gives up: nobody has answered at %s for %v (%w); "+
+		return nil, fmt.Errorf("worker exiting: no response from %s for %v (%w); "+
 			"check that the coordinator runs, and that no firewall closes its port", at, cfg.Idle, last)
 	}
 	return t, nil

@@ -20,7 +20,7 @@ func TestSentences(t *testing.T) {
 	for want, l := range map[string]*transport.LogRecord{
 		"Worker w1 compiled the model in 0.123 s.":           logged("program compiled", "program", "ab12", "seconds", "0.12345678"),
 		"The run finished with 1000 draws per chain.":        logged("run is done", "draws", "1000"),
-		"The run failed: theta[1] is {NaN}.":                 logged("run is failed", "reason", "theta[1] is {NaN}."),
+		"The run failed: theta[1] is {NaN}.":                 logged("run failed", "reason", "theta[1] is {NaN}."),
 		"Warmup updated its tuning to a step size of 0.457.": logged("warmup decided", "version", "3", "step_size", "0.45678901"),
 		"The target is 10 draws per chain.":                  logged("draw target set", "draws", "10"),
 		"The target is 20 draws per chain.":                  logged("draws are wanted", "draws", "20"), // of an earlier version

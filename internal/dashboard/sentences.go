@@ -24,9 +24,9 @@ var sentences = map[string]string{
 	"run stopped":      "A stop was requested[ by {by}]",
 	"run resumed":      "The run was resumed[ by {by}]",
 	"run extended":     "The run was extended[ by {by}]",
-	"run is done":      "The run finished[ with {draws} draws per chain][, at its time limit of {after}]",
-	"run is stopped":   "The run stopped[ at its time limit of {after}][: {reason}]",
-	"run is failed":    "The run failed[: {reason}]",
+	"run finished":     "The run finished[ with {draws} draws per chain][, at its time limit of {after}]",
+	"run ended early":  "The run stopped[ at its time limit of {after}][: {reason}]",
+	"run failed":       "The run failed[: {reason}]",
 	leaseExpired:       "Worker {worker} lost pack {pack}, because it did not renew its lease in time",
 	leaseOvertaken:     "Worker {worker} lost pack {pack} to a faster worker",
 	leaseReplaced:      "Worker {worker} lost pack {pack}, because it was restarted",
@@ -47,6 +47,9 @@ const runMigrated = "run migrated to workers of another version: its draws may n
 // renamed maps the messages of earlier versions, which stored logs and older workers still have, to the current ones.
 var renamed = map[string]string{
 	"worker":                "worker error",
+	"run is done":           "run finished",
+	"run is stopped":        "run ended early",
+	"run is failed":         "run failed",
 	"draws are wanted":      "draw target set",
 	"a block is sent again": "resending a block",
 	"blocks are made again, for the state after them is lost":                               "recomputing blocks after a lost checkpoint",

@@ -180,7 +180,7 @@ func (e Envelope) Check(service bool) error {
 	case is && !service:
 		return Errorf(Invalid, "publish", "%s takes requests: use Request", e.Subject)
 	case !is && service:
-		return Errorf(Invalid, "request", "nobody replies on %s: use Publish", e.Subject)
+		return Errorf(Invalid, "request", "%s is not a request subject: use Publish", e.Subject)
 	case len(e.Payload) > MaxMessage:
 		return Errorf(Invalid, "publish", "a message of %d bytes on %s, at most %d: put the large part into the object store", len(e.Payload), e.Subject, MaxMessage)
 	case len(e.ID) > maxID:

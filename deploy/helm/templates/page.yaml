@@ -2,7 +2,7 @@
 {{- with .Values.page.ingress }}
 {{- if .host }}
 {{- if not $.Values.page.port }}
-{{- fail "page.ingress.host wants page.port, 4280 say, at which the coordinators serve the page" }}
+{{- fail "page.ingress.host requires page.port, the port of the coordinators' dashboard, such as 4280" }}
 {{- end -}}
 # The page of runs, for browsers.
 apiVersion: networking.k8s.io/v1

@@ -242,7 +242,7 @@ func TestRefusedConnections(t *testing.T) {
 		"no certificate":           {bare, "worker-1", "certificate"},
 		"another authority":        {stranger.ClientTLS(), "worker-1", ""}, // the client disconnects first, because it rejects the server's certificate
 		"party of another":         {worker.ClientTLS(), "coordinator", "does not cover party coordinator"},
-		"role that never connects": {server.ClientTLS(), "server", "connects to nobody"},
+		"role that never connects": {server.ClientTLS(), "server", "cannot open connections"},
 	} {
 		_, err := c.dial(t, bad.tls, bad.party)
 		for range 50 { // a write to a closed server may lose the reason, so retry as daemons do

@@ -57,7 +57,7 @@ func ReadAuthority(p Pair) (*Authority, error) {
 	}
 	key, ok := pair.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok || !pair.Leaf.IsCA {
-		return nil, fmt.Errorf("%s is no authority as drey certs makes them", pair.Leaf.Subject)
+		return nil, fmt.Errorf("%s is not a certificate authority created by drey certs", pair.Leaf.Subject)
 	}
 	return &Authority{cert: pair.Leaf, der: pair.Leaf.Raw, key: key}, nil
 }

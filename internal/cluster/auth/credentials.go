@@ -145,5 +145,5 @@ func (c *Credentials) Refused(cause error) error {
 	if c == nil {
 		return fmt.Errorf("wants credentials: --certs DIR, or DREY_CERTS in the environment (%w)", cause)
 	}
-	return fmt.Errorf("does not take these credentials, or they do not know it: they have to be of its authority, as drey certs makes them all at once, and not revoked (%w)", cause)
+	return fmt.Errorf("rejects these credentials, or they do not trust it: both need unrevoked certificates from the same authority (drey certs) (%w)", cause)
 }

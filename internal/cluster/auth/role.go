@@ -41,7 +41,7 @@ type Identity struct {
 func IdentityOf(cert *x509.Certificate) (Identity, error) {
 	id := Identity{Name: cert.Subject.CommonName}
 	if !transport.IsToken(id.Name) {
-		return id, fmt.Errorf("the certificate's common name %q is no name: want 1 to %d letters, digits, - and _", id.Name, transport.MaxToken)
+		return id, fmt.Errorf("the certificate's common name %q is invalid: want 1 to %d letters, digits, - and _", id.Name, transport.MaxToken)
 	}
 	roles := append(Roles(), User, Reader)
 	if units := cert.Subject.OrganizationalUnit; len(units) == 1 && slices.Contains(roles, Role(units[0])) {
@@ -84,7 +84,7 @@ func SubjectsOf(role Role, party transport.PartyID) (*Subjects, error) {
 		s.Publish = append(s.Publish, natsclient.RelayReadSubjects(party))
 		return s, nil
 	}
-	return nil, fmt.Errorf("a %s connects to nobody", role)
+	return nil, fmt.Errorf("a %s cannot open connections", role)
 }
 
 // workerVerbs are the requests that workers may make.

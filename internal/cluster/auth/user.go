@@ -21,7 +21,7 @@ func HasAuthority(dir string) bool {
 func WritePerson(dir string, id Identity, now time.Time) error {
 	name := id.Name
 	if name == "" || !transport.IsToken(string(transport.NewPartyID(name))) {
-		return fmt.Errorf("%q is no name for a certificate: want 1 to %d letters, digits, - and _", name, transport.MaxToken-9)
+		return fmt.Errorf("%q is not a valid certificate name: want 1 to %d letters, digits, - and _", name, transport.MaxToken-9)
 	}
 	at := filepath.Join(dir, name)
 	if _, err := os.Stat(at); err == nil {

@@ -68,7 +68,7 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 		cfg.TLS, signing = credentials.ClientTLS(), credentials.Signing
 		cfg.Relayed = credentials.Identity.Role.Personal()
 		if role := credentials.Identity.Role; role == auth.Worker || role == auth.Server {
-			return nil, transport.Errorf(transport.Invalid, "connect", "the credentials are those of a %s, not of a client", role)
+			return nil, transport.Errorf(transport.Invalid, "connect", "the credentials are for a %s, not a client", role)
 		}
 	}
 	if err := natsclient.CheckURL(at); err != nil {
@@ -79,7 +79,7 @@ func DialThrough(ctx context.Context, through natsclient.Dialer, at string, cred
 	switch kind := transport.KindOf(err); {
 	case err == nil:
 	case kind == transport.Unavailable:
-		return nil, fmt.Errorf("nobody answers at %s: is a coordinator running there (drey coordinator), and is its port open? (%w)", at, inner(err))
+		return nil, fmt.Errorf("no response from %s: is a coordinator running there (drey coordinator), and is its port open? (%w)", at, inner(err))
 	case kind == transport.Refused:
 		return nil, fmt.Errorf("the cluster at %s %w", at, credentials.Refused(inner(err)))
 	default:

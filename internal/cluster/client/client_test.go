@@ -157,7 +157,7 @@ func TestErrorsNameWhatThereIs(t *testing.T) {
 			t.Errorf("%q: %v", url, err)
 		}
 	}
-	if _, err := client.Dial(soon(t), "nats://127.0.0.1:1", nil); err == nil || !strings.Contains(err.Error(), "nobody answers at nats://127.0.0.1:1") {
+	if _, err := client.Dial(soon(t), "nats://127.0.0.1:1", nil); err == nil || !strings.Contains(err.Error(), "no response from nats://127.0.0.1:1") {
 		t.Errorf("nobody there: %v", err)
 	}
 }

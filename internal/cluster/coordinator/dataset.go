@@ -32,7 +32,7 @@ func (m *Machine) keepData(x *KeepData) Result {
 	i, ok := m.dataIndex(x.Name)
 	switch {
 	case !validName(string(x.Name)):
-		return reject(Invalid, "%q is no name of a data set: want 1 to %d letters, digits, '-' and '_'", x.Name, MaxName)
+		return reject(Invalid, "%q is not a valid data set name: want 1 to %d letters, digits, '-' and '_'", x.Name, MaxName)
 	case ok && bytes.Equal(m.data[i].Content, x.Content):
 		return reject(Duplicate, "data set %s was put before", x.Name)
 	case ok:

@@ -49,7 +49,7 @@ func (p *pack) lease(e Epoch) *lease {
 
 func (m *Machine) register(x *Register) Result {
 	if !validName(string(x.Worker)) {
-		return reject(Invalid, "%q is no name of a worker: want 1 to %d letters, digits, '-' and '_'", x.Worker, MaxName)
+		return reject(Invalid, "%q is not a valid worker name: want 1 to %d letters, digits, '-' and '_'", x.Worker, MaxName)
 	}
 	if len(x.Class) == 0 || len(x.Class) > MaxClass {
 		return reject(Invalid, "worker %s has a replay class of %d bytes, want 1 … %d", x.Worker, len(x.Class), MaxClass)

@@ -91,7 +91,7 @@ func (m *Machine) runIndex(id RunID) (int, bool) {
 
 func (m *Machine) submit(x *Submit) Result {
 	if !validName(string(x.Run)) {
-		return reject(Invalid, "%q is no name of a run: want 1 to %d letters, digits, '-' and '_'", x.Run, MaxName)
+		return reject(Invalid, "%q is not a valid run name: want 1 to %d letters, digits, '-' and '_'", x.Run, MaxName)
 	}
 	if err := x.Spec.Validate(); err != nil {
 		return Result{Code: Invalid, Reason: err.Error()}

@@ -277,7 +277,7 @@ func TestSubmit(t *testing.T) {
 	for what, bad := range map[string]Spec{
 		"number of packs":            {BlockDraws: 1, LeaseMillis: 1},
 		"block's number of draws":    {Packs: 1, LeaseMillis: 1},
-		"the time of a lease in ms":  {Packs: 1, BlockDraws: 1},
+		"the lease duration in ms":   {Packs: 1, BlockDraws: 1},
 		"number of sampling blocks":  {Packs: 1, BlockDraws: 1, LeaseMillis: 1, Draws: MaxDraws},
 		"block 0 of warmup":          {Packs: 1, BlockDraws: 1, LeaseMillis: 1, Warmup: []Step{{}}},
 		"length of the manifest":     {Packs: 1, BlockDraws: 1, LeaseMillis: 1, Manifest: make([]byte, MaxManifest+1)},

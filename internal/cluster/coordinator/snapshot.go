@@ -278,7 +278,7 @@ func (r *run) checkPack(m *Machine, i uint32) error {
 	for _, l := range p.leases {
 		w := m.findWorker(l.worker)
 		if r.status != Running || l.epoch <= last || l.epoch > p.epoch || w == nil || !slices.Contains(w.held, Tenure{r.id, i, l.epoch}) {
-			return fmt.Errorf("a lease of epoch %d can't be", l.epoch)
+			return fmt.Errorf("invalid lease epoch %d", l.epoch)
 		}
 		last = l.epoch
 	}

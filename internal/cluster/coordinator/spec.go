@@ -91,7 +91,7 @@ func (s *Spec) Validate() error {
 	within("a block's number of draws", uint64(s.BlockDraws), 1, MaxBlockDraws)
 	within("the number of draws", s.Draws, 0, MaxDraws)
 	within("the number of sampling blocks", blocksOf(s.Draws, max(1, s.BlockDraws)), 0, MaxBlocks)
-	within("the time of a lease in ms", uint64(s.LeaseMillis), 1, MaxLeaseMillis)
+	within("the lease duration in ms", uint64(s.LeaseMillis), 1, MaxLeaseMillis)
 	within("the length of the manifest", uint64(len(s.Manifest)), 0, MaxManifest)
 	within("the number of replay classes", uint64(len(s.Classes)), 0, MaxClasses)
 	within("the length of an engine's name", uint64(len(s.Engine)), 0, MaxClass)
@@ -113,7 +113,7 @@ func validateSteps(steps []Step) error {
 			return fmt.Errorf("block %d of warmup has %d draws, want 1 … %d", i, s.Draws, MaxBlockDraws)
 		}
 		if s.Open && !s.Barrier {
-			return fmt.Errorf("block %d of warmup is an open barrier, and none", i)
+			return fmt.Errorf("block %d of warmup is marked as open, but is not a barrier", i)
 		}
 	}
 	return nil

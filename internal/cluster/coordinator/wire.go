@@ -65,7 +65,7 @@ func (s *Step) code(c *coder) {
 	}
 	c.U8(&barrier)
 	if barrier > openBarrier {
-		c.Fail(fmt.Errorf("a barrier is of kind %d", barrier))
+		c.Fail(fmt.Errorf("unknown barrier kind %d", barrier))
 	}
 	s.Barrier, s.Open = barrier != 0, barrier == openBarrier
 }
@@ -118,7 +118,7 @@ func (x *Stop) code(c *coder) {
 	c.run(&x.Run)
 	at := uint64(x.At)
 	if c.optional(&at); at > uint64(Following) {
-		c.Fail(fmt.Errorf("a run stops at place %d", at))
+		c.Fail(fmt.Errorf("invalid stopping position %d", at))
 	}
 	x.At = StopAt(at)
 }
@@ -199,7 +199,7 @@ func (x *Decide) code(c *coder) {
 		return
 	}
 	if list(c, &x.Excluded, MaxPacks, c.U32); len(x.Excluded) == 0 {
-		c.Fail(errors.New("a decision excludes nobody, and says that it does"))
+		c.Fail(errors.New("a decision has an empty list of excluded packs"))
 	}
 }
 

@@ -34,7 +34,7 @@ type Client struct {
 func Own() (*Client, error) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
-		return nil, errors.New("this is no pod of a Kubernetes cluster: KUBERNETES_SERVICE_HOST is not set")
+		return nil, errors.New("not running in a Kubernetes pod: KUBERNETES_SERVICE_HOST is not set")
 	}
 	return New("https://"+net.JoinHostPort(host, port), accountDir)
 }

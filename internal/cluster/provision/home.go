@@ -38,7 +38,7 @@ func home() (string, error) {
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("a place for clusters: %w; %s names one", err, HomeVariable)
+		return "", fmt.Errorf("no directory for cluster state: %w; set %s", err, HomeVariable)
 	}
 	return filepath.Join(dir, "drey"), nil
 }

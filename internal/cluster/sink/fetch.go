@@ -136,9 +136,9 @@ func (s *Sink) fetch(ctx context.Context, l View, run transport.RunID, d *direct
 		return nil
 	}
 	if last != nil {
-		return transport.Errorf(transport.Unavailable, "sink", "block %d of pack %d of run %s is not here, and no other coordinator gave it: %w", left[0].From, left[0].Pack, run, last)
+		return transport.Errorf(transport.Unavailable, "sink", "block %d of pack %d of run %s is missing, and fetching it from the other coordinators failed: %w", left[0].From, left[0].Pack, run, last)
 	}
-	return transport.Errorf(transport.Unavailable, "sink", "block %d of pack %d of run %s is not here, and no other coordinator has it yet", left[0].From, left[0].Pack, run)
+	return transport.Errorf(transport.Unavailable, "sink", "block %d of pack %d of run %s is missing, and no other coordinator has it yet", left[0].From, left[0].Pack, run)
 }
 
 // advance writes the locally stored prefix of the ledger.

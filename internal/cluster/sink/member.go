@@ -240,7 +240,7 @@ func (k *member) syncLoop(ctx context.Context) {
 		}
 		if !said && whole && len(runs) > 0 && k.sink.cfg.Group.votes() { // a non-voter may not know of all runs yet
 			said = true
-			k.sink.cfg.Log.Info("all draws are here", "runs", len(runs))
+			k.sink.cfg.Log.Info("all draws replicated", "runs", len(runs))
 		}
 		k.cache.closeIfIdle()
 		select {

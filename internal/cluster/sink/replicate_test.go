@@ -351,7 +351,9 @@ func TestAllIsHere(t *testing.T) {
 		g.log.Reset()
 		defer g.keep(g.open("a"))()
 		time.Sleep(10 * time.Second)
-		said := func() bool { return strings.Contains(g.log.String(), `msg="all draws are here" coordinator=a runs=1`) }
+		said := func() bool {
+			return strings.Contains(g.log.String(), `msg="all draws replicated" coordinator=a runs=1`)
+		}
 		if said() {
 			t.Fatalf("nobody is there to have given it the draws:\n%s", g.log.String())
 		}

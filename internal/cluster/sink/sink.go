@@ -117,7 +117,7 @@ func New(cfg Config) (*Sink, error) {
 		return nil, errors.New("copies of inputs are kept in directories alone")
 	}
 	if cfg.Linger > 0 && cfg.Busy == nil {
-		return nil, errors.New("blocks are to be gathered, and nobody says whether others are being made")
+		return nil, errors.New("compaction requires a function that reports whether runs are sampling")
 	}
 	s := &Sink{
 		cfg: cfg, opening: make(chan struct{}, 1), copyingInputs: make(chan struct{}, 1), runs: map[transport.RunID]*directory{},

@@ -89,16 +89,16 @@ func (c *Config) Validate() error {
 		problems = append(problems, fmt.Errorf("the name %q: want 1 to %d letters, digits, - and _", c.Name, transport.MaxToken))
 	}
 	if c.Slots < 1 || c.Slots > MaxSlots {
-		problems = append(problems, fmt.Errorf("%d packs at once, want 1 … %d", c.Slots, MaxSlots))
+		problems = append(problems, fmt.Errorf("%d slots, want 1 … %d", c.Slots, MaxSlots))
 	}
 	if c.Width < 0 || c.Width > math.MaxInt32 {
-		problems = append(problems, fmt.Errorf("packs of %d chains at most", c.Width))
+		problems = append(problems, fmt.Errorf("invalid maximum pack width %d", c.Width))
 	}
 	if c.Packs < 0 || c.Packs > maxPacks || c.Uncommitted < 0 || c.Backlog < 0 {
-		problems = append(problems, fmt.Errorf("%d packs, of each of which %d blocks are not committed, of all %d: want 0 … %d packs, and nothing negative", c.Packs, c.Uncommitted, c.Backlog, maxPacks))
+		problems = append(problems, fmt.Errorf("limits of %d packs, %d uncommitted blocks per pack and %d in total: want 0 … %d packs, and no negative limit", c.Packs, c.Uncommitted, c.Backlog, maxPacks))
 	}
 	if c.Engine == nil || c.Log == nil {
-		problems = append(problems, errors.New("no engine, or no log"))
+		problems = append(problems, errors.New("an engine and a logger are required"))
 	}
 	return errors.Join(problems...)
 }

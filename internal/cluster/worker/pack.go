@@ -35,7 +35,7 @@ func newPack(r *run, g *transport.Grant, end *transport.Content, cut *Cut) (*pac
 	m := r.manifest
 	first, chains := m.Pack(g.Lease.Pack)
 	if uint32(g.Lease.Pack) >= m.Packs() || g.Chain != first || g.Chains != chains {
-		return nil, fmt.Errorf("a grant of chains %d … of pack %d, which has others", g.Chain, g.Lease.Pack)
+		return nil, fmt.Errorf("the granted chains, from %d, do not match those of pack %d", g.Chain, g.Lease.Pack)
 	}
 	p := &pack{run: r, first: first, unfinished: cut}
 	for i := range chains {

@@ -80,7 +80,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	}
 	r.manifest = manifest
 	if !w.hasEngine(manifest.Engine) {
-		return unfit{fmt.Errorf("the run wants the engine %s, this worker has %s", manifest.Engine, w.cfg.Engine.Name()), maxPause}
+		return unfit{fmt.Errorf("the run requires the engine %s, but this worker has %s", manifest.Engine, w.cfg.Engine.Name()), maxPause}
 	}
 	if w.cfg.Local != nil {
 		r.job = w.cfg.Local(r.digest)

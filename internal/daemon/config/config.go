@@ -111,13 +111,13 @@ type Coordinator struct {
 func (c *Coordinator) Validate() error {
 	var problems []error
 	if c.Dir == "" {
-		problems = append(problems, errors.New("--dir is missing: a directory for what the coordinator keeps"))
+		problems = append(problems, errors.New("--dir is missing: the coordinator's data directory"))
 	}
 	if !transport.IsToken(c.ID) || len(c.ID) > coordinator.MaxCoordinator {
 		problems = append(problems, fmt.Errorf("--id %q: want 1 to %d letters, digits, - and _", c.ID, coordinator.MaxCoordinator))
 	}
 	if len(c.Peers) > 0 && !slices.ContainsFunc(c.Peers, func(p Peer) bool { return p.ID == c.ID }) {
-		problems = append(problems, fmt.Errorf("--peers has no %q, which is this one's --id", c.ID))
+		problems = append(problems, fmt.Errorf("--peers has no %q, which is this coordinator's --id", c.ID))
 	}
 	if c.LeaderTimeout != 0 && c.LeaderTimeout < minLeaderTimeout {
 		problems = append(problems, fmt.Errorf("--leader-timeout %v: want at least %v", c.LeaderTimeout, minLeaderTimeout))
@@ -141,7 +141,7 @@ func (c *Coordinator) Validate() error {
 		problems = append(problems, fmt.Errorf("--page-url %q: want https://HOST", c.PageURL))
 	}
 	if c.Credentials != nil && c.Credentials.Identity.Role != auth.Coordinator {
-		problems = append(problems, fmt.Errorf("the credentials are those of a %s, not of a coordinator", c.Credentials.Identity.Role))
+		problems = append(problems, fmt.Errorf("the credentials are for a %s, not a coordinator", c.Credentials.Identity.Role))
 	}
 	return errors.Join(problems...)
 }
@@ -199,7 +199,7 @@ func (c *Worker) Validate() error {
 		problems = append(problems, fmt.Errorf("--batch %d: want 1 or more", c.Batch))
 	}
 	if c.Credentials != nil && c.Credentials.Identity.Role != auth.Worker {
-		problems = append(problems, fmt.Errorf("the credentials are those of a %s, not of a worker", c.Credentials.Identity.Role))
+		problems = append(problems, fmt.Errorf("the credentials are for a %s, not a worker", c.Credentials.Identity.Role))
 	}
 	return errors.Join(problems...)
 }

@@ -33,15 +33,15 @@ func TestValidate(t *testing.T) {
 	}
 	three := []config.Peer{{ID: "a", Host: "h", Port: 1}, {ID: "b", Host: "i", Port: 1}, {ID: "c", Host: "j", Port: 1}}
 	for want, change := range map[string]func(*config.Coordinator){
-		"--dir is missing":        func(c *config.Coordinator) { c.Dir = "" },
-		"--id":                    func(c *config.Coordinator) { c.ID = "a.b" },
-		"--listen":                func(c *config.Coordinator) { c.Listen = "nowhere" },
-		"want HOST:PORT":          func(c *config.Coordinator) { c.Listen = "nowhere:70000" },
-		`--peers has no "x"`:      func(c *config.Coordinator) { c.ID, c.Peers = "x", three },
-		"--leader-timeout 1ms":    func(c *config.Coordinator) { c.LeaderTimeout = time.Millisecond },
-		"want 1 to 55 letters":    func(c *config.Coordinator) { c.ID = strings.Repeat("x", 56) },
-		"not of a coordinator":    func(c *config.Coordinator) { c.Credentials = credentials(t, auth.Worker) },
-		"those of a client, not ": func(c *config.Coordinator) { c.Credentials = credentials(t, auth.Client) },
+		"--dir is missing":       func(c *config.Coordinator) { c.Dir = "" },
+		"--id":                   func(c *config.Coordinator) { c.ID = "a.b" },
+		"--listen":               func(c *config.Coordinator) { c.Listen = "nowhere" },
+		"want HOST:PORT":         func(c *config.Coordinator) { c.Listen = "nowhere:70000" },
+		`--peers has no "x"`:     func(c *config.Coordinator) { c.ID, c.Peers = "x", three },
+		"--leader-timeout 1ms":   func(c *config.Coordinator) { c.LeaderTimeout = time.Millisecond },
+		"want 1 to 55 letters":   func(c *config.Coordinator) { c.ID = strings.Repeat("x", 56) },
+		"not a coordinator":      func(c *config.Coordinator) { c.Credentials = credentials(t, auth.Worker) },
+		"are for a client, not ": func(c *config.Coordinator) { c.Credentials = credentials(t, auth.Client) },
 	} {
 		bad := good
 		change(&bad)
@@ -50,7 +50,7 @@ func TestValidate(t *testing.T) {
 		}
 	}
 	worker := config.Worker{Slots: -1, Common: config.Common{Credentials: credentials(t, auth.Coordinator)}}
-	for _, want := range []string{"--cluster is missing", "--slots -1", "not of a worker"} {
+	for _, want := range []string{"--cluster is missing", "--slots -1", "not a worker"} {
 		if err := worker.Validate(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}

@@ -26,7 +26,7 @@ func (s *service) request(ctx context.Context, closed <-chan struct{}, e transpo
 	s.mu.Lock()
 	servers, none := s.servers, s.changed
 	s.mu.Unlock()
-	nobody := transport.Errorf(transport.Unavailable, "request", "nobody answers on %s: is a coordinator running?", e.Subject)
+	nobody := transport.Errorf(transport.Unavailable, "request", "no response on %s: is a coordinator running?", e.Subject)
 	if servers == 0 {
 		return nil, nobody
 	}

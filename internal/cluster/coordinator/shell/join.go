@@ -29,7 +29,7 @@ func Parties(m Membership) func() []transport.PartyID {
 func (r *leaderTerm) join(ctx context.Context, m *transport.Join) (transport.Message, error) {
 	id := string(m.Command.Party)
 	if r.cfg.Membership == nil {
-		return nil, transport.Errorf(transport.Invalid, "join", "coordinator %s is alone: nobody can join it", r.cfg.Name)
+		return nil, transport.Errorf(transport.Invalid, "join", "coordinator %s is not part of a group, so no other can join it", r.cfg.Name)
 	}
 	err := r.cfg.Membership.Admit(ctx, id, m.Address)
 	switch {

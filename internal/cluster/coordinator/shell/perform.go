@@ -105,6 +105,13 @@ func (w *decisionService) decided(a coordinator.Decided) {
 	w.out.put(d)
 }
 
+// endMessages has the log message for each state in which a run ends. "run stopped" logs the request to stop.
+var endMessages = map[coordinator.Status]string{
+	coordinator.Done:    "run finished",
+	coordinator.Stopped: "run ended early",
+	coordinator.Failed:  "run failed",
+}
+
 // changed announces a run's new state. The run's directory is updated before its end is announced.
 func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 	run := transport.RunID(a.Run)
@@ -115,7 +122,7 @@ func (r *leaderTerm) changed(ctx context.Context, a coordinator.RunChanged) {
 	}
 	var p coordinator.Progress
 	r.proposer.View(func(m *coordinator.Machine) { p, _ = m.Progress(a.Run) })
-	r.out.event(run, "run is "+a.Status.String(), "draws", number(a.Draws), "reason", a.Reason, "after", spanMillis(p.Over))
+	r.out.event(run, endMessages[a.Status], "draws", number(a.Draws), "reason", a.Reason, "after", spanMillis(p.Over))
 	r.decider.cancel(a.Run)
 	r.temp.releaseRun(a.Run)
 	end := &transport.RunEnd{Run: run, State: stateOf(a.Status), Reason: a.Reason}

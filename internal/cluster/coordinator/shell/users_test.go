@@ -73,8 +73,8 @@ func TestUsersVerbs(t *testing.T) {
 		twice(&transport.Extend{Command: c.next(), Run: run, Target: 133})
 		c.until(run, "extended", func(s *transport.RunStatus) bool { return s.State == transport.Complete && s.Committed == 1330 })
 		c.ended(run)
-		for _, text := range []string{"run stopped", "run resumed", "run extended", "run failed"} {
-			if text != "run failed" && !c.log.has(text) || text == "run failed" && !c.log.has("run is failed") {
+		for _, text := range []string{"run stopped", "run resumed", "run extended", "run failed", "run ended early", "run finished"} {
+			if !c.log.has(text) {
 				t.Errorf("the log does not say %q", text)
 			}
 		}
