@@ -51,6 +51,8 @@ func (d *decided) Ledger(transport.RunID) (store.Ledger, sink.Ending, error) {
 	return out, d.ending, nil
 }
 
+func (d *decided) WarmupModes(context.Context, transport.RunID) []store.WarmupMode { return nil }
+
 func (d *decided) Lineage(_ transport.RunID, pack transport.PackID, from uint64) []transport.Digest {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -351,7 +353,9 @@ func TestAllIsHere(t *testing.T) {
 		g.log.Reset()
 		defer g.keep(g.open("a"))()
 		time.Sleep(10 * time.Second)
-		said := func() bool { return strings.Contains(g.log.String(), `msg="all draws are here" coordinator=a runs=1`) }
+		said := func() bool {
+			return strings.Contains(g.log.String(), `msg="all draws replicated" coordinator=a runs=1`)
+		}
 		if said() {
 			t.Fatalf("nobody is there to have given it the draws:\n%s", g.log.String())
 		}

@@ -22,6 +22,8 @@ type View interface {
 	Manifest(ctx context.Context, run transport.RunID) (*transport.Manifest, error)
 	// Ledger returns a run's committed blocks and its status.
 	Ledger(run transport.RunID) (store.Ledger, Ending, error)
+	// WarmupModes returns store.Warmed.Modes, which Ledger leaves out because it may take a download.
+	WarmupModes(ctx context.Context, run transport.RunID) []store.WarmupMode
 	// Lineage returns the digests of a pack's committed blocks, starting at index from.
 	Lineage(run transport.RunID, pack transport.PackID, from uint64) []transport.Digest
 }
@@ -117,7 +119,7 @@ func New(cfg Config) (*Sink, error) {
 		return nil, errors.New("copies of inputs are kept in directories alone")
 	}
 	if cfg.Linger > 0 && cfg.Busy == nil {
-		return nil, errors.New("blocks are to be gathered, and nobody says whether others are being made")
+		return nil, errors.New("compaction requires a function that reports whether runs are sampling")
 	}
 	s := &Sink{
 		cfg: cfg, opening: make(chan struct{}, 1), copyingInputs: make(chan struct{}, 1), runs: map[transport.RunID]*directory{},
@@ -264,7 +266,7 @@ func (s *Sink) Note(ctx context.Context, l View, run transport.RunID) error {
 		if err != nil {
 			return err
 		}
-		over, err := d.flushLedger(l, run, s.cfg.Group != nil)
+		over, err := d.flushLedger(ctx, l, run, s.cfg.Group != nil)
 		if over {
 			s.drop(run, d)
 		}

@@ -3,16 +3,14 @@ package audit
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 )
 
-// negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter.
-var negligible = numeric.Log(store.NegligibleMass)
-
-// RoughlyNegligible is the same for an estimate that is only good enough to select candidates. It allows for an error as
-// large as the threshold itself.
-var RoughlyNegligible = 2 * negligible
+// The limits of package modemass.
+var (
+	negligible        = modemass.Negligible
+	RoughlyNegligible = modemass.RoughlyNegligible
+)
 
 // Resource bounds.
 const (
@@ -45,8 +43,8 @@ const (
 	minDip = 0.1
 
 	// A profile reaches scanRange to each side of the mode, on the log scale. Its points are fineStep apart where it is
-	// curved and its height matters. Elsewhere they are 1 apart, or half of their distance if that is more.
-	scanRange, fineStep = 12, 0.5
+	// curved and has fallen by less than fineDrop. Elsewhere they are 1 apart, or half of their distance if that is more.
+	scanRange, fineStep, fineDrop = 12, 0.5, 25
 	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
 	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
 	hopelessDrop, hopelessPerLocal = 50, 0.25
