@@ -14,9 +14,11 @@ import (
 // scanAxes returns the points at which the density rises away from a mode.
 func (s *search) scanAxes(o *optimum) []*marginal.Normal {
 	axes := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool { return s.isScale(o, k) })
-	return slices.Concat(round(s, 2*len(axes), s.budget.Stage, s.budget.Optional, func(s *search, i int) []*marginal.Normal {
+	scans := round(s, 2*len(axes), s.budget.Stage, s.budget.Optional, func(s *search, i int) []*marginal.Normal {
 		return s.scanAxis(o.Mode, axes[i/2], sideOf(i))
-	})...)
+	})
+	s.fewAxes = len(scans) < 2*len(axes)
+	return slices.Concat(scans...)
 }
 
 // scanAxis returns the highest such point on one side, if there is any.

@@ -29,6 +29,10 @@ func (a *Audit) Consider(candidates []Candidate) (added bool, _ error) {
 	s := a.search
 	known := max(1, len(s.found))
 	reached := s.follow(s.guessesAt(points[:len(candidates)]))
+	if i := slices.IndexFunc(mains, func(main []float64) bool { return main != nil }); i >= 0 && len(s.found) == 0 && s.Diagonal {
+		// No search has converged, but the candidate needs a mode beside which it is reported.
+		s.add(s.ModeAt(s.GuessAt(points[len(candidates)+i])))
+	}
 	if len(s.found) == 0 {
 		return false, s.Err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -31,7 +32,7 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 		Optima:     len(s.found),
 		Incomplete: s.incomplete(),
 		Others:     []store.OtherMode{},
-		Coarse:     s.coarse || s.starts < MaxStarts,
+		Coarse:     s.coarse || s.fewAxes || s.starts < MaxStarts || s.failed > s.converged,
 	}
 	if err := s.verdict(); err != nil {
 		out.NotMade = err.Error()
@@ -47,7 +48,7 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 	best := s.found[0]
 	main := v.summarise(best.Mode)
 	for _, o := range s.others() {
-		inValley := o.Saddle && o.logMass < best.logMass+negligible // as the origin is between two signs
+		inValley := o.Saddle && o.logMass < best.logMass+modemass.Negligible // as the origin is between two signs
 		if len(out.Others) < maxModes && !inValley {
 			out.Others = addMode(out.Others, o.logMass-best.logMass, v.differences(main, v.summarise(o.Mode)))
 		}
@@ -58,7 +59,7 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 // Dominant reports whether a record has only one mode that is known to matter.
 func Dominant(record *store.ModeSearch) bool {
 	return !record.Incomplete && !slices.ContainsFunc(record.Others, func(m store.OtherMode) bool {
-		return float64(m.LogMassRatio) > negligible
+		return float64(m.LogMassRatio) > modemass.Negligible
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
@@ -63,14 +64,14 @@ func scanLocals(p *marginal.Problem, g *marginal.Normal) []localMode {
 // confirm corrects the modes that matter by the log density itself, and drops the others. The quadrature is coarse, and
 // wrong where elements of one colour do interact, as through a dense reduction.
 func confirm(p *marginal.Problem, g *marginal.Normal, modes []localMode) (kept []localMode) {
-	modes = slices.DeleteFunc(modes, func(m localMode) bool { return !(m.logOdds > RoughlyNegligible) })
+	modes = slices.DeleteFunc(modes, func(m localMode) bool { return !(m.logOdds > modemass.RoughlyNegligible) })
 	if len(modes) == 0 {
 		return nil
 	}
 	here := p.At(g.Theta, g.Mean).Value
 	for _, m := range modes {
 		m.logOdds += p.At(g.Theta, vec.Moved(g.Mean, m.element, m.at-g.Mean[m.element])).Value - here - m.rise
-		if m.logOdds > negligible {
+		if m.logOdds > modemass.Negligible {
 			kept = append(kept, m)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
@@ -123,6 +124,8 @@ func (o *optimum) keepHigher(other *optimum) *optimum {
 		o.Mode = other.Mode
 		o.height = other.height
 		o.logMass = other.logMass
+		o.plateaus = nil
+		o.scanned = false
 	}
 	return o
 }
@@ -147,7 +150,7 @@ func (s *search) others() []*optimum {
 }
 
 // matters reports whether a mode is known to have more than a negligible mass.
-func (s *search) matters(o *optimum) bool { return o.logMass > s.found[0].logMass+negligible }
+func (s *search) matters(o *optimum) bool { return o.logMass > s.found[0].logMass+modemass.Negligible }
 
 // basin returns the known mode that g belongs to, or nil.
 func (s *search) basin(g *marginal.Normal) *optimum {
@@ -156,18 +159,18 @@ func (s *search) basin(g *marginal.Normal) *optimum {
 			return o
 		}
 	}
-	if s.Diagonal && len(s.found) > 0 && s.differInScale(s.found[0], g) {
+	if s.Diagonal && len(s.found) > 0 && s.mayHaveCollapsed(s.found[0], g) {
 		return s.found[0]
 	}
 	return nil
 }
 
-// differInScale reports whether a scale differs by more than a factor of e. The mean-field bound has false optima at which
-// a group of effects has collapsed (Turner & Sahani 2011), so without Hessians that is no evidence of another mode.
-func (s *search) differInScale(o *optimum, g *marginal.Normal) bool {
+// mayHaveCollapsed reports whether o or g may be a false optimum of the mean-field bound, at which a group of effects has
+// collapsed (Turner & Sahani 2011). A scale then differs by more than a factor of e, and the bounds by less than their error.
+func (s *search) mayHaveCollapsed(o *optimum, g *marginal.Normal) bool {
 	for k, isScale := range s.Transformed {
 		if isScale && math.Abs(g.Theta[k]-o.Theta[k]) > 1 {
-			return true
+			return math.Abs(s.MeanFieldValue(g)-o.height) < float64(len(s.Z))
 		}
 	}
 	return false
@@ -184,7 +187,7 @@ func (s *search) isKnown(g *marginal.Normal) bool {
 func (s *search) connected(a, b *marginal.Normal) bool {
 	halfway := func(x, y []float64) []float64 { return vec.Scale(vec.Plus(x, 1, y), 0.5) }
 	middle := &marginal.Normal{Theta: halfway(a.Theta, b.Theta), Mean: halfway(a.Mean, b.Mean), Lower: a.Lower, SD: halfway(a.SD, b.SD)}
-	return s.MeanFieldValue(middle) > min(s.MeanFieldValue(a), s.MeanFieldValue(b))+negligible
+	return s.MeanFieldValue(middle) > min(s.MeanFieldValue(a), s.MeanFieldValue(b))+modemass.Negligible
 }
 
 // near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
@@ -28,7 +29,7 @@ type profile struct {
 
 // profileScales records the plateaus of a mode, and returns the peaks of its profiles.
 func (s *search) profileScales(o *optimum) (guesses []*marginal.Normal) {
-	if s.Diagonal { // see differInScale
+	if s.Diagonal { // see mayHaveCollapsed
 		return nil
 	}
 	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool {
@@ -99,7 +100,7 @@ func (o *optimum) addPlateau(axis int, points []point) {
 	before, end := points[len(points)-2], points[len(points)-1]
 	fall := (before.Value - end.Value) / (end.distance - before.distance) // a centred model's own slope is too noisy
 	logOdds := end.Value + numeric.Log(2/max(fall, leastSlope)/(math.Sqrt(2*math.Pi)*o.Deviation[axis]))
-	if end.distance >= scanRange && math.Abs(fall) < structure.PlateauSlope && logOdds > negligible {
+	if end.distance >= scanRange && math.Abs(fall) < structure.PlateauSlope && logOdds > modemass.Negligible {
 		o.plateaus = append(o.plateaus, o.beside(end.Normal, logOdds))
 	}
 }
@@ -115,9 +116,9 @@ func peaks(points []point) (out []point) {
 			next = points[i+1]
 		}
 		height := at.Value + float64(max(float64(at.slope*(next.distance-at.distance)), float64(at.slope*(before.distance-at.distance)))/2)
-		higher := at.Value > before.Value && (at.Value > valley+minRise || at.Value > RoughlyNegligible)
+		higher := at.Value > before.Value && (at.Value > valley+minRise || at.Value > modemass.RoughlyNegligible)
 		turns := at.slope > minRise && next.slope < 0
-		if (higher || turns) && next.Value < at.Value && height > min(valley/2, RoughlyNegligible) {
+		if (higher || turns) && next.Value < at.Value && height > min(valley/2, modemass.RoughlyNegligible) {
 			out = append(out, at)
 		}
 		before, valley = at, min(valley, at.Value)

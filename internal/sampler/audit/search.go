@@ -33,6 +33,7 @@ type search struct {
 	starts            int  // dispersed ones so far
 	converged, failed int  // searches from those
 	coarse            bool // a profile was cut short, a candidate could not be followed, or there are no Hessians
+	fewAxes           bool // some coefficients were not scanned
 }
 
 // On returns a shallow copy for a task on another thread.

@@ -1,16 +1,6 @@
 package audit
 
-import (
-	"math"
-
-	"github.com/drey-sampler/drey/internal/sampler/modemass"
-)
-
-// The limits of package modemass.
-var (
-	negligible        = modemass.Negligible
-	RoughlyNegligible = modemass.RoughlyNegligible
-)
+import "math"
 
 // Resource bounds.
 const (

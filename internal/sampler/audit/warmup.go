@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -81,7 +82,7 @@ func (a *Audit) dismisses(modes []store.WarmupMode) (bool, error) {
 		if o == nil || !isTypical(s.Problem, o.Mode) {
 			return false, s.Err
 		}
-		isLight := !s.matters(o) && float64(modes[i].LogMassRatio) <= negligible
+		isLight := !s.matters(o) && float64(modes[i].LogMassRatio) <= modemass.Negligible
 		if (i == 0 && o != s.found[0]) || (i > 0 && !isLight) {
 			return false, s.Err
 		}

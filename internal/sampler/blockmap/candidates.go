@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -122,7 +123,7 @@ func (c *pilot) settleElsewhere(scales []int, lowered int) []float64 {
 		}
 	}
 	// A draw lies below its mode by half the number of scales, so it would overstate the other mode's height.
-	if _, top, _ := marginal.Maximise(density, here, slices.Max(scaleIterations), isLog); !(value > top+audit.RoughlyNegligible) {
+	if _, top, _ := marginal.Maximise(density, here, slices.Max(scaleIterations), isLog); !(value > top+modemass.RoughlyNegligible) {
 		return nil
 	}
 	return at

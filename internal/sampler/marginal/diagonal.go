@@ -28,12 +28,18 @@ func WithoutHessians(d *Density, manifest *bundle.Manifest, s *structure.Structu
 	return p
 }
 
-// meanFieldMode is Climb for such a problem. The covariance matrix of θ is that given x.
+// meanFieldMode is Climb for such a problem.
 func (p *Problem) meanFieldMode(guess *Normal) *Mode {
 	g, converged := p.MeanField(guess, 2*MaxQuasiNewton)
 	if !converged {
 		return nil
 	}
+	return p.ModeAt(g)
+}
+
+// ModeAt returns the Laplace approximation of such a problem at g, or nil if it is not finite. The covariance matrix of θ
+// is that given x.
+func (p *Problem) ModeAt(g *Normal) *Mode {
 	constant := func(x []float64) Expansions {
 		return Expansions{{Size: len(x), Terms: []Term{{}}, Coefficients: [][]float64{x}}}
 	}

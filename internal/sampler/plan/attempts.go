@@ -65,6 +65,9 @@ func (p *Plan) attemptMaps() error {
 		case fit == nil && attempts[attempt](p, best):
 			p.Attempt = attempt
 			p.MapLimit = p.mapLimit()
+			if attempt == SecondRegression && p.Facts.Maps[SecondBlock] != nil { // NUTS would meet the further optima too
+				p.MapBudget = 0
+			}
 			return p.measure(FitMap, fitPending)
 		case fit == nil:
 		case fit.Reason != nil && attempt.IsBlockMap():

@@ -149,7 +149,7 @@ var cases = []struct {
 		"nuts, all rows, low-rank-diag, 1000", "structure audit placement"},
 	{"effects, separate modes", all(multilevel, effects, rows(2000), twoModes, separate), "nuts, all rows, low-rank-diag, 1000", "structure audit map blocks placement"},
 	{"effects, over budget, pilot chains in several optima", all(multilevel, effects, rows(2000), overBudget, separate),
-		"nuts, all rows, low-rank-diag, 1000", "structure audit map blocks blocks map placement"},
+		"split, all rows, unit, 50, map", "structure audit map blocks blocks map"},
 	{"effects, one mode found, pilot chains in several optima", all(multilevel, effects, rows(2000), refused, separate),
 		"nuts, all rows, low-rank-diag, 1000, from its Hessian", "structure audit map blocks blocks map placement"},
 	{"effects, over budget, then refused", all(multilevel, effects, rows(2000), twoModes, separate, func(f *Facts, _ *Config) { f.Maps[FirstRegression].Outcome = Refused }),
