@@ -9,7 +9,7 @@ from bench.runner.records import BenchError, Record
 ROOT = Path(__file__).resolve().parents[2]
 PUBLISHED = ROOT / "bench" / "records.jsonl"
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "README.md")
-SUITES = ("large", "scaling", "posteriordb")
+SUITES = ("large", "scaling", "posteriordb", "held-out-peers")
 MARKED = re.compile(r"^(<!-- table: (\S+) -->\n).*?^(<!-- end of table -->)$", re.M | re.S)
 
 
@@ -17,18 +17,23 @@ def machine_and_versions(shown: list[Record]) -> str:
     machines, versions = {record.machine for record in shown}, {(record.tool, record.version) for record in shown}
     if len(machines) != 1:
         raise BenchError(f"the page needs records from one machine, and has those of {len(machines)}")
-    if sum(tool == "drey" for tool, _ in versions) > 1:
-        raise BenchError("the page's timed suites have different executables of drey; run them with one")
+    executables = {(record.suite, record.version) for record in shown if record.tool == "drey"}
+    if len(executables) > len(dict(executables)):
+        raise BenchError("a timed suite has different executables of drey; run it with one")
     peers = ", ".join(f"{tool} {version}" for tool, version in sorted(versions) if tool != "drey")
-    return f"Machine: {machines.pop()}. Peers: {peers}."
+    digests = ", ".join(f"{version} for `{suite}`" for suite, version in sorted(executables))
+    return f"Machine: {machines.pop()}. Peers: {peers}.\nDigests of drey's executable: {digests}."
 
 
 def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
     """Returns the text of each page with the tables of these records."""
-    timed = suites["large"] + suites["posteriordb"]  # scaling has counts, which don't depend on the machine
+    held_out = suites["held-out-peers"]
+    timed = suites["large"] + suites["posteriordb"] + held_out  # scaling has only counts
     blocks = {
         "machine": machine_and_versions(timed),
         "headline": tables.headline(suites["posteriordb"]),
+        "held-out-headline": tables.held_out_headline(held_out),
+        "held-out": tables.held_out(held_out),
         "large": tables.large(suites["large"]),
         "scaling": tables.scaling(suites["scaling"]),
         "posteriordb": tables.posteriordb(suites["posteriordb"]),

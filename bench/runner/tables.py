@@ -36,6 +36,34 @@ def complete(records: list[Record]) -> dict[str, Match]:
     return {case: match for case, match in matches(records).items() if match.ours and match.theirs}
 
 
+def least_speed_up(match: Match) -> float:
+    """Returns the speed-up, or a lower bound on that in CPU time if only drey converged. It is 0 if drey did not."""
+    if not (match.ours and match.ours.run and match.theirs):
+        return 0
+    return match.speed_up if match.theirs.run else match.theirs.seconds / match.ours.seconds
+
+
+def held_out(records: list[Record]) -> str:
+    rows = []
+    for case, match in complete(records).items():
+        row = match_row(case, match)
+        if not match.ratios() and (bound := least_speed_up(match)):
+            row[-1] = "> " + figure(bound, "×")
+        rows.append(row)
+    return table([column.removeprefix("best ") for column in MATCH_COLUMNS], rows)
+
+
+def held_out_headline(records: list[Record]) -> str:
+    """Takes the median over all models, since leaving out those that the peer did not finish would drop the slowest."""
+    found = complete(records).values()
+    speed_up = figure(median(map(least_speed_up, found)), "×")
+    ours, theirs = (sum(bool(side and side.run) for side in sides) for sides in zip(*found, strict=True))
+    return (
+        f"On {len(found)} slower models that drey was not tuned on, the median speed-up in CPU time over stanli's "
+        f"sampling is at least **{speed_up}**.\nWithin the time limit, drey converged on {ours} and stanli on {theirs}."
+    )
+
+
 def whole_process(match: Match) -> float:
     """Returns the speed-up if the peer is charged its start-up and compilation, as drey is."""
     run = match.theirs and match.theirs.run
@@ -131,7 +159,7 @@ def headline_row(label: str, ratios: list[float]) -> list[object]:
 
 
 def headline(records: list[Record]) -> str:
-    """Summarises posteriordb, the one timed suite that others chose. A ratio needs both sides to have converged."""
+    """Summarises posteriordb, whose cases others chose. A ratio needs both sides to have converged."""
     small = complete(records).values()
     ratios = {
         "posteriordb, against stanli's sampling alone": [match.speed_up for match in small],

@@ -88,6 +88,14 @@ class Tables(unittest.TestCase):
         self.assertIn("| 1.6× | 0.25 to 3.0 | 2 of 4 |", headline)
         self.assertIn("whole process | 2.2× | 0.38 to 4.0 | 2 of 4 |", headline)
 
+    def test_held_out_median_counts_unconverged_runs(self) -> None:
+        runs = [run("a", "drey", 1), run("a", "stanli", 8)]
+        runs += [run("b", "drey", 2), run("b", "stanli", 10, r_hat=2)]
+        runs += [run("c", "drey", 1, r_hat=2), run("c", "stanli", 50)]
+        self.assertIn("| > 5.0× |", tables.held_out(runs))
+        self.assertIn("at least **5.0×**", tables.held_out_headline(runs))
+        self.assertIn("drey converged on 2 and stanli on 1", tables.held_out_headline(runs[:4]))
+
     def test_the_median_seed_counts(self):
         seeds = [run("a", "drey", 1, seed=1), run("a", "drey", 2, r_hat=2, seed=2), run("a", "drey", 5, seed=3)]
         self.assertEqual(outcomes.outcome(seeds).seconds, 5)
