@@ -15,8 +15,11 @@ const (
 	nearEnd = 1.0 / 1024
 	// extensions is how often a step beyond the data is doubled or halved: enough for 30 orders of magnitude.
 	extensions = 200
-	// bisections narrow a bracket to 2⁻²⁶ of its width. Linear interpolation then squares that error.
-	bisections = 26
+	// Bisection narrows a bracket to this fraction of its width and of its ends' magnitude. Linear interpolation then
+	// squares that error.
+	narrowing = 0x1p-26
+	// maxBisections ends the search for an argument of 0, and allows for a bracket of 30 orders of magnitude.
+	maxBisections = 126
 	// roundoff is the relative difference that a chain of floating-point operations may account for.
 	roundoff = 1e-9
 )
@@ -110,27 +113,41 @@ func (m *monotone) extend(end, span float64) (points []float64, beyond float64) 
 	return points, end
 }
 
-// invert replaces values of the function with their arguments.
-func (m *monotone) invert(values []float64) {
+// brackets returns narrow intervals around the arguments of the values that lie between the table's.
+func (m *monotone) brackets(values []float64) (low, high []float64) {
 	n, last := len(values), len(m.x)-1
-	low, high, middle := make([]float64, n), make([]float64, n), make([]float64, n)
+	low, high = make([]float64, n), make([]float64, n)
+	middle, width, open := make([]float64, n), make([]float64, n), make([]bool, n)
 	for i, v := range values {
-		k, _ := slices.BinarySearch(m.y, m.sign*v)
+		k, tabulated := slices.BinarySearch(m.y, m.sign*v)
+		open[i] = !tabulated && 1 <= k && k <= last
 		k = min(max(k, 1), last)
 		low[i], high[i] = m.x[k-1], m.x[k]
+		width[i] = high[i] - low[i]
 	}
-	for range bisections {
+	for step := 0; step < maxBisections && slices.Contains(open, true); step++ {
 		for i := range middle {
 			middle[i] = (low[i] + high[i]) / 2
 		}
 		for i, y := range m.ascending(middle) {
-			if y < m.sign*values[i] {
+			switch {
+			case !open[i]:
+				continue
+			case y < m.sign*values[i]:
 				low[i] = middle[i]
-			} else {
+			default:
 				high[i] = middle[i]
 			}
+			open[i] = high[i]-low[i] > narrowing*min(width[i], math.Abs(middle[i]))
 		}
 	}
+	return low, high
+}
+
+// invert replaces values of the function with their arguments.
+func (m *monotone) invert(values []float64) {
+	last := len(m.x) - 1
+	low, high := m.brackets(values)
 	atLow, atHigh := m.ascending(low), m.ascending(high)
 	for i, v := range values {
 		switch y := float64(m.sign * v); {
@@ -140,6 +157,8 @@ func (m *monotone) invert(values []float64) {
 			values[i] = m.above
 		case y == atLow[i]:
 			values[i] = low[i]
+		case y == atHigh[i]:
+			values[i] = high[i]
 		default:
 			values[i] = low[i] + float64((y-atLow[i])/(atHigh[i]-atLow[i])*(high[i]-low[i]))
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -34,7 +35,7 @@ func leftSide(t *testing.T, left string, data model.Data) (r response) {
 
 // TestLeftSides checks what each left side is taken for, and that back-transforming its values gives the data.
 func TestLeftSides(t *testing.T) {
-	random, columns := rand.New(rand.NewPCG(1, 2)), map[string][]float64{}
+	random, columns := rand.New(rand.NewPCG(testseed.Shift(1), 2)), map[string][]float64{}
 	for i := range 200 {
 		z := random.NormFloat64()
 		y, p := math.Exp(z), random.Float64()
@@ -44,6 +45,7 @@ func TestLeftSides(t *testing.T) {
 			columns[name] = append(columns[name], x)
 		}
 	}
+	columns["wide"][0], columns["wide"][1], columns["wide"][2] = 1e-12, 2e-12, 1e12 // far inside the table's first interval
 	data := model.Data{}
 	for name, x := range columns {
 		data[name] = x
