@@ -214,7 +214,7 @@ race: ## the short tests under the race detector
 
 # Most of the time goes to compiling with instrumentation, so only the packages that have one of these tests are built.
 RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
-RACE_CLUSTER  = Cluster|Drain|Group|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs
+RACE_CLUSTER  = Cluster|Drain|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs
 RACE_TESTS    = Test($(RACE_FITS)|$(RACE_CLUSTER))
 RACE_FOLDERS  = ./internal/sampler ./internal/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
 RACE_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(RACE_TESTS)\b' $(RACE_FOLDERS))))

@@ -57,8 +57,8 @@ func TestMemoryAndDisk(t *testing.T) {
 		if a, b := memory.Summary().String(), other.Summary().String(); a != b {
 			t.Errorf("summaries differ:\n%s%s", a, b)
 		}
-		if other.Seed() != 4 || other.Divergences() != memory.Divergences() {
-			t.Errorf("seed %d, %d divergences; want 4, %d", other.Seed(), other.Divergences(), memory.Divergences())
+		if seed := testseed.Shift(4); other.Seed() != seed || other.Divergences() != memory.Divergences() {
+			t.Errorf("seed %d, %d divergences; want %d, %d", other.Seed(), other.Divergences(), seed, memory.Divergences())
 		}
 	}
 }

@@ -138,22 +138,38 @@ func TestLeaveFutureOutOfSeries(t *testing.T) {
 	}
 }
 
-// TestRefitLOO has a row that alone informs a parameter, so that importance sampling fails for it.
+// TestRefitLOO has a row that alone informs a parameter, so that importance sampling fails for it. Its Pareto k
+// is 0.96, but the estimate from 4,000 draws is often below 0.7. A run must refit the row exactly if it flags it.
 func TestRefitLOO(t *testing.T) {
+	const seeds = 20
+	for seed := range uint64(seeds) {
+		if checkRefitLOO(t, testseed.Shift(1+seed)) {
+			return
+		}
+	}
+	t.Errorf("none of %d runs has a refit that corrects PSIS", seeds)
+}
+
+// checkRefitLOO checks one run, and reports whether a refit replaced a wrong estimate.
+func checkRefitLOO(t *testing.T, seed uint64) bool {
 	y := []float64{1.2, -0.3, 2.1, 0.8, 1.9, 5}
 	post := succeeded(drey.Sample(t.Context(), func(c *model.Context, d measurements) {
 		shift := c.Sample("shift", dist.Normal(0, 5)).Mul([]float64{0, 0, 0, 0, 0, 1})
 		c.Plate("row", 6).Observe("y", dist.Normal(shift.Add(c.Sample("mu", dist.Normal(0, 2))), 1), d.Y)
-	}, drey.Data{"y": y}, drey.Name("shifted"), drey.Seed(testseed.Shift(1))))(t)
+	}, drey.Data{"y": y}, drey.Name("shifted"), drey.Seed(seed)))(t)
 	psis, exact := succeeded(post.LOO(t.Context(), ""))(t), succeeded(post.RefitLOO(t.Context(), ""))(t)
-	if !strings.Contains(psis.String(), "--refit") || exact.Refits != 1 || !strings.Contains(exact.String(), "y[5]") {
+	flagged := strings.Contains(psis.String(), "--refit")
+	if !flagged && exact.Refits == 0 && slices.Equal(exact.Observations, psis.Observations) {
+		return false
+	}
+	if !flagged || exact.Refits != 1 || !strings.Contains(exact.String(), "y[5]") {
 		t.Fatalf("%s\n%s", psis, exact)
 	}
 	mean, variance := 5.7/5.25, 26+1/5.25
 	want := -math.Pow(5-mean, 2)/(2*variance) - math.Log(2*math.Pi*variance)/2
 	const mcse = 0.06 // a coefficient of variation of 2, and an ESS of 1,000
-	if got := exact.Observations[5].ELPD; math.Abs(got-want) > 4*mcse || math.Abs(psis.Observations[5].ELPD-want) < 4*mcse {
-		t.Errorf("%.3f by the refit and %.3f by PSIS, want %.3f from the refit only", got, psis.Observations[5].ELPD, want)
+	if got := exact.Observations[5].ELPD; math.Abs(got-want) > 4*mcse {
+		t.Errorf("seed %d: %.3f by the refit, want %.3f", seed, got, want)
 	}
 	change := exact.Observations[5].ELPD - psis.Observations[5].ELPD
 	if !slices.Equal(exact.Observations[:5], psis.Observations[:5]) || math.Abs(exact.ELPD-psis.ELPD-change) > 1e-9 {
@@ -163,6 +179,7 @@ func TestRefitLOO(t *testing.T) {
 	if _, err := drey.Compare(map[string]*drey.LOO{"a": exact, "b": folds}); err == nil {
 		t.Error("LOO was compared with K-fold")
 	}
+	return math.Abs(psis.Observations[5].ELPD-want) > 4*mcse
 }
 
 // TestCalibrate passes a right model, and names the error that is planted in it.

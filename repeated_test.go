@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/pkg/diag"
 )
 
 // trialData has 120 patients at four visits with dropout and gaps, and the estimates of nlme::gls.
@@ -25,9 +26,11 @@ func TestUnstructuredOfGLS(t *testing.T) {
 	for i, site := range strings.Fields("Intercept arm visit visit visit arm:visit arm:visit arm:visit") {
 		cells := strings.Split(lines[i], ",")
 		want, se := succeeded(strconv.ParseFloat(cells[1], 64))(t), succeeded(strconv.ParseFloat(cells[2], 64))(t)
-		mean, sd := meanAndSD(elementOf(post.Draws(site), max(i-2, 0)%3))
-		if math.Abs(mean-want) > se/3 || math.Abs(sd/se-1) > 0.15 {
-			t.Errorf("%s is %.3f ± %.3f, and %.3f ± %.3f in gls", cells[0], mean, sd, want, se)
+		got := diag.Summarise(elementOf(post.Draws(site), max(i-2, 0)%3), 0.9)
+		// gls takes the covariance as known. In a run of 10,000 draws, the posterior is up to 10 % wider.
+		least, most := se-4*got.MCSESD, 1.1*se+4*got.MCSESD
+		if !(math.Abs(got.Mean-want) < se/3 && least < got.SD && got.SD < most) {
+			t.Errorf("%s is %.3f ± %.3f, and %.3f ± %.3f in gls", cells[0], got.Mean, got.SD, want, se)
 		}
 	}
 	loo := succeeded(post.LOO(t.Context(), ""))(t)

@@ -86,13 +86,16 @@ func TestBlockSums(t *testing.T) {
 				return r, err
 			}
 			var draws [2][]float64
-			for i, word := range []string{settings.No, settings.Yes} {
-				cfg.Chain.BlockSums = word
-				run, err := sampling.Sample(m, cfg, []sampling.Quantity{{Name: "a", Site: "a"}, {Name: "sigma", Site: "sigma"}})
-				if err != nil {
-					t.Fatal(err)
+			// Such short steps can absorb a gradient's rounding error, so the runs grow until it shows.
+			for ; cfg.Draws <= 160 && slices.Equal(draws[0], draws[1]); cfg.Draws *= 2 {
+				for i, word := range []string{settings.No, settings.Yes} {
+					cfg.Chain.BlockSums = word
+					run, err := sampling.Sample(m, cfg, []sampling.Quantity{{Name: "a", Site: "a"}, {Name: "sigma", Site: "sigma"}})
+					if err != nil {
+						t.Fatal(err)
+					}
+					draws[i] = slices.Concat(slices.Concat(run.Draws...)...)
 				}
-				draws[i] = slices.Concat(slices.Concat(run.Draws...)...)
 			}
 			if slices.Equal(draws[0], draws[1]) || !slices.EqualFunc(draws[0], draws[1], func(a, b float64) bool { return math.Abs(a-b) < 1e-7 }) {
 				t.Errorf("the draws are %v, want others than %v by rounding alone", draws[1], draws[0])

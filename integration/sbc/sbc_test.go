@@ -184,10 +184,16 @@ func whitened(t *testing.T, k chain.Kernel, stepSize float64) Case {
 	return c
 }
 
-// requireCaught calibrates a sampler with a bug.
+// requireCaught calibrates a sampler with a bug. The usual simulations have too little power to take the smallest bugs
+// below caughtLevel with every seed, so they are doubled up to three times. A right sampler stays above it.
 func requireCaught(t *testing.T, wrong Case) {
 	t.Helper()
-	if p := run(t, wrong); p > caughtLevel {
+	p := run(t, wrong)
+	for doublings := 0; doublings < 3 && p > caughtLevel; doublings++ {
+		wrong.Simulations = 2 * cmp.Or(wrong.Simulations, *simulations)
+		p = run(t, wrong)
+	}
+	if p > caughtLevel {
 		t.Errorf("a planted bug passes calibration: p = %.3g", p)
 	}
 }

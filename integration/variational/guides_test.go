@@ -154,9 +154,16 @@ func TestOwnStein(t *testing.T) {
 	}, func(c *model.Context, _ struct{}) {
 		c.Sample("x", dist.Normal(c.Param("loc", 0.0, dist.Real), c.Param("scale", 0.1, dist.Positive)))
 	})
-	for kernel, square := range map[string][2]float64{"rbf": {0.7, 1.1}, "graphical": {0.7, 1.1}, "": {0.06, 0.11}} { // the variance is 0.92, and 0.083 in a mode
-		if sd := run(t, fitting(settings.Fit{Guide: "own", Stein: kernel, Steps: 2000}), m).Parameters[0].SD; !(sd*sd > square[0] && sd*sd < square[1]) {
-			t.Errorf("--stein %q: the variance is %.3f, want %v", kernel, sd*sd, square)
+	// A particle stays on the side where it starts, so the share p of a mode is random. The mean square is 0.92 for any
+	// p, and the variance is 0.083 + 3.37·p·(1 − p), which is 0.39 for one particle in ten.
+	for kernel, want := range map[string][2]float64{"rbf": {0.3, 1.1}, "graphical": {0.3, 1.1}, "": {0.06, 0.11}} {
+		x := run(t, fitting(settings.Fit{Guide: "own", Stein: kernel, Steps: 2000}), m).Parameters[0]
+		variance := x.SD * x.SD
+		if !(want[0] < variance && variance < want[1]) {
+			t.Errorf("--stein %q: the variance is %.3f, want %v", kernel, variance, want)
+		}
+		if square := variance + x.Mean*x.Mean; !(0.7 < square && square < 1.1) {
+			t.Errorf("--stein %q: the mean square is %.3f, want 0.92", kernel, square)
 		}
 	}
 }

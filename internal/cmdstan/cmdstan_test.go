@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -78,10 +80,13 @@ func (f folder) must(file string, args ...string) string {
 	return out
 }
 
+// seeded returns the arguments that set the seed, and a space.
+func seeded() string { return fmt.Sprintf("random seed=%d ", testseed.Shift(1)) }
+
 // run runs a method, given its space-separated arguments, and returns the output file.
 func (f folder) run(to, words string) *stanCSV {
 	f.Helper()
-	f.must("m", strings.Fields("data file=@data.json random seed=1 output sig_figs=12 file=@"+to+" "+words)...)
+	f.must("m", strings.Fields(seeded()+"data file=@data.json output sig_figs=12 file=@"+to+" "+words)...)
 	return f.table(to)
 }
 

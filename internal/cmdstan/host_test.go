@@ -66,7 +66,7 @@ func (f folder) endless() (stop func() string) {
 	out := watcher{"Iteration", sync.OnceFunc(func() { close(begun) })}
 	done.Go(func() {
 		defer out.seen()
-		Main(ctx, f.path("m"), strings.Fields("sample num_warmup=1000000000 random seed=1 data file="+f.path("data.json")+" output refresh=1000000000 file="+f.path("long.csv")), out, &errs, nil)
+		Main(ctx, f.path("m"), strings.Fields(seeded()+"sample num_warmup=1000000000 data file="+f.path("data.json")+" output refresh=1000000000 file="+f.path("long.csv")), out, &errs, nil)
 	})
 	<-begun
 	return func() string {
@@ -113,7 +113,7 @@ func TestHost(t *testing.T) {
 	for _, words := range calls {
 		hosted = append(hosted, f.run("o.csv", words+short))
 	}
-	if out, status := f.call("m", strings.Fields("sample init=@none.json random seed=1 data file=@data.json output file=@o.csv")...); status == 0 || !strings.Contains(out, "Exception: init:") {
+	if out, status := f.call("m", strings.Fields(seeded()+"sample init=@none.json data file=@data.json output file=@o.csv")...); status == 0 || !strings.Contains(out, "Exception: init:") {
 		t.Errorf("status %d after %s", status, out)
 	}
 	if f.hosts() != 1 {

@@ -20,7 +20,7 @@ func TestNeckReachesClients(t *testing.T) {
 	for _, defaults := range []string{StanDefaults, DreyDefaults} {
 		for program, want := range map[string]bool{hiddenNeck: true, known: false} {
 			f := newFolder(t, defaults, program)
-			console := f.must("m", strings.Fields("data file=@data.json random seed=1 output file=@o.csv sample num_chains=12")...)
+			console := f.must("m", strings.Fields(seeded()+"data file=@data.json output file=@o.csv sample num_chains=12")...)
 			files := make([]string, 12)
 			divergent := false
 			for i := range files {

@@ -36,7 +36,7 @@ model { y ~ bernoulli_logit(a + b * x); }`
 // shows it: after the configuration, and before the last iteration.
 func (f folder) planned(words string) (*stanCSV, string) {
 	f.Helper()
-	console := f.must("m", strings.Fields("random seed=1 output file=@o.csv sample "+words)...)
+	console := f.must("m", strings.Fields(seeded()+"output file=@o.csv sample "+words)...)
 	found := regexp.MustCompile(`(?s)refresh = .*\n\n(?:.*\n)?plan: ([^\n]*)\n.*\[100%\]`).FindStringSubmatch(console)
 	if found == nil || strings.Count(console, "plan: ") != 1 {
 		f.Fatalf("%s: want one plan in:\n%s", words, console)
@@ -129,8 +129,8 @@ func TestPlansOfChains(t *testing.T) {
 		if !strings.HasPrefix(summary, kernel) || len(alone.warmup) != c.warmup || len(alone.rows) != 100 {
 			t.Errorf("%d + %d rows with the plan %s", len(alone.warmup), len(alone.rows), summary)
 		}
-		console := f.must("m", strings.Fields("random seed=1 output file=@here.csv sample num_chains=2 "+words)...)
-		console += f.onCluster("random seed=1 output file=@there.csv id=2 sample " + words)
+		console := f.must("m", strings.Fields(seeded()+"output file=@here.csv sample num_chains=2 "+words)...)
+		console += f.onCluster(seeded() + "output file=@there.csv id=2 sample " + words)
 		if strings.Count(console, "plan: "+kernel) != 3 || !strings.Contains(console, "Chain [2] plan: ") {
 			t.Error(console)
 		}
@@ -183,7 +183,7 @@ func TestArgumentsWithoutEffect(t *testing.T) {
 		"algorithm=hmc metric=unit_e metric_file=m.json":       {"metric_file=m.json"},
 		"adapt engaged=0 delta=0.9 algorithm=hmc stepsize=0.1": {"target_accept"},
 	} {
-		console := f.must("m", strings.Fields("data file=@data.json random seed=1 output file=@o.csv sample num_samples=1 num_warmup=30 "+words)...)
+		console := f.must("m", strings.Fields(seeded()+"data file=@data.json output file=@o.csv sample num_samples=1 num_warmup=30 "+words)...)
 		var got []string
 		for _, found := range regexp.MustCompile(`(?:no use for|without effect:) ([^,\n]*)`).FindAllStringSubmatch(console, -1) {
 			got = append(got, found[1])

@@ -85,7 +85,8 @@ func TestRHatFlags(t *testing.T) {
 			if r := diag.RHat(bad); !(r > diag.MaxRHat) {
 				t.Errorf("RHat = %v, want more than %v", r, diag.MaxRHat)
 			}
-			if s := diag.Summarise(bad, 0.9); s.RHat != diag.RHat(bad) {
+			// Summarise takes the variances from the autocovariances, so the two sums of n terms round differently.
+			if s := diag.Summarise(bad, 0.9); !(math.Abs(s.RHat-diag.RHat(bad)) < n*0x1p-52) {
 				t.Errorf("Summary.RHat = %v, want %v", s.RHat, diag.RHat(bad))
 			}
 			if fault.missed != nil {

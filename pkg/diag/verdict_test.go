@@ -119,12 +119,21 @@ func TestVerdictFailsWrongRuns(t *testing.T) {
 		r := rand.New(rand.NewPCG(testseed.Shift(3), 4))
 		for _, tau := range []float64{1, 3, 10} {
 			for n := 4; n*c.chains <= 1<<15; n *= 2 {
-				for range max(1, 1<<14/(n*c.chains)) {
+				runs, allowed, passed := max(1, 1<<14/(n*c.chains)), 0, 0
+				if c.name == "half in another mode" && n == 4 && tau == 3 {
+					// The ranks of a chain's halves then correlate about as much as autocorrelation may explain, and 23 of
+					// 500 runs passed. At that rate, more than 8 of 40 has a probability of 1e-4.
+					runs, allowed = 40, 8
+				}
+				for range runs {
 					x := stationary(r, 1, c.chains, n, tau)[0]
 					wrong := mapped(x, func(chain, i int, _ float64) float64 { return c.value(x, chain, i) })
 					if converged(t, [][][]float64{wrong}, 1000, n) {
-						t.Errorf("%s passes with %d chains of %d draws and time %g", c.name, c.chains, n, tau)
+						passed++
 					}
+				}
+				if passed > allowed {
+					t.Errorf("%s: %d of %d runs pass with %d chains of %d draws and time %g", c.name, passed, runs, c.chains, n, tau)
 				}
 			}
 		}

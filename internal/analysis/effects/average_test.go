@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/effects"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
@@ -30,7 +31,7 @@ const effectDraws = 60
 type table map[string][]float64
 
 func newTable(rows int) table {
-	r, t := rand.New(rand.NewPCG(1, 2)), table{}
+	r, t := rand.New(rand.NewPCG(testseed.Shift(1), 2)), table{}
 	for i := range rows {
 		pen, x := float64(i%12), r.NormFloat64()
 		m, pop := x+r.NormFloat64(), math.Exp(1.8*r.NormFloat64())
@@ -82,7 +83,7 @@ type fit struct {
 
 func (t table) fit(test *testing.T, text string) fit {
 	test.Helper()
-	m, cfg := prepared.Model{Model: t.model(test, text)}, localtest.Config(1)
+	m, cfg := prepared.Model{Model: t.model(test, text)}, localtest.Config(testseed.Shift(1))
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Dir = 1, 100, effectDraws, filepath.Join(test.TempDir(), "run")
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {

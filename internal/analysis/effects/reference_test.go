@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/hypothesis"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/local"
@@ -48,7 +49,7 @@ func number(text string) float64 { return must(strconv.ParseFloat(text, 64)) }
 // sample fits a formula to a file in testdata, with 4,000 draws.
 func sample(t *testing.T, name, text string) *fitted.Run {
 	data := must(fitted.ReadData("testdata/"+name+".csv", datafile.Options{}))
-	m, cfg := prepared.Model{Model: must(must(formula.Read(text)).New(model.F64, name, data))}, localtest.Config(1)
+	m, cfg := prepared.Model{Model: must(must(formula.Read(text)).New(model.F64, name, data))}, localtest.Config(testseed.Shift(1))
 	cfg.Chains, cfg.Warmup, cfg.Draws = 2, 300, 2000
 	return fit{t, m, must(local.Run(t.Context(), cfg, m, nil)).Draws}.run()
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/effects"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/numeric"
@@ -33,7 +34,7 @@ func TestSurvfit(t *testing.T) {
 	if err := json.Unmarshal(must(os.ReadFile("testdata/survfit.json")), &want); err != nil {
 		t.Fatal(err)
 	}
-	m, cfg := prepared.Model{Model: want.Data.model(t, "Surv(start, time, died) ~ x + arm + strata(site)")}, localtest.Config(1)
+	m, cfg := prepared.Model{Model: want.Data.model(t, "Surv(start, time, died) ~ x + arm + strata(site)")}, localtest.Config(testseed.Shift(1))
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Dir = 1, 300, 1000, filepath.Join(t.TempDir(), "run")
 	f := fit{t, m, must(local.Run(t.Context(), cfg, m, nil)).Draws}
 	t.Cleanup(func() { _ = f.draws.Close() })
@@ -43,9 +44,10 @@ func TestSurvfit(t *testing.T) {
 	for i := range want.Rows {
 		for k, site := range []string{"survival_20", "survival_100", "survival_450", "survival_1000", "rmst_1000"} {
 			draws := localtest.Elements(t, predicted, "time_"+site, i)
-			mean, sd := numeric.Mean(draws), numeric.SD(draws)
-			if !(math.Abs(mean-want.Rows[i][k]) <= sd/3) {
-				t.Errorf("%s of row %d is %.4f ± %.4f, want %v", site, i, mean, sd, want.Rows[i][k])
+			// A probability near 0 has a skewed posterior, whose mean lies well above a plug-in estimate.
+			median, sd := slices.Sorted(slices.Values(draws))[len(draws)/2], numeric.SD(draws)
+			if !(math.Abs(median-want.Rows[i][k]) <= sd/3) {
+				t.Errorf("%s of row %d is %.4f ± %.4f, want %v", site, i, median, sd, want.Rows[i][k])
 			}
 			if k == len(want.Times) {
 				continue

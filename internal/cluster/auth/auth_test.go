@@ -85,7 +85,7 @@ func TestPerson(t *testing.T) {
 	if key, signature := c.Signing.Sign([]byte("run")); root.Verify([]byte("run"), key, signature) != nil {
 		t.Error("what ann signs is refused")
 	}
-	for name, want := range map[string]string{"ann": "is there already", "client": "is there already", "a b": "no name", strings.Repeat("x", 60): "no name", "": "no name", "../x": "no name"} {
+	for name, want := range map[string]string{"ann": "is there already", "client": "is there already", "a b": "not a valid certificate name", strings.Repeat("x", 60): "not a valid certificate name", "": "not a valid certificate name", "../x": "not a valid certificate name"} {
 		if err := auth.WritePerson(dir, auth.Identity{Role: auth.User, Name: name}, time.Now()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", name, err, want)
 		}

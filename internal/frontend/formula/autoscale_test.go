@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -90,7 +91,7 @@ var farFromOne = []struct {
 }
 
 func simulated(rows int, y func(row) float64) model.Data {
-	r, columns := rand.New(rand.NewPCG(1, 2)), map[string][]float64{}
+	r, columns := rand.New(rand.NewPCG(testseed.Shift(1), 2)), map[string][]float64{}
 	for i := range rows {
 		one := row{r, r.NormFloat64(), float64(i % 2), float64(i / 2 % 10)}
 		for name, x := range map[string]float64{"y": y(one), "x": one.x, "year": 2000 + one.x, "g": one.g, "k": one.k} {
@@ -261,7 +262,7 @@ func TestStored(t *testing.T) {
 func TestSmoothByNumber(t *testing.T) {
 	curve := func(r row) float64 { return 3 + r.k*(2+math.Sin(r.x)) }
 	truth := simulated(400, curve)["y"].([]float64)
-	noise := rand.New(rand.NewPCG(3, 4))
+	noise := rand.New(rand.NewPCG(testseed.Shift(3), 4))
 	data := simulated(400, func(r row) float64 { return curve(r) + noise.NormFloat64() })
 	fit := laplaceOf(t, "y ~ s(x, by = k); prior sds ~ constant(2)", data)
 	if len(fit.mode["s(x):k"]) != 8 {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -76,7 +77,7 @@ func TestCoxph(t *testing.T) {
 // TestIntervalCensoredPeak: M-splines follow an early peak in the hazard, too. Times are known to a tenth of their size.
 func TestIntervalCensoredPeak(t *testing.T) {
 	const rows, end = 400, 3000
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Shift(1), 2))
 	x, lower, upper, how := make([]float64, rows), make([]float64, rows), make([]float64, rows), make([]float64, rows)
 	for i := range x {
 		x[i] = r.NormFloat64()

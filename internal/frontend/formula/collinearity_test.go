@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -23,7 +24,7 @@ func inflationOf(t *testing.T, text string, data model.Data) (factors []float64)
 // too many columns to be compared.
 func TestInflationOfLargeDesigns(t *testing.T) {
 	const rows, r = 12_000, 0.99
-	random := rand.New(rand.NewPCG(1, 2))
+	random := rand.New(rand.NewPCG(testseed.Shift(1), 2))
 	var x, z, y []float64
 	var some, many []int
 	for i := range rows {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -440,7 +441,7 @@ func digest(t *testing.T, m *model.Model) string {
 // TestCentring checks that group effects are centred if the groups really differ, not merely because they have many
 // rows.
 func TestCentring(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
+	r := rand.New(rand.NewPCG(testseed.Shift(1), 2))
 	const n = 1200
 	school, class, x, y := make([]int, n), make([]int, n), make([]float64, n), make([]float64, n)
 	rich, slope := make([]float64, n), make([]float64, n)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -207,7 +208,7 @@ func (p problem) variants(r *rand.Rand, slope float64) []variant {
 // likelihood ones and from the first variant's: the maximum over rows, in standard errors. more is appended to each
 // formula.
 func distances(t *testing.T, seed int, more string) (all []variant, fromML, fromFirst []float64) {
-	r := rand.New(rand.NewPCG(uint64(seed), 50))
+	r := rand.New(rand.NewPCG(testseed.Shift(uint64(seed)), 50))
 	p := randomProblem(r, glms[seed%len(glms)])
 	want, se, slope := p.maximumLikelihood()
 	all = p.variants(r, slope)

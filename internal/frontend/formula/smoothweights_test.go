@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -14,7 +15,7 @@ import (
 // information about each weight is the number of rows times the Fisher information of one.
 func TestInformation(t *testing.T) {
 	const rows = 2000
-	r := rand.New(rand.NewPCG(1, 1))
+	r := rand.New(rand.NewPCG(testseed.Shift(1), 1))
 	for family, c := range map[string]struct {
 		draw   func(wave float64) float64
 		fisher float64

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -38,7 +39,7 @@ func (x *trail) Append(b *chain.Batch) error {
 func TestAdopt(t *testing.T) {
 	for _, kernel := range []chain.Kernel{chain.NUTS, chain.HMC} {
 		cfg := chain.DefaultConfig()
-		cfg.Kernel, cfg.Warmup, cfg.Seed = kernel, 100, 3
+		cfg.Kernel, cfg.Warmup, cfg.Seed = kernel, 100, testseed.Shift(3)
 		old, same := build(t, standard, nil, wasm.Engine{}, cfg), build(t, standard, nil, wasm.Engine{}, cfg)
 		other, bounded := build(t, raised, nil, wasm.Engine{}, cfg), build(t, elsewhere, nil, wasm.Engine{}, cfg)
 		for _, within := range []bool{false, true} {

@@ -50,8 +50,12 @@ func TestResumeIsExact(t *testing.T) {
 		at, r, middle := 0, f.recorder(t), false // the program that has the chain
 		c := f.program.NewChain(5, f.start)
 		for !c.Done(draws) {
-			workers[at].LimitTicks(int32(1 + random.IntN(40)))
-			for range 1 + random.IntN(draws/4) {
+			ticks, calls := 1+random.IntN(40), 1+random.IntN(draws/4)
+			if !middle { // a few random stops can all fall between short trajectories
+				ticks, calls = 1, 1
+			}
+			workers[at].LimitTicks(int32(ticks))
+			for range calls {
 				if err := workers[at].Advance([]*chain.Chain{c}, chain.Goal{Draws: draws}, r); err != nil {
 					t.Fatal(err)
 				}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -35,7 +36,7 @@ func TestLowRankMetric(t *testing.T) {
 	const chains, draws = 4, 500
 	run := func(width int) (*fleet, []*adapt.Decision) {
 		cfg := chain.DefaultConfig()
-		cfg.Seed, cfg.Metric, cfg.Pooled, cfg.Batch, cfg.TargetAccept = 3, adapt.MetricLowRankDiagonal, true, width, 0.8
+		cfg.Seed, cfg.Metric, cfg.Pooled, cfg.Batch, cfg.TargetAccept = testseed.Shift(3), adapt.MetricLowRankDiagonal, true, width, 0.8
 		f := build(t, sharedLevel, nil, wasm.Engine{}, cfg)
 		x := f.fleet(t, chains)
 		return x, pooledRun(t, f, x, max(1, width), draws, []*chain.Worker{f.worker(t), f.worker(t)}, uint64(width))

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -71,7 +72,7 @@ func build[D any](t testing.TB, fn func(*model.Context, D), data model.Data, eng
 func schoolsFixture(t testing.TB, change func(*chain.Config)) *fixture {
 	t.Helper()
 	cfg := chain.DefaultConfig()
-	cfg.Seed = 7
+	cfg.Seed = testseed.Shift(7)
 	if change != nil {
 		change(&cfg)
 	}

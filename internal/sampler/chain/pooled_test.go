@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -137,16 +138,16 @@ func TestPooledDecisions(t *testing.T) {
 	f := schoolsFixture(t, func(c *chain.Config) { c.Pooled, c.Warmup, c.SaveWarmup = true, 100, true })
 	x := f.fleet(t, 16)
 	decisions := pooledRun(t, f, x, 1, 30, []*chain.Worker{f.worker(t)}, 1)
-	last := decisions[len(decisions)-1]
+	first, last := decisions[0], decisions[len(decisions)-1]
+	moved := 0
 	for i, r := range x.records {
 		for k, eps := range r.stepSizes[0] {
 			if eps != last.StepSize {
 				t.Fatalf("chain %d, draw %d: step size %v, decided %v", i, k, eps, last.StepSize)
 			}
 		}
-		first := decisions[0]
-		if !first.Search || r.stepSizes[1][10] == first.StepSize {
-			t.Errorf("chain %d: after the opening step size %v, that of the decision", i, r.stepSizes[1][10])
+		if r.stepSizes[1][10] != first.StepSize {
+			moved++
 		}
 		if n := len(r.rows[1]); n != 100 {
 			t.Errorf("chain %d: %d draws of warmup", i, n)
@@ -157,6 +158,10 @@ func TestPooledDecisions(t *testing.T) {
 				t.Fatalf("chain %d: factor %v for inverse masses %v", i, factor, last.InverseMass)
 			}
 		}
+	}
+	// A search keeps its step size if its first two trials disagree, which has a probability of at most 1/2.
+	if !first.Search || moved < 2 {
+		t.Errorf("search requested: %v; %d chains left the opening decision's step size", first.Search, moved)
 	}
 	rounds := 0
 	for _, d := range decisions {
@@ -173,7 +178,7 @@ func TestPooledDecisions(t *testing.T) {
 // from there.
 func TestPooledWarmupStops(t *testing.T) {
 	cfg := chain.DefaultConfig()
-	cfg.Seed, cfg.Pooled, cfg.Warmup, cfg.Superchain = 3, true, 2000, 4
+	cfg.Seed, cfg.Pooled, cfg.Warmup, cfg.Superchain = testseed.Shift(3), true, 2000, 4
 	f := build(t, standard, nil, wasm.Engine{}, cfg)
 	x := f.fleet(t, 64)
 	decisions := pooledRun(t, f, x, 1, 25, []*chain.Worker{f.worker(t)}, 1)

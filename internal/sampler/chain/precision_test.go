@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -45,7 +46,7 @@ type longRun struct {
 // runLong samples with the optimal metric and a quarter of the optimal step size.
 func runLong(t *testing.T, eng engine.Engine, p model.Precision, draws int) longRun {
 	t.Helper()
-	r := rand.New(rand.NewPCG(20260203, 0))
+	r := rand.New(rand.NewPCG(testseed.Shift(20260203), 0))
 	y, sum := make([]float64, longSum), 0.0
 	for i := range y {
 		y[i] = revenueMean + revenueSD*r.NormFloat64()
@@ -62,7 +63,7 @@ func runLong(t *testing.T, eng engine.Engine, p model.Precision, draws int) long
 	number := func(x float64) []byte { return engine.Bytes(tensor.ArrayOf(m.Float, nil, []float64{x})) }
 	start := chain.Start{Init: b.Init, Given: [][]byte{number(revenueMean), number(revenueSD)}}
 	cfg := chain.DefaultConfig()
-	cfg.Seed, cfg.Warmup, cfg.StepSize, cfg.Metric = 11, 0, 0.2, adapt.MetricUnit
+	cfg.Seed, cfg.Warmup, cfg.StepSize, cfg.Metric = testseed.Shift(11), 0, 0.2, adapt.MetricUnit
 	cfg.InverseMass = []float64{revenueSD * revenueSD / longSum, 0.5 / longSum}
 	program, err := chain.Compile(eng, b, m.Columns, cfg, []chain.Start{start})
 	if err != nil {

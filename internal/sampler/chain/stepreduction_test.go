@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -33,7 +34,7 @@ func TestStepSizeReduction(t *testing.T) {
 	first := int64(windows[len(windows)-2].First)
 	fixtureOf := func(shorten bool, batch int) *fixture {
 		cfg := chain.DefaultConfig()
-		cfg.Seed, cfg.Warmup, cfg.SaveWarmup, cfg.ShortenSteps, cfg.Batch = 3, warmup, true, shorten, batch
+		cfg.Seed, cfg.Warmup, cfg.SaveWarmup, cfg.ShortenSteps, cfg.Batch = testseed.Shift(3), warmup, true, shorten, batch
 		return build(t, eightSchools, schoolsData(), wasm.Engine{}, cfg)
 	}
 	exact, shorter, packed := fixtureOf(false, 4), fixtureOf(true, 0), fixtureOf(true, 4)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -152,7 +153,7 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := localtest.Config(1)
+	cfg := localtest.Config(testseed.Shift(1))
 	cfg.Kernel, cfg.Metric, cfg.Chains = "nuts", metric, chains
 	return summary.Advice(explained(t, cfg, bound))
 }

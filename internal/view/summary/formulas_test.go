@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -17,7 +18,7 @@ import (
 
 // TestSmoothsDoNotWarn samples smooths whose weights the data determine well, and one of pure noise.
 func TestSmoothsDoNotWarn(t *testing.T) {
-	r, columns := rand.New(rand.NewPCG(1, 1)), map[string][]float64{}
+	r, columns := rand.New(rand.NewPCG(testseed.Shift(1), 1)), map[string][]float64{}
 	for range 300 {
 		x, z, noise := r.Float64(), r.Float64(), 0.3*r.NormFloat64()
 		for name, v := range map[string]float64{"x": x, "z": z, "noise": noise,
@@ -38,7 +39,7 @@ func TestSmoothsDoNotWarn(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		cfg := localtest.Config(1)
+		cfg := localtest.Config(testseed.Shift(1))
 		cfg.TargetAccept = settings.FunnelTargetAccept
 		if all := summary.Advice(explained(t, cfg, m)); len(all) > 0 {
 			t.Errorf("%s: %q", text, all)

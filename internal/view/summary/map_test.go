@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -15,7 +16,7 @@ import (
 // TestAdviceWithMap: a step size or a parameterisation is no remedy under a transport map, and --step-size alone would
 // turn the map off.
 func TestAdviceWithMap(t *testing.T) {
-	cfg := localtest.Config(1)
+	cfg := localtest.Config(testseed.Shift(1))
 	cfg.Kernel = "split"
 	m := localtest.Bind(t, localtest.EightSchools, localtest.SchoolsData())
 	r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m, Notice: func(line string) { t.Log(line) }}, nil)

@@ -8,8 +8,10 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -52,9 +54,16 @@ func requireBothPeaks(t *testing.T, s *results.Summary) {
 }
 
 // TestRareSwitches: chains that switch modes now and then are told how many draws they need, and those are enough.
+// Modes are sought only if R-hat fails. A run whose R-hat passes by chance must still warn of its ESS.
 func TestRareSwitches(t *testing.T) {
-	m, cfg := twinPeaks(t, 3, 2.8), localtest.Config(1)
-	more, _ := strconv.Atoi(followed(t, explained(t, cfg, m), `switch between the modes of x\[0\] .* only \d+ times.*--draws (\d+)`))
+	m, cfg := twinPeaks(t, 3, 2.8), localtest.Config(testseed.Shift(1))
+	s := explained(t, cfg, m)
+	for seed := uint64(2); seed <= 6 && s.Parameters[0].RHat <= diag.MaxRHat; seed++ {
+		followed(t, s, `effective sample size is below 400 for (x\[0\])`)
+		cfg = localtest.Config(testseed.Shift(seed))
+		s = explained(t, cfg, m)
+	}
+	more, _ := strconv.Atoi(followed(t, s, `switch between the modes of x\[0\] .* only \d+ times.*--draws (\d+)`))
 	cfg.Draws += more
 	requireBothPeaks(t, explained(t, cfg, m))
 }
@@ -70,7 +79,7 @@ func TestSignBesideRidge(t *testing.T) {
 			c.Factor("square", c.Sample("k", prior).Square().Sub(1.0).Square().Mul(-50.0))
 		})
 	}
-	cfg := localtest.Config(1)
+	cfg := localtest.Config(testseed.Shift(1))
 	cfg.Kernel, cfg.Metric, cfg.Chains, cfg.MaxTreeDepth = "nuts", "diag", 8, 6
 	followed(t, explained(t, cfg, table(dist.Normal(0, 1))), `(different modes of k .* constrain the order or the sign)`)
 	followed(t, explained(t, cfg, table(dist.HalfNormal(1))), `(only the sums of a and b .*: constrain b to sum to 0)`)
@@ -78,7 +87,7 @@ func TestSignBesideRidge(t *testing.T) {
 
 // TestTemperedElement: one bimodal element of a large site is tempered alone.
 func TestTemperedElement(t *testing.T) {
-	m, cfg := twinPeaks(t, 120, 4), localtest.Config(1)
+	m, cfg := twinPeaks(t, 120, 4), localtest.Config(testseed.Shift(1))
 	followed(t, explained(t, cfg, m), `(second mode, where x\[0\] is near)`)
 	cfg.Kernel = "nuts"
 	if err := cfg.SetKernel(followed(t, explained(t, cfg, m), `--kernel '(gibbs\(tempering: x\[0\]\))'`)); err != nil {
