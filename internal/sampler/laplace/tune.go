@@ -114,15 +114,15 @@ func (c *pilot) recentre(r report, q []float64) bool {
 }
 
 // check returns an error if the pilot chain diverged. Otherwise it shortens the step until the chain reaches the tails of
-// every scale. Unless the posterior is as good as normal, the same goes for the other parameters if there are few, since
+// every scale. Unless the posterior is as good as normal, the same goes for the coefficients and small groups, since
 // the coefficient of a rare event has a steep tail too.
 func (c *pilot) check(r report) error {
 	if r.divergences > 0 {
 		return transportmap.ErrDivergent
 	}
 	tails := c.globals(r.rejection > normalRejection)
-	if len(c.Z) <= checkedLocals && r.rejection > normalRejection {
-		tails = append(tails, vec.Indices(len(c.now.Q))[len(c.Transformed):]...)
+	if r.rejection > normalRejection {
+		tails = append(tails, c.localsOfSmallGroups()...)
 	}
 	for ; transportmap.QuarterPeriod/c.step <= transportmap.MaxSteps && c.Err == nil; c.step *= 0.7 {
 		if c.reachesTails(tails, r.states) {
@@ -130,6 +130,17 @@ func (c *pilot) check(r report) error {
 		}
 	}
 	return transportmap.ErrPoorTails
+}
+
+// localsOfSmallGroups returns the indices in q of up to checkedLocals elements of x, in whole groups.
+func (c *pilot) localsOfSmallGroups() (elements []int) {
+	locals := vec.Indices(len(c.Order))[len(c.Transformed):]
+	for i, end := range c.Groups[1:] {
+		if group := locals[c.Groups[i]:end]; len(elements)+len(group) <= checkedLocals {
+			elements = append(elements, group...)
+		}
+	}
+	return elements
 }
 
 // globals returns the indices in u of the wide and the transformed elements of θ, or of all.
