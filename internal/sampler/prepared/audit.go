@@ -122,6 +122,9 @@ func (b *builder) recordAudit(step func() error) {
 		b.modeSearch = cmp.Or(b.modeSearch, &store.ModeSearch{Others: []store.OtherMode{}})
 		b.modeSearch.NotMade, _, _ = strings.Cut(err.Error(), "\n")
 	}
+	if err != nil && b.given.Context.Err() != nil {
+		b.modeSearch.NotMade = "the search was interrupted"
+	}
 	b.facts.Audit = b.auditFact()
 }
 

@@ -163,13 +163,24 @@ func (b *builder) decide() (err error) {
 			return err
 		}
 		err := chain.Guard(measurements[b.Next])
-		interruptible := b.Next != plan.AnalyseStructure && b.Next != plan.SeparateRows // and their failure would then be no fact
-		if cause := context.Cause(b.given.Context); cause != nil && interruptible {
+		if cause := context.Cause(b.given.Context); cause != nil && b.spoiltByInterrupt() {
 			return fmt.Errorf("interrupted: %w", cause)
 		} else if err != nil {
 			return err
 		}
 	}
+}
+
+// spoiltByInterrupt reports whether an interrupt would make the result of the pending measurement a false fact. A search for
+// modes that can't change the draws is just recorded as not made, so that the run is stored and can be resumed.
+func (b *builder) spoiltByInterrupt() bool {
+	switch b.Next {
+	case plan.AnalyseStructure, plan.SeparateRows:
+		return false
+	case plan.SearchModes:
+		return b.given.Kernel == plan.KernelAuto || b.TriesMap || b.AvoidsLightOptima()
+	}
+	return true
 }
 
 // configureChains sets Chain and Batch.

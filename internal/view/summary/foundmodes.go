@@ -51,7 +51,17 @@ func foundModesWarning(s *results.Summary) string {
 	default:
 		return lockstepModeWarning(s)
 	}
+	if visitsAllModes(s) {
+		return fmt.Sprintf("%s. Means and intervals may be wrong; %s.", text, modesRemedy(s, named.Site, named.Label))
+	}
 	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help; %s.", text, modesRemedy(s, named.Site, named.Label))
+}
+
+// visitsAllModes reports whether there are draws in each mode that matters and in no other, so that only their shares are in doubt.
+func visitsAllModes(s *results.Summary) bool {
+	return !s.MayLackHeavierMode() && !s.LacksWarmupMode() && !slices.ContainsFunc(s.Modes, func(m results.OtherMode) bool {
+		return m.Missed() && (m.Share == 0 || m.Share == 1 || m.Mass < store.NegligibleMass)
+	})
 }
 
 // inLocalMode reports whether an element of a site has a missed mode of its own. If small sites differ between the modes

@@ -54,12 +54,12 @@ func requireBothPeaks(t *testing.T, s *results.Summary) {
 }
 
 // TestRareSwitches: chains that switch modes now and then are told how many draws they need, and those are enough.
-// Modes are sought only if R-hat fails. A run whose R-hat passes by chance must still warn of its ESS.
+// The draws are clustered only if R-hat fails. A run whose R-hat passes by chance must still warn.
 func TestRareSwitches(t *testing.T) {
 	m, cfg := twinPeaks(t, 3, 2.8), localtest.Config(testseed.Shift(1))
 	s := explained(t, cfg, m)
 	for seed := uint64(2); seed <= 6 && s.Parameters[0].RHat <= diag.MaxRHat; seed++ {
-		followed(t, s, `effective sample size is below 400 for (x\[0\])`)
+		followed(t, s, `(?:effective sample size is below 400 for|a second mode, where) (x\[0\])`)
 		cfg = localtest.Config(testseed.Shift(seed))
 		s = explained(t, cfg, m)
 	}

@@ -58,7 +58,11 @@ func Warnings(s *results.Summary) []message.Warning {
 	default:
 		all = append(all, samplerWarnings(s)...)
 	}
-	if modes := foundModesWarning(s); modes != "" { // they explain poor mixing
+	// If the draws themselves show all the modes, their warning says more: which chains are where, and how often they switch.
+	seenInDraws := visitsAllModes(s) && slices.ContainsFunc(all, func(w message.Warning) bool {
+		return w.Kind == message.Multimodality && w.Text != ""
+	})
+	if modes := foundModesWarning(s); modes != "" && !seenInDraws { // they explain poor mixing
 		all = append(slices.DeleteFunc(all, func(w message.Warning) bool {
 			return w.Kind == message.Multimodality || w.Kind == message.RHat || w.Kind == message.ESS
 		}), warn(message.Multimodality, modes))
