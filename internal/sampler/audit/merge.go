@@ -95,6 +95,9 @@ func (s *search) isRoundingError(o *optimum) bool {
 		return false
 	}
 	k := slices.MinFunc(scales, func(a, b int) int { return cmp.Compare(o.Deviation[a], o.Deviation[b]) })
+	if o.Deviation[k] > tinyDeviation {
+		return false
+	}
 	ascent := s.NewAscent(o.Mode, -1, 0)
 	beside := ascent.At(o.Normal, vec.Moved(o.Theta, k, sameMode*o.Deviation[k]))
 	return math.Abs(beside.Value-ascent.Height()) < 1

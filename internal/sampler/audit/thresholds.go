@@ -4,56 +4,88 @@ import "math"
 
 // Resource bounds.
 const (
-	// There are MaxStarts dispersed starts where they are cheap, and Stan's MinStarts otherwise.
+	// There are MaxStarts dispersed starts where they are cheap, and Stan's MinStarts otherwise. Eight missed
+	// the second mode of held-out-cauchy-location.
 	MinStarts, MaxStarts = 4, 32
 	// maxAscent bounds the quasi-Newton steps of a search, and maxFollow those at each point of a profile.
 	maxAscent, maxFollow = 60, 6
 	// maxFlipRounds bounds how often a search moves local parameters to their better modes.
 	maxFlipRounds = 3
+	// fineProbes are the nodes of the quadrature from a local parameter's mode to beyond its other one.
+	fineProbes = 128
 	// maxModes bounds the other modes that are described, and maxDifferences the parameters of each.
 	maxModes, maxDifferences = 8, 3
 )
 
-// Tuned thresholds.
+// The rest are tuned. Each names what fails at a lower and a higher value: a test of this package, a target of
+// integration/traps, or a model of the benchmarks. A side that is not named has no known case.
+
+// Merging and ranking.
 const (
-	// Two searches have found the same mode if each element is within sameMode standard deviations, and the mean of the
-	// squared distances of x is below sameLocalMode.
-	sameMode, sameLocalMode = 3, 4
+	// Two searches have found the same mode if each element is within sameMode standard deviations.
+	// At 1, sign-loading-minor takes three times the gradients. At 9, TestProfileFindsDistantScale fails.
+	sameMode = 3
+	// The mean of the squared distances of x must also be below sameLocalMode, for modes that differ a little in many elements.
+	sameLocalMode = 4
+	// Two optima are one mode unless the density between them falls by minDip below the lower.
+	// Without that rule, hidden-neck-20-groups has a false optimum.
+	minDip = 0.1
 	// Optima whose stored parameters all differ by less than minDifference standard deviations count as one mode.
+	// At 8, held-out-cauchy-effect loses its second mode.
 	minDifference = 2
 	// The share of searches that end in a mode that no other found estimates the probability that one more would find a new
 	// one (Good 1953). With minSingletons such modes, the heaviest is trusted only if it attracts the share minAttraction.
+	// With one singleton, mixture-effects-noisy is called incomplete. With 12, or a share of 0, frequency is not.
 	minSingletons, minAttraction = 3, 0.25
 	// A mode that the user's start leads to is kept unless another has four times its mass, which is about the error of
-	// Laplace's method for skewed modes.
+	// Laplace's method for skewed modes. At 0 and at 5, TestUserStartChoosesAmongEqualModes fails.
 	userPreference = 2 * math.Ln2
-	// A search ends when its next step promises less than searchGain, and the ascent at a point of a profile at profileGain.
-	searchGain, profileGain = 0.03, 0.5
-	// Two optima are one mode unless the density between them falls by minDip below the lower.
-	minDip = 0.1
+	// A Hessian is suspected of rounding errors only if it gives a log scale a standard deviation below tinyDeviation.
+	// Those of gp_exact are under half of it. The true saddle point of signal-or-noise-minor must not be suspected.
+	tinyDeviation = 0.01
+)
 
-	// A profile reaches scanRange to each side of the mode, on the log scale. Its points are fineStep apart where it is
-	// curved and has fallen by less than fineDrop. Elsewhere they are 1 apart, or half of their distance if that is more.
-	scanRange, fineStep, fineDrop = 12, 0.5, 25
-	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
-	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
-	hopelessDrop, hopelessPerLocal = 50, 0.25
-	// minRise is more than the error of a profile's values.
-	minRise = 2
+// Ascents and profiles.
+const (
+	// A search ends when its next step promises less than searchGain. At 1, rw2-seasonal-minor takes 1.7 times the gradients.
+	searchGain = 0.03
+	// profileGain is the same at a point of a profile. At 10, rw2-seasonal-minor loses its second mode.
+	profileGain = 0.5
 	// slack, for each element of x, loosens the fit of x in an ascent. The error after its last step is far smaller.
 	slack = 0.02
+	// A profile reaches scanRange to each side of the mode, on the log scale.
+	// At 4, TestProfileFindsDistantScale fails. At 40, hidden-neck-20-groups loses its plateau.
+	scanRange = 12
+	// Its points are fineStep apart where it is curved and has fallen by less than fineDrop. Elsewhere they are 1 apart or more.
+	// With a step of 0.1, held-out-length-scale loses its second mode. Without fineDrop, Mh_model takes 1.4 times the gradients.
+	fineStep, fineDrop = 0.5, 25
+	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
+	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
+	// At 0, TestDenseEffectsAreIntegratedOut fails. At 500, GLMM_Poisson_model takes 1.3 times the gradients.
+	hopelessDrop, hopelessPerLocal = 50, 0.25
+	// minRise is more than the error of a profile's values. At 20, held-out-length-scale loses its second mode.
+	minRise = 2
 	// leastSlope bounds the mass of a plateau that is flat, as under an improper prior.
 	leastSlope = 0.01
+)
 
-	// Probes lie between these many standard deviations from the mode. The next is coarseRatio times as far, which finds
-	// a mode that is at least half as wide as this one, or closeRatio times if there are few colours.
-	firstProbe, lastProbe, coarseRatio, closeRatio = 1, 220, 1.43, 1.15
-	// fineProbes are the nodes of the quadrature from the mode to beyond the other one.
-	fineProbes = 128
+// Scans of single parameters.
+const (
+	// Probes lie between these many standard deviations from the mode. Up to 20, TestModesAreWeighed fails.
+	firstProbe, lastProbe = 1, 220
+	// The next probe is coarseRatio times as far, which finds a mode that is at least half as wide as this one.
+	// At 1.1, pk takes 1.3 times the gradients.
+	coarseRatio = 1.43
+	// closeRatio replaces it if there are few colours.
+	// At 1.03, held-out-wrapped-effect takes 1.5 times the gradients. At 1.43, held-out-cauchy-effect loses its second mode.
+	closeRatio = 1.15
 	// An element stops at a slope of steepWall per standard deviation. Beyond that, rounding errors reach other elements.
+	// At 10, TestModesAreWeighed fails.
 	steepWall = 1e4
 	// An element moves to a mode that is heavier than this, on the log scale. Equal modes must not swap back and forth.
+	// At 50, TestNegligibleModesAreIgnored fails.
 	minFlipGain = 0.5
 	// A normal approximation can straddle two modes. Its mean is in their valley if the log density rises by more than this.
+	// Without that rule, TestOneBimodalElement fails.
 	minValleyDepth = 1.5
 )

@@ -10,15 +10,6 @@ import (
 
 // This file requests the search for modes, and lets chains without a transport map use its result.
 
-const (
-	// Each optional part of the audit gets optionalSeconds, but between leastOptional and mostOptional gradients. The quickest
-	// default runs take about ten times the former, and 32 starts of a small multilevel model take the latter.
-	optionalSeconds, leastOptional, mostOptional = 0.2, 1000, 6000
-	// Without a map, the chains may run on far more cores than the audit, or on a device. Each of its stages then gets at
-	// most maxAuditSeconds.
-	maxAuditSeconds = 5
-)
-
 // requestAudit asks for the audit of every new MCMC run. The data sets of a Series each get their own, when they run.
 func (p *Plan) requestAudit() {
 	c, f := &p.given, &p.Facts

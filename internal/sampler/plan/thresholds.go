@@ -80,6 +80,16 @@ const (
 	UnknownSeconds = 1e-4
 )
 
+// What the audit may cost. Resource bounds.
+const (
+	// Each optional part of the audit gets optionalSeconds, but between leastOptional and mostOptional gradients. The quickest
+	// default runs take about ten times leastOptional, and 32 starts of a small multilevel model take mostOptional.
+	optionalSeconds, leastOptional, mostOptional = 0.2, 1000, 6000
+	// Without a map, the chains may run on far more cores than the audit, or on a device. Each of its stages then gets at
+	// most maxAuditSeconds.
+	maxAuditSeconds = 5
+)
+
 // What NUTS would cost.
 const (
 	// TypicalSteps is the length of a NUTS trajectory of depth 3; the built-in models average 3 to 10. With local
