@@ -102,31 +102,6 @@ func (a *Audit) explore(run *bundle.Reduced, budget Budget, given [][]float64) e
 	return d.Err
 }
 
-// weighOnAllRows moves the modes that were found on the subsample to all rows, if there are several or that was asked for.
-func (a *Audit) weighOnAllRows() error {
-	s := a.search
-	if !s.onSubsample || len(s.found) == 0 || (!a.options.AllRows && len(s.others()) == 0) {
-		return nil
-	}
-	var d *marginal.Density
-	var err error
-	switch t := a.target; {
-	case t.Pass == nil:
-		d, err = a.open(t.Run)
-	case t.Structure.Coordinates == nil && t.Structure.Detached == nil:
-		d = marginal.OfPass(a.ctx, t.Pass)
-		d.Limit = math.MaxInt
-	default: // a pass evaluates only the plain density
-		s.coarse = true
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	s.moveTo(d, a.options.Budget)
-	return d.Err
-}
-
 func (a *Audit) open(run *bundle.Reduced) (*marginal.Density, error) {
 	d, err := marginal.Open(a.ctx, a.options.Engine, run, a.target.Structure)
 	if err != nil {

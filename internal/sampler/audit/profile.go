@@ -28,7 +28,7 @@ type profile struct {
 }
 
 // profileScales records the plateaus of a mode, and returns the peaks of its profiles.
-func (s *search) profileScales(o *optimum) (guesses []*marginal.Normal) {
+func (s *search) profileScales(o *optimum) (found []point) {
 	if s.Diagonal { // see mayHaveCollapsed
 		return nil
 	}
@@ -42,13 +42,24 @@ func (s *search) profileScales(o *optimum) (guesses []*marginal.Normal) {
 	})
 	for i, p := range profiles {
 		o.addPlateau(scales[i/2], p.points)
-		for _, peak := range peaks(p.points) {
-			guesses = append(guesses, peak.Normal)
-		}
+		found = append(found, peaks(p.points)...)
 		s.coarse = s.coarse || !p.complete
 	}
 	s.coarse = s.coarse || len(profiles) < 2*len(scales)
-	return guesses
+	return found
+}
+
+// followPeaks searches from the peaks of a mode's profiles. One that is higher than the mode is reported even if that fails.
+func (s *search) followPeaks(o *optimum, peaks []point) {
+	var guesses []*marginal.Normal
+	for _, peak := range peaks {
+		guesses = append(guesses, peak.Normal)
+	}
+	for i, reached := range s.follow(guesses) {
+		if reached == nil && peaks[i].Value > minRise && s.found[0] == o {
+			s.unconfirmed = append(s.unconfirmed, o.beside(guesses[i], math.NaN()))
+		}
+	}
 }
 
 // sideOf returns −1 for an even task and 1 for an odd one.

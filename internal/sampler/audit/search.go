@@ -2,7 +2,6 @@ package audit
 
 import (
 	"errors"
-	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
@@ -28,7 +27,7 @@ type search struct {
 	correlations []int // the elements of the position that belong to correlation matrices
 
 	found       []*optimum // the heaviest first
-	unconfirmed []*optimum // see Candidate.ApartFrom
+	unconfirmed []*optimum // modes for which there is evidence, but in which no search has ended
 
 	starts            int  // dispersed ones so far
 	converged, failed int  // searches from those
@@ -114,7 +113,8 @@ func (s *search) scan() {
 		}
 		best := s.found[0]
 		best.scanned = true
-		s.follow(slices.Concat(s.profileScales(best), s.scanAxes(best)))
+		s.followPeaks(best, s.profileScales(best))
+		s.follow(s.scanAxes(best))
 	}
 }
 
@@ -170,36 +170,6 @@ func (s *search) unlessCut(m *marginal.Mode) *marginal.Mode {
 		return nil
 	}
 	return m
-}
-
-// moveTo finds the subsample's modes again on the density of all rows. That takes few gradients, and has no budget.
-func (s *search) moveTo(d *marginal.Density, budget Budget) {
-	before := s.found[:min(len(s.found), 1+maxModes)]
-	s.Density = d
-	s.onSubsample = false
-	s.found = nil
-	s.budget = Budget{Stage: max(budget.Stage, s.budget.Stage)}
-	for i, m := range round(s, len(before), s.budget.Stage, math.MaxInt, func(s *search, i int) *marginal.Mode {
-		return s.unlessCut(s.Climb(before[i].Normal, nil))
-	}) {
-		o := s.add(m)
-		if o == nil {
-			s.coarse = true
-			continue
-		}
-		if i == 0 { // their masses are relative to this mode's
-			for _, u := range s.unconfirmed {
-				u.logMass += o.logMass - before[0].logMass
-			}
-		}
-		o.hits += before[i].hits
-		o.preference = max(o.preference, before[i].preference)
-	}
-	s.rank()
-	s.budget.Stage = budget.Stage
-	if len(s.found) > 0 {
-		s.scan()
-	}
 }
 
 // verdict returns why the search is no evidence against further modes, or nil. A start that fails has checked nothing.
