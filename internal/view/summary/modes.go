@@ -61,14 +61,24 @@ func multimodalityWarning(s *results.Summary) string {
 // modesRemedy says how to remove the modes of a parameter, or else how to sample them.
 func modesRemedy(s *results.Summary, site, label string) string {
 	// A bound on one of many elements that change sign together leaves a minor mode at that bound.
-	remove := s.Style.Sprintf("if the modes differ only by label switching or a sign, constrain the order or the sign, or start all chains at one draw (--init FILE)")
+	oneMode := s.Style.Sprintf("start all chains at one draw (--init FILE)")
+	hasInit := slices.ContainsFunc(s.Run.Files, func(f store.Input) bool { return f.Name == store.InitFile })
+	if hasInit && staysInMainMode(s) {
+		oneMode = "keep these draws of one of them"
+	}
+	remove := "if the modes differ only by label switching or a sign, constrain the order or the sign, or " + oneMode
 	if languageOf(s) == model.Formula {
-		remove = s.Style.Sprintf("if the modes differ only by label switching or a sign, set priors that exclude all but one, or start all chains at one draw (--init FILE)")
+		remove = "if the modes differ only by label switching or a sign, set priors that exclude all but one, or " + oneMode
 		if scaleOf(s, site) != "" {
 			remove = fmt.Sprintf("if the rows behind %s form clusters, correct them or add a predictor that tells them apart", label)
 		}
 	}
 	return remove + "; otherwise " + cmp.Or(temperingRemedy(s), separateFitsRemedy(label))
+}
+
+// staysInMainMode reports whether the search has found other modes, and no draw is in any of them.
+func staysInMainMode(s *results.Summary) bool {
+	return len(s.Modes) > 0 && !slices.ContainsFunc(s.Modes, func(m results.OtherMode) bool { return m.Share > 0 })
 }
 
 // separateFitsRemedy is the remedy for modes that no kernel weights.
