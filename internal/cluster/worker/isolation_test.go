@@ -150,6 +150,13 @@ func endless(c *model.Context, _ schools) {
 	c.Factor("sum", sum.StopGradient())
 }
 
+// withoutAudit lets an endless loop reach the worker. The submitter's search for modes meets it first, and leaves it only
+// at the timeout, which never comes if it is disabled or time is virtual.
+func withoutAudit(cfg plan.Config) plan.Config {
+	cfg.DryRun = true
+	return cfg
+}
+
 // TestEndlessLoop checks that a loop that exceeds the timeout fails its run, and that one whose run is stopped frees its
 // slot without any timeout. The worker survives both.
 func TestEndlessLoop(t *testing.T) {
@@ -168,7 +175,7 @@ func TestEndlessLoop(t *testing.T) {
 		l := newLive(t)
 		e := &observed{Engine: wasm.Engine{}, began: make(chan struct{}, 64), ended: make(chan error, 64)}
 		l.work("w", e, 0)
-		run := l.submit(cfg, m)
+		run := l.submit(withoutAudit(cfg), m)
 		<-e.began
 		if _, err := transport.Ask[*transport.Done](l.ctx, l.client, &transport.Stop{Command: transport.Command{Party: "client", Sequence: 7}, Run: run}); err != nil {
 			t.Fatal(err)
@@ -188,7 +195,7 @@ func TestStuck(t *testing.T) {
 		e := &observed{Engine: shared, hang: make(chan struct{})}
 		defer close(e.hang)
 		result := l.work("w", e, 0)
-		if got := l.failure(l.submit(cfg, m)); !strings.HasPrefix(got, "a while loop has not ended after 20s") {
+		if got := l.failure(l.submit(withoutAudit(cfg), m)); !strings.HasPrefix(got, "a while loop has not ended after 20s") {
 			t.Errorf("the run failed with %q", got)
 		}
 		if err := <-result; !errors.Is(err, worker.ErrStuck) {
