@@ -80,8 +80,8 @@ func openCutModel(d *marginal.Density, run *bundle.Reduced, cut *structure.Cut, 
 	if err != nil {
 		return nil, err
 	}
-	columns := run.Columns[:len(outer.In)-2]
-	b.innerCall, b.outerCall = d.Open(b.inner, columns), d.Open(outer, columns)
+	b.innerCall = d.OpenHoisted(b.inner, run.Columns)
+	b.outerCall = d.OpenHoisted(outer, run.Columns)
 	return b, d.Err
 }
 
