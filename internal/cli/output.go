@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -150,6 +151,7 @@ type summaryOptions struct {
 
 // report prints the summary of a run.
 func (c *command) report(d results.Draws, dir string, how summaryOptions) error {
+	defer concurrent.Stage("summary")()
 	end := c.busy(how.outputFlags, "summarising the draws")
 	run := c.host("summary").Wrap(d, prepared.Model{})
 	run.Dir = cmp.Or(run.Dir, dir)

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/multinode"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -66,6 +67,7 @@ type runTarget struct {
 
 // sample implements drey run and drey fit.
 func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTarget) (err error) {
+	defer concurrent.Stage("planning")()
 	cluster, terms := o.cluster, o.terms
 	if err := errors.Join(flags.resolve(), deadlineRange(flags, *terms)); err != nil {
 		return err

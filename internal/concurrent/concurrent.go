@@ -22,6 +22,14 @@ func Guard(f func() error) (err error) {
 // For calls f under Guard for i in [0, n) on at most workers goroutines, passing the goroutine's index. Calls start in
 // the order of i, and none starts after one has failed. For waits for all, and returns the error with the lowest i.
 func For(workers, n int, f func(worker, i int) error) (first error) {
+	if recorder != nil {
+		recorder.Loop(false, n, func(i int) {
+			if first == nil {
+				first = Guard(func() error { return f(0, i) })
+			}
+		})
+		return first
+	}
 	var mu sync.Mutex // guards first, next and failed
 	next, failed := 0, n
 	finish := func(i int, err error) (following int, ok bool) {

@@ -7,6 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -15,6 +16,7 @@ import (
 // the results in run.json. The plan has the model's programs, which a later reader may be unable to trace. before is the run as this
 // process found it: one that was already complete stays untouched. It also reports rejections.
 func recordChecks(ctx context.Context, p *prepared.Sampler, w *store.BlockWriter, before *store.Run) error {
+	defer concurrent.Stage("checks")()
 	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
 	}

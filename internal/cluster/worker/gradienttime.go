@@ -3,6 +3,8 @@ package worker
 import (
 	"context"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // haltPollInterval is how often a slot that emulates a slow model checks whether the worker has halted.
@@ -11,6 +13,7 @@ const haltPollInterval = 100 * time.Millisecond
 // emulateGradients waits until n sequential gradients that began at begin have each taken Config.GradientTime. It
 // returns errStopped if ctx ends or the worker halts first.
 func (w *worker) emulateGradients(ctx context.Context, begin time.Time, n int64) error {
+	concurrent.Gradients(int(n))
 	end := begin.Add(time.Duration(n) * w.cfg.GradientTime)
 	for rest := time.Until(end); rest > 0; rest = time.Until(end) {
 		if ctx.Err() != nil || w.halted.Load() {

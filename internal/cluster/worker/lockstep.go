@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
@@ -107,6 +108,7 @@ func (w *worker) runTasks(ctx context.Context, r *run, shared []float64, tasks [
 	if _, err := r.rounds.compile(r.program); err != nil {
 		return nil, err
 	}
+	defer concurrent.Task("lockstep rounds", lockstep.RoundOf(shared))()
 	err = w.slots.withSessions(ctx, r, forRounds, func(s *slot) (err error) {
 		if w.halted.Load() {
 			return errStopped

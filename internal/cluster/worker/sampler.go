@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -189,6 +190,11 @@ func (w *worker) block(l *lease, p *pack, at *cursor, previous transport.Digest)
 
 // advance samples the block at a cursor. If the pack is preempted by another run, it waits for the next slot.
 func (w *worker) advance(l *lease, p *pack, at *cursor, previous transport.Digest) (*block, error) {
+	phase := "warmup"
+	if at.sampling() {
+		phase = "sampling"
+	}
+	defer concurrent.Task(phase, int(at.first))()
 	var m *blockInProgress
 	halted := func() bool { return w.halted.Load() || l.ctx.Err() != nil }
 	for {

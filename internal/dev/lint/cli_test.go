@@ -11,7 +11,7 @@ import (
 func TestCLIImporters(t *testing.T) {
 	const mainFile = "commandline.go" // implements drey.Main
 	for _, f := range files(t) {
-		allowed := f.path == mainFile || withinAny(f.folder(), []string{"cmd", "bench/cmd/slowworker", "internal/cli", "integration"})
+		allowed := f.path == mainFile || withinAny(f.folder(), []string{"cmd", "bench/cmd", "internal/cli", "integration"})
 		if allowed || !f.isGo() || !bytes.Contains(f.text, []byte("internal/cli")) {
 			continue
 		}

@@ -79,7 +79,7 @@ var below = map[string][]string{
 	"internal/sampler/watchdog":  {"pkg/engine"},
 	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
 	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
-	"internal/sampler/dense":     {"internal/numeric", "pkg/lanes"},
+	"internal/sampler/dense":     {"internal/concurrent", "internal/numeric", "pkg/lanes"},
 	"internal/sampler/fisher":    {"internal/numeric", "internal/sampler/dense", "pkg/adapt"},
 	"internal/sampler/modemass":  {"internal/numeric", "pkg/store"},
 	"internal/sampler/lockstep":  {"internal/sampler/modemass", "internal/sampler/fisher", "internal/sampler/structure", "pkg/adapt", "pkg/kernels"},

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -58,6 +59,7 @@ type Audit struct {
 
 // Run searches for the modes. It fails only if the engine does, or on cancellation. The caller closes the result.
 func Run(ctx context.Context, target Target, o Options) (*Audit, error) {
+	defer concurrent.Stage("audit")()
 	a := &Audit{ctx: ctx, target: target, options: o}
 	if err := a.run(); err != nil {
 		return nil, errors.Join(err, a.Close())

@@ -3,6 +3,7 @@ package audit
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
@@ -17,6 +18,7 @@ type Candidate struct {
 
 // Consider searches from each candidate, and reports whether that found new optima. It fails as Run does.
 func (a *Audit) Consider(candidates []Candidate) (added bool, _ error) {
+	defer concurrent.Stage("audit")()
 	var positions, mains [][]float64
 	for _, c := range candidates {
 		positions = append(positions, c.Position)

@@ -39,20 +39,17 @@ func scanLocals(p *marginal.Problem, g *marginal.Normal) []localMode {
 	if p.Layout.Colours <= marginal.CheapColours {
 		distances = probeDistances(closeRatio)
 	}
-	found := slices.Concat(marginal.Collect(p, p.Layout.Colours, func(p *marginal.Problem, colour int) (found []localMode) {
-		gradient, _ := p.Anchored(g.Theta, g.Mean, nil)
-		for _, side := range []float64{-1, 1} {
-			unit := make([]float64, len(g.Mean))
-			for i, c := range p.Layout.Colour {
-				if int(c) == colour {
-					unit[i] = side * p.Z[i] * g.SD[i]
-				}
-			}
-			if reach := uphill(gradient, g.Mean, unit, distances); reach != nil {
-				found = append(found, weighLocals(gradient, g, reach)...)
+	found := slices.Concat(marginal.Collect(p, 2*p.Layout.Colours, func(p *marginal.Problem, task int) []localMode {
+		unit := make([]float64, len(g.Mean))
+		for i, colour := range p.Layout.Colour {
+			if int(colour) == task/2 {
+				unit[i] = sideOf(task) * p.Z[i] * g.SD[i]
 			}
 		}
-		return found
+		if reach := uphill(p, g, unit, distances); reach != nil {
+			return weighLocals(p, g, reach)
+		}
+		return nil
 	})...)
 	sides := map[int]int{} // on which an element has a mode. A slope on one side alone is only skewness
 	for _, m := range found {
@@ -69,8 +66,12 @@ func confirm(p *marginal.Problem, g *marginal.Normal, modes []localMode) (kept [
 		return nil
 	}
 	here := p.At(g.Theta, g.Mean).Value
-	for _, m := range modes {
-		m.logOdds += p.At(g.Theta, vec.Moved(g.Mean, m.element, m.at-g.Mean[m.element])).Value - here - m.rise
+	there := marginal.Collect(p, len(modes), func(p *marginal.Problem, i int) float64 {
+		m := modes[i]
+		return p.At(g.Theta, vec.Moved(g.Mean, m.element, m.at-g.Mean[m.element])).Value
+	})
+	for i, m := range modes {
+		m.logOdds += there[i] - here - m.rise
 		if m.logOdds > modemass.Negligible {
 			kept = append(kept, m)
 		}
@@ -80,14 +81,14 @@ func confirm(p *marginal.Problem, g *marginal.Normal, modes []localMode) (kept [
 
 // uphill moves away from the mode in multiples of unit. It returns, for each element whose density rises somewhere, an
 // offset beyond that rise, and 0 for the others; nil if there is no such element.
-func uphill(gradient func([]float64) []float64, mean, unit, distances []float64) (reach []float64) {
+func uphill(p *marginal.Problem, g *marginal.Normal, unit, distances []float64) (reach []float64) {
 	for _, distance := range distances {
-		for i, slope := range gradient(vec.Plus(mean, distance, unit)) {
+		for i, slope := range p.Anchored(g.Theta, g.Mean, vec.Plus(g.Mean, distance, unit)) {
 			if slope *= unit[i]; !(math.Abs(slope) < steepWall) {
 				unit[i] = 0
 			} else if slope > 0 {
 				if reach == nil {
-					reach = make([]float64, len(mean))
+					reach = make([]float64, len(unit))
 				}
 				reach[i] = 2 * distance * unit[i]
 			}
@@ -98,11 +99,12 @@ func uphill(gradient func([]float64) []float64, mean, unit, distances []float64)
 
 // weighLocals integrates the gradient from the mode to mode + reach, which gives each element's log density there, and
 // returns the masses beyond the first valley.
-func weighLocals(gradient func([]float64) []float64, g *marginal.Normal, reach []float64) (found []localMode) {
+func weighLocals(p *marginal.Problem, g *marginal.Normal, reach []float64) (found []localMode) {
 	profiles := make([][]float64, len(reach))
 	var before []float64
-	for node := range fineProbes + 1 {
-		slopes := gradient(vec.Plus(g.Mean, float64(node)/fineProbes, reach))
+	for node, slopes := range marginal.Parallel(p, fineProbes+1, func(p *marginal.Problem, node int) []float64 {
+		return p.Anchored(g.Theta, g.Mean, vec.Plus(g.Mean, float64(node)/fineProbes, reach))
+	}) {
 		for i, r := range reach {
 			if r != 0 && node == 0 {
 				profiles[i] = []float64{0}
@@ -158,14 +160,15 @@ func flipped(g *marginal.Normal, modes []localMode) (better *marginal.Normal) {
 func staysQuadratic(p *marginal.Problem, g *marginal.Normal) bool {
 	unit, here := vec.Multiply(slices.Clone(g.SD), p.Z), p.At(g.Theta, g.Mean).Local
 	var first []float64
-	for _, distance := range probeDistances(coarseRatio) {
-		for _, by := range []float64{distance, -distance} {
-			change := vec.Multiply(vec.Slope(here, p.At(g.Theta, vec.Plus(g.Mean, by, unit)).Local, by), g.SD)
-			if first == nil {
-				first = change
-			} else if !(vec.Norm(vec.Plus(change, -1, first)) <= 1e-6*vec.Norm(first)) {
-				return false
-			}
+	distances := probeDistances(coarseRatio)
+	for _, change := range marginal.Parallel(p, 2*len(distances), func(p *marginal.Problem, i int) []float64 {
+		by := -sideOf(i) * distances[i/2]
+		return vec.Multiply(vec.Slope(here, p.At(g.Theta, vec.Plus(g.Mean, by, unit)).Local, by), g.SD)
+	}) {
+		if first == nil {
+			first = change
+		} else if !(vec.Norm(vec.Plus(change, -1, first)) <= 1e-6*vec.Norm(first)) {
+			return false
 		}
 	}
 	return true

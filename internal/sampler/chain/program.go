@@ -48,6 +48,7 @@ type Program struct {
 // Compile compiles the programs for a model's bundle and its data columns. starts has one entry for all chains, or one
 // per chain.
 func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg Config, starts []Start) (*Program, error) {
+	defer concurrent.Stage("compiling")()
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}

@@ -47,6 +47,7 @@ const (
 
 // NewRounds compiles the programs of the rounds for a number of threads; 0 means one per core. The result must be closed.
 func (p *Program) NewRounds(threads int) (*Rounds, error) {
+	defer concurrent.Stage("compiling")()
 	if threads < 1 {
 		threads = runtime.GOMAXPROCS(0)
 	}

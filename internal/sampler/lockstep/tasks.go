@@ -47,6 +47,9 @@ const (
 	taskPoint
 )
 
+// RoundOf returns the index of a round that ProgramOf accepts.
+func RoundOf(shared []float64) int { return int(shared[sharedRound]) }
+
 // ProgramOf returns the program of a round, and the number of gradients that each of its tasks takes.
 func ProgramOf(shared []float64) (p Program, gradients int, err error) {
 	if len(shared) < sharedMetric || shared[sharedProgram] != float64(Climb) && shared[sharedProgram] != float64(Trajectory) ||

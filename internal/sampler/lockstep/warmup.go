@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -63,6 +64,7 @@ func Warmup(ctx context.Context, cfg Config, tasks Map) (*adapt.Decision, Progre
 }
 
 func (w *warmup) decide() (*adapt.Decision, error) {
+	defer concurrent.Stage("lockstep driver")()
 	e, err := w.climb()
 	if err != nil {
 		return nil, err

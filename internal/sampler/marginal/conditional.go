@@ -49,10 +49,9 @@ func (p *Problem) whiten(g *Normal, gradient []float64) []float64 {
 
 // isQuadratic reports whether the gradient in x has a zero second difference along z.
 func (p *Problem) isQuadratic(theta []float64) bool {
-	var g [3][]float64
-	for i := range g {
-		g[i] = p.At(theta, vec.Scale(slices.Clone(p.Z), 0.3*float64(i))).Local
-	}
+	g := Collect(p, 3, func(p *Problem, i int) []float64 {
+		return p.At(theta, vec.Scale(slices.Clone(p.Z), 0.3*float64(i))).Local
+	})
 	first, second := vec.Plus(g[1], -1, g[0]), vec.Plus(g[2], -1, g[1])
 	return vec.Norm(vec.Plus(second, -1, first)) <= 1e-9*vec.Norm(first)
 }
@@ -71,8 +70,7 @@ func (p *Problem) average(theta, mean, offset []float64) *average {
 	if offset != nil {
 		a.points = [][]float64{vec.Plus(mean, 1, offset), vec.Plus(mean, -1, offset)}
 	}
-	for _, x := range a.points {
-		e := p.At(theta, x)
+	for _, e := range Collect(p, len(a.points), func(p *Problem, i int) evaluation { return p.At(theta, a.points[i]) }) {
 		a.gradients = append(a.gradients, e.Local)
 		a.value += e.Value / float64(len(a.points))
 		vec.AddScaled(a.gradient, 1/float64(len(a.points)), e.Local)
@@ -95,23 +93,33 @@ func (p *Problem) factor(a *average, sd []float64) (lower, newSD []float64) {
 	if len(sd) == 0 {
 		return nil, nil
 	}
-	products := make([][]float64, p.Layout.Colours)
+	points, colours := len(a.points), p.Layout.Colours
+	probes := colours
+	if p.detached != nil { // a colour without elements gives its gradient at the point itself
+		probes++
+	}
+	gradients := Collect(p, probes*points, func(p *Problem, task int) []float64 {
+		point, c := a.points[task%points], task/points
+		x := slices.Clone(point)
+		for j, colour := range p.Layout.Colour {
+			if int(colour) == c {
+				x[j] += float64(ProbeSize * sd[j])
+			}
+		}
+		return p.Anchored(a.theta, point, x)
+	})
+	bases := a.gradients
+	if p.detached != nil {
+		bases = gradients[colours*points:]
+	}
+	products := make([][]float64, colours)
+	by := 1 / (ProbeSize * float64(points))
 	for c := range products {
 		products[c] = make([]float64, len(sd))
-	}
-	by := 1 / (ProbeSize * float64(len(a.points)))
-	for i, point := range a.points {
-		gradient, base := p.Anchored(a.theta, point, a.gradients[i])
-		for c, product := range products {
-			x := slices.Clone(point)
-			for j, colour := range p.Layout.Colour {
-				if int(colour) == c {
-					x[j] += float64(ProbeSize * sd[j])
-				}
-			}
-			g := gradient(x)
+		for i, base := range bases {
+			g := gradients[c*points+i]
 			vec.AddScaled(g, -1, base)
-			vec.AddScaled(product, -by, g)
+			vec.AddScaled(products[c], -by, g)
 		}
 	}
 	lower, d, _ := p.Layout.Factor(p.Layout.Extract(products, sd))
@@ -122,8 +130,9 @@ func (p *Problem) factor(a *average, sd []float64) (lower, newSD []float64) {
 func (p *Problem) product(a *average, g *Normal, z []float64) []float64 {
 	h := ProbeSize * math.Sqrt(float64(len(z))) / vec.Norm(z) / 10
 	w, out := p.Spread(g, z), make([]float64, len(z))
-	for i, point := range a.points {
-		after := p.At(a.theta, vec.Plus(point, h, w)).Local
+	for i, after := range Collect(p, len(a.points), func(p *Problem, i int) []float64 {
+		return p.At(a.theta, vec.Plus(a.points[i], h, w)).Local
+	}) {
 		vec.AddScaled(after, -1, a.gradients[i])
 		vec.AddScaled(out, -1/(h*float64(len(a.points))), after)
 	}

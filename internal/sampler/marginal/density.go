@@ -8,6 +8,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -33,30 +34,31 @@ type evaluation struct {
 // Density evaluates a model on the host, by programs whose results are a log density and its gradient. After the
 // first failure, which Err records, every value is NaN.
 type Density struct {
-	ctx              context.Context
-	engine           engine.Engine
-	Full             *compiled.Session
-	detached         *compiled.Session   // see structure.Structure.Detached; nil if there is none
-	changed          []*compiled.Session // the results of Change and Open
-	pass             Pass                // replaces Full, unless it is nil
-	position, buffer []byte
+	ctx      context.Context
+	engine   engine.Engine
+	Full     *compiled.Session
+	detached *compiled.Session // see structure.Structure.Detached; nil if there is none
+	pass     Pass              // replaces Full, unless it is nil
 	// Count is that of the gradients so far. It may not exceed the limit of the current part, or the budget of all parts.
 	Count, Limit, Budget int
 	Err                  error
 
-	threads []*Density                              // see Parallel
-	forks   map[*compiled.Session]*compiled.Session // a further thread's own sessions
+	// Pool has the threads of Parallel. Loops that evaluate nothing may use it directly.
+	Pool     *concurrent.Pool
+	programs *programs
+	program  *compiled.Session // see own
+	session  *session
 }
 
 // Open compiles a model.
 func Open(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *structure.Structure) (*Density, error) {
-	d := &Density{ctx: ctx, engine: cmp.Or[engine.Engine](eng, wasm.Engine{}), Limit: MaxGradients, Budget: math.MaxInt, position: make([]byte, 8*run.Manifest.Dimension)}
+	d := &Density{ctx: ctx, engine: cmp.Or[engine.Engine](eng, wasm.Engine{}), Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
 	f, err := inCoordinates(run, s.Coordinates, nil)
 	if err != nil {
 		return nil, err
 	}
-	if d.Full, err = compiled.Open(d.engine, f, run.Columns); err == nil && s.Detached != nil {
-		d.detached, err = compiled.Open(d.engine, s.Detached, run.Columns[:len(s.Detached.In)-2])
+	if d.Full, err = d.compile(f, run.Columns); err == nil && s.Detached != nil {
+		d.detached, err = d.compile(s.Detached, run.Columns[:len(s.Detached.In)-2])
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())
@@ -64,12 +66,16 @@ func Open(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *struct
 	return d, nil
 }
 
+func (d *Density) compile(f *tensor.Func, columns []dataset.Column) (*compiled.Session, error) {
+	return d.programs.add(compiled.Open(d.engine, f, columns))
+}
+
 // A Pass evaluates the log density and its gradient on rows that don't fit in memory.
 type Pass func(position []float64) (value float64, gradient []float64, err error)
 
 // OfPass returns the density that a pass evaluates. Problems on it must have the position's own coordinates, and no threads.
 func OfPass(ctx context.Context, pass Pass) *Density {
-	return &Density{ctx: ctx, pass: pass, Limit: MaxGradients, Budget: math.MaxInt}
+	return &Density{ctx: ctx, pass: pass, Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
 }
 
 // standardisation is a change of coordinates after which x is nearly standard normal for every θ.
@@ -84,61 +90,51 @@ func (d *Density) Change(run *bundle.Reduced, coordinates *tensor.Func, columns 
 	s := &standardisation{Coordinates: coordinates, Columns: columns}
 	f, err := inCoordinates(run, coordinates, columns)
 	if err == nil {
-		s.density, err = compiled.Open(d.engine, f, slices.Concat(run.Columns, columns))
+		s.density, err = d.compile(f, slices.Concat(run.Columns, columns))
 	}
-	d.changed, d.Err = append(d.changed, s.density), cmp.Or(d.Err, err)
+	d.Err = cmp.Or(d.Err, err)
 	return s, err
 }
 
 // Open compiles a further program. Closing d frees it.
 func (d *Density) Open(f *tensor.Func, columns []dataset.Column) *compiled.Session {
-	s, err := compiled.Open(d.engine, f, columns)
-	d.changed, d.Err = append(d.changed, s), cmp.Or(d.Err, err)
+	s, err := d.compile(f, columns)
+	d.Err = cmp.Or(d.Err, err)
 	return s
 }
 
 // Call runs a program on vectors, and returns its first results, which have the given sizes.
 func (d *Density) Call(f *compiled.Session, sizes []int, args ...[]float64) (results [][]float64) {
 	d.Err = cmp.Or(d.Err, context.Cause(d.ctx))
-	f = d.own(f)
-	for i, arg := range args {
-		d.buffer = d.buffer[:0]
-		for _, v := range arg {
-			d.buffer = binary.LittleEndian.AppendUint64(d.buffer, math.Float64bits(v))
+	s := d.own(f)
+	for i := 0; i < len(args) && d.Err == nil; i++ {
+		raw := s.scratch(len(args[i]))
+		for j, v := range args[i] {
+			binary.LittleEndian.PutUint64(raw[8*j:], math.Float64bits(v))
 		}
-		if d.Err == nil {
-			d.Err = f.Put(i, d.buffer)
-		}
+		d.Err = s.Put(i, raw)
 	}
 	if d.Err == nil {
-		d.Err = f.Run()
+		d.Err = s.Run()
+	}
+	if len(sizes) > 1 && sizes[0] == 1 { // a log density and its gradient
+		concurrent.Gradients(1)
 	}
 	for i, size := range sizes {
-		if d.buffer = slices.Grow(d.buffer[:0], 8*size)[:8*size]; d.Err == nil {
-			d.Err = f.Get(i, d.buffer)
+		if d.Err == nil {
+			d.Err = s.Get(i, s.scratch(size))
 		}
-		result := make([]float64, size)
+		if d.Err != nil {
+			results = append(results, slices.Repeat([]float64{math.NaN()}, size))
+			continue
+		}
+		result, raw := make([]float64, size), s.scratch(size)
 		for j := range result {
-			result[j] = math.Float64frombits(binary.LittleEndian.Uint64(d.buffer[8*j:]))
+			result[j] = math.Float64frombits(binary.LittleEndian.Uint64(raw[8*j:]))
 		}
-		if results = append(results, result); d.Err != nil {
-			vec.Scale(result, math.NaN())
-		}
+		results = append(results, result)
 	}
 	return results
-}
-
-// Close frees all programs.
-func (d *Density) Close() (err error) {
-	for _, t := range d.threads {
-		for _, fork := range t.forks {
-			err = errors.Join(err, fork.Close())
-		}
-	}
-	for _, p := range append(d.changed, d.Full, d.detached) {
-		err = errors.Join(err, p.Close())
-	}
-	return err
 }
 
 // Left returns the number of gradients that the current part may still take.
@@ -170,31 +166,29 @@ func (p *Problem) At(theta, x []float64) evaluation {
 	return p.run(f, len(theta))
 }
 
-// Anchored returns a function of x whose Hessian at the anchor has the sparse pattern, and its gradient there. known is
-// the model's gradient at the anchor.
-func (p *Problem) Anchored(theta, anchor, known []float64) (gradient func(x []float64) []float64, atAnchor []float64) {
-	f := p.detached
-	if f == nil {
-		return func(x []float64) []float64 { return p.At(theta, x).Local }, known
+// Anchored returns the gradient at x of a function whose Hessian at the anchor has the sparse pattern.
+func (p *Problem) Anchored(theta, anchor, x []float64) []float64 {
+	if p.detached == nil {
+		return p.At(theta, x).Local
 	}
-	p.put(f, 1, theta, anchor)
-	gradient = func(x []float64) []float64 {
-		p.put(f, 0, theta, x)
-		return p.run(f, len(theta)).Local
-	}
-	return gradient, gradient(anchor)
+	p.put(p.detached, 0, theta, x)
+	p.put(p.detached, 1, theta, anchor)
+	return p.run(p.detached, len(theta)).Local
 }
 
 func (p *Problem) put(f *compiled.Session, param int, theta, x []float64) {
+	s := p.own(f)
+	if p.Err != nil {
+		return
+	}
+	position := s.scratch(len(p.Order))
 	for i, v := range theta {
-		binary.LittleEndian.PutUint64(p.position[8*int(p.Order[i]):], math.Float64bits(v))
+		binary.LittleEndian.PutUint64(position[8*int(p.Order[i]):], math.Float64bits(v))
 	}
 	for i, at := range p.Order[len(theta):] {
-		binary.LittleEndian.PutUint64(p.position[8*int(at):], math.Float64bits(x[i]))
+		binary.LittleEndian.PutUint64(position[8*int(at):], math.Float64bits(x[i]))
 	}
-	if f = p.own(f); p.Err == nil {
-		p.Err = f.Put(param, p.position)
-	}
+	p.Err = s.Put(param, position)
 }
 
 // charge counts a gradient, and reports whether it may be evaluated.
@@ -207,6 +201,7 @@ func (d *Density) charge() bool {
 	}
 	if d.Err == nil {
 		d.Count++
+		concurrent.Gradients(1)
 	}
 	return d.Err == nil
 }
@@ -227,12 +222,15 @@ func (p *Problem) makePass(theta, x []float64) evaluation {
 }
 
 func (p *Problem) run(f *compiled.Session, globals int) evaluation {
-	if f = p.own(f); p.charge() {
-		p.Err = f.Run()
+	s := p.own(f)
+	if p.charge() {
+		p.Err = s.Run()
 	}
 	var value [8]byte
+	var raw []byte
 	if p.Err == nil {
-		p.Err = errors.Join(f.Get(0, value[:]), f.Get(1, p.position))
+		raw = s.scratch(len(p.Order))
+		p.Err = errors.Join(s.Get(0, value[:]), s.Get(1, raw))
 	}
 	gradient := make([]float64, len(p.Order))
 	e := evaluation{math.NaN(), gradient[:globals:globals], gradient[globals:]}
@@ -241,7 +239,7 @@ func (p *Problem) run(f *compiled.Session, globals int) evaluation {
 		return e
 	}
 	for i, at := range p.Order {
-		gradient[i] = math.Float64frombits(binary.LittleEndian.Uint64(p.position[8*int(at):]))
+		gradient[i] = math.Float64frombits(binary.LittleEndian.Uint64(raw[8*int(at):]))
 	}
 	e.Value = math.Float64frombits(binary.LittleEndian.Uint64(value[:]))
 	return e

@@ -1,7 +1,9 @@
 package marginal_test
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
@@ -30,6 +32,43 @@ func TestParallelChargesUsedIterations(t *testing.T) {
 		if got := p.Count - before; got != min(n, 5) || p.Err != nil {
 			t.Errorf("%d iterations: %d gradients: %v", n, got, p.Err)
 		}
+	}
+}
+
+// TestParallelNested compares three levels of loops, with limits and early ends, with one thread's, for every budget.
+func TestParallelNested(t *testing.T) {
+	var tree func(p *marginal.Problem, depth int, at float64) string
+	tree = func(p *marginal.Problem, depth int, at float64) string {
+		out := fmt.Sprint(p.At([]float64{at, 0}, p.Z).Value)
+		branch := func(p *marginal.Problem, i int) string { return tree(p, depth-1, at/2+float64(i)) }
+		switch depth {
+		case 3:
+			out += fmt.Sprint(marginal.CollectUntil(p, 6, 25, branch))
+		case 2:
+			out += fmt.Sprint(marginal.Both(p,
+				func(p *marginal.Problem) error { return p.Limited(2+int(at), func() { branch(p, 0) }) },
+				func(p *marginal.Problem) string { return branch(p, 1) }))
+		case 1:
+			out += fmt.Sprint(marginal.Collect(p, 3, branch))
+		}
+		return out
+	}
+	run, s := testmodels.Funnel()
+	p := testmodels.Problem(t, run, s)
+	for budget := range 40 {
+		var want string
+		for _, threads := range []int{1, 2, 5, 40} {
+			p.AddThreads(threads)
+			p.Count, p.Budget, p.Err = 0, budget, nil
+			got := tree(p, 3, 0)
+			got += fmt.Sprint(p.Count, p.Err)
+			if want = cmp.Or(want, got); got != want {
+				t.Fatalf("budget %d, %d threads:\n%s, want\n%s", budget, threads, got, want)
+			}
+		}
+	}
+	if want := 1 + 7 + 8 + 9 + 9; p.Count != want || p.Err != nil {
+		t.Errorf("with enough budget: %d gradients, want %d: %v", p.Count, want, p.Err)
 	}
 }
 

@@ -1,0 +1,150 @@
+package concurrent
+
+import (
+	"reflect"
+	"slices"
+	"sync"
+	"time"
+)
+
+// This file schedules nested fork-join loops on a fixed number of threads.
+
+// Grain is the least work for which a Pool wakes other threads. Waking one takes about a tenth of it in CPU time.
+const Grain = 200 * time.Microsecond
+
+// A Pool runs loops whose tasks may run loops of their own. One goroutine starts the outermost loops, and counts as one of
+// the threads. No goroutine outlasts the work, so a Pool needs no closing. A nil Pool has one thread.
+type Pool struct {
+	mu   sync.Mutex // guards the fields below, and those of the loops
+	idle int
+	open []*loop                // those with tasks to start, the oldest first
+	took map[Site]time.Duration // by a task of the latest loop
+}
+
+// A Site identifies a loop in the source code. Its last duration predicts the next.
+type Site uintptr
+
+// SiteOf returns the site of a loop's body, which is a function.
+func SiteOf(body any) Site { return Site(reflect.ValueOf(body).Pointer()) }
+
+type loop struct {
+	task             func(int)
+	next, n, running int
+	joined           chan struct{} // not nil once the owner waits for it
+	panicked         any
+}
+
+// NewPool returns a pool of so many threads.
+func NewPool(threads int) *Pool {
+	if recorder != nil {
+		_, threads = recorder.Cores()
+	}
+	if threads < 2 {
+		return nil
+	}
+	return &Pool{idle: threads - 1, took: map[Site]time.Duration{}}
+}
+
+// Idle returns the number of threads that have no work at the moment.
+func (p *Pool) Idle() int {
+	if p == nil {
+		return 0
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.idle
+}
+
+// For calls task for each i in [0, n), and waits for all. Calls start in the order of i. If one panics, so does For.
+func (p *Pool) For(n int, task func(i int)) { p.ForAt(SiteOf(task), n, task) }
+
+// ForAt is For for a task that wraps the bodies of different loops.
+func (p *Pool) ForAt(site Site, n int, task func(i int)) {
+	switch {
+	case p == nil || n < 2:
+		for i := range n {
+			task(i)
+		}
+	case recorder != nil:
+		recorder.Loop(true, n, task)
+	default:
+		p.fork(site, &loop{task: task, n: n})
+	}
+}
+
+// fork runs a loop's tasks, and shares them as soon as the rest seems worth it.
+func (p *Pool) fork(site Site, l *loop) {
+	began := time.Now()
+	p.mu.Lock()
+	each, known := p.took[site]
+	shared := false
+	for l.next < l.n {
+		others := l.n - l.next - 1
+		if !shared && (!known || each*time.Duration(others) >= Grain) {
+			shared = true
+			p.open = append(p.open, l)
+			p.wake(others)
+		}
+		first := l.next == 0
+		p.runNext(l)
+		if first || !shared {
+			each = time.Since(began)
+			began = began.Add(each)
+			p.took[site] = each
+		}
+	}
+	if l.running > 0 { // lend this thread until the last task hands over its own
+		l.joined = make(chan struct{})
+		p.idle++
+		p.wake(min(1, len(p.open)))
+	}
+	p.mu.Unlock()
+	if l.joined != nil {
+		<-l.joined
+	}
+	if l.panicked != nil {
+		panic(l.panicked)
+	}
+}
+
+// wake starts up to n idle threads. p.mu is held.
+func (p *Pool) wake(n int) {
+	for range min(n, p.idle) {
+		p.idle--
+		go p.help()
+	}
+}
+
+// help runs tasks of the oldest loops, which tend to be the longest.
+func (p *Pool) help() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for len(p.open) > 0 {
+		l := p.open[0]
+		p.runNext(l)
+		if l.running == 0 && l.joined != nil {
+			close(l.joined)
+			return
+		}
+	}
+	p.idle++
+}
+
+// runNext runs a loop's next task. p.mu is held, except during the task.
+func (p *Pool) runNext(l *loop) {
+	i := l.next
+	l.next++
+	l.running++
+	if l.next == l.n {
+		p.open = slices.DeleteFunc(p.open, func(other *loop) bool { return other == l })
+	}
+	p.mu.Unlock()
+	defer func() {
+		p.mu.Lock()
+		l.running--
+		if r := recover(); r != nil {
+			l.panicked = r
+		}
+	}()
+	l.task(i)
+}
