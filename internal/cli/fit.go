@@ -37,7 +37,7 @@ func runTitle(name string, cfg *plan.Config) string {
 		return fmt.Sprintf("%s: %s of %s, seed %d", name, summary.Count(cfg.Chains, "chain"), summary.Count(cfg.Draws, "kept draw"), *cfg.Seed)
 	}
 	most := ""
-	if !cfg.WarmupGiven {
+	if !cfg.WarmupGiven || cfg.WarmupIsLimit {
 		most = "at most "
 	}
 	return fmt.Sprintf("%s: %s of %s%d warmup and %s, seed %d", name, summary.Count(cfg.Chains, "chain"), most, cfg.Warmup, summary.Count(cfg.Draws, "kept draw"), *cfg.Seed)

@@ -349,6 +349,7 @@ func (r *runFlags) resolve() error {
 		c.Seed = &r.seed
 	}
 	c.WarmupGiven = !r.fits() && r.flags.Lookup(warmupFlag).Value.String() != plan.WarmupAuto
+	c.WarmupIsLimit = r.flags.Changed("whole-warmup") && !c.WholeWarmup
 	c.DrawsGiven = c.DrawsGiven || r.flags.Changed("draws")
 	var problems []error
 	isStrategy, err := r.strategy()

@@ -8,11 +8,16 @@ import (
 	"time"
 )
 
+// ManyChains is the number of chains from which a run can converge while each chain is still too short to be judged alone.
+const ManyChains = 16
+
 // Run is the configuration of a run apart from its model, as given by options or flags.
 type Run struct {
 	Settings // except Precision, which belongs to the model
 	// WarmupGiven is true if the user chose Warmup. It decides the default of WholeWarmup.
 	WarmupGiven bool
+	// WarmupIsLimit is true if the user turned WholeWarmup off.
+	WarmupIsLimit bool
 	// AutoChains leaves the number of chains to the plan, and ends the run once it has converged. Chains is then ignored.
 	AutoChains bool
 	// ChainsGiven and DrawsGiven are true if the user chose those settings, even if they equal the defaults.

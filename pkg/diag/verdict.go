@@ -8,8 +8,8 @@ import (
 )
 
 // This file defines convergence. A run has converged if it has EnoughDraws, and if every column (scalar quantity) has
-// an R-hat of at most MaxRHat and a bulk and tail ESS of at least ESSThreshold for a target of MinESS. R-hat and ESS are
-// those of a Workspace with Columns set.
+// an R-hat of at most RHatThreshold and a bulk and tail ESS of at least ESSThreshold for a target of MinESS. R-hat and
+// ESS are those of a Workspace with Columns set.
 
 // FewChains is the number of chains for which Vehtari et al. (2021) chose their thresholds. Up to this number, their
 // estimators and thresholds apply unchanged.
@@ -26,6 +26,44 @@ func FewestDraws(chains int) int {
 
 // EnoughDraws reports whether chains have at least FewestDraws each.
 func EnoughDraws(chains, draws int) bool { return draws >= FewestDraws(chains) }
+
+// referencePart is the reciprocal of the share of the columns that lie above the reference R-hat of RHatThreshold.
+const referencePart = 10
+
+// RHatThreshold returns the R-hat that no column may exceed in a run with so many columns. rhat holds their values;
+// those of constants, which are 0 or NaN, are ignored.
+//
+// In M stationary chains R-hat² − 1 is at most a multiple of a χ² variable with 2M − 1 degrees of freedom, so the
+// largest of thousands exceeds MaxRHat by chance long after each has an ESS of 400. The multiple is estimated from the
+// upper decile of the columns, which must itself pass MaxRHat. The threshold is the Bonferroni bound for such columns,
+// and at least MaxRHat. So a column that mixes worse than the others gets no allowance. Nor do fewer than 100 columns,
+// or more than FewChains chains, whose R-hat leaves out chance already.
+func RHatThreshold(chains, columns int, rhat []float64) float64 {
+	sorted := slices.DeleteFunc(slices.Clone(rhat), func(x float64) bool { return !(x > 0) })
+	if len(sorted) == 0 {
+		return MaxRHat
+	}
+	slices.Sort(sorted)
+	decile := sorted[len(sorted)-1-len(sorted)/referencePart]
+	if decile > MaxRHat {
+		return MaxRHat
+	}
+	return chanceRHat(decile, chains, min(columns, len(sorted)))
+}
+
+// MostRHatThreshold returns an upper bound on RHatThreshold.
+func MostRHatThreshold(chains, columns int) float64 { return chanceRHat(MaxRHat, chains, columns) }
+
+// chanceRHat returns RHatThreshold for columns whose upper decile is given.
+func chanceRHat(decile float64, chains, columns int) float64 {
+	if chains < 2 || chains > FewChains || columns < referencePart*fewestColumns || decile <= 1 {
+		return MaxRHat
+	}
+	shape := float64(chains) - 0.5 // of the gamma distribution of χ²/2
+	largest := mathext.GammaIncRegCompInv(shape, falseAlarms/float64(columns))
+	reference := mathext.GammaIncRegCompInv(shape, 1.0/referencePart)
+	return max(MaxRHat, math.Sqrt(1+(float64(decile*decile)-1)*largest/reference))
+}
 
 // essNoise is the standard deviation of the logarithm of an estimated ESS of 400, in the lower tail of its
 // distribution. It was measured on AR(1) chains: see TestVerdictStopsNearTheIdeal.

@@ -89,6 +89,8 @@ type Run struct {
 	// TimingDependent means that timing may have affected the draws, so the same program, seed and version may not
 	// reproduce them.
 	TimingDependent bool `json:"timing_dependent,omitempty"`
+	// StopRule is nil for a run without one, and in runs from before it was recorded.
+	StopRule *StopRule `json:"stop_rule,omitempty"`
 	// StoppedAfter is the time limit, if it interrupted the run.
 	StoppedAfter string `json:"stopped_after,omitempty"`
 	// DroppedRows is nil where the model uses all rows of its data.
@@ -123,6 +125,12 @@ type Run struct {
 	Evidence *Evidence `json:"evidence,omitempty"`
 
 	changed bool // run.json does not match its digest
+}
+
+// StopRule holds the thresholds at which a run was to end before it had all its draws. Zero stands for the default.
+type StopRule struct {
+	RHat Float `json:"r_hat,omitempty"`
+	ESS  Float `json:"ess,omitempty"`
 }
 
 // Priority sets a run's share of a cluster's workers when runs compete; "" means Normal.

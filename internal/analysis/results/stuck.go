@@ -1,8 +1,11 @@
 package results
 
 import (
+	"cmp"
 	"math"
+	"slices"
 
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -42,9 +45,14 @@ func findStuckChains(densities [][]float64, run *store.Run) *StuckChains {
 		means[c], highest[c] = mean, most
 		best = max(best, means[c])
 	}
+	gap := stuckGap + float64(stuckGapPerDimension*float64(dimensions))
+	level := best
+	if len(densities) >= settings.ManyChains {
+		level = lowestConnected(densities, highest, best, gap)
+	}
 	out := &StuckChains{LogDensity: math.Inf(-1), BestLogDensity: best}
 	for c := range densities {
-		if highest[c] < best-stuckGap-float64(stuckGapPerDimension*float64(dimensions)) {
+		if highest[c] < level-gap {
 			out.Chains, out.LogDensity = append(out.Chains, c), max(out.LogDensity, means[c])
 		}
 	}
@@ -52,4 +60,23 @@ func findStuckChains(densities [][]float64, run *store.Run) *StuckChains {
 		return nil
 	}
 	return out
+}
+
+// lowestConnected returns the lowest log density that the chains link to the level best, by single linkage with the given
+// gap. The best of many short chains may spend all its draws in the neck of a funnel, far above the typical set, but
+// other chains then cover the levels between. Only the second half of a chain lowers the level, so that one that arrives
+// late does not vouch for those it left behind. highest holds the maximum of each chain.
+func lowestConnected(densities [][]float64, highest []float64, best, gap float64) float64 {
+	order := make([]int, len(densities))
+	for c := range order {
+		order[c] = c
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(highest[b], highest[a]) })
+	level := best
+	for _, c := range order {
+		if chain := densities[c]; highest[c] >= level-gap {
+			level = min(level, slices.Min(chain[len(chain)/2:]))
+		}
+	}
+	return level
 }

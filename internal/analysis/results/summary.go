@@ -50,9 +50,10 @@ type Summary struct {
 	// Style formats the options that warnings name.
 	Style message.Style
 
-	essThreshold float64     // 0 unless the draws were summarised
-	rejoined     []int       // outliers of warmup whose sampling draws are like the others'
-	acceptance   [][]float64 // of each draw, for kernels that reject whole trajectories; else nil
+	essThreshold  float64     // 0 unless the draws were summarised
+	rhatThreshold float64     // likewise
+	rejoined      []int       // outliers of warmup whose sampling draws are like the others'
+	acceptance    [][]float64 // of each draw, for kernels that reject whole trajectories; else nil
 }
 
 // Parameter is an element of a site.
@@ -151,6 +152,7 @@ func summarise(d Draws, prob float64, brief bool) (*Summary, error) {
 		s.Subsampling.findLargestShift(s.Parameters)
 	}
 	s.essThreshold = s.ESSThreshold()
+	s.rhatThreshold = s.RHatThreshold()
 	return s, nil
 }
 

@@ -3,6 +3,7 @@ package results
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -36,12 +37,27 @@ func (s *Summary) ESSThreshold() float64 {
 	return diag.ESSThreshold(diag.MinESS(chains), chains, sizes)
 }
 
+// RHatThreshold returns the R-hat that no parameter may exceed: see diag.RHatThreshold.
+func (s *Summary) RHatThreshold() float64 {
+	if s.rhatThreshold > 0 {
+		return s.rhatThreshold
+	}
+	var rhats []float64
+	for i := range s.Parameters {
+		if p := &s.Parameters[i]; p.Kind != store.Auxiliary && p.SD != 0 {
+			rhats = append(rhats, p.RHat)
+		}
+	}
+	return diag.RHatThreshold(s.Run.Settings.Chains, s.Columns(), rhats)
+}
+
 // ShortChains reports whether the chains are too short for diagnostics of each one, such as its E-BFMI.
-// Lockstep chains are many, and share one kernel, so the least of their values is noise until they have Stan's length. But
+// The least value of many chains is noise until they have Stan's length. But
 // with centred effects it can show that one chain is in a neck.
 func (s *Summary) ShortChains() bool {
 	const stanDraws = 1000
-	return s.Draws < diag.MinESSPerChain || s.Lockstep != nil && s.Draws < stanDraws && !s.HasCentred()
+	many := s.Run.Settings.Chains >= settings.ManyChains
+	return s.Draws < diag.MinESSPerChain || (many && s.Draws < stanDraws && !s.HasCentred())
 }
 
 // HasCentred reports whether the location or scale of any site depends on other parameters.

@@ -9,16 +9,24 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// This file keeps a lockstep run from stopping too soon. Its warmup is so short, and its draws so nearly independent, that
-// R-hat and ESS can pass before any chain has met a spike or a neck.
+// This file keeps a run of many chains from stopping too soon. Its warmup can be so short, and its draws so nearly
+// independent, that R-hat and ESS pass before any chain has met a spike or a neck.
 
 // The least work of all chains, for a stop rule at defaultESS or more. The warnings about necks and tails need draws. A spike
 // shows in the energy error of any step that meets it, so that warning needs gradients. make traps tests both numbers.
 const minTransitions, minGradients, defaultESS = 1600, 4000, 400
 
-// leastWork scales one of those numbers to a run's stop rule. It is 0 for other kernels.
+// recordsRule reports whether a run's description has its stop rule. Runs of earlier versions lack it, and stop where
+// those versions would have: only lockstep has a least work, and R-hat gets no allowance for many columns.
+func recordsRule(m *transport.Manifest) bool {
+	about, err := store.ParseDescription(m.About)
+	return err == nil && about.StopRule != nil
+}
+
+// leastWork scales one of those numbers to a run's stop rule. It is 0 for few chains.
 func leastWork(m *transport.Manifest, atDefault float64) float64 {
-	if !settings.TraitsOf(m.Kernel.Name).Lockstep {
+	applies := m.Chains >= settings.ManyChains && (settings.TraitsOf(m.Kernel.Name).Lockstep || recordsRule(m))
+	if !applies {
 		return 0
 	}
 	return atDefault * min(1, cmp.Or(m.Stop.ESS, defaultESS)/defaultESS)
@@ -30,10 +38,12 @@ func transitions(m *transport.Manifest, draws uint64) float64 {
 }
 
 // explored reports whether the first draws of the chains took enough gradients. Centred effects may form a funnel,
-// whose neck chains reach only slowly, so with those each transition counts as one.
+// whose neck chains reach only slowly, so with those each transition counts as one, unless a transport map has removed it.
 func explored(r Draws, m *transport.Manifest, draws uint64) (bool, error) {
 	least, schema := leastWork(m, minGradients), &r.Run().Schema
-	centred := slices.ContainsFunc(schema.Sites, func(s store.Site) bool { return s.Centred })
+	mapped := settings.TraitsOf(m.Kernel.Name).FitsMap &&
+		slices.ContainsFunc(r.Run().Files, func(f store.Input) bool { return f.Name == store.TransportFile })
+	centred := !mapped && slices.ContainsFunc(schema.Sites, func(s store.Site) bool { return s.Centred })
 	if enough := transitions(m, draws) >= least; enough || centred || !schema.SampleStats {
 		return enough, nil
 	}

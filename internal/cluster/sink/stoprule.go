@@ -74,7 +74,7 @@ func (s *Sink) CheckStopRule(ctx context.Context, l View, run transport.RunID, d
 	if i := slices.Index(all, last.lastFailed()); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
-	return last.check(ctx, r, &m.Stop, all, int(draws))
+	return last.check(ctx, r, m, all, int(draws))
 }
 
 // due reports whether the rule is evaluated at its n-th opportunity: at each of the first few, then whenever the draws
@@ -93,16 +93,20 @@ const maxCheckBytes = 64 << 20
 
 // check evaluates a rule on the first draws of each chain. It applies the definition of convergence in package diag to
 // the same columns as a summary.
-func (j *ruleState) check(ctx context.Context, r Draws, rule *transport.StopRule, all []parameter, draws int) (holds bool, figures string, err error) {
+func (j *ruleState) check(ctx context.Context, r Draws, m *transport.Manifest, all []parameter, draws int) (holds bool, figures string, err error) {
 	after := fmt.Sprintf("after %d draws of each chain", draws)
 	chains := r.Run().Settings.Chains
-	target := thresholds(rule, chains)
+	target := thresholds(&m.Stop, chains)
 	if target.ESS >= diag.MinESS(chains) && !diag.EnoughDraws(chains, draws) {
 		return false, "too few draws for R-hat and ESS " + after, nil
 	}
 	bound := diag.Bound{RHat: target.RHat, ESS: diag.LeastESSThreshold(target.ESS, chains, len(all))}
+	allowsChance := m.Stop.RHat == 0 && recordsRule(m) // a given threshold holds for every parameter
+	if allowsChance {
+		bound.RHat = diag.MostRHatThreshold(chains, len(all))
+	}
 	rhat, ess, slowest := math.NaN(), math.NaN(), parameter{}
-	var sizes []float64
+	var rhats, sizes []float64
 	w := diag.Workspace{Columns: len(all)}
 	for c, err := range columns(ctx, r, all, draws) {
 		if err != nil {
@@ -124,7 +128,7 @@ func (j *ruleState) check(ctx context.Context, r Draws, rule *transport.StopRule
 		if !(ess <= x.ESS) {
 			ess, slowest = x.ESS, c.parameter
 		}
-		sizes = append(sizes, x.ESS)
+		rhats, sizes = append(rhats, x.RHat), append(sizes, x.ESS)
 	}
 	if math.IsNaN(ess) {
 		return false, "every parameter is NaN in some draws " + after, nil
@@ -132,6 +136,9 @@ func (j *ruleState) check(ctx context.Context, r Draws, rule *transport.StopRule
 	if ess < diag.ESSThreshold(target.ESS, chains, sizes) {
 		j.setFailed(slowest)
 		return false, fmt.Sprintf("ESS of at most %.4g of %s %s", ess, slowest.name, after), nil
+	}
+	if allowsChance && rhat > diag.RHatThreshold(chains, len(all), rhats) {
+		return false, fmt.Sprintf("largest R-hat %.4g %s", rhat, after), nil
 	}
 	return true, fmt.Sprintf("largest R-hat %.4g, smallest ESS %.4g %s", rhat, ess, after), nil
 }

@@ -59,6 +59,8 @@ type Config struct {
 	// acceptance rate, unless the model has hundreds of groups.
 	Funnel bool
 
+	storedRule bool // a stored run records a stop rule, which its coordinator's log holds
+
 	Predictions bool // also compile the predictive programs into the plan's Bundle
 
 	SkipPriorCheck bool // the fits of a Series get none of the checks of modes, tails, priors and solvers
@@ -231,5 +233,11 @@ func (c Config) Threads() int {
 // ConfigOf returns the configuration of a stored run.
 func ConfigOf(r *store.Run) Config {
 	seed := r.Seed
-	return Config{Run: settings.Run{Settings: r.Settings, Seed: &seed}, Stored: true, DropConstants: !r.Normalised, JumpStarts: r.JumpStarts}
+	return Config{
+		Run:           settings.Run{Settings: r.Settings, Seed: &seed},
+		Stored:        true,
+		DropConstants: !r.Normalised,
+		JumpStarts:    r.JumpStarts,
+		storedRule:    r.StopRule != nil,
+	}
 }

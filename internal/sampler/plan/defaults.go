@@ -80,6 +80,8 @@ var defaults = []struct {
 	}},
 	{"adapt", []rule{
 		{value: ifKernel(inLockstep, AdaptPooled), why: "the kernel has no other warmup"},
+		{value: ifKernel(func(k traits) bool { return k.FitsMap }, AdaptPerChain), applies: (*Plan).adaptsNothing,
+			when: "with a transport map", why: "the transport map leaves nothing to adapt, so no chain waits for another"},
 		{value: ifKernel(pools, AdaptPooled),
 			applies: func(p *Plan) bool { return p.Config.Chains > 1 && p.Config.metric().EstimatedOnHost() },
 			when:    "for two or more chains " + withHostMetric, why: "the chains' draws together give the mass matrix sooner"},
@@ -88,7 +90,7 @@ var defaults = []struct {
 		{value: is(AdaptPerChain), why: "pooling would gain little, and each chain then depends only on the seed and its index"},
 	}},
 	{"whole-warmup", []rule{
-		{value: is(true), applies: func(p *Plan) bool { return p.Config.WarmupGiven && p.Config.Chains < adapt.MinPooledChains },
+		{value: is(true), applies: (*Plan).warmupIsExact,
 			when: fmt.Sprintf("if --warmup is given and there are fewer than %d chains", adapt.MinPooledChains),
 			why:  "the length of warmup was given"},
 	}},

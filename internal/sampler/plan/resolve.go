@@ -26,6 +26,7 @@ func (p *Plan) resolveDefaults() {
 	for _, d := range defaults {
 		p.resolve(d.setting)
 	}
+	p.shortenMapWarmup()
 	p.explainBlockTargets()
 }
 

@@ -1,6 +1,13 @@
 package plan
 
-// This file says how often a stop rule is checked, and how long a run with one is expected to take.
+import (
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/adapt"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// This file says when a run's phases end: how long the warmup under a transport map is, how often a stop rule is checked,
+// and how long a run with one is expected to take.
 
 const (
 	// The stop rule is checked about every ruleDraws draws of all chains, and at most every minRuleBlock of each.
@@ -8,12 +15,53 @@ const (
 	// A run that stops at convergence typically has drawsPerESS draws per effective draw, and a lockstep warmup costs as
 	// much as lockstepTransitions of NUTS.
 	drawsPerESS, lockstepTransitions = 5, 100
+	// mapWarmup is the warmup of chains that start at the states of a map's pilot. It only has to separate the chains
+	// that share a state, and successive draws under a map are nearly independent.
+	mapWarmup = 4
 )
 
-// RuleBlock returns the draws per chain between two checks of the stop rule of a run that should end soon after it has
-// converged; 0 for other runs. It depends only on the settings, so that a run stops at the same draw anywhere.
+// warmupIsExact reports whether a given Warmup is by default the length of warmup, rather than a limit.
+func (p *Plan) warmupIsExact() bool {
+	c := &p.Config
+	return c.WarmupGiven && !c.WarmupIsLimit && c.Chains < adapt.MinPooledChains
+}
+
+// adaptsNothing reports whether a transport map has fixed both the step size and the metric.
+func (p *Plan) adaptsNothing() bool { return p.UsesMap && p.Config.metric() == adapt.MetricUnit }
+
+// shortenMapWarmup shortens the warmup under a transport map, unless the user has asked for all of it. The other
+// defaults have been resolved.
+func (p *Plan) shortenMapWarmup() {
+	c := &p.Config
+	enough := burnIn
+	if p.adaptsNothing() {
+		enough = mapWarmup
+	}
+	unset := !c.WarmupGiven && c.Warmup == settings.Default().Warmup
+	whole := c.WholeWarmup || c.SaveWarmup || p.given.Adapt == AdaptPerChain
+	isLimit := c.WarmupGiven && !whole && p.adaptsNothing()
+	if p.UsesMap && (unset || isLimit) && c.Warmup > enough {
+		c.Warmup, p.Reasons["warmup"] = enough, "the chains start in the heaviest mode"
+	}
+}
+
+// RecordedRule returns the stop rule as a run stores it; nil without one.
+func (c Config) RecordedRule() *store.StopRule {
+	if c.StopRule().Every == 0 {
+		return nil
+	}
+	return &store.StopRule{RHat: store.Float(c.StopRHat), ESS: store.Float(c.StopESS)}
+}
+
+// ManyShortChains reports whether a run has many chains, and a stop rule that may end it after a few draws of each.
+func (c Config) ManyShortChains() bool {
+	return c.Chains >= settings.ManyChains && (c.StopRule().Every > 0 || c.storedRule)
+}
+
+// RuleBlock returns the draws per chain between two checks of the stop rule; 0 without one. It depends only on the
+// settings.
 func (c Config) RuleBlock() int {
-	if c.StopRule().Every == 0 || !c.AutoChains && !c.Traits().Lockstep {
+	if c.StopRule().Every == 0 {
 		return 0
 	}
 	return max((ruleDraws+c.Chains-1)/c.Chains, minRuleBlock)

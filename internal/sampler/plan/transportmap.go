@@ -8,7 +8,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
-	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -148,9 +147,6 @@ func (p *Plan) adoptPilot(fit *MapFit) {
 	c := &p.Config
 	if c.StepSize == 0 {
 		c.StepSize, p.Reasons["step_size"] = fit.StepSize, "the pilot chain adapted it, and checked it in the tails"
-	}
-	if !c.WarmupGiven && c.Warmup == settings.Default().Warmup {
-		c.Warmup, p.Reasons["warmup"] = burnIn, "the chains start in the heaviest mode"
 	}
 	if c.Thin == 1 && !c.SaveWarmup && fit.Correlation > maxCorrelation && float64(c.Draws)*maxThin < math.MaxInt32 {
 		for correlation := fit.Correlation; correlation > maxCorrelation && c.Thin < maxThin; c.Thin++ {

@@ -65,6 +65,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		Weights:    p.Model.storedWeights(),
 		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.modeSearch,
 		JumpStarts: p.jumpStarts,
+		StopRule:   p.Config.RecordedRule(),
 	}, err
 }
 

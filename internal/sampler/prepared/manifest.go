@@ -16,8 +16,7 @@ const (
 	minLocalPacks = 32      // minimum number of packs, given enough chains
 	maxLocalWidth = 64      // maximum chains per unbatched pack, within MaxPacks
 	blockSeconds  = 0.5     // rough maximum duration of a block
-	ruleBlocks    = 8       // blocks, and so checks, of a run with a stop rule; 20 cost a short run a sixth of its time
-	ruleDraws     = 200     // minimum draws per chain in such a block
+	maxRuleBlocks = 1 << 22 // blocks up to the limit on draws; a coordinator takes four times as many
 	blockBytes    = 2 << 20 // target size of a block, which makes per-block costs negligible
 	minBlockRows  = 128     // minimum draws per chain and block, within maxRowBytes; a state is about 20 draws long
 	maxRowBytes   = 16 << 20
@@ -42,7 +41,8 @@ func (p *Sampler) Width() int {
 		return p.Batch
 	}
 	atLeast, packs := (p.Config.Chains+MaxPacks-1)/MaxPacks, minLocalPacks
-	if p.Config.Traits().Lockstep { // there may be a core for each chain
+	// There may be a core for each chain. A stored run must get the packs that it began with.
+	if p.Config.ManyShortChains() || p.Config.Traits().Lockstep {
 		packs = plan.MaxAutoChains
 	}
 	return max(atLeast, min(maxLocalWidth, (p.Config.Chains+packs-1)/packs))
@@ -87,14 +87,10 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if draws = min(draws, rows); p.Config.SaveWarmup {
 		warm = min(warm, rows)
 	}
-	rule := p.Config.StopRule()
-	if rule.Every > 0 {
-		draws = min(draws, max(p.Config.Draws/ruleBlocks, ruleDraws))
-	}
 	draws = p.ruleBlock(draws)
 	m := &transport.Manifest{
 		Chains: uint32(p.Config.Chains), Width: uint32(width), Warmup: job.Warmup(p.Chain, blockDraws(p.Config.Warmup, warm)),
-		Block: uint32(blockDraws(p.Config.Draws, draws)), Draws: uint64(p.Config.Draws), Stop: rule, Lease: leaseMillis,
+		Block: uint32(blockDraws(p.Config.Draws, draws)), Draws: uint64(p.Config.Draws), Stop: p.Config.StopRule(), Lease: leaseMillis,
 	}
 	p.Job().Describe(m)
 	about := *run
@@ -109,16 +105,17 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 }
 
 // ruleBlock returns the draws per chain in a block of sampling, given their number without regard to Config.RuleBlock.
-// A lockstep run has the same blocks on a cluster as on one machine, and so stops at the same draw.
+// Many short chains have the same blocks on a cluster as on one machine, and so stop at the same draw.
 func (p *Sampler) ruleBlock(draws int) int {
-	switch n := p.Config.RuleBlock(); {
-	case n == 0:
+	n := p.Config.RuleBlock()
+	if n == 0 {
 		return draws
-	case p.Config.Traits().Lockstep:
-		return n
-	default:
-		return min(draws, n)
 	}
+	if p.Config.ManyShortChains() {
+		schema, _ := schemaOf(p.Config, &p.Bundle.Manifest) // Outline reports the error
+		draws = max(minHugeRows, maxRowBytes/max(1, schema.RowBytes()))
+	}
+	return max(min(draws, n), p.Config.Draws/maxRuleBlocks)
 }
 
 // GradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared

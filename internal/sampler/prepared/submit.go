@@ -156,6 +156,9 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 		run.Settings.Engine = wanted
 	}
 	run.Settings.Batch = c.width
+	if p.UsesMap && job.OpenWindows(p.Chain) == 0 { // the user could not know that a map would replace the adaptation
+		opts.Deadline = 0
+	}
 	run.TimingDependent, run.SubmittedBy, run.Priority = opts.Deadline > 0 || len(opts.Classes) > 1, opts.By, opts.Priority
 	if run.Priority == store.Normal {
 		run.Priority = "" // the default is not stored

@@ -139,7 +139,7 @@ func convergenceTable(s *results.Summary) Block {
 		add("Largest nested R-hat", e.rHat, 3, "near 1")
 		enough = ""
 	} else {
-		add("Largest R-hat", e.rHat, 3, fmt.Sprint("at most ", diag.MaxRHat))
+		add("Largest R-hat", e.rHat, 3, fmt.Sprintf("at most %.4g", s.RHatThreshold()))
 	}
 	add("Smallest bulk effective sample size (ESS)", e.essBulk, 0, enough)
 	add("Smallest tail ESS", e.essTail, 0, enough)

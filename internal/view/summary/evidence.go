@@ -98,7 +98,7 @@ func unreliableEvidence(s *results.Summary) string {
 	case !(t.Error <= bridge.MaxError):
 		return s.Style.Sprintf("The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
 			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.")
-	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > maxRHat }):
+	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > s.RHatThreshold() }):
 		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
 	case tailWarning(s) != "":
 		return "The log evidence may be too low, because the draws miss mass in the tails."

@@ -197,7 +197,7 @@ func FailedDiagnostics(d results.Draws) (string, error) {
 		return "", err
 	}
 	var parts []string
-	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
+	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > s.RHatThreshold() }); names != "" {
 		parts = append(parts, fmt.Sprintf("R-hat is above %g for %s", maxRHat, names))
 	}
 	if s.Divergences > 0 {

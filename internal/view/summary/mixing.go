@@ -33,7 +33,7 @@ func mixingWarning(s *results.Summary, first string) message.Warning {
 	if text := multimodalityWarning(s); text != "" {
 		return warn(message.Multimodality, text)
 	}
-	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
+	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > s.RHatThreshold() }); names != "" {
 		return warn(message.RHat, highRHat(s, names, first))
 	}
 	names, least := lowESS(s)

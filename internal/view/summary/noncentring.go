@@ -78,7 +78,7 @@ func symptomList(s *results.Summary) string {
 	if shareOfDraws(s, s.Saturated) >= manySaturated {
 		parts = append(parts, Count(s.Saturated, "draw")+" hit the maximum tree depth")
 	}
-	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > maxRHat }); names != "" {
+	if names := failing(s, func(p *results.Parameter) bool { return p.RHat > s.RHatThreshold() }); names != "" {
 		parts = append(parts, fmt.Sprintf("R-hat is above %g for %s", maxRHat, names))
 	} else if names, _ := lowESS(s); names != "" {
 		parts = append(parts, fmt.Sprintf("the effective sample size is below %g for %s", essTarget(s), names))

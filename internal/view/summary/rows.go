@@ -224,7 +224,7 @@ func badness(s *results.Summary, p *results.Parameter, threshold float64) float6
 		return 0
 	}
 	worst := math.Max(1, threshold/math.Max(math.Min(p.ESSBulk, p.ESSTail), 1))
-	if p.RHat > maxRHat {
+	if p.RHat > s.RHatThreshold() {
 		worst = math.Max(worst, 1+(p.RHat-1)/(maxRHat-1))
 	}
 	if worst > 1 {

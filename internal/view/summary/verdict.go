@@ -31,7 +31,7 @@ func Verdict(s *results.Summary) string {
 		return Approximate
 	case s.Stuck != nil || foundModesWarning(s) != "" || !slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.SD != 0 }):
 		return NotConverged
-	case slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.Kind != store.Auxiliary && p.RHat > maxRHat }):
+	case slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.Kind != store.Auxiliary && p.RHat > s.RHatThreshold() }):
 		return NotConverged
 	case s.Divergences > 0:
 		return Divergences

@@ -203,18 +203,26 @@ func stepOf(m *transport.Manifest, taken []*transport.Decision, k uint32) int {
 	return step
 }
 
-// checkStopRule evaluates the stop rule after a sampling block.
+// checkStopRule evaluates the stop rule after a sampling block. An extended run makes all the draws that were asked for.
 func (w *decisionService) checkStopRule(ctx context.Context, s *submission, cmd *coordinator.Decide) error {
 	var warmup uint32
+	var extended, certain bool
 	w.proposer.View(func(m *coordinator.Machine) {
 		if p, ok := m.Progress(cmd.Run); ok {
 			warmup = p.Warmup
 		}
+		extended, certain = m.Extended(cmd.Run)
 	})
+	if extended {
+		return nil
+	}
 	run := transport.RunID(cmd.Run)
 	draws := uint64(cmd.K+1-warmup) * uint64(s.manifest.Block)
 	holds, figures, err := w.sink.CheckStopRule(ctx, w.catalog, run, draws)
-	if err != nil {
+	if err == nil && holds && !certain {
+		extended, err = w.heldBefore(ctx, run, s.manifest, draws)
+	}
+	if err != nil || extended {
 		return err
 	}
 	text := "stop rule does not hold yet"
@@ -223,6 +231,17 @@ func (w *decisionService) checkStopRule(ctx context.Context, s *submission, cmd 
 	}
 	w.out.event(run, text, "figures", figures)
 	return nil
+}
+
+// heldBefore reports whether a run's stop rule held at an earlier check, which only an extension takes a run beyond.
+func (w *decisionService) heldBefore(ctx context.Context, run transport.RunID, m *transport.Manifest, draws uint64) (bool, error) {
+	step := uint64(m.Block) * uint64(m.Stop.Every)
+	for earlier := step; earlier < draws; earlier += step {
+		if held, _, err := w.sink.CheckStopRule(ctx, w.catalog, run, earlier); held || err != nil {
+			return held, err
+		}
+	}
+	return false, nil
 }
 
 // catchUp returns the decision that follows the requested version.
