@@ -105,8 +105,22 @@ type runLine struct {
 	ESS         store.Float `json:"ess"`              // the smallest; likewise
 	Convergence string      `json:"convergence"`      // see summary.Verdict; "" while the run is active, or if unknown
 
+	Phase       string  `json:"phase,omitempty"`        // see transport.RunStatus
+	SecondsLeft float64 `json:"seconds_left,omitempty"` // until its stop rule is expected to hold
+
 	kind  string // the kind of draws, if no sampler made them
 	ended bool   // of a local run
+}
+
+// setPhase sets the progress of a run of unknown length. secondsLeft is 0 or NaN if unknown.
+func (r *runLine) setPhase(phase string, secondsLeft float64) {
+	r.Phase = phase
+	if phase != "" {
+		r.Progress = store.Float(math.NaN())
+	}
+	if secondsLeft > 0 {
+		r.SecondsLeft = secondsLeft
+	}
 }
 
 func (r *runLine) setConvergence(c transport.RunConvergence) {
@@ -148,6 +162,8 @@ func clusterRuns(list *transport.RunList) []runLine {
 		if line.setConvergence(convergence.Unknown()); i < len(list.Convergence) {
 			line.setConvergence(list.Convergence[i])
 		}
+		phase := list.Phase(r.Run)
+		line.setPhase(phase.Text, phase.SecondsLeft)
 		out = append(out, line)
 	}
 	return out
@@ -195,6 +211,7 @@ func localRun(dir string) runLine {
 	if err == nil {
 		out.State, out.Committed, out.Progress = at.State.String(), at.Committed, store.Float(at.Progress)
 		out.ended = at.State.Ended()
+		out.setPhase(at.Phase, at.SecondsLeft)
 	}
 	return out
 }
@@ -210,6 +227,9 @@ func (r *runLine) status() string {
 	if r.Place > 1 {
 		return fmt.Sprintf("%s, after %d", r.State, r.Place-1)
 	}
+	if r.Phase != "" {
+		return r.Phase
+	}
 	p := float64(r.Progress)
 	if r.State == transport.Complete.String() || r.State == transport.Waiting.String() || math.IsNaN(p) {
 		return r.State
@@ -217,7 +237,11 @@ func (r *runLine) status() string {
 	if r.State == transport.Stopped.String() && p >= 1 { // a cluster lowers the target of a stopped run to what it has
 		return r.State
 	}
-	return fmt.Sprintf("%s %d %%", r.State, int(100*min(p, 1)))
+	text := fmt.Sprintf("%s %d %%", r.State, int(100*min(p, 1)))
+	if r.SecondsLeft > 0 {
+		text += ", " + age(time.Duration(math.Ceil(r.SecondsLeft))*time.Second) + " left"
+	}
+	return text
 }
 
 // listRuns writes one line per run, and then what the stalled ones are waiting for. Local runs have no column of workers.

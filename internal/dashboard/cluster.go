@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/view/convergence"
@@ -42,6 +43,9 @@ type clusterRun struct {
 	history History
 	indexes store.Indexes
 	fit     storedFit
+
+	described sync.Once
+	about     About
 
 	mu       sync.Mutex // guards the fields below
 	run      *store.Run // nil until its directory exists
@@ -227,6 +231,7 @@ func (c *Cluster) listRuns(ctx context.Context) ([]Run, error) {
 			d := list.Details[i]
 			out[i].Model, out[i].Progress, out[i].Workers, out[i].Bytes = d.Model, Number(d.Progress), d.Workers, d.Bytes
 		}
+		out[i].setPhase(list.Phase(r.Run).Text)
 		if !out[i].Ended {
 			run := c.description(r.Run, c.run(r.Run))
 			out[i].Fit = run != nil && convergence.IsFit(run)
@@ -261,7 +266,7 @@ func (c *Cluster) Detail(ctx context.Context, run transport.RunID) (*RunDetail, 
 	c.backfill(run, m, f)
 	out := &RunDetail{
 		Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: fractionDone(s, m.Warmup), Actions: actionsFor(s.State), Age: time.Since(at),
-		History: &f.history, Rule: m.Stop, Events: c.log.of(run), Schedule: m.Warmup,
+		History: &f.history, Rule: m.Stop, Events: c.log.of(run), Schedule: m.Warmup, About: f.describe(m),
 	}
 	c.diagnose(run, f, out)
 	listed, _ := c.list.last() // every open dashboard keeps it fresh
@@ -274,10 +279,20 @@ func (c *Cluster) Detail(ctx context.Context, run transport.RunID) (*RunDetail, 
 	return out, nil
 }
 
+// describe returns what the submitter says about the run. Its directory may not exist yet.
+func (f *clusterRun) describe(m *transport.Manifest) About {
+	f.described.Do(func() {
+		if run, err := store.ParseDescription(m.About); err == nil {
+			f.about = aboutOf(&run)
+		}
+	})
+	return f.about
+}
+
 // fractionDone returns the completed share of warmup or, after it, of the draws.
 func fractionDone(s *transport.RunStatus, schedule []transport.Step) (part float64) {
-	if s.State != transport.Warming {
-		return float64(s.Committed) / float64(max(1, s.Target))
+	if s.State != transport.Warming || s.Phase != "" {
+		return pace.Drawn(s.Committed, s.Expected, s.Target)
 	}
 	for _, l := range s.Leases {
 		part += warmupDone(schedule, s.Windows, l.Committed) / float64(len(s.Leases))

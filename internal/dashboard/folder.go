@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -189,8 +190,9 @@ func (f *Folder) listed(dir string, at *sink.Here) Run {
 	run := at.Run
 	line := Run{
 		ID: transport.RunID(run.ID), Name: filepath.Base(dir), Model: run.Model, State: at.State.String(), Ended: at.State.Ended(), Chains: uint32(run.Settings.Chains),
-		Committed: at.Committed, Target: at.Target, Progress: Number(at.Progress), SecondsLeft: Number(math.NaN()), Fit: convergence.IsFit(run),
+		Committed: at.Committed, Target: at.Target, Progress: Number(at.Progress), SecondsLeft: Number(at.SecondsLeft), Fit: convergence.IsFit(run),
 	}
+	line.setPhase(at.Phase)
 	if bytes, err := store.Size(dir); err == nil {
 		line.Bytes = uint64(bytes)
 	}
@@ -210,6 +212,7 @@ func (f *Folder) listed(dir string, at *sink.Here) Run {
 	if own := k.own.last(); own.Status != nil {
 		s = own.Status
 		line.State, line.Ended, line.Committed, line.Target, line.Progress = s.State.String(), s.State.Ended(), s.Committed, s.Target, Number(own.part())
+		line.setPhase(s.Phase)
 		if !line.Fit {
 			line.SecondsLeft = Number(s.SecondsLeft)
 		}
@@ -234,8 +237,8 @@ func (o *ownRun) last() snapshot {
 
 // part returns the completed share of warmup or, after it, of the draws.
 func (s *snapshot) part() (sum float64) {
-	if s.Status.State != transport.Warming {
-		return float64(s.Status.Committed) / float64(max(1, s.Status.Target))
+	if s.Status.State != transport.Warming || s.Status.Phase != "" {
+		return pace.Drawn(s.Status.Committed, s.Status.Expected, s.Status.Target)
 	}
 	for _, x := range s.Warmed {
 		sum += x / float64(len(s.Warmed))
@@ -280,6 +283,7 @@ func (f *Folder) Detail(ctx context.Context, id transport.RunID) (*RunDetail, er
 			Rule: k.own.rule, Fit: own.fit, Warmed: own.Warmed,
 		}
 		if run, err := store.ReadRun(k.dir); err == nil {
+			out.About = aboutOf(run)
 			out.Advice = liveWarnings(run, &now, len(s.Chains))
 		}
 		return out, nil
@@ -356,7 +360,8 @@ func (f *Folder) storedDetail(ctx context.Context, k *localRun, id transport.Run
 		advice = liveWarnings(at.Run, &s, chains)
 	}
 	took := at.Run.Seconds
-	s.Run, s.Name, s.State, s.Committed, s.Target, s.SecondsLeft = id, name, at.State, at.Committed, at.Target, math.NaN()
+	s.Run, s.Name, s.State, s.Committed, s.Target, s.SecondsLeft = id, name, at.State, at.Committed, at.Target, at.SecondsLeft
+	s.Phase, s.Expected = at.Phase, at.Expected
 	if all := uint64(k.draws * chains); at.State == transport.Complete && all > 0 {
 		s.Committed, s.Target = all, all
 	}
@@ -365,7 +370,7 @@ func (f *Folder) storedDetail(ctx context.Context, k *localRun, id transport.Run
 	if _, ess := s.Worst(); s.Sampling > 0 {
 		s.ESSRate = ess / s.Sampling
 	}
-	out := &RunDetail{Status: &s, Chains: chains, Part: at.Progress, History: &k.history, Advice: advice}
+	out := &RunDetail{Status: &s, Chains: chains, Part: at.Progress, History: &k.history, Advice: advice, About: aboutOf(at.Run)}
 	if k.final != nil && at.State.Ended() {
 		k.final.apply(out)
 	} else if out.Fit = k.fit.read(k.dir, at.Run); out.Fit == nil && k.ended == endedKey(at) { // too large for a summary

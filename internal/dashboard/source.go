@@ -37,6 +37,7 @@ type Run struct {
 	By          string          `json:"by"`   // who submitted it; "" where that is not known
 	Turn        uint32          `json:"turn"` // position in the queue for workers, from 1; 0 if not waiting
 	State       string          `json:"state"`
+	Phase       string          `json:"phase,omitempty"` // see transport.RunStatus
 	Ended       bool            `json:"ended"`
 	Chains      uint32          `json:"chains"`
 	Committed   uint64          `json:"committed"` // draws of all chains
@@ -51,6 +52,14 @@ type Run struct {
 	Verdict     string          `json:"verdict"`          // see summary.Verdict; "" while it is active, or has not been checked
 	Fit         bool            `json:"fit"`              // it is a variational fit
 	Notice      string          `json:"notice,omitempty"` // what it is waiting for, if it has made no progress for a minute
+}
+
+// setPhase sets the phase, which replaces the completed share unless it is empty.
+func (r *Run) setPhase(phase string) {
+	r.Phase = phase
+	if phase != "" {
+		r.Progress = Number(math.NaN())
+	}
 }
 
 func (r *Run) setConvergence(c transport.RunConvergence) {
@@ -89,6 +98,7 @@ type RunDetail struct {
 	Rule    transport.StopRule
 	Events  []Event // the latest, the oldest first
 
+	About    About
 	By       string           // as in Run
 	Final    bool             // the diagnostics are those of the summary, not live estimates
 	Verdict  string           // as in Run

@@ -15,6 +15,8 @@ type runView struct {
 	ID          transport.RunID   `json:"id"`
 	Name        string            `json:"name"`
 	State       string            `json:"state"`
+	Phase       string            `json:"phase"`
+	About       About             `json:"about"`
 	Ended       bool              `json:"ended"`
 	Error       string            `json:"error"`
 	Notice      string            `json:"notice"`
@@ -26,6 +28,7 @@ type runView struct {
 	Orders      []string          `json:"orders"`
 	Committed   uint64            `json:"committed"`
 	Target      uint64            `json:"target"`
+	Expected    uint64            `json:"expected"`
 	Seconds     Number            `json:"seconds"`
 	Sampling    Number            `json:"sampling"`
 	Left        Number            `json:"left"`
@@ -111,7 +114,7 @@ func viewOf(s *RunDetail) *runView {
 		Part: f(s.Part), Orders: append([]string{}, s.Actions...), Committed: x.Committed, Target: x.Target, Seconds: f(x.Seconds), Sampling: f(x.Sampling), Left: f(x.SecondsLeft),
 		RHat: f(rhat), Nested: f(x.NestedRHat), ESS: f(ess), ESSRate: f(x.ESSRate), Leapfrogs: x.Leapfrogs, Divergences: x.Divergences,
 		Rule: stopRule{s.Rule.RHat, s.Rule.ESS}, Parameters: []parameter{}, Chains: chainsOf(x, odd), Nodes: workerLoads(x, s.Chains, s.Width), Outliers: odd, Places: []divergencePlace{},
-		Events: append([]Event{}, s.Events...), Age: s.Age.Seconds(),
+		Events: append([]Event{}, s.Events...), Age: s.Age.Seconds(), Phase: x.Phase, Expected: x.Expected, About: s.About,
 		By: s.By, Final: s.Final, Verdict: s.Verdict, Fit: s.Fit, Warmup: warmupOf(s), Troubled: troubledWorkers(s),
 	}
 	parameters := x.Parameters

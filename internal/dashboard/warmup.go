@@ -28,10 +28,10 @@ type warmupRow struct {
 	Worker   string `json:"worker"`
 }
 
-// warmupOf returns the progress of a sampler's warmup, or nil in any other phase.
+// warmupOf returns the progress of a sampler's warmup, or nil in any other phase, and if its length is unknown.
 func warmupOf(d *RunDetail) *warmupView {
 	s := d.Status
-	if s.State != transport.Warming || d.Fit != nil {
+	if s.State != transport.Warming || d.Fit != nil || s.Phase != "" {
 		return nil
 	}
 	out := &warmupView{Part: Number(d.Part), Transitions: s.Transitions, Rows: []warmupRow{}}

@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"math"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
@@ -38,11 +41,20 @@ func TestLockstepResumed(t *testing.T) {
 	defer cancel(nil)
 	r, err := local.Run(ctx, cfg, localtest.Schools(t), func(p local.Progress) {
 		if s := p.Status; s.State == transport.Warming && s.Windows == 0 && s.Window > 0 {
+			if p.Share() != 0 || !strings.HasPrefix(s.Phase, "warmup, round ") {
+				t.Errorf("the phase is %q, and a share of %v is done", s.Phase, p.Share())
+			}
+			if at, err := sink.Look(cfg.Dir); err != nil || !strings.HasPrefix(at.Phase, "warmup") {
+				t.Errorf("another process sees %+v, %v", at, err)
+			}
 			cancel(stop)
 		}
 	})
 	if !errors.Is(err, stop) || r == nil {
 		t.Fatalf("no round was reported: %v", err)
+	}
+	if _, err := os.Stat(filepath.Join(cfg.Dir, store.StatusFile)); err == nil {
+		t.Error("the status file outlives the run")
 	}
 	r.Draws.Close()
 	if r, err = local.Resume(t.Context(), cfg.Dir, localtest.Schools(t), nil); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -22,13 +23,13 @@ type monitor struct {
 	chains  []atomic.Pointer[chain.Chain] // nil until the worker loads the chain
 	firsts  []atomic.Int64                // transitions done in earlier sessions
 
-	making      atomic.Int64  // packs that are making a block, or waiting to
-	rounds      atomic.Uint32 // of a lockstep warmup
-	roundsTime  atomic.Int64  // their wall time in ns
-	mu          sync.Mutex    // guards the fields below
-	compileTime time.Duration // of compiling
-	began       time.Time     // when the chains started
-	ended       time.Time     // when they stopped; zero while they run
+	making      atomic.Int64                      // packs that are making a block, or waiting to
+	warmup      atomic.Pointer[lockstep.Progress] // nil before the first round of a lockstep warmup
+	roundsTime  atomic.Int64                      // the wall time of its rounds in ns
+	mu          sync.Mutex                        // guards the fields below
+	compileTime time.Duration                     // of compiling
+	began       time.Time                         // when the chains started
+	ended       time.Time                         // when they stopped; zero while they run
 }
 
 var _ worker.Watcher = (*monitor)(nil)
@@ -89,8 +90,8 @@ func (w *monitor) Begun(chains []*chain.Chain) {
 }
 
 // Round implements worker.Watcher.
-func (w *monitor) Round(rounds int, took time.Duration) {
-	w.rounds.Store(uint32(rounds))
+func (w *monitor) Round(p lockstep.Progress, took time.Duration) {
+	w.warmup.Store(&p)
 	w.roundsTime.Add(int64(took))
 }
 

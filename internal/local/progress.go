@@ -1,8 +1,10 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -23,7 +26,7 @@ type Progress struct {
 	// Status is the coordinator's status, which is updated once a second, with the chains' current counts including
 	// uncommitted draws. Its Seconds count from the start of the chains.
 	Status *transport.RunStatus
-	Shares []float64     // completed fraction of each chain's transitions, including warmup
+	Shares []float64     // completed fraction of each chain's transitions, including warmup, up to the expected end
 	Warmed []float64     // completed fraction of each chain's warmup
 	Fit    *chain.Status // of the first chain of a variational fit; nil for a sampler
 }
@@ -52,7 +55,8 @@ func newProgressReporter(events func(Progress)) *progressReporter {
 
 // watch sends events until end is called, which sends the last one.
 func (p *progressReporter) watch(r *session) (end func()) {
-	if p.events == nil {
+	file := newStatusFile(&r.plan.Config)
+	if p.events == nil && file == nil {
 		return func() {}
 	}
 	p.began = time.Now()
@@ -72,13 +76,19 @@ func (p *progressReporter) watch(r *session) (end func()) {
 		for {
 			select {
 			case <-life.Done():
-				p.events(p.now(r, r.chainProgress(), true))
+				file.remove()
+				if p.events != nil {
+					p.events(p.now(r, r.chainProgress(), true))
+				}
 				return
 			case <-t.C:
 				chains := r.chainProgress()
 				now := p.now(r, chains, false)
-				p.events(now)
-				p.warn(chains, r.plan)
+				file.update(now.Status)
+				if p.events != nil {
+					p.events(now)
+					p.warn(chains, r.plan)
+				}
 			}
 		}
 	})
@@ -130,16 +140,12 @@ func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Pr
 			s.Committed += uint64((x.Transitions - x.Warmup) / thin)
 		}
 		s.Divergences += uint64(s.Chains[i].Divergences)
-		out.Shares[i] = float64(x.Transitions) / float64(max(1, x.target))
 		out.Warmed[i] = min(1, float64(x.Transitions)/float64(max(1, x.Warmup)))
 		s.Transitions = max(s.Transitions, uint64(x.Warmup)) // the coordinator's first status may not have arrived
 		all, warm = all && x.Transitions == x.target, warm && x.Warm
 	}
 	s.Seconds, s.Sampling = time.Since(p.began).Seconds(), float64(r.monitor.seconds().Sampling)
 	p.observe(chains)
-	if left := secondsLeft(chains, s.Seconds); r.plan.Config.StopRule().Every == 0 || !(s.SecondsLeft < left) { // a stopping rule may end the run sooner
-		s.SecondsLeft = left
-	}
 	switch {
 	case last && all:
 		s.State = transport.Complete
@@ -151,14 +157,40 @@ func (p *progressReporter) now(r *session, chains []chainProgress, last bool) Pr
 		s.State = transport.Sampling
 	default:
 		s.State = transport.Warming
-		if n := r.monitor.rounds.Load(); n > 0 {
-			s.Window, s.Windows, s.SecondsLeft = n, 0, math.NaN()
-		}
 	}
-	if s.State >= transport.Stopped {
-		s.SecondsLeft = math.NaN()
-	}
+	out.forecast(r, chains)
 	return out
+}
+
+// forecast sets the phase, the chains' shares and the remaining time, once the state and the counts are set.
+func (p *Progress) forecast(r *session, chains []chainProgress) {
+	s, cfg := p.Status, &r.plan.Config
+	s.Run, s.Phase, s.SecondsLeft = r.id, "", math.NaN()
+	s.Expected = min(s.Expected, s.Target)
+	if s.State.Ended() {
+		s.Expected = 0
+	}
+	if s.State == transport.Warming && cfg.Traits().Lockstep {
+		warmup := cmp.Or(r.monitor.warmup.Load(), &lockstep.Progress{})
+		s.Window, s.Windows = uint32(warmup.Rounds), 0
+		s.Phase = pace.LockstepPhase(s.Window, warmup.Agreement)
+		return
+	}
+	chains = slices.Clone(chains)
+	for i := range chains {
+		c, most := &chains[i], 1.0
+		if s.Expected > 0 {
+			draws := int64(s.Expected) / int64(len(chains))
+			c.target = max(c.Transitions, c.Warmup+draws*int64(cfg.Thin))
+			most = pace.AlmostDone
+		}
+		p.Shares[i] = min(most, float64(c.Transitions)/float64(max(1, c.target)))
+	}
+	awaitsForecast := cfg.StopRule().Every > 0 && s.Expected == 0 // it comes with the coordinator's first status
+	if s.State < transport.Stopped && !awaitsForecast {
+		rounds := time.Duration(r.monitor.roundsTime.Load()) // the chains' own times do not include them
+		s.SecondsLeft = secondsLeft(chains, s.Seconds-rounds.Seconds())
+	}
 }
 
 // observe sets the recent time per transition of the chains that are in warmup.

@@ -45,6 +45,9 @@ const (
 	Predictions           = "predictions"              // run directory of predictions for other rows
 	LogLikelihood         = "log_likelihood"           // run directory of the log likelihood in each draw
 
+	// StatusFile holds the progress of an active local run, for other processes. It is not part of the run.
+	StatusFile = ".drey-status"
+
 	// JobFolder is where the tasks of a parallel job meet. It is not part of the run, and this package ignores it.
 	JobFolder = ".drey-job"
 )
@@ -63,19 +66,19 @@ func owned(name string) bool {
 	}
 	_, segment := numbered(name, segmentName)
 	_, index := numbered(name, indexName)
-	return segment || index || gathered(name)
+	return segment || index || gathered(name) || name == StatusFile
 }
 
 // EstimatesFile holds the tables of marginal effects, contrasts and hypotheses that were computed from a run, for its report.
 const EstimatesFile = "estimates.json"
 
 // IsRunFile reports whether a slash-separated path within a run directory names a part of the run, or of draws derived
-// from it. The lock and temporary files do not count.
+// from it. The lock, the status and temporary files do not count.
 func IsRunFile(name string) bool {
 	if dir, rest, ok := strings.Cut(name, "/"); ok {
 		return isDerived(dir) && IsRunFile(rest)
 	}
-	return owned(name) && name != lockFile && !strings.HasSuffix(name, tempSuffix)
+	return owned(name) && name != lockFile && name != StatusFile && !strings.HasSuffix(name, tempSuffix)
 }
 
 // isDerived reports whether name is that of a subdirectory with draws derived from the run's.

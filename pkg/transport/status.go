@@ -19,11 +19,13 @@ const (
 type Status struct {
 	Command Command
 	Run     RunID
+	Phase   bool // fill in Phase and Expected
 }
 
 func (m *Status) fields(c *codec) {
 	m.Command.visit(c)
 	c.run("Run", &m.Run)
+	c.more(func() bool { return m.Phase }, func(c *codec) { c.flag("Phase", &m.Phase) })
 }
 
 // Subject implements Sealed.
@@ -110,6 +112,13 @@ type RunStatus struct {
 	TimingDependent bool         // timing may affect the draws, because warmup has a deadline
 	Late            []LateStatus // warmup decisions that excluded late packs
 	Compile         float64      // longest compile time in seconds, included in the waiting and warmup times
+
+	// Phase describes work of unknown length, such as "warmup, round 12, 85 % agreement". Displays show it instead of the
+	// state and a percentage. It is empty otherwise.
+	Phase string
+	// Expected is the value of Committed at which the stop rule is expected to end the run, at most Target. It is 0 for a
+	// run without a rule, and once the run has ended.
+	Expected uint64
 }
 
 // Worst returns the largest R-hat and the smallest ESS of the parameters, or NaN while they are unknown.
@@ -157,14 +166,19 @@ func (m *RunStatus) fields(c *codec) {
 		c.u64("Committed", &l.Committed)
 		c.u64("Behind", &l.Behind)
 	})
-	c.more(func() bool { return m.TimingDependent || m.Compile > 0 }, func(c *codec) {
+	hasPhase := func() bool { return m.Phase != "" || m.Expected > 0 }
+	c.more(func() bool { return m.TimingDependent || m.Compile > 0 || hasPhase() }, func(c *codec) {
 		c.flag("TimingDependent", &m.TimingDependent)
 		list(c, "Late", &m.Late, maxSteps, func(c *codec, l *LateStatus) {
 			c.u32("Window", &l.Window)
 			c.u32("Included", &l.Included)
 			list(c, "Excluded", &l.Excluded, maxListed, func(c *codec, p *PackID) { c.pack("Pack", p) })
 		})
-		c.more(func() bool { return m.Compile > 0 }, func(c *codec) { c.f64("Compile", &m.Compile) })
+		c.more(func() bool { return m.Compile > 0 || hasPhase() }, func(c *codec) { c.f64("Compile", &m.Compile) })
+		c.more(hasPhase, func(c *codec) {
+			c.text("Phase", &m.Phase, MaxName)
+			c.u64("Expected", &m.Expected)
+		})
 	})
 }
 
@@ -220,6 +234,7 @@ type Runs struct {
 
 	Convergence bool // fill in Convergence, together with People
 	Stalls      bool // fill in Stalls, together with Convergence
+	Phases      bool // fill in Phases, together with Stalls
 }
 
 func (m *Runs) fields(c *codec) {
@@ -228,6 +243,7 @@ func (m *Runs) fields(c *codec) {
 	c.more(func() bool { return m.People }, func(c *codec) { c.flag("People", &m.People) })
 	c.more(func() bool { return m.Convergence }, func(c *codec) { c.flag("Convergence", &m.Convergence) })
 	c.more(func() bool { return m.Stalls }, func(c *codec) { c.flag("Stalls", &m.Stalls) })
+	c.more(func() bool { return m.Phases }, func(c *codec) { c.flag("Phases", &m.Phases) })
 }
 
 // Subject implements Sealed.
@@ -271,6 +287,13 @@ type RunStall struct {
 	Notice string // as in RunStatus
 }
 
+// RunPhase is the progress of an active run whose length is not known in advance.
+type RunPhase struct {
+	Run         RunID
+	Text        string  // RunStatus.Phase
+	SecondsLeft float64 // until its stop rule is expected to hold; 0 if unknown
+}
+
 // RunList replies to Runs, the latest last.
 type RunList struct {
 	Runs    []RunSummary
@@ -279,6 +302,7 @@ type RunList struct {
 
 	Convergence []RunConvergence // likewise
 	Stalls      []RunStall       // the stalled runs, oldest first, as many as fit
+	Phases      []RunPhase       // the runs with a RunStatus.Phase or a stop rule, likewise
 }
 
 func (m *RunList) fields(c *codec) {
@@ -312,12 +336,29 @@ func (m *RunList) fields(c *codec) {
 			c.text("Verdict", &x.Verdict, MaxToken)
 		})
 	})
-	c.more(func() bool { return len(m.Stalls) > 0 }, func(c *codec) {
+	c.more(func() bool { return len(m.Stalls) > 0 || len(m.Phases) > 0 }, func(c *codec) {
 		list(c, "Stalls", &m.Stalls, maxRuns, func(c *codec, s *RunStall) {
 			c.run("Run", &s.Run)
 			c.text("Notice", &s.Notice, maxText)
 		})
 	})
+	c.more(func() bool { return len(m.Phases) > 0 }, func(c *codec) {
+		list(c, "Phases", &m.Phases, maxRuns, func(c *codec, p *RunPhase) {
+			c.run("Run", &p.Run)
+			c.text("Text", &p.Text, MaxName)
+			c.f64("SecondsLeft", &p.SecondsLeft)
+		})
+	})
+}
+
+// Phase returns a run's entry in Phases, or the zero value.
+func (m *RunList) Phase(run RunID) RunPhase {
+	for _, p := range m.Phases {
+		if p.Run == run {
+			return p
+		}
+	}
+	return RunPhase{}
 }
 
 // Stall returns what a run is waiting for, or "" if it is not listed as stalled.
@@ -427,10 +468,17 @@ type Heartbeat struct {
 	Busy         float64 // recent fraction of time spent in programs
 	MemoryBytes  uint64  // of the process
 	Packs        []PackProgress
-	Compiled     []Compilation // compile times for the runs whose packs it holds
-	Host         string        // repeated from Register, which a new leader has not seen
-	Slots        uint32        // likewise
-	Leaving      bool          // it has released all packs and is about to exit
+	Compiled     []Compilation    // compile times for the runs whose packs it holds
+	Host         string           // repeated from Register, which a new leader has not seen
+	Slots        uint32           // likewise
+	Leaving      bool             // it has released all packs and is about to exit
+	Warmups      []WarmupProgress // of the lockstep warmups that it drives
+}
+
+// WarmupProgress says how far the chains of a lockstep warmup agree.
+type WarmupProgress struct {
+	Run       RunID
+	Agreement float64 // the share of the parameters that pass the warmup's convergence test
 }
 
 // Compilation is how long a worker took to compile the program of a run.
@@ -452,7 +500,7 @@ func (m *Heartbeat) fields(c *codec) {
 		c.u64("Draws", &p.Draws)
 		c.u64("Divergences", &p.Divergences)
 	})
-	introduces := func() bool { return m.Host != "" || m.Slots > 0 || m.Leaving }
+	introduces := func() bool { return m.Host != "" || m.Slots > 0 || m.Leaving || len(m.Warmups) > 0 }
 	c.more(func() bool { return len(m.Compiled) > 0 || introduces() }, func(c *codec) {
 		list(c, "Compiled", &m.Compiled, maxLeases, func(c *codec, x *Compilation) {
 			c.run("Run", &x.Run)
@@ -462,6 +510,12 @@ func (m *Heartbeat) fields(c *codec) {
 			c.text("Host", &m.Host, 4*MaxToken)
 			c.u32("Slots", &m.Slots)
 			c.flag("Leaving", &m.Leaving)
+		})
+	})
+	c.more(func() bool { return len(m.Warmups) > 0 }, func(c *codec) {
+		list(c, "Warmups", &m.Warmups, maxLeases, func(c *codec, w *WarmupProgress) {
+			c.run("Run", &w.Run)
+			c.f64("Agreement", &w.Agreement)
 		})
 	})
 }

@@ -97,8 +97,12 @@ func sample(t Type) Message {
 		m.Deadline, m.Open = 0, 0
 	case *RunStatus:
 		m.TimingDependent, m.Late, m.Compile = false, nil, 0
+		m.Phase, m.Expected = "", 0
+	case *Status:
+		m.Phase = false
 	case *Heartbeat:
 		m.Compiled, m.Host, m.Slots, m.Leaving = nil, "", 0, false
+		m.Warmups = nil
 	case *LeaseReply:
 		m.Moved, m.Features = nil, nil
 	case *Register:
@@ -110,9 +114,9 @@ func sample(t Type) Message {
 	case *MoveReplicas:
 		m.Width = 1
 	case *Runs:
-		m.Details, m.People, m.Convergence, m.Stalls = false, false, false, false
+		m.Details, m.People, m.Convergence, m.Stalls, m.Phases = false, false, false, false, false
 	case *RunList:
-		m.Details, m.People, m.Convergence, m.Stalls = nil, nil, nil, nil
+		m.Details, m.People, m.Convergence, m.Stalls, m.Phases = nil, nil, nil, nil, nil
 	case *Workers:
 		m.Ended, m.About, m.Classes = false, false, false
 	case *WorkerList:
@@ -223,6 +227,16 @@ func TestGoldenBytes(t *testing.T) {
 	runs.Stalls, list.Stalls = true, []RunStall{{"r1", "no worker is registered"}}
 	check(52, runs, "-later-stalls")
 	check(53, list, "-later-stalls")
+
+	// The optional fields before these are empty.
+	request, status, beat := sample(50).(*Status), sample(51).(*RunStatus), sample(56).(*Heartbeat)
+	request.Phase, runs.Phases = true, true
+	status.Phase, status.Expected = "warmup, round 3", 2048
+	list.Stalls, list.Phases = nil, []RunPhase{{"r1", "warmup, round 3", 0}, {"r2", "", 20}}
+	beat.Warmups = []WarmupProgress{{"r1", 0.75}}
+	for _, m := range []Message{request, status, runs, list, beat} {
+		check(TypeOf(m), m, "-later-phase")
+	}
 }
 
 // TestFieldsOfLaterVersions checks that unknown fields at the end of a message are skipped, also after known optional
@@ -235,8 +249,8 @@ func TestFieldsOfLaterVersions(t *testing.T) {
 		skipped bool
 	}{
 		{sample(13), []byte{7}, true},
-		{register, []byte{0, 0, 0, 0, 7}, true}, // no Features
-		{later()[56], []byte{7, 7}, true},
+		{register, []byte{0, 0, 0, 0, 7}, true},       // no Features
+		{later()[56], []byte{0, 0, 0, 0, 7, 7}, true}, // no Warmups
 		{later()[42], []byte{7}, false},
 		{sample(20), []byte{7}, false},
 	} {

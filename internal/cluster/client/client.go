@@ -215,6 +215,7 @@ func (c *Client) List(ctx context.Context) (*transport.RunList, error) {
 	var reply *transport.RunList
 	var err error
 	for _, m := range []*transport.Runs{
+		{Details: true, People: true, Convergence: true, Stalls: true, Phases: true},
 		{Details: true, People: true, Convergence: true, Stalls: true}, {Details: true, People: true, Convergence: true},
 		{Details: true, People: true}, {Details: true}, {},
 	} {
@@ -286,6 +287,10 @@ func (c *Client) Page(ctx context.Context, change bool) (string, error) {
 
 // Status returns a run's status.
 func (c *Client) Status(ctx context.Context, run transport.RunID) (*transport.RunStatus, error) {
+	reply, err := ask[*transport.RunStatus](ctx, c, &transport.Status{Command: c.command(), Run: run, Phase: true}, replyTimeout)
+	if transport.KindOf(err) != transport.Corrupt { // older coordinators cannot decode the request
+		return reply, err
+	}
 	return ask[*transport.RunStatus](ctx, c, &transport.Status{Command: c.command(), Run: run}, replyTimeout)
 }
 

@@ -1,4 +1,4 @@
-// Package pace estimates the time that a warmup transition takes, for predicting the end of a run.
+// Package pace says how far a run has come, and estimates the time of a warmup transition, for predicting its end.
 //
 // The mean since the start is a poor predictor. It includes compilation, the barriers between the short first windows,
 // and trajectories from before the mass matrix was adapted. The estimate therefore skips the first transitions, and then

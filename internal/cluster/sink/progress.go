@@ -2,7 +2,10 @@ package sink
 
 import (
 	"math"
+	"os"
+	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -14,6 +17,11 @@ type Here struct {
 	Committed uint64  // draws over all chains
 	Target    uint64  // draws over all chains
 	Progress  float64 // completed fraction of warmup or, after warmup, of the draws; NaN if they cannot be read
+
+	// As in transport.RunStatus, for an active run that calls WriteStatus.
+	Phase       string
+	Expected    uint64
+	SecondsLeft float64
 }
 
 // Look returns the progress of the run in dir.
@@ -23,7 +31,7 @@ func Look(dir string) (*Here, error) {
 		return nil, err
 	}
 	s := &run.Settings
-	out := &Here{Run: run, State: transport.Stopped, Target: uint64(s.Chains) * uint64(s.Draws), Progress: math.NaN()}
+	out := &Here{Run: run, State: transport.Stopped, Target: uint64(s.Chains) * uint64(s.Draws), Progress: math.NaN(), SecondsLeft: math.NaN()}
 	if run.State == store.Done {
 		out.State, out.Committed, out.Progress = transport.Complete, out.Target, 1
 		return out, nil
@@ -49,5 +57,37 @@ func Look(dir string) (*Here, error) {
 	case run.State == store.Running && r.Live():
 		out.State = transport.Sampling
 	}
+	if !out.State.Ended() {
+		out.readStatus(dir)
+	}
 	return out, nil
+}
+
+// WriteStatus stores the part of an active local run's progress that Look cannot derive from its draws.
+func WriteStatus(dir string, s *transport.RunStatus) error {
+	text, err := transport.Encode(&transport.RunStatus{
+		Run: s.Run, State: s.State, Committed: s.Committed, Phase: s.Phase, Expected: s.Expected, SecondsLeft: s.SecondsLeft,
+	})
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, store.StatusFile), text, 0o644)
+}
+
+// readStatus adds what WriteStatus has stored. A file that is being written fails its checksum, and is ignored.
+func (h *Here) readStatus(dir string) {
+	text, err := os.ReadFile(filepath.Join(dir, store.StatusFile))
+	if err != nil {
+		return
+	}
+	m, _ := transport.Decode(text)
+	s, ok := m.(*transport.RunStatus)
+	if !ok || s.State.Ended() {
+		return
+	}
+	h.Phase, h.Expected, h.SecondsLeft = s.Phase, s.Expected, s.SecondsLeft
+	if s.State == transport.Sampling { // the directory may lag behind
+		h.State = s.State
+		h.Progress = pace.Drawn(s.Committed, s.Expected, h.Target)
+	}
 }

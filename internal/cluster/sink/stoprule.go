@@ -80,12 +80,15 @@ func (s *Sink) CheckStopRule(ctx context.Context, l View, run transport.RunID, d
 // due reports whether the rule is evaluated at its n-th opportunity: at each of the first few, then whenever the draws
 // have grown by a quarter. A check takes time proportional to the number of draws, so all checks together cost about
 // five times the last.
-func due(n uint64) bool {
+func due(n uint64) bool { return nextDue(n) == n }
+
+// nextDue returns the first opportunity from the n-th on that is due.
+func nextDue(n uint64) uint64 {
 	next := uint64(1)
 	for next < n {
 		next += max(1, next/4)
 	}
-	return next == n
+	return next
 }
 
 // maxCheckBytes bounds the draws that a check holds in memory when it reads more than one parameter.
@@ -120,6 +123,7 @@ func (j *ruleState) check(ctx context.Context, r Draws, m *transport.Manifest, a
 		}
 		if !x.Meet {
 			j.setFailed(c.parameter)
+			j.forecast.record(draws, x, bound)
 			return false, fmt.Sprintf("%s of %s %s", describeFailure(x, bound), c.name, after), nil
 		}
 		if !(rhat >= x.RHat) {
@@ -135,6 +139,7 @@ func (j *ruleState) check(ctx context.Context, r Draws, m *transport.Manifest, a
 	}
 	if ess < diag.ESSThreshold(target.ESS, chains, sizes) {
 		j.setFailed(slowest)
+		j.forecast.record(draws, diag.Figures{ESS: ess}, target)
 		return false, fmt.Sprintf("ESS of at most %.4g of %s %s", ess, slowest.name, after), nil
 	}
 	if allowsChance && rhat > diag.RHatThreshold(chains, len(all), rhats) {
@@ -215,7 +220,8 @@ func ruleParameters(schema *store.Schema) []parameter {
 
 // ruleState carries state from one check of a run's stop rule to the next.
 type ruleState struct {
-	indexes store.Indexes
+	indexes  store.Indexes
+	forecast forecast
 
 	mu     sync.Mutex // guards the field below
 	failed parameter  // the parameter that failed the last check

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -78,8 +79,8 @@ type Watcher interface {
 	Making(change int)
 	// Begun reports the chains of a newly leased pack. Only their Index and Status methods may be called.
 	Begun(chains []*chain.Chain)
-	// Round reports that a lockstep warmup has made a number of rounds, and how long the last one took.
-	Round(rounds int, took time.Duration)
+	// Round reports the progress of a lockstep warmup after a round, and how long that took.
+	Round(p lockstep.Progress, took time.Duration)
 }
 
 // Validate returns an error that joins all problems.

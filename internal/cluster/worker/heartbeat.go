@@ -73,6 +73,9 @@ func (w *worker) sendHeartbeats(ctx context.Context) error {
 			l.mu.Lock()
 			l.progress.Lease, l.progress.Uncommitted = l.LeaseRef, uint32(len(l.pending))
 			m.Packs = append(m.Packs, l.progress)
+			if l.progress.Block == 0 && l.agreement > 0 {
+				m.Warmups = append(m.Warmups, transport.WarmupProgress{Run: l.Run, Agreement: l.agreement})
+			}
 			l.mu.Unlock()
 		}
 		w.sendHeartbeat(ctx, m)

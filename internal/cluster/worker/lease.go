@@ -33,6 +33,7 @@ type lease struct {
 	lastProgress time.Time        // when a pending block was last committed or sent
 	waiting      bool             // nothing to sample until something changes
 	progress     transport.PackProgress
+	agreement    float64 // of the chains of a lockstep warmup that it drives
 	changed      chan struct{}
 }
 

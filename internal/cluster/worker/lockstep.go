@@ -53,9 +53,10 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 	decision, progress, err := r.program.WarmUp(l.ctx, chain.Ensemble{Chains: int(chains), Starts: r.job.Starts, OnRound: func(p lockstep.Progress) {
 		l.mu.Lock()
 		l.progress.Draws = uint64(p.Rounds)
+		l.agreement = p.Agreement
 		l.mu.Unlock()
 		if w.cfg.Watcher != nil {
-			w.cfg.Watcher.Round(p.Rounds, time.Since(last))
+			w.cfg.Watcher.Round(p, time.Since(last))
 		}
 		last = time.Now()
 	}}, d)

@@ -266,13 +266,30 @@ func TestLockstepSlow(t *testing.T) {
 	const gradient = time.Second
 	var took time.Duration
 	var rounds uint32
+	var phases []string
 	c := newLockstepRun(t).on(t, func(c *crew) { c.start(worker.Config{Slots: 4, GradientTime: gradient}, "a", "b", "c", "d") }, func(c *crew) {
 		begin := time.Now()
 		for k := uint64(1); c.logged("warmup ended") == 0; k++ {
 			time.Sleep(time.Second)
-			s, err := transport.Ask[*transport.RunStatus](c.ctx, c.client, &transport.Status{Command: transport.Command{Party: "watcher", Incarnation: 1, Sequence: k}, Run: c.run})
+			s, err := transport.Ask[*transport.RunStatus](c.ctx, c.client, &transport.Status{Command: transport.Command{Party: "watcher", Incarnation: 1, Sequence: k}, Run: c.run, Phase: k%2 == 0})
 			if err != nil || s.State == transport.Failed {
 				c.t.Fatal(s, err)
+			}
+			if k%2 == 1 && s.Phase != "" {
+				c.t.Fatal("an early client gets a field that it cannot decode")
+			}
+			list, err := transport.Ask[*transport.RunList](c.ctx, c.client, &transport.Runs{
+				Command: transport.Command{Party: "lister", Incarnation: 1, Sequence: k},
+				Details: true, People: true, Convergence: true, Stalls: true, Phases: true,
+			})
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			if s.Phase != "" && c.logged("warmup ended") == 0 {
+				phases = append(phases, list.Phase(c.run).Text)
+				if list.Details[0].Progress != 0 || s.SecondsLeft > 0 {
+					c.t.Fatalf("%s: a share of %v is done, and %v s are left", s.Phase, list.Details[0].Progress, s.SecondsLeft)
+				}
 			}
 			if s.Windows == 0 {
 				rounds = max(rounds, s.Window)
@@ -280,6 +297,11 @@ func TestLockstepSlow(t *testing.T) {
 		}
 		took = time.Since(begin)
 	})
+	var round, agreement int
+	_, err := fmt.Sscanf(phases[len(phases)-1], "warmup, round %d, %d %% agreement", &round, &agreement)
+	if err != nil || agreement < 50 || strings.Contains(phases[0], "agreement") {
+		t.Errorf("the chains should agree at the end, and not at the start: %q", phases)
+	}
 	var all, gradients int
 	_, line, _ := strings.Cut(c.log.String(), " rounds=")
 	if _, err := fmt.Sscanf(line, "%d gradients=%d", &all, &gradients); err != nil {

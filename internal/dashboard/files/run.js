@@ -1,4 +1,5 @@
 // One run: whether it converges, what it draws, and who makes it.
+import { aboutList, drawsProgress } from './about.js';
 import { plotWidth } from './axes.js';
 import { SERIES, chart, picture } from './charts.js';
 import { chains } from './chains.js';
@@ -43,6 +44,7 @@ export function run(main, id, trouble) {
   const figures = h('dl.figures');
   const notes = h('ul.notes');
 
+  const about = aboutList();
   const troubled = troubledNotes();
   const warmup = warmupCard();
   const losses = lossCard();
@@ -84,7 +86,7 @@ export function run(main, id, trouble) {
   const densityCard = card('Density', 'half', density, h('p.about', {}, 'The dot is the median, and the bar the 90 % credible interval.'), energyPart);
   const grid = h('div.grid', {}, warmup.element, losses.element, rhatCard, essCard, parametersCard, drawsCard, pairsCard, densityCard, chainsCard, makers);
   const all = h('div', { hidden: true },
-    h('div.headline.run', {}, h('div', {}, title, badge), buttons), h('div.progress', {}, bar, far), figures, notes, troubled.element, grid);
+    h('div.headline.run', {}, h('div', {}, title, badge), buttons), h('div.progress', {}, bar, far), about.element, figures, notes, troubled.element, grid);
   main.append(waiting, all);
 
   /** Has the draws of a parameter shown. @param {string} name */
@@ -175,11 +177,12 @@ export function run(main, id, trouble) {
     badge.className = badgeOf(r).classes;
     say(badge, badgeOf(r).text);
     const part = r.part || 0;
-    bar.hidden = Boolean(r.fit) && !r.ended; // a fit ends when its loss settles
+    bar.hidden = Boolean(r.fit || r.phase) && !r.ended; // a fit ends when its loss settles
     bar.firstElementChild.style.width = 100 * Math.min(1, part) + '%';
     bar.setAttribute('aria-valuenow', String(Math.floor(100 * part)));
-    const made = r.fit && !r.committed ? '' : `${whole(r.committed)} of ${whole(r.target)} draws`;
-    say(far, [r.warmup ? warmupProgress(r.warmup) : made, r.seconds ? duration(r.seconds) : '', r.left && !r.ended && !r.fit ? `${r.warmup ? 'up to' : 'about'} ${duration(r.left)} left` : '', r.by && 'by ' + r.by].filter(Boolean).join(' · '));
+    const made = (r.fit || r.phase) && !r.committed ? '' : drawsProgress(r);
+    say(far, [r.warmup ? warmupProgress(r.warmup) : made, r.seconds ? duration(r.seconds) : '', r.left && !r.ended && !r.fit ? `${r.warmup && !r.expected ? 'up to' : 'about'} ${duration(r.left)} left` : '', r.by && 'by ' + r.by].filter(Boolean).join(' · '));
+    about.show(r);
     orders(r);
     arrange(r);
     list(figures, tiles(r), ([name]) => name, ([name]) => h('div', {}, h('dt', {}, name), h('dd')), (e, [, text, tone]) => {
@@ -298,7 +301,7 @@ export function run(main, id, trouble) {
     overview(o) {
       may = o.you.change;
       const line = o.runs.find((/** @type {any} */ r) => r.id === id);
-      if (now && line) document.title = `${line.ended || line.fit ? badgeOf(line).text : percent(line.progress)} · ${now.name || id} · drey`;
+      if (now && line) document.title = `${line.ended || line.fit || line.phase ? badgeOf(line).text : percent(line.progress)} · ${now.name || id} · drey`;
     },
     close() {
       updates();

@@ -22,9 +22,10 @@ const TONES = { converged: 'good', 'not converged': 'bad', divergences: 'doubtfu
 
 /**
  * Returns the text and the classes of a run's badge. Only a run that has converged is green.
- * @param {{state: string, verdict: string, fit: unknown}} run
+ * @param {{state: string, verdict: string, fit: unknown, phase?: string}} run
  */
-export function badgeOf({ state, verdict, fit }) {
+export function badgeOf({ state, verdict, fit, phase }) {
+  if (phase) return { text: phase, classes: 'badge busy' };
   if (state !== 'done') return { text: fit && state === 'warmup' ? 'fitting' : state, classes: 'badge ' + state };
   return { text: verdict && verdict !== 'converged' ? 'done, ' + verdict : 'done', classes: 'badge done ' + (TONES[verdict] || '') };
 }

@@ -26,13 +26,23 @@ func (e *ensemble) converged() bool {
 	if lag < 2 || lag*e.Chains < minRecentDraws || !e.accepts() || !e.spans() {
 		return false
 	}
-	critical := studentSquare(e.Chains-1, driftLevel/2/float64(2*(1+e.Dim)))
+	critical := e.driftThreshold()
 	for k := range 1 + e.Dim { // the log density and the position
-		if !(e.memory(k) < maxMemory+1/math.Sqrt(float64(e.Chains))) || e.drifts(k, critical) {
+		if !e.stationary(k, critical) {
 			return false
 		}
 	}
 	return true
+}
+
+// driftThreshold returns the critical value of drifts, corrected for the number of tests.
+func (e *ensemble) driftThreshold() float64 {
+	return studentSquare(e.Chains-1, driftLevel/2/float64(2*(1+e.Dim)))
+}
+
+// stationary reports whether element k has forgotten its past, and no longer drifts.
+func (e *ensemble) stationary(k int, critical float64) bool {
+	return e.memory(k) < maxMemory+1/math.Sqrt(float64(e.Chains)) && !e.drifts(k, critical)
 }
 
 // accepts reports whether the step size has come down far enough.

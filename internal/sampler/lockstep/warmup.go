@@ -35,6 +35,7 @@ type Progress struct {
 	Rounds       int
 	Gradients    int // sequential ones, given a core for each chain
 	AllGradients int
+	Agreement    float64 // from 0 to 1, for display: see ensemble.agreement
 }
 
 type warmup struct {
@@ -131,7 +132,9 @@ func (e *ensemble) converge() (smooth bool, err error) {
 		if err := e.advance(); err != nil {
 			return false, err
 		}
+		e.Agreement = e.agreement()
 	}
+	e.Agreement = 1
 	if !slices.ContainsFunc(e.recent(e.lag()), func(r roundRecord) bool { return r.trouble+r.rough > 0 }) {
 		return true, nil
 	}

@@ -10,6 +10,7 @@ type StatusJSON struct {
 	Run         transport.RunID  `json:"run"`
 	Name        string           `json:"name"`
 	State       string           `json:"state"`
+	Phase       string           `json:"phase,omitempty"`
 	Text        string           `json:"text"`
 	Share       float64          `json:"share"`
 	Error       string           `json:"error,omitempty"`
@@ -19,6 +20,7 @@ type StatusJSON struct {
 	Transitions uint64           `json:"warmup_transitions"`
 	Committed   uint64           `json:"committed"`
 	Target      uint64           `json:"target"`
+	Expected    uint64           `json:"expected,omitempty"`
 	Seconds     store.Float      `json:"seconds"`
 	Compile     store.Float      `json:"compile_seconds"`
 	Warmup      store.Float      `json:"warmup_seconds"`
@@ -104,7 +106,7 @@ func NewStatusJSON(c Run) StatusJSON {
 	s := c.Status
 	out := StatusJSON{
 		Run: s.Run, Name: s.Name, State: s.State.String(), Text: Line(c), Share: c.Share(), Error: s.Error, Notice: s.Notice, Window: s.Window, Windows: s.Windows,
-		Transitions: s.Transitions, Committed: s.Committed, Target: s.Target,
+		Transitions: s.Transitions, Committed: s.Committed, Target: s.Target, Phase: phaseOf(s), Expected: s.Expected,
 		Seconds: store.Float(s.Seconds), Compile: store.Float(s.Compile), Warmup: store.Float(s.Warmup), Sampling: store.Float(s.Sampling),
 		SecondsLeft: store.Float(s.SecondsLeft), ESSRate: store.Float(s.ESSRate), NestedRHat: store.Float(s.NestedRHat),
 		Leapfrogs: s.Leapfrogs, Divergences: s.Divergences,

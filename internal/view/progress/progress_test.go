@@ -121,3 +121,20 @@ func TestRounds(t *testing.T) {
 		}
 	}
 }
+
+// TestUnknownLength checks that a phase replaces the counts, and that draws count towards the expected end.
+func TestUnknownLength(t *testing.T) {
+	r := clusterRun(4)
+	r.Status.Committed, r.Status.Expected, r.Status.Target = 500, 1000, 64000
+	if line := progress.Line(r); !strings.Contains(line, "500/~1000 draws") || r.Share() != 0.5 {
+		t.Errorf("a share of %v: %q", r.Share(), line)
+	}
+	r.Status.Committed = 1100
+	if r.Share() >= 1 {
+		t.Errorf("a share of %v while the rule is checked", r.Share())
+	}
+	r.Status.Committed, r.Status.Phase = 0, "warmup, round 17, 80 % agreement"
+	if line := progress.Line(r); !strings.Contains(line, r.Status.Phase) || strings.Contains(line, "draws") {
+		t.Errorf("the line is %q", line)
+	}
+}

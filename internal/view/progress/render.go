@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/drey-sampler/drey/internal/cluster/pace"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -30,7 +31,7 @@ func (r *Run) Share() float64 {
 	if r.isLocal() {
 		return r.Progress.Share()
 	}
-	return float64(r.Status.Committed) / float64(max(1, r.Status.Target))
+	return pace.Drawn(r.Status.Committed, r.Status.Expected, r.Status.Target)
 }
 
 // Worst returns the largest R-hat and the smallest ESS of a mean, or NaN while they are unknown.
@@ -61,7 +62,9 @@ func Render(r Run, columns, rows int) []string {
 		say(divergenceRows(s)...)
 		say(suspectRows(s)...)
 		say(lateRows(s)...)
-		lines = append(lines, chainRows(&r, rows-len(lines))...)
+		if phaseOf(s) == "" { // otherwise the chains have no progress of their own
+			lines = append(lines, chainRows(&r, rows-len(lines))...)
+		}
 	}
 	lines = lines[:max(0, min(len(lines), rows))]
 	for i := range lines {
@@ -105,28 +108,53 @@ func headline(r *Run) string {
 	if r.Fit != nil {
 		return fitLine(r)
 	}
-	inRounds := s.State == transport.Warming && s.Windows == 0 && s.Window > 0
-	if r.isLocal() && inRounds {
-		out = fmt.Sprintf("%s: round %d, %s, %s", s.State, s.Window, summary.Count(len(r.Shares), "chain"), formatDuration(seconds(s.Seconds)))
-	} else if r.isLocal() { // the start message has already named it
-		out = fmt.Sprintf("%s: %.0f %% of %s, %s, %s", s.State, math.Floor(100*r.Share()), summary.Count(len(r.Shares), "chain"), summary.Count(int64(s.Divergences), "divergence"), formatDuration(seconds(s.Seconds)))
-	} else {
-		name := string(s.Run)
-		if s.Name != "" && !strings.HasPrefix(name, s.Name+"-") {
-			name = fmt.Sprintf("%s (%s)", s.Name, s.Run)
-		}
-		phase, part := s.State.String(), r.Share()
+	phase, elapsed := phaseOf(s), formatDuration(seconds(s.Seconds))
+	chains := summary.Count(len(r.Shares), "chain")
+	switch {
+	case r.isLocal() && phase != "": // the start message has already named a local run
+		out = fmt.Sprintf("%s: %s, %s", phase, chains, elapsed)
+	case r.isLocal():
+		divergences := summary.Count(int64(s.Divergences), "divergence")
+		out = fmt.Sprintf("%s: %.0f %% of %s, %s, %s", s.State, math.Floor(100*r.Share()), chains, divergences, elapsed)
+	case phase != "":
+		out = fmt.Sprintf("%s: %s, %s", title(s), phase, elapsed)
+	default:
+		state, part := s.State.String(), r.Share()
 		if s.State == transport.Warming && s.Windows > 0 {
-			phase, part = fmt.Sprintf("%s, block %d of %d", phase, s.Window+1, s.Windows), float64(s.Window)/float64(s.Windows)
-		} else if inRounds {
-			phase = fmt.Sprintf("%s, round %d", phase, s.Window)
+			state, part = fmt.Sprintf("%s, block %d of %d", state, s.Window+1, s.Windows), float64(s.Window)/float64(s.Windows)
 		}
-		out = fmt.Sprintf("%s: %s  %s %d/%d draws, %s", name, phase, bar(part, barWidth), s.Committed, s.Target, formatDuration(seconds(s.Seconds)))
+		draws, mark := goal(s)
+		out = fmt.Sprintf("%s: %s  %s %d/%s%d draws, %s", title(s), state, bar(part, barWidth), s.Committed, mark, draws, elapsed)
 	}
 	if s.SecondsLeft > 0 && !s.State.Ended() { // a stop rule is checked only periodically, and may already hold
 		out += fmt.Sprintf(", %s left", formatDuration(seconds(s.SecondsLeft)))
 	}
 	return out
+}
+
+// title names a cluster's run.
+func title(s *transport.RunStatus) string {
+	if s.Name != "" && !strings.HasPrefix(string(s.Run), s.Name+"-") {
+		return fmt.Sprintf("%s (%s)", s.Name, s.Run)
+	}
+	return string(s.Run)
+}
+
+// phaseOf returns a status's Phase. Earlier coordinators send only the round of a lockstep warmup.
+func phaseOf(s *transport.RunStatus) string {
+	inRounds := s.State == transport.Warming && s.Windows == 0 && s.Window > 0
+	if s.Phase == "" && inRounds {
+		return pace.LockstepPhase(s.Window, 0)
+	}
+	return s.Phase
+}
+
+// goal returns the draws with which a run will end, and "~" if that is an estimate.
+func goal(s *transport.RunStatus) (draws uint64, mark string) {
+	if s.Expected > 0 && s.Expected < s.Target {
+		return max(s.Expected, s.Committed), "~"
+	}
+	return s.Target, ""
 }
 
 // fitLine formats the progress of a variational fit, whose time to convergence is unknown.
@@ -154,6 +182,9 @@ func seconds(x float64) time.Duration {
 // totals formats the run's known diagnostics and rates in one line.
 func totals(r *Run) string {
 	s := r.Status
+	if phaseOf(s) != "" && s.Committed == 0 { // its work is counted when it ends
+		return ""
+	}
 	var parts []string
 	say := func(name string, x float64, write func(float64) string) {
 		if !math.IsNaN(x) {
@@ -166,7 +197,8 @@ func totals(r *Run) string {
 	say("ESS", ess, withSIPrefix)
 	say("ESS/s", s.ESSRate, withSIPrefix)
 	if r.isLocal() && s.Committed > 0 {
-		parts = append(parts, fmt.Sprintf("draws %s/%s", withSIPrefix(float64(s.Committed)), withSIPrefix(float64(s.Target))))
+		draws, mark := goal(s)
+		parts = append(parts, fmt.Sprintf("draws %s/%s%s", withSIPrefix(float64(s.Committed)), mark, withSIPrefix(float64(draws))))
 	}
 	if s.Sampling > 0 {
 		say("draws/s", float64(s.Committed)/s.Sampling, withSIPrefix)

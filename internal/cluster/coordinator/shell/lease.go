@@ -415,7 +415,7 @@ func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 		if beat, ok := m.(*transport.Heartbeat); ok {
 			d.workers.update(beat.Worker, func(i *workerInfo) {
 				i.rate, i.left, i.pressing = beat.LeapfrogRate, beat.Leaving, pressingRuns(beat, i.memory)
-				i.packs, i.compiled = beat.Packs, beat.Compiled
+				i.packs, i.compiled, i.warmups = beat.Packs, beat.Compiled, beat.Warmups
 				if beat.Slots > 0 { // older workers report this only when they register
 					i.host, i.slots = beat.Host, beat.Slots
 				}

@@ -37,6 +37,7 @@ type workerInfo struct {
 	lastSeen time.Time
 	packs    []transport.PackProgress     // at its last heartbeat
 	compiled []transport.Compilation      // likewise
+	warmups  []transport.WarmupProgress   // likewise
 	rows     map[transport.RunID]heldRows // its data shards, for runs with data-parallel passes
 }
 
@@ -75,6 +76,18 @@ func (r *registry) rounds(run transport.RunID, state *coordinator.RunState) (n u
 		}
 	}
 	return n
+}
+
+// agreement returns how far the chains of a run's lockstep warmup agree, or 0 if that is unknown.
+func (r *registry) agreement(run transport.RunID, state *coordinator.RunState) (share float64) {
+	for _, l := range state.Packs[0].Leases {
+		for _, w := range r.info(l.Worker).warmups {
+			if w.Run == run {
+				share = max(share, w.Agreement)
+			}
+		}
+	}
+	return share
 }
 
 // describe names a worker and its machine.

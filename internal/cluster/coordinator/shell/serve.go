@@ -98,7 +98,7 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 		out, err := r.proposer.propose(ctx, &coordinator.Drain{Worker: coordinator.WorkerID(m.Worker)})
 		return done(out, err, transport.NoRun)
 	case *transport.Status:
-		return r.status.runStatus(ctx, m.Run)
+		return r.status.answer(ctx, m)
 	case *transport.Runs:
 		return r.status.list(ctx, m)
 	case *transport.Workers:

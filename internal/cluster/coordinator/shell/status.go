@@ -107,15 +107,7 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 			d.out.log.Warn("failed to compute a run's diagnostics", "run", string(run), "reason", err.Error())
 		}
 	}
-	perTransition := d.live.observe(out, &state)
-	if out.SecondsLeft = secondsLeft(out, s.manifest); p.Leases == 0 { // nobody works on it
-		out.SecondsLeft = math.NaN()
-	} else if out.State == transport.Warming {
-		out.SecondsLeft = secondsLeftInWarmup(out, &state, s.manifest.Thin, perTransition)
-	}
-	if rounds > 0 {
-		out.Window, out.Windows, out.SecondsLeft = rounds, 0, math.NaN()
-	}
+	d.forecast(out, s.manifest, &state, p.Leases > 0)
 	return out, nil
 }
 
@@ -129,40 +121,6 @@ func leaseStatuses(run transport.RunID, state *coordinator.RunState, most uint32
 		out = append(out, l)
 	}
 	return out
-}
-
-// secondsLeft extrapolates from the sampling rate so far to when a run will have all its draws or, if R-hat already
-// meets the stop rule, the required effective sample size.
-func secondsLeft(s *transport.RunStatus, m *transport.Manifest) float64 {
-	if s.State.Ended() || s.Committed == 0 || s.Sampling == 0 {
-		return math.NaN()
-	}
-	if s.Committed < min(uint64(m.Chains)*uint64(m.Block)/2, s.Target/10) { // most of the work so far is in uncommitted blocks
-		return math.NaN()
-	}
-	left := s.Sampling / float64(s.Committed) * float64(s.Target-min(s.Committed, s.Target))
-	if m.Stop.Every == 0 || m.Stop.ESS == 0 || !(s.ESSRate > 0) {
-		return left
-	}
-	for _, p := range s.Parameters {
-		if m.Stop.RHat > 0 && p.RHat > m.Stop.RHat { // R-hat is NaN for a constant or NaN parameter, which never blocks the rule
-			return left
-		}
-	}
-	return min(left, max(0, m.Stop.ESS/s.ESSRate-s.Sampling))
-}
-
-// secondsLeftInWarmup estimates when a run that is still in warmup will finish. recent is the time in which all packs
-// have lately made a transition, or NaN. Without it, the mean since the start is used once a pack has draws, since packs
-// that wait for a worker keep the run in warmup.
-func secondsLeftInWarmup(status *transport.RunStatus, s *coordinator.RunState, thin uint32, recent float64) float64 {
-	warmed, warmup, drawn := countTransitions(s)
-	drawn, draws := drawn*uint64(thin), uint64(len(s.Packs))*s.Draws*uint64(thin)
-	left := float64(warmup - warmed + draws - drawn)
-	if took := status.Warmup - status.Compile; math.IsNaN(recent) && drawn > 0 && took > 0 {
-		return took / float64(warmed+drawn) * left
-	}
-	return recent / float64(len(s.Packs)) * left
 }
 
 // progressState returns a run's state as clients see it.
@@ -250,11 +208,15 @@ func (d *statusService) list(ctx context.Context, request *transport.Runs) (tran
 		}
 		if details {
 			out.Details = append(out.Details, transport.RunDetails{
-				Model: strings.ToValidUTF8(about.Model[:min(len(about.Model), transport.MaxName)], ""), Progress: fractionDone(&state), Workers: holders(&state), Bytes: d.sink.Size(line.Run) + inputBytes(s),
+				Model:    strings.ToValidUTF8(about.Model[:min(len(about.Model), transport.MaxName)], ""),
+				Progress: d.progress(&line, s.manifest, &state), Workers: holders(&state), Bytes: d.sink.Size(line.Run) + inputBytes(s),
 			})
 		}
 	}
 	if people && request.Convergence {
+		if request.Phases {
+			out.Phases = d.live.phases(out.Runs)
+		}
 		if out.Convergence = d.convergenceOf(ctx, out.Runs); request.Stalls {
 			out.Stalls = d.stalls.list(out.Runs)
 		}

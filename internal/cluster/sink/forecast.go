@@ -1,0 +1,58 @@
+package sink
+
+import (
+	"cmp"
+	"math"
+	"sync/atomic"
+
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// This file predicts when a stop rule will hold, for displays of progress. No decision depends on it.
+
+// guessedDrawsPerESS is a typical number of draws per effective draw. It serves until a run has an estimate of its own.
+const guessedDrawsPerESS = 3
+
+// forecast is what the latest failed check of a stop rule implies.
+type forecast struct {
+	needed atomic.Uint64 // draws per chain; 0 before the first
+}
+
+// record extrapolates from diagnostics that miss a bound after some draws per chain. In stationary chains the ESS grows in
+// proportion to the draws, and R-hat − 1 falls with their inverse. A diagnostic that is NaN is ignored.
+func (f *forecast) record(draws int, x diag.Figures, bound diag.Bound) {
+	factor := 1.0
+	for _, ratio := range []float64{bound.ESS / x.ESS, (x.RHat - 1) / (bound.RHat - 1)} {
+		if ratio > factor {
+			factor = ratio
+		}
+	}
+	f.needed.Store(uint64(min(factor*float64(draws), math.MaxUint32)) + 1)
+}
+
+// ExpectedDraws returns transport.RunStatus.Expected for a status that Describe has filled in.
+func (s *Sink) ExpectedDraws(m *transport.Manifest, status *transport.RunStatus) uint64 {
+	if m.Stop.Every == 0 || status.State.Ended() || status.State == transport.Stopping {
+		return 0
+	}
+	chains := float64(m.Chains)
+	drawn := float64(status.Committed) / chains
+	bound := thresholds(&m.Stop, int(m.Chains))
+	needed := float64(s.ruleState(status.Run).forecast.needed.Load())
+	if _, ess := status.Worst(); ess > 0 { // a check ends at the first parameter that fails, which need not be the slowest
+		needed = max(needed, drawn*bound.ESS/ess)
+	}
+	if needed == 0 {
+		needed = guessedDrawsPerESS * cmp.Or(bound.ESS, diag.MinESS(int(m.Chains))) / chains
+	}
+	needed = max(needed, drawn, leastWork(m, minTransitions)/transitions(m, 1))
+	needed = min(needed, float64(status.Target)/chains)
+	return min(nextCheck(m, uint64(math.Ceil(needed)))*uint64(m.Chains), status.Target)
+}
+
+// nextCheck returns the draws per chain at the first check of a run's rule that has at least the given number.
+func nextCheck(m *transport.Manifest, draws uint64) uint64 {
+	interval := uint64(m.Block) * uint64(m.Stop.Every)
+	return interval * nextDue((draws+interval-1)/interval)
+}
