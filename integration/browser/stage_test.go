@@ -48,7 +48,10 @@ func (s *stage) Detail(_ context.Context, id transport.RunID) (*dashboard.RunDet
 	}
 	s.history.Record(out, s.chains)
 	events := []dashboard.Event{{At: n, Text: s.name, Detail: s.name, Party: transport.PartyID(s.name)}}
-	return &dashboard.RunDetail{Status: out, Chains: s.chains, Part: 0.5, Actions: []string{dashboard.Stop}, History: &s.history, Events: events, Advice: []string{s.name}}, nil
+	return &dashboard.RunDetail{
+		Status: out, Chains: s.chains, Part: 0.5, Actions: []string{dashboard.Stop}, History: &s.history, Events: events, Advice: []string{s.name},
+		About: dashboard.About{Model: s.name + " model", Data: s.name + " data", Plan: s.name + " plan"},
+	}, nil
 }
 
 func (s *stage) Draws(transport.RunID) (*store.Reader, error) {
@@ -83,6 +86,9 @@ func TestNamesAreText(t *testing.T) {
 	p.click("tbody a", name)
 	p.sees("Parameters")
 	p.sees(name + "2")
+	for _, fact := range []string{" model", " data", " plan"} {
+		p.sees(name + fact)
+	}
 	p.click(".headline button", "Stop")
 	p.click("dialog button", "Stop")
 	p.sees("The request failed")

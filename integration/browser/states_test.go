@@ -261,6 +261,15 @@ func watch(t *testing.T, width int, dark bool, args ...string) (*tab, *process) 
 	return p, run
 }
 
+// TestStopRule checks that a run's page says what it is, and counts towards its stopping rule.
+func TestStopRule(t *testing.T) {
+	p, _ := watch(t, 390, false, "run", "eight-schools", "--chains", "2", "--thin", "100", "--draws", "100000000", "--stop-ess", "1000000")
+	p.sees("draws until the stopping rule is met")
+	p.sees("eight-schools, with 10 parameters")
+	p.expect(`[...document.querySelectorAll('.facts dt')].map((e) => e.innerText).join()`, "Model,Data,Plan,ID")
+	p.checkLegible(390)
+}
+
 // TestLocalProgress checks the pages of a fit and of a warmup while drey runs them. Neither ends by itself.
 func TestLocalProgress(t *testing.T) {
 	p, run := watch(t, 1440, false, "fit", "eight-schools", "--steps", "1000000000")

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -40,15 +41,33 @@ func (s *Sink) ExpectedDraws(m *transport.Manifest, status *transport.RunStatus)
 	drawn := float64(status.Committed) / chains
 	bound := thresholds(&m.Stop, int(m.Chains))
 	needed := float64(s.ruleState(status.Run).forecast.needed.Load())
+	checked := needed > 0                  // so it has done its least work
 	if _, ess := status.Worst(); ess > 0 { // a check ends at the first parameter that fails, which need not be the slowest
 		needed = max(needed, drawn*bound.ESS/ess)
 	}
 	if needed == 0 {
 		needed = guessedDrawsPerESS * cmp.Or(bound.ESS, diag.MinESS(int(m.Chains))) / chains
 	}
-	needed = max(needed, drawn, leastWork(m, minTransitions)/transitions(m, 1))
-	needed = min(needed, float64(status.Target)/chains)
+	if !checked {
+		needed = max(needed, leastDraws(m, status))
+	}
+	needed = min(max(needed, drawn), float64(status.Target)/chains)
 	return min(nextCheck(m, uint64(math.Ceil(needed)))*uint64(m.Chains), status.Target)
+}
+
+// leastDraws estimates the draws per chain in which a run does its least work.
+func leastDraws(m *transport.Manifest, status *transport.RunStatus) float64 {
+	steps := 0.0 // per transition
+	if run, err := store.ParseDescription(m.About); err == nil && countsSteps(m, &run) {
+		// A chain's leapfrog steps are scaled to the draws of the furthest one, which has whole blocks.
+		blocks := math.Ceil(float64(status.Committed) / float64(m.Chains) / float64(m.Block))
+		draws := max(1, blocks) * float64(m.Block)
+		for _, c := range status.Chains {
+			steps += float64(c.Leapfrogs) / draws / float64(len(status.Chains))
+		}
+	}
+	least := max(leastWork(m, minTransitions), leastWork(m, minGradients)/max(1, steps))
+	return least / transitions(m, 1)
 }
 
 // nextCheck returns the draws per chain at the first check of a run's rule that has at least the given number.

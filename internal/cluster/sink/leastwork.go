@@ -37,14 +37,19 @@ func transitions(m *transport.Manifest, draws uint64) float64 {
 	return float64(draws) * float64(m.Chains) * float64(max(1, m.Thin))
 }
 
-// explored reports whether the first draws of the chains took enough gradients. Centred effects may form a funnel,
-// whose neck chains reach only slowly, so with those each transition counts as one, unless a transport map has removed it.
-func explored(r Draws, m *transport.Manifest, draws uint64) (bool, error) {
-	least, schema := leastWork(m, minGradients), &r.Run().Schema
+// countsSteps reports whether the least work counts all gradients of a transition, and not just one. Centred effects may
+// form a funnel, whose neck chains reach only slowly, so with those it does not, unless a transport map has removed it.
+func countsSteps(m *transport.Manifest, run *store.Run) bool {
 	mapped := settings.TraitsOf(m.Kernel.Name).FitsMap &&
-		slices.ContainsFunc(r.Run().Files, func(f store.Input) bool { return f.Name == store.TransportFile })
-	centred := !mapped && slices.ContainsFunc(schema.Sites, func(s store.Site) bool { return s.Centred })
-	if enough := transitions(m, draws) >= least; enough || centred || !schema.SampleStats {
+		slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.TransportFile })
+	centred := !mapped && slices.ContainsFunc(run.Schema.Sites, func(s store.Site) bool { return s.Centred })
+	return !centred && run.Schema.SampleStats
+}
+
+// explored reports whether the first draws of the chains took enough gradients.
+func explored(r Draws, m *transport.Manifest, draws uint64) (bool, error) {
+	least := leastWork(m, minGradients)
+	if enough := transitions(m, draws) >= least; enough || !countsSteps(m, r.Run()) {
 		return enough, nil
 	}
 	steps, err := r.Statistic("n_steps")

@@ -28,6 +28,11 @@ func (d *statusService) answer(ctx context.Context, request *transport.Status) (
 func (d *statusService) forecast(s *transport.RunStatus, m *transport.Manifest, state *coordinator.RunState, leased bool) {
 	perTransition := d.live.observe(s, state)
 	s.Expected = d.sink.ExpectedDraws(m, s)
+	d.view(func(machine *coordinator.Machine) {
+		if extended, _ := machine.Extended(state.Run); extended && s.Expected > 0 { // it ignores its rule
+			s.Expected = s.Target
+		}
+	})
 	switch {
 	case s.State == transport.Warming && inLockstepWarmup(m, state):
 		s.Window, s.Windows = d.workers.rounds(s.Run, state), 0
