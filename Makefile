@@ -264,10 +264,15 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-test-versions: ## every combination of client, coordinator and worker from this version and the commit RELEASE
-	rm -rf bin/release && mkdir -p bin/release && git archive $(or $(RELEASE),6c5d99cf) | tar -x -C bin/release
-	cd bin/release && go build -o ../drey-release ./cmd/drey && rm -rf ../release
-	go run ./internal/dev/gotest -count=1 -v -run '^TestVersions' ./integration/cluster -release $(CURDIR)/bin/drey-release
+RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8
+RELEASED = $(RELEASE:%=bin/releases/%/drey)
+
+bin/releases/%/drey:
+	rm -rf $(@D) && mkdir -p $(@D)/source && git archive $* | tar -x -C $(@D)/source
+	cd $(@D)/source && go build -o ../drey ./cmd/drey && cd .. && rm -rf source
+
+test-versions: $(RELEASED) ## every combination of client, coordinator and worker from this version and each released commit, or RELEASE
+	go run ./internal/dev/gotest -count=1 -v -timeout 1h -run '^TestVersions' ./integration/cluster $(RELEASED:%=-release $(CURDIR)/%)
 
 soak: ## SCHEDULES (10,000) simulated fault schedules, then a cluster for SOAK whose workers are killed every 20 s
 	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run '^TestSchedules$$' ./integration/simulation -schedules $(or $(SCHEDULES),10000)

@@ -6,6 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -13,19 +15,33 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/executable"
 )
 
-var release = flag.String("release", "", "`path` of an earlier drey, for the tests of mixed versions: make test-versions")
+// releases holds the paths of earlier executables.
+var releases []string
 
-// versions returns the paths of the earlier drey and of this one.
-func versions(t *testing.T) map[string]string {
+func init() {
+	flag.Func("release", "`path` of an earlier drey, as COMMIT/drey; may be repeated: make test-versions", func(path string) error {
+		releases = append(releases, path)
+		return nil
+	})
+}
+
+// tooOld lists the releases that may refuse a default run of this version. The others must finish it.
+var tooOld = []string{"683cf81", "e72e729", "2abb160"}
+
+// forReleases runs a test for each release. It gets the commit, and the paths of the "old" drey and of this "new" one.
+func forReleases(t *testing.T, test func(t *testing.T, commit string, paths map[string]string)) {
 	t.Helper()
-	if *release == "" {
-		t.Skip("skipped: make test-versions builds the earlier release")
+	if len(releases) == 0 {
+		t.Skip("skipped: make test-versions builds the earlier releases")
 	}
-	path, err := executable.Drey()
+	own, err := executable.Drey()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return map[string]string{"old": *release, "new": path}
+	for _, path := range releases {
+		commit := filepath.Base(filepath.Dir(path))
+		t.Run(commit, func(t *testing.T) { test(t, commit, map[string]string{"old": path, "new": own}) })
+	}
 }
 
 // coordinatorOf starts a coordinator of some version, and returns its user.
@@ -36,45 +52,95 @@ func coordinatorOf(t *testing.T, path string) user {
 	return user{cluster: "nats://" + address}
 }
 
-// TestVersions submits runs with every combination of client, coordinator and worker. Each finishes, or is refused at
-// submission because of its worker. The runs get a transport map, NUTS and the lockstep kernel, where all parties have them.
+// versionRuns has the runs that each client submits. This version submits a Go model, a formula and a Stan program, each
+// with a transport map and without one, and runs of many chains.
+var versionRuns = map[string][]string{
+	"old": {
+		"eight-schools",
+		"linear-regression --chains 16",
+		"linear-regression --stop-ess 400",
+	},
+	"new": {
+		"eight-schools",
+		"linear-regression",
+		"y~x+(1|g) --data testdata/versions/groups.csv",
+		"y~x --data testdata/versions/groups.csv",
+		"testdata/versions/hierarchical.stan --data testdata/versions/schools.json",
+		"testdata/versions/pooled.stan --data testdata/versions/schools.json",
+		"eight-schools --chains auto",
+		"eight-schools --kernel split --chains 128 --stop-ess 400",
+		"linear-regression --chains 16 --stop-ess 400",
+	},
+}
+
+// TestVersions submits runs with every mixture of client, coordinator and worker. Each finishes, or is refused at
+// submission with a message about versions.
 func TestVersions(t *testing.T) {
-	paths := versions(t)
-	for _, pair := range [][2]string{{"old", "old"}, {"old", "new"}, {"new", "old"}, {"new", "new"}} {
-		t.Run(fmt.Sprintf("%s coordinator, %s worker", pair[0], pair[1]), func(t *testing.T) {
-			u := coordinatorOf(t, paths[pair[0]])
-			begin(t, exec.Command(paths[pair[1]], "worker", "--nats", u.cluster, "--slots", "2"))
-			await(t, "the worker is listed", func() bool { return strings.Contains(u.must(t, "workers", "--json"), `"worker"`) })
-			for client, path := range paths {
-				for _, more := range [][]string{{"eight-schools"}, {"linear-regression"}, {"linear-regression", "--chains", "16"}} {
-					run, said, err := u.runs(t, path, append([]string{"submit", "--seed", "1"}, more...)...)
-					if err != nil && strings.Contains(said, "is too old for this run") {
-						t.Logf("%s client %v: refused: %s", client, more, said)
-						continue
-					}
-					for _, args := range [][]string{{"watch", strings.TrimSpace(run)}, {"summary", strings.TrimSpace(run)}, {"ls"}} {
-						if err == nil {
-							_, said, err = u.runs(t, path, args...)
+	forReleases(t, func(t *testing.T, commit string, paths map[string]string) {
+		for _, c := range []struct {
+			coordinator, worker string
+			clients             []string
+		}{
+			{"old", "old", []string{"new"}},
+			{"old", "new", []string{"new", "old"}},
+			{"new", "old", []string{"new", "old"}},
+			{"new", "new", []string{"old"}},
+		} {
+			t.Run(fmt.Sprintf("%s coordinator, %s worker", c.coordinator, c.worker), func(t *testing.T) {
+				u := coordinatorOf(t, paths[c.coordinator])
+				begin(t, exec.Command(paths[c.worker], "worker", "--nats", u.cluster, "--slots", "2"))
+				await(t, "the worker is listed", func() bool { return strings.Contains(u.must(t, "workers", "--json"), `"worker"`) })
+				for _, client := range c.clients {
+					for _, args := range versionRuns[client] {
+						switch refusal, err := u.finishes(t, paths[client], args); {
+						case err != nil:
+							t.Errorf("%s client, %s: %v", client, args, err)
+						case refusal == "":
+							t.Logf("%s client, %s: finished", client, args)
+						case slices.Contains(tooOld, commit):
+							t.Logf("%s client, %s: refused", client, args)
+						default:
+							t.Errorf("%s client, %s: %s", client, args, refusal)
 						}
 					}
-					if err != nil {
-						t.Fatalf("%s client %v: %v\n%s", client, more, err, said)
-					}
-					t.Logf("%s client %v: finished", client, more)
 				}
-			}
-		})
+			})
+		}
+	})
+}
+
+// finishes submits a run with the drey at a path, follows it and summarises it. refusal is the message if the cluster
+// is too old for it.
+func (u user) finishes(t *testing.T, path, args string) (refusal string, err error) {
+	out, said, err := u.runs(t, path, strings.Fields("submit --seed 1 "+args)...)
+	if err != nil && strings.Contains(said, "is too old for this run") {
+		return said, nil
 	}
+	run := strings.TrimSpace(out)
+	for _, command := range [][]string{{"watch", run}, {"summary", run}, {"ls"}} {
+		if err == nil {
+			_, said, err = u.runs(t, path, command...)
+		}
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w\n%s", err, said)
+	}
+	return "", nil
 }
 
 // TestVersionsMove checks that a run goes on when its coordinator moves it to a worker of the other version.
-func TestVersionsMove(t *testing.T) {
-	paths := versions(t)
+func TestVersionsMove(t *testing.T) { forReleases(t, moveBetweenVersions) }
+
+func moveBetweenVersions(t *testing.T, commit string, paths map[string]string) {
+	if slices.Contains(tooOld, commit) {
+		t.Log("moves are tested from 6c5d99cf on")
+		return
+	}
 	for from, to := range map[string]string{"new": "old", "old": "new"} {
 		t.Run(from+" to "+to, func(t *testing.T) {
 			u := coordinatorOf(t, paths[to])
 			first := begin(t, exec.Command(paths[from], "worker", "--nats", u.cluster, "--slots", "1"))
-			out, said, err := u.runs(t, *release, "submit", "eight-schools", "--seed", "1", "--chains", "8", "--draws", "20000")
+			out, said, err := u.runs(t, paths["old"], "submit", "eight-schools", "--seed", "1", "--chains", "8", "--draws", "20000")
 			if err != nil {
 				t.Fatal(err, said)
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -94,7 +95,7 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 	case err != nil:
 		return err
 	case last.State == transport.Failed:
-		return fmt.Errorf("run %s failed: %s", run, last.Error)
+		return remote.ExplainFailure(ctx, conn, fmt.Errorf("run %s failed: %s", run, last.Error))
 	case last.State == transport.Stopped && last.Committed == 0:
 		return fmt.Errorf("run %s was stopped without draws; to continue: %s resume %s", run, c.Name, run)
 	}

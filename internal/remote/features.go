@@ -1,13 +1,17 @@
 package remote
 
 import (
+	"context"
+	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -58,7 +62,7 @@ func (f fleet) check(j *job.Job, m *transport.Manifest) error {
 	if err != nil {
 		return err
 	}
-	return f.supports(feature.Needs(string(j.Config.Kernel), &about.Schema), m.Engine)
+	return f.supports(feature.Needs(string(j.Config.Kernel), &about), m.Engine)
 }
 
 // supports returns an error if a run would go to a worker that lacks a feature, or could go to no other. A coordinator
@@ -75,4 +79,20 @@ func (f fleet) supports(needs []string, engine string) (err error) {
 		}
 	}
 	return err
+}
+
+// ExplainFailure adds to the error of a failed run that a worker has another version of drey, if one has. Features cover
+// only the differences that are known, and an old worker cannot tell a newer program from a damaged one.
+func ExplainFailure(ctx context.Context, conn *client.Client, failure error) error {
+	workers, err := conn.Workers(ctx)
+	if err != nil {
+		return failure
+	}
+	for _, w := range workers {
+		if !w.Lost() && !feature.HasVersion(w.Class, build.Drey()) {
+			return fmt.Errorf("%w\nthe worker %s (%s) has another version of drey than this one, %s: "+
+				"if the model runs locally, use one version everywhere", failure, w.Worker, w.Class, build.Drey())
+		}
+	}
+	return failure
 }

@@ -194,6 +194,9 @@ func (c *Client) Submit(ctx context.Context, m *transport.Manifest, name string,
 		return "", err
 	}
 	reply, err := ask[*transport.Submitted](ctx, c, request, replyTimeout)
+	if transport.KindOf(err) == transport.Corrupt { // it cannot decode what this version has encoded
+		return "", fmt.Errorf("the coordinator is too old for this run (%w). Upgrade it, or submit with its version of drey", err)
+	}
 	if err != nil {
 		return "", err
 	}

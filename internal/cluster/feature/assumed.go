@@ -27,6 +27,12 @@ func Assumed(class string) []string {
 	return append(out, named(Statistic, halvingStatistics)...)
 }
 
+// implied reports whether a feature is one that releases had before it got a name, given those that they announce.
+// Transport maps came with the halving of steps, in 6c5d99cf.
+func implied(feature string, has []string) bool {
+	return feature == TransportMaps && slices.Contains(has, Statistic("halved_steps"))
+}
+
 // Lockstep returns the features that came with the lockstep kernel, shortly before workers announced any.
 func Lockstep() []string { return append(named(Statistic, lockstepStatistics), Kernel("lockstep")) }
 

@@ -15,6 +15,9 @@ import (
 // CompactCheckpoints is the ability to read checkpoints of version chain.CompactVersion.
 const CompactCheckpoints = "checkpoint 4"
 
+// TransportMaps is the ability to run a log density that also returns the log Jacobian of a transport map.
+const TransportMaps = "transport maps"
+
 // Kernel returns the feature of sampling with a kernel.
 func Kernel(name string) string { return "kernel " + name }
 
@@ -25,7 +28,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints}
+	out := []string{CompactCheckpoints, TransportMaps}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}
@@ -35,11 +38,14 @@ var own = sync.OnceValue(func() []string {
 	return slices.Clip(out)
 })
 
-// Needs returns the features that a worker needs for a run with a kernel and a schema. It omits those that this version
-// does not know, since it cannot tell how they are named.
-func Needs(kernel string, schema *store.Schema) []string {
+// Needs returns the features that a worker needs for a run with a kernel and a description. It omits those that this
+// version does not know, since it cannot tell how they are named.
+func Needs(kernel string, run *store.Run) []string {
 	out := []string{Kernel(kernel)}
-	for _, s := range schema.Stats {
+	if slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.TransportFile }) {
+		out = append(out, TransportMaps)
+	}
+	for _, s := range run.Schema.Stats {
 		out = append(out, Statistic(s.Name))
 	}
 	return slices.DeleteFunc(out, func(f string) bool { return !slices.Contains(Own(), f) })
@@ -47,7 +53,9 @@ func Needs(kernel string, schema *store.Schema) []string {
 
 // Missing returns the needed features that are not among those given.
 func Missing(needs, has []string) []string {
-	return slices.DeleteFunc(slices.Clone(needs), func(f string) bool { return slices.Contains(has, f) })
+	return slices.DeleteFunc(slices.Clone(needs), func(f string) bool {
+		return slices.Contains(has, f) || implied(f, has)
+	})
 }
 
 // HasVersion reports whether a replay class is that of a version of drey.

@@ -19,9 +19,21 @@ func TestMissing(t *testing.T) {
 		{"lockstep", Assumed("wasm drey-wasm-4 (devel c5f0a171dfb0f399)"), []string{"kernel lockstep"}},
 		{"nuts", Assumed("wasm drey-wasm-4 (devel 36690d3897acdccb)"), []string{"statistic halved_steps"}},
 	} {
-		if got := Missing(Needs(c.kernel, halving), c.has); !slices.Equal(got, c.want) {
+		if got := Missing(Needs(c.kernel, &store.Run{Schema: *halving}), c.has); !slices.Equal(got, c.want) {
 			t.Errorf("%s on %q: %q are missing, want %q", c.kernel, c.has, got, c.want)
 		}
+	}
+}
+
+// TestTransportMaps checks that a mapped run is kept from 2abb160, but not from later releases, which do not name the
+// feature either.
+func TestTransportMaps(t *testing.T) {
+	needs := Needs("split", &store.Run{Files: []store.Input{{Name: store.TransportFile}}})
+	if got := Missing(needs, Assumed("wasm drey-wasm-4 (devel 36690d3897acdccb)")); !slices.Equal(got, []string{TransportMaps}) {
+		t.Errorf("2abb160 lacks %q", got)
+	}
+	if got := Missing(needs, Assumed("wasm drey-wasm-4 (devel c5f0a171dfb0f399)")); len(got) > 0 {
+		t.Errorf("6c5d99cf lacks %q", got)
 	}
 }
 

@@ -65,7 +65,7 @@ func newSubmission(m *transport.Submit, manifest *transport.Manifest) *submissio
 	if about.Plan != nil {
 		cores = uint64(max(1, about.Plan.Facts.Parts))
 	}
-	return &submission{m, manifest, by, about.Priority.Share(), cores, about.Versions.Drey, feature.Needs(manifest.Kernel.Name, &about.Schema)}
+	return &submission{m, manifest, by, about.Priority.Share(), cores, about.Versions.Drey, feature.Needs(manifest.Kernel.Name, &about)}
 }
 
 // submission returns a run's submission, or a NotFound error.
