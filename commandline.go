@@ -3,6 +3,7 @@
 package drey
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,6 +19,9 @@ import (
 // run is Main for a function that is given once more, for its name.
 func run(f model.Function, fn any, options []Option) {
 	s, err := newSettings(options)
+	if s.cluster != nil || s.certs != "" {
+		err = errors.New("the options Cluster and Certs do not apply to Main: use the flags --cluster and --certs")
+	}
 	if err == nil {
 		s.name, err = s.modelName(fn)
 	}

@@ -36,7 +36,7 @@ type DataSetFit struct {
 
 // SampleEach fits a model to each of many data sets, on all cores, and compiles as few programs as it can
 // (docs/workflow/refitting.md). It keeps the summaries and discards the draws, so the option Out is an error, as are
-// DataFile, DataFunc, MaxTime and Transport. All fits have the same seed.
+// Cluster, DataFile, DataFunc, MaxTime and Transport. All fits have the same seed.
 //
 // A data set that cannot be fitted has its error in the result, and does not affect the others. If ctx is cancelled,
 // SampleEach returns the fits that were finished together with an error that wraps the cause.
@@ -95,6 +95,9 @@ func (s *settings) fitter() (_ *local.Fitter, err error) {
 	cfg := plan.Config{Run: s.config, Funnel: s.funnel}
 	if cfg.Dir != "" || s.load != nil || cfg.MaxTime != 0 || cfg.StopESS != 0 || cfg.Learns() || len(cfg.Transport.Text) > 0 {
 		return nil, errors.New("the options Out, DataFile, DataFunc, MaxTime, StopESS and Transport do not apply to many data sets")
+	}
+	if s.cluster != nil {
+		return nil, errors.New("the option Cluster does not apply to many data sets: use drey run --each --cluster")
 	}
 	if cfg.Draws == 0 {
 		return nil, errors.New("with 0 draws there is nothing to summarise")

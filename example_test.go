@@ -45,3 +45,14 @@ func Example() {
 	// theta: [4 1000 8] [school]
 	// chain 3, draw 999, school 0 is a number: true
 }
+
+// The chains run on the workers of a cluster, such as one that drey up has started.
+func ExampleCluster() {
+	data := drey.Data{"y": []float64{28, 8, -3, 7, -1, 1, 18, 12}, "sigma": []float64{15, 10, 16, 11, 9, 11, 10, 18}}
+	post, err := drey.Sample(context.Background(), EightSchools, data,
+		drey.Cluster("nats://cluster.example.org:4222"), drey.Certs("certs/client"), drey.AutoChains())
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(post.Summary())
+}

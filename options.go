@@ -30,6 +30,8 @@ type settings struct {
 	newGroups bool
 	funnel    bool // plan.Config.Funnel
 	guide     model.Function
+	cluster   sampler // nil for a local run
+	certs     string
 }
 
 func newSettings(options []Option) (*settings, error) {

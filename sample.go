@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/local"
@@ -33,6 +34,7 @@ func ParseData(name string, content []byte) (Data, error) { return fitted.ParseD
 // Sample draws from the posterior of a model given data, with a sampler that suits it (see [Kernel]). The draws stay in
 // memory unless the option [Out] is given. When ctx is cancelled, chains stop within milliseconds, and Sample returns the draws so far
 // together with an error that wraps the cause. The Posterior is nil only if nothing was drawn.
+// The option [Cluster] moves the work to a cluster.
 func Sample[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
 	s, bind, err := prepare(fn, options)
 	if err != nil {
@@ -62,14 +64,27 @@ func Transport(dir string) Option {
 // sample draws from the posterior.
 func (s *settings) sample(ctx context.Context, m prepared.Model) (*Posterior, error) {
 	m.Notice = s.notice
-	r, err := local.Run(ctx, plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}, m, s.update())
+	draw := s.sampleLocally
+	if s.cluster != nil {
+		draw = s.cluster
+	}
+	draws, err := draw(ctx, plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}, m)
 	if err != nil {
 		err = fmt.Errorf("drey: %w", err)
 	}
+	if draws == nil {
+		return nil, err
+	}
+	return newPosterior(draws, m), err
+}
+
+// sampleLocally is the sampler for this machine.
+func (s *settings) sampleLocally(ctx context.Context, cfg plan.Config, m prepared.Model) (results.Draws, error) {
+	r, err := local.Run(ctx, cfg, m, s.update())
 	if r == nil {
 		return nil, err
 	}
-	return newPosterior(r.Draws, m), err
+	return r.Draws, err
 }
 
 // PriorPredictive draws all sites of a model, including its observations, from the prior. Options that do not apply are

@@ -15,6 +15,9 @@ import (
 // With the tag dreytrace, this file replaces most of the package. drey run DIR builds a user's program so, and Main
 // then only hands the model over to drey. A program that uses more of the package is built without the tag.
 
+// sampler is the type of a setting that no option of this build changes.
+type sampler func()
+
 // ReadData reads a data file in the format that its extension names.
 func ReadData(path string) (Data, error) { return tracer.ReadData(path, nil) }
 
