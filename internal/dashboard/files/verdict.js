@@ -47,7 +47,7 @@ export function tiles(r) {
 function samplerTiles(r) {
   if (r.committed === 0) return [];
   return [
-    ['Largest R-hat', ratio(r.rhat), (r.rhat ?? 0) > (r.rule.rhat || MAX_RHAT) ? 'bad' : 'good'],
+    ['Largest R-hat', ratio(r.rhat), (r.rhat ?? 0) > (r.rule.rhat || (r.verdict === 'converged' ? Infinity : MAX_RHAT)) ? 'bad' : 'good'],
     ['Nested R-hat', ratio(r.nested), ''],
     ['Smallest ESS', ess(r.ess), r.verdict === 'low ESS' ? 'bad' : ''],
     ['ESS per second', amount(r.ess_rate), ''],
