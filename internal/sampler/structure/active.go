@@ -7,8 +7,27 @@ func isDifferentiable(n *tensor.Node) bool {
 	switch n.Op {
 	case tensor.OpSign, tensor.OpFloor, tensor.OpCeil, tensor.OpRound, tensor.OpTrunc:
 		return false
+	case tensor.OpStopGradient:
+		if isExtreme(n.In[0].Node()) {
+			return false
+		}
 	}
 	return n.DType.IsFloat()
+}
+
+// isExtreme reports whether an instruction is the minimum or maximum of an array, or a constant in its place. With its
+// gradient stopped, that is a reference point which cancels, as in log-sum-exp and the gamma and beta densities. Any other
+// stopped value, such as a solver's root before a last Newton step, may still change the gradient.
+func isExtreme(n *tensor.Node) bool {
+	switch n.Op {
+	case tensor.OpReduceMin, tensor.OpReduceMax, tensor.OpConst:
+		return true
+	case tensor.OpReshape, tensor.OpBroadcast, tensor.OpConvert:
+		return isExtreme(n.In[0].Node())
+	case tensor.OpSelect:
+		return isExtreme(n.In[1].Node()) && isExtreme(n.In[2].Node())
+	}
+	return false
 }
 
 // activeNodes returns the instructions through which a derivative reaches the first result of f. The others, such as

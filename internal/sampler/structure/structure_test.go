@@ -142,6 +142,10 @@ var patterns = []struct {
 	{"centring", shapes{{40}}, func(x []value) value {
 		return x[0].Sub(x[0].Mean()).Softplus().Sum()
 	}, summary{Groups: 1, Detached: true}},
+	{"reference point", shapes{{20}}, func(x []value) value {
+		least := x[0].MinOver().StopGradient()
+		return x[0].Sub(least).Exp().Mul(least.Exp()).Sum()
+	}, summary{Groups: 1}},
 	{"validity check", shapes{{40}}, func(x []value) value {
 		return tensor.Select(x[0].Sum().Exp().Gt(0).And(x[0].Lt(9).All()), squares(x[0]), -1e9)
 	}, summary{Groups: 1}},
