@@ -18,6 +18,9 @@ func absorb(p *marginal.Problem, manifest *bundle.Manifest, s *structure.Structu
 	if len(m.Wide) == 0 || len(s.Local) == 0 || !p.Exact() {
 		return nil, nil
 	}
+	if m.Kinked { // the factor of x comes from Hessians
+		return nil, nil
+	}
 	var coefficients []int32
 	for _, k := range m.Narrow {
 		if !p.Transformed[k] && !(p.Quadratic && slices.Contains(m.Tangent.LogSD[0].Terms, marginal.Term{1 + k})) {

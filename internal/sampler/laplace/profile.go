@@ -90,6 +90,12 @@ type profiler struct {
 	stations []*marginal.Normal
 }
 
+// On returns a shallow copy for a task on another thread.
+func (f profiler) On(d *marginal.Density) *profiler {
+	f.Problem = f.Problem.On(d)
+	return &f
+}
+
 // fitGlobal returns the map of θ, and the conditional distributions that it computed on the way. Without a local map it
 // can't optimise the other elements along a profile, and takes them from the covariance matrix.
 func fitGlobal(p *marginal.Problem, m *marginal.Mode, local *marginal.LocalMap) (*globalMap, []*marginal.Normal, error) {
@@ -115,9 +121,14 @@ func (f *profiler) profile(axis int, free []int) []station {
 	if !numeric.IsFinite(middle.value) {
 		return nil
 	}
-	below, above := f.walk(middle, axis, free, -1), f.walk(middle, axis, free, 1)
+	below, above := marginal.Both(f,
+		func(f *profiler) []station { return f.walk(middle, axis, free, -1) },
+		func(f *profiler) []station { return f.walk(middle, axis, free, 1) })
 	if below == nil || above == nil {
 		return nil
+	}
+	for _, s := range slices.Concat(below, above) {
+		f.stations = append(f.stations, s.Normal)
 	}
 	slices.Reverse(below)
 	return slices.Concat(below, []station{middle}, above)
@@ -142,7 +153,6 @@ func (f *profiler) walk(from station, axis int, free []int, sign float64) (out [
 			continue
 		}
 		out, from, top = append(out, next), next, max(top, next.value)
-		f.stations = append(f.stations, next.Normal)
 		if top-next.value > profileDrop {
 			return out
 		}
@@ -156,7 +166,7 @@ func (f *profiler) walk(from station, axis int, free []int, sign float64) (out [
 func (f *profiler) visit(last *marginal.Normal, theta []float64, free []int) station {
 	s := station{logScales: make([]float64, len(f.narrow))}
 	guess, logVolume := *last, 0.0
-	if f.local != nil {
+	if f.local != nil && !f.mode.Kinked { // at a kink, Laplace's method gives no volume
 		var curvature []float64
 		if theta, curvature = f.optimise(theta, free); curvature == nil {
 			return station{value: math.Inf(-1)}
@@ -166,6 +176,8 @@ func (f *profiler) visit(last *marginal.Normal, theta []float64, free []int) sta
 		for i := range free {
 			logVolume -= numeric.Log(curvature[i*len(free)+i])
 		}
+	}
+	if f.local != nil {
 		guess = *f.local.At(theta)
 	}
 	guess.Theta = theta

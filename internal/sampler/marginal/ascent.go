@@ -70,7 +70,7 @@ func (a *Ascent) Step(from Point, leastGain float64) (_ Point, ok bool) {
 	if !numeric.IsFinite(from.Value) {
 		return from, false
 	}
-	gradient := a.whiten(from.Gradient)
+	gradient := project(a.root, from.Gradient)
 	direction := vec.Scale(slices.Clone(gradient), a.stretch)
 	if len(a.history.steps) > 0 {
 		direction = a.history.solve(gradient)
@@ -94,7 +94,7 @@ func (a *Ascent) Step(from Point, leastGain float64) (_ Point, ok bool) {
 		if next.Value > from.Value {
 			// Where the density is convex the history is dropped, and the steps double.
 			a.stretch = 2 * by * vec.Norm(direction) / vec.Norm(gradient)
-			a.history.add(vec.Scale(direction, by), vec.Plus(gradient, -1, a.whiten(next.Gradient)))
+			a.history.add(vec.Scale(direction, by), vec.Plus(gradient, -1, project(a.root, next.Gradient)))
 			return next, true
 		}
 		// The maximum of the parabola through both values (Nocedal & Wright 2006, equation 3.58).
@@ -105,12 +105,4 @@ func (a *Ascent) Step(from Point, leastGain float64) (_ Point, ok bool) {
 		}
 	}
 	return from, false
-}
-
-func (a *Ascent) whiten(gradient []float64) []float64 {
-	out := make([]float64, len(a.root))
-	for i, column := range a.root {
-		out[i] = vec.Dot(column, gradient)
-	}
-	return out
 }

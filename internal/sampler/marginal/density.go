@@ -58,7 +58,8 @@ func Open(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *struct
 		return nil, err
 	}
 	if d.Full, err = d.compile(f, run.Columns); err == nil && s.Detached != nil {
-		d.detached, err = d.compile(s.Detached, run.Columns[:len(s.Detached.In)-2])
+		d.detached = d.OpenHoisted(s.Detached, run.Columns)
+		err = d.Err
 	}
 	if err != nil {
 		return nil, errors.Join(err, d.Close())

@@ -29,17 +29,20 @@ func WithoutHessians(d *Density, manifest *bundle.Manifest, s *structure.Structu
 }
 
 // meanFieldMode is Climb for such a problem.
-func (p *Problem) meanFieldMode(guess *Normal) *Mode {
+func (p *Problem) meanFieldMode(guess *Normal, known func(*Normal) bool) *Mode {
 	g, converged := p.MeanField(guess, 2*MaxQuasiNewton)
 	if !converged {
 		return nil
 	}
-	return p.ModeAt(g)
+	return p.modeAt(g, known)
 }
 
 // ModeAt returns the Laplace approximation of such a problem at g, or nil if it is not finite. The covariance matrix of θ
 // is that given x.
-func (p *Problem) ModeAt(g *Normal) *Mode {
+func (p *Problem) ModeAt(g *Normal) *Mode { return p.modeAt(g, nil) }
+
+// modeAt is ModeAt. At a kink it may stop early, as Climb does.
+func (p *Problem) modeAt(g *Normal, known func(*Normal) bool) *Mode {
 	constant := func(x []float64) Expansions {
 		return Expansions{{Size: len(x), Terms: []Term{{}}, Coefficients: [][]float64{x}}}
 	}
@@ -50,10 +53,13 @@ func (p *Problem) ModeAt(g *Normal) *Mode {
 	}
 	_, gradient := p.Marginal(m.Tangent, g.Theta)
 	curvature, saddle := p.Curvature(m.Tangent, g.Theta, gradient, vec.Indices(len(g.Theta)), m.Deviation)
+	if curvature == nil && saddle { // as in Climb
+		return p.climbKinks(m, known)
+	}
 	if curvature == nil {
 		return nil
 	}
 	m.Saddle = saddle
 	m.setCurvature(curvature)
-	return m
+	return p.correctForKink(m, known)
 }

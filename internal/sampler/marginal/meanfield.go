@@ -44,7 +44,7 @@ func Maximise(f func([]float64) (float64, []float64), at []float64, iterations i
 	value, gradient := f(at)
 	var history curvaturePairs
 	var values []float64
-	for i := 0; i < iterations && numeric.IsFinite(value) && !converged; i++ {
+	for i := 0; i < iterations && numeric.IsFinite(value+numeric.Sum(gradient)) && !converged; i++ {
 		step := history.solve(gradient)
 		longest := 1.0 // logarithms move by at most 1
 		for j, s := range step {

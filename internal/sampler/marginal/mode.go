@@ -17,6 +17,8 @@ import (
 
 const (
 	maxClimb = 60
+	// FindMode tries as many dispersed starts as Stan has chains.
+	firstStarts = 4
 	// roughTolerance is the tolerance of Conditional while θ is still moving.
 	roughTolerance = 1
 	// minCurvature is the least curvature assumed for a transformed element, whose density can be flat far from its mode.
@@ -25,6 +27,8 @@ const (
 	costlyColours = 16
 	// wellConditioned is the least eigenvalue of the whitened Hessian for which the usual tolerances suffice.
 	wellConditioned = 0.02
+	// A step that gains less than stalledShare of its promise may have met a kink. Testing for one takes about ten gradients.
+	stalledShare = 0.01
 )
 
 // ErrNoMode says that a search has failed.
@@ -38,12 +42,13 @@ type Mode struct {
 	Precision  []float64 // its inverse
 	Deviation  []float64 // the standard deviations of θ
 	Saddle     bool      // the curvature had to be made positive definite
+	Kinked     bool      // the mode lies on a kink, so θ has the mean and the covariance matrix of a variational approximation
 	Via        *Normal   // the optimum of the mean-field bound from which Search came here, or nil
 	// Wide lists the elements of θ that need a path in package laplace's map of θ, and Narrow the others.
 	Wide, Narrow []int
 }
 
-// FindMode searches from near the origin, failing that from a random point, and last from a dispersed one. It returns nil
+// FindMode searches from near the origin, failing that from a random point, and last from dispersed ones. It returns nil
 // if all fail.
 func (p *Problem) FindMode() *Mode {
 	for _, spread := range []float64{1e-3, 1} {
@@ -51,8 +56,14 @@ func (p *Problem) FindMode() *Mode {
 			return m
 		}
 	}
-	if guess := p.Dispersed(p.Random, nil); guess != nil {
-		return p.Search(guess, nil)
+	for range firstStarts {
+		guess := p.Dispersed(p.Random, nil)
+		if guess == nil {
+			break
+		}
+		if m := p.Search(guess, nil); m != nil {
+			return m
+		}
 	}
 	return nil
 }
@@ -71,6 +82,9 @@ func (p *Problem) Polish(m *Mode) *Mode {
 
 // Search is Climb from a distant guess, which L-BFGS moves first if Climb fails without it, or unless FitsFromAfar.
 func (p *Problem) Search(guess *Normal, known func(*Normal) bool) *Mode {
+	if !p.At(guess.Theta, guess.Mean).IsFinite() {
+		return nil
+	}
 	if p.Diagonal || !p.NeedsLocalMap() {
 		return p.Climb(guess, known)
 	}
@@ -109,12 +123,13 @@ func (p *Problem) Start(spread float64) *Normal {
 // then has only its Normal.
 func (p *Problem) Climb(guess *Normal, known func(*Normal) bool) *Mode {
 	if p.Diagonal {
-		return p.meanFieldMode(guess)
+		return p.meanFieldMode(guess, known)
 	}
 	theta, g := guess.Theta, p.Conditional(guess, roughTolerance)
 	value := p.Bound(g)
 	m := &Mode{Deviation: slices.Repeat([]float64{0.01}, len(theta))}
 	all := vec.Indices(len(theta))
+	triedKinks := false
 	for i := 0; i < maxClimb && numeric.IsFinite(value); i++ {
 		if known != nil && known(g) {
 			return &Mode{Normal: g}
@@ -122,16 +137,25 @@ func (p *Problem) Climb(guess *Normal, known func(*Normal) bool) *Mode {
 		m.Normal, m.Tangent = g, p.linearise(g, m.Deviation, m.Tangent)
 		_, gradient := p.Marginal(m.Tangent, g.Theta)
 		curvature, saddle := p.Curvature(m.Tangent, g.Theta, gradient, all, m.Deviation)
-		if m.Saddle = saddle; curvature == nil {
+		if m.Saddle = saddle; curvature == nil && saddle { // the density is linear in an element, as between two kinks
+			return p.climbKinks(m, known)
+		} else if curvature == nil {
 			return nil
 		}
 		m.setCurvature(curvature)
 		step := p.NewtonStep(curvature, gradient, all)
 		gain := vec.Dot(step, gradient) / 2
 		if gain < 0.05 && i > 0 {
-			return m
+			return p.correctForKink(m, known)
 		}
-		next, nextValue := p.lineSearch(m.Tangent, g, value, step, gain)
+		next, nextValue, refused := p.lineSearch(m, value, step, gain)
+		stalled := next == nil || nextValue-value < stalledShare*gain
+		if stalled && !triedKinks && p.crossesKink(m.Tangent, g.Theta, vec.Scale(step, refused)) {
+			if found := p.climbKinks(m, known); found != nil {
+				return found
+			}
+			triedKinks = true
+		}
 		if next == nil { // within the noise of the bound
 			if gain < 2+float64(len(theta)) {
 				return m
@@ -174,12 +198,14 @@ func (m *Mode) Within(theta []float64, deviations float64) bool {
 }
 
 // lineSearch returns the first point along a step that raises the bound, or nil. It doubles a step that gains more than
-// predicted, since Newton's method approaches a large scale by only a factor of √e per step.
-func (p *Problem) lineSearch(tangent *LocalMap, g *Normal, value float64, step []float64, gain float64) (*Normal, float64) {
+// predicted, since Newton's method approaches a large scale by only a factor of √e per step. refused is the least
+// share of the step that lowered the bound, or 0.
+func (p *Problem) lineSearch(m *Mode, value float64, step []float64, gain float64) (_ *Normal, bound, refused float64) {
+	g := m.Normal
 	try := func(by float64) (*Normal, float64) {
 		guess := *g
 		guess.Theta = vec.Plus(g.Theta, by, step)
-		if guess.Mean = tangent.At(guess.Theta).Mean; !p.Quadratic {
+		if guess.Mean = m.Tangent.At(guess.Theta).Mean; !p.Quadratic {
 			guess.Mean = p.Better(&guess, g.Mean)
 		}
 		next := p.Conditional(&guess, roughTolerance)
@@ -189,17 +215,18 @@ func (p *Problem) lineSearch(tangent *LocalMap, g *Normal, value float64, step [
 		next, v := try(by)
 		if by == 1 && v-value > max(1.15*gain, 10) {
 			if further, w := try(2); w > v {
-				return further, w
+				return further, w, refused
 			}
 		}
 		if v > value {
-			return next, v
+			return next, v, refused
 		}
+		refused = by
 		if by*gain < 0.5 {
 			break
 		}
 	}
-	return nil, 0
+	return nil, 0, refused
 }
 
 // Better returns g.Mean or another value of x, whichever has the higher density.

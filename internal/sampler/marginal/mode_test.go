@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -45,5 +46,44 @@ func TestSearchLeavesInvalidOrigin(t *testing.T) {
 	s := testmodels.FirstGlobal(1, 0)
 	if m := testmodels.Problem(t, run, s).FindMode(); m == nil || !m.Within([]float64{9}, 0.5) {
 		t.Errorf("got %+v", m)
+	}
+}
+
+// TestStartsHaveGradients has a finite density everywhere, but the argument of its square root underflows above x = −0.7.
+func TestStartsHaveGradients(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) {
+		c.Factor("spectrum", c.Sample("x", dist.Normal(-1, 0.1)).Exp().Mul(-1500).Exp().Mul(3).Sqrt())
+	})
+	p := testmodels.Problem(t, run, testmodels.FirstGlobal(1, 0))
+	if e := p.At([]float64{0}, nil); math.IsNaN(e.Value) || e.IsFinite() {
+		t.Fatalf("the origin has %+v", e)
+	}
+	for range 20 {
+		if m := p.Search(p.Dispersed(p.Random, nil), nil); m == nil || !m.Within([]float64{-1}, 0.5) {
+			t.Fatalf("got %+v", m)
+		}
+	}
+}
+
+// TestBetaEffectsAreIntegratedOut compares a beta-binomial hierarchy with its closed form. The joint density has its mode far
+// down the neck of the funnel.
+func TestBetaEffectsAreIntegratedOut(t *testing.T) {
+	counts := []float64{9, 14, 12, 7, 18, 11, 13, 16, 8, 12, 10, 15, 19, 11, 6, 13}
+	find := func(closed bool) *marginal.Mode {
+		run := testmodels.RunOf(func(c *model.Context) {
+			concentration := c.Sample("c", dist.Normal(3, 2.5)).Exp()
+			a, b := concentration.Mul(0.27), concentration.Mul(0.73)
+			if closed {
+				c.Factor("k", dist.BetaBinomial(a, b, 45).LogProb(tensor.Lift(counts)).Sum())
+				return
+			}
+			rates := c.Plate("i", len(counts)).Sample("p", dist.Beta(a, b))
+			c.Factor("k", dist.Binomial(45, rates).LogProb(tensor.Lift(counts)).Sum())
+		})
+		return testmodels.Problem(t, run, testmodels.Must(structure.Analyse(run.Bundle, run.Columns))).FindMode()
+	}
+	// Each search stops within a third of a standard deviation.
+	if got, want := find(false), find(true); got == nil || len(got.Theta) != 1 || !want.Within(got.Theta, 0.7) {
+		t.Errorf("got %+v, want %v ± %v", got, want.Theta, want.Deviation)
 	}
 }

@@ -19,6 +19,12 @@ const (
 	rpropSteps, rpropFirstStep, rpropGrowth = 30, 0.2, 1.3
 )
 
+// IsFinite reports whether a search can go on from a point. A finite density may have no gradient, as where the argument of
+// a square root has underflowed.
+func (e evaluation) IsFinite() bool {
+	return numeric.IsFinite(e.Value + numeric.Sum(e.Global) + numeric.Sum(e.Local))
+}
+
 // Uniforms returns a dispersed start with n elements.
 func Uniforms(r vec.Random, n int) []float64 {
 	at := make([]float64, n)
@@ -34,14 +40,16 @@ func Uniforms(r vec.Random, n int) []float64 {
 func (p *Problem) Rprop(at []float64) *Normal {
 	k := len(p.Transformed)
 	steps, moves := slices.Repeat([]float64{rpropFirstStep}, len(at)), make([]float64, len(at))
+	valid := slices.Clone(at) // the last point that is known to be finite
 	for range rpropSteps {
 		e := p.At(at[:k], at[k:])
 		gradient := slices.Concat(e.Global, e.Local)
-		if !numeric.IsFinite(e.Value + numeric.Sum(gradient)) { // go half of the way back
+		if !e.IsFinite() { // go half of the way back
 			vec.AddScaled(at, -1, vec.Scale(moves, 0.5))
 			vec.Scale(steps, 0.5)
 			continue
 		}
+		copy(valid, at)
 		for i, g := range gradient {
 			if turn := g * moves[i]; turn > 0 {
 				steps[i] *= rpropGrowth
@@ -57,6 +65,9 @@ func (p *Problem) Rprop(at []float64) *Normal {
 			break
 		}
 	}
+	if !slices.Equal(at, valid) && !p.At(at[:k], at[k:]).IsFinite() {
+		copy(at, valid)
+	}
 	sd := vec.Each(steps[k:], func(step float64) float64 { return min(step, 0.1) })
 	return &Normal{Theta: at[:k:k], Mean: at[k:], Lower: make([]float64, len(p.Layout.Row)), SD: sd}
 }
@@ -71,7 +82,7 @@ func (p *Problem) GuessAt(point []float64) *Normal {
 }
 
 // Dispersed returns a guess that Rprop has moved from a uniformly distributed start, or nil if no such start has a finite
-// density. If avoid is not nil, the first start that it tries has the opposite of its signs.
+// density and gradient. If avoid is not nil, the first start that it tries has the opposite of its signs.
 func (p *Problem) Dispersed(r vec.Random, avoid *Normal) *Normal {
 	k := len(p.Transformed)
 	for attempt := range startAttempts {
@@ -81,7 +92,7 @@ func (p *Problem) Dispersed(r vec.Random, avoid *Normal) *Normal {
 				at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
 			}
 		}
-		if numeric.IsFinite(p.At(at[:k], at[k:]).Value) {
+		if p.At(at[:k], at[k:]).IsFinite() {
 			return p.Rprop(at)
 		}
 	}
