@@ -80,7 +80,11 @@ func TestBetaEffectsAreIntegratedOut(t *testing.T) {
 			rates := c.Plate("i", len(counts)).Sample("p", dist.Beta(a, b))
 			c.Factor("k", dist.Binomial(45, rates).LogProb(tensor.Lift(counts)).Sum())
 		})
-		return testmodels.Problem(t, run, testmodels.Must(structure.Analyse(run.Bundle, run.Columns))).FindMode()
+		s := testmodels.Must(structure.Analyse(run.Bundle, run.Columns))
+		if !s.LogScale {
+			t.Error("c is not taken for a log scale")
+		}
+		return testmodels.Problem(t, run, s).FindMode()
 	}
 	// Each search stops within a third of a standard deviation.
 	if got, want := find(false), find(true); got == nil || len(got.Theta) != 1 || !want.Within(got.Theta, 0.7) {

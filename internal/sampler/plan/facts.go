@@ -62,7 +62,7 @@ const (
 type Structure struct {
 	Local, Global int
 	Effects       int  // the elements that a block map would draw given the others; 0 if no parameter scales any
-	Scales        int  // the global parameters that have a constraint
+	Scales        int  // the global parameters that have a constraint; at least 1 if the model has a log scale
 	Correlations  int  // between the effects
 	DenseEffects  int  // the scaled effects among the global parameters, as those of a smooth
 	Field         bool // local parameters depend on their neighbours, as in a spatial field or a time series

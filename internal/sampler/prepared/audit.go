@@ -39,6 +39,9 @@ func (b *builder) analyseStructure() (err error) {
 	for _, element := range structure.Scales(&b.Bundle.Manifest) {
 		b.facts.Structure.Scales += len(b.structure.GlobalIn(element, 1))
 	}
+	if b.structure.LogScale {
+		b.facts.Structure.Scales = max(b.facts.Structure.Scales, 1)
+	}
 	if b.cut, err = structure.FindCut(whole.Bundle); err == nil && len(b.Bundle.LogDensity.In) == 1+len(b.Model.Columns) {
 		b.facts.Structure.Correlations = b.cut.Correlations
 		for _, site := range b.cut.Sites {

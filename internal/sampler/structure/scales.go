@@ -36,6 +36,18 @@ func Scales(m *bundle.Manifest) (elements []int) {
 	return elements
 }
 
+// hasLogScale reports whether an active instruction is the exponential of a scalar that depends on the position.
+func hasLogScale(density *tensor.Func, active map[*tensor.Node]bool) bool {
+	varies := map[*tensor.Node]bool{density.Body.Params[0].Node(): true}
+	for _, n := range density.Body.Nodes {
+		varies[n] = active[n] && slices.ContainsFunc(n.In, func(v tensor.Value) bool { return varies[v.Node()] })
+		if varies[n] && n.Op == tensor.OpExp && tensor.NumElements(n.Shape) == 1 {
+			return true
+		}
+	}
+	return false
+}
+
 // correlationsAt returns the number of correlations in the site at an offset of the position.
 func correlationsAt(m *bundle.Manifest, offset int) int {
 	for _, s := range m.Sites {

@@ -22,6 +22,8 @@ type Structure struct {
 	Local   []int32      // the other elements, ascending
 	Group   []int32      // for each of Local: its site, or its row or column of a matrix site, numbered from 0
 	Graph   sparse.Graph // which of Local (by index into Local) meet in the Hessian, apart from dense reductions
+	// LogScale says that the density takes the exponential of a scalar parameter, which is how an unconstrained one becomes a scale.
+	LogScale bool
 	// Detached: (v f[D], anchor f[D], columns…) → (log density f[], gradient in v f[D]). Every dense reduction of local
 	// elements that is used nonlinearly (a soft sum-to-zero constraint, u − mean(u)) is computed from anchor, so that
 	// the Hessian in Local has the pattern Graph. It is nil if there is no such reduction.
@@ -115,7 +117,7 @@ func analyse(density *tensor.Func, columns []dataset.Column, m *bundle.Manifest)
 	if params.promoteHubs(p.local, graph) {
 		graph = params.restrict(p.local, graph)
 	}
-	s := &Structure{Graph: graph}
+	s := &Structure{Graph: graph, LogScale: hasLogScale(density, in.active)}
 	s.Global, s.Local = params.split()
 	s.Group = params.groups(s.Local)
 	if dense := p.denseReductions(); len(dense) > 0 && len(s.Local) > 0 {
