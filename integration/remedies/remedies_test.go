@@ -110,9 +110,9 @@ type user struct {
 
 // result is what --json prints.
 type result struct {
-	Chains, Divergences int
-	Advice              []string
-	Parameters          map[string]struct {
+	Chains, Draws, Divergences int
+	Advice                     []string
+	Parameters                 map[string]struct {
 		Mean float64
 		MCSE float64 `json:"mcse_mean"`
 		ESS  float64 `json:"ess_bulk"`
@@ -162,6 +162,11 @@ func (u *user) do(step string) {
 		u.edit(args[0], args[1], args[2])
 	case "gone", "solved":
 		u.check(verb == "solved")
+	case "draws":
+		u.checked = true
+		if got := strconv.Itoa(u.result.Draws); got != args[0] {
+			u.t.Errorf("each chain has %s draws, want %s", got, args[0])
+		}
 	case "mean":
 		want, err := strconv.ParseFloat(args[1], 64)
 		if p := u.result.Parameters[args[0]]; err != nil || !(math.Abs(p.Mean-want) <= 4*p.MCSE) {

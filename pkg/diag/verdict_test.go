@@ -205,3 +205,51 @@ func TestPooledEBFMI(t *testing.T) {
 		t.Errorf("E-BFMI %v, want 0.2", got)
 	}
 }
+
+// TestRHatOfManyColumns: four stationary chains with an ESS of 700 exceed 1.01 in some of 2,000 columns, and pass. One
+// column with a chain that is shifted, too wide or drifting fails among them.
+func TestRHatOfManyColumns(t *testing.T) {
+	const columns, chains, draws, tau = 2000, 4, 350, 2
+	x := stationary(rand.New(rand.NewPCG(testseed.Shift(15), 16)), columns, chains, draws, tau)
+	rhats := make([]float64, columns)
+	for k := range x {
+		rhats[k] = diag.RHat(x[k])
+	}
+	threshold := diag.RHatThreshold(chains, columns, rhats)
+	t.Logf("largest R-hat %.4f, threshold %.4f", slices.Max(rhats), threshold)
+	// The threshold is meant to fail the largest with a few seeds in a hundred, but hardly ever the second largest.
+	if second := slices.Sorted(slices.Values(rhats))[columns-2]; second <= diag.MaxRHat || second > threshold {
+		t.Errorf("the second largest R-hat is %v, and the threshold %v", second, threshold)
+	}
+	for name, spoil := range map[string]func(i int, v float64) float64{
+		"shifted":  func(_ int, v float64) float64 { return v + 1 },
+		"wide":     func(_ int, v float64) float64 { return 3 * v },
+		"drifting": func(i int, v float64) float64 { return v + 2*float64(i)/draws },
+	} {
+		rhats[0] = diag.RHat(mapped(x[0], func(chain, i int, v float64) float64 {
+			if chain == 0 {
+				return spoil(i, v)
+			}
+			return v
+		}))
+		if rhats[0] <= diag.RHatThreshold(chains, columns, rhats) {
+			t.Errorf("a %s chain passes with an R-hat of %v", name, rhats[0])
+		}
+	}
+}
+
+// TestNoAllowanceForRHat lists the runs whose threshold stays at 1.01.
+func TestNoAllowanceForRHat(t *testing.T) {
+	for _, c := range []struct {
+		chains, columns int
+		typical         float64
+	}{
+		{4, 0, 1.009}, {4, 1, 1.009}, {4, 2, 1.009}, {4, 99, 1.009}, // few columns
+		{4, 5000, 1.003}, {4, 5000, 0.99}, // chance explains no R-hat above 1.01
+		{4, 5000, 1.011}, {4, 5000, math.NaN()}, {1, 5000, 1.009}, {128, 5000, 1.009},
+	} {
+		if got := diag.RHatThreshold(c.chains, c.columns, slices.Repeat([]float64{c.typical}, c.columns)); got != diag.MaxRHat {
+			t.Errorf("%+v: threshold %v", c, got)
+		}
+	}
+}

@@ -9,6 +9,8 @@ type Plan struct {
 	Choices []PlanChoice `json:"choices"`
 	// WithoutEffect lists the settings that were given, and that the chosen kernel does not use.
 	WithoutEffect []PlanAlternative `json:"without_effect,omitempty"`
+	// MapUntried says that no transport map was tried, and that nothing known rules one out.
+	MapUntried bool `json:"map_untried,omitempty"`
 }
 
 // PlanFacts are the properties of a model and its data that a plan was made from.

@@ -82,18 +82,17 @@ init_of_settings <- function(settings) {
 }
 
 # brms counts warmup and thinned iterations in iter, whereas drey's draws are those that are kept. A warmup that only
-# follows from iter is an upper limit.
+# follows from iter is an upper limit. Beside draws, which warnings advise, iter sets only that limit.
 sampling_job <- function(settings) {
   options <- settings
   options$chains <- settings[["chains"]] %||% 4
   iter <- settings[["iter"]] %||% getOption("brms.iter")
-  if (!is.null(settings[["draws"]])) {
-    if (!is.null(settings[["iter"]])) fail("give iter or draws, not both")
-  } else if (!is.null(iter) || !identical(options$chains, "auto")) {
+  needs_draws <- is.null(settings[["draws"]]) && (!is.null(iter) || !identical(options$chains, "auto"))
+  if (needs_draws || !is.null(settings[["iter"]])) {
     iter <- check_count(iter %||% 2000, "iter")
     warmup <- check_count(settings[["warmup"]] %||% floor(iter / 2), "warmup", 0)
-    if (warmup >= iter) fail("iter (", iter, ") includes warmup (", warmup, "), and must be larger")
-    options$draws <- ceiling((iter - warmup) / check_count(settings[["thin"]] %||% 1, "thin"))
+    if (needs_draws && warmup >= iter) fail("iter (", iter, ") includes warmup (", warmup, "), and must be larger")
+    if (needs_draws) options$draws <- ceiling((iter - warmup) / check_count(settings[["thin"]] %||% 1, "thin"))
     # 1,000 is drey's own limit. The warmup of lockstep, which chains = "auto" usually chooses, has no length to set.
     lockstep <- identical(options$chains, "auto") || identical(settings[["kernel"]], "lockstep")
     if (is.null(settings[["warmup"]]) && warmup != 1000 && !lockstep) {

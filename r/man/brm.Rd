@@ -27,7 +27,7 @@ The arguments that describe the model go to brms unchanged. \code{fit}, \code{em
 \describe{
   \item{\code{chains}}{A number, or \code{"auto"} as for \code{\link{sample}}.}
   \item{\code{iter}, \code{warmup}, \code{thin}}{Give as many draws as in brms. Without \code{warmup}, warmup takes at
-    most half of \code{iter}, and ends when the chains are ready. \code{draws} can replace \code{iter}.}
+    most half of \code{iter}, and ends when the chains are ready. \code{draws} overrides the number of draws.}
   \item{\code{init}, \code{init_r}, \code{seed}}{As in rstan, where a vector of one element needs
     \code{as.array()}.}
   \item{\code{control}}{\code{adapt_delta} applies to every kernel, \code{max_treedepth} and \code{metric} to NUTS.

@@ -53,3 +53,19 @@ func TestCentredEffectsNeedMoreDraws(t *testing.T) {
 		}
 	}
 }
+
+// TestLeastWorkOfAnyKernel: it depends on the number of chains. Runs that record no rule keep the one that they began with.
+func TestLeastWorkOfAnyKernel(t *testing.T) {
+	const recorded = `{"stop_rule": {"ess": 400}}`
+	for _, c := range []struct {
+		chains uint32
+		about  string
+		want   float64
+	}{{16, recorded, minTransitions}, {15, recorded, 0}, {16, "{}", 0}} {
+		m := &transport.Manifest{Chains: c.chains, About: []byte(c.about)}
+		m.Kernel.Name = "split"
+		if got := leastWork(m, minTransitions); got != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}

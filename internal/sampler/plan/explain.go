@@ -36,6 +36,7 @@ func (p *Plan) Record() *store.Plan {
 		Facts:         store.PlanFacts{Parameters: f.Dimension, Rows: f.Rows, DataBytes: f.DataBytes, Parts: f.Parts},
 		Choices:       []store.PlanChoice{p.likelihood, p.mapping, p.core, choice("metric", adapt.MetricKind(c.Metric).Name()), warmup, choice("thin", strconv.Itoa(c.Thin))},
 		WithoutEffect: p.ignored, Summary: p.summary(),
+		MapUntried: p.mapUntried(),
 	}
 	if c.AutoChains {
 		r.Choices = append(r.Choices, p.chainsChoice())
@@ -48,6 +49,16 @@ func (p *Plan) Record() *store.Plan {
 		r.Facts.GradientSeconds = store.Float(rounded)
 	}
 	return r
+}
+
+// mapUntried reports whether the run fits no transport map, although with the split kernel it might.
+func (p *Plan) mapUntried() bool {
+	if p.TriesMap {
+		return false
+	}
+	split := Plan{Config: p.given, Facts: p.Facts, given: p.given}
+	split.given.Kernel = string(chain.Split)
+	return isPending(split.mapVerdict())
 }
 
 // summary returns the plan in one line.

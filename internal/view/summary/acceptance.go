@@ -20,5 +20,5 @@ func lowAcceptanceWarning(s *results.Summary) string {
 	}
 	return fmt.Sprintf("The acceptance rate falls from %.0f %% to %.0f %% where %s is %s %.3g: the step size is too large there, "+
 		"so the chains miss part of that tail and intervals may be too narrow; %s.",
-		100*tail.Overall, 100*tail.Rate, p.Label, side, tail.Bound, cmp.Or(nonCentringRemedy(s), s.Style.Sprintf("run again with --kernel nuts")))
+		100*tail.Overall, 100*tail.Rate, p.Label, side, tail.Bound, cmp.Or(nonCentringRemedy(s), mapStepRemedy(s), s.Style.Sprintf("run again with --kernel nuts")))
 }

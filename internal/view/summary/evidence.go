@@ -96,8 +96,8 @@ func unreliableEvidence(s *results.Summary) string {
 		return "The mean gradient of the log density over the draws is not 0: unless the density has jumps, the draws miss part of the " +
 			"posterior, such as the neck of a funnel, and the log evidence is biased. Non-centre hierarchical parameters, or compare tempering with smc."
 	case !(t.Error <= bridge.MaxError):
-		return s.Style.Sprintf("The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge " +
-			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.")
+		return s.Style.Sprintf("The log evidence may be off by more than its standard error, because the posterior is too far from normal for bridge "+
+			"sampling with so few draws: run again with ten times the --draws, or non-centre hierarchical parameters.") + ruleProviso(s, 10)
 	case s.Divergences > 0 || slices.ContainsFunc(s.Parameters, func(p results.Parameter) bool { return p.RHat > s.RHatThreshold() }):
 		return "The log evidence is estimated from these draws: while they have divergences or a high R-hat, it may be off by more than its standard error."
 	case tailWarning(s) != "":

@@ -20,8 +20,8 @@ func halvingWarning(s *results.Summary) string {
 			h.Symptom(), nonCentringRemedy(s))
 	}
 	if h.Neck == nil {
-		return s.Style.Sprintf("%s: the density has a spike or a steep wall that the chains may cross too rarely; compare with a run ten times as long (--draws %d).",
-			h.Symptom(), 10*s.Draws)
+		return s.Style.Sprintf("%s: the density has a spike or a steep wall that the chains may cross too rarely; compare with a run ten times as long (%s).",
+			h.Symptom(), lengthFlags(s, float64(10*s.Draws)))
 	}
 	return fmt.Sprintf("The chains may miss a narrow region, like the neck of a funnel: %s. Any mass beyond that is missing, which R-hat can't detect; %s.",
 		h.Symptom(), neckRemedy(s))
@@ -29,10 +29,15 @@ func halvingWarning(s *results.Summary) string {
 
 // neckRemedy says how to remove a neck. A higher acceptance rate is no remedy: it hides the symptom and keeps the bias.
 func neckRemedy(s *results.Summary) string {
-	n := s.Halving.Neck
 	if do := nonCentringRemedy(s); do != "" {
 		return do
 	}
+	return mapFirst(s, neckModelChange(s))
+}
+
+// neckModelChange says how to change the model so that it has no neck.
+func neckModelChange(s *results.Summary) string {
+	n := s.Halving.Neck
 	if languageOf(s) == model.Formula { // which can change priors, but not the parameterisation
 		site, _, _ := strings.Cut(n.Parameter, "[")
 		if n.Scale && scaleOf(s, site) == "" { // an effect has no prior of its own

@@ -33,7 +33,7 @@ func TestAdviceWithMap(t *testing.T) {
 		rHat, ebfmi float64
 		want        string
 	}{
-		{3, 1, 1, "biased; run again with --kernel nuts, which needs no transport map."},
+		{3, 1, 1, "biased; run again with --kernel split --target-accept 0.99."},
 		{0, 1.1, 1, "run longer (--draws 2000)."},
 		{0, 1, 0.1, "poorly; run again with --kernel nuts"},
 	} {
@@ -41,5 +41,9 @@ func TestAdviceWithMap(t *testing.T) {
 		if advice := strings.Join(summary.Advice(s), " "); !strings.Contains(advice, c.want) {
 			t.Errorf("%+v: %s", c, advice)
 		}
+	}
+	s.Divergences, s.Run.Settings.TargetAccept = 3, 0.99
+	if advice := strings.Join(summary.Advice(s), " "); !strings.Contains(advice, "biased; run again with --kernel nuts") {
+		t.Errorf("at the highest target: %s", advice)
 	}
 }

@@ -65,20 +65,21 @@ func highRHat(s *results.Summary, names, first string) string {
 	if do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s)); do != "" {
 		return text + ": " + do + "."
 	}
-	draws := 2 * max(s.Run.Settings.Draws, s.Draws)
+	length := lengthFlags(s, float64(2*max(s.Run.Settings.Draws, s.Draws)))
 	if plan.HasMap(s.Run) || inLockstep(s) { // a longer warmup would change nothing
-		return text + s.Style.Sprintf(": run longer (--draws %d).", draws)
+		return text + s.Style.Sprintf(": run longer (%s).", length)
 	}
-	return text + s.Style.Sprintf(": run longer (--warmup %d --draws %d).", 2*s.Run.Settings.Warmup, draws)
+	return text + s.Style.Sprintf(": run longer (--warmup %d %s).", 2*s.Run.Settings.Warmup, length)
 }
 
 // moreDrawsRemedy says how to get more additional draws per chain. A single chain must be rerun in any case.
 func moreDrawsRemedy(s *results.Summary, more float64) string {
 	if s.Run.Settings.Chains == 1 {
-		return s.Style.Sprintf("run longer as well (--draws %.0f)", float64(s.Draws)+more)
+		return s.Style.Sprintf("run longer as well (%s)", lengthFlags(s, float64(s.Draws)+more))
 	}
-	if languageOf(s) != model.Go || s.Transient { // whose callers, such as Python, may have no way to extend a run
-		return s.Style.Sprintf("draw more (--draws %.0f)", float64(s.Draws)+more)
+	// Callers such as Python can't extend a run. They turn that advice into a larger --draws, which a stop rule ignores.
+	if languageOf(s) != model.Go || s.Transient || hasStopRule(s) {
+		return s.Style.Sprintf("draw more (%s)", lengthFlags(s, float64(s.Draws)+more))
 	}
 	extend := message.Command("extend").With("draws", fmt.Sprintf("%.0f", more))
 	extend.Text = fmt.Sprintf("drey extend DIR --draws %.0f", more)
@@ -99,7 +100,7 @@ func arrivalsWarning(s *results.Summary) string {
 			Count(s.Tempering.Arrivals, "initial particle"))
 	}
 	return s.Style.Sprintf("%s travelled from the hottest replica to the posterior, too few to find all modes and their weights: run again with more --replicas, or with more --draws.",
-		Count(s.Tempering.Arrivals, "draw"))
+		Count(s.Tempering.Arrivals, "draw")) + ruleProviso(s, minArrivals/float64(max(1, s.Tempering.Arrivals)))
 }
 
 // laggingWarning warns that the SMC particles fell behind the tempering schedule.

@@ -45,7 +45,7 @@ func Verdict(s *results.Summary) string {
 // LiveVerdict is Verdict for the live estimates of a run that is too large to summarise.
 func LiveVerdict(rhat, ess float64, chains, columns int, divergences uint64) string {
 	switch {
-	case !(rhat <= maxRHat):
+	case !(rhat <= diag.MostRHatThreshold(chains, columns)):
 		return NotConverged
 	case divergences > 0:
 		return Divergences

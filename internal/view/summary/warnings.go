@@ -185,11 +185,11 @@ func divergenceWarning(s *results.Summary) string {
 	}
 	set := &s.Run.Settings
 	var do []string
-	switch most := 0.99; {
+	switch most := highestTarget; {
 	case set.Gibbs != "" && settings.TraitsOf(set.Kernel).GradientFree: // the settings apply to another kernel than the one that diverged
 		do = append(do, s.Style.Sprintf("assign the * block to a gradient-based kernel and run again with --target-accept %v", most))
 	case plan.HasMap(s.Run):
-		do = append(do, mapRemedy(s))
+		do = append(do, mapStepRemedy(s))
 	case set.StepSize > 0: // --target-accept has no effect on a fixed step size
 		do = append(do, s.Style.Sprintf("run again with --step-size %.2g", set.StepSize/2))
 	case set.ShortenSteps: // shortening has already raised the acceptance rate above the target
@@ -205,7 +205,7 @@ func divergenceWarning(s *results.Summary) string {
 		return s.Style.Sprintf("%s diverged, which suggests a hard boundary or a discontinuity in the density that no step size can fix: %s, or use --kernel slice.",
 			Count(s.Divergences, "transition"), constrain(s))
 	} else if len(do) == 0 {
-		do = append(do, "use narrower priors")
+		do = append(do, mapFirst(s, "use narrower priors"))
 	}
 	where, there := divergenceLocation(s), ""
 	if where != "" {
@@ -213,15 +213,6 @@ func divergenceWarning(s *results.Summary) string {
 	}
 	return fmt.Sprintf("%s diverged%s: the curvature%s is too high for the step size, so the draws may be biased; %s.",
 		Count(s.Divergences, "transition"), where, there, strings.Join(do, ", or "))
-}
-
-// mapRemedy says what to do if a run's transport map may be inaccurate, and is "" without one. Tuning flags are no
-// remedy: without --kernel they would replace the map by NUTS with settings that were meant for the map.
-func mapRemedy(s *results.Summary) string {
-	if !plan.HasMap(s.Run) {
-		return ""
-	}
-	return s.Style.Sprintf("run again with --kernel nuts, which needs no transport map")
 }
 
 // lowTargetAccept reports whether the target acceptance rate is so low that trajectories diverge on smooth densities
@@ -311,7 +302,7 @@ func ebfmiWarning(s *results.Summary) string {
 	}
 	general := "non-centre the parameters that share a scale, or run with " + longerWarmup(s)
 	if languageOf(s) == model.Formula { // which has no say in its parameterisation
-		general = "give the scales narrower priors, or run with " + longerWarmup(s)
+		general = mapFirst(s, "give the scales narrower priors, or run with "+longerWarmup(s))
 	}
 	do := cmp.Or(nonCentringRemedy(s), heavyTailRemedy(s), mapRemedy(s), general)
 	return fmt.Sprintf("E-BFMI is below %g %s: the sampler may explore the tails poorly; %s.", minEBFMI, where, do)

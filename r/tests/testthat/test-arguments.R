@@ -15,7 +15,9 @@ test_that("iter, warmup and thin count as in brms", {
   expect_setequal(flags_of(chains = "auto", iter = 600), c("--chains=auto", "--draws=300"))
   expect_setequal(withr::with_options(list(brms.iter = 501), flags_of()), flags_of(iter = 501))
   expect_error(flags_of(iter = 100, warmup = 100), "includes warmup")
-  expect_error(flags_of(iter = 100, draws = 100), "not both")
+  expect_setequal(flags_of(iter = 100, draws = 300), c(
+    "--chains=4", "--draws=300", "--warmup=50", "--whole-warmup=false"
+  ))
   expect_error(flags_of(thin = 0), "thin must be")
 })
 
