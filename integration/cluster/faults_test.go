@@ -165,7 +165,8 @@ func TestStopResumeExtend(t *testing.T) {
 	}
 }
 
-// TestStopRule: a run ends once its rule holds, with the draws of one that was asked for no more.
+// TestStopRule: a run ends once its rule holds, with the draws of one that was asked for no more. An extension
+// ignores the rule.
 func TestStopRule(t *testing.T) {
 	u, worker, _ := open(t)
 	worker()
@@ -179,6 +180,10 @@ func TestStopRule(t *testing.T) {
 		}
 		s.draws = int(r.Committed) / s.width()
 	})
+	s.check(t, u, run)
+	u.must(t, "extend", run, "--draws", "700")
+	u.must(t, "watch", run)
+	s.draws += 700
 	s.check(t, u, run)
 }
 

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"math"
+
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -12,6 +14,9 @@ import (
 const (
 	// The stop rule is checked about every ruleDraws draws of all chains, and at most every minRuleBlock of each.
 	ruleDraws, minRuleBlock = 1024, 4
+	// A high target is checked ruleChecks times before independent draws could reach it, since short blocks can double the
+	// time of a cheap run.
+	ruleChecks = 8
 	// A run that stops at convergence typically has drawsPerESS draws per effective draw, and a lockstep warmup costs as
 	// much as lockstepTransitions of NUTS.
 	drawsPerESS, lockstepTransitions = 5, 100
@@ -64,7 +69,8 @@ func (c Config) RuleBlock() int {
 	if c.StopRule().Every == 0 {
 		return 0
 	}
-	return max((ruleDraws+c.Chains-1)/c.Chains, minRuleBlock)
+	draws := max(ruleDraws, int(min(c.StopESS, math.MaxInt32))/ruleChecks)
+	return max((draws+c.Chains-1)/c.Chains, minRuleBlock)
 }
 
 // ExpectedTransitions returns roughly how many transitions of NUTS a chain's warmup and its sampling will cost.

@@ -113,7 +113,7 @@ func (p *Sampler) ruleBlock(draws int) int {
 	}
 	if p.Config.ManyShortChains() {
 		schema, _ := schemaOf(p.Config, &p.Bundle.Manifest) // Outline reports the error
-		draws = max(minHugeRows, maxRowBytes/max(1, schema.RowBytes()))
+		draws = min(max(minHugeRows, maxRowBytes/max(1, schema.RowBytes())), maxBlock)
 	}
 	return max(min(draws, n), p.Config.Draws/maxRuleBlocks)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -54,7 +55,23 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 			line = append(line, "--"+d.Flag, ShellQuote(texts[d.Name]))
 		}
 	}
+	if !fit && slices.Contains(line, "--warmup") {
+		line = append(line, wholeWarmupFlag(&run)...)
+	}
 	return line
+}
+
+// wholeWarmupFlag returns the flag that says whether a given warmup may end early, if the run departs from the default.
+func wholeWarmupFlag(run *store.Run) []string {
+	set := &run.Settings
+	limitByDefault := set.Chains >= adapt.MinPooledChains
+	switch {
+	case set.WholeWarmup && limitByDefault:
+		return []string{"--whole-warmup"}
+	case !set.WholeWarmup && !limitByDefault && set.Adapt == plan.AdaptPooled:
+		return []string{"--whole-warmup=false"}
+	}
+	return nil
 }
 
 // neededToRerun reports whether a setting must be given to reproduce a run. A run also records the defaults that drey

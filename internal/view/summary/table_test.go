@@ -152,8 +152,8 @@ func TestAdvice(t *testing.T) {
 		{"infinite R-hat", func(s *results.Summary) { s.Parameters[0].RHat = math.Inf(1) }, []string{"R-hat", "mu"}},
 		{"bulk ESS", func(s *results.Summary) { s.Parameters[0].ESSBulk = 200 }, []string{"below 400", "mu", "--draws 1200"}},
 		{"tail ESS", func(s *results.Summary) { s.Parameters[3].ESSTail = 399 }, []string{"below 400", "a rather long name[0,1]"}},
-		{"E-BFMI of all short lockstep chains", func(s *results.Summary) {
-			s.Lockstep, s.Draws, s.PooledEBFMI = &results.Lockstep{OtherMode: store.Float(math.NaN())}, 250, 0.2
+		{"E-BFMI of many short chains", func(s *results.Summary) {
+			s.Run.Settings.Chains, s.Draws, s.PooledEBFMI = 16, 250, 0.2
 		}, []string{"E-BFMI", "over all chains (0.20)"}},
 		{"E-BFMI", func(s *results.Summary) { s.EBFMI[2] = 0.29 }, []string{"E-BFMI", "chain 2 (0.29)"}},
 		{"tree depth", func(s *results.Summary) { s.Saturated = 40 }, []string{"40 draws hit the maximum tree depth of 10", "--metric dense-grad"}},
