@@ -20,17 +20,19 @@ const Storage = "storage"
 type Machine struct {
 	Workers, Cores int // Cores is that of each worker
 	Submitter      int // the cores for loops of concurrent.For
+	// Cluster says that the run is submitted to one, by the goroutine that begins the first stage.
+	Cluster bool
 }
 
 type recorder struct {
 	machine Machine
 
-	mu       sync.Mutex // guards the fields below
-	threads  map[int]*thread
-	graph    Task // the work of different goroutines counts as sequential, except in a round
-	rounds   map[round]*Step
-	aside    *Step   // waits for its second branch
-	measured float64 // CPU seconds of the threads, with the recorder's own
+	mu        sync.Mutex // guards the fields below
+	threads   map[int]*thread
+	graph     Task // the work of different goroutines counts as sequential, except in a round
+	rounds    map[round]*Step
+	submitted bool    // the first stage has begun
+	measured  float64 // CPU seconds of the threads, with the recorder's own
 }
 
 type round struct {
@@ -39,23 +41,39 @@ type round struct {
 }
 
 type thread struct {
-	task  *Task
-	stage string
-	clock float64   // at the end of the last event
-	stack []uintptr // of that event
+	task      *Task
+	stage     string
+	clock     float64   // at the end of the last event
+	stack     []uintptr // of that event
+	aside     *Step     // waits for its second branch
+	submitter bool
 }
 
-// Record returns the task graph of f. CPU time of the process that belongs to no task counts as serial.
-func Record(m Machine, f func()) Task {
+// Record calls f, which calls measure once, and returns the task graph of measure's argument. CPU time of the process
+// that belongs to no task counts as serial. f must wait for the goroutines that it starts.
+func Record(m Machine, f func(measure func(run func()))) (graph Task) {
 	r := &recorder{machine: m, threads: map[int]*thread{}, rounds: map[round]*Step{}}
 	concurrent.Record(r)
 	defer concurrent.Record(nil)
-	began := cpuSeconds(processClock)
-	f()
-	return append(r.graph, &Step{Stage: Storage, Seconds: cpuSeconds(processClock) - began - r.measured})
+	mark := func() (steps int, otherSeconds float64) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		return len(r.graph), cpuSeconds(processClock) - r.measured
+	}
+	var first, end int
+	var before, after float64
+	f(func(run func()) {
+		first, before = mark()
+		run()
+		end, after = mark()
+	})
+	return append(r.graph[first:end], &Step{Stage: Storage, Seconds: after - before})
 }
 
 func (r *recorder) Cores() (all, each int) {
+	if r.machine.Cluster {
+		return r.machine.Submitter, r.machine.Cores
+	}
 	return r.machine.Workers * r.machine.Cores, r.machine.Cores
 }
 
@@ -75,19 +93,22 @@ func (r *recorder) Stage(name string, aside bool) (end func()) {
 	var fork *Step
 	leave := r.span(func(t *thread) {
 		t.stage = name
+		if r.machine.Cluster && !r.submitted {
+			t.submitter, r.submitted = true, true
+		}
 		switch {
-		case aside && r.machine.Workers > 1:
-			fork = &Step{Tasks: make([]Task, 2), Apart: true}
+		case aside:
+			fork = &Step{Tasks: make([]Task, 2), Cores: r.machine.Cores, Apart: r.machine.Workers > 1}
 			t.add(fork)
 			t.task = &fork.Tasks[0]
-		case r.aside != nil:
-			t.task = &r.aside.Tasks[1]
-			r.aside = nil
+		case t.aside != nil:
+			t.task = &t.aside.Tasks[1]
+			t.aside = nil
 		}
 	})
 	return func() {
 		if fork != nil {
-			r.event(func(*thread) { r.aside = fork })
+			r.event(func(t *thread) { t.aside = fork })
 		}
 		leave()
 	}
@@ -102,8 +123,7 @@ func (r *recorder) Task(stage string, index int) (end func()) {
 		defer r.mu.Unlock()
 		key := round{stage, index}
 		if r.rounds[key] == nil {
-			all, _ := r.Cores()
-			r.rounds[key] = &Step{Stage: stage, Cores: all, Round: index}
+			r.rounds[key] = &Step{Stage: stage, Cores: r.machine.Workers * r.machine.Cores, Round: index}
 			r.graph = append(r.graph, r.rounds[key])
 		}
 		r.rounds[key].Tasks = append(r.rounds[key].Tasks, task)
@@ -161,7 +181,7 @@ func (r *recorder) event(f func(*thread)) {
 }
 
 func (t *thread) add(s *Step) {
-	s.Stage, s.Stack = t.stage, t.stack
+	s.Stage, s.Stack, s.OnSubmitter = t.stage, t.stack, t.submitter
 	*t.task = append(*t.task, s)
 }
 

@@ -12,10 +12,11 @@ type Task []*Step
 
 // A Step is serial work or, if it has tasks, a parallel loop.
 type Step struct {
-	Stage     string
-	Stack     []uintptr // the calls that lasted throughout it, the outermost first
-	Gradients int
-	Seconds   float64 // of CPU time
+	Stage       string
+	Stack       []uintptr // the calls that lasted throughout it, the outermost first
+	Gradients   int
+	Seconds     float64 // of CPU time
+	OnSubmitter bool    // these gradients, or this loop, were not given to a cluster's worker
 
 	Tasks []Task
 	Cores int  // that an outermost loop may use. Inner loops share them
@@ -28,6 +29,8 @@ type Cost struct {
 	Gradient, Second float64
 	// Wake is the delay until an idle core starts. None is woken for less work than Grain.
 	Wake, Grain float64
+	// Submitter is the cores of a loop that is OnSubmitter; 0 moves it to a worker, as for a slow model.
+	Submitter int
 }
 
 // Work returns the length of a task on one core.
@@ -57,8 +60,12 @@ func (c Cost) CriticalPath(t Task) *Path { return c.extend(&Path{}, t) }
 
 func (c Cost) extend(p *Path, t Task) *Path {
 	for _, step := range t {
-		if !step.Apart {
-			s := schedule{Cost: c, idle: step.Cores - 1}
+		cores, apart := step.Cores, step.Apart
+		if step.OnSubmitter && c.Submitter > 0 {
+			cores, apart = c.Submitter, false
+		}
+		if !apart {
+			s := schedule{Cost: c, idle: cores - 1}
 			p = s.run(&core{path: p, frame: &frame{rest: Task{step}}})
 			continue
 		}

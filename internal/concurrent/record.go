@@ -7,7 +7,7 @@ import "runtime"
 
 // A Recorder receives a task graph. Package bench/taskgraph has the only one.
 type Recorder interface {
-	// Cores returns those of all emulated workers, and those of one.
+	// Cores returns those for which a local run is planned, and those of a Pool.
 	Cores() (all, each int)
 	// Loop runs the tasks of a Pool's loop, or of For, one after another.
 	Loop(pooled bool, n int, task func(int))

@@ -13,6 +13,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime"
 	"runtime/debug"
 	"runtime/pprof"
@@ -21,11 +22,13 @@ import (
 	"github.com/drey-sampler/drey/bench/taskgraph"
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/cli/languages"
+	"github.com/drey-sampler/drey/internal/daemon"
 )
 
 var (
 	workers   = flag.Int("workers", 1, "emulated workers")
 	cores     = flag.Int("cores", 8, "cores of each")
+	cluster   = flag.Bool("cluster", false, "submit the run to a real coordinator and worker in this process, instead of making a local one")
 	functions = flag.Float64("functions", 0, "also list the calls that take this `percentage` of the gradients or of the seconds")
 	asJSON    = flag.Bool("json", false, "print JSON")
 	profile   = flag.String("cpuprofile", "", "write a CPU profile to this `file`")
@@ -80,16 +83,28 @@ func record(args []string) (graph taskgraph.Task, s summary, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	runtime.GOMAXPROCS(1)
 	debug.SetGCPercent(400) // the collector would run on idle cores, and without the graph to scan
-	program := cli.Drey(cli.Daemons{}, nil)
+	program := cli.Drey(cli.Daemons{Coordinator: daemon.RunCoordinator, Worker: daemon.RunWorker}, nil)
 	program.Languages = languages.All()
-	args = slices.Concat([]string{"run", "--engine=wasm", "--json", "--quiet", "--out", dir}, args)
+	args = slices.Concat([]string{"run", "--engine=wasm", "--json", "--quiet", "--out", filepath.Join(dir, "run")}, args)
 	var out bytes.Buffer
-	status := 0
-	graph = taskgraph.Record(taskgraph.Machine{Workers: *workers, Cores: *cores, Submitter: min(*cores, laptopCores)}, func() {
-		status = program.Run(context.Background(), args, cli.Streams{Out: &out, Err: os.Stderr})
+	machine := taskgraph.Machine{Workers: *workers, Cores: *cores, Submitter: min(*cores, laptopCores), Cluster: *cluster}
+	graph = taskgraph.Record(machine, func(measure func(func())) {
+		sample := func(url string) (err error) {
+			measure(func() {
+				if status := program.Run(context.Background(), append(args, "--cluster="+url), cli.Streams{Out: &out, Err: os.Stderr}); status != 0 {
+					err = fmt.Errorf("drey run ended with status %d", status)
+				}
+			})
+			return err
+		}
+		if machine.Cluster {
+			err = withCluster(program, filepath.Join(dir, "cluster"), machine.Workers*machine.Cores, sample)
+		} else {
+			err = sample("")
+		}
 	})
-	if status != 0 {
-		return nil, s, fmt.Errorf("drey run ended with status %d", status)
+	if err != nil {
+		return nil, s, err
 	}
 	err = json.Unmarshal(out.Bytes(), &s)
 	// Nothing waits for the blocks that were begun while the stop rule was being checked.

@@ -31,7 +31,7 @@ const (
 
 var costs = [measures]taskgraph.Cost{
 	gradients:   {Gradient: 1},
-	seconds:     {Second: 1, Wake: wakeSeconds, Grain: concurrent.Grain.Seconds()},
+	seconds:     {Second: 1, Submitter: laptopCores, Wake: wakeSeconds, Grain: concurrent.Grain.Seconds()},
 	slowSeconds: {Gradient: 5e-3, Second: 1, Wake: wakeSeconds, Grain: concurrent.Grain.Seconds()},
 }
 
@@ -55,9 +55,10 @@ type summary struct {
 
 type report struct {
 	summary
-	ESS        float64 // the least, in the bulk or the tails
-	Path, Work lengths
-	Stages     map[string]*lengths
+	ESS                float64 // the least, in the bulk or the tails
+	Path, Work         lengths
+	SubmitterGradients float64
+	Stages             map[string]*lengths
 }
 
 func newReport(graph taskgraph.Task, s summary) report {
@@ -70,6 +71,11 @@ func newReport(graph taskgraph.Task, s summary) report {
 	}
 	for measure, cost := range costs {
 		r.Work[measure] = cost.Work(graph)
+	}
+	for _, step := range graph {
+		if step.OnSubmitter {
+			r.SubmitterGradients += costs[gradients].Work(taskgraph.Task{step})
+		}
 	}
 	walk(graph, func(step *taskgraph.Step, measure int, length float64) {
 		r.Stages[step.Stage] = cmp.Or(r.Stages[step.Stage], &lengths{})
@@ -101,6 +107,9 @@ func (r report) print() {
 	}
 	r.Path.print("critical path")
 	r.Work.print("all work")
+	if *cluster {
+		fmt.Printf("%9.0f on the submitter\n", r.SubmitterGradients)
+	}
 }
 
 // call is a node of the call tree.
