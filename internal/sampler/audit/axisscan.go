@@ -13,12 +13,18 @@ import (
 
 // scanAxes returns the points at which the density rises away from a mode.
 func (s *search) scanAxes(o *optimum) []*marginal.Normal {
-	axes := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool { return s.isScale(o, k) })
-	scans := round(s, 2*len(axes), s.budget.Stage, s.budget.Optional, func(s *search, i int) []*marginal.Normal {
-		return s.scanAxis(o.Mode, axes[i/2], sideOf(i))
-	})
+	axes, scans := s.axisScans(o)
 	s.fewAxes = len(scans) < 2*len(axes)
 	return slices.Concat(scans...)
+}
+
+// axisScans returns the coefficients, and the scans on both sides of as many as the budget allows.
+func (s *search) axisScans(o *optimum) ([]int, [][]*marginal.Normal) {
+	axes := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool { return s.isScale(o, k) })
+	return axes, round(s, 2*len(axes), s.budget.Stage, s.budget.Optional, func(s *search, i int) []*marginal.Normal {
+		key := taskKey{name: "axis", index: i, from: o.Normal, revision: s.revision}
+		return memoised(s, key, func() []*marginal.Normal { return s.scanAxis(o.Mode, axes[i/2], sideOf(i)) })
+	})
 }
 
 // scanAxis returns the highest such point on one side, if there is any.

@@ -82,17 +82,30 @@ func confirm(p *marginal.Problem, g *marginal.Normal, modes []localMode) (kept [
 // uphill moves away from the mode in multiples of unit. It returns, for each element whose density rises somewhere, an
 // offset beyond that rise, and 0 for the others; nil if there is no such element.
 func uphill(p *marginal.Problem, g *marginal.Normal, unit, distances []float64) (reach []float64) {
-	for _, distance := range distances {
-		for i, slope := range p.Anchored(g.Theta, g.Mean, vec.Plus(g.Mean, distance, unit)) {
+	probe := func(p *marginal.Problem, k int) []float64 {
+		return p.Anchored(g.Theta, g.Mean, vec.Plus(g.Mean, distances[k], unit))
+	}
+	next, walled := 0, false
+	note := func(slopes []float64) {
+		for i, slope := range slopes {
 			if slope *= unit[i]; !(math.Abs(slope) < steepWall) {
-				unit[i] = 0
+				unit[i], walled = 0, true
 			} else if slope > 0 {
 				if reach == nil {
 					reach = make([]float64, len(unit))
 				}
-				reach[i] = 2 * distance * unit[i]
+				reach[i] = 2 * distances[next] * unit[i]
 			}
 		}
+		next++
+	}
+	for _, slopes := range marginal.Parallel(p, len(distances), probe) {
+		if note(slopes); walled { // from here on, most probes stop further elements, and so change the next
+			break
+		}
+	}
+	for next < len(distances) {
+		note(probe(p, next))
 	}
 	return reach
 }

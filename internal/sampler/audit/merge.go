@@ -45,12 +45,16 @@ func (s *search) add(m *marginal.Mode) (o *optimum) {
 	if m == nil {
 		return nil
 	}
+	before := s.inputs()
 	if err := s.Limited(s.budget.Stage, func() { o = s.settle(m) }); err != nil {
 		s.coarse = true
 	}
 	if o != nil && !slices.Contains(s.found, o) {
 		s.found = append(s.found, o)
 		s.rank()
+	}
+	if !slices.Equal(before, s.inputs()) {
+		s.revision++
 	}
 	return o
 }
@@ -190,7 +194,9 @@ func (s *search) isKnown(g *marginal.Normal) bool {
 func (s *search) connected(a, b *marginal.Normal) bool {
 	halfway := func(x, y []float64) []float64 { return vec.Scale(vec.Plus(x, 1, y), 0.5) }
 	middle := &marginal.Normal{Theta: halfway(a.Theta, b.Theta), Mean: halfway(a.Mean, b.Mean), Lower: a.Lower, SD: halfway(a.SD, b.SD)}
-	return s.MeanFieldValue(middle) > min(s.MeanFieldValue(a), s.MeanFieldValue(b))+modemass.Negligible
+	points := []*marginal.Normal{middle, a, b}
+	values := marginal.Collect(s, len(points), func(s *search, i int) float64 { return s.MeanFieldValue(points[i]) })
+	return values[0] > min(values[1], values[2])+modemass.Negligible
 }
 
 // near reports whether g belongs to a known mode. Symmetric modes, as in a factor model, differ only in x, and the modes

@@ -29,17 +29,7 @@ type profile struct {
 
 // profileScales records the plateaus of a mode, and returns the peaks of its profiles.
 func (s *search) profileScales(o *optimum) (found []point) {
-	if s.Diagonal { // see mayHaveCollapsed
-		return nil
-	}
-	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool {
-		return !s.isScale(o, k) || slices.Contains(s.correlations, int(s.Order[k]))
-	})
-	total := s.budget.Stage / 2
-	each := total / max(1, len(scales)) // twice its share, since most profiles end early
-	profiles := round(s, 2*len(scales), each, total, func(s *search, i int) profile {
-		return s.walk(o.Mode, scales[i/2], sideOf(i))
-	})
+	scales, profiles := s.walks(o)
 	for i, p := range profiles {
 		o.addPlateau(scales[i/2], p.points)
 		found = append(found, peaks(p.points)...)
@@ -47,6 +37,22 @@ func (s *search) profileScales(o *optimum) (found []point) {
 	}
 	s.coarse = s.coarse || len(profiles) < 2*len(scales)
 	return found
+}
+
+// walks returns the scales, and the profiles on both sides of as many as the budget allows.
+func (s *search) walks(o *optimum) ([]int, []profile) {
+	if s.Diagonal { // see mayHaveCollapsed
+		return nil, nil
+	}
+	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool {
+		return !s.isScale(o, k) || slices.Contains(s.correlations, int(s.Order[k]))
+	})
+	total := s.budget.Stage / 2
+	each := total / max(1, len(scales)) // twice its share, since most profiles end early
+	return scales, round(s, 2*len(scales), each, total, func(s *search, i int) profile {
+		key := taskKey{name: "profile", index: i, from: o.Normal, revision: s.revision}
+		return memoised(s, key, func() profile { return s.walk(o.Mode, scales[i/2], sideOf(i)) })
+	})
 }
 
 // followPeaks searches from the peaks of a mode's profiles. One that is higher than the mode is reported even if that fails.

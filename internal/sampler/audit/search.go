@@ -33,6 +33,10 @@ type search struct {
 	converged, failed int  // searches from those
 	coarse            bool // a profile was cut short, a candidate could not be followed, or there are no Hessians
 	fewAxes           bool // some coefficients were not scanned
+
+	memo       *marginal.Memo // nil unless prefetch has run
+	revision   int            // counts the changes of inputs
+	prefetched int            // the revision at the latest prefetch
 }
 
 // On returns a shallow copy for a task on another thread.
@@ -48,21 +52,11 @@ func stream(seed uint64, i int, use uint32) vec.Random {
 
 // round runs n tasks of at most each gradients, and returns their results. It leaves out the last ones once the others have
 // taken total gradients. A task that reaches its limit sees a density that is NaN.
-func round[T any](s *search, n, each, total int, task func(*search, int) T) (results []T) {
-	began := s.Count
-	if total <= 0 {
-		return nil
-	}
-	for _, result := range marginal.Parallel(s, n, func(s *search, i int) (result T) {
+func round[T any](s *search, n, each, total int, task func(*search, int) T) []T {
+	return marginal.CollectUntil(s, n, total, func(s *search, i int) (result T) {
 		s.Limited(each, func() { result = task(s, i) })
 		return result
-	}) {
-		results = append(results, result)
-		if s.Count-began >= total || s.Err != nil {
-			break
-		}
-	}
-	return results
+	})
 }
 
 // begin finds a first mode in a problem, from the user's first start if there is one, and reports whether it did.
@@ -102,6 +96,7 @@ func (s *search) explore(given [][]float64) {
 	s.rank()
 	s.disperse()
 	s.scan()
+	s.memo = nil
 }
 
 // scan looks around the heaviest mode where dispersed starts rarely lead, until that finds no heavier one.
@@ -143,6 +138,11 @@ func (s *search) follow(guesses []*marginal.Normal) []*optimum {
 
 // locate climbs from a guess to a mode, or into a known one, which then has only its Normal. It returns nil if it fails.
 func (s *search) locate(guess *marginal.Normal) *marginal.Mode {
+	return memoised(s, taskKey{name: "locate", from: guess, revision: s.revision}, func() *marginal.Mode { return s.ascend(guess) })
+}
+
+// ascend implements locate.
+func (s *search) ascend(guess *marginal.Normal) *marginal.Mode {
 	if len(s.found) == 0 || s.Diagonal {
 		return s.unlessCut(s.Search(guess, s.isKnown))
 	}

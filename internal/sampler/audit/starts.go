@@ -7,16 +7,15 @@ import "github.com/drey-sampler/drey/internal/sampler/marginal"
 // disperse searches from dispersed starts. The rounds double, so that later searches can stop where earlier ones did.
 func (s *search) disperse() {
 	for began := s.Count; s.starts < MaxStarts && s.Err == nil; {
-		allowed := s.budget.Optional
+		allowed := s.optionalStarts()
 		if s.converged < MinStarts && s.failed < 2*MinStarts {
 			allowed = 2 * s.budget.Stage
-		} else if len(s.found) > 1 { // where there are two modes there may be more
-			allowed = max(allowed, s.budget.Stage/2)
 		}
 		left := allowed - (s.Count - began)
 		if left <= 0 {
 			return
 		}
+		s.prefetch(min(left, s.optionalStarts()-(s.Count-began)))
 		count := min(max(1, s.starts), MaxStarts-s.starts)
 		for _, end := range round(s, count, s.budget.Stage/2, left, (*search).fromDispersed) {
 			s.starts++
@@ -29,6 +28,14 @@ func (s *search) disperse() {
 			o.hit(end.meanField)
 		}
 	}
+}
+
+// optionalStarts returns the budget of all starts, once the required ones are made.
+func (s *search) optionalStarts() int {
+	if len(s.found) > 1 { // where there are two modes there may be more
+		return max(s.budget.Optional, s.budget.Stage/2)
+	}
+	return s.budget.Optional
 }
 
 // searchEnd is the result of a search from a dispersed start.
@@ -44,14 +51,16 @@ func (s *search) fromDispersed(i int) searchEnd {
 	if (s.starts+i)%(2*MinStarts) == 0 {
 		avoid = s.found[0].Normal
 	}
-	guess := s.Dispersed(stream(s.seed, s.starts+i, 0), avoid)
+	guess := memoised(s, taskKey{name: "start", index: s.starts + i, from: avoid}, func() *marginal.Normal {
+		return s.Dispersed(stream(s.seed, s.starts+i, 0), avoid)
+	})
 	if guess == nil {
 		return searchEnd{}
 	}
 	if s.Diagonal || s.FitsFromAfar() {
 		return searchEnd{mode: s.locate(guess)}
 	}
-	guess, converged := s.MeanField(guess, marginal.MaxQuasiNewton)
+	guess, converged := s.meanField(guess)
 	if !converged {
 		return searchEnd{mode: s.locate(guess)}
 	}
@@ -64,6 +73,19 @@ func (s *search) fromDispersed(i int) searchEnd {
 		}
 	}
 	return searchEnd{mode: s.locate(guess), meanField: guess}
+}
+
+// meanField is MeanField, memoised.
+func (s *search) meanField(guess *marginal.Normal) (_ *marginal.Normal, converged bool) {
+	type result struct {
+		end       *marginal.Normal
+		converged bool
+	}
+	r := memoised(s, taskKey{name: "mean field", from: guess}, func() (r result) {
+		r.end, r.converged = s.MeanField(guess, marginal.MaxQuasiNewton)
+		return r
+	})
+	return r.end, r.converged
 }
 
 // incomplete reports whether the searches suggest that a heavier mode has yet to be found.

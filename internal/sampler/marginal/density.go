@@ -167,6 +167,12 @@ func (p *Problem) At(theta, x []float64) evaluation {
 	return p.run(f, len(theta))
 }
 
+// atBoth evaluates the model at two values of x, side by side.
+func (p *Problem) atBoth(theta, x, y []float64) (atX, atY evaluation) {
+	at := Collect(p, 2, func(p *Problem, i int) evaluation { return p.At(theta, [][]float64{x, y}[i]) })
+	return at[0], at[1]
+}
+
 // Anchored returns the gradient at x of a function whose Hessian at the anchor has the sparse pattern.
 func (p *Problem) Anchored(theta, anchor, x []float64) []float64 {
 	if p.detached == nil {

@@ -70,11 +70,13 @@ func (p *Problem) Mapped(m *LocalMap, theta, z []float64) evaluation {
 
 // Marginal estimates the marginal log density of θ and its gradient, by the mean of the mapped density at ±Noise.
 func (p *Problem) Marginal(m *LocalMap, theta []float64) (value float64, gradient []float64) {
-	e := p.Mapped(m, theta, p.Noise)
 	if len(p.Z) == 0 {
+		e := p.Mapped(m, theta, p.Noise)
 		return e.Value, e.Global
 	}
-	opposite := p.Mapped(m, theta, vec.Scale(slices.Clone(p.Noise), -1))
+	points := [][]float64{p.Noise, vec.Scale(slices.Clone(p.Noise), -1)}
+	at := Collect(p, 2, func(p *Problem, i int) evaluation { return p.Mapped(m, theta, points[i]) })
+	e, opposite := at[0], at[1]
 	return (e.Value + opposite.Value) / 2, vec.Scale(vec.Plus(e.Global, 1, opposite.Global), 0.5)
 }
 
@@ -99,7 +101,7 @@ func (p *Problem) linearise(g *Normal, sd []float64, last *LocalMap) *LocalMap {
 	add := func(e *Expansion, k int, slope []float64) {
 		e.Terms, e.Coefficients = append(e.Terms, Term{1 + k}), append(e.Coefficients, slope)
 	}
-	for k, d := range Parallel(p, len(sd), func(p *Problem, k int) derivative { return p.differentiate(&base, a, offset, last, k, sd[k]) }) {
+	for k, d := range Collect(p, len(sd), func(p *Problem, k int) derivative { return p.differentiate(&base, a, offset, last, k, sd[k]) }) {
 		if add(&mean, k, d.mean); d.logSD != nil {
 			add(&logSD, k, d.logSD)
 			add(&lower, k, d.lower)

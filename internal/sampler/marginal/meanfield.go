@@ -80,7 +80,7 @@ func (p *Problem) independent(at []float64) *Normal {
 func (p *Problem) MeanFieldBound(at []float64) (value float64, gradient []float64) {
 	g := p.independent(at)
 	offset := vec.Multiply(g.SD, p.Z)
-	above, below := p.At(g.Theta, vec.Plus(g.Mean, 1, offset)), p.At(g.Theta, vec.Plus(g.Mean, -1, offset))
+	above, below := p.atBoth(g.Theta, vec.Plus(g.Mean, 1, offset), vec.Plus(g.Mean, -1, offset))
 	value = float64((above.Value + below.Value) / 2)
 	gradient = vec.Scale(slices.Concat(vec.Plus(above.Global, 1, below.Global), vec.Plus(above.Local, 1, below.Local)), 0.5)
 	difference := vec.Plus(above.Local, -1, below.Local)

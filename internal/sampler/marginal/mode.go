@@ -231,7 +231,10 @@ func (p *Problem) lineSearch(m *Mode, value float64, step []float64, gain float6
 
 // Better returns g.Mean or another value of x, whichever has the higher density.
 func (p *Problem) Better(g *Normal, other []float64) []float64 {
-	if len(other) == 0 || p.At(g.Theta, g.Mean).Value > p.At(g.Theta, other).Value {
+	if len(other) == 0 {
+		return g.Mean
+	}
+	if own, at := p.atBoth(g.Theta, g.Mean, other); own.Value > at.Value {
 		return g.Mean
 	}
 	return other
@@ -243,7 +246,7 @@ func (p *Problem) Curvature(m *LocalMap, theta, gradient []float64, free []int, 
 	n := len(free)
 	h := make([]float64, n*n)
 	step := func(i int) float64 { return DifferenceStep * sd[free[i]] / 10 }
-	for i, after := range Parallel(p, n, func(p *Problem, i int) []float64 {
+	for i, after := range Collect(p, n, func(p *Problem, i int) []float64 {
 		_, after := p.Marginal(m, vec.Moved(theta, free[i], step(i)))
 		return after
 	}) {
