@@ -15,6 +15,8 @@ const Grain = 200 * time.Microsecond
 // A Pool runs loops whose tasks may run loops of their own. One goroutine starts the outermost loops, and counts as one of
 // the threads. No goroutine outlasts the work, so a Pool needs no closing. A nil Pool has one thread.
 type Pool struct {
+	threads int
+
 	mu   sync.Mutex // guards the fields below, and those of the loops
 	idle int
 	open []*loop                // those with tasks to start, the oldest first
@@ -42,7 +44,7 @@ func NewPool(threads int) *Pool {
 	if threads < 2 {
 		return nil
 	}
-	return &Pool{idle: threads - 1, took: map[Site]time.Duration{}}
+	return &Pool{threads: threads, idle: threads - 1, took: map[Site]time.Duration{}}
 }
 
 // Idle returns the number of threads that have no work at the moment.
@@ -57,6 +59,17 @@ func (p *Pool) Idle() int {
 
 // For calls task for each i in [0, n), and waits for all. Calls start in the order of i. If one panics, so does For.
 func (p *Pool) For(n int, task func(i int)) { p.ForAt(SiteOf(task), n, task) }
+
+// Ranges is For for iterations that are too short to be tasks. It divides [0, n) into ranges, whose bounds must not
+// affect the result.
+func (p *Pool) Ranges(n int, task func(from, to int)) {
+	const shortest = 4
+	parts := 1
+	if p != nil {
+		parts = max(1, min(p.threads, n/shortest))
+	}
+	p.ForAt(SiteOf(task), parts, func(i int) { task(i*n/parts, (i+1)*n/parts) })
+}
 
 // ForAt is For for a task that wraps the bodies of different loops.
 func (p *Pool) ForAt(site Site, n int, task func(i int)) {

@@ -29,7 +29,13 @@ const MaxDirections = maxRank
 // FitLowRank returns the low-rank-plus-diagonal metric for centred draws and their gradients, one per row, given the
 // variances of the diagonal one. It returns those, and no directions, if a correction is not worth its cost.
 func FitLowRank(positions, gradients [][]float64, variances []float64) ([]float64, []Direction) {
-	if found, ok := (sample{positions, gradients}).fitLowRank(variances); ok {
+	return FitLowRankParallel(nil, positions, gradients, variances)
+}
+
+// FitLowRankParallel is FitLowRank on the caller's threads, with the same bits. ranges must divide [0, n) into ranges, call
+// task for each, possibly at once, and wait for all. If it is nil, there is one range.
+func FitLowRankParallel(ranges func(n int, task func(from, to int)), positions, gradients [][]float64, variances []float64) ([]float64, []Direction) {
+	if found, ok := (sample{x: positions, g: gradients, ranges: ranges}).fitLowRank(variances); ok {
 		return found.variances, found.directions
 	}
 	return variances, nil

@@ -52,7 +52,7 @@ func normalWith(r *rand.Rand, dim, draws int, variances ...float64) (lowRankFit,
 func TestLowRankOfNormals(t *testing.T) {
 	const dim, draws = 300, 256
 	_, all := normalWith(rand.New(rand.NewPCG(testseed.Shift(1), 2)), dim, 2*draws, 400, 100, 1.0/400)
-	s, others := sample{all.x[:draws], all.g[:draws]}, sample{all.x[draws:], all.g[draws:]}
+	s, others := all.rows(0, draws), all.rows(draws, len(all.x))
 	plain := s.ratios(make([]float64, dim))
 	f, ok := s.fitLowRank(plain)
 	if !ok || len(f.directions) < 3 || len(f.directions) > 6 { // more make up for what variances lack

@@ -1,6 +1,9 @@
 package adapt
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // scaled returns the D×D covariance matrix of the moments, standardised by the square roots of variances (or, if
 // inverse, by their reciprocals). It is regularised by one pseudo-observation of the identity, so that directions that
@@ -27,38 +30,40 @@ func (m Moments) scaled(variances []float64, inverse bool) []float64 {
 // is the condition number of M. The mean is nil if it cannot be computed. The order of all sums is fixed, and no
 // multiply-add is fused.
 func geometricMean(a, b []float64, d int) (mean []float64, spread float64) {
+	mean, values, _ := decomposedMean(a, b, d)
+	if mean == nil {
+		return nil, 0
+	}
+	return mean, slices.Max(values) / slices.Min(values)
+}
+
+// decomposedMean returns the mean of geometricMean, with the results of eigen for it.
+func decomposedMean(a, b []float64, d int) (mean, values, vectors []float64) {
 	l, ok := cholesky(a, d)
 	if !ok {
-		return nil, 0
+		return nil, nil, nil
 	}
 	// With a = L·Lᵀ, M = L·(Lᵀ·b·L)^(-1/2)·Lᵀ.
 	lt := transposed(l, d)
-	values, vectors, ok := eigen(product(lt, product(b, l, d), d), d)
+	values, vectors, ok = eigen(product(lt, product(b, l, d), d), d)
 	if !ok {
-		return nil, 0
+		return nil, nil, nil
 	}
 	half := product(l, vectors, d)
 	for i := range d {
 		for k, v := range values {
 			if !(v > 0) {
-				return nil, 0
+				return nil, nil, nil
 			}
 			half[i*d+k] /= math.Sqrt(math.Sqrt(v))
 		}
 	}
 	mean = product(half, transposed(half, d), d)
-	of, _, ok := eigen(mean, d)
-	if !ok {
-		return nil, 0
+	values, vectors, ok = eigen(mean, d)
+	if !ok || d == 0 || !(slices.Min(values) > 0) {
+		return nil, nil, nil
 	}
-	least, most := math.Inf(1), 0.0
-	for _, v := range of {
-		least, most = min(least, v), max(most, v)
-	}
-	if !(least > 0) {
-		return nil, 0
-	}
-	return mean, most / least
+	return mean, values, vectors
 }
 
 func transposed(a []float64, d int) []float64 {

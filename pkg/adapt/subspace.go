@@ -28,7 +28,26 @@ const (
 )
 
 // sample holds centred draws x and their gradients g, one per row.
-type sample struct{ x, g [][]float64 }
+type sample struct {
+	x, g    [][]float64
+	ranges  func(n int, task func(from, to int)) // see FitLowRankParallel
+	scratch [][]float64                          // for each row, the memory that the results of scaled share; nil if they don't
+}
+
+// rows returns a part of the sample.
+func (s sample) rows(from, to int) sample {
+	s.x, s.g = s.x[from:to], s.g[from:to]
+	return s
+}
+
+// inRanges runs a loop whose iterations are independent.
+func (s sample) inRanges(n int, task func(from, to int)) {
+	if s.ranges == nil {
+		task(0, n)
+		return
+	}
+	s.ranges(n, task)
+}
 
 // lowRankFit is a low-rank-plus-diagonal metric, with the other candidate directions that it does not use.
 type lowRankFit struct {
@@ -42,7 +61,8 @@ type lowRankFit struct {
 // look wide.
 func (s sample) fitLowRank(variances []float64) (f lowRankFit, ok bool) {
 	half := len(s.x) / 2
-	first, second := sample{s.x[:half], s.g[:half]}, sample{s.x[half:], s.g[half:]}
+	s.scratch = make([][]float64, len(s.x))
+	first, second := s.rows(0, half), s.rows(half, len(s.x))
 	f, ok = first.directions(lowRankFit{variances: variances}, 0)
 	if !ok {
 		return f, false
@@ -91,33 +111,67 @@ func (f lowRankFit) truncated(most int) lowRankFit {
 	return lowRankFit{f.variances, all[:n:n], all[n:]}
 }
 
-// scaled returns the sample standardised by variances.
+// vectors returns those of the directions, and then of the other candidates.
+func (f lowRankFit) vectors() (all [][]float64) {
+	for _, u := range slices.Concat(f.directions, f.others) {
+		all = append(all, u.Vector)
+	}
+	return all
+}
+
+// scaled returns the sample standardised by variances. It overwrites the scratch memory.
 func (s sample) scaled(variances []float64) sample {
 	unit := make([]float64, len(variances))
 	for i, v := range variances {
 		unit[i] = math.Sqrt(v)
 	}
-	out := sample{make([][]float64, len(s.x)), make([][]float64, len(s.x))}
-	for n := range s.x {
-		x, g := make([]float64, len(unit)), make([]float64, len(unit))
-		for i, u := range unit {
-			x[i], g[i] = s.x[n][i]/u, s.g[n][i]*u
-		}
-		out.x[n], out.g[n] = x, g
+	out := s
+	out.x, out.g = make([][]float64, len(s.x)), make([][]float64, len(s.x))
+	if out.scratch == nil {
+		out.scratch = make([][]float64, len(s.x))
 	}
+	s.inRanges(len(s.x), func(from, to int) {
+		dim := len(unit)
+		for n := from; n < to; n++ {
+			if out.scratch[n] == nil {
+				out.scratch[n] = make([]float64, 3*dim) // the last third is for sums
+			}
+			x, g := out.scratch[n][:dim], out.scratch[n][dim:2*dim]
+			position, gradient := s.x[n], s.g[n]
+			for i, u := range unit {
+				x[i], g[i] = position[i]/u, gradient[i]*u
+			}
+			out.x[n], out.g[n] = x, g
+		}
+	})
+	return out
+}
+
+// sums returns x + g for each row of a result of scaled.
+func (s sample) sums() [][]float64 {
+	out := make([][]float64, len(s.x))
+	s.inRanges(len(out), func(from, to int) {
+		for n := from; n < to; n++ {
+			out[n] = s.scratch[n][2*len(s.x[n]):]
+			copy(out[n], s.x[n])
+			numeric.AddScaled(out[n], 1, s.g[n])
+		}
+	})
 	return out
 }
 
 // whitened returns the sample whitened by a metric.
 func (s sample) whitened(f lowRankFit) sample {
 	out := s.scaled(f.variances)
-	for n := range out.x {
-		for _, u := range f.directions {
-			by := math.Sqrt(u.Variance)
-			numeric.AddScaled(out.x[n], float64((1/by-1)*numeric.Dot4(u.Vector, out.x[n])), u.Vector)
-			numeric.AddScaled(out.g[n], float64((by-1)*numeric.Dot4(u.Vector, out.g[n])), u.Vector)
+	s.inRanges(len(out.x), func(from, to int) {
+		for n := from; n < to; n++ {
+			for _, u := range f.directions {
+				by := math.Sqrt(u.Variance)
+				numeric.AddScaled(out.x[n], float64((1/by-1)*numeric.Dot4(u.Vector, out.x[n])), u.Vector)
+				numeric.AddScaled(out.g[n], float64((by-1)*numeric.Dot4(u.Vector, out.g[n])), u.Vector)
+			}
 		}
-	}
+	})
 	return out
 }
 
@@ -125,17 +179,27 @@ func (s sample) whitened(f lowRankFit) sample {
 // range.
 func (s sample) ratios(others []float64) []float64 {
 	x, g := make([]float64, len(others)), make([]float64, len(others))
-	for n := range s.x {
-		for i := range others {
-			x[i], g[i] = x[i]+float64(s.x[n][i]*s.x[n][i]), g[i]+float64(s.g[n][i]*s.g[n][i])
-		}
-	}
+	s.inRanges(len(others), func(from, to int) {
+		copy(x[from:], sumsOfSquares(s.x, from, to))
+		copy(g[from:], sumsOfSquares(s.g, from, to))
+	})
 	for i := range x {
 		if x[i] = math.Sqrt(x[i] / g[i]); !(x[i] >= minVariance && x[i] <= maxVariance) {
 			x[i] = others[i]
 		}
 	}
 	return x
+}
+
+// sumsOfSquares returns those of a range of columns.
+func sumsOfSquares(rows [][]float64, from, to int) []float64 {
+	out := make([]float64, to-from)
+	for _, row := range rows {
+		for i, v := range row[from:to] {
+			out[i] += float64(v * v)
+		}
+	}
+	return out
 }
 
 // rescaled refits the variances of a metric to its directions.
@@ -158,47 +222,45 @@ func (s sample) directions(f lowRankFit, most int) (lowRankFit, bool) {
 		r = min(r, smallModelRank)
 	}
 	s = s.scaled(f.variances)
-	sums := make([][]float64, len(s.x))
-	for n := range sums {
-		sums[n] = slices.Clone(s.x[n])
-		numeric.AddScaled(sums[n], 1, s.g[n])
-	}
-	var basis [][]float64
-	for _, u := range slices.Concat(f.directions, f.others) {
-		basis = append(basis, u.Vector)
-	}
+	sums := s.sums()
+	basis := f.vectors()
 	for k := len(basis); k < r; k++ {
 		basis = append(basis, sums[k*len(sums)/r])
 	}
-	if basis = orthonormal(powerStep(basis, sums)); len(basis) == 0 {
+	if basis = orthonormal(s.powerStep(basis, sums)); len(basis) == 0 {
 		return f, false
 	}
 	r = len(basis)
-	mean, _ := geometricMean(projected(s.x, basis), projected(s.g, basis), r)
+	mean, values, vectors := decomposedMean(s.projected(s.x, basis), s.projected(s.g, basis), r)
 	if mean == nil {
 		return f, false
 	}
-	values, vectors, ok := eigen(mean, r)
-	found := lowRankFit{variances: f.variances}
-	for k, v := range values {
-		u := Direction{v, make([]float64, dim)}
-		for j, b := range basis {
-			numeric.AddScaled(u.Vector, vectors[j*r+k], b)
+	found := lowRankFit{variances: f.variances, others: make([]Direction, r)}
+	s.inRanges(r, func(from, to int) {
+		for k := from; k < to; k++ {
+			u := Direction{values[k], make([]float64, dim)}
+			for j, b := range basis {
+				numeric.AddScaled(u.Vector, vectors[j*r+k], b)
+			}
+			found.others[k] = u
 		}
-		found.others = append(found.others, u)
-	}
-	return found.truncated(most), ok
+	})
+	return found.truncated(most), true
 }
 
 // powerStep multiplies each vector by RᵀR, where R is the matrix of rows.
-func powerStep(vectors, rows [][]float64) [][]float64 {
+func (s sample) powerStep(vectors, rows [][]float64) [][]float64 {
 	out := make([][]float64, len(vectors))
-	for k, v := range vectors {
-		out[k] = make([]float64, len(v))
-		for _, row := range rows {
-			numeric.AddScaled(out[k], numeric.Dot4(row, v), row)
+	s.inRanges(len(vectors), func(from, to int) {
+		for k := from; k < to; k++ {
+			out[k] = make([]float64, len(vectors[k]))
 		}
-	}
+		for _, row := range rows { // which may not fit in the cache together
+			for k := from; k < to; k++ {
+				numeric.AddScaled(out[k], numeric.Dot4(row, vectors[k]), row)
+			}
+		}
+	})
 	return out
 }
 
@@ -223,14 +285,25 @@ func orthonormal(vectors [][]float64) (out [][]float64) {
 	return out
 }
 
-// projected returns the covariance of the rows in a basis, regularised as in Moments.scaled.
-func projected(rows, basis [][]float64) []float64 {
-	r, n := len(basis), float64(len(rows))
-	out, along := make([]float64, r*r), make([]float64, r)
-	for _, row := range rows {
-		for k, b := range basis {
-			along[k] = numeric.Dot4(row, b)
+// coordinates returns the products of each row with the vectors of a basis.
+func (s sample) coordinates(rows, basis [][]float64) [][]float64 {
+	out := make([][]float64, len(rows))
+	s.inRanges(len(rows), func(from, to int) {
+		for n := from; n < to; n++ {
+			out[n] = make([]float64, len(basis))
+			for k, b := range basis {
+				out[n][k] = numeric.Dot4(rows[n], b)
+			}
 		}
+	})
+	return out
+}
+
+// projected returns the covariance of the rows in a basis, regularised as in Moments.scaled.
+func (s sample) projected(rows, basis [][]float64) []float64 {
+	r, n := len(basis), float64(len(rows))
+	out := make([]float64, r*r)
+	for _, along := range s.coordinates(rows, basis) {
 		for k, a := range along {
 			numeric.AddScaled(out[k*r:k*r+r], a/n, along)
 		}
@@ -252,10 +325,9 @@ func (s sample) allSteps(f lowRankFit) []float64 {
 	all := slices.Concat(f.directions, f.others)
 	variances := func(rows [][]float64) (along []float64, rest float64) {
 		along = make([]float64, len(all))
-		for _, row := range rows {
-			rest += numeric.Dot4(row, row)
-			for k, u := range all {
-				x := numeric.Dot4(row, u.Vector)
+		for n, products := range s.coordinates(rows, f.vectors()) {
+			rest += numeric.Dot4(rows[n], rows[n])
+			for k, x := range products {
 				along[k], rest = along[k]+float64(x*x)/float64(len(rows)), rest-float64(x*x)
 			}
 		}

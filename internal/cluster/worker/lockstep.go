@@ -50,7 +50,7 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 		defer w.recruit(l, r, d.pool)()
 	}
 	last := time.Now()
-	decision, progress, err := r.program.WarmUp(l.ctx, chain.Ensemble{Chains: int(chains), Starts: r.job.Starts, OnRound: func(p lockstep.Progress) {
+	decision, progress, err := r.program.WarmUp(l.ctx, chain.Ensemble{Chains: int(chains), Starts: r.job.Starts, Threads: w.cfg.Slots, OnRound: func(p lockstep.Progress) {
 		l.mu.Lock()
 		l.progress.Draws = uint64(p.Rounds)
 		l.agreement = p.Agreement

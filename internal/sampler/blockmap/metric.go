@@ -120,7 +120,7 @@ func (m *affineMap) refit(states []transportmap.State, fresh, lowRank bool) *aff
 	}
 	variances := fisherVariances(xs, gs)
 	if lowRank && len(xs) >= lowRankDraws && k < len(variances) {
-		variances, out.directions, out.stretches = fisher.LowRank(xs, gs, variances)
+		variances, out.directions, out.stretches = fisher.LowRank(nil, xs, gs, variances)
 	}
 	out.sd = vec.Each(variances, math.Sqrt)
 	return out

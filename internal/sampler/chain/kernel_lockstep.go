@@ -98,6 +98,7 @@ func (frozenAdapter) Update(s adapt.State, _ tensor.Value, _ kernels.Transition)
 type Ensemble struct {
 	First, Chains int     // the chains have the indices from First on
 	Starts        []Start // one for all chains, or one per chain
+	Threads       int     // as in lockstep.Config
 	// OnRound, if not nil, is called after each round.
 	OnRound func(lockstep.Progress)
 }
@@ -112,7 +113,7 @@ func (p *Program) WarmUp(ctx context.Context, e Ensemble, tasks lockstep.Map) (_
 	defer func() { err = errors.Join(err, inits.close()) }()
 	d, progress, err := lockstep.Warmup(ctx, lockstep.Config{
 		Shape: p.cfg.lockstepShape(p.layout.dimension), Seed: p.cfg.Seed, FirstChain: e.First, Chains: e.Chains,
-		TargetAccept: p.cfg.adaptation().Step.TargetAcceptanceRate, OnRound: e.OnRound,
+		TargetAccept: p.cfg.adaptation().Step.TargetAcceptanceRate, OnRound: e.OnRound, Threads: e.Threads,
 		Scales: structure.Scales(&p.bundle.Manifest), Globals: structure.SmallSites(&p.bundle.Manifest), Sites: structure.Sites(&p.bundle.Manifest),
 		Start: func(chain, attempt int) ([]float64, error) {
 			return inits.position(e.Starts[chain%len(e.Starts)], e.First+chain, attempt)

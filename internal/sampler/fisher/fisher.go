@@ -1,11 +1,13 @@
 // Package fisher fits a normal distribution to draws and their gradients, by minimising the Fisher divergence. Its
 // arguments are centred, with a draw in each row. Source: Seyboldt, Carlson & Carpenter (2026), arXiv 2603.18845.
+// No result depends on the pool of threads, which may be nil.
 package fisher
 
 import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -15,8 +17,8 @@ import (
 const MinVariance, MaxVariance = 1e-30, 1e30
 
 // LowRank returns the estimate S·(I + Σ stretch·u·uᵀ)²·S, with the squares of the diagonal matrix S, given the diagonal one.
-func LowRank(x, g [][]float64, diagonal []float64) (variances []float64, vectors [][]float64, stretches []float64) {
-	variances, directions := adapt.FitLowRank(x, g, diagonal)
+func LowRank(pool *concurrent.Pool, x, g [][]float64, diagonal []float64) (variances []float64, vectors [][]float64, stretches []float64) {
+	variances, directions := adapt.FitLowRankParallel(pool.Ranges, x, g, diagonal)
 	for _, d := range directions {
 		vectors, stretches = append(vectors, d.Vector), append(stretches, math.Sqrt(d.Variance)-1)
 	}
@@ -25,7 +27,7 @@ func LowRank(x, g [][]float64, diagonal []float64) (variances []float64, vectors
 
 // DenseFactor returns the lower Cholesky factor of the result of Dense, or the previous factor if that is degenerate.
 func DenseFactor(factor []float64, x, g [][]float64) []float64 {
-	if covariance := Dense(factor, x, g, 0); covariance != nil {
+	if covariance := Dense(nil, factor, x, g, 0); covariance != nil {
 		return adapt.PooledFactor(covariance, len(x[0]))
 	}
 	return factor
@@ -37,9 +39,9 @@ func DenseFactor(factor []float64, x, g [][]float64) []float64 {
 //
 // The target of shrinkage is first rescaled along each axis, by the power follow, from 0 to 1, of the diagonal estimate. That
 // needs few points, so the metric keeps up with chains that are still travelling.
-func Dense(factor []float64, x, g [][]float64, follow float64) []float64 {
+func Dense(pool *concurrent.Pool, factor []float64, x, g [][]float64, follow float64) []float64 {
 	d := len(x[0])
-	cx, cg := whitenedMoments(factor, x, g)
+	cx, cg := whitenedMoments(pool, factor, x, g)
 	for i, weight := 0, min(1, float64(d)/float64(len(x))); i < len(cx); i += d + 1 {
 		ridge := float64(math.Sqrt(float64(cx[i]*cg[i])) * weight)
 		by := 1.0
@@ -50,18 +52,22 @@ func Dense(factor []float64, x, g [][]float64, follow float64) []float64 {
 	}
 	// With cx = L·Lᵀ, the geometric mean of cx and the inverse of cg is L·(Lᵀ·cg·L)^(-1/2)·Lᵀ.
 	l := adapt.PooledFactor(cx, d)
-	inner := product(transposed(l, d), transposed(product(transposed(l, d), cg, d), d), d)
+	inner := product(pool, transposed(l, d), transposed(product(pool, transposed(l, d), cg, d), d), d)
 	if slices.ContainsFunc(inner, numeric.NotFinite) {
 		return nil
 	}
 	values, vectors := dense.Eigen(d, inner)
-	both, out, axis := product(factor, l, d), make([]float64, d*d), make([]float64, d)
-	for k, v := range vectors {
-		for i := range axis {
-			axis[i] = numeric.Dot(both[i*d:i*d+i+1], v) / math.Sqrt(math.Sqrt(values[k]))
+	both, axes := product(pool, factor, l, d), make([][]float64, d)
+	pool.Ranges(d, func(from, to int) {
+		for k := from; k < to; k++ {
+			axes[k] = make([]float64, d)
+			length := math.Sqrt(math.Sqrt(values[k]))
+			for i := range d {
+				axes[k][i] = numeric.Dot(both[i*d:i*d+i+1], vectors[k]) / length
+			}
 		}
-		addOuter(out, axis)
-	}
+	})
+	out := outerProducts(pool, axes, d)
 	for i := range d {
 		if v := out[i*(d+1)]; !(v > MinVariance && v < MaxVariance) {
 			return nil
@@ -71,29 +77,35 @@ func Dense(factor []float64, x, g [][]float64, follow float64) []float64 {
 }
 
 // whitenedMoments returns the covariances of positions and gradients in the coordinates of a lower triangular factor.
-func whitenedMoments(factor []float64, positions, gradients [][]float64) (cx, cg []float64) {
+func whitenedMoments(pool *concurrent.Pool, factor []float64, positions, gradients [][]float64) (cx, cg []float64) {
 	d := len(positions[0])
-	cx, cg = make([]float64, d*d), make([]float64, d*d)
-	x, g := make([]float64, d), make([]float64, d)
-	for n, position := range positions {
-		clear(g)
-		for i := range d {
-			row := factor[i*d : i*d+i+1]
-			x[i] = (position[i] - numeric.Dot(row[:i], x)) / row[i]
-			numeric.AddScaled(g[:i+1], gradients[n][i], row)
+	xs, gs := make([][]float64, len(positions)), make([][]float64, len(positions))
+	pool.Ranges(len(positions), func(from, to int) {
+		for n := from; n < to; n++ {
+			x, g := make([]float64, d), make([]float64, d)
+			for i := range d {
+				row := factor[i*d : i*d+i+1]
+				x[i] = (positions[n][i] - numeric.Dot(row[:i], x)) / row[i]
+				numeric.AddScaled(g[:i+1], gradients[n][i], row)
+			}
+			xs[n], gs[n] = x, g
 		}
-		addOuter(cx, x)
-		addOuter(cg, g)
-	}
+	})
 	share := 1 / float64(len(positions))
-	return symmetric(cx, d, share), symmetric(cg, d, share)
+	return symmetric(outerProducts(pool, xs, d), d, share), symmetric(outerProducts(pool, gs, d), d, share)
 }
 
-// addOuter adds x·xᵀ to the lower triangle of a matrix.
-func addOuter(a, x []float64) {
-	for i, v := range x {
-		numeric.AddScaled(a[i*len(x):i*len(x)+i+1], v, x[:i+1])
-	}
+// outerProducts returns the lower triangle of the sum of x·xᵀ over some vectors of length d.
+func outerProducts(pool *concurrent.Pool, vectors [][]float64, d int) []float64 {
+	out := make([]float64, d*d)
+	pool.Ranges(d, func(from, to int) {
+		for _, x := range vectors {
+			for i := from; i < to; i++ {
+				numeric.AddScaled(out[i*d:i*d+i+1], x[i], x[:i+1])
+			}
+		}
+	})
+	return out
 }
 
 // symmetric scales the lower triangle of a matrix and mirrors it, in place.
@@ -116,12 +128,16 @@ func transposed(a []float64, d int) []float64 {
 }
 
 // product returns a·b. It skips the zeros of a.
-func product(a, b []float64, d int) []float64 {
+func product(pool *concurrent.Pool, a, b []float64, d int) []float64 {
 	out := make([]float64, d*d)
-	for i, x := range a {
-		if row, k := i/d*d, i%d*d; x != 0 {
-			numeric.AddScaled(out[row:row+d], x, b[k:k+d])
+	pool.Ranges(d, func(from, to int) {
+		for i := from; i < to; i++ {
+			for k, x := range a[i*d : i*d+d] {
+				if x != 0 {
+					numeric.AddScaled(out[i*d:i*d+d], x, b[k*d:k*d+d])
+				}
+			}
 		}
-	}
+	})
 	return out
 }

@@ -67,7 +67,7 @@ func (w *warmup) climb() (*ensemble, error) {
 	if err != nil {
 		return nil, err
 	}
-	_, spreads := centre(chains, point.position)
+	_, spreads := w.moments(chains, point.position)
 	steps := [2]float64{climbStep, max(climbStep, float64(boldStep*math.Sqrt(numeric.Median(spreads))))}
 	if err := w.fitLocals(chains); err != nil {
 		return nil, err
@@ -85,13 +85,16 @@ func (w *warmup) climb() (*ensemble, error) {
 		e.metric.fitted, e.nextRefit = true, 1
 		return e, nil
 	}
-	variances, column := make([]float64, w.Dim), make([]float64, w.Chains)
-	for k := range variances {
-		for i, r := range results {
-			column[i] = float64(r.steps[k] * r.steps[k])
+	variances := make([]float64, w.Dim)
+	w.pool.Ranges(w.Dim, func(from, to int) {
+		column := make([]float64, w.Chains)
+		for k := from; k < to; k++ {
+			for i, r := range results {
+				column[i] = float64(r.steps[k] * r.steps[k])
+			}
+			variances[k] = max(numeric.Quantile(sorted(column, stays), 0.5), minVariance)
 		}
-		variances[k] = max(numeric.Quantile(sorted(column, stays), 0.5), minVariance)
-	}
+	})
 	e.metric = w.newMetric(variances, nil)
 	return e, nil
 }

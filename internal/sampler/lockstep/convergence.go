@@ -2,6 +2,7 @@ package lockstep
 
 import (
 	"math"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/numeric"
 )
@@ -27,12 +28,15 @@ func (e *ensemble) converged() bool {
 		return false
 	}
 	critical := e.driftThreshold()
-	for k := range 1 + e.Dim { // the log density and the position
-		if !e.stationary(k, critical) {
-			return false
+	var failed atomic.Bool
+	e.pool.Ranges(1+e.Dim, func(from, to int) { // the log density and the position
+		for k := from; k < to && !failed.Load(); k++ {
+			if !e.stationary(k, critical) {
+				failed.Store(true)
+			}
 		}
-	}
-	return true
+	})
+	return !failed.Load()
 }
 
 // driftThreshold returns the critical value of drifts, corrected for the number of tests.

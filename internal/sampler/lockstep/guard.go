@@ -46,14 +46,17 @@ func (b box) contains(x []float64) bool {
 // both sides, so that a chain of the same mode soon lies within, however many coordinates there are.
 func (e *ensemble) visited() (b box) {
 	points := e.survivors()
-	for k := range 1 + e.Dim {
-		low, high := math.Inf(1), math.Inf(-1)
-		for _, p := range points {
-			low, high = min(low, p[k]), max(high, p[k])
+	b = make(box, 1+e.Dim)
+	e.pool.Ranges(len(b), func(from, to int) {
+		for k := from; k < to; k++ {
+			low, high := math.Inf(1), math.Inf(-1)
+			for _, p := range points {
+				low, high = min(low, p[k]), max(high, p[k])
+			}
+			more := float64((high - low) * margin(e.Dim))
+			b[k] = interval{low - more, high + more}
 		}
-		more := float64((high - low) * margin(e.Dim))
-		b = append(b, interval{low - more, high + more})
-	}
+	})
 	return b
 }
 

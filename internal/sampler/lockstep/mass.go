@@ -34,7 +34,7 @@ func (w weight) atMost(other weight) float64 {
 func (e *ensemble) weigh() weight {
 	points := e.survivors()
 	w := weight{meanLogDensity(points), e.logVolume(e.metric)}
-	_, variances := centre(points, point.position)
+	_, variances := e.moments(points, point.position)
 	for k, v := range variances {
 		if excess := e.variance(e.metric, k) / (maxExcess * v); v > 0 && excess > 1 {
 			w.volume -= float64(numeric.Log(excess) / 2)

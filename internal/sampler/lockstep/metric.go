@@ -121,26 +121,42 @@ type sample struct {
 	xVariance, gVariance []float64
 }
 
-func newSample(points []point) (s sample) {
-	s.x, s.xVariance = centre(points, point.position)
-	s.g, s.gVariance = centre(points, point.gradient)
+func (w *warmup) newSample(points []point) (s sample) {
+	s.x, s.xVariance = w.centre(points, point.position)
+	s.g, s.gVariance = w.centre(points, point.gradient)
 	return s
 }
 
-func centre(points []point, part func(point) []float64) (rows [][]float64, variances []float64) {
+// moments returns those of each column of a part of the points.
+func (w *warmup) moments(points []point, part func(point) []float64) (means, variances []float64) {
 	dim, share := len(part(points[0])), 1/float64(len(points))
-	mean, variances := make([]float64, dim), make([]float64, dim)
-	for _, p := range points {
-		numeric.AddScaled(mean, share, part(p))
-	}
-	for _, p := range points {
-		row := slices.Clone(part(p))
-		numeric.AddScaled(row, -1, mean)
-		for i, x := range row {
-			variances[i] += float64(float64(x*x) * share)
+	means, variances = make([]float64, dim), make([]float64, dim)
+	w.pool.Ranges(dim, func(from, to int) {
+		mean, variance := make([]float64, to-from), make([]float64, to-from) // so that threads share no cache line
+		for _, p := range points {
+			numeric.AddScaled(mean, share, part(p)[from:to])
 		}
-		rows = append(rows, row)
-	}
+		for _, p := range points {
+			for i, x := range part(p)[from:to] {
+				x -= mean[i]
+				variance[i] += float64(float64(x*x) * share)
+			}
+		}
+		copy(means[from:], mean)
+		copy(variances[from:], variance)
+	})
+	return means, variances
+}
+
+func (w *warmup) centre(points []point, part func(point) []float64) (rows [][]float64, variances []float64) {
+	means, variances := w.moments(points, part)
+	rows = make([][]float64, len(points))
+	w.pool.Ranges(len(points), func(from, to int) {
+		for i := from; i < to; i++ {
+			rows[i] = slices.Clone(part(points[i]))
+			numeric.AddScaled(rows[i], -1, means)
+		}
+	})
 	return rows, variances
 }
 
@@ -151,27 +167,27 @@ const follow = 0.7
 
 // refit returns the metric for a sample, given the one under which it was drawn. A low-rank one is diagonal unless
 // directions are sought.
-func (s Shape) refit(before *metric, from sample, directions bool) (m *metric) {
+func (w *warmup) refit(before *metric, from sample, directions bool) (m *metric) {
 	defer func() { m.fitted = true }()
-	variances := make([]float64, s.Dim)
+	variances := make([]float64, w.Dim)
 	for i := range variances {
 		if variances[i] = math.Sqrt(from.xVariance[i] / from.gVariance[i]); !(variances[i] > minVariance && variances[i] < maxVariance) {
-			variances[i] = s.variance(before, i)
+			variances[i] = w.variance(before, i)
 		}
 	}
 	if directions {
-		return s.newMetric(adapt.FitLowRank(from.x, from.g, variances))
+		return w.newMetric(adapt.FitLowRankParallel(w.pool.Ranges, from.x, from.g, variances))
 	}
-	if !s.IsDense() {
-		return s.newMetric(variances, nil)
+	if !w.IsDense() {
+		return w.newMetric(variances, nil)
 	}
 	if !before.fitted {
-		before = s.newMetric(variances, nil)
+		before = w.newMetric(variances, nil)
 	}
-	if inverseMass := fisher.Dense(before.factor, from.x, from.g, follow); inverseMass != nil {
-		return s.newMetric(inverseMass, nil)
+	if inverseMass := fisher.Dense(w.pool, before.factor, from.x, from.g, follow); inverseMass != nil {
+		return w.newMetric(inverseMass, nil)
 	}
-	return s.newMetric(before.inverseMass, nil)
+	return w.newMetric(before.inverseMass, nil)
 }
 
 // lowRankSample is the number of points in which directions are sought. Half of them validate the fit.

@@ -76,7 +76,7 @@ func (e *ensemble) logVolumeWithout(k int) float64 {
 		points[i] = slices.Clone(p)
 		points[i].position()[k], points[i].gradient()[k] = sign*sd, -sign/sd
 	}
-	m, from := e.metric, newSample(points)
+	m, from := e.metric, e.newSample(points)
 	for i := 0; i < 2 && e.Metric.Adapted(); i++ { // a refit is shrunk towards the metric before it
 		m = e.refit(m, from, len(m.directions) > 0)
 	}
@@ -116,7 +116,7 @@ func (e *ensemble) findPlateaus(visited box) (probes, steep []probe, err error) 
 // central returns the point of the chain nearest to the mean of all. Without its effects a model has a narrower posterior
 // of the other parameters, which a probe from an outer chain would miss.
 func (e *ensemble) central() point {
-	rows, variances := centre(e.chains, point.position)
+	rows, variances := e.centre(e.chains, point.position)
 	distances := make([]float64, len(rows))
 	for i, row := range rows {
 		for k, x := range row {

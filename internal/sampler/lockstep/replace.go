@@ -95,25 +95,32 @@ func (e *ensemble) dropStragglers(stays []bool) {
 // axis of the metric is the inverse of the derivative, as for a draw of a normal distribution.
 func (e *ensemble) localMasses(among []bool) []float64 {
 	masses, slopes := make([]float64, e.Chains), make([][]float64, e.Chains)
-	for i, p := range e.chains {
-		slopes[i] = e.whiten(e.metric, p.gradient())
-	}
+	e.pool.Ranges(len(e.chains), func(from, to int) {
+		for i := from; i < to; i++ {
+			slopes[i] = e.whiten(e.metric, e.chains[i].gradient())
+		}
+	})
 	some := medianChains(among)
-	floors, column := make([]float64, e.Dim), make([]float64, len(some))
-	for k := range floors {
-		for j, i := range some {
-			column[j] = math.Abs(slopes[i][k])
+	floors := make([]float64, e.Dim)
+	e.pool.Ranges(e.Dim, func(from, to int) {
+		column := make([]float64, len(some))
+		for k := from; k < to; k++ {
+			for j, i := range some {
+				column[j] = math.Abs(slopes[i][k])
+			}
+			floors[k] = float64(numeric.Median(column)/8) + minVariance // a derivative near 0 is chance
 		}
-		floors[k] = float64(numeric.Median(column)/8) + minVariance // a derivative near 0 is chance
-	}
-	for i, p := range e.chains {
-		product, exponent := 1.0, 0 // a logarithm of each factor would take most of a round on the host
-		for k, slope := range slopes[i] {
-			fraction, more := math.Frexp(product * (math.Abs(slope) + floors[k]))
-			product, exponent = fraction, exponent+more
+	})
+	e.pool.Ranges(len(e.chains), func(from, to int) {
+		for i := from; i < to; i++ {
+			product, exponent := 1.0, 0 // a logarithm of each factor would take most of a round on the host
+			for k, slope := range slopes[i] {
+				fraction, more := math.Frexp(product * (math.Abs(slope) + floors[k]))
+				product, exponent = fraction, exponent+more
+			}
+			masses[i] = e.chains[i].logDensity() - numeric.Log(product) - float64(float64(exponent)*math.Ln2)
 		}
-		masses[i] = p.logDensity() - numeric.Log(product) - float64(float64(exponent)*math.Ln2)
-	}
+	})
 	return masses
 }
 
@@ -149,18 +156,21 @@ func top(values []float64, among []bool) float64 {
 // bulk returns the region beyond which a position is an outlier among some chains.
 func (e *ensemble) bulk(among []bool) (near box) {
 	some := medianChains(among)
-	column := make([]float64, len(some))
-	for k := range e.Dim {
-		for j, i := range some {
-			column[j] = e.chains[i].position()[k]
+	near = make(box, e.Dim)
+	e.pool.Ranges(e.Dim, func(from, to int) {
+		column := make([]float64, len(some))
+		for k := from; k < to; k++ {
+			for j, i := range some {
+				column[j] = e.chains[i].position()[k]
+			}
+			median := numeric.Median(column)
+			for i, x := range column {
+				column[i] = math.Abs(x - median)
+			}
+			// Copies of one chain may be the majority, and then have no spread.
+			reach := float64(outlierDistance * max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
+			near[k] = interval{median - reach, median + reach}
 		}
-		median := numeric.Median(column)
-		for i, x := range column {
-			column[i] = math.Abs(x - median)
-		}
-		// Copies of one chain may be the majority, and then have no spread.
-		reach := float64(outlierDistance * max(numeric.Median(column), math.Sqrt(e.variance(e.metric, k))/2))
-		near = append(near, interval{median - reach, median + reach})
-	}
+	})
 	return near
 }

@@ -166,9 +166,11 @@ func (w *warmup) runTrajectories(from []point, step func(chain int) float64, ste
 func (w *warmup) run(program Program, shared []float64, from []point, step func(chain int) float64, steps int) ([]result, error) {
 	shared[sharedProgram], shared[sharedRound], shared[sharedSteps] = float64(program), float64(w.Rounds), float64(steps)
 	tasks := make([][]float64, len(from))
-	for i, p := range from {
-		tasks[i] = slices.Concat([]float64{float64(w.FirstChain + i), step(i)}, p)
-	}
+	w.pool.Ranges(len(from), func(first, end int) {
+		for i := first; i < end; i++ {
+			tasks[i] = slices.Concat([]float64{float64(w.FirstChain + i), step(i)}, from[i])
+		}
+	})
 	all, err := w.tasks.Run(w.ctx, shared, tasks)
 	if err != nil {
 		return nil, err

@@ -105,7 +105,7 @@ func (e *ensemble) adaptMetric(points []point) {
 	if search {
 		e.nextSearch = e.round * 3 / 2
 	}
-	from, volume := newSample(points), e.logVolume(e.metric)
+	from, volume := e.newSample(points), e.logVolume(e.metric)
 	e.metric, e.nextRefit = e.refit(e.metric, from, search), e.round+1
 	// A metric with directions is too costly to refit in every round.
 	if e.stable = len(e.metric.directions) > 0 || math.Abs(e.logVolume(e.metric)-volume) <= stableVolume*math.Sqrt(float64(e.Dim)); e.stable {

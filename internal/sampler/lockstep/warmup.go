@@ -25,6 +25,7 @@ type Config struct {
 	Globals            []int   // the elements of the position that are probably global parameters, if it has local ones too
 	Scales             []int   // the elements of the position that have a constraint, the most important first
 	Sites              [][]int // the elements of each latent site
+	Threads            int     // for the arithmetic between rounds. No result depends on it
 	// Start returns an initial position for the chain at a place among them. Attempts count from 0.
 	Start   func(chain, attempt int) ([]float64, error)
 	OnRound func(Progress) // if not nil, is called after each round
@@ -43,6 +44,7 @@ type warmup struct {
 	Progress
 	ctx   context.Context
 	tasks Map
+	pool  *concurrent.Pool
 }
 
 const (
@@ -59,7 +61,7 @@ const (
 
 // Warmup runs a whole warmup, and returns the decision that ends it, except for its windows.
 func Warmup(ctx context.Context, cfg Config, tasks Map) (*adapt.Decision, Progress, error) {
-	w := &warmup{Config: cfg, ctx: ctx, tasks: tasks}
+	w := &warmup{Config: cfg, ctx: ctx, tasks: tasks, pool: concurrent.NewPool(cfg.Threads)}
 	d, err := w.decide()
 	return d, w.Progress, err
 }

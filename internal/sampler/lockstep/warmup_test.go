@@ -84,7 +84,7 @@ func (w warmer) try(ctx context.Context, chains int, seed uint64) (o outcome, er
 	if err != nil {
 		return o, err
 	}
-	o.Decision, o.Progress, err = p.WarmUp(ctx, chain.Ensemble{Chains: chains, Starts: []chain.Start{w.start}}, rounds)
+	o.Decision, o.Progress, err = p.WarmUp(ctx, chain.Ensemble{Chains: chains, Starts: []chain.Start{w.start}, Threads: w.threads}, rounds)
 	if err == nil {
 		o.steps, o.replaced, o.otherMode = o.Shared[0], o.Shared[2], o.Shared[3]
 		o.modes = lockstep.ModesOf(o.Decision, chains)
@@ -236,6 +236,21 @@ func TestSameBits(t *testing.T) {
 	}
 	if d, err := adapt.ParseDecision(want); err != nil || len(d.Points) != 17 || !bytes.Equal(d.Append(nil), want) {
 		t.Errorf("the decision does not parse to itself: %v", err)
+	}
+}
+
+// TestThreadsChangeNoMetric has enough dimensions for the driver's loops to be divided.
+func TestThreadsChangeNoMetric(t *testing.T) {
+	for _, metric := range []adapt.MetricKind{adapt.MetricDenseGradients, adapt.MetricLowRankDiagonal} {
+		w := ridge(37).compile(t, metric, 0)
+		want := w.run(t, 32, 1)
+		if metric == adapt.MetricLowRankDiagonal && len(want.Directions) == 0 {
+			t.Error("the ridge was not found")
+		}
+		w.threads = 5
+		if !bytes.Equal(w.run(t, 32, 1).Append(nil), want.Append(nil)) {
+			t.Errorf("%v: five threads decide otherwise than one", metric)
+		}
 	}
 }
 
