@@ -56,7 +56,7 @@ func Dense(pool *concurrent.Pool, factor []float64, x, g [][]float64, follow flo
 	if slices.ContainsFunc(inner, numeric.NotFinite) {
 		return nil
 	}
-	values, vectors := dense.Eigen(d, inner)
+	values, vectors := dense.ParallelEigen(pool, d, inner)
 	both, axes := product(pool, factor, l, d), make([][]float64, d)
 	pool.Ranges(d, func(from, to int) {
 		for k := from; k < to; k++ {
