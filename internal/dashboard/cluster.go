@@ -268,6 +268,9 @@ func (c *Cluster) Detail(ctx context.Context, run transport.RunID) (*RunDetail, 
 		Status: s, Chains: int(m.Chains), Width: int(m.Width), Part: fractionDone(s, m.Warmup), Actions: actionsFor(s.State), Age: time.Since(at),
 		History: &f.history, Rule: m.Stop, Events: c.log.of(run), Schedule: m.Warmup, About: f.describe(m),
 	}
+	if s.Phase != "" && s.Target == 0 { // a job, such as a fit of a transport map, has no draws to extend
+		out.Actions = []string{Stop}
+	}
 	c.diagnose(run, f, out)
 	listed, _ := c.list.last() // every open dashboard keeps it fresh
 	if i := slices.IndexFunc(listed, func(r Run) bool { return r.ID == run }); i >= 0 {

@@ -9,6 +9,7 @@ import { whole } from './format.js';
 
 /** Describes the draws so far, out of those with which the run will end. @param {Draws} r */
 export function drawsProgress({ committed, expected, target }) {
+  if (!target) return '';
   if (!expected || expected >= target) return `${whole(committed)} of ${whole(target)} draws`;
   return `${whole(committed)} of about ${whole(Math.max(expected, committed))} draws until the stopping rule is met`;
 }

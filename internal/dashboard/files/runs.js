@@ -42,7 +42,7 @@ export function runs(main) {
     set(bar, { 'aria-label': percent(r.progress) });
     /** @type {HTMLElement} */ (bar.firstElementChild).style.width = 100 * Math.min(1, r.progress || 0) + '%';
     cells[0].classList.toggle('bad', r.rhat > MAX_RHAT && r.verdict !== 'converged');
-    [r.rhat === null ? '' : ratio(r.rhat), r.ess === null ? '' : ess(r.ess), `${amount(r.committed)} of ${amount(r.target)}`, whole(r.chains), r.ended ? '' : r.workers, r.ended ? '' : duration(r.left), ago(r.submitted), r.bytes ? bytes(r.bytes) : '']
+    [r.rhat === null ? '' : ratio(r.rhat), r.ess === null ? '' : ess(r.ess), r.target ? `${amount(r.committed)} of ${amount(r.target)}` : '', whole(r.chains), r.ended ? '' : r.workers, r.ended ? '' : duration(r.left), ago(r.submitted), r.bytes ? bytes(r.bytes) : '']
       .forEach((text, i) => say(cells[i], text));
   };
 
