@@ -57,11 +57,16 @@ func (Split) Begin(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) HMCS
 
 // Tick makes one step, and the Metropolis test after the last one.
 func (Split) Tick(k rng.Key, t Target, e bundle.Env, p Params, s HMCState) (HMCState, tensor.Value) {
-	kick := s.Step.Mul(0.5).Tan()
-	drift := kick.Mul(2.0).Div(kick.Square().Add(1.0)) // sin ε
-	mid := s.Moving.Momentum.Add(s.Moving.Gradient.Mul(kick))
-	moving, leaf := finishLeapfrog(t, e, p.Metric, kick, s.Moving.Position.Add(p.Metric.velocity(mid).Mul(drift)), mid)
+	moving, leaf := splitStep(t, e, p.Metric, s.Step, s.Moving)
 	return s.move(k, moving, leaf)
+}
+
+// splitStep rotates by the angle step, between two kicks.
+func splitStep(t Target, e bundle.Env, m Metric, step tensor.Value, z Phase) (Phase, Point) {
+	kick := step.Mul(0.5).Tan()
+	drift := kick.Mul(2.0).Div(kick.Square().Add(1.0)) // sin ε
+	mid := z.Momentum.Add(z.Gradient.Mul(kick))
+	return finishLeapfrog(t, e, m, kick, z.Position.Add(m.velocity(mid).Mul(drift)), mid)
 }
 
 // End finishes the transition.

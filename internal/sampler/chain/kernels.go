@@ -37,7 +37,6 @@ const (
 // The kernels that need no more than a constructor. The others register themselves, each in a file kernel_*.go.
 func init() {
 	register(implement(HMC, stepAndMetric(), hmcOf))
-	register(implement(Split, stepAndMetric(), func(settings.Kernels) kernels.Split { return kernels.Split{} }))
 	register(implement(MALA, stepAndMetric(), func(settings.Kernels) kernels.MALA { return kernels.MALA{} }))
 	register(implement(Slice, stepAndMetric(), sliceOf))
 	register(implement(Barker, stepAndMetric(), func(settings.Kernels) kernels.Barker { return kernels.Barker{} }))

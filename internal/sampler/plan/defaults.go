@@ -119,6 +119,8 @@ var defaults = []struct {
 	{"halve-steps", []rule{
 		{value: ifHas("halve-steps", No), applies: func(p *Plan) bool { return p.Facts.XLA }, when: "on XLA",
 			why: "XLA evaluates every branch for every chain: halving made eight schools eight times as slow"},
+		{value: ifKernel(func(k traits) bool { return k.FitsMap }, No), applies: func(p *Plan) bool { return !p.UsesMap },
+			when: "without a transport map", why: "no pilot has checked the tails, so only divergences would show a funnel"},
 		{value: ifHas("halve-steps", Yes), why: "halving lets chains enter the neck of a funnel, and costs little elsewhere"},
 	}},
 
