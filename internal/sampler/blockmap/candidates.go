@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -24,9 +24,10 @@ var scaleIterations = []int{10, 10, 10, 10, 10, 100}
 
 // candidates returns them for a pilot that has ended with the given verdict. polar leads from the chains' coordinates to
 // the model's, unless it is nil.
-func (c *pilot) candidates(refusal error, polar *tensor.Func) (found []audit.Candidate) {
-	ends := slices.SortedStableFunc(slices.Values(c.chains), func(a, b transportmap.State) int { return byValue(b, a) })
-	mayDiffer := refusal != nil && (c.originals < pilotChains || errors.Is(refusal, errDisagree))
+func (c *fitter) candidates(refusal error, polar *tensor.Func) (found []audit.Candidate) {
+	ends := slices.Clone(c.chains.States[:min(len(c.chains.States), pilot.Superchains)])
+	slices.SortStableFunc(ends, func(a, b pilot.State) int { return pilot.ByValue(b, a) })
+	mayDiffer := refusal != nil && (c.originals < pilot.Superchains || errors.Is(refusal, errDisagree))
 	if !mayDiffer {
 		ends = ends[:min(len(ends), 1)]
 	}
@@ -55,18 +56,18 @@ func (c *pilot) candidates(refusal error, polar *tensor.Func) (found []audit.Can
 
 // separateChains returns the centre of the chain that is furthest from the best one, among those of similar density, if
 // it is far. The fewer chains of NUTS may all end on one side.
-func (c *pilot) separateChains() (found []audit.Candidate) {
-	var centres []transportmap.State
-	within := make([]float64, len(c.chains[0].Q))
-	for _, chain := range transpose(slices.Collect(slices.Chunk(c.window, pilotChains))) {
+func (c *fitter) separateChains() (found []audit.Candidate) {
+	var centres []pilot.State
+	within := make([]float64, len(c.chains.States[0].Q))
+	for _, chain := range transpose(slices.Collect(slices.Chunk(c.chains.Window, pilot.Width))) {
 		mean, variances := columnMoments(positionsOf(chain))
-		centres = append(centres, transportmap.State{Value: slices.MaxFunc(chain, byValue).Value, Position: mean})
-		vec.AddScaled(within, 1.0/pilotChains, variances)
+		centres = append(centres, pilot.State{Value: slices.MaxFunc(chain, pilot.ByValue).Value, Position: mean})
+		vec.AddScaled(within, 1.0/pilot.Width, variances)
 	}
-	best, furthest := slices.MaxFunc(centres, byValue), 2*farDistance
+	best, furthest := slices.MaxFunc(centres, pilot.ByValue), 2*farDistance
 	for _, s := range centres {
 		for j, x := range s.Position {
-			if distance := math.Abs(x-best.Position[j]) / math.Sqrt(within[j]); distance > furthest && s.Value > best.Value-stragglerGap(len(within)) {
+			if distance := math.Abs(x-best.Position[j]) / math.Sqrt(within[j]); distance > furthest && s.Value > best.Value-pilot.StragglerGap(len(within)) {
 				found, furthest = []audit.Candidate{{Position: s.Position, ApartFrom: best.Position, LogMassRatio: math.NaN()}}, distance
 			}
 		}
@@ -76,9 +77,9 @@ func (c *pilot) separateChains() (found []audit.Candidate) {
 
 // scaleModes returns the modes in which other scales explain what one of them does now, as signal and noise can. The map
 // has nearly integrated x out, so the search is over the scales alone. It is too inexact out there to give their masses.
-func (c *pilot) scaleModes() (found []audit.Candidate) {
+func (c *fitter) scaleModes() (found []audit.Candidate) {
 	scales, main := c.scales(), c.state(c.metric.centre).Position
-	for _, values := range marginal.Collect(c, len(scales), func(c *pilot, i int) []float64 { return c.settleElsewhere(scales, i) }) {
+	for _, values := range marginal.Collect(c, len(scales), func(c *fitter, i int) []float64 { return c.settleElsewhere(scales, i) }) {
 		if values == nil {
 			continue
 		}
@@ -92,8 +93,8 @@ func (c *pilot) scaleModes() (found []audit.Candidate) {
 }
 
 // settleElsewhere lowers one of the scales. If they then climb to a high point far from the chains, it returns their values.
-func (c *pilot) settleElsewhere(scales []int, lowered int) []float64 {
-	from := c.chains[lowered%pilotChains].Position
+func (c *fitter) settleElsewhere(scales []int, lowered int) []float64 {
+	from := c.chains.States[lowered%pilot.Superchains].Position
 	v, at, held := c.Call(c.backward, []int{len(from)}, from)[0], make([]float64, len(scales)), true
 	for i, k := range scales {
 		at[i] = v[k]
@@ -130,7 +131,7 @@ func (c *pilot) settleElsewhere(scales []int, lowered int) []float64 {
 }
 
 // isFar reports whether one of some elements of θ has a value more than farDistance standard deviations out.
-func (c *pilot) isFar(elements []int, values []float64) bool {
+func (c *fitter) isFar(elements []int, values []float64) bool {
 	for i, k := range elements {
 		if _, sd := c.metric.axis(k); math.Abs(c.skews[k].invert(values[i])-c.metric.centre[k]) > farDistance*sd {
 			return true

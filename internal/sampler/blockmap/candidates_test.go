@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/laplace"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -125,14 +126,14 @@ func TestSeparateChains(t *testing.T) {
 	}{{0, 0, 0}, {2, -1, 0}, {50, -1, 1}, {50, -1e4, 0}} {
 		var pilot pilot
 		r := rand.New(rand.NewPCG(1, 2))
-		for i := range 6 * pilotChains {
-			s := transportmap.State{Q: make([]float64, 2), Position: []float64{r.NormFloat64(), r.NormFloat64()}}
-			if i%pilotChains == 3 {
+		for i := range 6 * pilot.Superchains {
+			s := pilot.State{Q: make([]float64, 2), Position: []float64{r.NormFloat64(), r.NormFloat64()}}
+			if i%pilot.Superchains == 3 {
 				s.Position[1], s.Value = s.Position[1]+c.shift, c.logDensity
 			}
 			pilot.window = append(pilot.window, s)
 		}
-		pilot.chains = pilot.window[:pilotChains]
+		pilot.chains = pilot.window[:pilot.Superchains]
 		found := pilot.separateChains()
 		if len(found) != c.want || c.want > 0 && math.Abs(found[0].Position[1]-found[0].ApartFrom[1]-c.shift) > 2 {
 			t.Errorf("%+v: %d candidates, or at the wrong place", c, len(found))

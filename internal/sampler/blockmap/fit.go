@@ -1,7 +1,6 @@
 package blockmap
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -26,17 +26,32 @@ const (
 	defaultAcceptance = 0.87
 	// The elements of θ are the least normal and mix worst, so their trajectories are longer by the factor globalStretch.
 	globalStretch = 1.2
-	// checkRounds are made with a fixed map and step size. Their chains must have an R-hat below maxPilotRHat.
-	checkRounds, maxPilotRHat = 32, 1.3
-	// A map that fails narrowly is refitted once, and checked for secondCheckRounds.
-	secondCheckRounds = 3 * checkRounds
+	// After the last refit, freezeRounds adapt the step size alone.
+	freezeRounds = 2
+	// checkRounds are made with a fixed map and step size, and up to mixingRounds until the chains agree.
+	checkRounds, mixingRounds = 6, 24
+	// A map that fails narrowly is refitted once, and its chains then get up to secondMixingRounds.
+	secondMixingRounds = 3 * mixingRounds
 	// Beyond separateRHat the chains are in different optima, and shorter steps would not bring them together.
 	separateRHat = 6
 )
 
-// schedule has, for each phase of the pilot, the latest draws that its map is fitted to, its rounds, and the most steps
-// of a trajectory.
-var schedule = []struct{ draws, rounds, steps int }{{2 * pilotChains, 8, 6}, {40, 12, 10}, {80, 20, 16}, {192, 20, maxSteps}}
+// A phase of the pilot fits the map, and then adapts the chains to it.
+type phase struct {
+	draws     int  // the latest, that the map is fitted to
+	recentres bool // the quadratic is fitted again even if it is exact
+	rounds    int
+	steps     int  // of a trajectory, at most
+	lowRank   bool // the affine map gets directions
+	rescues   bool // superchains that lag behind then climb on
+}
+
+var schedule = []phase{
+	{draws: 2 * pilot.Superchains, recentres: true, rounds: 4, steps: 4},
+	{draws: 2 * pilot.Width, rounds: 6, steps: 6, rescues: true},
+	{draws: 4 * pilot.Width, recentres: true, rounds: 6, steps: 8, rescues: true},
+	{draws: 6 * pilot.Width, rounds: 6, steps: 16, lowRank: true},
+}
 
 var (
 	errDisagree = errors.New("the pilot chains did not agree")
@@ -66,10 +81,7 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 	if err != nil {
 		return nil, nil, err
 	}
-	c := &pilot{cutModel: model, run: run, target: cmp.Or(o.TargetAccept, defaultAcceptance), afford: o.Afford, inModes: o.InModes}
-	for _, position := range o.Starts {
-		c.given = append(c.given, model.polar.fromModel(slices.Clone(position)))
-	}
+	c := newFitter(model, run, o)
 	r, reason := c.tune()
 	if c.Err != nil {
 		return nil, nil, c.Err
@@ -90,66 +102,62 @@ func Fit(ctx context.Context, run *bundle.Reduced, cut *structure.Cut, o transpo
 }
 
 // tune runs the pilot, and returns its result without the map.
-func (c *pilot) tune() (*transportmap.Result, error) {
+func (c *fitter) tune() (*transportmap.Result, error) {
 	if !c.start() {
 		return nil, marginal.ErrNoMode
 	}
-	for i, phase := range schedule {
-		if err := c.remap(phase.draws, i%2 == 0); err != nil {
+	for i, p := range schedule {
+		if err := c.remap(p); err != nil {
 			return nil, err
 		}
-		c.step = max(c.step, 0.2)
-		c.adapt(phase.rounds, phase.steps)
+		c.chains.Step = max(c.chains.Step, 0.2)
+		c.adapt(p)
 		if i == 0 {
 			if err := c.checkCost(); err != nil {
 				return nil, err
 			}
 		}
-		if i == 1 || i == 2 {
+		if p.rescues {
 			if err := c.rescue(); err != nil {
 				return nil, err
 			}
 		}
-		if i >= 2 && transportmap.QuarterPeriod/c.step > maxSteps {
-			return nil, errPoorMap
-		}
 	}
-	r, refusal := c.check(checkRounds)
-	if refusal != errDisagree && refusal != errFarMass || c.isCostly() {
+	r, refusal := c.check(mixingRounds)
+	if (refusal != errDisagree && refusal != errFarMass) || c.isCostly() {
 		return r, refusal
 	}
 	// The chains may only mix slowly, or have met a tail since the last fit. NUTS would then do worse than a better map.
-	last := schedule[len(schedule)-1]
-	c.adapt(checkRounds, last.steps)
-	if err := c.remap(len(c.window), false); err != nil {
+	again := schedule[len(schedule)-1]
+	again.draws = keptRounds * pilot.Width
+	again.steps = maxSteps
+	c.adapt(again)
+	if err := c.remap(again); err != nil {
 		return nil, refusal
 	}
-	c.adapt(last.rounds, last.steps)
-	if r, err := c.check(secondCheckRounds); err == nil || errors.Is(err, errDisagree) {
+	c.adapt(again)
+	if r, err := c.check(secondMixingRounds); err == nil || errors.Is(err, errDisagree) {
 		return r, err
 	}
 	return nil, refusal
 }
 
-// freeze ends the adaptation. It reports whether the chains are near enough to each other to be checked.
-func (c *pilot) freeze() bool {
+// freeze ends the adaptation.
+func (c *fitter) freeze() {
 	vec.Scale(c.metric.sd[:len(c.globals)], globalStretch)
-	c.window = nil
-	for r := range 6 { // the last refit has changed the best step size
-		c.advance(maxSteps, 1/math.Sqrt(float64(r+1)), false, &tally{})
+	for r := range freezeRounds { // the last refit has changed the best step size
+		c.chains.Adapt(1 / float64(r+2))
 	}
-	rHat, _ := c.mixing()
-	return !(rHat > separateRHat)
 }
 
 // isCostly reports whether each step multiplies large dense matrices that depend on θ.
-func (c *pilot) isCostly() bool {
+func (c *fitter) isCostly() bool {
 	s := c.stages[0]
 	return s.form == denseBlock && s.size() > cheapDense && c.fit.denseShape(s).layers == 0
 }
 
 // checkCost asks whether the rest of a costly pilot is affordable.
-func (c *pilot) checkCost() error {
+func (c *fitter) checkCost() error {
 	if c.afford == nil || c.Err != nil || !c.isCostly() {
 		return nil
 	}
@@ -160,74 +168,59 @@ func (c *pilot) checkCost() error {
 	return c.afford(&transportmap.Result{Map: m, Stiffness: c.stiffness(vec.Random{Stream: c.Fold(0)})})
 }
 
-// check shortens the step until the chains don't diverge, agree, and reach the tails of θ. A chain that sticks, or has large
-// energy errors, is in a narrow region, and a shorter step is tried once for that too.
-func (c *pilot) check(rounds int) (*transportmap.Result, error) {
-	if !c.freeze() {
-		return nil, errSeparate
+// check shortens the step until the chains don't diverge, and reach the tails of θ. They must agree within some rounds.
+func (c *fitter) check(rounds int) (*transportmap.Result, error) {
+	if c.chains.TooSlow() {
+		return nil, errPoorMap
 	}
-	refusal := errPoorMap
-	for retried, least := false, max(c.step/4, transportmap.QuarterPeriod/maxSteps); c.step >= least && c.Err == nil; c.step *= 0.7 {
-		var t tally
-		c.window = nil
-		for r := 0; r < rounds && t.divergences == 0; r++ {
-			c.advance(maxSteps, 0, false, &t)
-		}
-		if t.divergences > 0 {
-			refusal = transportmap.ErrDivergent
-			continue
-		}
-		rHat, correlation := c.mixing()
-		if agree := rHat < maxPilotRHat; !agree && retried {
-			return nil, errDisagree
-		} else if !retried && (!agree || t.troubles > 0) {
-			retried = true
-			continue
-		}
-		if c.far = c.farMasses(); len(c.far) > 0 {
-			return nil, errFarMass
-		}
-		for ; transportmap.QuarterPeriod/c.step <= maxSteps && c.Err == nil; c.step *= 0.7 {
-			if c.reachesTails() {
-				r := &transportmap.Result{StepSize: c.step, Steps: max(1, transportmap.QuarterPeriod/c.step), Correlation: correlation, Rough: t.troubles > 0, Stiffness: c.stiffness(c.Random)}
-				return r, nil
-			}
-		}
+	c.freeze()
+	r, err := c.mix(rounds)
+	if err != nil {
+		return nil, err
+	}
+	if c.far = c.farMasses(); len(c.far) > 0 {
+		return nil, errFarMass
+	}
+	if !c.chains.ReachTails(c.metric.centre, c.scales(), 0) {
 		return nil, transportmap.ErrPoorTails
+	}
+	return &transportmap.Result{
+		StepSize:    c.chains.Step,
+		Steps:       c.chains.Steps(),
+		Correlation: r.Correlation(len(c.globals)),
+		Rough:       r.IsRough(),
+		Stiffness:   c.stiffness(c.Random),
+	}, nil
+}
+
+// mix returns the report of chains that agree without a divergence.
+func (c *fitter) mix(rounds int) (*pilot.Report, error) {
+	refusal := errPoorMap
+	for least := c.chains.Step / 4; c.chains.Step >= least && !c.chains.TooSlow() && c.Err == nil; c.chains.Step *= pilot.Shortening {
+		r := &pilot.Report{}
+		c.chains.Window = nil
+		c.chains.Sample(r, checkRounds)
+		if r.RHat() > separateRHat {
+			return nil, errSeparate
+		}
+		c.chains.SampleUntilMixed(r, rounds)
+		switch {
+		case r.Divergences > 0:
+			refusal = transportmap.ErrDivergent
+		case !r.Agree():
+			return nil, errDisagree
+		default:
+			return r, nil
+		}
 	}
 	return nil, refusal
 }
 
-// mixing returns the largest R-hat in the window, and the largest lag-one autocorrelation less its sampling error.
-func (c *pilot) mixing() (rHat, correlation float64) {
-	dim, n := len(c.chains[0].Q), float64(len(c.window))
-	draws, means := make([][]float64, len(c.window)), make([][]float64, pilotChains)
-	jumps := make([]float64, dim)
-	for i, s := range c.window {
-		if draws[i] = s.Q; i < pilotChains {
-			means[i] = make([]float64, dim)
-		} else {
-			vec.AddScaled(jumps, 1/(n-pilotChains), vec.Each(vec.Plus(s.Q, -1, draws[i-pilotChains]), vec.Square))
-		}
-		vec.AddScaled(means[i%pilotChains], pilotChains/n, s.Q)
-	}
-	_, total := columnMoments(draws)
-	_, between := columnMoments(means)
-	for j, variance := range total {
-		count := dim
-		if j < len(c.globals) {
-			count = 1 // too little thinning costs more than too much
-		}
-		rHat, correlation = max(rHat, math.Sqrt(variance/(variance-between[j]))), max(correlation, transportmap.LeastCorrelation(jumps[j], variance, count, n))
-	}
-	return rHat, correlation
-}
-
 // stiffness estimates Result.Stiffness from the largest eigenvalues of the covariances of the positions and their gradients,
 // in the coordinates of a diagonal metric.
-func (c *pilot) stiffness(r vec.Random) float64 {
-	xs := positionsOf(c.window[len(c.window)/2:])
-	gs := marginal.Collect(c, len(xs), func(c *pilot, i int) []float64 { return c.Call(c.Full, []int{1, len(xs[i])}, xs[i])[1] })
+func (c *fitter) stiffness(r vec.Random) float64 {
+	xs := positionsOf(c.chains.Window[len(c.chains.Window)/2:])
+	gs := marginal.Collect(c, len(xs), func(c *fitter, i int) []float64 { return c.Call(c.Full, []int{1, len(xs[i])}, xs[i])[1] })
 	c.Count += len(xs)
 	sd := vec.Each(fisherVariances(xs, gs), math.Sqrt)
 	widest := func(rows [][]float64, unit []float64) float64 {

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -163,11 +164,11 @@ func fit(t *testing.T, run *bundle.Reduced, o transportmap.Options) (*transportm
 	return Fit(t.Context(), run, testmodels.Must(structure.FindCut(run.Bundle)), o)
 }
 
-func tunedPilot(t *testing.T, run *bundle.Reduced) (*pilot, *transportmap.Result) {
+func tunedPilot(t *testing.T, run *bundle.Reduced) (*fitter, *transportmap.Result) {
 	t.Helper()
 	d := testmodels.Open(t, run, testmodels.Must(polarStructure(run)))
 	b := testmodels.Must(openCutModel(d, run, testmodels.Must(structure.FindCut(run.Bundle)), vec.Random{Stream: rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
-	c := &pilot{cutModel: b, run: run, target: defaultAcceptance}
+	c := &fitter{cutModel: b, run: run, target: defaultAcceptance}
 	r, err := c.tune()
 	if err != nil || d.Err != nil {
 		t.Fatal(err, d.Err)
@@ -205,7 +206,7 @@ func TestBlockMap(t *testing.T) {
 				if _, before := testmodels.Evaluator(unstored.LogDensity, unstored.Columns)(q); !slices.Equal(before, gradient) {
 					t.Error("storing the map changes the bits of the gradient")
 				}
-				if back := c.moved([]transportmap.State{s})[0].Q; !(vec.Norm(vec.Plus(back, -1, s.Q)) < 1e-6) {
+				if back := c.moved([]pilot.State{s})[0].Q; !(vec.Norm(vec.Plus(back, -1, s.Q)) < 1e-6) {
 					t.Errorf("the inverse gives %v, want %v", back, s.Q)
 				}
 				if k := len(c.globals); b.exact && !(vec.Norm(vec.Plus(s.Gradient[k:], 1, s.Q[k:])) < 0.01) {
@@ -297,8 +298,8 @@ func TestFarMass(t *testing.T) {
 	if len(c.farMasses()) > 0 {
 		t.Error("a good map has far mass")
 	}
-	for i, s := range c.window {
-		c.window[i].Q = vec.Plus(c.metric.centre, 0.25, vec.Plus(s.Q, -1, c.metric.centre))
+	for i, s := range c.chains.Window {
+		c.chains.Window[i].Q = vec.Plus(c.metric.centre, 0.25, vec.Plus(s.Q, -1, c.metric.centre))
 	}
 	if len(c.farMasses()) == 0 {
 		t.Error("the profiles don't show the mass beyond the draws")
@@ -313,7 +314,7 @@ func TestFarMassIsConfirmed(t *testing.T) {
 		c.Factor("y", dist.Normal(scaled(c, "z", 30), 1).LogProb(tensor.Full(0.5, 30)).Sum())
 	})
 	c, _ := tunedPilot(t, run)
-	c.chains[0] = c.moved([]transportmap.State{{Position: vec.Moved(c.chains[0].Position, 0, 14)}})[0]
+	c.chains.States[0] = c.moved([]pilot.State{{Position: vec.Moved(c.chains.States[0].Position, 0, 14)}})[0]
 	if few, _ := c.farMass(1, c.profiled(1)); few < maxFarMass || len(c.farMasses()) > 0 {
 		t.Errorf("the chains' profiles have a far mass of %v, and %d are confirmed", few, len(c.farMasses()))
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
 )
 
 // This file measures how the effects of a cut depend on x: e = offset(θ) + S(θ)·x. S is sparse, and its entries are multiples
@@ -44,14 +45,17 @@ func (b *cutModel) measureJacobian(at, other []float64) *jacobian {
 		j.hasOffset, j.shifts = append(j.hasOffset, o != 0), append(j.shifts, o != otherOffsets[i])
 	}
 	var varying []measured
-	for i := range b.cut.Sites[0].Size { // an effect depends on one site, so all sites are probed at once
-		clear(source)
+	// An effect depends on one site, so all sites are probed at once.
+	for i, effects := range marginal.Parallel(b, b.cut.Sites[0].Size, func(b *cutModel, i int) [2][]float64 {
+		source := make([]float64, len(at))
 		for _, s := range b.cut.Sites {
 			if i < s.Size {
 				source[s.Offset+i] = 1
 			}
 		}
-		first, second := b.effects(at, source), b.effects(other, source)
+		return [2][]float64{b.effects(at, source), b.effects(other, source)}
+	}) {
+		first, second := effects[0], effects[1]
 		for _, e := range b.cut.Effects {
 			site := b.cut.Sites[e.Site]
 			for row := e.From; row < e.To && i < site.Size; row++ {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/fisher"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -90,7 +91,7 @@ func (m *affineMap) invert(v []float64) []float64 {
 
 // refit returns the map under which some states are most nearly standard normal. With fresh, they are in other coordinates
 // than m was fitted to. New directions, which cost most, are sought only with lowRank.
-func (m *affineMap) refit(states []transportmap.State, fresh, lowRank bool) *affineMap {
+func (m *affineMap) refit(states []pilot.State, fresh, lowRank bool) *affineMap {
 	if !lowRank && len(m.directions) > 0 {
 		return m
 	}

@@ -47,9 +47,7 @@ func (b *cutModel) fitQuadratic(points []*probePoint) *quadratic {
 		count = 1
 	}
 	q.fitPowers(points[0])
-	for _, p := range points[:count] {
-		q.addCurvature(p, probes, 1/float64(count))
-	}
+	q.addCurvature(points[:count], probes)
 	q.addCoupling(points)
 	for i := len(b.direct); i < b.last; i++ {
 		for j := len(b.direct); j < i; j++ {
@@ -97,11 +95,13 @@ func (b *cutModel) differences() (stretch, relativeError float64) {
 	return 1, 1e-7
 }
 
-// addCurvature adds a share of the curvature at a point.
-func (q *quadratic) addCurvature(at *probePoint, probes [][]int32, share float64) {
+// addCurvature adds the mean curvature at some points.
+func (q *quadratic) addCurvature(points []*probePoint, probes [][]int32) {
+	share := 1 / float64(len(points))
 	first, last := len(q.direct), q.stages[len(q.stages)-1]
 	stretch, _ := q.differences()
-	for p, change := range marginal.Parallel(q.cutModel, len(probes), func(b *cutModel, p int) []float64 {
+	for task, change := range marginal.Parallel(q.cutModel, len(points)*len(probes), func(b *cutModel, task int) []float64 {
+		at, p := points[task/len(probes)], task%len(probes)
 		effects := slices.Clone(at.effects)
 		for _, slot := range probes[p] {
 			e := q.effect[int(slot)-first]
@@ -109,6 +109,7 @@ func (q *quadratic) addCurvature(at *probePoint, probes [][]int32, share float64
 		}
 		return vec.Permuted(vec.Plus(b.outer(effects, at.position), -1, at.gradient), q.effect)
 	}) {
+		at, p := points[task/len(probes)], task%len(probes)
 		for _, s := range probes[p] {
 			slot, solitary := int(s), p == len(probes)-1
 			by := -share / (stretch * at.steps[q.effect[slot-first]])
@@ -140,20 +141,25 @@ func (q *quadratic) fitPowers(at *probePoint) {
 		}
 		directions, q.powers = append(directions, direction), append(q.powers, make([]float64, len(q.direct)))
 	}
-	curvatures := func(position []float64) []float64 {
-		out, gradient := make([]float64, len(directions)), q.outer(at.effects, position)
-		for c := 1; c < len(out); c++ {
-			out[c] = vec.Dot(directions[c], vec.Plus(gradient, -1, q.outer(vec.Plus(at.effects, 1, directions[c]), position)))
+	curvatures := func(b *cutModel, position []float64) []float64 {
+		gradients := marginal.Collect(b, len(directions), func(b *cutModel, c int) []float64 { // the first direction is 0
+			return b.outer(vec.Plus(at.effects, 1, directions[c]), position)
+		})
+		out := make([]float64, len(directions))
+		for c, gradient := range gradients {
+			out[c] = vec.Dot(directions[c], vec.Plus(gradients[0], -1, gradient))
 		}
 		return out
 	}
 	const step = 0.1
-	before := curvatures(at.position)
-	for k, i := range q.direct {
-		if !q.transformed[i] {
-			continue
+	before := curvatures(q.cutModel, at.position)
+	for k, moved := range marginal.Parallel(q.cutModel, len(q.direct), func(b *cutModel, k int) []float64 {
+		if !q.transformed[q.direct[k]] {
+			return nil
 		}
-		for c, after := range curvatures(vec.Moved(at.position, int(q.globals[i]), step)) {
+		return curvatures(b, vec.Moved(at.position, int(q.globals[q.direct[k]]), step))
+	}) {
+		for c, after := range moved {
 			if after > 0 && before[c] > 0 {
 				q.powers[c][k] = vec.Clamp(numeric.Log(after/before[c])/(2*step), -1, 1)
 			}
@@ -173,16 +179,15 @@ func (q *quadratic) addCoupling(points []*probePoint) {
 		mean.gradient = q.outer(mean.effects, mean.position)
 		pairs = []*probePoint{mean}
 	}
-	for k, i := range q.direct {
-		const step = scaleStep / 100
-		for j, gradient := range marginal.Parallel(q.cutModel, len(pairs), func(b *cutModel, j int) []float64 {
-			return b.outer(pairs[j].effects, vec.Moved(pairs[j].position, int(q.globals[i]), step))
-		}) {
-			p := pairs[j]
-			for s, e := range q.effect {
-				explained := float64(2 * q.powers[q.class[e]][k] * p.gradient[e])
-				q.curvature[first+s][k] += (explained - (gradient[e]-p.gradient[e])/step) / float64(len(pairs))
-			}
+	const step = scaleStep / 100
+	for task, gradient := range marginal.Parallel(q.cutModel, first*len(pairs), func(b *cutModel, task int) []float64 {
+		k, p := task/len(pairs), pairs[task%len(pairs)]
+		return b.outer(p.effects, vec.Moved(p.position, int(q.globals[q.direct[k]]), step))
+	}) {
+		k, p := task/len(pairs), pairs[task%len(pairs)]
+		for s, e := range q.effect {
+			explained := float64(2 * q.powers[q.class[e]][k] * p.gradient[e])
+			q.curvature[first+s][k] += (explained - (gradient[e]-p.gradient[e])/step) / float64(len(pairs))
 		}
 	}
 }

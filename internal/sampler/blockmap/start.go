@@ -1,25 +1,24 @@
 package blockmap
 
 import (
-	"cmp"
 	"errors"
 	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
-// This file leads the chains of a pilot from dispersed points into the posterior, and replaces those that end in an
+// This file leads the superchains of a pilot from dispersed points into the posterior, and replaces those that end in an
 // optimum of negligible mass. Any other stays where it is, so that the chains disagree where those of NUTS would.
 
 const (
-	// Each chain begins with at most firstQuasiNewton iterations of L-BFGS, and one that is behind gets laterQuasiNewton.
+	// Each superchain begins with at most firstQuasiNewton iterations of L-BFGS, and one that is behind gets laterQuasiNewton.
 	firstQuasiNewton, laterQuasiNewton = 60, 250
-	// With fewer chains than minOriginals in the heaviest mode, a still heavier one may have been missed.
+	// With fewer superchains than minOriginals in the heaviest mode, a still heavier one may have been missed.
 	minOriginals = 3
 )
 
@@ -43,46 +42,41 @@ func side(p *marginal.Problem, g *marginal.Normal, sign float64) []float64 {
 	return p.Joined(g.Theta, vec.Plus(g.Mean, sign, vec.Multiply(slices.Clone(g.SD), p.Z)))
 }
 
-// start climbs from a dispersed point, or the user's, for each chain. It reports whether all have a finite density.
-func (c *pilot) start() bool {
-	c.failures, c.originals = make([]int, pilotChains), pilotChains
+// start climbs from a dispersed point, or the user's, for each superchain. It reports whether all have a finite density.
+func (c *fitter) start() bool {
+	c.originals = pilot.Superchains
+	var ends []sides
 	if c.inModes {
-		for i := range 2 * pilotChains {
-			c.window = append(c.window, c.state(c.given[i%len(c.given)]))
-		}
-		c.chains = slices.Clone(c.window[:pilotChains])
-		return true
+		ends = marginal.Collect(c, pilot.Superchains, func(c *fitter, i int) sides {
+			return sides{c.state(c.given[i%len(c.given)]), c.state(c.given[(i+pilot.Superchains)%len(c.given)])}
+		})
+	} else if ends = c.firstClimbs(); len(ends) == pilot.Superchains {
+		c.climbOn(ends)
+	} else {
+		return false
 	}
-	for attempts := 0; len(c.chains) < pilotChains && attempts < 8*pilotChains && c.Err == nil; {
+	c.chains.Window = slices.Concat(transpose(ends)...)
+	return c.chains.Start(c.chains.Window[:pilot.Superchains])
+}
+
+// sides are the states at the two points of a mean-field bound.
+type sides = []pilot.State
+
+// firstClimbs returns the end of a climb for each superchain, or fewer if too many fail.
+func (c *fitter) firstClimbs() (ends []sides) {
+	for attempts := 0; len(ends) < pilot.Superchains && attempts < 2*pilot.Superchains && c.Err == nil; {
 		var climbs []climber
 		var at []float64
-		for i := len(c.chains); i < pilotChains; i, attempts = i+1, attempts+1 {
+		for i := len(ends); i < pilot.Superchains; i, attempts = i+1, attempts+1 {
 			if len(climbs)%2 == 0 {
 				at = marginal.Uniforms(c.Random, c.run.Manifest.Dimension)
 			}
 			at = vec.Scale(slices.Clone(at), -1) // the starts are antithetic, because modes often differ only in a sign
 			climbs = append(climbs, c.firstClimb(i, at))
 		}
-		for _, sides := range c.climbAll(climbs) {
-			if sides != nil {
-				c.chains, c.window = append(c.chains, sides[0]), append(c.window, sides...)
-			}
-		}
+		ends = append(ends, slices.DeleteFunc(c.climbAll(climbs), func(s sides) bool { return s == nil })...)
 	}
-	if len(c.chains) < pilotChains {
-		return false
-	}
-	// The best climbs on first, and then each chain that is far behind it.
-	waiting := vec.Indices(pilotChains)
-	slices.SortStableFunc(waiting, func(i, j int) int { return byValue(c.chains[j], c.chains[i]) })
-	keepsUp := func(i int) bool {
-		return c.chains[i].Value >= slices.MaxFunc(c.chains, byValue).Value-stragglerGap(len(c.chains[i].Q))
-	}
-	for next := []int{waiting[0]}; len(waiting) > 0 && !keepsUp(waiting[len(waiting)-1]); next = slices.DeleteFunc(slices.Clone(waiting), keepsUp) {
-		c.climbOn(next)
-		waiting = slices.DeleteFunc(waiting, func(i int) bool { return slices.Contains(next, i) })
-	}
-	return true
+	return ends
 }
 
 // A climber maximises the mean-field bound of its problem. The result is nil if it can't start.
@@ -91,46 +85,66 @@ type climber struct {
 	climb func(*marginal.Problem) *marginal.Normal
 }
 
-func (c *pilot) firstClimb(chain int, at []float64) climber {
+// firstClimb starts at the user's point, or else at a dispersed one. If that has no density, it draws others.
+func (c *fitter) firstClimb(superchain int, at []float64) climber {
 	p, k := c.meanFieldProblem(), len(c.globals)
 	if len(c.given) > 0 {
-		at = vec.Plus(vec.Permuted(c.given[chain%len(c.given)], p.Order), 1e-3, at)
+		at = vec.Plus(vec.Permuted(c.given[superchain%len(c.given)], p.Order), 1e-3, at)
 	}
+	others := int(c.Uint32() >> 1)
 	return climber{p, func(p *marginal.Problem) (g *marginal.Normal) {
 		if numeric.IsFinite(p.At(at[:k], at[k:]).Value) {
-			g, _ = p.MeanField(p.Rprop(slices.Clone(at)), firstQuasiNewton)
+			g = p.Rprop(slices.Clone(at))
+		} else if len(c.given) == 0 {
+			g = p.Dispersed(vec.Random{Stream: c.Fold(others)}, nil)
+		}
+		if g != nil {
+			g, _ = p.MeanField(g, firstQuasiNewton)
 		}
 		return g
 	}}
 }
 
-// climbOn lets some chains climb further.
-func (c *pilot) climbOn(chains []int) {
-	var climbs []climber
-	for _, i := range chains {
-		climbs = append(climbs, climber{c.meanFieldProblem(), func(p *marginal.Problem) *marginal.Normal { return climbFrom(p, c.chains[i].Position) }})
-	}
-	for k, sides := range c.climbAll(climbs) {
-		if i := chains[k]; sides != nil {
-			c.chains[i], c.window[2*i], c.window[2*i+1] = sides[0], sides[0], sides[1]
+// climbOn replaces the ends that are far behind the best by those of longer climbs. If there are any, the best climbs on too.
+func (c *fitter) climbOn(ends []sides) {
+	for waiting := vec.Indices(len(ends)); ; {
+		best := slices.MaxFunc(transpose(ends)[0], pilot.ByValue)
+		isBehind := func(i int) bool { return ends[i][0].Value < best.Value-pilot.StragglerGap(len(best.Q)) }
+		if !slices.ContainsFunc(waiting, isBehind) {
+			return
 		}
+		var climbs []climber
+		var climbing, resting []int
+		for _, i := range waiting {
+			from := ends[i][0]
+			if !isBehind(i) && from.Value < best.Value {
+				resting = append(resting, i)
+				continue
+			}
+			climbing = append(climbing, i)
+			climbs = append(climbs, climber{c.meanFieldProblem(), func(p *marginal.Problem) *marginal.Normal { return climbFrom(p, from.Position) }})
+		}
+		for k, end := range c.climbAll(climbs) {
+			if end != nil {
+				ends[climbing[k]] = end
+			}
+		}
+		waiting = resting
 	}
 }
 
-// climbAll returns the states at the two points of each climber's bound, or nil unless both are finite.
-func (c *pilot) climbAll(climbs []climber) [][]transportmap.State {
-	return marginal.Collect(c, len(climbs), func(c *pilot, i int) []transportmap.State {
+// climbAll returns the end of each climb, or nil unless both of its sides are finite.
+func (c *fitter) climbAll(climbs []climber) []sides {
+	return marginal.Collect(c, len(climbs), func(c *fitter, i int) sides {
 		p := climbs[i].On(c.Density)
 		if g := climbs[i].climb(p); g != nil {
 			if a, b := c.state(side(p, g, -1)), c.state(side(p, g, 1)); a.IsFinite() && b.IsFinite() {
-				return []transportmap.State{a, b}
+				return sides{a, b}
 			}
 		}
 		return nil
 	})
 }
-
-func byValue(a, b transportmap.State) int { return cmp.Compare(a.Value, b.Value) }
 
 // climbFrom maximises the mean-field bound from a position.
 func climbFrom(p *marginal.Problem, position []float64) *marginal.Normal {
@@ -138,9 +152,6 @@ func climbFrom(p *marginal.Problem, position []float64) *marginal.Normal {
 	g, _ := p.MeanField(&marginal.Normal{Theta: at[:k], Mean: at[k:], SD: slices.Repeat([]float64{0.1}, len(p.Z))}, laterQuasiNewton)
 	return g
 }
-
-// stragglerGap returns the difference in log density, or in log mass, beyond which one of two states is not typical.
-func stragglerGap(dim int) float64 { return 20 + float64(4*math.Sqrt(float64(dim))) }
 
 // weighFrom climbs from a position, and returns a position near the optimum and the log of its mass, up to a constant. A
 // wide mode has a low density, so that would not do.
@@ -151,9 +162,10 @@ func weighFrom(p *marginal.Problem, position []float64) (end []float64, logMass 
 		at = append(at, numeric.Log(g.SD[from]))
 	}
 	logMass, gradient := p.MeanFieldBound(at)
-	for i := range g.Theta {
+	for _, curvature := range marginal.Parallel(p, len(g.Theta), func(p *marginal.Problem, i int) float64 {
 		_, next := p.MeanFieldBound(vec.Moved(at, i, scaleStep))
-		curvature := math.Abs(next[i]-gradient[i]) / scaleStep
+		return math.Abs(next[i]-gradient[i]) / scaleStep
+	}) {
 		if !numeric.IsFinite(curvature) { // the climb has ended at a wall, as where a spectral density underflows. A flat direction weighs most
 			curvature = 0
 		}
@@ -162,49 +174,57 @@ func weighFrom(p *marginal.Problem, position []float64) (end []float64, logMass 
 	return side(p, g, 1), logMass
 }
 
-// rescue lets each chain that is far below the best, or stuck below it, climb on. If the mass where it ends is negligible,
-// the chain becomes a copy of another, and moves behind the originals.
-func (c *pilot) rescue() error {
-	best := slices.MaxFunc(c.chains, byValue)
-	gap := stragglerGap(len(best.Q))
-	isBehind := func(i int) bool {
-		lag := best.Value - c.chains[i].Value
-		return lag > gap || lag > gap/2 && c.failures[i] >= 2
-	}
-	if !slices.ContainsFunc(vec.Indices(pilotChains), isBehind) {
+// rescue lets each superchain whose leader is far below the best, or stuck below it, climb on. If the mass where it ends is
+// negligible, it becomes a copy of another, and moves behind the originals.
+func (c *fitter) rescue() error {
+	states, leaders := c.chains.States, c.chains.Leaders()
+	best := slices.MaxFunc(states, pilot.ByValue)
+	gap := pilot.StragglerGap(len(best.Q))
+	behind := slices.DeleteFunc(slices.Clone(leaders), func(i int) bool {
+		lag := best.Value - states[i].Value
+		return lag <= gap/2 || (lag <= gap && !c.chains.IsStuck(i))
+	})
+	if len(behind) == 0 {
 		return nil
 	}
+	type optimum struct {
+		state   pilot.State
+		logMass float64
+	}
 	p := c.meanFieldProblem()
-	_, heaviest := weighFrom(p, best.Position)
-	var kept []transportmap.State
+	optima := marginal.Collect(c, len(behind)+1, func(c *fitter, k int) optimum {
+		from := best
+		if k < len(behind) {
+			from = states[behind[k]]
+		}
+		end, logMass := weighFrom(p.On(c.Density), from.Position)
+		return optimum{state: c.moved([]pilot.State{{Position: end}})[0], logMass: logMass}
+	})
+	var kept [][]pilot.State
 	originals := 0
-	for i, s := range marginal.Parallel(c, len(c.chains), func(c *pilot, i int) *transportmap.State {
-		s := c.chains[i]
-		if isBehind(i) {
-			end, logMass := weighFrom(p.On(c.Density), s.Position)
-			if logMass < heaviest-gap {
-				return nil
-			}
-			if next := c.moved([]transportmap.State{{Position: end}})[0]; next.IsFinite() {
-				s = next
-			}
-		}
-		return &s
-	}) {
-		if s == nil {
+	for i, members := range bySuperchain(states) {
+		switch k := slices.Index(behind, leaders[i]); {
+		case k < 0:
+		case optima[k].logMass < optima[len(behind)].logMass-gap:
 			continue
+		case optima[k].state.IsFinite():
+			members = slices.Repeat([]pilot.State{optima[k].state}, len(members))
 		}
-		if kept = append(kept, *s); i < c.originals {
+		if kept = append(kept, members); i < c.originals {
 			originals++
 		}
 	}
 	if c.originals = originals; originals < minOriginals {
 		return errStragglers
 	}
-	for i := 0; len(kept) < pilotChains; i++ {
+	for i := 0; len(kept) < pilot.Superchains; i++ {
 		kept = append(kept, kept[i])
 	}
-	c.chains = kept
-	clear(c.failures)
+	c.chains.Start(slices.Concat(transpose(kept)...))
 	return nil
+}
+
+// bySuperchain groups the states of whole rounds.
+func bySuperchain(states []pilot.State) [][]pilot.State {
+	return transpose(slices.Collect(slices.Chunk(states, pilot.Superchains)))
 }

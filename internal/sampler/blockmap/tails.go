@@ -9,10 +9,9 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
-	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -32,7 +31,7 @@ const (
 var errFarMass = errors.New("a scale has mass far beyond its pilot chains")
 
 // scales returns the transformed elements of θ that are checked: those of the smallest sites.
-func (c *pilot) scales() (elements []int) {
+func (c *fitter) scales() (elements []int) {
 	for _, i := range structure.Scales(&c.run.Manifest) {
 		if k, isGlobal := slices.BinarySearch(c.globals, int32(i)); isGlobal {
 			elements = append(elements, k)
@@ -41,41 +40,7 @@ func (c *pilot) scales() (elements []int) {
 	return elements[:min(len(elements), checkedScales)]
 }
 
-// axis returns the change in all elements that goes with a unit change of element k under the affine map, and its sd.
-func (m *affineMap) axis(k int) (direction []float64, sd float64) {
-	inQ := m.Pull(vec.Moved(make([]float64, len(m.sd)), k, 1))
-	return vec.Scale(m.Push(inQ), 1/vec.Dot(inQ, inQ)), vec.Norm(inQ)
-}
-
-// reachesTails is package laplace's tail check, for the scales. A trajectory ends when it has crossed the centre: from a scale's steep
-// upper tail it would swing on to values like e⁻⁴⁰, where a centred model fails from rounding.
-func (c *pilot) reachesTails() bool {
-	scales, streams := c.scales(), c.Fold(int(c.Uint32()>>1))
-	for _, reaches := range marginal.Parallel(c, 2*len(scales), func(c *pilot, i int) bool {
-		return c.reachesTail(scales[i/2], float64(2*(i%2)-1), vec.Random{Stream: streams.Fold(i)})
-	}) {
-		if !reaches {
-			return false
-		}
-	}
-	return true
-}
-
-func (c *pilot) reachesTail(k int, sign float64, r vec.Random) bool {
-	direction, sd := c.metric.axis(k)
-	accepted, inTail := 0.0, func(i int, s transportmap.State) bool {
-		return i < maxSteps && sign*(s.Q[k]-c.metric.centre[k]) > 0
-	}
-	for i := 0; i < pilotChains && (i == 0 || accepted < min(transportmap.TailAcceptance*pilotChains, 0.6*float64(i))); i++ {
-		from := c.chains[(i+k)%pilotChains].Q
-		from = vec.Plus(from, float64(sign*transportmap.TailDistance*sd)+c.metric.centre[k]-from[k], direction)
-		_, energyError := transportmap.NewTrajectory(r, c.step, len(from)).Run(c.state(from), inTail, c.metric, c.state)
-		if accepted += numeric.Exp(min(0, -energyError)); energyError > kernels.MaxEnergyError || i == pilotChains-1 && accepted < transportmap.TailAcceptance*pilotChains {
-			return false
-		}
-	}
-	return true
-}
+func (m *affineMap) axis(k int) (direction []float64, sd float64) { return pilot.Axis(m, len(m.sd), k) }
 
 // A profile is the density of one element of t on a grid, given the other coordinates of a state. The map has integrated x
 // out, so that is nearly its marginal density, and shows a neck or a second mode.
@@ -85,10 +50,10 @@ type profile struct {
 }
 
 // profileOf returns a profile that is centred at mean, with points sd apart at first.
-func (c *pilot) profileOf(k int, from transportmap.State, mean, sd float64) (p profile) {
+func (c *fitter) profileOf(k int, from pilot.State, mean, sd float64) (p profile) {
 	direction, _ := c.metric.axis(k)
 	at := func(distance float64) float64 { // the others follow only as far as the affine map is known to hold
-		q := vec.Plus(from.Q, mean+float64(sd*vec.Clamp(distance, -transportmap.TailDistance, transportmap.TailDistance))-from.Q[k], direction)
+		q := vec.Plus(from.Q, mean+float64(sd*vec.Clamp(distance, -pilot.TailDistance, pilot.TailDistance))-from.Q[k], direction)
 		q[k] = mean + float64(sd*distance)
 		if value := c.state(q).Value - from.Value; numeric.IsFinite(value) {
 			return value
@@ -124,31 +89,30 @@ func (c *pilot) profileOf(k int, from transportmap.State, mean, sd float64) (p p
 }
 
 // profiled returns the chains from which element k is profiled: fewer if there are many scales.
-func (c *pilot) profiled(k int) (from []transportmap.State) {
-	for i := range min(max(2, checkedScales/len(c.scales())), pilotChains) {
-		from = append(from, c.chains[(i+k)%pilotChains])
+func (c *fitter) profiled(k int) (from []pilot.State) {
+	for i := range min(max(2, checkedScales/len(c.scales())), pilot.Superchains) {
+		from = append(from, c.chains.States[(i+k)%pilot.Superchains])
 	}
 	return from
 }
 
 // profiles returns those of element k from some states, which are centred at the mean of others.
-func (c *pilot) profiles(k int, from, states []transportmap.State) (profiles []profile) {
+func (c *fitter) profiles(k int, from, states []pilot.State) []profile {
 	var draws [][]float64
 	for _, s := range states {
 		draws = append(draws, s.Q[k:k+1])
 	}
 	means, variances := columnMoments(draws)
-	for _, s := range from {
-		profiles = append(profiles, c.profileOf(k, s, means[0], math.Sqrt(variances[0])))
-	}
-	return profiles
+	return marginal.Collect(c, len(from), func(c *fitter, i int) profile {
+		return c.profileOf(k, from[i], means[0], math.Sqrt(variances[0]))
+	})
 }
 
 // farMass returns the mass of element k beyond farDistance from the window's draws, on the side that has more, and a typical
 // value of θ there.
-func (c *pilot) farMass(k int, from []transportmap.State) (mass, theta float64) {
+func (c *fitter) farMass(k int, from []pilot.State) (mass, theta float64) {
 	var sums, medians [2]float64
-	for _, p := range c.profiles(k, from, c.window) {
+	for _, p := range c.profiles(k, from, c.chains.Window) {
 		for side, far := range []float64{p.mass[p.middle-farPoints], 1 - p.mass[p.middle+farPoints]} {
 			sums[side] += far
 			if median := p.quantile(math.Abs(float64(side) - float64(far/2))); numeric.IsFinite(median) {
@@ -174,7 +138,7 @@ func (p profile) quantile(mass float64) float64 {
 
 // fitScaleSkew fits the skew of a scale to its draws and as many quantiles of its profiles. Few draws lie on the plateau
 // where a scale is near 0, so alone they often give it far too little mass, or too much.
-func (c *pilot) fitScaleSkew(k int, states []transportmap.State, draws []float64) skew {
+func (c *fitter) fitScaleSkew(k int, states []pilot.State, draws []float64) skew {
 	profiles := c.profiles(k, c.profiled(k), states)
 	count := len(draws) / len(profiles)
 	for j, p := range profiles {
@@ -189,7 +153,7 @@ func (c *pilot) fitScaleSkew(k int, states []transportmap.State, draws []float64
 }
 
 // farQuantiles returns the values of element k of θ beyond which its profiles have the mass reachMass.
-func (c *pilot) farQuantiles(k int, profiles []profile) (quantiles [2]float64) {
+func (c *fitter) farQuantiles(k int, profiles []profile) (quantiles [2]float64) {
 	for side, sign := range []int{-1, 1} {
 		for step, inner := 0, 0.5; ; step++ { // the profiles share their points, as far as each goes
 			beyond, t, before := 0.0, 0.0, 0.0
@@ -209,16 +173,13 @@ func (c *pilot) farQuantiles(k int, profiles []profile) (quantiles [2]float64) {
 }
 
 // farMasses returns where a scale has mass that the chains would rarely reach. A few profiles can overstate it: a correlation
-// is undetermined wherever one of its standard deviations is near 0. So their verdict is confirmed from many draws.
-func (c *pilot) farMasses() []audit.Candidate {
-	scales, many := c.scales(), slices.Clone(c.chains)
-	for i := 0; i < len(c.window); i += pilotChains - 1 {
-		many = append(many, c.window[i])
-	}
-	return slices.Concat(marginal.Collect(c, len(scales), func(c *pilot, i int) []audit.Candidate {
+// is undetermined wherever one of its standard deviations is near 0. So their verdict is confirmed from all chains.
+func (c *fitter) farMasses() []audit.Candidate {
+	scales := c.scales()
+	return slices.Concat(marginal.Collect(c, len(scales), func(c *fitter, i int) []audit.Candidate {
 		mass, theta := c.farMass(scales[i], c.profiled(scales[i]))
 		if !(mass < maxFarMass) {
-			mass, theta = c.farMass(scales[i], many)
+			mass, theta = c.farMass(scales[i], c.chains.States)
 		}
 		if mass < maxFarMass {
 			return nil

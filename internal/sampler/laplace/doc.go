@@ -6,8 +6,8 @@
 //	θ = G(u),   x = m(θ) + L(θ)⁻ᵀz.
 //
 // G, m and L are smooth functions fitted to Laplace approximations at a few dozen values of θ. Whatever they are, the map
-// is a bijection with a known Jacobian, so a poor fit costs speed and never changes the posterior. A pilot chain then
-// checks the map, in the tails too. docs/adr/0062-laplace-transport.md has the reasons and the measurements.
+// is a bijection with a known Jacobian, so a poor fit costs speed and never changes the posterior. Pilot chains then
+// check the map, in the tails too. docs/adr/0062-laplace-transport.md has the reasons and the measurements.
 //
 // Many poorly determined scales are too much for that fit. If they belong to independent effects, as in MRP, spectral.go
 // gives the map of x in nearly closed form.

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// A model with fewer than cheapLocals local parameters can afford more points and a longer pilot chain.
+	// A model with fewer than cheapLocals local parameters can afford more points and a longer pilot.
 	cheapLocals = 1000
 	// maxRounds bounds the batches of points that fitMaps adds.
 	maxRounds = 4
@@ -52,22 +52,16 @@ func Fit(p *marginal.Problem, m *marginal.Mode, run *bundle.Reduced, s *structur
 	if reason = cmp.Or(d.Err, reason); reason != nil {
 		return nil, &transportmap.Refusal{Reason: reason, Gradients: d.Count}
 	}
-	traced, err := c.trace(run, s.Coordinates, c.starts(o.Seed, o.Chains))
-	if err != nil {
+	r.Gradients = d.Count
+	var err error
+	if r.Map, err = c.trace(run, s.Coordinates, c.chains.Ends(o.Chains)); err != nil {
 		return nil, err
 	}
-	return o.Judge(&transportmap.Result{
-		Map:         traced,
-		StepSize:    c.step,
-		Steps:       max(1, transportmap.QuarterPeriod/c.step),
-		Correlation: r.correlation,
-		Rough:       len(r.troubles) > 0,
-		Gradients:   d.Count,
-	})
+	return o.Judge(r)
 }
 
-// fit returns the pilot chain with its maps and its last report, or the reason why there is no good map.
-func (j *job) fit() (*pilot, report, error) {
+// fit returns the fitter with its maps and their result, not yet traced, or the reason why there is no good map.
+func (j *job) fit() (*fitter, *transportmap.Result, error) {
 	manifest := &j.run.Manifest
 	j.structure = marginal.WithLocal(j.structure, marginal.Strays(manifest, j.structure))
 	p, m := j.problem()
@@ -77,11 +71,11 @@ func (j *job) fit() (*pilot, report, error) {
 		}
 	}
 	if err := affordable(p); err != nil {
-		return nil, report{}, err
+		return nil, nil, err
 	}
 	if m == nil {
 		if m = p.Search(p.Translate(j.found, j.mode), nil); m == nil {
-			return nil, report{}, marginal.ErrNoMode
+			return nil, nil, marginal.ErrNoMode
 		}
 		m = p.Polish(m)
 	}
@@ -90,11 +84,11 @@ func (j *job) fit() (*pilot, report, error) {
 	}
 	if other, itsMode := absorb(p, manifest, j.structure, m); other != nil && len(itsMode.Wide) <= maxWide {
 		// This fails in the neck of a centred funnel, where the effects must follow their mean more closely than a fit can.
-		if c, r, err := fitAround(other, itsMode, j.TargetAccept); err == nil {
+		if c, r, err := j.fitAround(other, itsMode); err == nil {
 			return c, r, nil
 		}
 	}
-	return fitAround(p, m, j.TargetAccept)
+	return j.fitAround(p, m)
 }
 
 // problem returns the problem that the map is fitted in, and its mode. That is nil if the given mode was found with another
@@ -123,21 +117,21 @@ func affordable(p *marginal.Problem) error {
 }
 
 // fitAround is fit, given the mode.
-func fitAround(p *marginal.Problem, m *marginal.Mode, targetAccept float64) (*pilot, report, error) {
+func (j *job) fitAround(p *marginal.Problem, m *marginal.Mode) (*fitter, *transportmap.Result, error) {
 	if p.Err != nil {
-		return nil, report{}, p.Err
+		return nil, nil, p.Err
 	}
-	c := &pilot{Problem: p, mode: m, step: 0.5, target: targetAccept}
+	c := &fitter{Problem: p, mode: m, target: j.TargetAccept}
 	if err := c.fitMaps(); err != nil {
-		return nil, report{}, err
+		return nil, nil, err
 	}
-	r, err := c.tune()
+	r, err := c.tune(vec.Random{Stream: rng.NewStream(j.Seed, 0, 1, rng.PurposeInit, 0)})
 	return c, r, err
 }
 
-// fitMaps sets the pilot's maps. The profiles of wide elements need a local map, and that needs the range of the
+// fitMaps sets the two maps. The profiles of wide elements need a local map, and that needs the range of the
 // profiles, so both are then fitted twice. Points are added until the map predicts new ones well.
-func (c *pilot) fitMaps() (err error) {
+func (c *fitter) fitMaps() (err error) {
 	if c.global, c.points, err = fitGlobal(c.Problem, c.mode, nil); err != nil {
 		return err
 	}
@@ -163,7 +157,7 @@ func (c *pilot) fitMaps() (err error) {
 }
 
 // orderByRange puts the wide elements with the longest tails first, so that the others can follow them.
-func (c *pilot) orderByRange() {
+func (c *fitter) orderByRange() {
 	span := map[int]float64{}
 	for k, axis := range c.mode.Wide {
 		span[axis] = c.global.along(k, lastKnot)[axis] - c.global.along(k, -lastKnot)[axis]
@@ -172,7 +166,7 @@ func (c *pilot) orderByRange() {
 }
 
 // refit adds points at some values of u, and fits the local map to all points.
-func (c *pilot) refit(us [][]float64) error {
+func (c *fitter) refit(us [][]float64) error {
 	if !c.NeedsLocalMap() {
 		c.local = c.mode.Tangent
 		return nil
@@ -202,13 +196,4 @@ func smallGroups(p *marginal.Problem) (count int) {
 		}
 	}
 	return count
-}
-
-// starts returns the chains' first states in the coordinates of the map: θ is overdispersed, and x is drawn given θ.
-func (c *pilot) starts(seed uint64, chains int) (states [][]float64) {
-	for i := range min(max(1, chains), transportmap.MaxStarts) {
-		r := vec.Random{Stream: rng.NewStream(seed, uint32(i), 1, rng.PurposeInit, 0)}
-		states = append(states, append(marginal.Uniforms(r, len(c.Transformed)), r.Normals(len(c.Z))...))
-	}
-	return states
 }

@@ -31,7 +31,7 @@ func mustFit(t *testing.T, run *bundle.Reduced, s *structure.Structure, seed uin
 }
 
 // fit returns the pilot chain in the heaviest mode, and its last report.
-func fit(t *testing.T, run *bundle.Reduced, s *structure.Structure, o transportmap.Options) (*pilot, report, error) {
+func fit(t *testing.T, run *bundle.Reduced, s *structure.Structure, o transportmap.Options) (*fitter, report, error) {
 	j := &job{Options: o, run: run, structure: s}
 	j.found, j.mode = testmodels.DefaultAudit(t, run, s).Heaviest()
 	return j.fit()
@@ -95,7 +95,7 @@ func TestWrongTailIsCaught(t *testing.T) {
 		part.Terms = append(part.Terms, marginal.Term{len(c.local.Features) - 1})
 		part.Coefficients = append(part.Coefficients, slices.Repeat([]float64{0.5}, part.Size))
 		if err := c.check(r); !errors.Is(err, transportmap.ErrPoorTails) {
-			t.Errorf("side %v: got %v, with the step size %v", side, err, c.step)
+			t.Errorf("side %v: got %v, with the step size %v", side, err, c.chains.Step)
 		}
 	}
 }
@@ -103,14 +103,14 @@ func TestWrongTailIsCaught(t *testing.T) {
 // TestDefaultStepIsShorter: a quarter of the rejections takes half the step.
 func TestDefaultStepIsShorter(t *testing.T) {
 	run, s := testmodels.Funnel()
-	c := &pilot{Problem: testmodels.Problem(t, run, s), mode: &marginal.Mode{}, step: 1}
+	c := &fitter{Problem: testmodels.Problem(t, run, s), mode: &marginal.Mode{}, step: 1}
 	r, err := c.finish(report{rejection: 4 * runRejection, correlation: 0.5})
-	if err != nil || c.step != 0.5 || !(r.correlation < 0.5) {
-		t.Errorf("got the step size %v and the correlation %v: %v", c.step, r.correlation, err)
+	if err != nil || c.chains.Step != 0.5 || !(r.correlation < 0.5) {
+		t.Errorf("got the step size %v and the correlation %v: %v", c.chains.Step, r.correlation, err)
 	}
 	c.target = pilotAcceptance
-	if _, err := c.finish(report{rejection: 4 * runRejection}); err != nil || c.step != 0.5 {
-		t.Errorf("a given target changed the step size to %v: %v", c.step, err)
+	if _, err := c.finish(report{rejection: 4 * runRejection}); err != nil || c.chains.Step != 0.5 {
+		t.Errorf("a given target changed the step size to %v: %v", c.chains.Step, err)
 	}
 }
 
@@ -139,7 +139,7 @@ func TestManyWideScalesAlone(t *testing.T) {
 
 func TestChainsAndSeedsShareNoStart(t *testing.T) {
 	run, s := testmodels.Funnel()
-	c := &pilot{Problem: testmodels.Problem(t, run, s)}
+	c := &fitter{Problem: testmodels.Problem(t, run, s)}
 	starts := slices.Concat(c.starts(testseed.Shift(1), 4), c.starts(testseed.Shift(2), 4))
 	for element := range run.Manifest.Dimension {
 		seen := map[float64]bool{}

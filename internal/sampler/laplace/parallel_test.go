@@ -28,7 +28,7 @@ func TestThreadsChangeNoFit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			run, s := problem()
-			fit := fitter(t, run, s)
+			fit := fitAfterAudit(t, run, s)
 			for o := testmodels.MapOptions(1); o.Budget < 4000; o.Budget = 3*o.Budget/2 + 77 {
 				testmodels.CheckThreads(t, o, fit)
 			}
@@ -36,12 +36,12 @@ func TestThreadsChangeNoFit(t *testing.T) {
 	}
 	t.Run("spectral", func(t *testing.T) {
 		run, s := testmodels.ManyFactors(func(c *model.Context) tensor.Value { return c.Sample("mu", dist.Normal(0, 2)) })
-		testmodels.CheckThreads(t, testmodels.MapOptions(1), fitter(t, run, s))
+		testmodels.CheckThreads(t, testmodels.MapOptions(1), fitAfterAudit(t, run, s))
 	})
 }
 
-// fitter returns a function that fits a map after an audit with as many threads, and returns the audit's record too.
-func fitter(t *testing.T, run *bundle.Reduced, s *structure.Structure) func(transportmap.Options) (*transportmap.Result, any, error) {
+// fitAfterAudit returns a function that fits a map after an audit with as many threads, and returns the audit's record too.
+func fitAfterAudit(t *testing.T, run *bundle.Reduced, s *structure.Structure) func(transportmap.Options) (*transportmap.Result, any, error) {
 	audits := map[int]*audit.Audit{}
 	return func(o transportmap.Options) (*transportmap.Result, any, error) {
 		if audits[o.Threads] == nil {

@@ -18,7 +18,7 @@ import (
 
 // tracer builds a transportmap.Map. Arrays that grow with the model become data columns, so that programs stay small.
 type tracer struct {
-	*pilot
+	*fitter
 	coordinates *tensor.Func
 	columns     []dataset.Column
 	features    []marginal.Feature // those in use, sorted by shape
@@ -27,9 +27,9 @@ type tracer struct {
 	levels      []int              // from sparse.Schedule
 }
 
-// trace returns the pilot's map as programs. states are the chains' starting points.
-func (c *pilot) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]float64) (*transportmap.Map, error) {
-	t := &tracer{pilot: c, coordinates: coordinates}
+// trace returns the map as programs. states are the chains' starting points.
+func (c *fitter) trace(run *bundle.Reduced, coordinates *tensor.Func, states [][]float64) (*transportmap.Map, error) {
+	t := &tracer{fitter: c, coordinates: coordinates}
 	if c.Standard != nil {
 		t.coordinates, t.columns = c.Standard.Coordinates, slices.Clone(c.Standard.Columns)
 	}

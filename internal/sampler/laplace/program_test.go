@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
@@ -123,7 +124,7 @@ func TestTracedMap(t *testing.T) {
 			g, n := testmodels.NewGenerator(1), shape.wide+shape.narrow+shape.locals
 			run := testmodels.RunOf(func(c *model.Context) { c.Plate("i", n).Sample("x", dist.StudentT(4, g.Normals(n, 1), 2)) })
 			s := randomStructure(g, shape, run.LogDensity.In[0])
-			c := &pilot{Problem: testmodels.Problem(t, run, s), global: randomGlobalMap(g, shape)}
+			c := &fitter{Problem: testmodels.Problem(t, run, s), global: randomGlobalMap(g, shape)}
 			if c.local = randomLocalMap(g, shape, c.Problem); shape.coupled != (len(c.Layout.Row) > 0) {
 				t.Fatalf("the factor has %d entries off its diagonal", len(c.Layout.Row))
 			}
@@ -143,7 +144,7 @@ func TestTracedMap(t *testing.T) {
 	}
 }
 
-func compareDensities(t *testing.T, density func([]float64) (value, gradient []float64), want transportmap.State) {
+func compareDensities(t *testing.T, density func([]float64) (value, gradient []float64), want pilot.State) {
 	t.Helper()
 	value, gradient := density(want.Q)
 	if !near(value[0], want.Value, 1e-11) {

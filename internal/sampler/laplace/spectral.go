@@ -60,20 +60,20 @@ type spectral struct {
 }
 
 // fitSpectral is fit for a variance-component model. It returns errTooWide for other models.
-func (j *job) fitSpectral(p *marginal.Problem) (*pilot, report, error) {
+func (j *job) fitSpectral(p *marginal.Problem) (*fitter, *transportmap.Result, error) {
 	f := newSpectral(p, j.structure)
 	if f == nil {
-		return nil, report{}, errTooWide
+		return nil, nil, errTooWide
 	}
 	start := f.Translate(j.found, j.mode)
 	unit := vec.Each(units(f.components, start.Theta), func(u float64) float64 { return 1 / u })
 	f.theta, f.effects, f.sd = start.Theta, vec.Multiply(slices.Clone(start.Mean), unit), vec.Multiply(start.SD, unit)
 	q, m, err := f.settle(j.run)
 	if err != nil {
-		return nil, report{}, err
+		return nil, nil, err
 	}
 	classify(q, m)
-	return fitAround(q, m, j.TargetAccept)
+	return j.fitAround(q, m)
 }
 
 // settle expands the model until its mode stays in place, and returns the standardised problem with that mode.

@@ -1,24 +1,29 @@
 package laplace
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
-// This file decides from the pilot chain whether to move, refit, accept or reject a map.
+// This file decides from the pilot whether to move, refit, accept or reject a map.
 
 const (
-	// The lengths of the pilot chain's phases. Wide elements of θ need a longer look.
-	adaptDraws, pilotDraws, widePilotDraws = 30, 70, 160
-	// A map whose pilot chain begins with at most promisingSteps per draw may exceed its budget by half.
+	// The rounds of the pilot's phases. Wide elements of θ need a longer look, and twice that if it is cheap.
+	adaptRounds, sampleRounds, wideRounds = 3, 3, 4
+	// Chains that mix slowly get up to mixingRounds.
+	mixingRounds = 16
+	// A map whose pilot begins with at most promisingSteps per draw may exceed its budget by half.
 	promisingSteps = 4
-	// maxRefits bounds the fits that follow the pilot chain's first run.
+	// maxRefits bounds the fits that follow the pilot's first rounds.
 	maxRefits = 2
-	// By default the pilot chain aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
+	// By default the pilot aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
 	pilotAcceptance, runRejection = 0.8, 0.08
 	// A posterior is as good as normal if less than normalRejection of the trajectories are rejected. Otherwise up to
 	// checkedLocals local parameters have their tails checked, at about eight gradients each.
@@ -29,111 +34,153 @@ const (
 
 var errPoorMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw", transportmap.MaxSteps)
 
-// tune runs the pilot chain, and refits the maps where it finds them wanting. It returns the chain's last report.
-func (c *pilot) tune() (report, error) {
-	draws := pilotDraws
-	if len(c.mode.Wide) > 0 {
-		if draws = widePilotDraws; len(c.Z) < cheapLocals {
-			draws *= 3
-		}
+// tune runs the pilot, and refits the maps where it finds them wanting. The chains start from the map's own normal distribution.
+func (c *fitter) tune(random vec.Random) (*transportmap.Result, error) {
+	c.chains = pilot.New(c.Density, random, func(d *marginal.Density) func([]float64) pilot.State { return c.On(d).state })
+	c.chains.Step = pilot.QuarterPeriod / 2
+	c.chains.Target = cmp.Or(c.target, pilotAcceptance)
+	c.chains.MaxSteps = transportmap.MaxSteps
+	points := make([][]float64, pilot.Width)
+	for i := range points {
+		points[i] = random.Normals(len(c.Order))
 	}
-	q := append(make([]float64, len(c.mode.Theta)), c.Normals(len(c.Z))...)
 	for refits := 0; ; refits++ {
-		prune(c.Problem, c.local, c.extremes())
-		c.now = c.state(q)
-		if c.run(adaptDraws, 2); transportmap.QuarterPeriod/c.step > transportmap.MaxSteps {
-			return report{}, errPoorMap
+		if err := c.adapt(points); err != nil {
+			return nil, err
 		}
-		if refits == 0 && transportmap.QuarterPeriod/c.step <= promisingSteps && c.Budget < math.MaxInt/2 {
+		if refits == 0 && c.chains.Steps() <= promisingSteps && c.Budget < math.MaxInt/2 {
 			c.Budget += c.Budget / 2 // few such maps are refused, and each would be a large gain
 		}
-		r := c.run(draws, 0.7)
-		c.probeCorners(&r)
+		r := &pilot.Report{}
+		c.chains.Sample(r, c.rounds())
 		if refits == maxRefits {
-			// A direction that is stretched a hundredfold magnifies small errors of the factor, which makes the density
-			// stiff. Unlike other errors of a map, that one yields to a shorter step.
-			if r.divergences > 0 && len(c.local.Stretches) > 0 && transportmap.QuarterPeriod/c.step <= transportmap.MaxSteps/2 {
-				c.step /= 2
-				if shorter := c.run(2*draws, 0); len(shorter.troubles) == 0 {
-					r = shorter
-				}
-			}
 			return c.finish(r)
 		}
-		if len(r.troubles) > 0 && c.NeedsLocalMap() {
-			if err := c.refit(around(c.Problem, r.troubles)); err != nil {
-				return r, err
-			}
+		points = c.chains.Ends(pilot.Width)
+		changed, err := c.improve(r, points)
+		if err != nil {
+			return nil, err
 		}
-		if q = c.now.Q; c.recentre(r, q) {
-			if err := c.refit(design(c.Problem, c.mode)); err != nil {
-				return r, err
-			}
-		} else if len(r.troubles) == 0 || !c.NeedsLocalMap() {
+		if !changed {
 			return c.finish(r)
 		}
 	}
 }
 
-// finish sets the final step size and checks it. Unless a target was given, it shortens the step until about runRejection
-// of the trajectories are rejected, a share that falls as the square of the step. Storing and summarising a draw costs as
-// much as a few steps, and runs of rejections lower the tail ESS most, so that is faster than the usual 20 %.
-func (c *pilot) finish(r report) (report, error) {
-	if c.target == 0 && r.rejection > runRejection {
-		step := max(c.step*math.Sqrt(runRejection/r.rejection), min(c.step, transportmap.QuarterPeriod/transportmap.MaxSteps))
-		rejection := float64(r.rejection * vec.Square(step/c.step))
-		c.step, r.correlation = step, max(0, 1-(1-r.correlation)*(1-rejection)/(1-r.rejection))
+func (c *fitter) rounds() int {
+	switch {
+	case len(c.mode.Wide) == 0:
+		return sampleRounds
+	case len(c.Z) < cheapLocals:
+		return 2 * wideRounds
 	}
-	return r, c.check(r)
+	return wideRounds
+}
+
+// adapt starts the chains at some points under new maps, and finds their step size.
+func (c *fitter) adapt(points [][]float64) error {
+	prune(c.Problem, c.local, c.extremes())
+	if !c.chains.Start(marginal.Collect(c, len(points), func(c *fitter, i int) pilot.State { return c.state(points[i]) })) {
+		return transportmap.ErrConditional
+	}
+	for round := 1; round <= adaptRounds; round++ {
+		before := c.chains.Step
+		c.chains.Adapt(1 / math.Sqrt(float64(round)))
+		if c.chains.TooSlow() {
+			return errPoorMap
+		}
+		if round == 1 && c.chains.Step < pilot.Shortening*before { // the step was far too long, and may still be
+			round--
+		}
+	}
+	return nil
+}
+
+// improve refits the maps where a report finds them wanting, and says whether it did. It updates the chains' points.
+func (c *fitter) improve(r *pilot.Report, points [][]float64) (changed bool, err error) {
+	var spots [][]float64
+	for _, q := range slices.Concat(r.Troubles, c.probeCorners()) {
+		spots = append(spots, q[:len(c.Transformed)])
+	}
+	if changed = len(spots) > 0 && c.NeedsLocalMap(); changed {
+		if err := c.refit(around(c.Problem, spots)); err != nil {
+			return false, err
+		}
+	}
+	if c.recentre(r, points) {
+		return true, c.refit(design(c.Problem, c.mode))
+	}
+	return changed, nil
+}
+
+// finish lets the chains mix, sets the final step size and checks it.
+func (c *fitter) finish(r *pilot.Report) (*transportmap.Result, error) {
+	c.chains.SampleUntilMixed(r, mixingRounds)
+	if r.Divergences > 0 {
+		return nil, transportmap.ErrDivergent
+	}
+	correlation := c.shorten(r.Rejection(), r.Correlation(len(c.Transformed)))
+	if !c.reachTails(r.Rejection() <= normalRejection) {
+		return nil, transportmap.ErrPoorTails
+	}
+	return &transportmap.Result{StepSize: c.chains.Step, Steps: c.chains.Steps(), Correlation: correlation, Rough: r.IsRough()}, nil
+}
+
+// shorten lowers the share of rejections to about runRejection, unless a target was given, and returns the autocorrelation
+// to expect then. Storing and summarising a draw costs as much as a few steps, and runs of rejections lower the tail ESS
+// most, so that is faster than the usual 20 %.
+func (c *fitter) shorten(rejection, correlation float64) float64 {
+	if c.target != 0 || rejection <= runRejection {
+		return correlation
+	}
+	before := c.chains.Step
+	c.chains.Step = max(before*pilot.StepFactor(rejection, runRejection), pilot.QuarterPeriod/transportmap.MaxSteps)
+	expected := float64(rejection * vec.Square(c.chains.Step/before))
+	return max(0, 1-(1-correlation)*(1-expected)/(1-rejection))
 }
 
 // extremes returns the centre of θ, and a point in each tail of each wide element.
-func (c *pilot) extremes() [][]float64 {
+func (c *fitter) extremes() [][]float64 {
 	centre, _, _ := c.global.at(make([]float64, len(c.mode.Theta)))
 	thetas := [][]float64{centre}
 	for k := range c.global.paths {
-		thetas = append(thetas, c.global.along(k, -transportmap.TailDistance), c.global.along(k, transportmap.TailDistance))
+		thetas = append(thetas, c.global.along(k, -pilot.TailDistance), c.global.along(k, pilot.TailDistance))
 	}
 	return thetas
 }
 
-// recentre moves the global map to the pilot's draws if they lie far from it, and reports whether it did. It updates q,
-// which keeps its θ. The variational approximation of a model that is not linear in x can be several sd off.
-func (c *pilot) recentre(r report, q []float64) bool {
+// recentre moves the global map to the pilot's draws if they lie far from it, and reports whether it did. It updates the
+// points, which keep their θ. The variational approximation of a model that is not linear in x can be several sd off.
+func (c *fitter) recentre(r *pilot.Report, points [][]float64) bool {
 	moved := false
-	for k, mean := range r.mean {
-		sd := math.Sqrt(r.variance[k])
+	for k := range c.Transformed {
+		mean, variance := r.Moments(k)
+		sd := math.Sqrt(variance)
 		if wide := k < len(c.global.paths); math.Abs(mean) > 1 || sd < 0.55 || sd > 1.5 || wide && (math.Abs(mean) > 0.5 || sd > 1.3) {
 			sd = vec.Clamp(sd, 0.3, 3)
 			c.global.shift[k] += float64(mean * c.global.gain[k])
 			c.global.gain[k] *= sd
-			q[k], moved = (q[k]-mean)/sd, true
+			for _, q := range points {
+				q[k] = (q[k] - mean) / sd
+			}
+			moved = true
 		}
 	}
 	return moved
 }
 
-// check returns an error if the pilot chain diverged. Otherwise it shortens the step until the chain reaches the tails of
-// every scale. Unless the posterior is as good as normal, the same goes for the coefficients and small groups, since
-// the coefficient of a rare event has a steep tail too.
-func (c *pilot) check(r report) error {
-	if r.divergences > 0 {
-		return transportmap.ErrDivergent
-	}
-	tails := c.globals(r.rejection > normalRejection)
-	if r.rejection > normalRejection {
+// reachTails shortens the step until the chains reach the tails of every scale. Unless the posterior is as good as normal,
+// the same goes for the coefficients and small groups, since the coefficient of a rare event has a steep tail too.
+func (c *fitter) reachTails(isNormal bool) bool {
+	tails := c.globals(!isNormal)
+	if !isNormal {
 		tails = append(tails, c.localsOfSmallGroups()...)
 	}
-	for ; transportmap.QuarterPeriod/c.step <= transportmap.MaxSteps && c.Err == nil; c.step *= 0.7 {
-		if c.reachesTails(tails, r.states) {
-			return nil
-		}
-	}
-	return transportmap.ErrPoorTails
+	return c.chains.ReachTails(make([]float64, len(c.Order)), tails, len(c.mode.Wide))
 }
 
 // localsOfSmallGroups returns the indices in q of up to checkedLocals elements of x, in whole groups.
-func (c *pilot) localsOfSmallGroups() (elements []int) {
+func (c *fitter) localsOfSmallGroups() (elements []int) {
 	locals := vec.Indices(len(c.Order))[len(c.Transformed):]
 	for i, end := range c.Groups[1:] {
 		if group := locals[c.Groups[i]:end]; len(elements)+len(group) <= checkedLocals {
@@ -144,7 +191,7 @@ func (c *pilot) localsOfSmallGroups() (elements []int) {
 }
 
 // globals returns the indices in u of the wide and the transformed elements of θ, or of all.
-func (c *pilot) globals(all bool) []int {
+func (c *fitter) globals(all bool) []int {
 	elements := vec.Indices(len(c.mode.Wide))
 	for i, k := range c.mode.Narrow {
 		if all || c.Transformed[k] {
@@ -154,20 +201,18 @@ func (c *pilot) globals(all bool) []int {
 	return elements
 }
 
-// probeCorners adds to a report the large energy errors of trajectories that start where several scales are extreme at once,
-// as with a small sd and a correlation near -1. A run gets there a few times, and the shorter pilot chain rarely.
-func (c *pilot) probeCorners(r *report) {
+// probeCorners returns points with large energy errors at which several scales are extreme at once, as with a small sd and
+// a correlation near -1. A run gets there a few times, and the shorter pilot rarely.
+func (c *fitter) probeCorners() [][]float64 {
 	scales := c.globals(false)
 	if len(c.mode.Wide) == 0 || len(scales) < 2 || !c.NeedsLocalMap() {
-		return
+		return nil
 	}
-	for i := range cornerProbes {
-		q, direction := slices.Clone(r.states[i%len(r.states)]), c.Normals(len(scales))
+	radius := math.Sqrt(float64(len(scales))) + cornerDistance
+	return c.chains.Probe(cornerProbes, func(r vec.Random, q []float64) {
+		direction := r.Normals(len(scales))
 		for j, k := range scales {
-			q[k] = direction[j] * (math.Sqrt(float64(len(scales))) + cornerDistance) / vec.Norm(direction)
+			q[k] = direction[j] * radius / vec.Norm(direction)
 		}
-		if _, energyError := c.trajectory(c.state(q)); energyError > transportmap.LargeEnergyError {
-			r.troubles = append(r.troubles, q[:len(c.Transformed)])
-		}
-	}
+	})
 }

@@ -3,20 +3,24 @@ package transportmap
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // MaxStarts bounds the distinct first states that a map holds for its chains.
-const MaxStarts = 32
+const MaxStarts = pilot.Width
+
+// MaxSteps bounds the leapfrog steps per draw of a regression map. One that needs more is too poor to be trusted in its tails.
+const MaxSteps = 16
 
 // Result is a map that has passed its checks.
 type Result struct {
 	Map *Map
 	// StepSize suits kernels.Split with a unit metric, and Steps is then the mean number of leapfrog steps per draw.
 	StepSize, Steps float64
-	// Correlation is the pilot chain's lag-one autocorrelation in its slowest coordinate.
+	// Correlation is the pilot chains' lag-one autocorrelation in their slowest coordinate.
 	Correlation float64
-	// Rough says that some trajectories still had large energy errors after the last refit, so that a run may diverge.
+	// Rough says that many trajectories still had large energy errors after the last refit, so that a run may diverge.
 	Rough bool
 	// Stiffness is the ratio of the posterior's widest to its narrowest direction under a diagonal metric, to which the steps
 	// of NUTS are proportional. Only a block map has it.
@@ -65,7 +69,7 @@ func (r *Refusal) Unwrap() error { return r.Reason }
 // Reasons for a Refusal.
 var (
 	ErrConditional = errors.New("the local parameters are far from normal for some values of the global ones")
-	ErrDivergent   = errors.New("the pilot chain diverged under the map")
+	ErrDivergent   = errors.New("the pilot chains diverged under the map")
 	ErrPoorTails   = errors.New("the map is inaccurate in the tails")
 )
 

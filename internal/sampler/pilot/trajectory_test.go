@@ -1,4 +1,4 @@
-package transportmap
+package pilot
 
 import (
 	"math"

@@ -1,0 +1,139 @@
+package pilot
+
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/pkg/kernels"
+)
+
+// This file samples with a fixed map and step size, and measures how the chains mix.
+
+const (
+	// LargeEnergyError marks a trajectory that has met an error of the map.
+	LargeEnergyError = 30
+	// A map is rough if more than roughShare of its trajectories have. A run retries fewer at little cost.
+	roughShare = 0.02
+	// Below maxRHat the chains agree. Each has then made more than two effective draws, and forgotten its start.
+	maxRHat = 1.3
+)
+
+// Report describes some rounds of Sample. Its zero value has none.
+type Report struct {
+	Rounds      int
+	Divergences int         // that shorter steps did not remove
+	Troubles    [][]float64 // the starts of the trajectories with a LargeEnergyError
+
+	rejections float64
+	origin     []float64 // the sums are taken around it, against cancellation
+	sums       [Width][]float64
+	squares    []float64
+	jumps      []float64 // squared
+}
+
+// Sample makes rounds of exact transitions, and adds them to a report.
+func (c *Chains) Sample(r *Report, rounds int) {
+	for range rounds {
+		for i, t := range each(c, Width, c.transit) {
+			r.add(i, c.States[i].Q, t)
+			c.States[i] = t.to
+		}
+		r.Rounds++
+		c.keep()
+	}
+}
+
+// SampleUntilMixed goes on until the chains agree, one diverges, or the report has so many rounds. Slow mixing thus gets a
+// longer look, and the longer burn-in that a run of short chains needs.
+func (c *Chains) SampleUntilMixed(r *Report, most int) {
+	for r.Rounds < most && r.Divergences == 0 && c.model.Err == nil && !r.Agree() {
+		c.Sample(r, 1)
+	}
+}
+
+func (c *Chains) transit(d *marginal.Density, r vec.Random, i int) transition {
+	t := c.newTrajectory(d, r, c.States[i], c.Step)
+	to, energyError := t.run()
+	if r.Float64() >= acceptance(energyError) {
+		to = t.from
+	}
+	return transition{to: to, energyError: energyError, diverged: energyError > kernels.MaxEnergyError && !t.recovers()}
+}
+
+func (r *Report) add(chain int, from []float64, t transition) {
+	if r.origin == nil {
+		r.origin = from
+		r.squares = make([]float64, len(from))
+		r.jumps = make([]float64, len(from))
+		for i := range r.sums {
+			r.sums[i] = make([]float64, len(from))
+		}
+	}
+	for j, q := range t.to.Q {
+		r.sums[chain][j] += q - r.origin[j]
+		r.squares[j] += vec.Square(q - r.origin[j])
+		r.jumps[j] += vec.Square(q - from[j])
+	}
+	r.rejections += 1 - acceptance(t.energyError)
+	if t.energyError > LargeEnergyError {
+		r.Troubles = append(r.Troubles, from)
+	}
+	if t.diverged {
+		r.Divergences++
+	}
+}
+
+func (r *Report) draws() float64 { return float64(r.Rounds * Width) }
+
+// Rejection returns the mean probability of a rejection.
+func (r *Report) Rejection() float64 { return r.rejections / r.draws() }
+
+// IsRough reports whether many trajectories have met errors of the map.
+func (r *Report) IsRough() bool { return float64(len(r.Troubles)) > roughShare*r.draws() }
+
+// Moments returns the mean and the variance of a coordinate, over all chains.
+func (r *Report) Moments(j int) (mean, variance float64) {
+	for _, sums := range r.sums {
+		mean += sums[j] / r.draws()
+	}
+	return r.origin[j] + mean, r.squares[j]/r.draws() - vec.Square(mean)
+}
+
+// RHat returns the largest ratio of a coordinate's standard deviation to that within the chains. It is infinite if no
+// chain has moved.
+func (r *Report) RHat() (rHat float64) {
+	for j, squares := range r.squares {
+		for _, sums := range r.sums {
+			squares -= vec.Square(sums[j]) / float64(r.Rounds)
+		}
+		if !(squares > 0) {
+			return math.Inf(1)
+		}
+		_, variance := r.Moments(j)
+		rHat = max(rHat, math.Sqrt(variance*r.draws()/squares))
+	}
+	return rHat
+}
+
+// Agree reports whether the chains have mixed.
+func (r *Report) Agree() bool { return r.Rounds > 1 && r.RHat() < maxRHat }
+
+// Correlation returns the largest lag-one autocorrelation. The first coordinates are those of the global parameters. In
+// each of the two sets, the largest of n estimates is lowered by the √(2 log n) standard errors that chance explains.
+func (r *Report) Correlation(globals int) (largest float64) {
+	for j, jumps := range r.jumps {
+		n := len(r.jumps)
+		if j < globals {
+			n = globals
+		}
+		_, variance := r.Moments(j)
+		estimate := 1 - jumps/(2*r.draws()*variance)
+		chance := math.Sqrt(2 * numeric.Log(float64(n)) * max(0, 1-vec.Square(estimate)) / r.draws())
+		if estimate-chance > largest {
+			largest = estimate - chance
+		}
+	}
+	return largest
+}
