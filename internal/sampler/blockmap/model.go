@@ -98,10 +98,7 @@ func (b *cutModel) outer(effects, position []float64) []float64 {
 
 // probePoints returns the effects of some positions, each paired with the mean position.
 func (b *cutModel) probePoints(positions [][]float64) []*probePoint {
-	var effects [][]float64
-	for _, x := range positions {
-		effects = append(effects, b.effects(x, x))
-	}
+	effects := marginal.Collect(b, len(positions), func(b *cutModel, i int) []float64 { return b.effects(positions[i], positions[i]) })
 	centre, _ := columnMoments(positions)
 	means, variances := columnMoments(effects)
 	steps := make([]float64, len(variances))
@@ -150,8 +147,10 @@ func (b *cutModel) analyse(points []*probePoint) error {
 // classify sets direct and the classes: a row of many blocks, or else an array of effects, whose gradient a scale changes.
 func (b *cutModel) classify(at *probePoint) {
 	scaled := make([]bool, len(at.effects))
-	for k, i := range b.globals {
-		if gradient := b.outer(at.effects, vec.Moved(at.position, int(i), scaleStep)); !slices.Equal(gradient, at.gradient) {
+	for k, gradient := range marginal.Parallel(b, len(b.globals), func(b *cutModel, k int) []float64 {
+		return b.outer(at.effects, vec.Moved(at.position, int(b.globals[k]), scaleStep))
+	}) {
+		if !slices.Equal(gradient, at.gradient) {
 			b.direct = append(b.direct, int32(k))
 			for e, g := range gradient {
 				scaled[e] = scaled[e] || b.transformed[k] && g != at.gradient[e]
