@@ -42,6 +42,7 @@ var routes = []route{
 	{name: "mixed", precision: model.Mixed, sample: inProcess, taken: isMixed},
 	{name: "chains-16", settings: inLockstep(16), sample: inProcess, taken: hasKernel(chain.Lockstep, 16)},
 	{name: "chains-128", settings: inLockstep(128), sample: inProcess, taken: hasKernel(chain.Lockstep, 128)},
+	{name: "auto-128", settings: manyShortChains, sample: inProcess, taken: hasChains(plan.MaxAutoChains)},
 	{name: "xla", settings: xlaEngine, sample: onXLA, taken: ranOnXLA},
 	{name: "streamed", bind: withStreamedRows, sample: inProcess, taken: fitted.OutOfCore},
 	{name: "cluster", sample: onCluster, taken: ranOnCluster},
@@ -91,6 +92,13 @@ func inLockstep(cores int) func() plan.Config {
 		cfg.Draws = (mostDraws/cores + drawUnit - 1) / drawUnit * drawUnit
 		return cfg
 	}
+}
+
+// manyShortChains returns the settings that --chains auto chooses for a slow model on a cluster: a transport map if it can.
+func manyShortChains() plan.Config {
+	cfg := inLockstep(plan.MaxAutoChains)()
+	cfg.Kernel = plan.KernelAuto
+	return cfg
 }
 
 func xlaEngine() plan.Config {

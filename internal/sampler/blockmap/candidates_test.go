@@ -124,17 +124,17 @@ func TestSeparateChains(t *testing.T) {
 		shift, logDensity float64
 		want              int
 	}{{0, 0, 0}, {2, -1, 0}, {50, -1, 1}, {50, -1e4, 0}} {
-		var pilot pilot
+		f := fitter{chains: &pilot.Chains{}}
 		r := rand.New(rand.NewPCG(1, 2))
-		for i := range 6 * pilot.Superchains {
+		for i := range checkRounds * pilot.Width {
 			s := pilot.State{Q: make([]float64, 2), Position: []float64{r.NormFloat64(), r.NormFloat64()}}
 			if i%pilot.Superchains == 3 {
 				s.Position[1], s.Value = s.Position[1]+c.shift, c.logDensity
 			}
-			pilot.window = append(pilot.window, s)
+			f.chains.Window = append(f.chains.Window, s)
 		}
-		pilot.chains = pilot.window[:pilot.Superchains]
-		found := pilot.separateChains()
+		f.chains.States = f.chains.Window[:pilot.Width]
+		found := f.separateChains()
 		if len(found) != c.want || c.want > 0 && math.Abs(found[0].Position[1]-found[0].ApartFrom[1]-c.shift) > 2 {
 			t.Errorf("%+v: %d candidates, or at the wrong place", c, len(found))
 		}

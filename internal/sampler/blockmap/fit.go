@@ -23,7 +23,8 @@ import (
 const MaxElements = 20_000
 
 const (
-	defaultAcceptance = 0.87
+	// The pilot aims at pilotAcceptance or less, and by default a run at runAcceptance.
+	pilotAcceptance, runAcceptance = 0.85, 0.9
 	// The elements of θ are the least normal and mix worst, so their trajectories are longer by the factor globalStretch.
 	globalStretch = 1.2
 	// After the last refit, freezeRounds adapt the step size alone.
@@ -181,13 +182,15 @@ func (c *fitter) check(rounds int) (*transportmap.Result, error) {
 	if c.far = c.farMasses(); len(c.far) > 0 {
 		return nil, errFarMass
 	}
-	if !c.chains.ReachTails(c.metric.centre, c.scales(), 0) {
+	// Too little thinning costs more than too much, so the estimates for θ are taken as they are.
+	correlation := c.chains.Shorten(1-c.target, r.Rejection(), r.Correlation(len(c.globals), 1))
+	if reached, _ := c.chains.ReachTails(c.metric.centre, c.scales(), 0); !reached {
 		return nil, transportmap.ErrPoorTails
 	}
 	return &transportmap.Result{
 		StepSize:    c.chains.Step,
 		Steps:       c.chains.Steps(),
-		Correlation: r.Correlation(len(c.globals)),
+		Correlation: correlation,
 		Rough:       r.IsRough(),
 		Stiffness:   c.stiffness(c.Random),
 	}, nil

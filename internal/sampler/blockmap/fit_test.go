@@ -168,7 +168,7 @@ func tunedPilot(t *testing.T, run *bundle.Reduced) (*fitter, *transportmap.Resul
 	t.Helper()
 	d := testmodels.Open(t, run, testmodels.Must(polarStructure(run)))
 	b := testmodels.Must(openCutModel(d, run, testmodels.Must(structure.FindCut(run.Bundle)), vec.Random{Stream: rng.NewStream(1, 0, 0, rng.PurposeInit, 0)}))
-	c := &fitter{cutModel: b, run: run, target: defaultAcceptance}
+	c := newFitter(b, run, transportmap.Options{})
 	r, err := c.tune()
 	if err != nil || d.Err != nil {
 		t.Fatal(err, d.Err)

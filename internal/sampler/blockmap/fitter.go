@@ -37,6 +37,7 @@ type fitter struct {
 	metric            *affineMap
 	chains            *pilot.Chains
 
+	target    float64                          // the run's acceptance rate
 	given     [][]float64                      // Options.Starts, in the chains' coordinates
 	inModes   bool                             // Options.InModes
 	originals int                              // the first superchains, which are no copies
@@ -50,7 +51,8 @@ func newFitter(model *cutModel, run *bundle.Reduced, o transportmap.Options) *fi
 		c.given = append(c.given, model.polar.fromModel(slices.Clone(position)))
 	}
 	c.chains = pilot.New(c.Density, c.Random, func(d *marginal.Density) func([]float64) pilot.State { return c.On(d).state })
-	c.chains.Target = cmp.Or(o.TargetAccept, defaultAcceptance)
+	c.target = cmp.Or(o.TargetAccept, runAcceptance)
+	c.chains.Target = min(c.target, pilotAcceptance)
 	c.chains.KeptRounds = keptRounds
 	return c
 }

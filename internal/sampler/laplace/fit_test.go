@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 
@@ -30,8 +31,8 @@ func mustFit(t *testing.T, run *bundle.Reduced, s *structure.Structure, seed uin
 	return r
 }
 
-// fit returns the pilot chain in the heaviest mode, and its last report.
-func fit(t *testing.T, run *bundle.Reduced, s *structure.Structure, o transportmap.Options) (*fitter, report, error) {
+// fit returns the maps of the heaviest mode.
+func fit(t *testing.T, run *bundle.Reduced, s *structure.Structure, o transportmap.Options) (*fitter, *transportmap.Result, error) {
 	j := &job{Options: o, run: run, structure: s}
 	j.found, j.mode = testmodels.DefaultAudit(t, run, s).Heaviest()
 	return j.fit()
@@ -84,7 +85,7 @@ func TestCancellationIsNoRefusal(t *testing.T) {
 func TestWrongTailIsCaught(t *testing.T) {
 	for _, side := range []float64{-1, 1} {
 		run, s := testmodels.Funnel()
-		c, r, err := fit(t, run, s, testmodels.MapOptions(1))
+		c, _, err := fit(t, run, s, testmodels.MapOptions(1))
 		if err != nil || len(c.global.paths) == 0 {
 			t.Fatalf("the funnel has no map with a wide element: %v", err)
 		}
@@ -94,23 +95,23 @@ func TestWrongTailIsCaught(t *testing.T) {
 		part := &c.local.LogSD[0]
 		part.Terms = append(part.Terms, marginal.Term{len(c.local.Features) - 1})
 		part.Coefficients = append(part.Coefficients, slices.Repeat([]float64{0.5}, part.Size))
-		if err := c.check(r); !errors.Is(err, transportmap.ErrPoorTails) {
-			t.Errorf("side %v: got %v, with the step size %v", side, err, c.chains.Step)
+		if reached, _ := c.reachTails(true); reached {
+			t.Errorf("side %v passes with the step size %v", side, c.chains.Step)
 		}
 	}
 }
 
-// TestDefaultStepIsShorter: a quarter of the rejections takes half the step.
-func TestDefaultStepIsShorter(t *testing.T) {
+// TestTargetSetsStep: a ninth of the rejections takes a third of the step.
+func TestTargetSetsStep(t *testing.T) {
 	run, s := testmodels.Funnel()
-	c := &fitter{Problem: testmodels.Problem(t, run, s), mode: &marginal.Mode{}, step: 1}
-	r, err := c.finish(report{rejection: 4 * runRejection, correlation: 0.5})
-	if err != nil || c.chains.Step != 0.5 || !(r.correlation < 0.5) {
-		t.Errorf("got the step size %v and the correlation %v: %v", c.chains.Step, r.correlation, err)
+	step := func(target float64) float64 {
+		o := testmodels.MapOptions(testseed.Shift(1))
+		o.TargetAccept = target
+		_, r, err := fit(t, run, s, o)
+		return testmodels.Must(r, err).StepSize
 	}
-	c.target = pilotAcceptance
-	if _, err := c.finish(report{rejection: 4 * runRejection}); err != nil || c.chains.Step != 0.5 {
-		t.Errorf("a given target changed the step size to %v: %v", c.chains.Step, err)
+	if long, short := step(0.973), step(0.997); math.Abs(long/short-3) > 1e-6 {
+		t.Errorf("the step sizes are %v and %v", long, short)
 	}
 }
 
@@ -139,8 +140,11 @@ func TestManyWideScalesAlone(t *testing.T) {
 
 func TestChainsAndSeedsShareNoStart(t *testing.T) {
 	run, s := testmodels.Funnel()
-	c := &fitter{Problem: testmodels.Problem(t, run, s)}
-	starts := slices.Concat(c.starts(testseed.Shift(1), 4), c.starts(testseed.Shift(2), 4))
+	var starts [][]float64
+	for seed := range uint64(2) {
+		c, _, err := fit(t, run, s, testmodels.MapOptions(testseed.Shift(seed)))
+		starts = append(starts, testmodels.Must(c, err).chains.Ends(4)[:4]...)
+	}
 	for element := range run.Manifest.Dimension {
 		seen := map[float64]bool{}
 		for _, q := range starts {

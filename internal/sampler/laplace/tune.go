@@ -23,8 +23,9 @@ const (
 	promisingSteps = 4
 	// maxRefits bounds the fits that follow the pilot's first rounds.
 	maxRefits = 2
-	// By default the pilot aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
-	pilotAcceptance, runRejection = 0.8, 0.08
+	// The pilot aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
+	// By default a run has runAcceptance: storing a draw costs as much as a few steps, and runs of rejections lower the tail ESS most.
+	pilotAcceptance, runAcceptance = 0.8, 0.92
 	// A posterior is as good as normal if less than normalRejection of the trajectories are rejected. Otherwise up to
 	// checkedLocals local parameters have their tails checked, at about eight gradients each.
 	normalRejection, checkedLocals = 0.02, 16
@@ -38,7 +39,7 @@ var errPoorMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw"
 func (c *fitter) tune(random vec.Random) (*transportmap.Result, error) {
 	c.chains = pilot.New(c.Density, random, func(d *marginal.Density) func([]float64) pilot.State { return c.On(d).state })
 	c.chains.Step = pilot.QuarterPeriod / 2
-	c.chains.Target = cmp.Or(c.target, pilotAcceptance)
+	c.chains.Target = min(cmp.Or(c.target, 1), pilotAcceptance)
 	c.chains.MaxSteps = transportmap.MaxSteps
 	points := make([][]float64, pilot.Width)
 	for i := range points {
@@ -54,7 +55,7 @@ func (c *fitter) tune(random vec.Random) (*transportmap.Result, error) {
 		r := &pilot.Report{}
 		c.chains.Sample(r, c.rounds())
 		if refits == maxRefits {
-			return c.finish(r)
+			return c.finish(r, len(c.probeCorners()) > 0)
 		}
 		points = c.chains.Ends(pilot.Width)
 		changed, err := c.improve(r, points)
@@ -62,7 +63,7 @@ func (c *fitter) tune(random vec.Random) (*transportmap.Result, error) {
 			return nil, err
 		}
 		if !changed {
-			return c.finish(r)
+			return c.finish(r, false)
 		}
 	}
 }
@@ -113,30 +114,26 @@ func (c *fitter) improve(r *pilot.Report, points [][]float64) (changed bool, err
 	return changed, nil
 }
 
-// finish lets the chains mix, sets the final step size and checks it.
-func (c *fitter) finish(r *pilot.Report) (*transportmap.Result, error) {
+// finish lets the chains mix, sets the final step size and checks it. A map that may be wrong anywhere is rough: a regression
+// says little beyond its design, where a scale can have a plateau.
+func (c *fitter) finish(r *pilot.Report, badCorners bool) (*transportmap.Result, error) {
+	c.Limit = max(c.Limit, marginal.MaxGradients) // the rest costs less than any other map would
 	c.chains.SampleUntilMixed(r, mixingRounds)
 	if r.Divergences > 0 {
 		return nil, transportmap.ErrDivergent
 	}
-	correlation := c.shorten(r.Rejection(), r.Correlation(len(c.Transformed)))
-	if !c.reachTails(r.Rejection() <= normalRejection) {
+	globals := len(c.Transformed)
+	correlation := c.chains.Shorten(1-cmp.Or(c.target, runAcceptance), r.Rejection(), r.Correlation(globals, globals))
+	reached, diverged := c.reachTails(r.Rejection() <= normalRejection)
+	if !reached {
 		return nil, transportmap.ErrPoorTails
 	}
-	return &transportmap.Result{StepSize: c.chains.Step, Steps: c.chains.Steps(), Correlation: correlation, Rough: r.IsRough()}, nil
-}
-
-// shorten lowers the share of rejections to about runRejection, unless a target was given, and returns the autocorrelation
-// to expect then. Storing and summarising a draw costs as much as a few steps, and runs of rejections lower the tail ESS
-// most, so that is faster than the usual 20 %.
-func (c *fitter) shorten(rejection, correlation float64) float64 {
-	if c.target != 0 || rejection <= runRejection {
-		return correlation
-	}
-	before := c.chains.Step
-	c.chains.Step = max(before*pilot.StepFactor(rejection, runRejection), pilot.QuarterPeriod/transportmap.MaxSteps)
-	expected := float64(rejection * vec.Square(c.chains.Step/before))
-	return max(0, 1-(1-correlation)*(1-expected)/(1-rejection))
+	return &transportmap.Result{
+		StepSize:    c.chains.Step,
+		Steps:       c.chains.Steps(),
+		Correlation: correlation,
+		Rough:       len(r.Troubles) > 0 || badCorners || diverged,
+	}, nil
 }
 
 // extremes returns the centre of θ, and a point in each tail of each wide element.
@@ -171,7 +168,7 @@ func (c *fitter) recentre(r *pilot.Report, points [][]float64) bool {
 
 // reachTails shortens the step until the chains reach the tails of every scale. Unless the posterior is as good as normal,
 // the same goes for the coefficients and small groups, since the coefficient of a rare event has a steep tail too.
-func (c *fitter) reachTails(isNormal bool) bool {
+func (c *fitter) reachTails(isNormal bool) (reached, diverged bool) {
 	tails := c.globals(!isNormal)
 	if !isNormal {
 		tails = append(tails, c.localsOfSmallGroups()...)

@@ -110,14 +110,26 @@ func (c *Chains) Adapt(gain float64) {
 	c.keep()
 	factor := 1.0 / maxStepChange
 	if counted > 0 {
-		factor = vec.Clamp(StepFactor(rejection/counted, 1-c.Target), 1.0/maxStepChange, maxStepChange)
+		factor = vec.Clamp(stepFactor(rejection/counted, 1-c.Target), 1.0/maxStepChange, maxStepChange)
 	}
 	c.Step = min(c.Step*numeric.Exp(gain*numeric.Log(factor)), QuarterPeriod)
 }
 
-// StepFactor returns the change of the step size that turns one rejection rate into another. The rate grows as the square
+// Shorten lowers a measured share of rejections to about the wanted one, and returns what to expect then of a measured
+// autocorrelation.
+func (c *Chains) Shorten(wanted, rejection, correlation float64) float64 {
+	if rejection <= wanted {
+		return correlation
+	}
+	before := c.Step
+	c.Step = max(before*stepFactor(rejection, wanted), QuarterPeriod/float64(c.MaxSteps))
+	expected := float64(rejection * vec.Square(c.Step/before))
+	return max(0, 1-(1-correlation)*(1-expected)/(1-rejection))
+}
+
+// stepFactor returns the change of the step size that turns one rejection rate into another. The rate grows as the square
 // of the step (Beskos, Pillai, Roberts, Sanz-Serna & Stuart 2013, "Optimal tuning of the hybrid Monte Carlo algorithm").
-func StepFactor(rejection, wanted float64) float64 { return math.Sqrt(wanted / rejection) }
+func stepFactor(rejection, wanted float64) float64 { return math.Sqrt(wanted / rejection) }
 
 // climb makes a transition that always accepts a rise of the log density which no typical state allows.
 func (c *Chains) climb(d *marginal.Density, r vec.Random, i int) transition {

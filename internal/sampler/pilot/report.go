@@ -120,13 +120,13 @@ func (r *Report) RHat() (rHat float64) {
 // Agree reports whether the chains have mixed.
 func (r *Report) Agree() bool { return r.Rounds > 1 && r.RHat() < maxRHat }
 
-// Correlation returns the largest lag-one autocorrelation. The first coordinates are those of the global parameters. In
-// each of the two sets, the largest of n estimates is lowered by the √(2 log n) standard errors that chance explains.
-func (r *Report) Correlation(globals int) (largest float64) {
+// Correlation returns the largest lag-one autocorrelation, less the √(2 log n) standard errors by which the largest of n
+// estimates exceeds the truth. The first coordinates, which are those of the global parameters, count as so many estimates.
+func (r *Report) Correlation(globals, estimates int) (largest float64) {
 	for j, jumps := range r.jumps {
 		n := len(r.jumps)
 		if j < globals {
-			n = globals
+			n = estimates
 		}
 		_, variance := r.Moments(j)
 		estimate := 1 - jumps/(2*r.draws()*variance)

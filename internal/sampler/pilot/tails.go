@@ -6,6 +6,7 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
 // This file checks that trajectories are accepted from far out in the tails. By reversibility the chains then also get
@@ -34,9 +35,10 @@ type tail struct {
 	thorough     bool // all attempts are made
 }
 
-// ReachTails shortens the step until the chains reach both tails of some coordinates around a centre, and reports whether
-// MaxSteps allow that. The first few coordinates, which are the least normal, get all attempts.
-func (c *Chains) ReachTails(centre []float64, coordinates []int, few int) bool {
+// ReachTails shortens the step until the chains reach both tails of some coordinates around a centre. It reports whether
+// MaxSteps allow that, and whether a trajectory diverged with the step that passed. The first few coordinates, which are the
+// least normal, get all attempts.
+func (c *Chains) ReachTails(centre []float64, coordinates []int, few int) (reached, diverged bool) {
 	var tails []tail
 	for i, k := range coordinates {
 		for _, sign := range []float64{-1, 1} {
@@ -45,20 +47,23 @@ func (c *Chains) ReachTails(centre []float64, coordinates []int, few int) bool {
 	}
 	for ; !c.TooSlow() && c.model.Err == nil; c.Step *= Shortening {
 		var missed []tail
-		for i, reached := range each(c, len(tails), func(d *marginal.Density, r vec.Random, i int) bool { return c.reaches(d, r, tails[i]) }) {
-			if !reached {
+		for i, energyErrors := range each(c, len(tails), func(d *marginal.Density, r vec.Random, i int) []float64 { return c.leave(d, r, tails[i]) }) {
+			if numeric.Sum(vec.Each(energyErrors, acceptance)) < tailAcceptance*float64(len(energyErrors)) {
 				tails[i].thorough = true
 				missed = append(missed, tails[i])
+			} else if slices.Max(energyErrors) > kernels.MaxEnergyError {
+				diverged = true
 			}
 		}
 		if tails = missed; len(tails) == 0 {
-			return true
+			return true, diverged
 		}
 	}
-	return false
+	return false, diverged
 }
 
-func (c *Chains) reaches(d *marginal.Density, r vec.Random, t tail) bool {
+// leave returns the energy errors of trajectories that start in a tail.
+func (c *Chains) leave(d *marginal.Density, r vec.Random, t tail) []float64 {
 	k := t.coordinate
 	direction, sd := Axis(c.Metric, len(c.States[0].Q), k)
 	attempt := func(d *marginal.Density, i int) float64 {
@@ -68,16 +73,16 @@ func (c *Chains) reaches(d *marginal.Density, r vec.Random, t tail) bool {
 		// From a scale's steep upper tail it would swing on to values like e⁻⁴⁰, where a centred model fails from rounding.
 		path.endsAt = func(s State) bool { return t.sign*(s.Q[k]-t.centre) <= 0 }
 		_, energyError := path.run()
-		return acceptance(energyError)
+		return energyError
 	}
-	accepted, left := 0.0, tailAttempts
-	if !t.thorough {
-		left--
-		if accepted = attempt(d, left); accepted >= 2*tailAcceptance {
-			return true
-		}
+	if t.thorough {
+		return marginal.Collect(d, tailAttempts, attempt)
 	}
-	return accepted+numeric.Sum(marginal.Collect(d, left, attempt)) >= tailAcceptance*tailAttempts
+	first := attempt(d, tailAttempts-1)
+	if acceptance(first) >= 2*tailAcceptance {
+		return []float64{first}
+	}
+	return append(marginal.Collect(d, tailAttempts-1, attempt), first)
 }
 
 // Probe returns those of n points from which a trajectory has a LargeEnergyError. move makes one from a copy of a state.

@@ -29,7 +29,7 @@ func (a Attempt) IsBlockMap() bool { return a == FirstBlock || a == SecondBlock 
 var attempts = [numAttempts]func(p *Plan, best *MapFit) bool{
 	// A regression map has the cheaper steps.
 	FirstRegression: func(p *Plan, _ *MapFit) bool {
-		return p.regressionPossible() && !p.hasManyCorrelations()
+		return p.regressionPossible() && !p.blockMapFirst()
 	},
 	// A block map follows any number of scales.
 	FirstBlock: func(p *Plan, best *MapFit) bool {
@@ -110,10 +110,12 @@ func (p *Plan) regressionPossible() bool {
 	return p.Facts.Audit.Modes != UnknownModes && s.Global <= marginal.MaxGlobal && !tooDense
 }
 
-// hasManyCorrelations reports whether the effects have more than a regression map can usually follow.
-func (p *Plan) hasManyCorrelations() bool {
+// blockMapFirst reports whether the effects have more correlations than a regression map can usually follow, or many chains
+// would wait for it. A block map rarely fails, and its fit need not wait for the audit.
+func (p *Plan) blockMapFirst() bool {
 	s := p.Facts.Structure
-	return p.hasBlocks() && s.Correlations >= manyCorrelations && s.Effects <= manyEffects && !s.Field
+	preferred := s.Correlations >= manyCorrelations || p.MapChains() >= maxSeparateChains
+	return preferred && p.hasBlocks() && s.Effects <= manyEffects && !s.Field
 }
 
 func (p *Plan) hasBlocks() bool {

@@ -48,8 +48,8 @@ func (c Config) cores() int {
 	return c.Threads()
 }
 
-// Provisional returns the configuration with what ChoosesChains implies for any model: the stop rule, and the chains for
-// which a transport map is fitted.
+// Provisional returns the configuration with what ChoosesChains implies for any model: the stop rule, and a number of
+// chains that suits any kernel.
 func (c Config) Provisional() Config {
 	if !c.ChoosesChains() {
 		return c
@@ -79,6 +79,8 @@ func (p *Plan) ensembleChains() int {
 	n := min(p.given.cores(), MaxAutoChains)
 	if p.onDevice() && !p.given.Series {
 		n = MaxAutoChains
+	} else if p.Config.Traits().Lockstep && n > lockstep.MinChains {
+		n = p.quickestChains(afterLockstep, lockstep.MinChains, n)
 	}
 	// With a few chains more, each core has as many.
 	if even := (lockstep.MinChains + n - 1) / n * n; n < lockstep.MinChains && 4*even <= 5*lockstep.MinChains {
@@ -111,8 +113,14 @@ func (p *Plan) chooseChains() {
 		c.Chains, where = settings.Default().Chains, "the cores share each pass over the rows"
 	case p.Form == BlackBox:
 		c.Chains, where = settings.Default().Chains, "one process evaluates the density"
-	case !p.UsesMap:
+	case p.UsesMap:
+		c.Chains = p.MapChains()
+	default:
 		c.Chains, where = c.SeparateChains(), fmt.Sprintf("%s, and more than %d chains would not shorten the warmup of %s", where, maxSeparateChains, kernel)
+	}
+	weighed := p.Facts.Starts == 0 && p.Form == InChains && (p.UsesMap || c.Traits().Lockstep)
+	if weighed && c.Chains < min(c.cores(), MaxAutoChains) {
+		where += ", but more chains would cost this model more than they save"
 	}
 	if p.Reasons["chains"] = where; c.Series {
 		p.Reasons["chains"] = "the cores go to the data sets"
@@ -210,24 +218,29 @@ func (p *Plan) suitsLockstep() (string, error) {
 		p.lockstepPossible(), unless(!vectorised || p.poolsWarmup() != nil, "chees samples long chains faster on XLA"))
 }
 
-// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The fit runs on this machine, so it pays
-// only if the chains don't have far more cores, or if it is quick. The structure may still be unknown.
+// mapSuitsAutoChains returns why a run with AutoChains tries no transport map. The number of cores is no reason, since a
+// model that needs a map needs it anywhere. The structure may still be unknown.
 func (p *Plan) mapSuitsAutoChains() error {
-	c, s := &p.given, p.Facts.Structure
-	if !c.AutoChains || !p.auto() || p.lockstepPossible() != nil {
+	s := p.Facts.Structure
+	if !p.given.AutoChains || !p.auto() || p.lockstepPossible() != nil {
 		return nil
 	}
-	fewCores := c.cores() <= chainsPerFitCore*min(c.Threads(), fitCores)
 	return first(
 		unless(!p.onDevice(), "the devices would wait for its fit"),
-		unless(fewCores || p.nutsSeconds(hierarchicalSteps) < affordableSeconds, "most of the %d cores would wait for its fit", c.cores()),
 		unless(s == nil || s.hasLocals(), "the model has no local parameters"),
 		unless(s == nil || p.mapWorthTrying(), "a lockstep warmup ends sooner than its fit would"),
 	)
 }
 
 // MapChains returns the number of chains that a transport map is fitted for.
-func (p *Plan) MapChains() int { return cmp.Or(p.Facts.Starts, p.given.Chains) }
+func (p *Plan) MapChains() int {
+	c := &p.given
+	if !c.AutoChains {
+		return c.Chains
+	}
+	least := min(c.Chains, maxSeparateChains)
+	return cmp.Or(p.Facts.Starts, p.quickestChains(underMap, least, min(c.cores(), MaxAutoChains)))
+}
 
 // idleSeconds is the static bound on a default run's CPU time from which a cluster's idle slots are worth a note.
 const idleSeconds = 30

@@ -16,18 +16,10 @@ const (
 	// Higher: beyond 2,000, the single chains of brms get NUTS where drey run has a map (ADR 0076).
 	minMapTransitions = 1000
 
-	// Below affordableSeconds, NUTS ends within seconds. It is then preferred to a rough map of a model without a funnel,
-	// and many cores may wait for a fit. Tuned.
+	// Below affordableSeconds, NUTS ends within seconds. It is then preferred to a rough map of a model without a funnel. Tuned.
 	// Lower: a GARCH model keeps a map that has errors where several scales are extreme (ADR 0062).
 	// Higher: no case.
 	affordableSeconds = 10
-
-	// The fit of a map keeps about fitCores busy, which is an estimate. A lockstep warmup ends sooner if it has more than
-	// chainsPerFitCore chains for each of them. Tuned on six slow models, where a map takes about 1,300 sequential
-	// gradients on eight cores (ADR 0081).
-	// Lower: 16 chains in lockstep typically took 4,200.
-	// Higher: 128 chains took 850 on five of the six.
-	fitCores, chainsPerFitCore = 8, 8
 )
 
 // Which map is tried, and in which order. The cases are in ADR 0081.

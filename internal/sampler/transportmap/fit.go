@@ -20,7 +20,7 @@ type Result struct {
 	StepSize, Steps float64
 	// Correlation is the pilot chains' lag-one autocorrelation in their slowest coordinate.
 	Correlation float64
-	// Rough says that many trajectories still had large energy errors after the last refit, so that a run may diverge.
+	// Rough says that trajectories still had large energy errors after the last refit, so that another map may be safer.
 	Rough bool
 	// Stiffness is the ratio of the posterior's widest to its narrowest direction under a diagonal metric, to which the steps
 	// of NUTS are proportional. Only a block map has it.
@@ -38,7 +38,7 @@ type Options struct {
 	Chains int
 	// Budget is the most gradients that laplace.Fit may take, or half as much again for a promising map; 0 for no budget.
 	Budget int
-	// Limit is a strict bound on them; 0 for marginal.MaxGradients.
+	// Limit bounds those before the final checks; 0 for marginal.MaxGradients.
 	Limit int
 	// Starts are the unconstrained positions from which a block map's pilot chains start in turn; nil for dispersed ones.
 	Starts [][]float64

@@ -1,0 +1,60 @@
+package plan
+
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/internal/settings"
+)
+
+// This file chooses the number of chains that minimises the wait for a run with a stop rule. Chains divide the gradients
+// among the cores, but one process stores and diagnoses the draws of all.
+
+// Estimates from the benchmark suite "scaling", on a 2 GHz Xeon.
+const (
+	// That process spends chainSeconds on each chain, and valueSeconds on each parameter of each draw.
+	chainSeconds, valueSeconds = 3e-3, 0.4e-6
+	// No run stops before each chain has leastDraws.
+	leastDraws = 16
+)
+
+// A workload describes the parts of a kernel's work that depend on the number of chains.
+type workload struct {
+	steps           float64 // the gradients of a draw
+	warmupGradients float64 // that the chains divide
+	warmupSeconds   float64 // of serial arithmetic, for each parameter of each chain
+}
+
+var (
+	underMap      = workload{steps: 5}
+	afterLockstep = workload{steps: 10, warmupGradients: 16_000, warmupSeconds: 20e-6}
+)
+
+// quickestChains returns the number of chains from least on, with a core each, whose run ends soonest. If the draws of a chain
+// are limited, it also takes enough chains to converge.
+func (p *Plan) quickestChains(w workload, least, cores int) int {
+	if math.IsInf(p.Facts.GradientSeconds, 1) { // a solver is slow
+		return max(least, cores)
+	}
+	enough := math.Ceil(drawsPerESS * p.given.StopESS / float64(max(1, p.given.Draws)))
+	best := max(least, int(min(enough, float64(cores))))
+	for n := best + 1; n <= cores; n++ {
+		if p.wait(w, n) < p.wait(w, best) {
+			best = n
+		}
+	}
+	return best
+}
+
+// wait estimates the seconds of a workload. It takes the upper bound on a gradient's time, because too few chains lose
+// without limit if the posterior is hard.
+func (p *Plan) wait(w workload, chains int) float64 {
+	n, dimension := float64(chains), float64(p.Facts.Dimension)
+	draws := float64(drawsPerESS * p.given.StopESS)
+	if chains < settings.ManyChains { // their stop rule demands no least work
+		draws = max(draws-ruleDraws, ruleDraws)
+	}
+	draws = max(draws, leastDraws*n)
+	gradients := (w.warmupGradients + float64(w.steps*draws)) / n
+	perParameter := float64(valueSeconds*draws) + float64(w.warmupSeconds*n)
+	return float64(gradients*p.stepSeconds(p.Facts.GradientSeconds)) + float64(chainSeconds*n) + float64(perParameter*dimension)
+}
