@@ -52,3 +52,22 @@ func TestOneWay(t *testing.T) {
 	k.MaxEnergyChange, k.Record = 0.3, true
 	requireBlame(t, plant(t, c, k), plant(t, c, oneWay{k}))
 }
+
+// oneWaySplit is SplitHalving whose reverse trials always fail.
+type oneWaySplit struct{ kernels.SplitHalving }
+
+func (o oneWaySplit) Tick(k rng.Key, t kernels.Target, e model.Env, p kernels.Params, s kernels.SplitHalvingState) (kernels.SplitHalvingState, tensor.Value) {
+	s.Lowest = tensor.Select(s.Back, -1e300, s.Lowest)
+	return o.SplitHalving.Tick(k, t, e, p, s)
+}
+
+// TestOneWaySplit is TestOneWay for the split kernel. Its metric is too wide, or the steps would be exact.
+func TestOneWaySplit(t *testing.T) {
+	skipIfShort(t)
+	c := whitened(t, chain.Split, kernels.SplitDuration)
+	c.Chain.InverseMass[0] *= 2
+	c.Chain.HalveSteps = settings.Yes
+	k := kernels.DefaultSplitHalving()
+	k.MaxEnergyChange = 0.3
+	requireBlame(t, plant(t, c, k), plant(t, c, oneWaySplit{k}))
+}

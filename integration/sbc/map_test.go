@@ -68,9 +68,11 @@ func centredFunnel(t *testing.T) *model.Model {
 }
 
 // planWithMap returns the plan of --kernel split, or nil if the map is refused.
-func planWithMap(m *model.Model) (*prepared.Sampler, error) {
+func planWithMap(m *model.Model) (*prepared.Sampler, error) { return planChains(m, 1) }
+
+func planChains(m *model.Model, chains int) (*prepared.Sampler, error) {
 	cfg := plan.DefaultConfig()
-	cfg.Seed, cfg.Kernel, cfg.Engine, cfg.Chains = new(testseed.Shift(chainSeed)), string(chain.Split), engines.Wasm, 1
+	cfg.Seed, cfg.Kernel, cfg.Engine, cfg.Chains = new(testseed.Shift(chainSeed)), string(chain.Split), engines.Wasm, chains
 	p, err := prepared.New(cfg, prepared.Model{Model: m})
 	if err != nil || len(p.Config.Map.Text) == 0 {
 		return nil, err
@@ -152,6 +154,27 @@ func TestMap(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c.Plan, c.Simulations = planWithMap, *simulations/2
+			if p := calibrateMap(t, c); p < uniformLevel {
+				t.Errorf("ranks are not uniform: p = %.3g", p)
+			}
+		})
+	}
+}
+
+// TestMapWithManyChains ranks the first draws of 128 chains, so that a pilot which ends too early is caught. The funnel gets a
+// block map, and the field a regression map.
+func TestMapWithManyChains(t *testing.T) {
+	if !thorough() {
+		t.Skip("skipped: make sbc has it")
+	}
+	for name, m := range map[string]*model.Model{
+		"funnel":  centredFunnel(t),
+		"spatial": bind(t, "spatial", diseaseMap, model.Data{"y": make([]int, latticeSide*latticeSide)}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := Case{Model: m, Quantities: ofHierarchy, Chains: plan.MaxAutoChains, Simulations: *simulations / 2}
+			c.Plan = func(m *model.Model) (*prepared.Sampler, error) { return planChains(m, c.Chains) }
 			if p := calibrateMap(t, c); p < uniformLevel {
 				t.Errorf("ranks are not uniform: p = %.3g", p)
 			}

@@ -46,7 +46,8 @@ type Case struct {
 	MostThin int
 	// Seed of the simulations; that of the chains is in Chain.
 	Seed uint64
-	// Chains is the number of chains that adapt together where Chain.Pooled is set; their draws are ranked together.
+	// Chains is the number of chains that adapt together where Chain.Pooled is set; their draws are ranked together. Otherwise,
+	// with more chains than ranked draws, the first draw of each is ranked.
 	Chains int
 	// Late, which may be nil, says which of such chains are left out, from the leapfrogs that each has made: a planted bug.
 	Late func(leapfrogs []int64) []bool
@@ -287,6 +288,9 @@ func (s *simulator) posterior(i int, out *Calibration) ([][]float64, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.c.Chains > ranked {
+		return s.firstDraws(i, k, out)
+	}
 	c := s.program.NewChain(i, s.start)
 	for n := ranked * s.c.Thin; ; n *= 2 {
 		if err := s.worker.Complete([]*chain.Chain{c}, 1, s.c.Chain.Pooling(1), chain.Goal{Draws: n, Slice: time.Hour}, k); err != nil {
@@ -297,6 +301,18 @@ func (s *simulator) posterior(i int, out *Calibration) ([][]float64, error) {
 			return k.Draws, nil
 		}
 	}
+}
+
+// firstDraws returns one draw of each chain. Those show whether the chains start in the posterior, and independently.
+func (s *simulator) firstDraws(simulation int, k *sampling.Sink, out *Calibration) ([][]float64, error) {
+	for i := range s.c.Chains {
+		c := s.program.NewChain(simulation*s.c.Chains+i, s.start)
+		if err := s.worker.Complete([]*chain.Chain{c}, 1, s.c.Chain.Pooling(1), chain.Goal{Draws: 1, Slice: time.Hour}, k); err != nil {
+			return nil, err
+		}
+		out.count(c, 1)
+	}
+	return k.Draws, nil
 }
 
 // count adds a chain that has made n draws.

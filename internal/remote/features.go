@@ -43,6 +43,15 @@ func (f fleet) live(engine string) []transport.WorkerSummary {
 	})
 }
 
+// lacks reports whether a worker lacks a feature. Workers that are still to start are taken to have the coordinator's version.
+func (f fleet) lacks(name string) bool {
+	live := f.live("")
+	if len(live) == 0 {
+		return f.Version != f.own
+	}
+	return slices.ContainsFunc(live, func(w transport.WorkerSummary) bool { return !slices.Contains(f.features(w.Class), name) })
+}
+
 // noLockstep returns why the cluster can't run the lockstep kernel on all of its workers, or "".
 func (f fleet) noLockstep() string {
 	if !f.current {

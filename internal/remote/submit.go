@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -37,6 +38,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	}
 	workers := fleet{about, current, build.Drey()}
 	terms.Autoscales, terms.NoLockstep = about.Autoscales, workers.noLockstep()
+	terms.NoSplitHalving = workers.lacks(feature.SplitHalving)
 	terms.By, cfg.Context = submitter(), ctx
 	p, err := prepared.New(prepared.OnCluster(cfg, terms), s.Model)
 	if err != nil {

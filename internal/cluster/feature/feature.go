@@ -18,6 +18,9 @@ const CompactCheckpoints = "checkpoint 4"
 // TransportMaps is the ability to run a log density that also returns the log Jacobian of a transport map.
 const TransportMaps = "transport maps"
 
+// SplitHalving is the ability to halve the steps of the split kernel. Earlier versions ignore that setting.
+const SplitHalving = "step halving for split"
+
 // Kernel returns the feature of sampling with a kernel.
 func Kernel(name string) string { return "kernel " + name }
 
@@ -28,7 +31,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, TransportMaps}
+	out := []string{CompactCheckpoints, TransportMaps, SplitHalving}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}
@@ -44,6 +47,9 @@ func Needs(kernel string, run *store.Run) []string {
 	out := []string{Kernel(kernel)}
 	if slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.TransportFile }) {
 		out = append(out, TransportMaps)
+	}
+	if settings.TraitsOf(kernel).FitsMap && run.Settings.HalveSteps == settings.Yes {
+		out = append(out, SplitHalving)
 	}
 	for _, s := range run.Schema.Stats {
 		out = append(out, Statistic(s.Name))

@@ -16,15 +16,15 @@ import (
 // the expansion, and that the log determinant is right.
 func TestSpectralMap(t *testing.T) {
 	run, s := testmodels.ManyFactors(func(c *model.Context) tensor.Value { return c.Sample("mu", dist.Normal(0, 2)) })
-	c, r, err := fit(t, run, s, transportmap.Options{})
+	c, _, err := fit(t, run, s, transportmap.Options{})
 	if err != nil || c.Standard == nil {
 		t.Fatalf("no spectral map: %v", err)
 	}
-	m := testmodels.Must(transportmap.Decode(testmodels.Must(testmodels.Must(c.trace(run, nil, r.states)).Encode())))
+	m := testmodels.Must(transportmap.Decode(testmodels.Must(testmodels.Must(c.trace(run, nil, c.chains.Ends(4))).Encode())))
 	mapped := testmodels.Must(m.Apply(run))
 	density, forward := testmodels.Evaluator(mapped.LogDensity, mapped.Columns), testmodels.Forward(m, mapped)
 	var offsets []float64
-	for _, q := range r.states[:2] {
+	for _, q := range c.chains.Ends(4)[:2] {
 		compareDensities(t, density, c.state(q))
 		offsets = append(offsets, testmodels.LogDetError(forward, q))
 	}

@@ -123,8 +123,12 @@ func (c *fitter) finish(r *pilot.Report, badCorners bool) (*transportmap.Result,
 		return nil, transportmap.ErrDivergent
 	}
 	globals := len(c.Transformed)
-	correlation := c.chains.Shorten(1-cmp.Or(c.target, runAcceptance), r.Rejection(), r.Correlation(globals, globals))
-	reached, diverged := c.reachTails(r.Rejection() <= normalRejection)
+	target := runAcceptance
+	if c.mode.Kinked { // rejections then fall only as fast as the step, so a shorter one doesn't pay
+		target = pilotAcceptance
+	}
+	correlation := c.chains.Shorten(1-cmp.Or(c.target, target), r.Rejection(), r.Correlation(globals, globals))
+	reached, retried := c.reachTails(r.Rejection() <= normalRejection)
 	if !reached {
 		return nil, transportmap.ErrPoorTails
 	}
@@ -132,7 +136,7 @@ func (c *fitter) finish(r *pilot.Report, badCorners bool) (*transportmap.Result,
 		StepSize:    c.chains.Step,
 		Steps:       c.chains.Steps(),
 		Correlation: correlation,
-		Rough:       len(r.Troubles) > 0 || badCorners || diverged,
+		Rough:       len(r.Troubles) > 0 || badCorners || retried,
 	}, nil
 }
 
@@ -168,7 +172,7 @@ func (c *fitter) recentre(r *pilot.Report, points [][]float64) bool {
 
 // reachTails shortens the step until the chains reach the tails of every scale. Unless the posterior is as good as normal,
 // the same goes for the coefficients and small groups, since the coefficient of a rare event has a steep tail too.
-func (c *fitter) reachTails(isNormal bool) (reached, diverged bool) {
+func (c *fitter) reachTails(isNormal bool) (reached, retried bool) {
 	tails := c.globals(!isNormal)
 	if !isNormal {
 		tails = append(tails, c.localsOfSmallGroups()...)

@@ -86,9 +86,8 @@ func (c *Chains) TooSlow() bool { return c.Steps() > float64(c.MaxSteps) }
 
 // A transition is one chain's part of a round.
 type transition struct {
-	to          State
-	energyError float64
-	diverged    bool // with shorter steps too; only Sample finds that out
+	outcome
+	to State
 }
 
 // Adapt makes a round that leads the chains into the posterior, and moves the step size by the share gain towards that
@@ -142,7 +141,7 @@ func (c *Chains) climb(d *marginal.Density, r vec.Random, i int) transition {
 	if !rises && r.Float64() >= acceptance(energyError) {
 		to = from
 	}
-	return transition{to: to, energyError: energyError}
+	return transition{outcome: outcome{energyError: energyError}, to: to}
 }
 
 func (c *Chains) keep() {

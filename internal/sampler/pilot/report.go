@@ -6,7 +6,6 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
-	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
 // This file samples with a fixed map and step size, and measures how the chains mix.
@@ -55,11 +54,11 @@ func (c *Chains) SampleUntilMixed(r *Report, most int) {
 
 func (c *Chains) transit(d *marginal.Density, r vec.Random, i int) transition {
 	t := c.newTrajectory(d, r, c.States[i], c.Step)
-	to, energyError := t.run()
-	if r.Float64() >= acceptance(energyError) {
+	to, o := t.runAndRetry()
+	if r.Float64() >= acceptance(o.energyError) {
 		to = t.from
 	}
-	return transition{to: to, energyError: energyError, diverged: energyError > kernels.MaxEnergyError && !t.recovers()}
+	return transition{outcome: o, to: to}
 }
 
 func (r *Report) add(chain int, from []float64, t transition) {

@@ -3,7 +3,6 @@ package pilot
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -36,9 +35,9 @@ type tail struct {
 }
 
 // ReachTails shortens the step until the chains reach both tails of some coordinates around a centre. It reports whether
-// MaxSteps allow that, and whether a trajectory diverged with the step that passed. The first few coordinates, which are the
+// MaxSteps allow that, and whether a trajectory diverged until it was retried. The first few coordinates, which are the
 // least normal, get all attempts.
-func (c *Chains) ReachTails(centre []float64, coordinates []int, few int) (reached, diverged bool) {
+func (c *Chains) ReachTails(centre []float64, coordinates []int, few int) (reached, retried bool) {
 	var tails []tail
 	for i, k := range coordinates {
 		for _, sign := range []float64{-1, 1} {
@@ -47,40 +46,52 @@ func (c *Chains) ReachTails(centre []float64, coordinates []int, few int) (reach
 	}
 	for ; !c.TooSlow() && c.model.Err == nil; c.Step *= Shortening {
 		var missed []tail
-		for i, energyErrors := range each(c, len(tails), func(d *marginal.Density, r vec.Random, i int) []float64 { return c.leave(d, r, tails[i]) }) {
-			if numeric.Sum(vec.Each(energyErrors, acceptance)) < tailAcceptance*float64(len(energyErrors)) {
+		for i, attempts := range each(c, len(tails), func(d *marginal.Density, r vec.Random, i int) []outcome { return c.leave(d, r, tails[i]) }) {
+			if !suffice(attempts) {
 				tails[i].thorough = true
 				missed = append(missed, tails[i])
-			} else if slices.Max(energyErrors) > kernels.MaxEnergyError {
-				diverged = true
+			} else if slices.ContainsFunc(attempts, func(o outcome) bool { return o.energyError > kernels.MaxEnergyError }) {
+				retried = true
 			}
 		}
 		if tails = missed; len(tails) == 0 {
-			return true, diverged
+			return true, retried
 		}
 	}
-	return false, diverged
+	return false, retried
 }
 
-// leave returns the energy errors of trajectories that start in a tail.
-func (c *Chains) leave(d *marginal.Density, r vec.Random, t tail) []float64 {
+// suffice reports whether the attempts from a tail are accepted often enough, and none diverges.
+func suffice(attempts []outcome) bool {
+	accepted := 0.0
+	for _, o := range attempts {
+		if o.diverged {
+			return false
+		}
+		accepted += acceptance(o.energyError)
+	}
+	return accepted >= tailAcceptance*float64(len(attempts))
+}
+
+// leave makes trajectories that start in a tail.
+func (c *Chains) leave(d *marginal.Density, r vec.Random, t tail) []outcome {
 	k := t.coordinate
 	direction, sd := Axis(c.Metric, len(c.States[0].Q), k)
-	attempt := func(d *marginal.Density, i int) float64 {
+	attempt := func(d *marginal.Density, i int) outcome {
 		q := c.States[(i+k)%Width].Q
 		q = vec.Plus(q, float64(t.sign*TailDistance*sd)+t.centre-q[k], direction)
 		path := c.newTrajectory(d, vec.Random{Stream: r.Fold(i)}, c.density(d)(q), c.Step)
 		// From a scale's steep upper tail it would swing on to values like e⁻⁴⁰, where a centred model fails from rounding.
 		path.endsAt = func(s State) bool { return t.sign*(s.Q[k]-t.centre) <= 0 }
-		_, energyError := path.run()
-		return energyError
+		_, o := path.runAndRetry()
+		return o
 	}
 	if t.thorough {
 		return marginal.Collect(d, tailAttempts, attempt)
 	}
 	first := attempt(d, tailAttempts-1)
-	if acceptance(first) >= 2*tailAcceptance {
-		return []float64{first}
+	if acceptance(first.energyError) >= 2*tailAcceptance {
+		return []outcome{first}
 	}
 	return append(marginal.Collect(d, tailAttempts-1, attempt), first)
 }

@@ -94,16 +94,23 @@ func (t trajectory) run() (to State, energyError float64) {
 // halvings is how often a pilot retries a divergent trajectory. A run, which is longer and meets worse, has twice as many.
 const halvings = 3
 
-// recovers reports whether kernels.SplitHalving would soon find steps with which a divergent trajectory doesn't diverge.
-func (t trajectory) recovers() bool {
-	for range halvings {
+// An outcome says how accurate a trajectory was.
+type outcome struct {
+	energyError float64
+	diverged    bool // with the shorter steps of kernels.SplitHalving too
+}
+
+// runAndRetry is run, but also finds out whether shorter steps remove a divergence.
+func (t trajectory) runAndRetry() (to State, o outcome) {
+	to, o.energyError = t.run()
+	energyError := o.energyError
+	for i := 0; i < halvings && energyError > kernels.MaxEnergyError; i++ {
 		t.steps *= 2
 		t.step /= 2
-		if _, energyError := t.run(); energyError <= kernels.MaxEnergyError {
-			return true
-		}
+		_, energyError = t.run()
 	}
-	return false
+	o.diverged = energyError > kernels.MaxEnergyError
+	return to, o
 }
 
 // acceptance returns the probability that the Metropolis test accepts an energy error.

@@ -29,6 +29,8 @@ type Cluster struct {
 	Devices bool // they are all GPUs or TPU cores
 	// NoLockstep is why it cannot run the lockstep kernel, as a clause; "" if it can.
 	NoLockstep string
+	// NoSplitHalving says that a worker is too old to halve the steps of the split kernel.
+	NoSplitHalving bool
 }
 
 // ChoosesChains reports whether the number of chains is left to the plan.

@@ -14,6 +14,9 @@ func onCluster(x Cluster) edit { return func(_ *Facts, c *Config) { c.Cluster = 
 
 var quick, slow = all(regression, rows(10)), all(multilevel, rows(2000))
 
+// slower has a gradient of 5 ms, whose bound is four times that.
+var slower = all(slow, func(f *Facts, _ *Config) { f.GradientSeconds = 0.02 })
+
 func TestAutoChains(t *testing.T) {
 	for _, c := range []struct {
 		name           string
@@ -23,26 +26,30 @@ func TestAutoChains(t *testing.T) {
 		{"laptop", all(quick, cores(2)), "lockstep, 16 × 4000, 400", "structure audit"},
 		{"six cores", all(quick, cores(6)), "lockstep, 18 × 3000, 400", "structure audit"},
 		{"twelve cores", all(quick, cores(12)), "lockstep, 16 × 4000, 400", "structure audit"},
-		{"server", all(slow, cores(96)), "lockstep, 96 × 1000, 400", "structure audit"},
-		{"large cluster", all(slow, slots(1024)), "lockstep, 128 × 1000, 400", "structure audit"},
+		{"server", all(slower, cores(96)), "split, 96 × 1000, 400", "structure audit map"},
+		{"large cluster", all(slower, slots(1024)), "split, 128 × 1000, 400", "structure audit map"},
+		{"large cluster, refused map", all(slower, refused, slots(1024)), "lockstep, 128 × 1000, 400", "structure audit map"},
+		{"large cluster, solver", all(quick, solver, slots(1024)), "lockstep, 128 × 1000, 400", "structure audit"},
+		{"large cluster, quick", all(quick, slots(1024)), "lockstep, 16 × 4000, 400", "structure audit"},
+		{"large cluster, few draws", all(slow, slots(1024), set("draws", 20)), "split, 103 × 20, 400", "structure audit map"},
 		{"small cluster, regression", all(regression, rows(10_000), slots(4)), "lockstep, 16 × 4000, 400", "structure audit"},
-		{"cluster, small submitter", all(slow, slots(32), cores(2)), "lockstep, 32 × 2000, 400", "structure audit"},
-		{"empty cluster", all(slow, slots(0)), "lockstep, 128 × 1000, 400", "structure audit"},
+		{"cluster, small submitter", all(slower, slots(32), cores(2)), "split, 32 × 2000, 400", "structure audit map"},
+		{"empty cluster", all(slower, slots(0)), "split, 128 × 1000, 400", "structure audit map"},
 		{"devices", all(slow, cores(2), onXLA, onCluster(Cluster{Slots: 2, Devices: true})), "lockstep, 128 × 1000, 400", "structure audit"},
 		{"local device", all(slow, cores(2), onXLA, func(f *Facts, _ *Config) { f.Device = true }), "lockstep, 128 × 1000, 400", "structure audit"},
-		{"many parameters", all(parameters(50_000, 3), rows(10), cores(128)), "lockstep, 41 × 1000, 400", "structure audit"},
-		{"very many parameters", all(parameters(1e6, 3), rows(10), cores(128)), "lockstep, 16 × 4000, 400", "structure audit"},
+		{"many parameters", all(parameters(50_000, 3), rows(10), solver, refused, cores(128)), "lockstep, 41 × 1000, 400", "structure audit map"},
+		{"very many parameters", all(parameters(1e6, 3), rows(10), cores(128)), "split, 15 × 4000, 400", "structure audit map"},
 		{"given length", all(quick, cores(2), func(_ *Facts, c *Config) { c.DrawsGiven, c.StopESS = true, 2000 }), "lockstep, 16 × 1000, 2000", "structure audit"},
-		{"kernel alone", all(quick, set("kernel", "lockstep"), func(_ *Facts, c *Config) { c.Workers = 32 }), "lockstep, 32 × 2000, 400", "structure audit"},
+		{"kernel alone", all(slower, set("kernel", "lockstep"), func(_ *Facts, c *Config) { c.Workers = 32 }), "lockstep, 32 × 2000, 400", "structure audit"},
 
 		{"laptop, slow multilevel", all(slow, cores(2)), "split, 4 × 4000, 400", "structure audit map"},
 		{"workstation, slow multilevel", all(slow, cores(12)), "split, 12 × 4000, 400", "structure audit map"},
 		{"cluster, slow multilevel", all(slow, slots(32), cores(4)), "split, 15 × 4000, 400", "structure audit map"},
-		{"large cluster, small funnel", all(schools, rows(8), slots(1024)), "split, 15 × 4000, 400", "structure audit map"},
+		{"large cluster, small funnel", all(schools, rows(8), slots(1024)), "split, 8 × 4000, 400", "structure audit map"},
 		{"laptop, refused map", all(slow, refused, cores(2)), "lockstep, 16 × 4000, 400", "structure audit map"},
 		{"laptop, slow regression", all(regression, rows(10_000), cores(2)), "lockstep, 16 × 4000, 400", "structure audit"},
 		{"laptop, small funnel", all(schools, rows(8), cores(2)), "split, 4 × 4000, 400", "structure audit map"},
-		{"server, small funnel", all(schools, rows(8), cores(64)), "split, 15 × 4000, 400", "structure audit map"},
+		{"server, small funnel", all(schools, rows(8), cores(64)), "split, 8 × 4000, 400", "structure audit map"},
 		{"laptop, small, no scale", all(schools, noScale, rows(8), cores(2)), "lockstep, 16 × 4000, 400", "structure audit"},
 
 		{"gibbs", all(slow, slots(128), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, 8 × 4000, 400", "structure audit"},
@@ -64,6 +71,35 @@ func TestAutoChains(t *testing.T) {
 		}
 		if summary := p.Record().Summary; cfg.Kernel == KernelAuto && r.Kernel == "nuts" && !strings.Contains(summary, "not lockstep: ") {
 			t.Errorf("%s does not say why it falls back: %s", c.name, summary)
+		}
+	}
+}
+
+// TestNamedChainsFitTheSameMap checks the promise that --chains N --kernel split repeats a run with AutoChains.
+func TestNamedChainsFitTheSameMap(t *testing.T) {
+	for n, want := range map[int]Attempt{2: FirstRegression, 7: FirstRegression, 8: FirstBlock, 128: FirstBlock} {
+		truth, cfg := world(all(slower, effects, cores(n)))
+		auto, _, _ := decide(cfg, truth)
+		truth, cfg = world(all(slower, effects, set("kernel", "split"), set("chains", auto.Config.Chains)))
+		named, _, _ := decide(cfg, truth)
+		if auto.Attempt != want || named.Attempt != want || auto.MapChains() != named.MapChains() {
+			t.Errorf("%d cores: attempt %d for %d chains, and by name %d for %d", n, auto.Attempt, auto.MapChains(), named.Attempt, named.MapChains())
+		}
+	}
+}
+
+func TestSplitHalvesStepsUnderMap(t *testing.T) {
+	for name, c := range map[string]struct {
+		model edit
+		want  string
+	}{
+		"map":         {slow, Yes},
+		"no map":      {all(slow, refused, set("kernel", "split")), No},
+		"old workers": {all(slow, onCluster(Cluster{Slots: 4, NoSplitHalving: true})), No},
+	} {
+		truth, cfg := world(c.model)
+		if p, _, err := decide(cfg, truth); err != nil || p.Config.Kernel != "split" || p.Config.HalveSteps != c.want {
+			t.Errorf("%s: %s with halve-steps %q: %v", name, p.Config.Kernel, p.Config.HalveSteps, err)
 		}
 	}
 }

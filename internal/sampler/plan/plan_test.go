@@ -192,7 +192,7 @@ var cases = []struct {
 	{"depth", all(multilevel, rows(2000), set("max-tree-depth", 12)), "split, all rows, unit, 4, map, no effect of max_tree_depth", "structure audit map"},
 	{"metric", all(multilevel, rows(2000), set("metric", "dense")), "split, all rows, unit, 4, map, no effect of metric", "structure audit map"},
 	{"adapt", all(multilevel, rows(2000), set("adapt", AdaptPerChain)), "split, all rows, unit, 4, map, no effect of adapt", "structure audit map"},
-	{"halving", all(multilevel, rows(2000), set("halve-steps", No)), "split, all rows, unit, 4, map, no effect of halve_steps", "structure audit map"},
+	{"halving", all(multilevel, rows(2000), set("halve-steps", No)), "split, all rows, unit, 4, map", "structure audit map"},
 	{"init", all(multilevel, rows(2000), initialValues), "split, all rows, unit, 4, map", "structure audit map"},
 	{"init strategy", all(multilevel, rows(2000), set("init-strategy", "feasible")), "split, all rows, unit, 4, map", "structure audit map"},
 	{"warmup", all(multilevel, rows(2000), set("warmup", 2000)), "split, all rows, unit, 2000, map", "structure audit map"},

@@ -13,7 +13,7 @@ import (
 const (
 	// That process spends chainSeconds on each chain, and valueSeconds on each parameter of each draw.
 	chainSeconds, valueSeconds = 3e-3, 0.4e-6
-	// No run stops before each chain has leastDraws.
+	// A run of many chains makes about leastDraws in each of MaxAutoChains.
 	leastDraws = 16
 )
 
@@ -35,7 +35,7 @@ func (p *Plan) quickestChains(w workload, least, cores int) int {
 	if math.IsInf(p.Facts.GradientSeconds, 1) { // a solver is slow
 		return max(least, cores)
 	}
-	enough := math.Ceil(drawsPerESS * p.given.StopESS / float64(max(1, p.given.Draws)))
+	enough := math.Ceil(p.expectedDraws() / float64(max(1, p.given.Draws)))
 	best := max(least, int(min(enough, float64(cores))))
 	for n := best + 1; n <= cores; n++ {
 		if p.wait(w, n) < p.wait(w, best) {
@@ -45,15 +45,19 @@ func (p *Plan) quickestChains(w workload, least, cores int) int {
 	return best
 }
 
+// expectedDraws returns those of many chains together when they meet the stop rule.
+func (p *Plan) expectedDraws() float64 {
+	return max(drawsPerESS*p.given.StopESS, leastDraws*MaxAutoChains)
+}
+
 // wait estimates the seconds of a workload. It takes the upper bound on a gradient's time, because too few chains lose
 // without limit if the posterior is hard.
 func (p *Plan) wait(w workload, chains int) float64 {
 	n, dimension := float64(chains), float64(p.Facts.Dimension)
-	draws := float64(drawsPerESS * p.given.StopESS)
+	draws := p.expectedDraws()
 	if chains < settings.ManyChains { // their stop rule demands no least work
-		draws = max(draws-ruleDraws, ruleDraws)
+		draws -= ruleDraws
 	}
-	draws = max(draws, leastDraws*n)
 	gradients := (w.warmupGradients + float64(w.steps*draws)) / n
 	perParameter := float64(valueSeconds*draws) + float64(w.warmupSeconds*n)
 	return float64(gradients*p.stepSeconds(p.Facts.GradientSeconds)) + float64(chainSeconds*n) + float64(perParameter*dimension)

@@ -55,6 +55,8 @@ type ClusterOptions struct {
 	Autoscales bool
 	// NoLockstep is as in plan.Cluster.
 	NoLockstep string
+	// NoSplitHalving is as in plan.Cluster.
+	NoSplitHalving bool
 	// Folder is as in job.Job.
 	Folder   string
 	By       string         // the submitter, for display
@@ -124,7 +126,7 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
 	c.Lanes, c.WorkersRead = c.Lanes || lanes, opts.Folder == ""
-	c.Cluster = &plan.Cluster{Slots: opts.Slots, Devices: opts.Devices > 0, NoLockstep: opts.NoLockstep}
+	c.Cluster = &plan.Cluster{Slots: opts.Slots, Devices: opts.Devices > 0, NoLockstep: opts.NoLockstep, NoSplitHalving: opts.NoSplitHalving}
 	if opts.Autoscales {
 		c.Cluster.Slots = 0
 	}
