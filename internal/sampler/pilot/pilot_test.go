@@ -56,10 +56,10 @@ func TestReport(t *testing.T) {
 
 func TestAdaptFindsStep(t *testing.T) {
 	c, r := started(100, normal(0.6), unshifted), &Report{}
-	for round := range 40 {
+	for round := range 300 {
 		c.Adapt(min(1, 2/float64(round+1)))
 	}
-	if c.Sample(r, 40); math.Abs(r.Rejection()-0.2) > 0.06 {
+	if c.Sample(r, 100); math.Abs(r.Rejection()-0.2) > 0.06 {
 		t.Errorf("the step size %v has the rejection rate %v", c.Step, r.Rejection())
 	}
 }
