@@ -17,8 +17,9 @@ import (
 
 const (
 	maxClimb = 60
-	// FindMode tries as many dispersed starts as Stan has chains.
-	firstStarts = 4
+	// Without Hessians a search is cheap and nothing else is left to try, so FindMode has as many dispersed starts as Stan has
+	// chains. Newton's method gets one: where it succeeds only by luck, the searches for other modes would fail.
+	lastResortStarts = 4
 	// roughTolerance is the tolerance of Conditional while θ is still moving.
 	roughTolerance = 1
 	// minCurvature is the least curvature assumed for a transformed element, whose density can be flat far from its mode.
@@ -56,7 +57,11 @@ func (p *Problem) FindMode() *Mode {
 			return m
 		}
 	}
-	for range firstStarts {
+	starts := 1
+	if p.Diagonal {
+		starts = lastResortStarts
+	}
+	for range starts {
 		guess := p.Dispersed(p.Random, nil)
 		if guess == nil {
 			break
