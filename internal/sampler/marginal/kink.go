@@ -14,8 +14,9 @@ import (
 // and the variational approximation of variational.go replaces Laplace's.
 
 const (
-	// A change of slope is a jump if it survives so many bisections. They separate a million kinks.
-	bisections = 24
+	// A change of slope is a jump if it survives so many bisections. If only a vague prior has curvature, a Newton step is
+	// a billion times too long, and 24 don't separate its kinks (TestModeOnKinks). Many more would reach rounding errors.
+	bisections = 40
 	// An interval is smooth if the changes of slope in its halves differ by less than this share.
 	smoothShare = 1e-3
 	// kinkReach is the distance from a mode, in standard deviations, within which a kink has spoilt the differences of
