@@ -34,6 +34,7 @@ type clusterFlags struct {
 	url, certs string
 	out        io.Writer // for notices while waiting
 	scratch    *tempDirs
+	download   *download
 	excerpt    *transport.Excerpt // the parts of a run to download; nil means all
 	output     outputFlags        // the command's output flags, if it has any
 	busy       func(o outputFlags, text func() string) (end func())
@@ -43,7 +44,7 @@ type clusterFlags struct {
 
 // cluster returns cluster flags with no values set.
 func (c *command) cluster() *clusterFlags {
-	return &clusterFlags{out: c.Err, scratch: &c.tempDirs, busy: c.busyFunc, open: c.withRun,
+	return &clusterFlags{out: c.Err, scratch: &c.tempDirs, download: &c.download, busy: c.busyFunc, open: c.withRun,
 		fetch: func(ctx context.Context, url string) (string, error) {
 			return c.fetchRun(ctx, c.archived.Open, url, outputFlags{})
 		}}
@@ -183,7 +184,11 @@ func (c *clusterFlags) pull(ctx context.Context, conn *client.Client, run transp
 		}
 		return text
 	})()
-	return conn.Pull(ctx, run, c.excerpt, dir)
+	files, err := conn.Download(ctx, run, c.excerpt, dir)
+	if err == nil && c.excerpt == nil {
+		*c.download = download{conn: conn, run: run, files: files, dir: dir}
+	}
+	return err
 }
 
 // waitReason explains why a cluster does not answer yet.

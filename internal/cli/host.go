@@ -37,6 +37,7 @@ func (c *command) withRun(name string, at runLocation, f func(*fitted.Run) error
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
+	r.Origin = c.originOf(at.dir)
 	return f(r)
 }
 

@@ -47,6 +47,7 @@ func (c *command) asTask(ctx context.Context, m *Model, flags *runFlags, o runTa
 // sampleAsLeader runs a model on the tasks of a parallel job.
 func (c *command) sampleAsLeader(ctx context.Context, l *multinode.Leader, cfg plan.Config, model prepared.Model, o outputFlags) error {
 	show := c.display(o)
+	cfg.Stage = show.stage
 	return l.Sample(ctx, multinode.Run{
 		Config: cfg, Model: model,
 		Alone: func(ctx context.Context, cfg plan.Config, resume bool) error {

@@ -10,9 +10,27 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
+
+// download is a run that the command has pulled. A worker of its cluster can make its checks.
+type download struct {
+	conn  *client.Client
+	run   transport.RunID
+	files []transport.File
+	dir   string
+}
+
+// originOf returns the cluster from which a directory was pulled, or nil.
+func (c *command) originOf(dir string) *fitted.Origin {
+	d := c.download
+	if d.conn == nil || d.dir != dir {
+		return nil
+	}
+	return remote.Origin(d.conn, d.run, d.files, c.note)
+}
 
 func (c *command) pull() *cobra.Command {
 	f, overwrite := c.cluster(), false
@@ -68,7 +86,7 @@ func (c *command) pullFromCluster(ctx context.Context, f *clusterFlags, conn *cl
 	return nil
 }
 
-// checkPulled records the checks of a finished run, if its model is available. A cluster makes none, and readers such as the
+// checkPulled records the checks of a finished run, if its model is available. A cluster stores none, and readers such as the
 // dashboard show only those that are stored.
 func (c *command) checkPulled(ctx context.Context, dir string) error {
 	stored, err := store.ReadRun(dir)

@@ -33,7 +33,7 @@ func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cf
 		if err := cluster.pull(ctx, conn, id, cfg.Dir); err != nil {
 			return err
 		}
-		_ = conn.Remove(ctx, id, false) // if this fails, drey rm or the cluster's --keep will
+		defer conn.Remove(ctx, id, false) // if this fails, drey rm or the cluster's --keep will
 		return c.withRun("summary", localLocation(cfg.Dir), func(r *fitted.Run) error {
 			return r.RecordChecks(ctx, fitted.ConsoleChecker(), planned)
 		})

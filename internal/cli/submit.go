@@ -32,6 +32,7 @@ type submitFlags struct {
 
 func (s *submitFlags) add(f *pflag.FlagSet, p *Program) {
 	s.terms = prepared.DefaultClusterOptions()
+	s.terms.Detached = true
 	s.cluster.add(f)
 	f.StringVar(&s.name, "name", "", "display name of the run (default: the model's name)")
 	f.DurationVar(&s.terms.Lease, "lease", s.terms.Lease, "`time` without a heartbeat after which a worker's packs are reassigned")

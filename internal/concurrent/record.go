@@ -21,6 +21,9 @@ var recorder Recorder
 // Record sets the process's recorder, or removes it for nil. No other goroutine may be using this package.
 func Record(r Recorder) { recorder = r }
 
+// Recording reports whether there is a recorder, which needs the branches of the work one after another.
+func Recording() bool { return recorder != nil }
+
 // Cores returns the number of cores for which a local run is planned.
 func Cores() int {
 	if recorder == nil {

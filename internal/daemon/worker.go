@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/internal/freemem"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
@@ -84,6 +85,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	w := worker.Config{
 		Name: name, Host: host, Version: cfg.Version, Slots: slots, Width: cfg.Batch, Engine: engine, Lanes: lanes, Share: true, Memory: cfg.Memory, Idle: cfg.Idle, Verify: verify(&cfg.Common), Log: log,
 	}
+	w.Compute = remote.Compute
 	w.MemoryLimit, w.Restartable = memoryForRuns(cfg.MaxMemory), true
 	w.Packs, w.GradientTime = slots+timeSlicedRuns, cfg.GradientTime
 	if !lanes { // time-sliced chains advance together, and a worker that joins later takes some over

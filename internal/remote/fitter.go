@@ -103,7 +103,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (
 	if err != nil {
 		return nil, err
 	}
-	defer f.remove(ctx, id)
+	defer remove(ctx, f.conn, id)
 	if err := f.download(ctx, id, dir); err != nil {
 		return nil, err
 	}
@@ -143,13 +143,13 @@ func (f *Fitter) download(ctx context.Context, id transport.RunID, dir string) e
 }
 
 // remove removes a run from the cluster, also after an interrupt. If that fails, drey rm or the cluster's --keep will.
-func (f *Fitter) remove(ctx context.Context, id transport.RunID) {
-	if f.conn.Remove(ctx, id, true) == nil || ctx.Err() == nil {
+func remove(ctx context.Context, conn *client.Client, id transport.RunID) {
+	if conn.Remove(ctx, id, true) == nil || ctx.Err() == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
-	_ = f.conn.Remove(ctx, id, true)
+	_ = conn.Remove(ctx, id, true)
 }
 
 // temporaryDraws are draws whose directory is removed when they are closed.

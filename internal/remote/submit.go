@@ -1,5 +1,5 @@
 // Package remote runs models on a cluster: it plans a run on this machine, uploads its programs and data, and submits
-// it. It is the counterpart of package local.
+// it. Workers make the slow measurements of the plan, and the checks (jobs.go). It is the counterpart of package local.
 package remote
 
 import (
@@ -40,7 +40,18 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	terms.Autoscales, terms.NoLockstep = about.Autoscales, workers.noLockstep()
 	terms.NoSplitHalving = workers.lacks(feature.SplitHalving)
 	terms.By, cfg.Context = submitter(), ctx
-	p, err := prepared.New(prepared.OnCluster(cfg, terms), s.Model)
+	jobs := &jobRunner{
+		conn:          conn,
+		name:          s.Name,
+		model:         s.Model.Name,
+		terms:         terms,
+		awaitsWorkers: !terms.Detached,
+		keepsData:     true,
+		stage:         cfg.Stage,
+		notice:        s.Model.Notice,
+	}
+	defer jobs.removeKept(ctx)
+	p, err := prepared.NewWith(jobs, prepared.OnCluster(cfg, terms), s.Model)
 	if err != nil {
 		return "", nil, err
 	}
@@ -57,7 +68,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	if note := p.IdleNote(); note != "" && s.Model.Notice != nil {
 		s.Model.Notice(note)
 	}
-	id, err := submitJob(ctx, conn, j, manifest, s.Name, cfg.MaxTime)
+	id, err := submitJob(ctx, conn, j, manifest, s.Name, p.TimeLeft())
 	return id, p, err
 }
 

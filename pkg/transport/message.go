@@ -84,6 +84,7 @@ var messageTypes = map[Type]func() Message{
 	77: func() Message { return new(MemoryUse) },
 	78: func() Message { return new(RunTasks) }, 79: func() Message { return new(TaskResults) },
 	80: func() Message { return new(OpenPage) }, 81: func() Message { return new(LookPage) }, 82: func() Message { return new(PageLink) },
+	83: func() Message { return new(JobResult) },
 }
 
 // typeNumbers is the inverse of messageTypes.

@@ -25,11 +25,15 @@ type Checker struct {
 	priors        *loo.PriorChecks // shares compiled programs between runs; may be nil
 }
 
+// skipAll returns the Checker that only records a reason.
+func skipAll(reason string) Checker {
+	return Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
+}
+
 // SeriesChecker returns the Checker for the fits of one model to many data sets.
 func SeriesChecker(cfg plan.Config, priors *loo.PriorChecks) Checker {
 	if cfg.SkipPriorCheck {
-		const reason = "refits are not checked"
-		return Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
+		return skipAll("refits are not checked")
 	}
 	return Checker{searchesModes: true, priors: priors}
 }
@@ -108,10 +112,9 @@ func (r *Run) EnsureChecks(ctx context.Context) (made bool) {
 	p, err := r.evaluable(ctx)
 	if err != nil {
 		p = nil // it may be that of a model that has changed
-		reason := err.Error()
-		checker = Checker{SkipPriors: reason, SkipTails: reason, SkipSolvers: reason}
+		checker = skipAll(err.Error())
 	}
-	checker.Check(ctx, p, r.Draws)
+	r.check(ctx, checker, p)
 	return err == nil && ctx.Err() == nil
 }
 
@@ -142,7 +145,7 @@ func (r *Run) evaluable(ctx context.Context) (*prepared.Sampler, error) {
 // RecordChecks checks a run that was downloaded from a cluster, given the plan that it was submitted with. The directory
 // keeps the results, since the model may not be available when it is read again.
 func (r *Run) RecordChecks(ctx context.Context, c Checker, p *prepared.Sampler) error {
-	c.Check(ctx, p, r.Draws)
+	r.check(ctx, c, p)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

@@ -29,6 +29,8 @@ type Inputs struct {
 type Run struct {
 	*Inputs
 	Draws results.Draws
+	// Origin, if not nil, can make the run's checks.
+	Origin *Origin
 
 	parent   *Inputs // of derived draws; if nil, the run in the parent directory, if any
 	role     string

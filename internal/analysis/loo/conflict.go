@@ -317,9 +317,7 @@ func (k *priorChecker) marginalises() bool {
 
 // compileWithoutJacobians needs the tracing lock.
 func (k *priorChecker) compileWithoutJacobians() (*model.Bundle, error) {
-	options := plan.OptionsOf(k.draws.Run())
-	options.NoJacobians, options.Chains = true, true
-	return model.Compile(k.model.Model, options)
+	return k.model.WithoutJacobians(plan.OptionsOf(k.draws.Run()))
 }
 
 // likelihood returns the sum of likelihoodTerms in n draws.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -36,8 +37,14 @@ func (c *Client) reportProgress(f Fetching) {
 // Pull downloads a run, up to its current ledger, into a run directory that drey's other commands can read. If only is
 // not nil, the directory has at least the parts it names. dir must be empty or not exist.
 func (c *Client) Pull(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string) error {
+	_, err := c.Download(ctx, run, only, dir)
+	return err
+}
+
+// Download is Pull, and returns the objects that held the files. They last for some hours, unless the run is removed.
+func (c *Client) Download(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string) ([]transport.File, error) {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return fmt.Errorf("%s is not empty: choose another directory", dir)
+		return nil, fmt.Errorf("%s is not empty: choose another directory", dir)
 	}
 	return c.pull(ctx, run, only, dir, pullRetries)
 }
@@ -46,16 +53,16 @@ func (c *Client) Pull(ctx context.Context, run transport.RunID, only *transport.
 // removed at that moment.
 const pullRetries = 3
 
-func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string, again int) error {
+func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string, again int) ([]transport.File, error) {
 	files, err := askLonger[*transport.Pulled](ctx, c, &transport.Pull{Command: c.command(), Run: run, Only: only}, pullTimeout, maxPullTimeout)
 	if only != nil && err != nil && transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
 		return c.pull(ctx, run, nil, dir, again)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
+		return nil, err
 	}
 	far := Fetching{}
 	for _, f := range files.Files {
@@ -68,13 +75,13 @@ func (c *Client) pull(ctx context.Context, run transport.RunID, only *transport.
 		case again > 0 && transport.KindOf(err) == transport.NotFound:
 			return c.pull(ctx, run, only, dir, again-1)
 		default:
-			return fmt.Errorf("%s: %w", part[0].Name, err)
+			return nil, fmt.Errorf("%s: %w", part[0].Name, err)
 		}
 		for _, f := range part {
 			far.Come += f.Object.Size
 		}
 	}
-	return nil
+	return files.Files, nil
 }
 
 // fetch downloads one of a run's files atomically.
@@ -97,4 +104,13 @@ func (c *Client) fetchFrom(ctx context.Context, bucket transport.Bucket, dir str
 		return errors.Join(err, os.Remove(path+".tmp"))
 	}
 	return store.OS{}.Rename(path+".tmp", path)
+}
+
+// JobResult decodes the result of a finished job into a pointer.
+func (c *Client) JobResult(ctx context.Context, job transport.RunID, result any) error {
+	reply, err := askLonger[*transport.Pulled](ctx, c, &transport.JobResult{Command: c.command(), Run: job}, replyTimeout, maxPullTimeout)
+	if err != nil {
+		return err
+	}
+	return purejob.ReadResult(ctx, retryingObjects{c.transport.Objects(transport.Outcome)}, reply, result)
 }

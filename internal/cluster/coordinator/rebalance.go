@@ -29,7 +29,8 @@ func (m *Machine) rebalance(w *worker, slots uint64, room int, t *SchedulerInput
 			r, place := m.findRun(h.Run), PackRef{h.Run, h.Pack}
 			p := &r.packs[h.Pack]
 			spread := held < slots || (its[r]-1)*slots >= (own[r]+1)*at
-			if !spread || r.drivesWarmup(h.Pack) || t.Claims[r.id].Fit != Fits || !r.admits(w) || p.head() >= r.limit() || len(p.leases) > 1 || slices.Contains(t.Pending, place) || t.exchanging(r.id) {
+			restarts := r.drivesWarmup(h.Pack) || t.Claims[r.id].Job
+			if !spread || restarts || t.Claims[r.id].Fit != Fits || !r.admits(w) || p.head() >= r.limit() || len(p.leases) > 1 || slices.Contains(t.Pending, place) || t.exchanging(r.id) {
 				continue
 			}
 			take, end[v.id] = append(take, place), append(end[v.id], h)

@@ -26,6 +26,7 @@ type Claim struct {
 	Quotas []*Quota // quotas that apply to the run
 	Cores  uint64   // that one pack can use if they are idle; 0 means 1
 	Fit    Fit      // of the run and the worker that is asking
+	Job    bool     // see jobs.go
 }
 
 // Fit says which packs of a run a worker may be given, as far as its memory goes.
@@ -63,7 +64,7 @@ func (m *Machine) Schedule(x *Acquire, t SchedulerInput) (take []PackRef, end ma
 	if slots == 0 {
 		slots = uint64(x.Want)
 	}
-	runs := m.contenders(w, slots, &t)
+	runs := m.withoutMisplacedJobs(w, m.contenders(w, slots, &t), &t)
 	rations := m.quotaUsage(&t)
 	for ; room > 0; room-- {
 		c := nextContender(runs, rations, busy < slots)

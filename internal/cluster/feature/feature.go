@@ -21,6 +21,14 @@ const TransportMaps = "transport maps"
 // SplitHalving is the ability to halve the steps of the split kernel. Earlier versions ignore that setting.
 const SplitHalving = "step halving for split"
 
+// Jobs is the ability to compute the jobs of package purejob for submitters of the same version. It depends on a worker's
+// configuration, and so is not among Own.
+const Jobs = "jobs"
+
+// OnDemand stands for the replay class of the workers that a coordinator starts when a run needs them. It lists it with
+// the classes of its present workers.
+const OnDemand = "on demand"
+
 // Kernel returns the feature of sampling with a kernel.
 func Kernel(name string) string { return "kernel " + name }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -51,6 +52,8 @@ type Config struct {
 	Idle time.Duration
 	// Share lets the workers of a cluster split passes over a run's rows between them (data parallelism).
 	Share bool
+	// Compute, if not nil, lets the worker take jobs.
+	Compute purejob.Func
 	// Verify returns an error unless a manifest is signed by a trusted key. If it is nil, all are trusted.
 	Verify func(manifest, key, signature []byte) error
 	// Local, if not nil, returns the in-process job for a manifest's digest, or nil. Other jobs are fetched.

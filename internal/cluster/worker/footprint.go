@@ -58,11 +58,16 @@ func (in *meteredInputs) Get(ctx context.Context, name transport.Digest, size in
 	return in.Objects.Get(ctx, name, size)
 }
 
-// fetchJob fetches a run's program and data, if they fit.
-func (w *worker) fetchJob(ctx context.Context, r *run) (*job.Job, error) {
+// meteredInputs begins an attempt to fetch a run's inputs.
+func (w *worker) meteredInputs(r *run) *meteredInputs {
 	w.memory.release(r, r.footprint.inputs) // of an earlier attempt
 	r.footprint.inputs = 0
-	in := &meteredInputs{Objects: w.transport.Objects(transport.Inputs), memory: &w.memory, run: r}
+	return &meteredInputs{Objects: w.transport.Objects(transport.Inputs), memory: &w.memory, run: r}
+}
+
+// fetchJob fetches a run's program and data, if they fit.
+func (w *worker) fetchJob(ctx context.Context, r *run) (*job.Job, error) {
+	in := w.meteredInputs(r)
 	defer in.done.Store(true)
 	return job.Get(ctx, in, r.manifest)
 }

@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -86,6 +87,17 @@ func (m *memory) totals() (reserved, slot int64) {
 		reserved, slot = reserved+a.reserved, max(slot, a.slot)
 	}
 	return reserved, slot
+}
+
+// unreserved returns the bytes that could still be reserved.
+func (m *memory) unreserved() int64 {
+	if m.limit == 0 {
+		return math.MaxInt64
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	reserved, slot := m.totals()
+	return max(0, m.limit-reserved-slot)
 }
 
 // reserve sets memory aside for a run, and waits until the slots have made room for it.

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -26,6 +27,7 @@ type run struct {
 	id             transport.RunID
 	manifest       *transport.Manifest
 	job            *job.Job
+	args           purejob.Encoded // of a pure job
 	program        *chain.Program
 	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache
 	sharing        *sharing           // splits passes over rows, or replicas, between workers; nil if there are none or no peers
@@ -79,6 +81,9 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		return fmt.Errorf("the manifest is a message of type %s", transport.NameOf(m))
 	}
 	r.manifest = manifest
+	if r.isJob() {
+		return w.fetchArgs(ctx, r)
+	}
 	if !w.hasEngine(manifest.Engine) {
 		return unfit{fmt.Errorf("the run requires the engine %s, but this worker has %s", manifest.Engine, w.cfg.Engine.Name()), maxPause}
 	}
@@ -156,6 +161,9 @@ func (w *worker) notCompiled(r *run, err error) error {
 	return fmt.Errorf("%s%s cannot compile the model: %w", transport.NotCompiled, w.cfg.Engine.Name(), err)
 }
 
+// isJob reports whether the run is a pure job, which has neither job nor program: see job.go.
+func (r *run) isJob() bool { return purejob.KindOf(r.manifest) != "" }
+
 // lanes returns the number of chains, or tasks of a round, that a slot advances in one call.
 func (r *run) lanes() int { return max(1, r.batchSize) }
 
@@ -198,6 +206,9 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 
 // close frees the run's resources. It must no longer be in use.
 func (r *run) close() error {
+	if r.job == nil {
+		return nil
+	}
 	errs := []error{r.rounds.close()}
 	if r.program != nil {
 		errs = append(errs, r.program.Close())

@@ -18,6 +18,9 @@ func (w *worker) sample(l *lease) error {
 		return err
 	}
 	defer func() { w.logError(l, w.runs.close(r)) }()
+	if r.isJob() {
+		return w.computeJob(l, r)
+	}
 	if err := w.memory.reservePack(l.ctx, r); err != nil {
 		return err
 	}

@@ -147,3 +147,10 @@ func (t *scheduler) time() time.Duration {
 	t.count(0)
 	return t.used
 }
+
+// idle returns the number of slots that are not in use.
+func (t *scheduler) idle() int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.free)
+}

@@ -135,7 +135,7 @@ func (w *worker) serveTasks(s *taskSession, g *transport.Grant, opening *taskCal
 		return err
 	}
 	defer func() { w.logError(nil, w.runs.close(r)) }()
-	if !r.isLockstep() {
+	if r.isJob() || !r.isLockstep() {
 		return errors.New("the run has no lockstep warmup")
 	}
 	if _, err := r.rounds.compile(r.program); err != nil {

@@ -155,10 +155,14 @@ func ask[R transport.Message](ctx context.Context, w *worker, m transport.Sealed
 
 // register announces the worker, retrying until a coordinator responds.
 func (w *worker) register(ctx context.Context) error {
+	features := feature.Own()
+	if w.cfg.Compute != nil {
+		features = append(slices.Clone(features), feature.Jobs)
+	}
 	_, err := retry(ctx, func(ctx context.Context) (*transport.Done, error) {
 		m := &transport.Register{
 			Command: w.command(), Class: w.class, Engine: w.cfg.Engine.Name(), Drey: w.cfg.Version, Host: w.cfg.Host, Slots: uint32(w.cfg.Slots),
-			Width: uint32(w.cfg.Width), Features: strings.Join(feature.Own(), ","),
+			Width: uint32(w.cfg.Width), Features: strings.Join(features, ","),
 		}
 		done, err := ask[*transport.Done](ctx, w, m)
 		if transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the features

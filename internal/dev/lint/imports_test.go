@@ -85,7 +85,8 @@ var below = map[string][]string{
 	"internal/sampler/lockstep":  {"internal/sampler/modemass", "internal/sampler/fisher", "internal/sampler/structure", "pkg/adapt", "pkg/kernels"},
 	"internal/sampler/structure": {"internal/numeric", "internal/sampler/sparse", "pkg/bundle"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
-	"internal/sampler/job":       {"internal/sampler/chain", "pkg/transport"},
+	"internal/sampler/job":       {"internal/sampler/chain", "internal/sampler/purejob"},
+	"internal/sampler/purejob":   {"pkg/tensor", "pkg/transport"},
 
 	// The plan decides when these algorithms run. They do not depend on it.
 	"internal/sampler/mvnormal":   {"internal/numeric", "pkg/bundle"},
@@ -118,7 +119,7 @@ var below = map[string][]string{
 
 	"internal/cmdstan":       {"internal/local"},
 	"internal/dashboard":     {"internal/view"},
-	"internal/daemon":        {"internal/dashboard", "internal/daemon/config"},
+	"internal/daemon":        {"internal/dashboard", "internal/remote", "internal/daemon/config"},
 	"internal/daemon/config": {"internal/cluster"},
 	"internal/cli":           {"internal/view", "internal/multinode", "internal/heap"},
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},

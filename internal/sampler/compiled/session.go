@@ -3,6 +3,7 @@ package compiled
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -13,6 +14,20 @@ import (
 type Session struct {
 	engine.Session
 	program *Func
+	runs    int64
+}
+
+// evaluations is the result of Evaluations. Sessions add to it only when they close, so that threads do not contend for it.
+var evaluations atomic.Int64
+
+// Evaluations returns how often this process has run the Sessions that it has closed. That bounds the gradients and
+// densities of its audits, fits and checks.
+func Evaluations() int64 { return evaluations.Load() }
+
+// Run runs the program.
+func (s *Session) Run() error {
+	s.runs++
+	return s.Session.Run()
 }
 
 // Data returns the elements of each column, as Compile takes them.
@@ -46,7 +61,7 @@ func Open(eng engine.Engine, f *tensor.Func, columns []dataset.Column) (*Session
 	if err != nil {
 		return nil, errors.Join(err, program.Close())
 	}
-	return &Session{session, program}, nil
+	return &Session{Session: session, program: program}, nil
 }
 
 // Share returns one of several sessions of c. It is valid until c is closed.
@@ -54,7 +69,7 @@ func (c *Func) Share() (*Session, error) {
 	session, err := c.NewSession()
 	shared := *c
 	shared.borrowed = true
-	return &Session{session, &shared}, err
+	return &Session{Session: session, program: &shared}, err
 }
 
 // Fork returns another session of the same program, with the data that it was opened with. It must be closed before s.
@@ -114,5 +129,6 @@ func (s *Session) Close() error {
 	if s == nil {
 		return nil
 	}
+	evaluations.Add(s.runs)
 	return errors.Join(s.Session.Close(), s.program.Close())
 }

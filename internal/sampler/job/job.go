@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -230,7 +231,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 // data and files exist. An error of kind Unavailable can be retried.
 func Check(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
-	if err == nil {
+	if err == nil && purejob.KindOf(m) == "" { // the worker of a pure job parses its programs just as strictly
 		_, _, err = decodeCached(text, m.Inits)
 	}
 	if err != nil {

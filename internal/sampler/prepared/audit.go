@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -63,7 +64,15 @@ func (b *builder) searchModes() error {
 	if announce != nil {
 		announce()
 	}
+	if !concurrent.Recording() {
+		b.speculate()
+	} else if b.assumingOneOptimum() != nil {
+		defer concurrent.StageAside("audit")()
+	}
 	b.recordAudit(b.runAudit)
+	if b.facts.Audit.Modes != plan.OneOptimum {
+		b.endSpeculation()
+	}
 	return nil
 }
 
@@ -127,6 +136,9 @@ func (b *builder) recordAudit(step func() error) {
 	}
 	if err != nil && b.given.Context.Err() != nil {
 		b.modeSearch.NotMade = "the search was interrupted"
+		if e := watchdog.ErrorIn(err); e != nil && e.Loop != "" {
+			b.openLoop = e
+		}
 	}
 	b.facts.Audit = b.auditFact()
 }
@@ -163,26 +175,20 @@ func (p *Sampler) SearchModes(ctx context.Context, seed uint64, starts []chain.S
 	return b.modeSearch, errors.Join(b.audit.Close(), context.Cause(ctx))
 }
 
-// minThreadedSeconds is the bound on a gradient's time from which waking other threads for a few of them pays.
-const minThreadedSeconds = 2e-4
+// allThreads returns the threads that this process may use.
+func (b *builder) allThreads() int { return cmp.Or(b.threads, b.given.Threads()) }
 
 // hostThreads returns the threads of the audit and of the fit of a map.
 func (b *builder) hostThreads() int {
-	if b.facts.GradientSeconds < minThreadedSeconds {
-		return 1
-	}
-	return min(b.given.Threads(), runtime.GOMAXPROCS(0))
+	return min(b.allThreads(), runtime.GOMAXPROCS(0))
 }
 
 // watched returns the engine for a model with loops of unknown length, and otherwise nil. An interrupt ends such a loop,
-// and so does the run's time limit. NUTS then runs, and names the loop if it meets it too.
+// and so does the watchdog's timeout. NUTS then runs, and names the loop if it meets it too.
 func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 	timeout, err := watchdog.Timeout()
 	if err != nil || !math.IsInf(b.facts.GradientSeconds, 1) {
 		return nil, err
-	}
-	if limit := b.given.MaxTime; limit > 0 && (timeout == 0 || limit < timeout) {
-		timeout = limit
 	}
 	w := watchdog.New(watchdog.Config{
 		LogDensity: run.LogDensity, Constrain: run.Constrain, Timeout: timeout, Halted: func() bool { return b.given.Context.Err() != nil },
@@ -195,6 +201,9 @@ func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 func (b *builder) givenPositions() (positions [][]float64, err error) {
 	if !b.given.HasStart() {
 		return nil, nil
+	}
+	if x := b.Model.restoredFrom; x != nil {
+		return x.Positions, nil
 	}
 	columns := b.Model.Columns
 	if b.Run != nil { // the starts of a finished sampler take its columns

@@ -30,6 +30,8 @@ type Model struct {
 	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
 	// and unavailable predictive draws.
 	Notice func(line string)
+
+	restoredFrom *Portable // on a worker, where the model can't be traced; otherwise nil
 }
 
 // File is the source of a model. Runs keep a copy of it.

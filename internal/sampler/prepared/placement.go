@@ -17,31 +17,51 @@ type modeStart struct {
 	starts            []chain.Start // nil if the model takes no initial values
 }
 
+// modeSummary describes the dominant mode. A field is nil if it is unknown or not wanted.
+type modeSummary struct {
+	Variances []float64              // on unconstrained space
+	Draws     []map[string][]float64 // initial values, by site
+}
+
 // placeChains sets fromMode. If that fails, the chains start as they would without an audit.
 func (b *builder) placeChains() error {
-	if b.audit != nil {
-		b.recordAudit(b.describeMode)
-	}
-	b.facts.Placement = &plan.Placement{Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil}
+	b.startFrom(b.summariseMode())
 	return nil
 }
 
-func (b *builder) describeMode() error {
-	if b.TriesMap {
-		variances, err := b.audit.Variances()
-		if err != nil {
-			return err
+// summariseMode is the part of placeChains that needs the audit.
+func (b *builder) summariseMode() *modeSummary {
+	mode := &modeSummary{}
+	if b.audit == nil {
+		return mode
+	}
+	b.recordAudit(func() error {
+		if b.TriesMap {
+			variances, err := b.audit.Variances()
+			if err != nil {
+				return err
+			}
+			mode.Variances = variances
 		}
-		b.fromMode.inverseMass = b.inverseMass(variances)
+		if b.given.HasStart() {
+			return nil
+		}
+		draws, err := b.audit.InitialValues(min(b.Config.Chains, plan.MaxAutoChains))
+		if err == nil {
+			mode.Draws = draws
+		}
+		return err
+	})
+	return mode
+}
+
+// startFrom is the part of placeChains that traces the model.
+func (b *builder) startFrom(mode *modeSummary) {
+	b.fromMode.inverseMass = b.inverseMass(mode.Variances)
+	if len(mode.Draws) > 0 {
+		b.fromMode.init, b.fromMode.starts = b.startAt(mode.Draws)
 	}
-	if b.given.HasStart() {
-		return nil
-	}
-	draws, err := b.audit.InitialValues(min(b.Config.Chains, plan.MaxAutoChains))
-	if draws != nil && err == nil {
-		b.fromMode.init, b.fromMode.starts = b.startAt(draws)
-	}
-	return err
+	b.facts.Placement = &plan.Placement{Starts: b.fromMode.starts != nil, Variances: b.fromMode.inverseMass.Text != nil}
 }
 
 func (b *builder) startAt(draws []map[string][]float64) (init plan.Document, starts []chain.Start) {

@@ -18,21 +18,29 @@ import (
 // Posterior returns the density of the posterior in f64, on the model's own unconstrained space. It is made on first
 // use. The error is a clause that says why there is none.
 func (p *Sampler) Posterior() (*posterior.Density, error) {
+	if err := p.posteriorUnavailable(); err != nil {
+		return nil, err
+	}
+	return p.posterior()
+}
+
+// posteriorUnavailable returns why the model has no such density, or nil.
+func (p *Sampler) posteriorUnavailable() error {
 	isDrawn := func(s model.SiteInfo) bool { return s.Drawn }
 	isCircular := func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == structure.Circular }
 	switch sites := p.Bundle.Manifest.Sites; {
 	case p.Model.BlackBox() != nil:
-		return nil, errors.New("the density is a black-box function")
+		return errors.New("the density is a black-box function")
 	case slices.ContainsFunc(sites, isDrawn):
-		return nil, errors.New("the model has discrete parameters that are sampled")
+		return errors.New("the model has discrete parameters that are sampled")
 	case slices.ContainsFunc(sites, isCircular):
-		return nil, errors.New("the density is periodic in a circular parameter")
+		return errors.New("the density is periodic in a circular parameter")
 	case len(p.Bundle.LogDensity.In) != 1+len(p.Model.Columns):
-		return nil, errors.New("the density subsamples its data")
+		return errors.New("the density subsamples its data")
 	case p.posterior == nil:
-		return nil, errors.New("the model has no plan")
+		return errors.New("the model has no plan")
 	}
-	return p.posterior()
+	return nil
 }
 
 // setPosterior sets the function that makes the result of Posterior.

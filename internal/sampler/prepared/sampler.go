@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
@@ -48,6 +49,8 @@ type Sampler struct {
 	modes      []bundle.Mode     // what findModes found
 	jumpStarts [][]float64       // see store.Run.JumpStarts
 	modeSearch *store.ModeSearch // what the audit found
+	spent      time.Duration     // on the audit and the fit of a map, if the run has a time limit
+	threads    int               // that a worker has given to a job; otherwise 0
 }
 
 // builder holds the forms of the model that measurements have made, of which the final plan takes one.
@@ -67,20 +70,29 @@ type builder struct {
 	fromMode  modeStart
 	separated *model.Reduced
 	expanded  *model.Reduced
+
+	jobs        purejob.Runner          // nil if this process makes all measurements
+	speculation *speculation            // nil unless one is under way
+	expire      context.CancelCauseFunc // cancels given.Context; nil without a time limit
+	openLoop    error                   // names the loop in which the audit was interrupted, if any
+	unplanned   bool                    // see Unplanned
 }
 
 // New traces the model, checks data and configuration against it, and executes its plan.
-func New(cfg plan.Config, m Model) (_ *Sampler, err error) {
+func New(cfg plan.Config, m Model) (*Sampler, error) { return NewWith(nil, cfg, m) }
+
+// NewWith is New with the same result, but leaves a slow audit and fit to a cluster's workers, unless jobs is nil.
+func NewWith(jobs purejob.Runner, cfg plan.Config, m Model) (_ *Sampler, err error) {
 	traced := time.Now()
 	p, err := compile(cfg, m)
 	if err != nil {
 		return nil, err
 	}
-	b := &builder{Sampler: p, maps: map[plan.Attempt]*transportmap.Map{}}
-	defer func() {
-		err = cmp.Or(err, b.audit.Close())
-		b.audit = nil
-	}()
+	b := &builder{Sampler: p, maps: map[plan.Attempt]*transportmap.Map{}, jobs: jobs}
+	if cfg.MaxTime > 0 {
+		b.given.Context, b.expire = context.WithCancelCause(b.given.Context)
+	}
+	defer func() { err = cmp.Or(err, b.close()) }()
 	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, p.configureChains} {
 		if err := step(); err != nil {
 			return nil, err
@@ -89,6 +101,14 @@ func New(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	p.Began, p.Trace = cmp.Or(cfg.Began, traced), store.Float(time.Since(traced).Seconds())
 	p.announce()
 	return p, nil
+}
+
+// close frees what the measurements have opened.
+func (b *builder) close() error {
+	b.endSpeculation()
+	err := b.audit.Close()
+	b.audit = nil
+	return err
 }
 
 // PlanLabel begins the notice that summarises the plan.
@@ -150,6 +170,22 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 
 // decide sets the plan, after the measurements that it asks for.
 func (b *builder) decide() (err error) {
+	for {
+		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil || b.Next == plan.Nothing {
+			return err
+		}
+		step := b.measure
+		if b.jobs != nil && usesAudit(b.Next) {
+			step = b.delegate
+		}
+		if err := chain.Guard(step); err != nil {
+			return err
+		}
+	}
+}
+
+// measure makes the measurement that the plan is waiting for, in this process.
+func (b *builder) measure() error {
 	measurements := map[plan.Measurement]func() error{
 		plan.AnalyseStructure: b.analyseStructure,
 		plan.SearchModes:      b.searchModes,
@@ -158,16 +194,17 @@ func (b *builder) decide() (err error) {
 		plan.SeparateRows:     b.separateRows,
 		plan.ExpandRows:       b.expandRows,
 	}
-	for {
-		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil || b.Next == plan.Nothing {
-			return err
-		}
-		err := chain.Guard(measurements[b.Next])
-		if cause := context.Cause(b.given.Context); cause != nil && b.spoiltByInterrupt() {
-			return fmt.Errorf("interrupted: %w", cause)
-		} else if err != nil {
-			return err
-		}
+	if usesAudit(b.Next) {
+		defer b.startClock()()
+	}
+	err := chain.Guard(measurements[b.Next])
+	switch cause := context.Cause(b.given.Context); {
+	case cause == nil || !b.spoiltByInterrupt():
+		return err
+	case cause == purejob.ErrTimeLimit:
+		return b.outOfTime()
+	default:
+		return fmt.Errorf("interrupted: %w", cause)
 	}
 }
 

@@ -53,6 +53,8 @@ type ClusterOptions struct {
 	Classes    []string
 	// Autoscales says that the cluster starts more workers as runs need them.
 	Autoscales bool
+	// Detached says that the submitter does not wait for the run, and so not for workers to start either.
+	Detached bool
 	// NoLockstep is as in plan.Cluster.
 	NoLockstep string
 	// NoSplitHalving is as in plan.Cluster.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/blockmap"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -29,20 +30,47 @@ func (b *builder) mapSeconds(m *transportmap.Map) float64 {
 	return plan.UnknownSeconds
 }
 
-// fitMap makes the attempt that the plan has asked for. Any failure of it is a refusal: NUTS may well work where the fit
-// could not even be compiled.
-func (b *builder) fitMap() error {
+// attempt is the result of an attempt.
+type attempt struct {
+	Fit        plan.MapFit
+	Candidates []audit.Candidate // for further modes
+	fitted     *transportmap.Map // nil unless it has passed its checks
+}
+
+// fitMap records the attempt that the plan has asked for, which may be under way already.
+func (b *builder) fitMap() (err error) {
+	var made *attempt
+	if b.speculation != nil {
+		made = b.speculation.wait()
+		b.endSpeculation()
+	}
+	if made == nil {
+		if made, err = b.attemptMap(); err != nil {
+			return err
+		}
+	}
+	b.facts.Maps[b.Attempt] = &made.Fit
+	b.maps[b.Attempt] = made.fitted
+	if b.consider(made.Candidates) {
+		b.supersedeMaps()
+	}
+	return nil
+}
+
+// attemptMap makes that attempt, and leaves the builder unchanged. Any failure of it is a refusal: NUTS may well work where
+// the fit could not even be compiled.
+func (b *builder) attemptMap() (*attempt, error) {
+	defer concurrent.Stage("fit")()
 	run, err := b.inChains()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	fit := &plan.MapFit{}
-	b.facts.Maps[b.Attempt] = fit
-	o := b.mapOptions(fit)
+	made := &attempt{}
+	fit := &made.Fit
+	o := b.mapOptions(made)
 	if o.Engine, err = b.watched(run); err != nil {
-		return err
+		return nil, err
 	}
-	var candidates []audit.Candidate
 	fit.Reason = chain.Guard(func() (err error) {
 		if !b.Attempt.IsBlockMap() {
 			problem, mode := b.audit.Heaviest()
@@ -50,7 +78,7 @@ func (b *builder) fitMap() error {
 			return err
 		}
 		if err = b.setPilotStarts(&o); err == nil {
-			_, candidates, err = blockmap.Fit(b.given.Context, run, b.cut, o)
+			_, made.Candidates, err = blockmap.Fit(b.given.Context, run, b.cut, o)
 		}
 		return err
 	})
@@ -58,20 +86,18 @@ func (b *builder) fitMap() error {
 	switch {
 	case fit.Reason == nil:
 	case wasAskedFor && !errors.As(fit.Reason, new(*transportmap.Refusal)):
-		return fit.Reason
+		return nil, fit.Reason
 	case b.MapLimit > 0 && errors.Is(fit.Reason, marginal.ErrTooLong):
 		fit.Outcome = plan.CutShort
 	default:
 		fit.Outcome = plan.Refused
 	}
-	if b.consider(candidates) {
-		b.supersedeMaps()
-	}
-	return nil
+	return made, nil
 }
 
-// mapOptions returns the options of the present attempt. They set fit, and keep the map, if it passes its checks.
-func (b *builder) mapOptions(fit *plan.MapFit) transportmap.Options {
+// mapOptions returns the options of the present attempt. They record the map in made, if it passes its checks.
+func (b *builder) mapOptions(made *attempt) transportmap.Options {
+	fit := &made.Fit
 	return transportmap.Options{
 		TargetAccept: b.given.TargetAccept,
 		Seed:         *b.given.Seed,
@@ -81,7 +107,7 @@ func (b *builder) mapOptions(fit *plan.MapFit) transportmap.Options {
 		Threads:      b.hostThreads(),
 		Afford:       func(r *transportmap.Result) error { return b.AffordsBlockMap(b.mapSeconds(r.Map), r.Stiffness) },
 		Accept: func(r *transportmap.Result) error {
-			b.maps[b.Attempt] = r.Map
+			made.fitted = r.Map
 			*fit = plan.MapFit{
 				StepSize:    r.StepSize,
 				Steps:       r.Steps,

@@ -19,15 +19,9 @@ func (p *Sampler) AuditWarmup(ctx context.Context, run *store.Run) (record *stor
 	if len(p.Config.Transport.Text) > 0 || slices.ContainsFunc(run.Warmup.Modes, misfits) {
 		return nil, errors.New("the modes of warmup are not in the model's coordinates")
 	}
-	b := &builder{Sampler: new(*p)}
+	b := p.reopen()
 	b.given.Context = ctx
 	b.given.Seed = &run.Seed
-	if unplanned := p.Facts.Dimension == 0; unplanned {
-		b.Facts.Dimension = dim
-		b.Facts.GradientSeconds = gradientBound(p.Run)
-		b.Run = nil // its starts take the model's own columns
-	}
-	b.facts = b.Facts
 	err = chain.Guard(func() (err error) {
 		if err := errors.Join(b.analyseStructure(), b.runAudit()); err != nil {
 			return err

@@ -48,7 +48,7 @@ func (d *storageService) dropReleased(ctx context.Context) error {
 // collectGarbage periodically deletes expired runs and unreferenced objects, until ctx ends.
 func (d *storageService) collectGarbage(ctx context.Context) error {
 	for n := 1; concurrent.Sleep(ctx, releasedTTL) == nil; n++ {
-		err := errors.Join(d.enforceRetention(ctx), d.dropReleased(ctx))
+		err := errors.Join(d.enforceRetention(ctx), d.removeAbandonedJobs(ctx), d.dropReleased(ctx))
 		for _, b := range transport.Buckets() {
 			if err == nil && n%sweepEvery == 0 {
 				err = d.sweepBucket(ctx, b)

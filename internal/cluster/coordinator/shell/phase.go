@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/pace"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -34,6 +35,8 @@ func (d *statusService) forecast(s *transport.RunStatus, m *transport.Manifest, 
 		}
 	})
 	switch {
+	case s.State == transport.Warming && purejob.KindOf(m) != "":
+		s.Phase = purejob.KindOf(m).Phase()
 	case s.State == transport.Warming && inLockstepWarmup(m, state):
 		s.Window, s.Windows = d.workers.rounds(s.Run, state), 0
 		s.Phase = pace.LockstepPhase(s.Window, d.workers.agreement(s.Run, state))

@@ -24,7 +24,7 @@ func (p *quotaPolicy) claims(ctx context.Context) map[coordinator.RunID]coordina
 	for _, run := range runs {
 		c := coordinator.Claim{Weight: 1}
 		if s, err := p.catalog.submission(ctx, transport.RunID(run)); err == nil { // otherwise the error surfaces when a lease is granted
-			c = coordinator.Claim{Weight: s.weight, Cores: s.cores, Quotas: bounds(s.by)}
+			c = coordinator.Claim{Weight: s.weight, Cores: s.cores, Quotas: bounds(s.by), Job: s.isJob()}
 		}
 		out[run] = c
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -37,6 +38,9 @@ func (r *leaderTerm) reply(ctx context.Context, q transport.Received) {
 	m, err := transport.Open(q.Envelope())
 	if err == nil {
 		err = r.authorise(m)
+	}
+	if err == nil {
+		err = r.catalog.refuseForJob(ctx, m)
 	}
 	var reply transport.Message
 	if err == nil {
@@ -70,7 +74,7 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 		return r.submit(ctx, m)
 	case *transport.Stop:
 		at := coordinator.AtOnce
-		if m.Wait {
+		if m.Wait && !r.catalog.isJob(ctx, m.Run) {
 			at = coordinator.Following
 		}
 		return r.control(ctx, m.Run, m.Reason, m.Command, &coordinator.Stop{ID: commandID(m.Command), Run: coordinator.RunID(m.Run), At: at})
@@ -82,6 +86,8 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 		})
 	case *transport.Remove:
 		return r.storage.remove(ctx, m)
+	case *transport.JobResult:
+		return r.jobResult(ctx, m.Run)
 	case *transport.Sharers:
 		return r.workers.sharers(m), nil
 	case *transport.Holdings:
@@ -128,6 +134,9 @@ func (r *leaderTerm) listWorkers(m *transport.Workers) *transport.WorkerList {
 	}
 	if m.Classes {
 		list.Classes = r.workers.classFeatures(list.Workers)
+		if r.cfg.Coming != nil {
+			list.Classes = append(list.Classes, transport.ClassFeatures{Class: feature.OnDemand, Features: []string{feature.Jobs}})
+		}
 	}
 	return list
 }

@@ -102,7 +102,7 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 	if out.TimingDependent = s.manifest.Deadline > 0 || len(s.manifest.Classes) > 1; s.manifest.Deadline > 0 {
 		out.Late = lateStatuses(decisions)
 	}
-	if p.Most > 0 {
+	if p.Most > 0 && !s.isJob() {
 		if err := d.sink.Describe(ctx, d.catalog, run, out); err != nil && ctx.Err() == nil {
 			d.out.log.Warn("failed to compute a run's diagnostics", "run", string(run), "reason", err.Error())
 		}
@@ -191,6 +191,9 @@ func (d *statusService) list(ctx context.Context, request *transport.Runs) (tran
 		s, err := d.catalog.submission(ctx, transport.RunID(id))
 		if err != nil {
 			return nil, err
+		}
+		if s.isJob() && progress[id].Status != coordinator.Running {
+			continue
 		}
 		state, about := states[id], about(s.manifest)
 		line := transport.RunSummary{

@@ -1,0 +1,36 @@
+package coordinator
+
+import "slices"
+
+// A job is one pack that uses all idle cores of its worker. It therefore goes to the worker with the most free slots, and
+// two jobs go to different workers if they can.
+
+// freeSlots returns how many slots of a worker a new job could use.
+func (m *Machine) freeSlots(w *worker, t *SchedulerInput) uint64 {
+	if slices.ContainsFunc(w.held, func(h Tenure) bool { return t.Claims[h.Run].Job }) {
+		return 0
+	}
+	slots := t.Slots(w.id)
+	return slots - min(slots, m.runnable(w))
+}
+
+// withoutMisplacedJobs removes the jobs that w leaves to a freer worker, which is about to ask for packs.
+func (m *Machine) withoutMisplacedJobs(w *worker, runs []*contender, t *SchedulerInput) (kept []*contender) {
+	if !slices.ContainsFunc(runs, func(c *contender) bool { return c.Job }) {
+		return runs
+	}
+	free := m.freeSlots(w, t)
+	for _, c := range runs {
+		isBetter := func(v *worker) bool {
+			return v != w && !v.drained && c.admits(v) && t.Awaited(c.id, v.id) && m.freeSlots(v, t) > free
+		}
+		if c.Job && slices.ContainsFunc(m.workers, isBetter) {
+			continue
+		}
+		if c.Job {
+			free = 0
+		}
+		kept = append(kept, c)
+	}
+	return kept
+}

@@ -1,0 +1,88 @@
+package shell
+
+// This file has what sets a job (package purejob) apart from other runs: it has a result instead of draws, and is
+// forgotten once it has ended.
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// jobRetention is how long an ended job is kept if its submitter does not remove it. A laptop may sleep through a night.
+const jobRetention = 24 * time.Hour
+
+func (s *submission) isJob() bool { return purejob.KindOf(s.manifest) != "" }
+
+// isJob reports whether a run exists and is a job.
+func (b *catalog) isJob(ctx context.Context, run transport.RunID) bool {
+	s, err := b.submission(ctx, run)
+	return err == nil && s.isJob()
+}
+
+// refuseForJob returns an error for a request that needs draws, if it names a job.
+func (b *catalog) refuseForJob(ctx context.Context, m transport.Sealed) error {
+	var run transport.RunID
+	switch m := m.(type) {
+	case *transport.Resume:
+		run = m.Run
+	case *transport.Extend:
+		run = m.Run
+	case *transport.Pull:
+		run = m.Run
+	}
+	if run == "" || !b.isJob(ctx, run) {
+		return nil
+	}
+	return transport.Errorf(transport.Invalid, "", "%s is a job that prepares or checks a run, and has no draws: drey ls lists the runs", run)
+}
+
+// jobResult answers transport.JobResult.
+func (r *leaderTerm) jobResult(ctx context.Context, run transport.RunID) (transport.Message, error) {
+	var p coordinator.Progress
+	r.proposer.View(func(m *coordinator.Machine) { p, _ = m.Progress(coordinator.RunID(run)) })
+	blocks := r.catalog.Lineage(run, 0, 0)
+	switch {
+	case !r.catalog.isJob(ctx, run):
+		return nil, transport.Errorf(transport.NotFound, "coordinator", "there is no job %s", run)
+	case len(blocks) == 0 && p.Leases > 0:
+		return nil, transport.Errorf(transport.Unavailable, "coordinator", "job %s is being computed", run)
+	case len(blocks) == 0:
+		return nil, transport.Errorf(transport.NotFound, "coordinator", "no worker is computing job %s", run)
+	}
+	content, err := r.cfg.Sink.State(ctx, r.catalog, run, 0, blocks[0])
+	if err != nil {
+		return nil, err
+	}
+	files, err := transport.PutFile(ctx, r.cfg.Transport.Objects(transport.Outcome), "result", func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
+	r.catalog.recordExport(run, files)
+	return &transport.Pulled{Files: files}, err
+}
+
+// removeAbandonedJobs removes the jobs whose submitters have died.
+func (d *storageService) removeAbandonedJobs(ctx context.Context) error {
+	var old []coordinator.RunID
+	d.proposer.View(func(m *coordinator.Machine) {
+		for _, run := range m.Runs() {
+			if millis, _, ended := m.SinceEnd(run); ended && millis >= uint64(jobRetention.Milliseconds()) {
+				old = append(old, run)
+			}
+		}
+	})
+	for _, run := range old {
+		if !d.catalog.isJob(ctx, transport.RunID(run)) {
+			continue
+		}
+		if _, err := d.proposer.propose(ctx, &coordinator.Remove{Run: run}); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+package worker
+
+// This file computes a job (package purejob) as the only block of its pack. Nothing is stored until it ends: after a
+// failure, the pack's next lease repeats it with the same bits.
+
+import (
+	"context"
+	"errors"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// jobPoll is the interval at which a job looks whether to give way, and whether its companion has ended.
+const jobPoll = 25 * time.Millisecond
+
+// fetchArgs is the rest of prepare for a job.
+func (w *worker) fetchArgs(ctx context.Context, r *run) (err error) {
+	r.args, err = fetchInput(ctx, w.cfg.Log, func(ctx context.Context) (purejob.Encoded, error) {
+		return purejob.Get(ctx, w.meteredInputs(r), r.manifest)
+	})
+	r.abandoned = ctx.Err() != nil
+	return err
+}
+
+// computeJob is sample for a job.
+func (w *worker) computeJob(l *lease, r *run) error {
+	defer w.runs.discard(r) // no other pack will need it
+	if w.cfg.Compute == nil {
+		return unfit{errors.New("this worker computes no jobs"), maxPause}
+	}
+	if err := w.admit(l, &cursor{m: r.manifest}); err != nil {
+		return err
+	}
+	x, err := w.jobBlock(l, r)
+	if err != nil {
+		l.backlog.release(1)
+		return err
+	}
+	l.add(x)
+	return l.waitWhileIdle(func() bool { return true })
+}
+
+// jobBlock computes a job, and seals its result for publication.
+func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
+	call := purejob.Call{
+		Kind:      purejob.KindOf(r.manifest),
+		Args:      r.args,
+		Threads:   func(bytesEach int64) (int, error) { return w.reserveThreads(l.ctx, r, bytesEach) },
+		Downloads: w.transport.Objects(transport.Outcome),
+	}
+	if id := purejob.CompanionOf(r.manifest); id != "" {
+		call.Companion = func(ctx context.Context, result any) error { return w.awaitJob(ctx, id, result) }
+	}
+	began := time.Now()
+	result, err := w.callOnSlot(l.ctx, r, call)
+	if err != nil {
+		return nil, err
+	}
+	w.cfg.Log.Info("job computed", "run", r.id, "kind", call.Kind, "seconds", time.Since(began).Seconds())
+	content, err := purejob.Content(result)
+	if err != nil {
+		return nil, err
+	}
+	x := &outgoingBlock{warmup: true}
+	payload, err := w.enclose(l, x, r, content)
+	x.block = &transport.Block{
+		Lease:    l.LeaseRef,
+		Worker:   w.cfg.Name,
+		Class:    w.class,
+		Previous: l.grant.Head,
+		Digest:   transport.BlockDigest(l.Run, l.Pack, 0, l.grant.Head, payload.Digest),
+		Content:  payload,
+	}
+	return x, err
+}
+
+// callOnSlot computes a job once it is due a slot. A job can't be suspended, so when another run is due that slot, the job
+// goes on without one, and the operating system shares the cores.
+func (w *worker) callOnSlot(ctx context.Context, r *run, call purejob.Call) (any, error) {
+	slot, err := w.slots.acquire(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	w.logError(nil, w.slots.clear(slot)) // the job may need the memory of its sessions
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel(nil)
+	watcher.Go(func() {
+		release := sync.OnceFunc(func() { w.slots.release(slot, r) })
+		defer release()
+		held := true
+		for concurrent.Sleep(ctx, jobPoll) == nil {
+			if w.halted.Load() {
+				cancel(errStopped)
+			}
+			if held && w.slots.shouldPreempt(slot, r) {
+				release()
+				held = false
+			}
+		}
+	})
+	var result any
+	err = concurrent.Guard(func() (err error) {
+		result, err = w.cfg.Compute(ctx, call)
+		return err
+	})
+	if ctx.Err() != nil { // an interrupted check has a result, which says that it was not made
+		return nil, context.Cause(ctx)
+	}
+	return result, err
+}
+
+// reserveThreads implements purejob.Call.Threads. Further threads take at most half of the memory that is left.
+func (w *worker) reserveThreads(ctx context.Context, r *run, bytesEach int64) (int, error) {
+	if err := w.memory.grow(ctx, r, bytesEach); err != nil {
+		return 0, err
+	}
+	cores := min(1+w.slots.idle(), w.cfg.Slots)
+	if w.cfg.Lanes { // its slots are devices, which share the host's cores
+		cores = max(1, runtime.GOMAXPROCS(0)*cores/w.cfg.Slots)
+	}
+	further := min(int64(cores-1), w.memory.unreserved()/2/max(1, bytesEach))
+	if w.memory.reserve(ctx, r, further*bytesEach) != nil {
+		return 1, nil
+	}
+	return 1 + int(further), nil
+}
+
+// awaitJob implements purejob.Call.Companion.
+func (w *worker) awaitJob(ctx context.Context, id transport.RunID, result any) error {
+	for {
+		reply, err := ask[*transport.Pulled](ctx, w, &transport.JobResult{Command: w.command(), Run: id})
+		if err == nil {
+			return purejob.ReadResult(ctx, w.transport.Objects(transport.Outcome), reply, result)
+		}
+		if transport.KindOf(err) != transport.Unavailable {
+			return err
+		}
+		if err := concurrent.Sleep(ctx, jobPoll); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,248 @@
+package remote
+
+// This file submits jobs (package purejob), and waits for them.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/version/build"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+const (
+	// jobPatience is how long a job may be without a worker, because of a quota or of memory, before it is withdrawn.
+	// Workers ask for packs at least every two seconds, however busy they are.
+	jobPatience = 10 * time.Second
+	// quietTime is how long a job runs before its stage is shown.
+	quietTime = time.Second
+)
+
+// Compute is the purejob.Func of a worker.
+func Compute(ctx context.Context, call purejob.Call) (any, error) {
+	switch call.Kind {
+	case purejob.Audit, purejob.Fit, purejob.BlockMap:
+		return prepared.Measure(ctx, call)
+	case purejob.Checks:
+		return fitted.ComputeChecks(ctx, call)
+	}
+	return nil, fmt.Errorf("this version of drey has no job of kind %q", call.Kind)
+}
+
+// Origin lets a cluster check a run that was downloaded from it. files is from client.Download, and notice may be nil.
+func Origin(conn *client.Client, run transport.RunID, files []transport.File, notice func(string)) *fitted.Origin {
+	jobs := &jobRunner{conn: conn, name: "checks-" + string(run), terms: prepared.DefaultClusterOptions(), notice: notice}
+	return &fitted.Origin{Jobs: jobs, Files: files}
+}
+
+// jobRunner implements purejob.Runner. It is not safe for concurrent use.
+type jobRunner struct {
+	conn        *client.Client
+	name, model string // shown in lists
+	terms       prepared.ClusterOptions
+	// awaitsWorkers lets a job wait for the first worker of a cluster that starts them on demand.
+	awaitsWorkers bool
+	// keepsData leaves the removal of a finished job to the caller, so that the data stay on the cluster for its run.
+	keepsData bool
+	stage     func(text string, took time.Duration) // as in plan.Config; may be nil
+	notice    func(line string)                     // may be nil
+
+	kept []transport.RunID
+}
+
+// Run implements purejob.Runner.
+func (j *jobRunner) Run(ctx context.Context, s purejob.Spec, result any) (time.Duration, error) {
+	worked, err := j.run(ctx, s, result)
+	switch {
+	case ctx.Err() != nil:
+		return worked, context.Cause(ctx)
+	case err == nil, errors.Is(err, purejob.ErrDeclined), errors.Is(err, purejob.ErrStopped), errors.Is(err, purejob.ErrTimeLimit):
+		return worked, err
+	}
+	if j.notice != nil {
+		j.notice(fmt.Sprintf("%s on this machine, since the cluster did not: %v", s.Kind.Phase(), err))
+	}
+	return worked, purejob.ErrDeclined
+}
+
+func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked time.Duration, err error) {
+	workers, able := j.workers(ctx)
+	if !able {
+		return 0, purejob.ErrDeclined
+	}
+	encoded, err := purejob.Encode(s.Args)
+	if err != nil {
+		return 0, err
+	}
+	args, err := purejob.Put(ctx, j.conn.Put(), encoded)
+	if err != nil {
+		return 0, err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel(nil)
+	var companion transport.RunID
+	if s.Companion != "" && idleWorkers(workers) > 1 {
+		if companion, err = j.submit(ctx, purejob.NewManifest(s.Companion, args, ""), workers, 0); err != nil {
+			return 0, err
+		}
+		defer func() { j.dispose(ctx, companion, j.hasEnded(ctx, companion)) }()
+		watcher.Go(func() { // a user who stops either job means both
+			if last, err := j.conn.Watch(ctx, companion, func(*transport.RunStatus) {}); err == nil && last.State == transport.Stopped {
+				cancel(stopped(companion))
+			}
+		})
+	}
+	id, err := j.submit(ctx, purejob.NewManifest(s.Kind, args, companion), workers, s.Limit)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { j.dispose(ctx, id, err == nil) }()
+	if worked, err = j.await(ctx, id, s); err != nil {
+		return worked, err
+	}
+	return worked, j.conn.JobResult(ctx, id, result)
+}
+
+// workers returns the live workers, and whether the cluster takes jobs. Another version might give other bits.
+func (j *jobRunner) workers(ctx context.Context) (live []transport.WorkerSummary, able bool) {
+	ctx, cancel := context.WithTimeout(ctx, jobPatience)
+	defer cancel()
+	about, current, err := j.conn.About(ctx)
+	if err != nil || !current || about.Version != build.Drey() || j.conn.MayChange() != nil {
+		return nil, false
+	}
+	takesJobs := func(class string) bool {
+		return slices.ContainsFunc(about.Classes, func(c transport.ClassFeatures) bool {
+			return c.Class == class && slices.Contains(c.Features, feature.Jobs)
+		})
+	}
+	live = fleet{WorkerList: about}.live("")
+	for _, w := range live {
+		if !feature.HasVersion(w.Class, about.Version) || !takesJobs(w.Class) {
+			return nil, false
+		}
+	}
+	return live, len(live) > 0 || (j.awaitsWorkers && takesJobs(feature.OnDemand))
+}
+
+func idleWorkers(workers []transport.WorkerSummary) (n int) {
+	for _, w := range workers {
+		if w.Packs < w.Slots {
+			n++
+		}
+	}
+	return n
+}
+
+// submit completes a job's manifest and submits it.
+func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers []transport.WorkerSummary, limit time.Duration) (_ transport.RunID, err error) {
+	about := store.Run{
+		Format:      store.FormatVersion,
+		Model:       j.model,
+		Created:     time.Now().UTC().Format(time.RFC3339),
+		SubmittedBy: submitter(),
+		Priority:    j.terms.Priority,
+	}
+	about.Versions.Drey = build.Drey()
+	about.Settings.Chains = 1
+	if m.About, err = about.Description(); err != nil {
+		return "", err
+	}
+	m.Lease = uint32(j.terms.Lease.Milliseconds())
+	for _, w := range workers { // a job runs on the host, so a worker with any engine can repeat it
+		if !slices.Contains(m.Classes, w.Class) {
+			m.Classes = append(m.Classes, w.Class)
+		}
+	}
+	return j.conn.Submit(ctx, m, j.name, plan.Millis(limit))
+}
+
+// await waits until a job has ended, and returns its working time. It fails unless there is a result.
+func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec) (worked time.Duration, err error) {
+	ctx, withdraw := context.WithCancelCause(ctx)
+	defer withdraw(nil)
+	began := time.Now()
+	var excused time.Duration // spent waiting for workers to start
+	last, err := j.conn.Watch(ctx, id, func(status *transport.RunStatus) {
+		worked = duration(status.Warmup + status.Sampling)
+		j.show(s.Kind, status, time.Since(began))
+		unleased := duration(status.Seconds) - worked
+		if status.State != transport.Waiting {
+			return
+		}
+		if live, able := j.workers(ctx); able && len(live) == 0 {
+			excused = unleased
+		} else if unleased-excused > jobPatience {
+			withdraw(fmt.Errorf("no worker took the job within %v", jobPatience))
+		}
+	})
+	if j.stage != nil && time.Since(began) >= quietTime {
+		j.stage("", 0)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return worked, context.Cause(ctx)
+	case err != nil && transport.KindOf(err) == transport.NotFound: // it was removed
+		return worked, stopped(id)
+	case err != nil:
+		return worked, err
+	case last.State == transport.Failed:
+		return worked, errors.New(last.Error)
+	case last.State == transport.Stopped && s.Limit > 0 && worked >= s.Limit.Truncate(time.Millisecond):
+		return worked, purejob.ErrTimeLimit
+	case last.State == transport.Stopped:
+		return worked, stopped(id)
+	}
+	return worked, nil
+}
+
+// duration converts a time of a status, which the coordinator counts in milliseconds.
+func duration(seconds float64) time.Duration {
+	return time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
+}
+
+func stopped(id transport.RunID) error { return fmt.Errorf("job %s was %w", id, purejob.ErrStopped) }
+
+func (j *jobRunner) show(kind purejob.Kind, status *transport.RunStatus, took time.Duration) {
+	if j.stage == nil || took < quietTime || status.State.Ended() {
+		return
+	}
+	text := fmt.Sprintf("%s on the cluster, as job %s", kind.Phase(), status.Run)
+	if status.Notice != "" {
+		text += "\n" + status.Notice
+	}
+	j.stage(text, took)
+}
+
+func (j *jobRunner) hasEnded(ctx context.Context, id transport.RunID) bool {
+	status, err := j.conn.Status(ctx, id)
+	return err == nil && status.State.Ended()
+}
+
+// dispose removes a job, or leaves one that has ended to removeKept.
+func (j *jobRunner) dispose(ctx context.Context, id transport.RunID, ended bool) {
+	if ended && j.keepsData {
+		j.kept = append(j.kept, id)
+		return
+	}
+	remove(ctx, j.conn, id)
+}
+
+func (j *jobRunner) removeKept(ctx context.Context) {
+	for _, id := range j.kept {
+		remove(ctx, j.conn, id)
+	}
+}

@@ -1,0 +1,135 @@
+package prepared
+
+// This file makes the measurements that need the audit on a cluster's worker. They are one job, because the audit's state
+// can't be sent: a regression map continues from its sessions, and it weighs the candidates of every block map.
+
+import (
+	"context"
+	"errors"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// usesAudit reports whether a measurement is one of them.
+func usesAudit(m plan.Measurement) bool {
+	return m == plan.SearchModes || m == plan.FitMap || m == plan.PlaceChains
+}
+
+// findings is the result of such a job.
+type findings struct {
+	Facts      plan.Facts
+	Map        []byte // the one that the plan uses, encoded; nil for none
+	ModeSearch *store.ModeSearch
+	Dominant   []float64
+	Mode       *modeSummary // nil unless the plan asked for PlaceChains
+}
+
+// delegate has a worker make the measurements, from the search for modes until the plan asks for one of another kind. If
+// the cluster declines, they are left to this process.
+func (b *builder) delegate() error {
+	// If the plan returns to the audit after another measurement, the worker that had it is gone.
+	b.facts.Audit = nil
+	clear(b.facts.Maps[:])
+	args := b.portable()
+	if args == nil || b.HasEvidence() { // findModes needs the audit here
+		b.jobs = nil
+		return nil
+	}
+	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Limit: b.TimeLeft()}
+	if b.TriesMap {
+		spec.Kind = purejob.Fit
+	}
+	if b.assumingOneOptimum() != nil {
+		spec.Companion = purejob.BlockMap
+	}
+	var found findings
+	worked, err := b.jobs.Run(b.given.Context, spec, &found)
+	b.spent += worked
+	switch {
+	case errors.Is(err, purejob.ErrDeclined):
+		b.jobs = nil
+		return nil
+	case errors.Is(err, purejob.ErrTimeLimit):
+		return b.outOfTime()
+	case err != nil:
+		return err
+	}
+	return b.adopt(&found)
+}
+
+func (b *builder) adopt(found *findings) (err error) {
+	b.facts.Audit = found.Facts.Audit
+	b.facts.Maps = found.Facts.Maps
+	b.modeSearch = found.ModeSearch
+	b.dominant = found.Dominant
+	if b.Plan, err = plan.Decide(b.given, b.facts); err != nil {
+		return err
+	}
+	if usesAudit(b.Next) && found.Mode == nil {
+		return errors.New("internal error: the worker made another plan than this machine; please report it")
+	}
+	if found.Mode != nil {
+		b.startFrom(found.Mode)
+	}
+	if b.UsesMap {
+		b.maps[b.Attempt], err = transportmap.Decode(found.Map)
+	}
+	return err
+}
+
+// Measure is the purejob.Func of the kinds Audit, Fit and BlockMap.
+func Measure(ctx context.Context, call purejob.Call) (_ any, err error) {
+	defer concurrent.Stage("planning")()
+	var args Portable
+	if err := call.Args.Decode(&args); err != nil {
+		return nil, err
+	}
+	b, err := args.restore(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, b.close()) }()
+	b.maps = map[plan.Attempt]*transportmap.Map{}
+	if err := b.analyseStructure(); err != nil {
+		return nil, err
+	}
+	if call.Kind == purejob.BlockMap {
+		return b.fitForCompanion()
+	}
+	if call.Companion != nil {
+		b.speculation = awaitCompanion(ctx, call)
+	}
+	return b.find()
+}
+
+// find is decide on a worker.
+func (b *builder) find() (_ *findings, err error) {
+	for {
+		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil { // the submitter gets the same error from these facts
+			break
+		}
+		if b.Next != plan.SearchModes && b.Next != plan.FitMap {
+			break
+		}
+		if err := b.measure(); err != nil {
+			return nil, err
+		}
+	}
+	found := &findings{}
+	if b.Next == plan.PlaceChains {
+		found.Mode = b.summariseMode()
+	}
+	if b.UsesMap {
+		if found.Map, err = b.maps[b.Attempt].Encode(); err != nil {
+			return nil, err
+		}
+	}
+	found.Facts = b.facts
+	found.ModeSearch = b.modeSearch
+	found.Dominant = b.dominant
+	return found, nil
+}

@@ -1,0 +1,122 @@
+package prepared
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/dev/testmodels"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// loopback computes jobs in this process, from their encoded form.
+type loopback struct{ jobs int }
+
+func (l *loopback) Run(ctx context.Context, s purejob.Spec, result any) (time.Duration, error) {
+	l.jobs++
+	value, err := Measure(ctx, purejob.Call{
+		Kind:    s.Kind,
+		Args:    testmodels.Must(purejob.Encode(s.Args)),
+		Threads: func(int64) (int, error) { return 1, nil },
+	})
+	if err != nil {
+		return 0, err
+	}
+	return 0, testmodels.Must(purejob.Encode(value)).Decode(result)
+}
+
+// outcome returns all that the measurements give to a run.
+func outcome(p *Sampler) string {
+	c := &p.Config
+	return string(testmodels.Must(json.Marshal([]any{c.Settings, p.modeSearch, digestOf(c.Map.Text), digestOf(c.Init.Text), p.Chain.InverseMass})))
+}
+
+func modelOf(body func(*model.Context)) Model {
+	return Model{Model: testmodels.Must(model.New("test", tensor.F64, func(c *model.Context, _ struct{}) { body(c) }, nil))}
+}
+
+// lightMode adds a parameter that has a second optimum of negligible mass.
+func lightMode(c *model.Context) {
+	c.Factor("mixture", testmodels.TwoNormals(c.Sample("x", dist.Normal(0, 2)), 1-1e-9))
+}
+
+// wideModel has enough parameters to be slow.
+func wideModel() Model {
+	return modelOf(func(c *model.Context) {
+		lightMode(c)
+		testmodels.Standard(c, "z", 250)
+	})
+}
+
+func TestJobsGiveTheSamePlan(t *testing.T) {
+	for name, test := range map[string]struct {
+		model  Model
+		change func(*plan.Config)
+		jobs   int
+		placed bool
+	}{
+		"starts in a mode": {model: wideModel(), change: func(c *plan.Config) { c.Warmup, c.Draws = 100, 100 }, jobs: 1, placed: true},
+		"initial values":   {model: localLevel(t, 250), change: func(c *plan.Config) { c.Init.Text = []byte(`{"scale": 0.5}`) }, jobs: 1},
+		"quick":            {model: modelOf(lightMode), change: func(*plan.Config) {}, placed: true},
+	} {
+		cfg, cluster := plan.DefaultConfig(), &loopback{}
+		cfg.Seed = new(testseed.Shift(1))
+		test.change(&cfg)
+		got, want := testmodels.Must(NewWith(cluster, cfg, test.model)), mustPlan(t, cfg, test.model)
+		if outcome(got) != outcome(want) || cluster.jobs != test.jobs || (test.placed && !got.StartsAtMode) {
+			t.Errorf("%s: after %d jobs:\n%s\nlocally:\n%s", name, cluster.jobs, outcome(got), outcome(want))
+		}
+	}
+}
+
+// TestThreadsFitBesideTheAudit checks a speculative block map that is used, and one that a second optimum makes void.
+func TestThreadsFitBesideTheAudit(t *testing.T) {
+	const groups = 12
+	y := testmodels.NewGenerator(1).Normals(3*groups, 1)
+	for _, hasLightMode := range []bool{false, true} {
+		m := modelOf(func(c *model.Context) {
+			scales := c.Plate("term", 3).Sample("scale", dist.HalfNormal(1))
+			factor := c.Sample("factor", dist.LKJCholesky(3, 2))
+			effects := testmodels.Standard(c, "z", groups, 3).MatMul(factor.Transpose(1, 0)).Mul(scales)
+			c.Factor("y", dist.Normal(effects.Reshape(3*groups), 0.2).LogProb(tensor.Lift(y)).Sum())
+			if hasLightMode {
+				lightMode(c)
+			}
+		})
+		cfg := plan.DefaultConfig()
+		cfg.Seed, cfg.Kernel, cfg.Workers = new(testseed.Shift(1)), "split", 1
+		want := mustPlan(t, cfg, m)
+		cfg.Workers = minSpeculativeThreads
+		got := mustPlan(t, cfg, m)
+		fresh := got.reopen()
+		clear(fresh.facts.Maps[:])
+		if fresh.assumingOneOptimum() == nil || (got.modeSearch.Optima > 1) != hasLightMode {
+			t.Fatalf("the test needs a block map first, and has %d optima: %s", got.modeSearch.Optima, got.Record().Summary)
+		}
+		if outcome(got) != outcome(want) {
+			t.Errorf("side by side:\n%s\nin turn:\n%s", outcome(got), outcome(want))
+		}
+	}
+}
+
+// TestTimeLimitEndsTheAudit gives it no time at all. A named kernel does not depend on it, so that run can be resumed.
+func TestTimeLimitEndsTheAudit(t *testing.T) {
+	cfg := plan.DefaultConfig()
+	cfg.MaxTime = time.Nanosecond
+	_, err := New(cfg, wideModel())
+	if err == nil || errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "stopped after 1ns while") {
+		t.Errorf("the default kernel: %v", err)
+	}
+	cfg.Kernel = "nuts"
+	if p := mustPlan(t, cfg, wideModel()); p.modeSearch.NotMade != "the search was interrupted" {
+		t.Errorf("a named kernel: %+v", p.modeSearch)
+	}
+}

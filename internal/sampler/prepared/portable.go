@@ -1,0 +1,149 @@
+package prepared
+
+// This file carries a sampler to a worker, which has no front end and so can't trace the model.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Portable is what the audit, the fit of a map and the checks need of a sampler, in a form that purejob can encode. The
+// worker derives the sufficient statistics, the order of the rows, the structure and the plan again.
+type Portable struct {
+	Config    plan.Config // as given
+	Facts     plan.Facts
+	Unplanned bool
+	Bundle    *model.Bundle
+	Columns   []model.Column
+	Mixed     bool
+	Positions [][]float64 // the user's initial values, unconstrained
+	// WithoutJacobians is the result of Model.WithoutJacobians, if the job needs it.
+	WithoutJacobians *model.Bundle
+}
+
+// Portable returns the sampler's portable form, or nil if its work on the host is quick or can't be done elsewhere.
+func (p *Sampler) Portable() *Portable { return p.reopen().portable() }
+
+// reopen returns a builder that can audit the posterior of a finished sampler, which may be Unplanned.
+func (p *Sampler) reopen() *builder {
+	b := &builder{Sampler: new(*p)}
+	if p.Facts.Dimension == 0 {
+		b.unplanned = true
+		b.Facts.Dimension = p.Bundle.Manifest.Dimension
+		b.Facts.GradientSeconds = gradientBound(p.Run)
+		b.Run = nil // its starts take the model's own columns
+	}
+	b.facts = b.Facts
+	return b
+}
+
+func (b *builder) portable() *Portable {
+	if !b.IsSlow() || b.Model.Rows != nil || b.posteriorUnavailable() != nil {
+		return nil
+	}
+	positions, err := b.givenPositions()
+	if err != nil { // the audit reports it
+		return nil
+	}
+	x := &Portable{
+		Config:    b.given,
+		Facts:     b.facts,
+		Unplanned: b.unplanned,
+		Bundle:    b.Bundle,
+		Mixed:     b.Model.Precision() == model.Mixed,
+		Positions: positions,
+	}
+	x.Config.Began = time.Time{}
+	x.Config.Workers = b.given.Threads() // the plan must not see the worker's
+	x.Config.MaxTime = 0                 // the coordinator keeps the time
+	for _, c := range b.Model.Columns {
+		x.Columns = append(x.Columns, model.Column{Name: c.Name, DType: c.DType, Shape: c.Shape, Bytes: c.Bytes, Groups: c.Groups, Reach: c.Below()})
+	}
+	return x
+}
+
+// Restore returns a sampler that can be checked, but has no chains.
+func (x *Portable) Restore(ctx context.Context, call purejob.Call) (*Sampler, error) {
+	b, err := x.restore(ctx, call)
+	if err != nil {
+		return nil, err
+	}
+	if !x.Unplanned {
+		b.Plan, err = plan.Decide(b.given, b.facts)
+	}
+	return b.Sampler, err
+}
+
+// sessionsPerThread is the most that a thread of the audit or of a fit has open. Each has a copy of the data.
+const sessionsPerThread = 4
+
+// restore returns a builder in the state after deriveFacts.
+func (x *Portable) restore(ctx context.Context, call purejob.Call) (*builder, error) {
+	m, err := x.model()
+	if err != nil {
+		return nil, err
+	}
+	cfg := x.Config
+	cfg.Context = ctx
+	b := &builder{
+		Sampler: &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg},
+		facts:   x.Facts,
+	}
+	if b.base, err = b.withSufficientStatistics(b.Bundle); err != nil {
+		return nil, err
+	}
+	peak, _ := compiled.PeakBytes(b.base.LogDensity.Body)
+	session := int64(min(peak, 1<<50)) + int64(bytesOf(b.base.Read))
+	if b.threads, err = call.Threads(sessionsPerThread * session); err != nil {
+		return nil, err
+	}
+	b.inChains = sync.OnceValues(b.arrangeRows)
+	if x.Unplanned {
+		b.setPosterior(b.separatePosterior)
+	} else {
+		b.offerPosterior()
+	}
+	return b, nil
+}
+
+// model returns a model that has data, but no function to trace.
+func (x *Portable) model() (_ Model, err error) {
+	if x.Bundle == nil || x.Bundle.LogDensity == nil || x.Config.Seed == nil {
+		return Model{}, errors.New("the job has no log density or no seed")
+	}
+	for _, c := range x.Columns {
+		isNegative := func(n int) bool { return n < 0 }
+		if slices.ContainsFunc(c.Shape, isNegative) || len(c.Bytes) != engine.SizeOf(c.Param()) {
+			return Model{}, fmt.Errorf("data %q: %d bytes for %s of shape %v", c.Name, len(c.Bytes), c.DType, c.Shape)
+		}
+	}
+	m := &model.Model{Name: x.Bundle.Manifest.Model, Float: tensor.ParseDType(x.Bundle.Manifest.Float)}
+	if x.Mixed {
+		if m, err = m.Mixed(); err != nil {
+			return Model{}, err
+		}
+	}
+	m.Columns = x.Columns
+	return Model{Model: m, restoredFrom: x}, nil
+}
+
+// WithoutJacobians returns the model's bundle without the Jacobians of its constraints.
+func (m Model) WithoutJacobians(options model.Options) (*model.Bundle, error) {
+	if x := m.restoredFrom; x != nil {
+		return new(*x.WithoutJacobians), nil
+	}
+	options.NoJacobians = true
+	options.Chains = true
+	return model.Compile(m.Model, options)
+}

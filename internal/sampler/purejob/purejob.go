@@ -1,0 +1,82 @@
+// Package purejob describes a pure function that a cluster's worker computes for a submitter of the same version, such as
+// the fit of a transport map.
+//
+// To the coordinator, a job is a run of one chain with one block, whose end state is the result (manifest.go). It is
+// therefore signed, owned, leased, repeated, replicated, limited and stopped as any run is. Its arguments and its result
+// are plain Go values (encode.go). See ADR 0093.
+package purejob
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Kind names a function.
+type Kind string
+
+// The kinds.
+const (
+	Audit    Kind = "audit"  // the search for modes of a run that tries no transport map
+	Fit      Kind = "fit"    // that search, and the attempts to fit a map
+	BlockMap Kind = "map"    // the first of those attempts, on the assumption that there is one optimum
+	Checks   Kind = "checks" // those that follow sampling
+)
+
+// Phase says what a job of this kind is doing.
+func (k Kind) Phase() string {
+	switch k {
+	case Audit:
+		return "searching for modes"
+	case Fit, BlockMap:
+		return "fitting a transport map"
+	case Checks:
+		return "checking priors and tails"
+	}
+	return "computing"
+}
+
+// Spec is a job to submit.
+type Spec struct {
+	Kind Kind
+	Args any // a pointer
+	// Companion, unless it is "", is a function of the same arguments that computes a part of this one. It becomes a second
+	// job if another worker is idle.
+	Companion Kind
+	// Limit is the working time after which the job is stopped; 0 for none.
+	Limit time.Duration
+}
+
+// A Runner has workers compute jobs.
+type Runner interface {
+	// Run decodes a job's result into a pointer, and returns the job's working time. The error is one of those below, or
+	// the cause of ctx.
+	Run(ctx context.Context, s Spec, result any) (time.Duration, error)
+}
+
+// The ways in which a job ends without a result.
+var (
+	// ErrDeclined leaves the work to the caller, who gets the same result.
+	ErrDeclined  = errors.New("the cluster did not compute the job")
+	ErrStopped   = errors.New("stopped on the cluster")
+	ErrTimeLimit = errors.New("the time limit was reached")
+)
+
+// Call is a job on its worker.
+type Call struct {
+	Kind Kind
+	Args Encoded
+	// Threads reserves memory for as many threads as have idle cores and fit, and returns their number. It fails if not
+	// even one fits.
+	Threads func(bytesEach int64) (int, error)
+	// Companion waits for the result of Spec.Companion. It fails if no worker is computing that, and is nil if there is no
+	// such job.
+	Companion func(ctx context.Context, result any) error
+	// Downloads holds the files of runs that clients have pulled.
+	Downloads transport.Objects
+}
+
+// Func computes a job, and returns a pointer to its result.
+type Func func(context.Context, Call) (any, error)
