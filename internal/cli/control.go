@@ -23,6 +23,10 @@ func (c *command) stop() *cobra.Command {
 				return err
 			}
 			s, err := conn.Status(ctx, r.Run)
+			if err != nil && transport.KindOf(err) == transport.NotFound { // as a job is, at once
+				c.note(fmt.Sprintf("%s is stopped, and its submitter has removed it", r.Run))
+				return nil
+			}
 			if err != nil {
 				return err
 			}

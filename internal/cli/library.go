@@ -59,7 +59,7 @@ func (k Cluster) Sample(ctx context.Context, cfg plan.Config, m prepared.Model) 
 		if err != nil {
 			return err
 		}
-		if err := conn.Pull(ctx, id, nil, cfg.Dir); err != nil {
+		if err := cluster.pull(ctx, conn, id, cfg.Dir); err != nil {
 			return err
 		}
 		downloaded = planned

@@ -42,7 +42,7 @@ func Compute(ctx context.Context, call purejob.Call) (any, error) {
 
 // Origin lets a cluster check a run that was downloaded from it. files is from client.Download, and notice may be nil.
 func Origin(conn *client.Client, run transport.RunID, files []transport.File, notice func(string)) *fitted.Origin {
-	jobs := &jobRunner{conn: conn, name: "checks-" + string(run), terms: prepared.DefaultClusterOptions(), notice: notice}
+	jobs := &jobRunner{conn: conn, name: client.ChecksPrefix + string(run), terms: prepared.DefaultClusterOptions(), notice: notice}
 	return &fitted.Origin{Jobs: jobs, Files: files}
 }
 

@@ -345,7 +345,9 @@ func TestWhichClustersTakeJobs(t *testing.T) {
 		var term uint64
 		c.machine.View(func(m *coordinator.Machine) { term = m.Term() })
 		c.depose()
-		must(c.machine.Propose(t.Context(), &coordinator.Tick{Term: term, Total: uint64((25 * time.Hour).Milliseconds())}))
+		for second := range uint64(25 * 3600) {
+			must(c.machine.Propose(t.Context(), &coordinator.Tick{Term: term, Total: 1000 * second}))
+		}
 		c.lead()
 		if time.Sleep(2 * time.Minute); c.stored() > 0 {
 			t.Error("an abandoned job is still there after a day")

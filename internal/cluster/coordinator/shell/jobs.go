@@ -16,6 +16,9 @@ import (
 // jobRetention is how long an ended job is kept if its submitter does not remove it. A laptop may sleep through a night.
 const jobRetention = 24 * time.Hour
 
+// jobNotice is for a user who takes a job for a run.
+const jobNotice = "it is a job that prepares or checks a run, and has no draws; drey ls lists the runs"
+
 func (s *submission) isJob() bool { return purejob.KindOf(s.manifest) != "" }
 
 // isJob reports whether a run exists and is a job.
@@ -38,7 +41,7 @@ func (b *catalog) refuseForJob(ctx context.Context, m transport.Sealed) error {
 	if run == "" || !b.isJob(ctx, run) {
 		return nil
 	}
-	return transport.Errorf(transport.Invalid, "", "%s is a job that prepares or checks a run, and has no draws: drey ls lists the runs", run)
+	return transport.Errorf(transport.Invalid, "", "%s: %s", run, jobNotice)
 }
 
 // jobResult answers transport.JobResult.

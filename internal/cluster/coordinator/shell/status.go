@@ -88,6 +88,9 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 	case coordinator.Stopped:
 		notice = stoppedNotice(s.manifest, &state, &p)
 	}
+	if s.isJob() && p.Status != coordinator.Running {
+		notice = jobNotice
+	}
 	took := seconds(p.Times)
 	out := &transport.RunStatus{
 		Run: run, Name: s.submit.Name, State: progressState(p), Error: state.Reason, Notice: notice, Window: min(p.Least, p.Warmup), Windows: p.Warmup,

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -21,7 +20,7 @@ func stoppedNotice(m *transport.Manifest, state *coordinator.RunState, p *coordi
 	if p.Over > 0 {
 		parts = append(parts, "stopped after "+spanMillis(p.Over)+", the time that it was allowed")
 	}
-	if p.Draws == 0 && purejob.KindOf(m) == "" {
+	if p.Draws == 0 {
 		var none []uint32
 		for i, pack := range state.Packs {
 			if pack.Blocks > p.Warmup {
