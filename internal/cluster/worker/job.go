@@ -4,6 +4,7 @@ package worker
 // failure, the pack's next lease repeats it with the same bits.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"runtime"
@@ -87,33 +88,36 @@ func (w *worker) callOnSlot(ctx context.Context, r *run, call purejob.Call) (any
 		return nil, err
 	}
 	w.logError(nil, w.slots.clear(slot)) // the job may need the memory of its sessions
+	release := sync.OnceFunc(func() { w.slots.release(slot, r) })
+	defer release()
 	ctx, cancel := context.WithCancelCause(ctx)
-	var watcher sync.WaitGroup
-	defer watcher.Wait()
 	defer cancel(nil)
-	watcher.Go(func() {
-		release := sync.OnceFunc(func() { w.slots.release(slot, r) })
-		defer release()
-		held := true
-		for concurrent.Sleep(ctx, jobPoll) == nil {
-			if w.halted.Load() {
-				cancel(errStopped)
-			}
-			if held && w.slots.shouldPreempt(slot, r) {
-				release()
-				held = false
-			}
-		}
-	})
 	var result any
-	err = concurrent.Guard(func() (err error) {
-		result, err = w.cfg.Compute(ctx, call)
-		return err
-	})
-	if ctx.Err() != nil { // an interrupted check has a result, which says that it was not made
-		return nil, context.Cause(ctx)
+	var failure error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		failure = concurrent.Guard(func() (err error) {
+			result, err = w.cfg.Compute(ctx, call)
+			return err
+		})
+	}()
+	for held := true; waitFor(ctx, done, jobPoll); {
+		select {
+		case <-done:
+			return result, cmp.Or(context.Cause(ctx), failure) // an interrupted check has a result too
+		default:
+		}
+		if w.halted.Load() {
+			cancel(errStopped)
+		}
+		if held && w.slots.shouldPreempt(slot, r) {
+			release()
+			held = false
+		}
 	}
-	return result, err
+	w.abandoned(done, false) // it may be in an evaluation that nothing interrupts
+	return nil, context.Cause(ctx)
 }
 
 // reserveThreads implements purejob.Call.Threads. Further threads take at most half of the memory that is left.

@@ -191,7 +191,11 @@ func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 		return nil, err
 	}
 	w := watchdog.New(watchdog.Config{
-		LogDensity: run.LogDensity, Constrain: run.Constrain, Timeout: timeout, Halted: func() bool { return b.given.Context.Err() != nil },
+		LogDensity: run.LogDensity,
+		Constrain:  run.Constrain,
+		Files:      b.Model.sources(),
+		Timeout:    timeout,
+		Halted:     func() bool { return b.given.Context.Err() != nil },
 	})
 	w.Hold()
 	return w.Engine(wasm.Engine{}), nil

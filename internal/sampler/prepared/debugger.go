@@ -1,6 +1,8 @@
 package prepared
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -21,4 +23,17 @@ type Debugger interface {
 	// are empty if there is none. generated says whether the generated quantities run too.
 	Watch(m *model.Manifest, generated bool) (
 		f *tensor.Func, read func([]*tensor.Array) (printed []string, place, text string), err error)
+}
+
+// sources returns the names of the model's source files, as in job.Job.
+func (m Model) sources() []string {
+	switch {
+	case m.restoredFrom != nil:
+		return m.restoredFrom.Sources
+	case m.Debugger == nil:
+		return nil
+	}
+	files := slices.Clone(m.Debugger.Files())
+	files[0] = m.File.Source
+	return files
 }

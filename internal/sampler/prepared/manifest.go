@@ -57,10 +57,7 @@ func (p *Sampler) Job() *job.Job {
 	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
 		j.Starts = p.Starts[:1]
 	}
-	if d := p.Model.Debugger; d != nil {
-		j.Sources = d.Files()
-		j.Sources[0] = p.Model.File.Source
-	}
+	j.Sources = p.Model.sources()
 	return j
 }
 

@@ -28,6 +28,7 @@ type Portable struct {
 	Columns   []model.Column
 	Mixed     bool
 	Positions [][]float64 // the user's initial values, unconstrained
+	Sources   []string    // as in job.Job
 	// WithoutJacobians is the result of Model.WithoutJacobians, if the job needs it.
 	WithoutJacobians *model.Bundle
 }
@@ -63,6 +64,7 @@ func (b *builder) portable() *Portable {
 		Bundle:    b.Bundle,
 		Mixed:     b.Model.Precision() == model.Mixed,
 		Positions: positions,
+		Sources:   b.Model.sources(),
 	}
 	x.Config.Began = time.Time{}
 	x.Config.Workers = b.given.Threads() // the plan must not see the worker's

@@ -199,10 +199,10 @@ func (b *builder) measure() error {
 	}
 	err := chain.Guard(measurements[b.Next])
 	switch cause := context.Cause(b.given.Context); {
+	case cause == purejob.ErrTimeLimit && (b.spoiltByInterrupt() || b.openLoop != nil):
+		return b.outOfTime()
 	case cause == nil || !b.spoiltByInterrupt():
 		return err
-	case cause == purejob.ErrTimeLimit:
-		return b.outOfTime()
 	default:
 		return fmt.Errorf("interrupted: %w", cause)
 	}
