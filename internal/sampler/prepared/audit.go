@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -64,11 +63,8 @@ func (b *builder) searchModes() error {
 	if announce != nil {
 		announce()
 	}
-	if !concurrent.Recording() {
-		b.speculate()
-	} else if b.assumingOneOptimum() != nil {
-		defer concurrent.StageAside("audit")()
-	}
+	defer b.recordBeside()()
+	b.speculate()
 	b.recordAudit(b.runAudit)
 	if b.facts.Audit.Modes != plan.OneOptimum {
 		b.endSpeculation()

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
@@ -38,7 +39,7 @@ func (b *builder) assumingOneOptimum() *builder {
 
 // speculate starts the attempt in this process, if it has threads to spare.
 func (b *builder) speculate() {
-	if b.speculation != nil || b.allThreads() < minSpeculativeThreads {
+	if b.speculation != nil || b.allThreads() < minSpeculativeThreads || concurrent.Recording() {
 		return
 	}
 	ahead := b.assumingOneOptimum()
@@ -65,6 +66,20 @@ func (b *builder) speculate() {
 			cancel()
 			<-done
 		},
+	}
+}
+
+// recordBeside tells a recorder of the task graph that the audit, which lasts until end, has the attempt beside it.
+func (b *builder) recordBeside() (end func()) {
+	if !concurrent.Recording() || b.assumingOneOptimum() == nil {
+		return func() {}
+	}
+	endAside := concurrent.StageAside("audit")
+	return func() {
+		endAside()
+		if b.facts.Audit.Modes != plan.OneOptimum { // an empty stage takes the place of the discarded attempt
+			concurrent.Stage("audit")()
+		}
 	}
 }
 
