@@ -290,9 +290,9 @@ bench-suite: ## a suite of benchmarks, resumed where it stopped: SUITE=posterior
 	bench/.venv/bin/python -m unittest -q bench.runner.tests.test_runner && go build -buildvcs=false -o bin/ ./cmd/drey ./bench/cmd/slowworker
 	bench/.venv/bin/python -m bench.runner $(SUITE) $(FLAGS)
 
-bench-scaling: ## one slow model on many cores, against 6c5d99cf: sequential gradients, an emulated cluster, and CPU time
-	$(MAKE) bench-suite SUITE='sequential emulated auto' FLAGS='--earlier 6c5d99cf $(FLAGS)'
-	bench/.venv/bin/python -m bench.runner coordinator
+bench-scaling: ## the critical path from submission to summary, on 128 emulated cores and on 8; FLAGS=--publish updates the manual
+	go build -buildvcs=false -o bin/ ./bench/cmd/criticalpath
+	python3 -B -m bench.scaling.critical_path $(FLAGS)
 
 bench-structured: ## transport maps on slow and large models, against 6c5d99cf and peers; takes days, and resumes; POSTERIORDB=DIR names a clone
 	$(MAKE) bench-suite SUITE='slow structured slow-held-out slow-peers slow-tails posteriordb slow-x10' FLAGS='--earlier 6c5d99cf --seeds 3 $(FLAGS)'

@@ -1,0 +1,183 @@
+"""Measures the critical path from submission to summary, on 4 × 32 emulated cores and on 8. Recorded runs are kept."""
+
+import argparse
+import hashlib
+import json
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from random import Random
+from statistics import geometric_mean, median
+
+from bench.runner import records
+from bench.runner.markdown import figure, table
+from bench.runner.records import TARGET_ESS, BenchError, Record, Result
+from bench.scaling.hierarchical import LARGE, MODELS, SEED
+
+ROOT = Path(__file__).resolve().parents[2]
+PUBLISHED = ROOT / "bench" / "scaling" / "records.jsonl"
+PAGE = ROOT / "docs" / "benchmarks.md"
+MARKED = re.compile(r"(<!-- critical path -->\n).*?(<!-- end of critical path -->)", re.S)
+SUITE = "critical-path"
+
+# The flags of bench/cmd/criticalpath, and those of drey run.
+SETUPS = {
+    "cluster": (["-workers=4", "-cores=32", "-cluster"], ["--chains=auto"]),
+    "auto": (["-cores=8"], ["--chains=auto"]),
+    "default": (["-cores=8"], []),
+}
+GRADIENTS, SECONDS, SLOW_SECONDS = range(3)  # the measures of a path
+STAGES = {
+    "tracing and compiling": ("planning", "compiling"),
+    "audit and fit": ("audit", "fit"),
+    "warmup and sampling": ("lockstep driver", "lockstep rounds", "warmup", "sampling"),
+    "coordinator and storage": ("storage",),
+    "checks and summary": ("checks", "summary"),
+}
+
+Runs = dict[str, dict[str, list[Result]]]  # by model and setup, one for each seed
+
+
+def converged(run: Result) -> bool:
+    """Many short chains need drey's own test of R-hat."""
+    return run["ESS"] >= TARGET_ESS and not any("rhat" in re.sub("[-_]", "", kind) for kind in run["Warnings"])
+
+
+def share(runs: Iterable[Result]) -> str:
+    verdicts = [converged(run) for run in runs]
+    return f"{sum(verdicts)} of {len(verdicts)}"
+
+
+def in_stages(run: Result, stages: Iterable[str], measure: int = SECONDS) -> float:
+    return float(sum(run["Stages"][stage][measure] for stage in stages if stage in run["Stages"]))
+
+
+def length(runs: list[Result], measure: int, without: tuple[str, ...] = ()) -> float:
+    return float(median(run["Path"][measure] - in_stages(run, without, measure) for run in runs))
+
+
+def ratio(setups: dict[str, list[Result]], measure: int, without: tuple[str, ...] = ()) -> float:
+    """Divides the cluster's path by the shortest on 8 cores. Setups that always converged have precedence."""
+    laptop = [runs for name, runs in setups.items() if name != "cluster"]
+    laptop = [runs for runs in laptop if all(map(converged, runs))] or laptop
+    return length(setups["cluster"], measure, without) / min(length(runs, measure, without) for runs in laptop)
+
+
+def headline(runs: Runs) -> Iterator[tuple[str, str]]:
+    if models := [setups for name, setups in runs.items() if name != LARGE]:
+        cluster = [run for setups in models for run in setups["cluster"]]
+        wide = [run["Path"][GRADIENTS] for run in cluster]
+        narrow = [run["Path"][GRADIENTS] for setups in models for run in setups["auto"]]
+        yield "4 × 32 cores: runs that converged", share(cluster)
+        yield "sequential gradients of the worst", figure(max(wide))
+        yield "their geometric mean", figure(geometric_mean(wide))
+        for name, measure, without in (
+            ("seconds, over those of the best on 8 cores", SECONDS, ()),
+            ("the same without the coordinator and storage", SECONDS, ("storage",)),
+            ("the same with them, if a gradient takes 5 ms", SLOW_SECONDS, ()),
+        ):
+            ratios = [ratio(setups, measure, without) for setups in models]
+            yield name, f"{min(ratios):.2f} to {max(ratios):.2f}"
+        yield "8 cores, `--chains auto`: sequential gradients, geometric mean", figure(geometric_mean(narrow))
+    if LARGE in runs:
+        large = runs[LARGE]["cluster"]
+        seconds = median(in_stages(run, ("audit", "fit", "lockstep driver")) for run in large)
+        yield "1,810 parameters: seconds of the audit, the fit and the warmup's arithmetic", figure(seconds)
+
+
+def comparison(name: str, setups: dict[str, list[Result]]) -> list[str]:
+    cluster = setups["cluster"]
+    return [
+        name,
+        ", ".join(sorted({f"{run['Chains']} × `{run['Kernel']}`" for run in cluster})),
+        " / ".join(share(setups[setup]) for setup in SETUPS),
+        " / ".join(figure(length(setups[setup], GRADIENTS)) for setup in SETUPS),
+        " / ".join(figure(length(setups[setup], SECONDS)) for setup in SETUPS),
+        f"{ratio(setups, SECONDS):.2f}",
+        f"{ratio(setups, SLOW_SECONDS):.2f}",
+    ]
+
+
+def breakdown(name: str, cluster: list[Result]) -> list[str]:
+    seconds = [median(in_stages(run, stages) for run in cluster) for stages in STAGES.values()]
+    submitter = max(run["SubmitterGradients"] for run in cluster)
+    return [name, *(f"{s:.2f}" for s in seconds), f"{submitter:,}"]
+
+
+def tables(shown: list[Record]) -> str:
+    runs: Runs = {}
+    for record in shown:
+        runs.setdefault(record.case, {}).setdefault(record.settings["setup"], []).append(record.result)
+    if not runs:
+        return "`make bench-scaling` prints the tables."
+    columns = ["model", "the cluster's chains", "converged", "sequential gradients", "seconds", "ratio", "at 5 ms"]
+    stages = [breakdown(name, setups["cluster"]) for name, setups in runs.items()]
+    parts = [
+        table(["critical path", "emulated"], headline(runs)),
+        "Medians over the seeds, as cluster / `--chains auto` on 8 cores / the default on 8 cores:",
+        table(columns, [comparison(name, setups) for name, setups in runs.items()]),
+        "The cluster's seconds by stage:",
+        table(["model", *STAGES, "the submitter's gradients"], stages),
+        f"CPU: {shown[0].machine}.",
+    ]
+    return "\n\n".join(parts)
+
+
+def page(shown: list[Record]) -> str:
+    return MARKED.sub(lambda m: f"{m[1]}\n{tables(shown)}\n\n{m[2]}", PAGE.read_text())
+
+
+def sample(tool: Path, case: str, setup: str, seed: int) -> Result:
+    cores, flags = SETUPS[setup]
+    with tempfile.TemporaryDirectory() as folder:
+        model = MODELS[case](Random(SEED), Path(folder))
+        output = subprocess.check_output([tool.resolve(), "-json", *cores, *model, *flags, f"--seed={seed}"])
+    run: Result = json.loads(output, parse_float=lambda text: records.rounded(float(text)))
+    return run | {"Warnings": [warning["kind"] for warning in run["Warnings"] or []]}
+
+
+def measure_all(args: argparse.Namespace) -> Iterator[Record]:
+    cpu = re.search(r"^model name\s*: (.*)", Path("/proc/cpuinfo").read_text(), re.M)
+    machine = cpu[1] if cpu else "unknown"
+    version = hashlib.sha256(args.tool.read_bytes()).hexdigest()[:12]
+    known = {record.key: record for record in records.load(args.records)}
+    for case in args.cases:
+        for setup in SETUPS:
+            seeds = 1 if case == LARGE or setup == "default" else args.seeds  # those runs cost the most
+            for seed in range(1, seeds + 1):
+                record = Record(SUITE, case, "drey", {"setup": setup}, seed, machine, version, {})
+                if record.key not in known:
+                    record.result.update(sample(args.tool, case, setup, seed))
+                    records.append(args.records, record)
+                    print(case, setup, seed, record.result["Path"], *record.result["Warnings"], file=sys.stderr)
+                yield known.get(record.key, record)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="python3 -m bench.scaling.critical_path", description=__doc__)
+    add = parser.add_argument
+    add("--cases", nargs="+", choices=MODELS, default=list(MODELS))
+    add("--seeds", type=int, default=3, help="their number (default: %(default)s)")
+    add("--tool", type=Path, default=ROOT / "bin" / "criticalpath", help="(default: bin/criticalpath)")
+    add("--records", type=Path, default=ROOT / "bench" / "out" / "critical-path.jsonl")
+    add("--publish", action="store_true", help="write the records and their tables into the manual")
+    args = parser.parse_args()
+    if args.seeds < 1:
+        parser.error("--seeds must be at least 1")
+    shown = list(measure_all(args))
+    print(tables(shown))
+    if args.publish:
+        PAGE.write_text(page(shown))
+        PUBLISHED.write_text("".join(record.line() for record in shown))
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except (BenchError, OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"bench: {error}")
+    except KeyboardInterrupt:
+        sys.exit("bench: interrupted; the same command resumes")
