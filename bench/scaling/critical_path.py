@@ -14,7 +14,7 @@ from statistics import geometric_mean, median
 
 from bench.runner import records
 from bench.runner.markdown import figure, table
-from bench.runner.records import TARGET_ESS, BenchError, Record, Result
+from bench.runner.records import BenchError, Record, Result
 from bench.scaling.hierarchical import LARGE, MODELS, SEED
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -42,8 +42,8 @@ Runs = dict[str, dict[str, list[Result]]]  # by model and setup, one for each se
 
 
 def converged(run: Result) -> bool:
-    """Many short chains need drey's own test of R-hat."""
-    return run["ESS"] >= TARGET_ESS and not any("rhat" in re.sub("[-_]", "", kind) for kind in run["Warnings"])
+    """Many short chains need drey's own tests."""
+    return not {"ess", "r_hat"} & set(run["Warnings"])
 
 
 def share(runs: Iterable[Result]) -> str:

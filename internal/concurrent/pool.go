@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,20 +17,54 @@ const Grain = 200 * time.Microsecond
 // the threads. No goroutine outlasts the work, so a Pool needs no closing. A nil Pool has one thread.
 type Pool struct {
 	threads int
+	sites   sync.Map // of *Site, by the address of the body
 
 	mu   sync.Mutex // guards the fields below, and those of the loops
 	idle int
-	open []*loop                // those with tasks to start, the oldest first
-	took map[Site]time.Duration // by a task of the latest loop
+	open []*loop // those with tasks to start, the oldest first
 }
 
-// A Site identifies a loop in the source code. Its last duration predicts the next.
-type Site uintptr
+// A Site is a loop in the source code. The durations of its recent tasks predict the next.
+type Site struct{ took atomic.Int64 }
 
-// SiteOf returns the site of a loop's body, which is a function.
-func SiteOf(body any) Site { return Site(reflect.ValueOf(body).Pointer()) }
+// Site returns that of a loop's body, which is a function. It is nil if p is.
+func (p *Pool) Site(body any) *Site {
+	if p == nil {
+		return nil
+	}
+	address := reflect.ValueOf(body).Pointer()
+	site, known := p.sites.Load(address)
+	if !known {
+		first := &Site{}
+		first.took.Store(int64(Grain))
+		site, _ = p.sites.LoadOrStore(address, first)
+	}
+	return site.(*Site)
+}
+
+// WorthSharing reports whether n tasks should go to several threads.
+func (s *Site) WorthSharing(n int) bool {
+	return s != nil && n > 1 && (recorder != nil || s.took.Load()*int64(n-1) >= int64(Grain))
+}
+
+// epoch lets Time read only the monotonic clock.
+var epoch = time.Now()
+
+// Time runs one of the site's tasks.
+func (s *Site) Time(task func()) {
+	if s == nil {
+		task()
+		return
+	}
+	began := time.Since(epoch)
+	task()
+	// The estimate falls slowly: a task that was cancelled or had nothing to do must not make a long one run alone.
+	before := s.took.Load()
+	s.took.Store(max(int64(time.Since(epoch)-began), before-before/8))
+}
 
 type loop struct {
+	site             *Site
 	task             func(int)
 	next, n, running int
 	joined           chan struct{} // not nil once the owner waits for it
@@ -44,7 +79,7 @@ func NewPool(threads int) *Pool {
 	if threads < 2 {
 		return nil
 	}
-	return &Pool{threads: threads, idle: threads - 1, took: map[Site]time.Duration{}}
+	return &Pool{threads: threads, idle: threads - 1}
 }
 
 // Idle returns the number of threads that have no work at the moment.
@@ -58,7 +93,7 @@ func (p *Pool) Idle() int {
 }
 
 // For calls task for each i in [0, n), and waits for all. Calls start in the order of i. If one panics, so does For.
-func (p *Pool) For(n int, task func(i int)) { p.ForAt(SiteOf(task), n, task) }
+func (p *Pool) For(n int, task func(i int)) { p.ForAt(p.Site(task), n, task) }
 
 // Ranges is For for iterations that are too short to be tasks. It divides [0, n) into ranges, whose bounds must not
 // affect the result.
@@ -68,43 +103,31 @@ func (p *Pool) Ranges(n int, task func(from, to int)) {
 	if p != nil {
 		parts = max(1, min(p.threads, n/shortest))
 	}
-	p.ForAt(SiteOf(task), parts, func(i int) { task(i*n/parts, (i+1)*n/parts) })
+	p.ForAt(p.Site(task), parts, func(i int) { task(i*n/parts, (i+1)*n/parts) })
 }
 
 // ForAt is For for a task that wraps the bodies of different loops.
-func (p *Pool) ForAt(site Site, n int, task func(i int)) {
+func (p *Pool) ForAt(site *Site, n int, task func(i int)) {
+	next := 0
+	for ; next < n && !site.WorthSharing(n-next); next++ {
+		site.Time(func() { task(next) })
+	}
 	switch {
-	case p == nil || n < 2:
-		for i := range n {
-			task(i)
-		}
+	case next >= n:
 	case recorder != nil:
 		recorder.Loop(true, n, task)
 	default:
-		p.fork(site, &loop{task: task, n: n})
+		p.fork(&loop{site: site, task: task, next: next, n: n})
 	}
 }
 
-// fork runs a loop's tasks, and shares them as soon as the rest seems worth it.
-func (p *Pool) fork(site Site, l *loop) {
-	began := time.Now()
+// fork runs a loop's remaining tasks, with the help of other threads.
+func (p *Pool) fork(l *loop) {
 	p.mu.Lock()
-	each, known := p.took[site]
-	shared := false
+	p.open = append(p.open, l)
+	p.wake(l.n - l.next - 1)
 	for l.next < l.n {
-		others := l.n - l.next - 1
-		if !shared && (!known || each*time.Duration(others) >= Grain) {
-			shared = true
-			p.open = append(p.open, l)
-			p.wake(others)
-		}
-		first := l.next == 0
 		p.runNext(l)
-		if first || !shared {
-			each = time.Since(began)
-			began = began.Add(each)
-			p.took[site] = each
-		}
 	}
 	if l.running > 0 { // lend this thread until the last task hands over its own
 		l.joined = make(chan struct{})
@@ -159,5 +182,5 @@ func (p *Pool) runNext(l *loop) {
 			l.panicked = r
 		}
 	}()
-	l.task(i)
+	l.site.Time(func() { l.task(i) })
 }

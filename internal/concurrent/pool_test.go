@@ -41,9 +41,12 @@ func TestPoolKeepsBriefLoops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const brief, long = concurrent.Grain / 10, concurrent.Grain
 		p := concurrent.NewPool(4)
-		for i, c := range []struct{ each, want time.Duration }{{brief, brief}, {brief, 4 * brief}, {long, 2 * long}, {long, long}} {
+		for i, c := range []struct {
+			n          int
+			each, want time.Duration
+		}{{40, brief, 10 * brief}, {4, brief, 4 * brief}, {4, long, 2 * long}, {4, long, long}} {
 			began := time.Now()
-			p.For(4, func(int) { time.Sleep(c.each) })
+			p.For(c.n, func(int) { time.Sleep(c.each) })
 			if took := time.Since(began); took != c.want {
 				t.Errorf("loop %d took %v, want %v", i, took, c.want)
 			}

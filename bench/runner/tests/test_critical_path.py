@@ -7,8 +7,8 @@ from bench.scaling import critical_path
 from bench.scaling.critical_path import SECONDS, ratio
 
 
-def run(seconds, ess=500, warnings=()):
-    return {"Path": [0, seconds, 0], "Stages": {"storage": [0, 1, 0]}, "ESS": ess, "Warnings": warnings}
+def run(seconds, warnings=()):
+    return {"Path": [0, seconds, 0], "Stages": {"storage": [0, 1, 0]}, "Warnings": warnings}
 
 
 class CriticalPath(unittest.TestCase):
@@ -21,5 +21,5 @@ class CriticalPath(unittest.TestCase):
         setups = {"cluster": [run(2), run(3), run(9)], "auto": [run(2)], "default": [run(6)]}
         self.assertEqual(ratio(setups, SECONDS), 1.5)
         self.assertEqual(ratio(setups, SECONDS, ("storage",)), 2)
-        for unconverged in run(2, ess=399), run(2, warnings=["r_hat"]):
+        for unconverged in run(2, warnings=["ess"]), run(2, warnings=["r_hat"]):
             self.assertEqual(ratio(setups | {"auto": [unconverged]}, SECONDS), 0.5)

@@ -94,10 +94,10 @@ func Both[P threaded[P], A, B any](p P, first func(P) A, second func(P) B) (a A,
 // inOrder yields the results of tasks until they have taken total gradients. width says how many may run ahead.
 func inOrder[P threaded[P], T any](p P, n, total int, width func() int, task func(P, int) T, yield func(int, T) bool) {
 	d := p.Evaluator()
-	began := d.Count
+	began, site := d.Count, d.Pool.Site(task)
 	var ahead []speculation[T]
 	for i := 0; i < n && d.Count-began < total; i++ {
-		if len(ahead) == 0 && d.Pool != nil && d.Err == nil {
+		if len(ahead) == 0 && site.WorthSharing(n-i) && d.Err == nil {
 			ahead = speculate(p, i, min(n-i, width()), min(d.Left(), total-(d.Count-began)), task)
 		}
 		var result T
@@ -106,7 +106,8 @@ func inOrder[P threaded[P], T any](p P, n, total int, width func() int, task fun
 			d.Count += ahead[0].gradients
 			ahead = ahead[1:]
 		} else { // it must fail at the same gradient as with one thread
-			result, ahead = task(p, i), nil
+			site.Time(func() { result = task(p, i) })
+			ahead = nil
 		}
 		if !yield(i, result) {
 			return
@@ -141,7 +142,7 @@ func speculate[P threaded[P], T any](p P, first, n, enough int, task func(P, int
 	var mu sync.Mutex // guards the variables below
 	out := make([]speculation[T], n)
 	settled, spent := 0, 0 // the tasks before the first unfinished one, and their gradients
-	d.Pool.ForAt(concurrent.SiteOf(task), n, func(i int) {
+	d.Pool.ForAt(d.Pool.Site(task), n, func(i int) {
 		if ctx.Err() != nil {
 			return
 		}

@@ -15,8 +15,8 @@ import (
 func TestParallelChargesUsedIterations(t *testing.T) {
 	run, s := testmodels.Funnel()
 	p := testmodels.Problem(t, run, s)
-	p.AddThreads(3)
 	for _, n := range []int{0, 1, 2, 50} {
+		p.AddThreads(3) // a new pool does not know that the loop is brief
 		before := p.Count
 		for i, d := range marginal.Parallel(p, n, func(p *marginal.Problem, _ int) *marginal.Density {
 			p.At([]float64{0, 0}, p.Z)
@@ -77,8 +77,8 @@ func TestParallelStopsAtBudget(t *testing.T) {
 	const iterations, each = 5, 3
 	run, s := testmodels.Funnel()
 	p := testmodels.Problem(t, run, s)
-	p.AddThreads(2)
 	for budget := range iterations*each + 1 {
+		p.AddThreads(2)
 		p.Count, p.Budget, p.Err = 0, budget, nil
 		succeeded := 0
 		for _, n := range marginal.Parallel(p, iterations, func(p *marginal.Problem, _ int) (n int) {
