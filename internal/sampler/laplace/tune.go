@@ -26,6 +26,8 @@ const (
 	// The pilot aims at pilotAcceptance, whose longer steps are cheaper and show errors of the map sooner.
 	// By default a run has runAcceptance: storing a draw costs as much as a few steps, and runs of rejections lower the tail ESS most.
 	pilotAcceptance, runAcceptance = 0.8, 0.92
+	// Across kinks, rejections fall only as fast as the step. At 0.8, a trend with 25 Laplace changes takes 1.5 times the gradients.
+	kinkAcceptance = 0.65
 	// A posterior is as good as normal if less than normalRejection of the trajectories are rejected. Otherwise up to
 	// checkedLocals local parameters have their tails checked, at about eight gradients each.
 	normalRejection, checkedLocals = 0.02, 16
@@ -39,7 +41,7 @@ var errPoorMap = fmt.Errorf("the map needs more than %d leapfrog steps per draw"
 func (c *fitter) tune(random vec.Random) (*transportmap.Result, error) {
 	c.chains = pilot.New(c.Density, random, func(d *marginal.Density) func([]float64) pilot.State { return c.On(d).state })
 	c.chains.Step = pilot.QuarterPeriod / 2
-	c.chains.Target = min(cmp.Or(c.target, 1), pilotAcceptance)
+	c.chains.Target = min(c.acceptance(), pilotAcceptance)
 	c.chains.MaxSteps = transportmap.MaxSteps
 	points := make([][]float64, pilot.Width)
 	for i := range points {
@@ -66,6 +68,14 @@ func (c *fitter) tune(random vec.Random) (*transportmap.Result, error) {
 			return c.finish(r, false)
 		}
 	}
+}
+
+// acceptance returns the rate that the run aims at.
+func (c *fitter) acceptance() float64 {
+	if c.mode.Kinked {
+		return cmp.Or(c.target, kinkAcceptance)
+	}
+	return cmp.Or(c.target, runAcceptance)
 }
 
 func (c *fitter) rounds() int {
@@ -123,11 +133,7 @@ func (c *fitter) finish(r *pilot.Report, badCorners bool) (*transportmap.Result,
 		return nil, transportmap.ErrDivergent
 	}
 	globals := len(c.Transformed)
-	target := runAcceptance
-	if c.mode.Kinked { // rejections then fall only as fast as the step, so a shorter one doesn't pay
-		target = pilotAcceptance
-	}
-	correlation := c.chains.Shorten(1-cmp.Or(c.target, target), r.Rejection(), r.Correlation(globals, globals))
+	correlation := c.chains.Shorten(1-c.acceptance(), r.Rejection(), r.Correlation(globals, globals))
 	reached, retried := c.reachTails(r.Rejection() <= normalRejection)
 	if !reached {
 		return nil, transportmap.ErrPoorTails

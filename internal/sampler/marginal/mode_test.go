@@ -77,7 +77,8 @@ func TestBetaEffectsAreIntegratedOut(t *testing.T) {
 				c.Factor("k", dist.BetaBinomial(a, b, 45).LogProb(tensor.Lift(counts)).Sum())
 				return
 			}
-			rates := c.Plate("i", len(counts)).Sample("p", dist.Beta(a, b))
+			rates := c.Plate("i", len(counts)).Sample("p", dist.Uniform(0, 1))
+			c.Factor("prior", dist.Beta(a, b).LogProb(rates).Sum()) // as in a Stan program
 			c.Factor("k", dist.Binomial(45, rates).LogProb(tensor.Lift(counts)).Sum())
 		})
 		s := testmodels.Must(structure.Analyse(run.Bundle, run.Columns))
