@@ -78,7 +78,8 @@ func TestBetaEffectsAreIntegratedOut(t *testing.T) {
 				return
 			}
 			rates := c.Plate("i", len(counts)).Sample("p", dist.Uniform(0, 1))
-			c.Factor("prior", dist.Beta(a, b).LogProb(rates).Sum()) // as in a Stan program
+			// Min hides the transform, as a Stan program does, so that the density takes a reference point from all rates.
+			c.Factor("prior", dist.Beta(a, b).LogProb(rates.Min(1.0)).Sum())
 			c.Factor("k", dist.Binomial(45, rates).LogProb(tensor.Lift(counts)).Sum())
 		})
 		s := testmodels.Must(structure.Analyse(run.Bundle, run.Columns))
