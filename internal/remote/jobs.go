@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
@@ -94,13 +95,15 @@ func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked
 	defer watcher.Wait()
 	defer cancel(nil)
 	var companion transport.RunID
+	var companionWorks atomic.Bool
 	if s.Companion != "" && idleWorkers(workers) > 1 {
 		if companion, err = j.submit(ctx, purejob.NewManifest(s.Companion, args, ""), workers, 0); err != nil {
 			return 0, err
 		}
 		defer func() { j.dispose(ctx, companion, j.hasEnded(ctx, companion)) }()
 		watcher.Go(func() { // a user who stops either job means both
-			if last, err := j.conn.Watch(ctx, companion, func(*transport.RunStatus) {}); err == nil && last.State == transport.Stopped {
+			last, err := j.conn.Watch(ctx, companion, func(s *transport.RunStatus) { companionWorks.Store(s.State == transport.Warming) })
+			if err == nil && last.State == transport.Stopped {
 				cancel(stopped(companion))
 			}
 		})
@@ -110,7 +113,7 @@ func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked
 		return 0, err
 	}
 	defer func() { j.dispose(ctx, id, err == nil) }()
-	if worked, err = j.await(ctx, id, s); err != nil {
+	if worked, err = j.await(ctx, id, s, &companionWorks); err != nil {
 		return worked, err
 	}
 	return worked, j.conn.JobResult(ctx, id, result)
@@ -171,11 +174,11 @@ func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers [
 }
 
 // await waits until a job has ended, and returns its working time. It fails unless there is a result.
-func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec) (worked time.Duration, err error) {
+func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec, companionWorks *atomic.Bool) (worked time.Duration, err error) {
 	ctx, withdraw := context.WithCancelCause(ctx)
 	defer withdraw(nil)
 	began := time.Now()
-	var excused time.Duration // spent waiting for workers to start
+	var excused time.Duration // spent waiting for workers to start, or for the companion to free the quota
 	last, err := j.conn.Watch(ctx, id, func(status *transport.RunStatus) {
 		worked = duration(status.Warmup + status.Sampling)
 		j.show(s.Kind, status, time.Since(began))
@@ -183,7 +186,7 @@ func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spe
 		if status.State != transport.Waiting {
 			return
 		}
-		if live, able := j.workers(ctx); able && len(live) == 0 {
+		if live, able := j.workers(ctx); (able && len(live) == 0) || companionWorks.Load() {
 			excused = unleased
 		} else if unleased-excused > jobPatience {
 			withdraw(fmt.Errorf("no worker took the job within %v", jobPatience))

@@ -51,11 +51,13 @@ type testCluster struct {
 	machine coordinator.Volatile
 	conn    *client.Client
 	coming  func() string // as in shell.Config
-	depose  func()        // ends the leader
+	limits  *coordinator.Limits
+	depose  func() // ends the leader
 }
 
 func startCluster(t *testing.T, coming func() string) *testCluster {
 	c := &testCluster{t: t, dir: t.TempDir(), bus: must(memory.New(transport.DefaultLimits())), coming: coming}
+	c.limits = &coordinator.Limits{}
 	c.conn = must(client.New(c.connect(), "client-1", nil))
 	c.lead()
 	return c
@@ -95,6 +97,7 @@ func (c *testCluster) lead() {
 		Sink:      draws,
 		Decide:    warmup.Decide,
 		Check:     job.Check,
+		Limits:    func() *coordinator.Limits { return c.limits },
 		Coming:    c.coming,
 		Log:       log,
 	})).Alone)
@@ -354,5 +357,24 @@ func TestWhichClustersTakeJobs(t *testing.T) {
 		}
 		c.addWorker("other", "v0.0.1", 1, compute)
 		expect("a worker of another version", purejob.ErrDeclined)
+	})
+}
+
+// TestQuotaOfOneCore has a job wait for its companion to end, for longer than its patience.
+func TestQuotaOfOneCore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, nil)
+		c.depose()
+		c.limits = must(coordinator.ParseLimits("1 *"))
+		c.lead()
+		finished := make(chan string, 2)
+		for _, name := range []string{"a", "b"} {
+			c.addWorker(name, build.Drey(), 1, slowJob(name, finished))
+		}
+		began := time.Now()
+		_, err := c.runner().Run(t.Context(), purejob.Spec{Kind: purejob.Fit, Companion: purejob.BlockMap, Args: new(0)}, new(string))
+		if took := time.Since(began); err != nil || len(finished) != 2 || took < 2*time.Minute {
+			t.Errorf("%d jobs of a minute ended in %v of virtual time: %v", len(finished), took, err)
+		}
 	})
 }
