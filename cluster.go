@@ -6,14 +6,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/cli"
+	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/view/progress"
 )
 
 // Cluster makes [Sample], [Fit], [Formula], [Stan] and [ProgramFile.Sample] run on a cluster, like drey run --cluster. The
@@ -25,7 +28,7 @@ import (
 func Cluster(address string) Option {
 	return func(s *settings) {
 		s.cluster = func(ctx context.Context, cfg plan.Config, m prepared.Model) (results.Draws, error) {
-			target := cli.Cluster{Address: address, Certs: s.certs, Progress: cmp.Or(s.progress, io.Discard)}
+			target := remote.Cluster{Address: address, Certs: s.certs, Notices: cmp.Or(s.progress, io.Discard)}
 			return sampleOnCluster(ctx, target, cfg, m)
 		}
 	}
@@ -40,7 +43,7 @@ func Certs(dir string) Option { return func(s *settings) { s.certs = dir } }
 type sampler func(context.Context, plan.Config, prepared.Model) (results.Draws, error)
 
 // sampleOnCluster downloads the run into cfg.Dir or, without one, into memory.
-func sampleOnCluster(ctx context.Context, target cli.Cluster, cfg plan.Config, m prepared.Model) (_ results.Draws, err error) {
+func sampleOnCluster(ctx context.Context, target remote.Cluster, cfg plan.Config, m prepared.Model) (_ results.Draws, err error) {
 	if cfg.Overwrite {
 		return nil, errors.New("the option Overwrite does not apply to a cluster: its run is downloaded into a new or empty directory")
 	}
@@ -52,7 +55,17 @@ func sampleOnCluster(ctx context.Context, target cli.Cluster, cfg plan.Config, m
 		defer func() { err = errors.Join(err, os.RemoveAll(cfg.Dir)) }()
 		open = results.Load
 	}
-	planned, cause := target.Sample(ctx, cfg, m)
+	if err := errors.Join(cfg.CheckTrajectory(), makeEmptyDir(cfg.Dir)); err != nil {
+		return nil, err
+	}
+	if cfg, err = local.LearnTransport(ctx, cfg, m); err != nil {
+		return nil, err
+	}
+	lines := progress.NewLines(target.Notices)
+	run := remote.Submission{Name: m.Name, Config: cfg, Model: m, Terms: prepared.DefaultClusterOptions()}
+	planned, cause := target.Sample(ctx, run, func(s remote.Snapshot) {
+		lines.Update(progress.Run{Progress: local.Progress{Status: s.Status}, Workers: s.Workers, Rows: s.Rows})
+	})
 	if planned == nil {
 		return nil, cause
 	}
@@ -61,4 +74,12 @@ func sampleOnCluster(ctx context.Context, target cli.Cluster, cfg plan.Config, m
 		draws.Run().Evidence = evidence.Estimate(planned, draws)
 	}
 	return draws, errors.Join(cause, err)
+}
+
+// makeEmptyDir creates the directory for a download before the run starts, so that a bad path wastes no work.
+func makeEmptyDir(dir string) error {
+	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
+		return fmt.Errorf("%s is not empty: choose another directory", dir)
+	}
+	return os.MkdirAll(dir, 0o755)
 }

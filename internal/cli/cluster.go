@@ -1,32 +1,29 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/client"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
-// Environment variables for the flags of all cluster commands. An empty DREY_CLUSTER disables the default cluster.
+// Environment variables for the flags of all cluster commands.
 const (
-	clusterVariable = "DREY_CLUSTER"
-	certsVariable   = "DREY_CERTS"
+	clusterVariable = remote.ClusterVariable
+	certsVariable   = remote.CertsVariable
 )
 
 // clusterFlags say which cluster a command talks to.
@@ -60,113 +57,26 @@ func (c *clusterFlags) addCerts(f *pflag.FlagSet) {
 	f.StringVar(&c.certs, "certs", "", "`directory` of credentials from drey certs (default: $"+certsVariable+")")
 }
 
-// credentials loads the directory of --certs, or else a default one. It returns nil if both are empty.
-func (c *clusterFlags) credentials(otherwise string) (*auth.Credentials, error) {
-	dir := cmp.Or(c.certs, otherwise)
-	if dir == "" {
-		return nil, nil
-	}
-	out, err := auth.Load(dir)
-	if err != nil {
-		return nil, usage("--certs %s: %s (drey certs creates credentials)", dir, err.Error())
-	}
-	return out, nil
-}
-
-// provisioned returns the cluster of drey up that the name or URL selects, by default the latest. It returns nil for
-// any other cluster, or none.
-func (c *clusterFlags) provisioned() *provision.Cluster {
-	word, given := os.LookupEnv(clusterVariable)
-	if c.url != "" {
-		word, given = c.url, true
-	}
-	if given && word == "" {
-		return nil
-	}
-	for _, m := range provision.List() {
-		if !given || word == m.Name() || word == m.URL {
-			return m
-		}
-	}
-	return nil
-}
-
-// autoscales reports whether the selected cluster starts workers on demand.
-func (c *clusterFlags) autoscales() bool {
-	m := c.provisioned()
-	return m != nil && m.Kubernetes != nil
+// target returns the cluster that the flags select.
+func (c *clusterFlags) target() remote.Cluster {
+	return remote.Cluster{Address: c.url, Certs: c.certs, Notices: c.out}
 }
 
 // address returns the selected cluster's URL, or "".
-func (c *clusterFlags) address() string {
-	if m := c.provisioned(); m != nil {
-		return m.URL
-	}
-	return cmp.Or(c.url, os.Getenv(clusterVariable))
-}
+func (c *clusterFlags) address() string { return c.target().URL() }
 
 // connect calls f with a connection to the cluster.
 func (c *clusterFlags) connect(ctx context.Context, f func(*client.Client) error) error {
-	url, certs := c.address(), os.Getenv(certsVariable)
-	if url == "" {
-		return usage("no cluster is named: start one on this machine with drey up local, "+
-			"or name one with --cluster nats://HOST:PORT or $%s", clusterVariable)
-	}
-	if m := c.provisioned(); m != nil {
-		if m.Elsewhere() {
-			return c.connectThroughTunnel(ctx, m, f)
-		}
-		if err := m.RequireReachable(); err != nil {
-			return err
-		}
-		certs = m.Credentials()
-	} else if !strings.Contains(url, "://") {
-		return usage("there is no cluster %q on this machine (drey up lists them); others are named by their URL, nats://HOST:PORT", url)
-	}
-	credentials, err := c.credentials(certs)
-	if err != nil {
-		return err
-	}
-	return c.withConnection(func() (*client.Client, error) { return client.Dial(ctx, url, credentials) }, url, f)
+	return c.target().Connect(ctx, f)
 }
 
-// connectThroughTunnel calls f with a connection to a remote cluster of drey up, through a tunnel that lasts for the
-// call.
-func (c *clusterFlags) connectThroughTunnel(ctx context.Context, m *provision.Cluster, f func(*client.Client) error) error {
-	credentials, err := c.credentials(m.Credentials())
-	if err != nil {
-		return err
-	}
-	way := m.Way(ctx)
-	defer way.Close()
-	return c.withConnection(func() (*client.Client, error) {
-		conn, err := client.DialThrough(ctx, way.Dial, "nats://127.0.0.1:4222", credentials) // a name in every coordinator's certificate
-		if why := way.Err(); why != nil {
-			return nil, fmt.Errorf("the cluster %s is unreachable: %s (drey up shows its status; %s repairs it)", m.Name(), why.Error(), m.RestartCommand())
-		}
-		return conn, err
-	}, m.URL, f)
-}
+// clusterError turns a cluster's rejection of a request into a usage error.
+func clusterError(err error) error { return remote.Rejection(err) }
 
-// withConnection calls f with a connection to the cluster at a URL.
-func (c *clusterFlags) withConnection(dial func() (*client.Client, error), url string, f func(*client.Client) error) (err error) {
-	conn, err := dial()
-	if err != nil {
-		return clusterError(err)
-	}
-	conn.Waiting = func(reason error) {
-		_, _ = fmt.Fprintf(c.out, "waiting for the cluster at %s: %s\n", natsclient.Redacted(url), waitReason(reason))
-	}
-	defer func() { err = errors.Join(err, conn.Close()) }()
-	return f(conn)
-}
-
-// recordDownload records that a run was downloaded into dir, so that drey down need not ask about it. A failure only
-// causes a needless question.
-func (c *clusterFlags) recordDownload(run transport.RunID, dir string) {
-	if m := c.provisioned(); m != nil {
-		_ = m.Keep(string(run), localRun(dir).Committed)
-	}
+// autoscales reports whether the selected cluster starts workers on demand.
+func (c *clusterFlags) autoscales() bool {
+	m := c.target().Provisioned()
+	return m != nil && m.Kubernetes != nil
 }
 
 // pull downloads the needed parts of a run into a directory, and shows progress if that is slow.
@@ -189,18 +99,6 @@ func (c *clusterFlags) pull(ctx context.Context, conn *client.Client, run transp
 		*c.download = download{conn: conn, run: run, files: files, dir: dir}
 	}
 	return err
-}
-
-// waitReason explains why a cluster does not answer yet.
-func waitReason(reason error) string {
-	if errors.Is(reason, natsclient.ErrLost) {
-		return "the connection is lost, and the address does not answer: " +
-			"check the coordinator and any kubectl port-forward or SSH tunnel"
-	}
-	if errors.Is(reason, context.DeadlineExceeded) || strings.Contains(reason.Error(), context.DeadlineExceeded.Error()) {
-		return "no coordinator answers"
-	}
-	return fmt.Sprintf("no coordinator leads it yet (%s); if this persists, see their logs (a full disk, for example)", reason.Error())
 }
 
 // withRun calls f with a connection and the run that args name, by default the latest.
@@ -234,17 +132,6 @@ func (c *clusterFlags) isClusterRun(word string) bool {
 	}
 	_, err := os.Stat(word)
 	return err != nil
-}
-
-// clusterError turns a cluster's rejection of a request into a usage error.
-func clusterError(err error) error {
-	if kind := transport.KindOf(err); kind != transport.NotFound && kind != transport.Invalid {
-		return err
-	}
-	if e, ok := err.(*transport.Error); ok { // users don't need its kind and operation
-		return asUsage(e.Err)
-	}
-	return asUsage(err)
 }
 
 // runLocation locates the files of a run that a command reads.

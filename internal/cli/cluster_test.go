@@ -1,30 +1,13 @@
 package cli
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
-
-// TestSilence checks that a timeout is explained in the user's terms.
-func TestSilence(t *testing.T) {
-	for want, reason := range map[string]error{
-		"the connection is lost, and the address does not answer: check the coordinator and any kubectl port-forward or SSH tunnel": fmt.Errorf(
-			"%w: %w", natsclient.ErrLost, context.DeadlineExceeded),
-		"no coordinator answers": fmt.Errorf("request: %w", context.DeadlineExceeded),
-		"no coordinator leads it yet (elections are going on); if this persists, see their logs (a full disk, for example)": errors.New("elections are going on"),
-	} {
-		if got := waitReason(reason); got != want {
-			t.Errorf("%v is told as %q, want %q", reason, got, want)
-		}
-	}
-}
 
 // TestRoom checks that if a cluster run's directory cannot be created, the run is rejected up front if the user named
 // it, and is otherwise downloaded to a temporary directory.

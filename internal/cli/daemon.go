@@ -108,7 +108,7 @@ func (c *command) daemonConfig(d *daemonFlags) (config.Common, error) {
 	if d.profiles && d.observe == "" {
 		return out, usage("--pprof: profiles are served with metrics: add --observe HOST:PORT")
 	}
-	out.Credentials, err = d.cluster.credentials(os.Getenv(certsVariable))
+	out.Credentials, err = d.cluster.target().Credentials(os.Getenv(certsVariable))
 	return out, err
 }
 

@@ -37,7 +37,7 @@ func (c *command) page() *cobra.Command {
 				if err != nil {
 					return clusterError(err)
 				}
-				return c.openClusterDashboard(cmd.Context(), f.provisioned(), link, !only)
+				return c.openClusterDashboard(cmd.Context(), f.target().Provisioned(), link, !only)
 			})
 		},
 	}

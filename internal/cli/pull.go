@@ -79,7 +79,7 @@ func (c *command) pullFromCluster(ctx context.Context, f *clusterFlags, conn *cl
 	if err != nil {
 		return err
 	}
-	f.recordDownload(run, dir)
+	f.target().RecordDownload(run, dir)
 	if stored, err := store.ReadRun(dir); err == nil && stored.State == store.Running {
 		c.note(fmt.Sprintf("%s is still running: %s has the draws so far", run, place))
 	}

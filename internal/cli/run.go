@@ -201,7 +201,7 @@ func (c *command) sampleOnCluster(ctx context.Context, cluster *clusterFlags, o 
 				if place, err = c.saveRun(ctx, at, o.outputFlags); err != nil {
 					return err
 				}
-				cluster.recordDownload(id, at)
+				cluster.target().RecordDownload(id, at)
 			}
 			return c.report(r.Draws, place, how)
 		})

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
@@ -9,6 +10,9 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
 )
+
+// stopTimeout bounds the request to stop an interrupted run.
+const stopTimeout = 2 * time.Second
 
 // SampleOn samples a model on a cluster, given by URL or name, and moves the run into cfg.Dir. An empty certs selects
 // the default credentials. done receives the completed fraction. An interrupted run is stopped, since nobody would
@@ -24,7 +28,7 @@ func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cf
 		}
 		if err := c.follow(ctx, conn, id, func(r progress.Run) { done(r.Share()) }); err != nil {
 			if ctx.Err() != nil {
-				last, end := context.WithTimeout(context.WithoutCancel(ctx), workerPollInterval)
+				last, end := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 				defer end()
 				_ = conn.Stop(last, id, "its client was interrupted", false) // if this fails, the run finishes by itself
 			}

@@ -81,7 +81,7 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 	err = m.UpKubernetes(ctx, where, want, c.Daemons.Images, progress)
 	if err == nil {
 		progress("connecting")
-		err = c.cluster().connectThroughTunnel(ctx, m, func(conn *client.Client) error {
+		err = c.cluster().target().ConnectThroughTunnel(ctx, m, func(conn *client.Client) error {
 			_, err := conn.Workers(ctx)
 			return err
 		})
@@ -100,7 +100,7 @@ func (c *command) startKubernetes(ctx context.Context, name string, where provis
 
 // remoteClusterRuns returns the runs of a cluster whose coordinators are on other machines.
 func (c *command) remoteClusterRuns(ctx context.Context, m *provision.Cluster) (out []runLine, err error) {
-	err = c.cluster().connectThroughTunnel(ctx, m, func(conn *client.Client) error {
+	err = c.cluster().target().ConnectThroughTunnel(ctx, m, func(conn *client.Client) error {
 		runs, err := conn.Runs(ctx)
 		out = clusterRuns(&transport.RunList{Runs: runs})
 		return err

@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/remote"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -53,39 +50,10 @@ func clusterDisplay(w io.Writer, asJSON bool) func(progress.Run) {
 	return progress.NewLines(w).Update
 }
 
-// workerPollInterval is the interval at which a watched cluster's workers are polled.
-const workerPollInterval = 2 * time.Second
-
 // follow shows a run's progress until it ends, and returns an error if it failed or has no draws.
 func (c *command) follow(ctx context.Context, conn *client.Client, run transport.RunID, show func(progress.Run)) error {
-	var mu sync.Mutex // guards workers and rows
-	var workers []transport.WorkerSummary
-	var rows []transport.HeldRows
-	asking, stop := context.WithCancel(ctx)
-	var asker sync.WaitGroup
-	defer asker.Wait()
-	defer stop()
-	asker.Go(func() {
-		for {
-			if list, err := conn.Workers(asking); err == nil {
-				mu.Lock()
-				workers = list
-				mu.Unlock()
-			}
-			if list, err := conn.Holdings(asking, run); err == nil {
-				mu.Lock()
-				rows = list
-				mu.Unlock()
-			}
-			if concurrent.Sleep(asking, workerPollInterval) != nil {
-				return
-			}
-		}
-	})
-	last, err := conn.Watch(ctx, run, func(s *transport.RunStatus) {
-		mu.Lock()
-		defer mu.Unlock()
-		show(progress.Run{Progress: local.Progress{Status: s}, Workers: workers, Rows: rows})
+	last, err := remote.Follow(ctx, conn, run, func(s remote.Snapshot) {
+		show(progress.Run{Progress: local.Progress{Status: s.Status}, Workers: s.Workers, Rows: s.Rows})
 	})
 	switch {
 	case isBrokenPipe(err):
@@ -94,8 +62,6 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 		return fmt.Errorf("%w: run %s continues; to follow it: %s watch %s", errInterrupted, run, c.Name, run)
 	case err != nil:
 		return err
-	case last.State == transport.Failed:
-		return remote.ExplainFailure(ctx, conn, fmt.Errorf("run %s failed: %s", run, last.Error))
 	case last.State == transport.Stopped && last.Committed == 0:
 		return fmt.Errorf("run %s was stopped without draws; to continue: %s resume %s", run, c.Name, run)
 	}

@@ -90,9 +90,9 @@ func (f fleet) supports(needs []string, engine string) (err error) {
 	return err
 }
 
-// ExplainFailure adds to the error of a failed run that a worker has another version of drey, if one has. Features cover
+// explainFailure adds to the error of a failed run that a worker has another version of drey, if one has. Features cover
 // only the differences that are known, and an old worker cannot tell a newer program from a damaged one.
-func ExplainFailure(ctx context.Context, conn *client.Client, failure error) error {
+func explainFailure(ctx context.Context, conn *client.Client, failure error) error {
 	workers, err := conn.Workers(ctx)
 	if err != nil {
 		return failure

@@ -1,0 +1,59 @@
+package remote
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/pkg/transport"
+)
+
+// Snapshot is the state of a run and of its cluster's workers.
+type Snapshot struct {
+	Status  *transport.RunStatus
+	Workers []transport.WorkerSummary
+	Rows    []transport.HeldRows // the data that each worker holds in a data-parallel run
+}
+
+// workerPollInterval is the interval at which a watched cluster's workers are polled.
+const workerPollInterval = 2 * time.Second
+
+// Follow shows a run's progress until it ends. It returns its last status, or an error if it has failed.
+func Follow(ctx context.Context, conn *client.Client, run transport.RunID, show func(Snapshot)) (*transport.RunStatus, error) {
+	var mu sync.Mutex // guards workers and rows
+	var workers []transport.WorkerSummary
+	var rows []transport.HeldRows
+	asking, stop := context.WithCancel(ctx)
+	var asker sync.WaitGroup
+	defer asker.Wait()
+	defer stop()
+	asker.Go(func() {
+		for {
+			if list, err := conn.Workers(asking); err == nil {
+				mu.Lock()
+				workers = list
+				mu.Unlock()
+			}
+			if list, err := conn.Holdings(asking, run); err == nil {
+				mu.Lock()
+				rows = list
+				mu.Unlock()
+			}
+			if concurrent.Sleep(asking, workerPollInterval) != nil {
+				return
+			}
+		}
+	})
+	last, err := conn.Watch(ctx, run, func(s *transport.RunStatus) {
+		mu.Lock()
+		defer mu.Unlock()
+		show(Snapshot{Status: s, Workers: workers, Rows: rows})
+	})
+	if err == nil && last.State == transport.Failed {
+		return nil, explainFailure(ctx, conn, fmt.Errorf("run %s failed: %s", run, last.Error))
+	}
+	return last, err
+}
