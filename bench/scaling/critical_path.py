@@ -26,6 +26,7 @@ SUITE = "critical-path"
 # The flags of bench/cmd/criticalpath, and those of drey run.
 SETUPS = {
     "cluster": (["-workers=4", "-cores=32", "-cluster"], ["--chains=auto"]),
+    "wide": (["-workers=4", "-cores=32", "-cluster"], ["--chains=128", "--stop-ess=400"]),  # auto, for a slow model
     "auto": (["-cores=8"], ["--chains=auto"]),
     "default": (["-cores=8"], []),
 }
@@ -61,26 +62,28 @@ def length(runs: list[Result], measure: int, without: tuple[str, ...] = ()) -> f
 
 def ratio(setups: dict[str, list[Result]], measure: int, without: tuple[str, ...] = ()) -> float:
     """Divides the cluster's path by the shortest on 8 cores. Setups that always converged have precedence."""
-    laptop = [runs for name, runs in setups.items() if name != "cluster"]
+    laptop = [setups["auto"], setups["default"]]
     laptop = [runs for runs in laptop if all(map(converged, runs))] or laptop
-    return length(setups["cluster"], measure, without) / min(length(runs, measure, without) for runs in laptop)
+    cluster = setups["wide" if measure == SLOW_SECONDS else "cluster"]
+    return length(cluster, measure, without) / min(length(runs, measure, without) for runs in laptop)
 
 
 def headline(runs: Runs) -> Iterator[tuple[str, str]]:
     if models := [setups for name, setups in runs.items() if name != LARGE]:
-        cluster = [run for setups in models for run in setups["cluster"]]
-        wide = [run["Path"][GRADIENTS] for run in cluster]
-        narrow = [run["Path"][GRADIENTS] for setups in models for run in setups["auto"]]
-        yield "4 × 32 cores: runs that converged", share(cluster)
-        yield "sequential gradients of the worst", figure(max(wide))
-        yield "their geometric mean", figure(geometric_mean(wide))
+        for setup, name in (("wide", "128 chains"), ("cluster", "`--chains auto`")):
+            cluster = [run for setups in models for run in setups[setup]]
+            gradients = [run["Path"][GRADIENTS] for run in cluster]
+            yield f"4 × 32 cores, {name}: runs that converged", share(cluster)
+            yield "sequential gradients of the worst", figure(max(gradients))
+            yield "their geometric mean", figure(geometric_mean(gradients))
         for name, measure, without in (
-            ("seconds, over those of the best on 8 cores", SECONDS, ()),
+            ("seconds of `--chains auto`, over those of the best on 8 cores", SECONDS, ()),
             ("the same without the coordinator and storage", SECONDS, ("storage",)),
-            ("the same with them, if a gradient takes 5 ms", SLOW_SECONDS, ()),
+            ("the same with them, for 128 chains if a gradient takes 5 ms", SLOW_SECONDS, ()),
         ):
             ratios = [ratio(setups, measure, without) for setups in models]
             yield name, f"{min(ratios):.2f} to {max(ratios):.2f}"
+        narrow = [run["Path"][GRADIENTS] for setups in models for run in setups["auto"]]
         yield "8 cores, `--chains auto`: sequential gradients, geometric mean", figure(geometric_mean(narrow))
     if LARGE in runs:
         large = runs[LARGE]["cluster"]
@@ -113,13 +116,13 @@ def tables(shown: list[Record]) -> str:
         runs.setdefault(record.case, {}).setdefault(record.settings["setup"], []).append(record.result)
     if not runs:
         return "`make bench-scaling` prints the tables."
-    columns = ["model", "the cluster's chains", "converged", "sequential gradients", "seconds", "ratio", "at 5 ms"]
+    columns = ["model", "chosen on the cluster", "converged", "sequential gradients", "seconds", "ratio", "at 5 ms"]
     stages = [breakdown(name, setups["cluster"]) for name, setups in runs.items()]
     parts = [
         table(["critical path", "emulated"], headline(runs)),
-        "Medians over the seeds, as cluster / `--chains auto` on 8 cores / the default on 8 cores:",
+        "Medians over the seeds, as `--chains auto` / 128 chains on the cluster / `--chains auto` / default on 8 cores:",
         table(columns, [comparison(name, setups) for name, setups in runs.items()]),
-        "The cluster's seconds by stage:",
+        "The seconds of `--chains auto` on the cluster, by stage:",
         table(["model", *STAGES, "the submitter's gradients"], stages),
         f"CPU: {shown[0].machine}.",
     ]
