@@ -105,7 +105,7 @@ func (c *fitter) adapt(p phase) {
 	for r := 1; r <= p.rounds && c.Err == nil; r++ {
 		c.chains.Adapt(1 / math.Sqrt(float64(max(1, r-metricRounds))))
 		if r%metricRounds == 0 {
-			c.setMetric(c.metric.refit(c.typical(2*len(c.chains.Window)/3), false, p.lowRank && r == p.rounds))
+			c.setMetric(c.metric.refit(c.Pool, c.typical(2*len(c.chains.Window)/3), false, p.lowRank && r == p.rounds))
 		}
 	}
 	c.chains.MaxSteps = maxSteps
@@ -160,8 +160,8 @@ func (c *fitter) remap(p phase) error {
 		c.chains.Window = nil
 		return c.Err
 	}
-	first := newAffineMap(len(columns), len(c.globals)).refit(c.chains.Window, true, false)
-	c.setMetric(first.refit(c.chains.Window, false, p.lowRank))
+	first := newAffineMap(len(columns), len(c.globals)).refit(c.Pool, c.chains.Window, true, false)
+	c.setMetric(first.refit(c.Pool, c.chains.Window, false, p.lowRank))
 	return c.Err
 }
 

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/fisher"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
@@ -91,7 +92,7 @@ func (m *affineMap) invert(v []float64) []float64 {
 
 // refit returns the map under which some states are most nearly standard normal. With fresh, they are in other coordinates
 // than m was fitted to. New directions, which cost most, are sought only with lowRank.
-func (m *affineMap) refit(states []pilot.State, fresh, lowRank bool) *affineMap {
+func (m *affineMap) refit(pool *concurrent.Pool, states []pilot.State, fresh, lowRank bool) *affineMap {
 	if !lowRank && len(m.directions) > 0 {
 		return m
 	}
@@ -121,7 +122,7 @@ func (m *affineMap) refit(states []pilot.State, fresh, lowRank bool) *affineMap 
 	}
 	variances := fisherVariances(xs, gs)
 	if lowRank && len(xs) >= lowRankDraws && k < len(variances) {
-		variances, out.directions, out.stretches = fisher.LowRank(nil, xs, gs, variances)
+		variances, out.directions, out.stretches = fisher.LowRank(pool, xs, gs, variances)
 	}
 	out.sd = vec.Each(variances, math.Sqrt)
 	return out
