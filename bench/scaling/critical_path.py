@@ -74,6 +74,7 @@ def headline(runs: Runs) -> Iterator[tuple[str, str]]:
             cluster = [run for setups in models for run in setups[setup]]
             gradients = [run["Path"][GRADIENTS] for run in cluster]
             yield f"4 × 32 cores, {name}: runs that converged", share(cluster)
+            yield "their least ESS, in the bulk or the tails", figure(min(run["ESS"] for run in cluster))
             yield "sequential gradients of the worst", figure(max(gradients))
             yield "their geometric mean", figure(geometric_mean(gradients))
         for name, measure, without in (
@@ -120,7 +121,7 @@ def tables(shown: list[Record]) -> str:
     stages = [breakdown(name, setups["cluster"]) for name, setups in runs.items()]
     parts = [
         table(["critical path", "emulated"], headline(runs)),
-        "Medians over the seeds, as `--chains auto` / 128 chains on the cluster / `--chains auto` / default on 8 cores:",
+        "Medians, as `--chains auto` / 128 chains on the cluster / `--chains auto` / default on 8 cores:",
         table(columns, [comparison(name, setups) for name, setups in runs.items()]),
         "The seconds of `--chains auto` on the cluster, by stage:",
         table(["model", *STAGES, "the submitter's gradients"], stages),
