@@ -263,7 +263,7 @@ func watch(t *testing.T, width int, dark bool, args ...string) (*tab, *process) 
 
 // TestStopRule checks that a run's page says what it is, and counts towards its stopping rule.
 func TestStopRule(t *testing.T) {
-	p, _ := watch(t, 390, false, "run", "eight-schools", "--chains", "2", "--thin", "100", "--draws", "100000000", "--stop-ess", "1000000")
+	p, _ := watch(t, 390, false, "run", "eight-schools", "--chains", "2", "--thin", "100", "--draws", "40000000", "--stop-ess", "1000000")
 	p.sees("draws until the stopping rule is met")
 	p.sees("eight-schools, with 10 parameters")
 	p.expect(`[...document.querySelectorAll('.facts dt')].map((e) => e.innerText).join()`, "Model,Data,Plan,ID")
