@@ -61,6 +61,9 @@ func (m *Model) SumsOfTerms(b *Bundle, groups [][]string) (*tensor.Func, error) 
 		for _, x := range eachLatent(b, lead[0]) {
 			values = append(values, x)
 		}
+		for i, c := range m.Columns { // in mixed precision, b's programs take the rounded columns and widen them themselves
+			columns[i] = columns[i].Convert(c.DType)
+		}
 		position := b.Unconstrain.Apply(anys(append(values, columns...))...)[0]
 		terms := b.SiteLogDensity.Apply(anys(append([]tensor.Value{position}, columns...))...)
 		out := make([]result, len(groups))

@@ -100,7 +100,8 @@ var below = map[string][]string{
 	"internal/sampler/marginal":     {"internal/sampler/vec", "internal/sampler/compiled", "internal/sampler/structure", "internal/concurrent"},
 	"internal/sampler/posterior":    {"internal/sampler/chain"},
 	"internal/sampler/audit":        {"internal/sampler/marginal", "internal/sampler/posterior"},
-	"internal/sampler/transportmap": {"internal/sampler/marginal", "pkg/kernels"},
+	"internal/sampler/pilot":        {"internal/sampler/marginal", "pkg/kernels"},
+	"internal/sampler/transportmap": {"internal/sampler/pilot"},
 	"internal/sampler/laplace":      {"internal/sampler/transportmap"},
 	"internal/sampler/blockmap":     {"internal/sampler/transportmap", "internal/sampler/audit", "internal/sampler/fisher"},
 

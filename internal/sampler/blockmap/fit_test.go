@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
+	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
@@ -269,27 +270,27 @@ func TestBlockMapOfTwoModes(t *testing.T) {
 }
 
 // TestBlockMapOfHiddenNeck has 3 % of its mass at scales below 0.4, spread over 60 orders of magnitude. Chains under a map
-// that is fitted to the rest would rarely go there.
+// that is fitted to the rest would rarely go there. A third of the pilots find that mass, and the others stretch their maps
+// towards it. The audit must report it either way.
 func TestBlockMapOfHiddenNeck(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
 		prior := dist.Normal(c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.Gamma(0.05, 0.05)))
 		c.Factor("y", dist.Normal(c.Plate("group", 8).Sample("x", prior), 1).LogProb(tensor.Lift([]float64{1.27, 0.11, 0.28, -3.03, 3.9, 2.83, 0.43, 2.22})).Sum())
 	})
-	refusal := new(transportmap.Refusal)
-	_, candidates, err := fit(t, run, testmodels.MapOptions(1))
-	if !errors.As(err, &refusal) {
-		t.Errorf("got %v", err)
+	for seed := range uint64(30) {
+		_, candidates, err := fit(t, run, testmodels.MapOptions(testseed.Shift(seed)))
+		s := considered(t, run, testmodels.AuditOptions(run, 1), candidates).Others
+		if len(s) != 1 || s[0].Parameters[0].Site != "tau" || !(s[0].Parameters[0].Value < 0.4) {
+			t.Errorf("NUTS would miss the neck too, but the audit has %+v: %v", s, err)
+		}
+		if errors.Is(err, errFarMass) {
+			if far := apart(candidates); len(far) != 1 || !(math.Exp(far[0].Position[1]) < 0.4) {
+				t.Errorf("the candidates are %+v", candidates)
+			}
+			return
+		}
 	}
-	for seed := uint64(2); seed < 8 && !errors.Is(refusal, errFarMass); seed++ { // a chain may diverge first
-		_, candidates, err = fit(t, run, testmodels.MapOptions(seed))
-		errors.As(err, &refusal)
-	}
-	if far := apart(candidates); len(far) != 1 || !(math.Exp(far[0].Position[1]) < 0.4) {
-		t.Errorf("the candidates are %+v: %v", candidates, refusal)
-	}
-	if s := considered(t, run, testmodels.AuditOptions(run, 1), candidates).Others; len(s) != 1 || s[0].Parameters[0].Site != "tau" || !(s[0].Parameters[0].Value < 0.4) {
-		t.Errorf("NUTS would miss the neck too, but the audit has %+v: %v", s, refusal)
-	}
+	t.Error("no pilot found the neck")
 }
 
 // TestFarMass shrinks the draws of a pilot, as if its chains had avoided the tails.

@@ -93,7 +93,7 @@ func (c *fitter) firstClimb(superchain int, at []float64) climber {
 	}
 	others := int(c.Uint32() >> 1)
 	return climber{p, func(p *marginal.Problem) (g *marginal.Normal) {
-		if numeric.IsFinite(p.At(at[:k], at[k:]).Value) {
+		if p.At(at[:k], at[k:]).IsFinite() {
 			g = p.Rprop(slices.Clone(at))
 		} else if len(c.given) == 0 {
 			g = p.Dispersed(vec.Random{Stream: c.Fold(others)}, nil)
