@@ -107,3 +107,18 @@ func TestMixedRefuses(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestMixedPriorAndLikelihood(t *testing.T) {
+	m, _ := compile(t, groupMeans, groupMeansData())
+	narrow, err := m.Mixed()
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := model.Compile(narrow, model.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f, err := narrow.PriorAndLikelihood(b, nil); err != nil || f.In[1].DType != tensor.F32 {
+		t.Errorf("the program does not take the rounded columns: %v", err)
+	}
+}

@@ -167,3 +167,17 @@ func TestFitLeavesItsMode(t *testing.T) {
 		t.Error("the second fit differs")
 	}
 }
+
+// TestProfileFollowsRidge has two scales whose ratio is known, and whose common size has a long tail. The first profile
+// can't optimise the other scale, and would cut that tail short if it left the ridge.
+func TestProfileFollowsRidge(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) {
+		c.Sample("b", dist.LogNormal(c.Sample("a", dist.Exponential(1)).Log(), 0.05))
+	})
+	p, m := testmodels.DefaultAudit(t, run, testmodels.FirstGlobal(2, 0)).Heaviest()
+	classify(p, m)
+	global, _, err := fitGlobal(p, m, nil)
+	if got, want := testmodels.Must(global, err).along(0, -3)[0], math.Log(normalCDF[1]); math.Abs(got-want) > 0.3 {
+		t.Errorf("the quantile at -3 is %v, want %v", got, want)
+	}
+}

@@ -1,6 +1,7 @@
 package laplace
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -26,6 +27,9 @@ const (
 	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
 	profileDrop = 10
 	maxStations = 16 // on each side
+	// Far out on a profile the other elements usually level off. Those whose correlation with it exceeds steepRidge may
+	// instead go on, as the two shapes of a beta distribution do, so both are tried. A resource bound.
+	steepRidge = 0.7
 )
 
 var (
@@ -139,18 +143,30 @@ func (f *profiler) walk(from station, axis int, free []int, sign float64) (out [
 	k, top, start := len(from.Theta), from.value, from.Theta[axis]
 	sd := f.mode.Deviation[axis]
 	depth := func(s station) float64 { return math.Sqrt(2 * max(0, top-s.value)) }
+	ridge := vec.Scale(slices.Clone(f.mode.Covariance[axis*k:][:k]), 1/vec.Square(sd)) // the change in θ for a unit step
 	for step, tries := min(sd, 0.7), 0; len(out) < maxStations && tries < 2*maxStations; tries++ {
-		theta := vec.Moved(from.Theta, axis, sign*step)
-		if math.Abs(theta[axis]-start) < 2*sd { // further out, the other elements usually level off
-			for _, j := range free {
-				theta[j] += float64(sign * step * f.mode.Covariance[j*k+axis] / vec.Square(sd))
-			}
+		level := vec.Moved(from.Theta, axis, sign*step)
+		sloped := slices.Clone(level)
+		for _, j := range free {
+			sloped[j] += float64(sign * step * ridge[j])
 		}
-		next := f.visit(from.Normal, theta, free)
+		isFar := math.Abs(level[axis]-start) >= 2*sd
+		isSteep := slices.ContainsFunc(free, func(j int) bool { return math.Abs(ridge[j])*sd > steepRidge*f.mode.Deviation[j] })
+		guesses := [][]float64{sloped}
+		if isFar && isSteep {
+			guesses = append(guesses, level)
+		} else if isFar {
+			guesses[0] = level
+		}
+		visited := marginal.Collect(f, len(guesses), func(f *profiler, i int) station { return f.visit(from.Normal, guesses[i], free) })
+		next := slices.MaxFunc(visited, func(a, b station) int { return cmp.Compare(a.value, b.value) })
 		change := depth(next) - depth(from)
 		if !(change < 2) {
 			step /= 2
 			continue
+		}
+		if isFar {
+			ridge = vec.Slope(from.Theta, next.Theta, sign*step)
 		}
 		out, from, top = append(out, next), next, max(top, next.value)
 		if top-next.value > profileDrop {
