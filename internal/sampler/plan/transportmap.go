@@ -142,7 +142,7 @@ func (p *Plan) MapPays(fit *MapFit) error {
 	)
 }
 
-// adoptPilot takes the settings that the user left to drey from the pilot chain of a map.
+// adoptPilot takes the settings that the user left to drey from the pilot of a map.
 func (p *Plan) adoptPilot(fit *MapFit) {
 	c := &p.Config
 	if c.StepSize == 0 {
