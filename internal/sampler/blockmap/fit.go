@@ -184,7 +184,7 @@ func (c *fitter) check(rounds int) (*transportmap.Result, error) {
 	}
 	// Too little thinning costs more than too much, so the estimates for θ are taken as they are.
 	correlation := c.chains.Shorten(1-c.target, r.Rejection(), r.Correlation(len(c.globals), 1))
-	if reached, _ := c.chains.ReachTails(c.metric.centre, c.scales(), 0); !reached {
+	if reached, _ := c.chains.ReachTails(c.metric.centre, c.scales(), thoroughScales); !reached {
 		return nil, transportmap.ErrPoorTails
 	}
 	return &transportmap.Result{

@@ -18,8 +18,8 @@ import (
 // This file checks the tails of a block map's scales. Chains can't be trusted to find an error there: they would avoid it.
 
 const (
-	// checkedScales bounds the elements of θ whose tails are checked.
-	checkedScales = 32
+	// checkedScales bounds the elements of θ whose tails are checked, and thoroughScales those that always get all attempts.
+	checkedScales, thoroughScales = 32, 2
 	// At most maxFarMass may lie more than farDistance standard deviations out, on either side.
 	farDistance, maxFarMass = 6.0, store.NegligibleMass
 	// farPoints of a profile lead there, in equal steps.

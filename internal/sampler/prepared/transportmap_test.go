@@ -134,12 +134,12 @@ func TestMapFitIsAnnounced(t *testing.T) {
 	}
 }
 
-// TestRefusedMapStartsInHeaviestMode has a scale whose heavy mode is far from all starts, beside a wall that no map follows.
+// TestRefusedMapStartsInHeaviestMode has a scale whose heavy mode is far from all starts, beside a wall too steep for halved steps.
 func TestRefusedMapStartsInHeaviestMode(t *testing.T) {
 	m, err := model.New("far", tensor.F64, func(c *model.Context, _ struct{}) {
 		u := c.Sample("scale", dist.LogNormal(0, 100)).Log()
 		c.Factor("prior", dist.Normal(0, 1).LogProb(u).LogAddExp(dist.Normal(7, 0.5).LogProb(u).Add(20.0)))
-		c.Factor("wall", u.Sub(7.3).Max(0.0).Square().Mul(-1e6))
+		c.Factor("wall", u.Sub(7.3).Max(0.0).Square().Mul(-1e12))
 		c.Plate("i", 200).Sample("x", dist.Normal(0, 1))
 	}, model.Data{})
 	if err != nil {
