@@ -9,10 +9,12 @@ import (
 // This file chooses the number of chains that minimises the wait for a run with a stop rule. Chains divide the gradients
 // among the cores, but one process stores and diagnoses the draws of all.
 
-// Estimates from the benchmark suite "scaling", on a 2 GHz Xeon.
+// Estimates from make bench-scaling, on a 2 GHz Xeon.
 const (
 	// That process spends chainSeconds on each chain, and valueSeconds on each parameter of each draw.
 	chainSeconds, valueSeconds = 3e-3, 0.4e-6
+	// A cluster also hashes, sends and downloads the draws, which takes clusterStorage times as long.
+	clusterStorage = 3
 	// A run of many chains makes about leastDraws in each of MaxAutoChains.
 	leastDraws = 16
 )
@@ -59,6 +61,9 @@ func (p *Plan) wait(w workload, chains int) float64 {
 		draws -= ruleDraws
 	}
 	gradients := (w.warmupGradients + float64(w.steps*draws)) / n
-	perParameter := float64(valueSeconds*draws) + float64(w.warmupSeconds*n)
-	return float64(gradients*p.stepSeconds(p.Facts.GradientSeconds)) + float64(chainSeconds*n) + float64(perParameter*dimension)
+	storage := float64(chainSeconds*n) + float64(valueSeconds*draws*dimension)
+	if p.given.Cluster != nil {
+		storage = float64(clusterStorage * storage)
+	}
+	return float64(gradients*p.stepSeconds(p.Facts.GradientSeconds)) + storage + float64(w.warmupSeconds*n*dimension)
 }
