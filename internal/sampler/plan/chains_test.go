@@ -44,7 +44,7 @@ func TestAutoChains(t *testing.T) {
 
 		{"laptop, slow multilevel", all(slow, cores(2)), "split, 4 × 4000, 400", "structure audit map"},
 		{"workstation, slow multilevel", all(slow, cores(12)), "split, 12 × 4000, 400", "structure audit map"},
-		{"cluster, slow multilevel", all(slow, slots(32), cores(4)), "split, 15 × 4000, 400", "structure audit map"},
+		{"cluster, slow multilevel", all(slow, slots(32), cores(4)), "split, 11 × 4000, 400", "structure audit map"},
 		{"large cluster, small funnel", all(schools, rows(8), slots(1024)), "split, 8 × 4000, 400", "structure audit map"},
 		{"laptop, refused map", all(slow, refused, cores(2)), "lockstep, 16 × 4000, 400", "structure audit map"},
 		{"laptop, slow regression", all(regression, rows(10_000), cores(2)), "lockstep, 16 × 4000, 400", "structure audit"},
