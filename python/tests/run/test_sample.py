@@ -25,7 +25,7 @@ def run_python(code, **more):
 def test_first_example():
     post = drey.sample("eight-schools", chains=2, draws=300, seed=1, progress=False)
     assert post["mu"].shape == (2, 300) and post["theta"].shape == (2, 300, 8)
-    assert post.run["seed"] == 1 and post.run["settings"]["warmup"] == 50
+    assert post.run["seed"] == 1 and post.run["settings"]["warmup"] == 4
     summary = post.summary()
     assert summary["mu"]["mean"] == pytest.approx(post["mu"].mean(), rel=1e-12)
     assert "theta[7]" in repr(summary) and "<td>" in summary._repr_html_()
