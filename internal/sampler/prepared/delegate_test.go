@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
@@ -107,16 +108,21 @@ func TestThreadsFitBesideTheAudit(t *testing.T) {
 	}
 }
 
-// TestTimeLimitEndsTheAudit gives it no time at all. A named kernel does not depend on it, so that run can be resumed.
+// TestTimeLimitEndsTheAudit lets the limit pass, in virtual time, as the audit begins. A named kernel does not depend on the
+// audit, so that run can be resumed.
 func TestTimeLimitEndsTheAudit(t *testing.T) {
-	cfg := plan.DefaultConfig()
-	cfg.MaxTime = time.Nanosecond
-	_, err := New(cfg, wideModel())
-	if err == nil || errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "stopped after 1ns while") {
-		t.Errorf("the default kernel: %v", err)
-	}
-	cfg.Kernel = "nuts"
-	if p := mustPlan(t, cfg, wideModel()); p.modeSearch.NotMade != "the search was interrupted" {
-		t.Errorf("a named kernel: %+v", p.modeSearch)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cfg := plan.DefaultConfig()
+		cfg.MaxTime = time.Second
+		cfg.OnModeSearch = func() { time.Sleep(2 * time.Second) }
+		cfg.OnMapFit = cfg.OnModeSearch
+		_, err := New(cfg, wideModel())
+		if err == nil || errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "stopped after 1s while") {
+			t.Errorf("the default kernel: %v", err)
+		}
+		cfg.Kernel = "nuts"
+		if p := mustPlan(t, cfg, wideModel()); p.modeSearch.NotMade != "the search was interrupted" {
+			t.Errorf("a named kernel: %+v", p.modeSearch)
+		}
+	})
 }
