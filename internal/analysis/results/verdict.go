@@ -22,17 +22,22 @@ func (s *Summary) Columns() (n int) {
 	return n
 }
 
+// ofVarying returns a diagnostic of each parameter that is neither constant nor auxiliary.
+func (s *Summary) ofVarying(diagnostic func(*Parameter) float64) (values []float64) {
+	for i := range s.Parameters {
+		if p := &s.Parameters[i]; p.Kind != store.Auxiliary && p.SD != 0 {
+			values = append(values, diagnostic(p))
+		}
+	}
+	return values
+}
+
 // ESSThreshold returns the bulk and tail ESS that each parameter needs: see diag.ESSThreshold.
 func (s *Summary) ESSThreshold() float64 {
 	if s.essThreshold > 0 {
 		return s.essThreshold
 	}
-	var sizes []float64
-	for i := range s.Parameters {
-		if p := &s.Parameters[i]; p.Kind != store.Auxiliary && p.SD != 0 {
-			sizes = append(sizes, min(p.ESSBulk, p.ESSTail))
-		}
-	}
+	sizes := s.ofVarying(func(p *Parameter) float64 { return min(p.ESSBulk, p.ESSTail) })
 	chains := s.Run.Settings.Chains
 	return diag.ESSThreshold(diag.MinESS(chains), chains, sizes)
 }
@@ -42,12 +47,7 @@ func (s *Summary) RHatThreshold() float64 {
 	if s.rhatThreshold > 0 {
 		return s.rhatThreshold
 	}
-	var rhats []float64
-	for i := range s.Parameters {
-		if p := &s.Parameters[i]; p.Kind != store.Auxiliary && p.SD != 0 {
-			rhats = append(rhats, p.RHat)
-		}
-	}
+	rhats := s.ofVarying(func(p *Parameter) float64 { return p.RHat })
 	return diag.RHatThreshold(s.Run.Settings.Chains, s.Columns(), rhats)
 }
 

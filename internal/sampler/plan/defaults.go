@@ -57,7 +57,7 @@ var defaults = []struct {
 	}},
 	{"metric", []rule{
 		{value: ifMetric(settings.NoMetric, adapt.MetricUnit), why: "the kernel has no mass matrix"},
-		{value: ifKernel(func(k traits) bool { return k.FitsMap }, adapt.MetricUnit), applies: func(p *Plan) bool { return p.UsesMap },
+		{value: ifKernel(fitsMap, adapt.MetricUnit), applies: func(p *Plan) bool { return p.UsesMap },
 			when: "with a transport map", why: "the transport map has made the posterior nearly standard normal"},
 		{value: ifKernel(inLockstep, adapt.MetricDenseGradients), applies: func(p *Plan) bool { return p.Facts.Dimension <= maxDenseDim },
 			when: fmt.Sprintf("for up to %d parameters", maxDenseDim), why: "a dense matrix removes correlations, and many chains soon estimate it"},
@@ -80,7 +80,7 @@ var defaults = []struct {
 	}},
 	{"adapt", []rule{
 		{value: ifKernel(inLockstep, AdaptPooled), why: "the kernel has no other warmup"},
-		{value: ifKernel(func(k traits) bool { return k.FitsMap }, AdaptPerChain), applies: (*Plan).adaptsNothing,
+		{value: ifKernel(fitsMap, AdaptPerChain), applies: (*Plan).adaptsNothing,
 			when: "with a transport map", why: "the transport map leaves nothing to adapt, so no chain waits for another"},
 		{value: ifKernel(pools, AdaptPooled),
 			applies: func(p *Plan) bool { return p.Config.Chains > 1 && p.Config.metric().EstimatedOnHost() },
@@ -119,9 +119,9 @@ var defaults = []struct {
 	{"halve-steps", []rule{
 		{value: ifHas("halve-steps", No), applies: func(p *Plan) bool { return p.Facts.XLA }, when: "on XLA",
 			why: "XLA evaluates every branch for every chain: halving made eight schools eight times as slow"},
-		{value: ifKernel(func(k traits) bool { return k.FitsMap }, No), applies: func(p *Plan) bool { return !p.UsesMap },
+		{value: ifKernel(fitsMap, No), applies: func(p *Plan) bool { return !p.UsesMap },
 			when: "without a transport map", why: "no pilot has checked the tails, so only divergences would show a funnel"},
-		{value: ifKernel(func(k traits) bool { return k.FitsMap }, No),
+		{value: ifKernel(fitsMap, No),
 			applies: func(p *Plan) bool { return p.Config.Cluster != nil && p.Config.Cluster.NoSplitHalving },
 			when:    "on older workers", why: "a worker has an older version of drey"},
 		{value: ifHas("halve-steps", Yes), why: "halving lets chains enter the neck of a funnel, and costs little elsewhere"},
@@ -240,3 +240,5 @@ func ifMetric(trait settings.MetricTrait, value adapt.MetricKind) func(traits) s
 func rate(of func(traits) float64) func(traits) string {
 	return func(k traits) string { return ifKernel(func(traits) bool { return of(k) > 0 }, of(k))(k) }
 }
+
+func fitsMap(k traits) bool { return k.FitsMap }
