@@ -18,7 +18,7 @@ func TestSilence(t *testing.T) {
 		"no coordinator leads it yet (elections are going on); if this persists, see their logs (a full disk, for example)": errors.New("elections are going on"),
 	} {
 		if got := waitReason(reason); got != want {
-			t.Errorf("%v is told as %q, want %q", reason, got, want)
+			t.Errorf("%v is reported as %q, want %q", reason, got, want)
 		}
 	}
 }

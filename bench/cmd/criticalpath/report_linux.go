@@ -147,7 +147,7 @@ func printCalls(graph taskgraph.Task, share float64) {
 	})
 }
 
-// printCallees prints those whose weight is at least 1, the heaviest first.
+// printCallees prints the callees with a weight of at least 1, the heaviest first.
 func (c *call) printCallees(indent string, weight func(*call) float64) {
 	heavier := func(a, b string) int { return cmp.Compare(weight(c.callees[b]), weight(c.callees[a])) }
 	for _, name := range slices.SortedFunc(maps.Keys(c.callees), heavier) {

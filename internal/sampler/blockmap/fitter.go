@@ -232,7 +232,7 @@ func (c *fitter) load(fit *quadratic) error {
 	return c.Err
 }
 
-// trace returns the map, with the starts of a run of so many chains.
+// trace returns the map, with initial points for the given number of chains.
 func (c *fitter) trace(chains int) (*transportmap.Map, error) {
 	starts := c.chains.Ends(chains)
 	for i, v := range starts {

@@ -27,7 +27,7 @@ const (
 	// A profile ends where the log density has fallen by profileDrop, which leaves out about 10⁻⁵ of the mass.
 	profileDrop = 10
 	maxStations = 16 // on each side
-	// Far out on a profile the other elements usually level off. Those whose correlation with it exceeds steepRidge may
+	// Far out on a profile the other elements usually level off. Elements with a correlation above steepRidge may
 	// instead go on, as the two shapes of a beta distribution do, so both are tried. A resource bound.
 	steepRidge = 0.7
 )

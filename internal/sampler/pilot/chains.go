@@ -70,7 +70,7 @@ func (c *Chains) Start(states []State) bool {
 	return true
 }
 
-// Ends returns the points from which a run of so many chains starts. Consecutive ones belong to different superchains.
+// Ends returns initial points for the given number of chains. Consecutive ones belong to different superchains.
 func (c *Chains) Ends(chains int) (points [][]float64) {
 	for _, s := range c.States[:min(max(chains, Superchains), Width)] {
 		points = append(points, slices.Clone(s.Q))

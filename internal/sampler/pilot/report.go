@@ -44,7 +44,7 @@ func (c *Chains) Sample(r *Report, rounds int) {
 	}
 }
 
-// SampleUntilMixed goes on until the chains agree, one diverges, or the report has so many rounds. Slow mixing thus gets a
+// SampleUntilMixed goes on until the chains agree, one diverges, or the report reaches the limit on rounds. Slow mixing thus gets a
 // longer look, and the longer burn-in that a run of short chains needs.
 func (c *Chains) SampleUntilMixed(r *Report, most int) {
 	for r.Rounds < most && r.Divergences == 0 && c.model.Err == nil && !r.Agree() {
@@ -120,7 +120,7 @@ func (r *Report) RHat() (rHat float64) {
 func (r *Report) Agree() bool { return r.Rounds > 1 && r.RHat() < maxRHat }
 
 // Correlation returns the largest lag-one autocorrelation, less the √(2 log n) standard errors by which the largest of n
-// estimates exceeds the truth. The first coordinates, which are those of the global parameters, count as so many estimates.
+// estimates exceeds the truth. For the global parameters, which come first, n is the argument estimates.
 func (r *Report) Correlation(globals, estimates int) (largest float64) {
 	for j, jumps := range r.jumps {
 		n := len(r.jumps)

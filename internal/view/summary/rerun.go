@@ -17,7 +17,7 @@ func hasStopRule(s *results.Summary) bool {
 	return s.Run.StopRule != nil || s.Run.Defaults["chains"] != ""
 }
 
-// lengthFlags returns the flags that give each chain about so many draws.
+// lengthFlags returns the flags that give each chain about the given number of draws.
 func lengthFlags(s *results.Summary, draws float64) string {
 	if !hasStopRule(s) {
 		return s.Style.Sprintf("--draws %.0f", draws)
@@ -25,7 +25,7 @@ func lengthFlags(s *results.Summary, draws float64) string {
 	return s.Style.Sprintf("--draws %.0f --stop-ess %.0f", draws, stopESS(s, draws/float64(max(1, s.Draws))))
 }
 
-// ruleProviso returns what to add to advice that names no number of draws, for a run so many times as long. It is ""
+// ruleProviso returns what to add to advice that names no number of draws, for a run longer by the given factor. It is ""
 // without a stop rule.
 func ruleProviso(s *results.Summary, times float64) string {
 	if !hasStopRule(s) {
@@ -34,7 +34,7 @@ func ruleProviso(s *results.Summary, times float64) string {
 	return s.Style.Sprintf(" The stop rule allows more draws only with a higher target (--stop-ess %.0f).", stopESS(s, times))
 }
 
-// stopESS returns a target that the stop rule reaches no sooner than in a run so many times as long. It scales the ESS that
+// stopESS returns a target that the stop rule reaches no sooner than in a run longer by the given factor. It scales the ESS that
 // the run has, which may be far above its target.
 func stopESS(s *results.Summary, times float64) float64 {
 	ess := essTarget(s)
