@@ -8,7 +8,6 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 
 // stream passes once over rows that workers will read from object storage, and returns a table that keeps few of them.
@@ -49,18 +48,4 @@ func (r *Rows) stream(
 		table.Hold(r.room/2, surrogate.SubsetShards(count))
 	}
 	return table, err
-}
-
-// projection returns the columns of part as a program for workers.
-func (s *shardModel) projection() (shards.ShardProjection, error) {
-	out := shards.ShardProjection{From: s.origins()}
-	f, params, err := s.cut.Computed()
-	if f == nil || err != nil {
-		return out, err
-	}
-	for _, p := range params {
-		out.Inputs = append(out.Inputs, p-1)
-	}
-	out.Program, err = stablehlo.Print(f)
-	return out, err
 }
