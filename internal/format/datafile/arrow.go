@@ -216,6 +216,11 @@ func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row f
 }
 
 func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
+	if n := min(of.end-of.from, len(a.Values)); n > 0 && c.F64 != nil {
+		c.F64 = slices.Grow(c.F64, n)
+	} else if n > 0 && c.I64 != nil {
+		c.I64 = slices.Grow(c.I64, n)
+	}
 	for i := of.from; i < of.end; i++ {
 		if a.Nulls > 0 && a.IsNull(i) { // the value in a null slot is undefined
 			c.appendZero()

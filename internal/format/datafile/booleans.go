@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -116,6 +117,9 @@ func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
 			return nil, err
 		}
 		c := cols.Get(name).known()
+		if errors.As(c.Err, new(unreadable)) {
+			return nil, c.Err
+		}
 		if len(c.Strings) > 0 && !c.toBool(pair[0], pair[1]) {
 			t.truths[key] = nil
 			return nil, nil

@@ -112,6 +112,11 @@ func (c *Column) Place(i int) string {
 	return c.File + ": " + name
 }
 
+// Places returns the method Place without a reference to the elements, so that they can be freed.
+func (c *Column) Places() func(i int) string {
+	return (&Column{Name: c.Name, Shape: c.Shape, File: c.File, place: c.place, fullPlace: c.fullPlace}).Place
+}
+
 // unusable replaces the column's content with an error.
 func (c *Column) unusable(err error) {
 	*c = Column{Name: c.Name, Shape: []int{0}, F64: []float64{}, Line: c.Line, Err: err}

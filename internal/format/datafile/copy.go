@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"slices"
+	"unsafe"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -93,10 +95,7 @@ func (c *Column) arrow() arrow.Array {
 	a := arrow.Array{Len: c.Len()}
 	switch {
 	case c.I64 != nil:
-		a.Type, a.Values = &arrow.Type{Kind: arrow.Int, Bits: 64}, make([]byte, 0, 8*a.Len)
-		for _, x := range c.I64 {
-			a.Values = binary.LittleEndian.AppendUint64(a.Values, uint64(x))
-		}
+		a.Type, a.Values = &arrow.Type{Kind: arrow.Int, Bits: 64}, littleEndian(c.I64)
 	case c.Bool != nil:
 		a.Type, a.Values = &arrow.Type{Kind: arrow.Bool, Bits: 1}, make([]byte, (a.Len+7)/8)
 		for i, x := range c.Bool {
@@ -111,10 +110,28 @@ func (c *Column) arrow() arrow.Array {
 			a.Offsets = binary.LittleEndian.AppendUint64(a.Offsets, uint64(len(a.Values)))
 		}
 	default:
-		a.Type, a.Values = &arrow.Type{Kind: arrow.Float, Bits: 64}, make([]byte, 0, 8*a.Len)
-		for _, x := range c.F64 {
-			a.Values = binary.LittleEndian.AppendUint64(a.Values, canonicalBits(x))
-		}
+		a.Type, a.Values = &arrow.Type{Kind: arrow.Float, Bits: 64}, littleEndian(canonical(c.F64))
 	}
 	return a
+}
+
+// canonical returns x with canonical NaNs. It copies x only if it has any.
+func canonical(x []float64) []float64 {
+	if !slices.ContainsFunc(x, math.IsNaN) {
+		return x
+	}
+	out := make([]float64, len(x))
+	for i := range x {
+		out[i] = math.Float64frombits(canonicalBits(x[i]))
+	}
+	return out
+}
+
+// littleEndian returns the bytes of x. On a little-endian machine it shares their memory.
+func littleEndian[T int64 | float64](x []T) []byte {
+	if binary.NativeEndian.Uint16([]byte{1, 0}) == 1 {
+		return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(x))), 8*len(x))
+	}
+	b, _ := binary.Append(nil, binary.LittleEndian, x) // cannot fail for these types
+	return b
 }

@@ -2,11 +2,14 @@ package datafile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
 )
 
 // partsOf returns the files in a folder, or those that match a pattern such as part-*.csv, in natural order. For a
@@ -94,34 +97,79 @@ func sortKey(name string) string {
 	return b.String()
 }
 
-// readParts reads a table that is split over several files.
-func (o Options) readParts(path string, files []string) (Columns, error) {
-	size := int64(0)
-	for _, file := range files {
-		if bytes, _, err := o.stat(file); err == nil {
-			size += bytes
-		}
-	}
-	if err := fits(path, size); err != nil {
+// readParts reads a table that is split over several files. Parquet files are read one column at a time, so that only
+// that column is in memory twice.
+func (o Options) readParts(path string, paths []string) (Columns, error) {
+	files, err := o.openColumns(path, paths)
+	if err != nil {
 		return nil, err
 	}
-	parts, folders := make([]Columns, len(files)), partitionsOf(files)
+	folders := partitionsOf(paths)
 	var names []string
-	for i, file := range files {
-		var err error
-		if parts[i], err = o.readFile(file); err != nil {
-			return nil, err
-		}
-		parts[i] = folders.add(parts[i], i, parts[i].rows(), nil)
-		for _, name := range parts[i].Names() {
+	for _, f := range files {
+		for _, name := range slices.Concat(f.names, folders.columns.Names()) {
 			if !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}
 	}
-	out := make(Columns, len(names))
-	for i, name := range names {
-		out[i] = concatColumn(name, files, parts)
+	used, skipped := o.split(names)
+	var out Columns
+	for _, name := range used {
+		parts := make([]Columns, len(files))
+		err := concurrent.For(parallelReads, len(files), func(_, i int) error {
+			cols, err := files[i].take(name)
+			parts[i] = folders.add(cols, i, files[i].rows, []string{name})
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, concatColumn(name, paths, parts))
+	}
+	return append(out, skipped...), nil
+}
+
+// columnFile is a file whose columns are taken one at a time.
+type columnFile struct {
+	names   []string
+	rows    int
+	parquet *parquetFile // nil for another format
+	parsed  Columns      // of another format
+}
+
+// openColumns opens the files of the table at path, if it fits in memory.
+func (o Options) openColumns(path string, paths []string) ([]columnFile, error) {
+	footers, err := o.footers(paths)
+	if err != nil {
+		return nil, err
+	}
+	if err := fits(path, o.sizeOf(paths, footers)); err != nil {
+		return nil, err
+	}
+	files := make([]columnFile, len(paths))
+	for i, f := range footers {
+		if f == nil {
+			files[i].parsed, err = o.readFile(paths[i])
+			files[i].names, files[i].rows = files[i].parsed.Names(), files[i].parsed.rows()
+		} else {
+			files[i].parquet, err = o.prefetched(f)
+			files[i].names, files[i].rows = f.names(), f.rowsBefore(len(f.Groups))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+// take returns the named column, if the file has it, and keeps no reference to it.
+func (f *columnFile) take(name string) (out Columns, err error) {
+	if p := f.parquet; p != nil {
+		return finishColumns(p.path, p.columns(0, len(p.Groups), []string{name}), nil)
+	}
+	if c := f.parsed.Get(name); c != nil {
+		out, *c = Columns{*c}, Column{Name: name}
 	}
 	return out, nil
 }
@@ -139,7 +187,7 @@ func concatColumn(name string, files []string, parts []Columns) Column {
 	}
 	out := concatComplete(name, files, unifyTypes(name, whole, gap != nil))
 	out.hasMissing = gap != nil
-	if partial := out; gap != nil {
+	if partial := out; gap != nil && !errors.As(out.Err, new(unreadable)) {
 		if out.unusable(gap); partial.Err == nil {
 			out.Partial = &partial
 		}
@@ -180,6 +228,24 @@ func unifyTypes(name string, parts []Columns, gaps bool) []Columns {
 		}
 	}
 	return out
+}
+
+// reserve allocates an empty column for the elements of parts.
+func (c *Column) reserve(parts []*Column, floats bool) {
+	n := 0
+	for _, part := range parts {
+		n += part.Len()
+	}
+	switch first := parts[0]; {
+	case first.Strings != nil:
+		c.Strings = make([]string, 0, n)
+	case first.Bool != nil:
+		c.Bool = make([]bool, 0, n)
+	case floats:
+		c.F64 = make([]float64, 0, n)
+	default:
+		c.I64 = make([]int64, 0, n)
+	}
 }
 
 // append appends the rows and categories of another column, converting numbers to floats if floats is set.
@@ -240,7 +306,10 @@ func concatComplete(name string, files []string, parts []Columns) Column {
 	out.Words = tallyOf(all).commonest(first.Words)
 	floats := slices.ContainsFunc(all, func(c *Column) bool { return c.F64 != nil })
 	ends := make([]int, len(all)) // cumulative numbers of elements
+	places := make([]func(int) string, len(all))
+	out.reserve(all, floats)
 	for i, c := range all {
+		places[i] = c.Places()
 		number := c.F64 != nil || c.I64 != nil
 		if c.Kind() != first.Kind() && !(number && (first.F64 != nil || first.I64 != nil)) {
 			out.unusable(fmt.Errorf("%s: %s holds %s, and %s in %s", c.File, name, c.Kind(), first.Kind(), first.File))
@@ -259,7 +328,7 @@ func concatComplete(name string, files []string, parts []Columns) Column {
 		for ends[part] <= i {
 			part, start = part+1, ends[part]
 		}
-		return all[part].Place(i - start)
+		return places[part](i - start)
 	}
 	out.spellAs(all)
 	return out

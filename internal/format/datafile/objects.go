@@ -143,7 +143,7 @@ func (o Options) content(path string) ([]byte, error) {
 
 func (o Options) readerAt(path string) io.ReaderAt {
 	if o.listing == nil {
-		return reopened(path)
+		return openLocal(path)
 	}
 	return o.listing.objects[path].ReaderAt(o.listing.ctx)
 }

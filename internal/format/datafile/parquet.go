@@ -1,76 +1,13 @@
 package datafile
 
 import (
-	"bytes"
+	"encoding/binary"
 	"fmt"
 	"math"
-	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/internal/format/parquet"
 )
-
-// parseParquet reads the columns of a Parquet file.
-func parseParquet(path string, data []byte) (cols Columns, err error) {
-	f, err := parquet.Open(bytes.NewReader(data), int64(len(data)))
-	if err != nil {
-		return nil, fmt.Errorf("%s: not a Parquet file: %w", path, err)
-	}
-	if err := fits(path, parquetSize(f)); err != nil {
-		return nil, err
-	}
-	cols = parquetColumns(f, 0, len(f.Groups), nil)
-	cols.errorsIn(path)
-	return cols, nil
-}
-
-// parquetColumns reads the named columns, or all if names is nil, from the row groups [from, to).
-func parquetColumns(f *parquet.File, from, to int, names []string) (cols Columns) {
-	before := int64(0)
-	for _, group := range f.Groups[:from] {
-		before += group.Rows
-	}
-	seen, fields := map[string]bool{}, arrowFields(f)
-	for i := range f.Leaves {
-		name := f.Leaves[i].Path[0]
-		if pandasIndex(name) || names != nil && !slices.Contains(names, name) {
-			continue
-		}
-		if seen[name] {
-			cols.Get(name).unusable(fmt.Errorf("column %s is a structure of several values: store each as a column of its own", name))
-			continue
-		}
-		seen[name] = true
-		p := newParquetLeaf(&f.Leaves[i], fields[name])
-		p.before = int(before)
-		err := p.read(f, i, from, to)
-		c := p.col
-		c.Name = name
-		if err != nil {
-			c.unusable(fmt.Errorf("column %s: %w", name, err))
-		} else {
-			c.noteTimes(p.arrowType)
-			c.place = rowPlace(name, c.Shape, p.before)
-			c.markNulls(p.before)
-		}
-		cols = append(cols, c)
-	}
-	return cols
-}
-
-// parquetSize estimates a file's size in memory from its metadata. Repeated values take almost no space on disk.
-func parquetSize(f *parquet.File) int64 {
-	size := int64(0)
-	for _, group := range f.Groups {
-		for _, c := range group.Chunks {
-			if max(c.Values, c.Uncompressed/8) > 1<<50 || size > 1<<60 { // corrupt or hostile: the sum would overflow
-				return math.MaxInt64
-			}
-			size += max(0, c.Uncompressed, 8*c.Values)
-		}
-	}
-	return size
-}
 
 func newParquetLeaf(leaf *parquet.Leaf, field *arrow.Field) *parquetLeaf {
 	p := &parquetLeaf{Leaf: leaf, lens: make([]int, leaf.MaxRep), open: make([]int, leaf.MaxRep)}
@@ -88,6 +25,11 @@ func newParquetLeaf(leaf *parquet.Leaf, field *arrow.Field) *parquetLeaf {
 	return p
 }
 
+// unreadable is the error of a damaged page or a failed read, as opposed to a value that drey does not accept.
+type unreadable struct{ error }
+
+func (u unreadable) Unwrap() error { return u.error }
+
 // read reads leaf column i from the row groups [from, to).
 func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 	values := int64(0)
@@ -97,9 +39,16 @@ func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 	if err := p.begin(int(values)); err != nil {
 		return err
 	}
+	var invalid error // of a value in an intact page
+	page := func(x *parquet.Page) error {
+		invalid = p.page(x)
+		return invalid
+	}
 	for g := from; g < to; g++ {
-		if err := f.Read(g, i, p.page); err != nil {
-			return err
+		if err := f.Read(g, i, page); invalid != nil {
+			return invalid
+		} else if err != nil {
+			return unreadable{fmt.Errorf("row group %d of %d can't be read: %w", g+1, len(f.Groups), err)}
 		}
 	}
 	if err := p.closeFrom(0); err != nil {
@@ -122,6 +71,7 @@ type parquetLeaf struct {
 	number     []byte                             // scratch space for one value
 	sorted     bool                               // the dictionary pages list the categories in order
 	dictionary *parquet.Page                      // the latest dictionary page
+	entries    []string                           // its values as text, each decoded at its first use
 	col        Column
 	rows       int
 	before     int   // earlier rows of the file, for row numbers in messages
@@ -131,13 +81,11 @@ type parquetLeaf struct {
 
 // page appends the values of a data page, checking their levels.
 func (p *parquetLeaf) page(x *parquet.Page) error {
-	if p.sorted && x.Dictionary != nil && x.Dictionary != p.dictionary {
-		names := make([]string, len(x.Dictionary.Texts))
-		for i, text := range x.Dictionary.Texts {
-			names[i] = string(text)
-		}
-		p.col.addCategories(names)
-		p.dictionary = x.Dictionary
+	if x.Dictionary != p.dictionary && x.Dictionary != nil {
+		p.setDictionary(x.Dictionary)
+	}
+	if p.MaxRep == 0 && x.N >= len(x.Def) {
+		return p.flatPage(x)
 	}
 	value := 0
 	for i := range max(x.N, len(x.Def)) {
@@ -156,11 +104,63 @@ func (p *parquetLeaf) page(x *parquet.Page) error {
 			p.col.appendZero()
 			continue
 		}
-		if err := p.decode(x, value); err != nil {
+		if err := p.value(x, value); err != nil {
 			return err
 		}
 		value++
 	}
+	return nil
+}
+
+// setDictionary starts the dictionary of a column chunk.
+func (p *parquetLeaf) setDictionary(d *parquet.Page) {
+	p.dictionary = d
+	if p.col.Strings != nil {
+		p.entries = make([]string, d.N)
+	}
+	if p.sorted {
+		names := make([]string, len(d.Texts))
+		for i, text := range d.Texts {
+			names[i] = string(text)
+		}
+		p.col.addCategories(names)
+	}
+}
+
+// flatPage appends a page without lists or nulls.
+func (p *parquetLeaf) flatPage(x *parquet.Page) error {
+	if p.Type == parquet.Double {
+		values := p.col.F64
+		for b := x.Fixed; len(b) >= 8; b = b[8:] {
+			values = append(values, math.Float64frombits(binary.LittleEndian.Uint64(b)))
+		}
+		p.col.F64 = values
+		p.rows += x.N
+		return nil
+	}
+	for i := range x.N {
+		p.rows++
+		if err := p.value(x, i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// value appends value i of a page. Rows with the same dictionary entry share one string.
+func (p *parquetLeaf) value(x *parquet.Page, i int) error {
+	if p.entries == nil || x.Indices == nil {
+		return p.decode(x, i)
+	}
+	entry := &p.entries[x.Indices[i]]
+	if *entry != "" {
+		p.col.Strings = append(p.col.Strings, *entry)
+		return nil
+	}
+	if err := p.decode(x, i); err != nil {
+		return err
+	}
+	*entry = p.col.Strings[len(p.col.Strings)-1]
 	return nil
 }
 

@@ -31,7 +31,7 @@ func arrowFields(f *parquet.File) map[string]*arrow.Field {
 	return out
 }
 
-// begin allocates the column for the given number of values, which parseParquet has checked against free memory.
+// begin allocates the column for the given number of values, which the caller has checked against free memory.
 func (p *parquetLeaf) begin(values int) error {
 	if len(p.Path) > 1 && len(p.Path) != 1+2*p.MaxRep && len(p.Path) != p.MaxRep {
 		return errors.New("a structure can't be read: store each of its values as a column of its own")
@@ -99,12 +99,12 @@ func (p *parquetLeaf) physicalDecoder() func(x *parquet.Page, i int) error {
 			return nil
 		}
 	case parquet.ByteArray:
-		c.Strings, c.Declared = []string{}, declaredText
+		c.Strings, c.Declared = make([]string, 0, p.capacity), declaredText
 		return func(x *parquet.Page, i int) error {
-			if !utf8.Valid(x.Texts[i]) {
+			if !utf8.Valid(x.Text(i)) {
 				return fmt.Errorf("row %d holds bytes that are not text", p.before+p.rows)
 			}
-			c.Strings = append(c.Strings, string(x.Texts[i]))
+			c.Strings = append(c.Strings, string(x.Text(i)))
 			return nil
 		}
 	}
@@ -162,7 +162,7 @@ func (p *parquetLeaf) decimals() func(x *parquet.Page, i int) error {
 	case parquet.FixedLenByteArray:
 		bytesOf = func(x *parquet.Page, i int) []byte { return p.reversed(x.Fixed[size*i : size*(i+1)]) }
 	case parquet.ByteArray:
-		bytesOf = func(x *parquet.Page, i int) []byte { return p.reversed(x.Texts[i]) }
+		bytesOf = func(x *parquet.Page, i int) []byte { return p.reversed(x.Text(i)) }
 	default:
 		return nil
 	}

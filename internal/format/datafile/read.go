@@ -48,6 +48,9 @@ type Options struct {
 	// ByPart makes a Table infer the numbers of each part from its own rows, and spell Booleans as the last row does. It
 	// is for the runs of earlier releases.
 	ByPart bool
+	// Uses reports whether the model may use a column; nil means all. Where the format allows, the others are not read:
+	// they have only a name and an Err.
+	Uses func(column string) bool
 
 	listing *listing // set by locate for a URL
 }
@@ -70,8 +73,41 @@ func (o Options) Read(path string) (Columns, error) {
 	if parts != nil {
 		return o.readParts(path, parts)
 	}
-	return o.readFile(path)
+	footers, err := o.footers([]string{path})
+	if err != nil {
+		return nil, err
+	}
+	f := footers[0]
+	if f == nil {
+		return o.readFile(path)
+	}
+	used, skipped := o.split(f.names())
+	if err := fits(path, f.size(f.Groups, used)); err != nil {
+		return nil, err
+	}
+	if f, err = o.prefetched(f); err != nil {
+		return nil, err
+	}
+	return finishColumns(path, append(f.columns(0, len(f.Groups), used), skipped...), nil)
 }
+
+// split returns the names that the model may use, never nil, and a placeholder for each other column.
+func (o Options) split(names []string) (used []string, skipped Columns) {
+	used = []string{}
+	for _, name := range names {
+		if o.Uses == nil || o.Uses(name) {
+			used = append(used, name)
+			continue
+		}
+		c := Column{Name: name}
+		c.unusable(fmt.Errorf("column %s: %w", name, ErrSkipped))
+		skipped = append(skipped, c)
+	}
+	return used, skipped
+}
+
+// ErrSkipped is the error of a column that Options.Uses excludes.
+var ErrSkipped = errors.New("not read, because the model does not name it")
 
 func (o Options) readFile(path string) (Columns, error) {
 	size, kind, statErr := o.stat(path)

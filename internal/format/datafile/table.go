@@ -6,14 +6,12 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/internal/format/parquet"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
 
@@ -29,7 +27,8 @@ type Table struct {
 	errs    map[string]error   // unusable columns
 	tallies map[string]tally   // of the Boolean columns of files that are one part each
 	parts   []tablePart
-	byPart  bool // see Options.ByPart
+	byPart  bool              // see Options.ByPart
+	uses    func(string) bool // see Options.Uses
 
 	objects *Objects // nil for local files
 
@@ -71,7 +70,7 @@ func (o Options) Open(path string) (*Table, error) {
 // openFiles opens the files of a table. split says that they come from a folder or a pattern.
 func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, errs: map[string]error{},
-		truths: map[truthKey]*[2]string{}, tallies: map[string]tally{}, examples: map[string][]example{}, byPart: o.ByPart}
+		truths: map[truthKey]*[2]string{}, tallies: map[string]tally{}, examples: map[string][]example{}, byPart: o.ByPart, uses: o.Uses}
 	var folders partitions
 	if split {
 		folders = partitionsOf(paths)
@@ -82,8 +81,12 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 			t.objects.Files = append(t.objects.Files, o.listing.objects[path])
 		}
 	}
+	footers, err := o.footers(paths)
+	if err != nil {
+		return nil, err
+	}
 	for i, path := range paths {
-		f, err := o.openPart(path)
+		f, err := o.openPart(path, footers[i])
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +100,11 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 	return t, nil
 }
 
-func (o Options) openPart(path string) (tableFile, error) {
+// openPart opens a file of a table. footer is nil unless it is a Parquet file.
+func (o Options) openPart(path string, footer *parquetFile) (tableFile, error) {
+	if footer != nil {
+		return footer.inParts(), nil
+	}
 	kind, err := o.formatAt(path)
 	if err != nil {
 		return tableFile{}, err
@@ -115,8 +122,6 @@ func (o Options) openPart(path string) (tableFile, error) {
 	switch {
 	case !mode.IsRegular():
 		return tableFile{}, ErrWhole
-	case ends(".parquet", ".pq"):
-		return openParquet(path, o.readerAt(path), size)
 	case ends(".arrow", ".feather", ".ipc"):
 		return openArrow(path, o.readerAt(path), size)
 	case kind.text && !kind.zipped && size >= int64(largeText):
@@ -185,68 +190,6 @@ func Files(path string) ([]string, error) {
 		}
 	}
 	return paths, err
-}
-
-// Size estimates the size in memory of the data at path, without reading them.
-func (o Options) Size(path string) (int64, error) {
-	if path == "-" {
-		return 0, nil
-	}
-	o, paths, err := o.filesAt(path)
-	if err != nil {
-		return 0, err
-	}
-	size := int64(0)
-	for _, path := range paths {
-		bytes, mode, err := o.stat(path)
-		if err != nil || !mode.IsRegular() {
-			continue // reading reports the error
-		}
-		if ending := strings.ToLower(filepath.Ext(path)); ending == ".parquet" || ending == ".pq" {
-			if f, err := parquet.Open(o.readerAt(path), bytes); err == nil {
-				bytes = parquetSize(f)
-			}
-		}
-		size += bytes
-	}
-	return size, nil
-}
-
-// reopened is a file that is opened for each read, since a table may have thousands.
-type reopened string
-
-func (path reopened) ReadAt(b []byte, at int64) (int, error) {
-	f, err := os.Open(string(path))
-	if err != nil {
-		return 0, err
-	}
-	n, err := f.ReadAt(b, at)
-	return n, errors.Join(err, f.Close())
-}
-
-func openParquet(path string, r io.ReaderAt, size int64) (tableFile, error) {
-	f, err := parquet.Open(r, size)
-	if errors.As(err, new(*objectstore.Error)) {
-		return tableFile{}, err
-	}
-	if err != nil {
-		return tableFile{}, fmt.Errorf("%s: not a Parquet file: %w", path, err)
-	}
-	out := tableFile{path: path, heads: parquetColumns(f, 0, 0, nil)}
-	for _, group := range f.Groups {
-		out.rows = append(out.rows, int(group.Rows))
-	}
-	out.read = func(part int, names []string) (Columns, error) {
-		one := *f
-		if one.Groups = f.Groups[part : part+1]; parquetSize(&one) > freeMemory()/copies {
-			return nil, fmt.Errorf("%w; or write the file with smaller row groups, of 100,000 rows, say",
-				fits(path, parquetSize(&one)))
-		}
-		cols := parquetColumns(f, part, part+1, names)
-		cols.errorsIn(path)
-		return cols, nil
-	}
-	return out, nil
 }
 
 func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
@@ -354,10 +297,11 @@ func (t *Table) Rows() []int {
 	return out
 }
 
-// Part reads the named columns of part i, or all if names is nil.
+// Part reads the named columns of part i. If names is nil it returns all, as Read does.
 func (t *Table) Part(i int, names []string) (Columns, error) {
+	var skipped Columns
 	if names == nil {
-		names = t.names
+		names, skipped = Options{Uses: t.uses}.split(t.names)
 	}
 	wanted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return t.errs[name] != nil })
 	cols, err := t.unifiedPart(i, wanted)
@@ -386,7 +330,7 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 			cols = append(cols, c)
 		}
 	}
-	return cols, nil
+	return append(cols, skipped...), nil
 }
 
 // unifiedPart reads the named columns of part i, and gives them the types that unifySchemas found.

@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"errors"
 	"slices"
 )
 
@@ -64,6 +65,9 @@ func (t *Table) examplesOf(name string) ([]example, error) {
 			return nil, err
 		}
 		c := cols.Get(name).known()
+		if errors.As(c.Err, new(unreadable)) {
+			return nil, c.Err
+		}
 		for row, cell := range c.Strings {
 			if cell == "" || (isMissingCode(cell) && c.Categories == nil) || isText() {
 				continue

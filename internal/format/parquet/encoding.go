@@ -28,9 +28,12 @@ func decodeHybrid(b []byte, width, n int) ([]uint32, error) {
 			var x [4]byte
 			copy(x[:], b[:size])
 			b = b[size:]
-			for range min(count, uint64(n-len(out))) {
-				out = append(out, binary.LittleEndian.Uint32(x[:])&uint32(mask))
+			value := binary.LittleEndian.Uint32(x[:]) & uint32(mask)
+			run := out[len(out):n][:min(count, uint64(n-len(out)))]
+			for i := range run {
+				run[i] = value
 			}
+			out = out[:len(out)+len(run)]
 			continue
 		}
 		wanted := int(min(count, uint64(n))) * 8 // the last group may hold extra values, or be truncated

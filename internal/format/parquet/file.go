@@ -51,7 +51,7 @@ func Open(r io.ReaderAt, size int64) (*File, error) {
 		return nil, errors.New("it is encrypted")
 	case magic:
 	default:
-		return nil, fmt.Errorf("it does not end with %s", magic)
+		return nil, fmt.Errorf("it does not end with %s, so it may be truncated or still being written", magic)
 	}
 	n := int64(binary.LittleEndian.Uint32(tail))
 	if n > size-int64(len(magic)+len(tail)) {
@@ -97,6 +97,11 @@ func (f *File) metadata(text []byte) (err error) {
 	for i, g := range f.Groups {
 		if len(g.Chunks) != len(f.Leaves) {
 			return fmt.Errorf("row group %d has %d columns of %d", i, len(g.Chunks), len(f.Leaves))
+		}
+		for k, c := range g.Chunks {
+			if g.Rows < 0 || (f.Leaves[k].MaxRep == 0 && c.Values != g.Rows) {
+				return fmt.Errorf("row group %d has %d rows, but %d values of %s", i, g.Rows, c.Values, f.Leaves[k].Path[0])
+			}
 		}
 	}
 	return nil

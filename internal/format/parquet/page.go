@@ -4,7 +4,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/bits"
+	"slices"
 )
 
 // Page is a decoded data page or dictionary page.
@@ -16,10 +18,20 @@ type Page struct {
 	// Fixed holds the values of fixed-width types: numbers in little-endian order, FixedLenByteArray as stored, and
 	// booleans as one byte each, 0 or 1.
 	Fixed []byte
-	// Texts holds the values of ByteArray.
+	// Texts holds the values of ByteArray, unless the page has Indices. See Text.
 	Texts [][]byte
+	// Indices are the positions of the values in Dictionary; nil unless the page is dictionary-encoded.
+	Indices []uint32
 	// Dictionary is the dictionary page of the column chunk, or nil.
 	Dictionary *Page
+}
+
+// Text returns value i of a ByteArray page.
+func (p *Page) Text(i int) []byte {
+	if p.Indices != nil {
+		return p.Dictionary.Texts[p.Indices[i]]
+	}
+	return p.Texts[i]
 }
 
 // header is a PageHeader.
@@ -27,9 +39,10 @@ type header struct {
 	kind                     int64
 	uncompressed, compressed int64
 	values, encoding         int64
-	defEncoding, repEncoding int64 // of a version 1 data page
-	defBytes, repBytes       int64 // of a version 2 data page
-	plain                    bool  // the values of a version 2 page are not compressed
+	defEncoding, repEncoding int64   // of a version 1 data page
+	defBytes, repBytes       int64   // of a version 2 data page
+	plain                    bool    // the values of a version 2 page are not compressed
+	checksum                 *uint32 // the CRC-32 of the page as stored; nil if the writer gave none
 }
 
 // The values of PageType.
@@ -58,6 +71,8 @@ func (d *decoder) header() (h header) {
 			h.uncompressed = d.int()
 		case 3:
 			h.compressed = d.int()
+		case 4:
+			h.checksum = new(uint32(d.int()))
 		case 5:
 			within(map[int]*int64{1: &h.values, 2: &h.encoding, 3: &h.defEncoding, 4: &h.repEncoding})
 		case 7:
@@ -86,6 +101,9 @@ func (f *File) Read(group, leaf int, do func(*Page) error) error {
 		body := d.take(uint64(h.compressed))
 		if d.err != nil {
 			return d.err
+		}
+		if h.checksum != nil && *h.checksum != crc32.ChecksumIEEE(body) {
+			return errors.New("a page does not match its checksum")
 		}
 		switch h.kind {
 		case pageDictionary:
@@ -293,20 +311,21 @@ func (l *Leaf) lookUp(p *Page, b []byte, dictionary *Page) error {
 	if err != nil {
 		return err
 	}
-	size := l.size()
-	if l.Type == ByteArray {
-		p.Texts = make([][]byte, p.N)
-	} else {
-		p.Fixed = make([]byte, 0, p.N*size)
+	if last := slices.Max(indices); int64(last) >= int64(dictionary.N) {
+		return fmt.Errorf("value %d of a dictionary of %d", last, dictionary.N)
 	}
+	p.Indices = indices
+	if l.Type == ByteArray {
+		return nil
+	}
+	size := l.size()
+	p.Fixed = make([]byte, p.N*size)
 	for i, x := range indices {
-		switch {
-		case int64(x) >= int64(dictionary.N):
-			return fmt.Errorf("value %d of a dictionary of %d", x, dictionary.N)
-		case l.Type == ByteArray:
-			p.Texts[i] = dictionary.Texts[x]
-		default:
-			p.Fixed = append(p.Fixed, dictionary.Fixed[int(x)*size:int(x+1)*size]...)
+		from, to := dictionary.Fixed[int(x)*size:], p.Fixed[i*size:]
+		if size == 8 { // a single move instead of a call
+			*(*[8]byte)(to) = [8]byte(from)
+		} else {
+			copy(to, from[:size])
 		}
 	}
 	return nil

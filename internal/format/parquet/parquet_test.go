@@ -230,8 +230,8 @@ func reads(t *testing.T, what string, b []byte, want values) {
 		var def, rep []int16
 		err := f.Read(g, 0, func(p *Page) error {
 			gotFixed = append(gotFixed, p.Fixed...)
-			for _, x := range p.Texts {
-				gotTexts = append(gotTexts, string(x))
+			for i := 0; i < p.N && p.Fixed == nil; i++ {
+				gotTexts = append(gotTexts, string(p.Text(i)))
 			}
 			for _, x := range p.Def {
 				def = append(def, int16(x))

@@ -36,7 +36,7 @@ func arrayOf(c *datafile.Column) dataset.Array {
 	a := dataset.Array{
 		Shape: c.Shape, F64: c.F64, I64: c.I64, Bool: c.Bool, Text: c.Strings, Called: c.Called, Words: c.Words,
 		Groups: c.Groups, Categories: c.Categories, Ordinal: c.Ordinal, Spelled: c.Spelled, Declared: c.Declaration(),
-		Place: c.Place, Note: c.Note, About: c.About,
+		Place: c.Places(), Note: c.Note, About: c.About,
 	}
 	if list := c.List; list != nil {
 		a.List = func() dataset.Data { return DataOf(list()) }

@@ -1,0 +1,73 @@
+package datafile
+
+import (
+	"bytes"
+	"math"
+)
+
+// valueBytes is the size in memory of a number, or of a factor's code.
+const valueBytes = 8
+
+// Size estimates the size in memory of the data at path. It reads only footers, and the first lines of text.
+func (o Options) Size(path string) (int64, error) {
+	if path == "-" {
+		return 0, nil
+	}
+	o, paths, err := o.filesAt(path)
+	if err != nil {
+		return 0, err
+	}
+	footers, err := o.footers(paths)
+	if err != nil {
+		return 0, err
+	}
+	return o.sizeOf(paths, footers), nil
+}
+
+// sizeOf is Size for files with the given footers.
+func (o Options) sizeOf(paths []string, footers []*parquetFile) (size int64) {
+	folders, _ := o.split(partitionsOf(paths).columns.Names())
+	growth := 0.0 // of the first text file
+	for i, path := range paths {
+		if f := footers[i]; f != nil {
+			used, _ := o.split(f.names())
+			size = addSizes(size, f.size(f.Groups, used))
+			size = addSizes(size, valueBytes*int64(len(folders))*int64(f.rowsBefore(len(f.Groups))))
+			continue
+		}
+		onDisk, mode, err := o.stat(path)
+		if err != nil || !mode.IsRegular() {
+			continue // reading reports the error
+		}
+		if kind, err := o.formatByName(path); err == nil && kind.text && !kind.zipped {
+			if growth == 0 {
+				growth = o.textGrowth(path)
+			}
+			onDisk = int64(growth * float64(onDisk))
+		}
+		size = addSizes(size, onDisk)
+	}
+	return size
+}
+
+// textGrowth estimates the size in memory of a text table over its size on disk, from its first lines. A cell such as
+// "0," grows fourfold. The result is at least 1, because the text may be held too.
+func (o Options) textGrowth(path string) float64 {
+	head := make([]byte, 1<<16)
+	n, _ := o.readerAt(path).ReadAt(head, 0) // reading reports the error
+	count := func(r rune) int { return bytes.Count(head[:n], []byte(string(r))) }
+	between := 0
+	for _, s := range separators {
+		between = max(between, count(s))
+	}
+	cells := between + count('\n')
+	return max(1, float64(valueBytes*cells)/float64(max(1, n)))
+}
+
+// addSizes returns a + b, or the largest size if a corrupt footer makes it overflow.
+func addSizes(a, b int64) int64 {
+	if b < 0 || b > math.MaxInt64-a {
+		return math.MaxInt64
+	}
+	return a + b
+}
