@@ -137,6 +137,7 @@ type runFlags struct {
 	init        string
 	inverseMass string
 	transport   string
+	savedMap    string
 	like        string // directory of an earlier run
 	each        bool
 	output      outputFlags
@@ -224,6 +225,8 @@ func (r *runFlags) addInitial(f *pflag.FlagSet) {
 		f.StringVar(&r.like, "like", "", "warm start from the draws and mass matrix of an earlier `run` of the model on other data")
 		f.StringVar(&r.transport, "transport", "", "reparameterise by the guide in a fit's `directory` (NeuTra); "+
 			"learn: first train a normalising flow, if no mass matrix suits the posterior")
+		f.StringVar(&r.savedMap, "saved-map", "", "`file` with the transport map of a state that the Python package has saved")
+		_ = f.MarkHidden("saved-map")
 	}
 	f.StringVar(&r.init, "init", "", "initial `values`: uniform, uniform:RADIUS, median, mean, prior, feasible, "+
 		"or a JSON file with an object of sites, or a list of one per chain")
@@ -362,7 +365,7 @@ func (r *runFlags) resolve() error {
 	for _, file := range []struct {
 		flag, path string
 		doc        *plan.Document
-	}{{"init", r.init, &c.Init}, {"inverse-mass-matrix", r.inverseMass, &c.InverseMassMatrix}} {
+	}{{"init", r.init, &c.Init}, {"inverse-mass-matrix", r.inverseMass, &c.InverseMassMatrix}, {"saved-map", r.savedMap, &c.Map}} {
 		if file.path == "" {
 			continue
 		}

@@ -22,6 +22,8 @@ type Manifest struct {
 	Reference *Reference `json:"reference,omitempty"`
 	// Modes lists the modes that chains jump between under tempering and smc; nil unless several are known.
 	Modes []Mode `json:"modes,omitempty"`
+	// JointConditional lists the sites that Bundle.Conditionals draws jointly; nil if it draws each given all others.
+	JointConditional []string `json:"joint_conditional,omitempty"`
 }
 
 // Mode is a local maximum of the log density on unconstrained space, with its Laplace approximation.

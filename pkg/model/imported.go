@@ -32,6 +32,9 @@ type Imported struct {
 	// Start takes the parameters of Predictive, with the attempt number as the draw number, and returns the position
 	// with initial values for the Drawn sites. If it is nil, they start at their Lowest.
 	Start *tensor.Func
+	// Conditional takes the parameters of Predictive, and returns the position with the sites of Manifest.JointConditional
+	// redrawn given the others. It may be nil.
+	Conditional *tensor.Func
 	// Guide has the programs Start, Draw and Gradient of a custom guide, or none. They take the seed as u32[2].
 	Guide bundle.Guide
 	// BlackBox is the result of Model.BlackBox.
@@ -57,6 +60,7 @@ func Import(p Imported) (*Model, error) {
 	if err := errors.Join(k.named(&k.from.LogDensity, "log_density", k.position(), k.densityResults()),
 		k.named(&k.from.Constrain, "constrain", k.position(), k.keptResults()),
 		k.named(&k.from.Unconstrain, "unconstrain", k.latentValues(), k.position()), k.siteDensities(), k.draws(), k.dataCheck(),
+		k.seeded(&k.from.Conditional, "conditional", k.position(), k.position()),
 		k.seeded(&k.from.Start, "start", k.position(), k.position()), k.guide(), k.blackBox()); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package model
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -28,6 +29,13 @@ func (k *importer) compile(opts Options) (*Bundle, error) {
 			return nil, err
 		}
 		b.Guide = k.from.Guide
+	}
+	if len(opts.Own) > 0 && k.from.Conditional != nil {
+		joint := k.from.Manifest.JointConditional
+		if !slices.Equal(slices.Sorted(slices.Values(opts.Own)), slices.Sorted(slices.Values(joint))) {
+			return nil, k.problem("its conditional draws other sites: write 'own: %s'", strings.Join(joint, " "))
+		}
+		b.Conditionals = k.from.Conditional
 	}
 	var err error
 	if opts.NoJacobians {

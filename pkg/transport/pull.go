@@ -34,6 +34,7 @@ type Excerpt struct {
 	Stats            bool     // include sampler statistics
 	Inputs           bool     // include the copies of inputs
 	Sites            []string // site or element names; empty means all non-auxiliary sites
+	Checkpoints      bool     // instead of all that, one file with the last state of each chain
 }
 
 func (m *Pull) fields(c *codec) {
@@ -48,6 +49,7 @@ func (m *Pull) fields(c *codec) {
 		c.flag("Only.Stats", &m.Only.Stats)
 		c.flag("Only.Inputs", &m.Only.Inputs)
 		list(c, "Only.Sites", &m.Only.Sites, maxSites, func(c *codec, s *string) { c.text("Site", s, maxText) })
+		c.more(func() bool { return m.Only.Checkpoints }, func(c *codec) { c.flag("Only.Checkpoints", &m.Only.Checkpoints) })
 	})
 }
 

@@ -21,6 +21,10 @@ const TransportMaps = "transport maps"
 // SplitHalving is the ability to halve the steps of the split kernel. Earlier versions ignore that setting.
 const SplitHalving = "step halving for split"
 
+// JointConditionals is the ability to draw several sites at once from a program file's conditional. Earlier versions take
+// each site from another draw.
+const JointConditionals = "joint conditionals"
+
 // Jobs is the ability to compute the jobs of package purejob for submitters of the same version. It depends on a worker's
 // configuration, and so is not among Own.
 const Jobs = "jobs"
@@ -39,7 +43,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, TransportMaps, SplitHalving}
+	out := []string{CompactCheckpoints, TransportMaps, SplitHalving, JointConditionals}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}
@@ -58,6 +62,10 @@ func Needs(kernel string, run *store.Run) []string {
 	}
 	if settings.TraitsOf(kernel).FitsMap && run.Settings.HalveSteps == settings.Yes {
 		out = append(out, SplitHalving)
+	}
+	isProgramFile := slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.ProgramFile })
+	if isProgramFile && len(run.Settings.Owned()) > 1 {
+		out = append(out, JointConditionals)
 	}
 	for _, s := range run.Schema.Stats {
 		out = append(out, Statistic(s.Name))

@@ -20,6 +20,9 @@ func (s *Sink) exportFiles(ctx context.Context, l View, m *transport.Pull, objec
 	if err := s.catchUp(ctx, l, run); err != nil {
 		return nil, err
 	}
+	if m.Only != nil && m.Only.Checkpoints {
+		return s.exportCheckpoints(ctx, l, run, objects)
+	}
 	if err := s.copyInputs(ctx, l, run); transport.KindOf(err) == transport.Unavailable && err != nil {
 		return nil, err
 	} else if err != nil { // the draws are useful without the inputs

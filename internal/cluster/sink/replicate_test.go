@@ -51,6 +51,8 @@ func (d *decided) Ledger(transport.RunID) (store.Ledger, sink.Ending, error) {
 	return out, d.ending, nil
 }
 
+func (d *decided) LastDecision(context.Context, transport.RunID) ([]byte, error) { return nil, nil }
+
 func (d *decided) WarmupModes(context.Context, transport.RunID) []store.WarmupMode { return nil }
 
 func (d *decided) Lineage(_ transport.RunID, pack transport.PackID, from uint64) []transport.Digest {

@@ -24,6 +24,8 @@ type View interface {
 	Ledger(run transport.RunID) (store.Ledger, Ending, error)
 	// WarmupModes returns store.Warmed.Modes, which Ledger leaves out because it may take a download.
 	WarmupModes(ctx context.Context, run transport.RunID) []store.WarmupMode
+	// LastDecision returns the encoded adapt.Decision that ended a pooled warmup, or nil if there is none.
+	LastDecision(ctx context.Context, run transport.RunID) ([]byte, error)
 	// Lineage returns the digests of a pack's committed blocks, starting at index from.
 	Lineage(run transport.RunID, pack transport.PackID, from uint64) []transport.Digest
 }

@@ -32,6 +32,7 @@ type manifest struct {
 
 	Unavailable map[string]string `json:"unavailable"`
 	SummedOut   []string          `json:"summed_out"`
+	Conditional []string          `json:"conditional_sites"`
 	Notes       []string          `json:"notes"`
 	Language    model.Language    `json:"language"`
 }
@@ -109,7 +110,7 @@ func parseManifest(text []byte) (*manifest, error) {
 // modelManifest converts the manifest to package model's type, without the columns.
 func (m *manifest) modelManifest() (model.Manifest, error) {
 	out := model.Manifest{Model: m.Model, Float: m.Float, Dimension: m.Dimension, Coords: m.Coords,
-		Unavailable: m.Unavailable}
+		Unavailable: m.Unavailable, JointConditional: m.Conditional}
 	for _, s := range m.Sites {
 		info := model.SiteInfo{
 			Name: s.Name, Kind: s.Kind, DType: s.DType, Shape: s.Shape, Dims: s.Dims,

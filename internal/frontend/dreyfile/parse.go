@@ -180,7 +180,7 @@ func (a archive) programs(m *manifest, p *model.Imported) error {
 		{"log_density", &p.LogDensity, false}, {"constrain", &p.Constrain, false},
 		{"unconstrain", &p.Unconstrain, true}, {"site_log_density", &p.SiteLogDensity, true},
 		{"predictive", &p.Predictive, true}, {"prior", &p.Prior, true}, {"data_check", &p.DataCheck, true},
-		{"start", &p.Start, true}, {"black_box", &p.BlackBox, true},
+		{"start", &p.Start, true}, {"black_box", &p.BlackBox, true}, {"conditional", &p.Conditional, true},
 		{"guide_start", &p.Guide.Start, true}, {"guide_draw", &p.Guide.Draw, true}, {"guide_gradient", &p.Guide.Gradient, true},
 	} {
 		known[f.name] = true

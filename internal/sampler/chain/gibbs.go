@@ -130,8 +130,15 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 			if b.Conditionals == nil {
 				return nil, fmt.Errorf("gibbs: only a Go model can have its own conditionals: give %s another kernel", phrase.Names(a.Sites))
 			}
-			for i := range spans { // each site is drawn given the others
-				out = append(out, kernels.Block{Kernel: kernels.Erase(kernels.ExactConditional{Draw: b.Conditionals}), Spans: spans[i : i+1], TargetAcceptanceRate: target})
+			sitesPerDraw := 1 // each site is drawn given the others
+			if len(m.JointConditional) > 0 {
+				sitesPerDraw = len(m.JointConditional)
+			}
+			if len(spans) < sitesPerDraw {
+				return nil, fmt.Errorf("gibbs: the model draws %s together: name them in one block", phrase.Names(m.JointConditional))
+			}
+			for drawn := range slices.Chunk(spans, sitesPerDraw) {
+				out = append(out, kernels.Block{Kernel: kernels.Erase(kernels.ExactConditional{Draw: b.Conditionals}), Spans: drawn, TargetAcceptanceRate: target})
 			}
 			continue
 		}

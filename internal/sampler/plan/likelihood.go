@@ -64,7 +64,7 @@ func (p *Plan) chooseForm() (err error) {
 func (p *Plan) expandedForm(trait settings.LikelihoodTrait) (_ Form, why string, _ error) {
 	c, x := &p.Config, p.Facts.Expansion
 	switch {
-	case c.Warmup == 0: // the chains would start where the expansion is uninformative
+	case c.Warmup == 0 && len(c.Init.Text) == 0: // the chains would start where the expansion is uninformative
 		return "", "", message.Errorf("--kernel %s: --warmup 0: chains start from draws of the surrogate, and warmup on it is cheap: leave it at %d", c.Kernel, settings.Default().Warmup)
 	case x == nil:
 		return InChains, p.measure(ExpandRows, "the rows are expanded when the run starts").Error(), nil

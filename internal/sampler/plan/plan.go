@@ -40,7 +40,11 @@ type Plan struct {
 func Decide(c Config, f Facts) (Plan, error) {
 	c = c.Provisional()
 	p := &Plan{Config: c, Facts: f, given: c, Reasons: map[string]string{}}
-	p.chooseMap()
+	if c.HasSavedMap() {
+		p.useSavedMap()
+	} else {
+		p.chooseMap()
+	}
 	p.requestAudit()
 	p.chooseKernel()
 	p.dropUnused()

@@ -82,7 +82,7 @@ func (b *builder) arrangeRows() (run *model.Reduced, err error) {
 // applyMap moves Run into the coordinates of the transport map. That has the chains' starts, and ignores given values.
 func (b *builder) applyMap() (err error) {
 	fitted := b.maps[b.Attempt]
-	if b.Config.Stored {
+	if b.Config.Stored || b.Config.HasSavedMap() {
 		fitted, err = b.storedMap()
 	} else {
 		b.Config.Map.Text, err = fitted.Encode()

@@ -75,7 +75,7 @@ func (b *builder) adopt(found *findings) (err error) {
 	if found.Mode != nil {
 		b.startFrom(found.Mode)
 	}
-	if b.UsesMap {
+	if b.UsesMap && b.TriesMap {
 		b.maps[b.Attempt], err = transportmap.Decode(found.Map)
 	}
 	return err
@@ -123,7 +123,7 @@ func (b *builder) find() (_ *findings, err error) {
 	if b.Next == plan.PlaceChains {
 		found.Mode = b.summariseMode()
 	}
-	if b.UsesMap {
+	if b.UsesMap && b.TriesMap {
 		if found.Map, err = b.maps[b.Attempt].Encode(); err != nil {
 			return nil, err
 		}

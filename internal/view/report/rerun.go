@@ -32,6 +32,8 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 	for _, f := range run.Files {
 		if flag := map[string]string{store.InitFile: "--init", store.InverseMassMatrixFile: "--inverse-mass-matrix", store.TransportFile: "--transport"}[f.Name]; flag != "" && f.Role != plan.MapRole && !(planned && run.Defaults[f.Role] != "") {
 			line = append(line, flag, ShellQuote(cmp.Or(f.Source, f.Name)))
+		} else if f.Role == plan.MapRole && f.Source != "" {
+			line = append(line, "--saved-map", ShellQuote(f.Source))
 		}
 	}
 	line = append(line, "--seed", fmt.Sprint(run.Seed))

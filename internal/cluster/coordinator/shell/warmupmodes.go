@@ -36,7 +36,14 @@ func (b *catalog) loadModes(ctx context.Context, run transport.RunID) ([]store.W
 	if err != nil {
 		return nil, err
 	}
-	return b.readModes(s.manifest, func() ([]byte, error) {
-		return decisions[len(decisions)-1].Metric.Unpack(ctx, b.outcome, transport.MaxContent)
-	})
+	return b.readModes(s.manifest, func() ([]byte, error) { return b.LastDecision(ctx, run) })
+}
+
+// LastDecision implements sink.View.
+func (b *catalog) LastDecision(ctx context.Context, run transport.RunID) ([]byte, error) {
+	decisions, err := b.warmupDecisions(run)
+	if err != nil || len(decisions) == 0 {
+		return nil, err
+	}
+	return decisions[len(decisions)-1].Metric.Unpack(ctx, b.outcome, transport.MaxContent)
 }
