@@ -51,6 +51,16 @@ def named(model: Any) -> bool:
     return isinstance(model, (str, os.PathLike))
 
 
+def whole_plates(model: Any) -> Any:
+    """Returns a NumPyro model within drey.subsampling.WholePlates, or None for any other kind of model."""
+    if not callable(model) or _is_of(model, "pymc") or _is_of(model, "bambi"):
+        return None
+    _require("jax", "numpyro")
+    from drey.subsampling import WholePlates
+
+    return WholePlates(model)
+
+
 def drawn(options: Mapping[str, Any]) -> list[str]:
     """Returns the sites that options have chains draw: the z of kernel="gibbs(nuts: *, discrete: z)", or of gibbs="discrete: z"."""
     kernel = str(options.get("kernel") or "")
@@ -68,7 +78,7 @@ def program(
 ) -> tuple[str, Origin]:
     """Writes a Python model with its arguments as a program file in the directory; returns its path, and what predicts with the model.
 
-    labels are the dims and coords of a NumPyro model's sites. sites are drawn, fit_params and guide of drey_export.numpyro_model.
+    labels are the dims and coords of a NumPyro model's sites. sites are drawn, fit_params, guide and gibbs of drey_export.numpyro_model.
     """
     pymc = _is_of(model, "pymc") or _is_of(model, "bambi")
     if not (callable(model) or pymc or isinstance(model, LogDensity)):

@@ -74,8 +74,13 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
     data, rest = models.divide(model, args, keywords, flags.known(command))
     labels = {name: rest.pop(name) for name in models.LABELS if name in rest}
     fit_params = command.endswith("fit") and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")
+    whole = models.whole_plates(model) if rest.get("kernel") == "hmcecs" else None
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
-        path, origin = models.program(model, args, data, labels, inputs, drawn=models.drawn(rest), fit_params=fit_params, guide=guide)
+        path, origin = models.program(whole or model, args, data, labels, inputs, drawn=models.drawn(rest), fit_params=fit_params, guide=guide)
+    if whole:
+        from drey.results import program
+
+        rest = whole.options(program.read(path)) | rest
     todo = Task(command, path, rest, inputs, display)
     todo.origin = origin
     return todo

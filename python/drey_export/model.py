@@ -14,6 +14,7 @@ from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy
 from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole, widening
 from drey_export import array_cache, numpyro_fingerprint, reuse
 from drey_export.arguments import Arguments
+from drey_export.conditional import Conditional
 from drey_export.errors import ExportError, place, tracing, words_of
 from drey_export.guide import Guide
 from drey_export.lowering import needed_by, spec
@@ -38,6 +39,7 @@ def numpyro_model(
     drawn=(),
     fit_params=False,
     guide=None,
+    gibbs=None,
 ):
     """Writes model(*args, **kwargs) as the program file `path`.
 
@@ -53,6 +55,7 @@ def numpyro_model(
     models with loops of unknown length; None finds out. Raises ExportError for what can't be exported. Returns the values that sites of
     numpyro.param have, which are no part of what is sampled. With fit_params the file is for `drey fit`, which then finds the values of
     those that are arrays. guide is a NumPyro guide for `drey fit --guide own`; with fit_params a fit stores its parameters too.
+    gibbs is the pair (gibbs_fn, gibbs_sites) of NumPyro's HMCGibbs, for `drey run --gibbs 'own: SITES'`.
     """
     kwargs = dict(kwargs or {})
     name = name or _name(model)
@@ -68,7 +71,10 @@ def numpyro_model(
     arguments = Arguments(model, args, kwargs, precision)
     fixed = {k: s["value"] for k, s in trace.items() if s["type"] in ("param", "mutable")}
     options = dict(name=name, dims=dims, coords=coords, precision=precision, forward=forward_mode_differentiation, drawn=drawn)
-    reusable = guide is None and not (fit_params and fixed)
+    conditional = None if gibbs is None else Conditional(*gibbs)
+    if conditional:
+        drawn = [*drawn, *(k for k in conditional.sites if k in trace and k not in drawn and enumeration.is_discrete(trace[k]))]
+    reusable = guide is None and gibbs is None and not (fit_params and fixed)
     cache = numpyro_fingerprint.lookup(handlers.substitute(model, data=fixed), arguments, trace, options if reusable else None)
     if earlier := cache.find():
         earlier.write(path)
@@ -85,7 +91,7 @@ def numpyro_model(
         trace = outline(places, args, kwargs) or _trace(places, args, kwargs)
     with tracing(), betainc.differentiable(), circulant.in_real_numbers():
         export, notes = _divided(partial(_Model, points, trace, arguments, float_dtype), trace, places, drawn)
-        programs, outputs = export.trace_programs(forward_mode_differentiation, guide)
+        programs, outputs = export.trace_programs(forward_mode_differentiation, guide, conditional)
         sites = export.sites(outputs, programs.given_data())
 
     def elsewhere(operations):
@@ -106,6 +112,7 @@ def numpyro_model(
         "sites": sites,
         "unavailable": export.unavailable,
         **({"summed_out": list(export.discrete)} if export.discrete else {}),
+        **({"conditional_sites": conditional.sites} if conditional else {}),
         **({"notes": notes} if notes else {}),
     }
     finished = reuse.Export(manifest, lowered, programs)
@@ -170,7 +177,10 @@ def _check(name, s):
     if s["type"] == "plate":
         size, rows = s["args"]
         if rows is not None and rows != size:
-            raise ExportError(f"plate {name!r} uses {rows} of its {size} elements at a time: export the model without subsample_size")
+            raise ExportError(
+                f"plate {name!r} uses {rows} of its {size} elements at a time: sample it with HMCECS or kernel='hmcecs', "
+                "or export the model without subsample_size"
+            )
     if s["type"] == "sample" and s["is_observed"] and not is_factor(s["fn"]) and not s.get("unknown"):
         _check_support(name, s)
     if s["type"] != "sample" or s["is_observed"]:
@@ -260,7 +270,7 @@ class _Model:
         columns = self.arguments.columns
         return columns, {k: x for k, x in columns.items() if x.dtype.kind == "f"}, {}
 
-    def trace_programs(self, forward_mode, guide=None):
+    def trace_programs(self, forward_mode, guide=None, conditional=None):
         """The programs, with as many arguments as data as the model lets be unknown while it is traced.
 
         A model may compute with its arguments in NumPy, most often with indices: those arguments are then known, and what
@@ -269,7 +279,7 @@ class _Model:
         first = None
         for given in self._unknown():
             try:
-                written = self._programs(given, forward_mode, guide)
+                written = self._programs(given, forward_mode, guide, conditional)
             except (jax.errors.JAXTypeError, jax.errors.JAXIndexError):
                 if not given and first is None:
                     raise
@@ -280,7 +290,7 @@ class _Model:
         programs, outputs, self.unavailable = first
         return programs, outputs
 
-    def _programs(self, given, forward_mode, guide):
+    def _programs(self, given, forward_mode, guide, conditional):
         programs = self.arguments.programs(given, self._everything, self.layout.spec())
         self.unavailable, self.untraced = {}, False
         for name in self.arguments.columns:
@@ -300,6 +310,8 @@ class _Model:
                 programs.add("start", partial(self._start, False), [position, *WHICH])
         if guide:
             guide.add_to(programs, self)
+        if conditional:
+            conditional.add_to(programs, self, list(outputs))
         self._draws(programs, outputs)
         programs.drop_unused()
         return programs, outputs
@@ -429,11 +441,14 @@ class _Model:
 
     def _unconstrain(self, *arguments):
         *values, data = arguments
+        return {"position": self._joined(self._unconstrained_parts(dict(zip(self.latent, values)), data))}
+
+    def _unconstrained_parts(self, values, data):
         args, kwargs = self.arguments.call(data)
-        reals = dict(zip(self.latent, values))
+        reals = dict(values)
         counts = {k: reals.pop(k).astype(dtype) for k, dtype in self.whole.items()}
         model = handlers.substitute(self._conditioned(counts), data=self.discrete)
-        return {"position": self._joined(unconstrain_fn(model, args, kwargs, reals) | counts)}
+        return unconstrain_fn(model, args, kwargs, reals) | counts
 
     def _predictive(self, wanted, position, seed, chain, draw, data):
         return self.drawn.draw(key_of(seed, chain, draw), data, self._values(position, data), wanted)

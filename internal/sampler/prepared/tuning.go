@@ -137,7 +137,7 @@ func (t *Tuning) setLinearMap(run *model.Reduced, a chain.Adapted) error {
 	inverseScales := vec.Each(a.Factor, func(s float64) float64 { return 1 / s })
 	inverseStretches := vec.Each(a.Stretches, func(s float64) float64 { return 1/(1+s) - 1 })
 	for i, x := range t.Positions {
-		t.Positions[i] = stretched(vec.Multiply(inverseScales, x), a.Directions, inverseStretches)
+		t.Positions[i] = stretched(vec.Multiply(x, inverseScales), a.Directions, inverseStretches)
 	}
 	t.InverseMass = slices.Repeat([]float64{1}, len(a.Factor))
 	columns := []model.Column{

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Mapping
 from typing import Any
 
@@ -12,7 +13,9 @@ from drey.errors import InputError
 # For NUTS, drey chooses, and may fit a transport map first.
 _KERNELS = {"NUTS": None, "HMC": "hmc", "BarkerMH": "barker", "SA": "sa", "AIES": "aies", "ESS": "ess"}
 
-_WRAPPERS = ("DiscreteHMCGibbs", "MixedHMC")
+_DISCRETE = ("DiscreteHMCGibbs", "MixedHMC")
+
+_WRAPPERS = (*_DISCRETE, "HMCGibbs", "HMCECS")
 
 # A kernel with NumPyro's default gets drey's, which depends on the mass matrix and rises after divergences.
 _DEFAULT_TARGET = {"NUTS": 0.8, "HMC": 0.8, "BarkerMH": 0.4}
@@ -25,8 +28,6 @@ def _kind(kernel: Any) -> str:
     kind = type(kernel).__name__
     if type(kernel).__module__.startswith("numpyro.") and kind in (*_KERNELS, *_WRAPPERS):
         return kind
-    if kind == "HMCECS":
-        raise InputError("drey can't subsample a NumPyro model: use NUTS, and remove the plate's subsample_size")
     raise InputError(f"drey has no equivalent of the kernel {kind}: use one of {', '.join((*_KERNELS, *_WRAPPERS))}")
 
 
@@ -37,7 +38,45 @@ def continuous(kernel: Any) -> Any:
 
 def samples_discrete(kernel: Any) -> bool:
     """Reports whether a kernel samples discrete sites instead of marginalising them."""
-    return _kind(kernel) in _WRAPPERS
+    return _kind(kernel) in _DISCRETE
+
+
+def subsamples(kernel: Any) -> bool:
+    """Reports whether a kernel is HMCECS."""
+    return _kind(kernel) == "HMCECS"
+
+
+def gibbs(kernel: Any) -> tuple[Any, list[str]] | None:
+    """Returns the function and the sites of HMCGibbs, or None for other kernels."""
+    return (kernel._gibbs_fn, list(kernel._gibbs_sites)) if _kind(kernel) == "HMCGibbs" else None
+
+
+def model(kernel: Any) -> Any:
+    """Returns the user's model, without the wrappers of NumPyro's Gibbs kernels; None for a potential energy."""
+    found = getattr(kernel, "_model", None) or continuous(kernel).model
+    while getattr(getattr(found, "func", None), "__name__", "") in ("_wrap_model", "_wrap_gibbs_state"):
+        found = found.args[0]
+    return found
+
+
+def subsampling_options(kernel: Any) -> dict[str, Any]:
+    """Returns the options that HMCECS adds to its inner kernel's. drey finds the centre of the expansion itself."""
+    inner, proxy = continuous(kernel), kernel._proxy
+    out = {"kernel": "hmcecs", "inner": _kind(inner).lower(), "blocks": int(kernel._num_blocks)}
+    if out["inner"] == "hmc" and inner._num_steps is not None:
+        if inner._trajectory_length is None:
+            raise InputError("HMCECS: drey's inner HMC needs a trajectory_length, not only num_steps")
+        out |= {"leapfrog_steps": None, "trajectory_length": float(inner._trajectory_length)}
+    if inner._adapt_mass_matrix and inner._dense_mass is True:
+        out["metric"] = "dense"
+    if proxy is None:
+        return out
+    if not getattr(proxy, "__qualname__", "").startswith("taylor_proxy.") or not proxy.__module__.startswith("numpyro"):
+        raise InputError("HMCECS: drey has no equivalent of this proxy: use HMCECS.taylor_proxy")
+    degree = inspect.getclosurevars(proxy).nonlocals["degree"]
+    if degree not in (1, 2):
+        raise InputError(f"HMCECS.taylor_proxy: the degree is {degree}, want 1 or 2")
+    return out | {"proxy": f"taylor{degree}"}
 
 
 def options(kernel: Any, warmup: int) -> dict[str, Any]:
@@ -69,9 +108,8 @@ def _trajectory(hmc: Any, mixed: bool) -> dict[str, Any]:
     return {"leapfrog_steps": int(steps)} | ({} if length is None else {"step_size": float(length) / int(steps)})
 
 
-def inverse_mass_matrix(kernel: Any, sizes: Mapping[str, int]) -> dict[str, Any] | None:
+def inverse_mass_matrix(given: Any, sizes: Mapping[str, int]) -> dict[str, Any] | None:
     """Returns the option of that name. sizes has the continuous latent sites' numbers of unconstrained elements."""
-    given = getattr(continuous(kernel), "_inverse_mass_matrix", None)
     if given is None:
         return None
     blocks = given if isinstance(given, Mapping) else {tuple(sorted(sizes)): given}

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+import math
 import tempfile
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
@@ -11,12 +13,11 @@ import jax.numpy as jnp
 import numpy as np
 import numpyro.diagnostics
 import numpyro.infer
-from numpyro.infer.hmc import HMCState
-from numpyro.infer.hmc_util import HMCAdaptState
 
-from drey import flags, models, progress, sampling, task
-from drey.errors import Error, InputError, OptionError, briefly
-from drey.numpyro import kernels, metric, targets
+from drey import flags, models, progress, sampling, task, warnings
+from drey.errors import Error, InputError, ModelError, OptionError, briefly
+from drey.numpyro import kernels, targets, tuning
+from drey.numpyro.states import after, array
 
 if TYPE_CHECKING:
     from drey.results import Posterior
@@ -31,6 +32,14 @@ _FIELDS: dict[str, Callable[[Mapping[str, Any]], Any]] = {
     "mean_accept_prob": lambda stats: stats["acceptance_rate"].cumsum(1) / (1 + np.arange(stats["lp"].shape[1])),
     "adapt_state.step_size": lambda stats: stats["step_size"],
 }
+_FIELDS |= {f"hmc_state.{field}": value for field, value in _FIELDS.items()}
+
+# The least work of all chains for which drey fits a transport map (minMapTransitions in package plan). MCMC.warmup pads
+# its run to that, so that it adapts what a whole run would.
+_MAP_TRANSITIONS = 1000
+
+# That of `drey run`.
+_DEFAULT_WARMUP = 1000
 
 # Options that the arguments of MCMC and run set, and which do so.
 _TAKEN = {"chains": "num_chains", "warmup": "num_warmup", "draws": "num_samples", "thin": "thinning", "seed": "rng_key"}
@@ -82,7 +91,7 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
         """Samples the model with these arguments. rng_key is a JAX key or an integer.
 
         init_params are unconstrained, with a leading axis if there are several chains. If post_warmup_state is set,
-        the chains start from it instead, and adapt again.
+        the chains continue from it instead, with its tuning and without warmup.
         """
         self._sample(rng_key, (args, kwargs), extra_fields, init_params, warmup_only=False)
 
@@ -132,28 +141,74 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
         target = self._target(z)
         given = dict(self._options)
         labels = {name: given.pop(name) for name in models.LABELS if name in given}
-        options = kernels.options(self.sampler, self.num_warmup)
-        options |= {"chains": self.num_chains, "warmup": self.num_warmup, "seed": seed}
-        options |= {"draws": self.num_samples // self.thinning, "thin": self.thinning}
-        if warmup_only:
-            options |= {"draws": 1, "save_warmup": True}
         shown = given.get("progress", self.progress_bar)
         with tempfile.TemporaryDirectory(prefix="drey-") as inputs:
             with progress.shown(progress.display(shown), "tracing the model") as display:
-                path, origin = target.export(inputs, labels)
-                if z is not None:
-                    options["init"] = target.starts(target.constrained(z))
-                elif "init" not in given:
-                    assert isinstance(target, targets.Model)
-                    strategy = kernels.continuous(self.sampler)._init_strategy
-                    options["init"] = target.init(strategy, self.num_chains, jax.random.key(seed % 2**31))
-                options["inverse_mass_matrix"] = kernels.inverse_mass_matrix(self.sampler, target.sizes())
-            todo = task.Task("run", path, options | given, inputs, progress.display(False) if warmup_only else display)
+                try:
+                    path, origin = target.export(inputs, labels)
+                except ModelError:
+                    constants = target.constants() if isinstance(target, targets.Model) else None
+                    if constants is None:
+                        raise
+                    display.clear()
+                    self._repeat(constants, fields, warmup_only)
+                    return
+                options = self._run_options(target, z, seed, warmup_only) | given
+                if self._warmup_state is not None:
+                    options |= self._continuation(target, z, options)
+            todo = task.Task("run", path, options, inputs, progress.display(False) if warmup_only else display)
             todo.origin = origin
-            todo.diagnosed = not warmup_only  # one draw has no diagnostics to report
+            todo.diagnosed = not warmup_only  # its draws after warmup are discarded
             self.posterior = sampling.run(todo)
             display.close()
         self._collect(target, fields, "warmup_" if warmup_only else "", seed)
+
+    def _run_options(self, target: targets.Target, z: Any, seed: int, warmup_only: bool) -> dict[str, Any]:
+        """Returns the options of a run with warmup, apart from those that the user gave by name."""
+        kernel, warmup = kernels.continuous(self.sampler), self._warmup_length()
+        options = kernels.options(self.sampler, warmup)
+        options |= {"chains": self.num_chains, "warmup": warmup, "seed": seed}
+        options |= {"draws": self.num_samples // self.thinning, "thin": self.thinning}
+        if isinstance(target, targets.Model):
+            options |= target.options()
+        if warmup_only:
+            may_fit_map = options["kernel"] is None and "kernel" not in self._options
+            lacking = math.ceil((_MAP_TRANSITIONS / self.num_chains - warmup) / self.thinning)
+            options["draws"] = lacking if may_fit_map and 0 < lacking <= options["draws"] else 1
+            options["save_warmup"] = True
+        if z is not None:
+            options["init"] = target.starts(target.constrained(z))
+        elif "init" not in self._options:
+            assert isinstance(target, targets.Model)
+            options["init"] = target.init(kernel._init_strategy, self.num_chains, jax.random.key(seed % 2**31))
+        given = getattr(kernel, "_inverse_mass_matrix", None)
+        return options | {"inverse_mass_matrix": kernels.inverse_mass_matrix(given, target.sizes())}
+
+    def _warmup_length(self) -> int:
+        """Returns the length of warmup. With a state, that is for the case that its tuning can't be used."""
+        if self.num_warmup or self._warmup_state is None:
+            return int(self.num_warmup)
+        saved = tuning.of(self._warmup_state)
+        return saved.warmup if saved else _DEFAULT_WARMUP
+
+    def _continuation(self, target: targets.Target, z: Any, options: Mapping[str, Any]) -> dict[str, Any]:
+        """Returns the options to replace in a run from post_warmup_state."""
+        starts = {"init": target.starts(target.constrained(z))} if "init" in self._options else {}
+        try:
+            return starts | tuning.continuation(self._warmup_state, z, target, options)
+        except tuning.NotTuned as reason:
+            repeated = f"the chains warm up again for {options['warmup']} iterations"
+            warnings.warn(warnings.NoteWarning, f"post_warmup_state: {repeated}: {reason}")
+            return starts
+
+    def _repeat(self, constants: Mapping[str, Any], fields: Sequence[str], warmup_only: bool) -> None:
+        """Sets the states of a model that has nothing to sample."""
+        shape = (self.num_chains, (self.num_warmup if warmup_only else self.num_samples) // self.thinning)
+        if statistics := [field for field in fields if field != "diverging"]:
+            raise InputError(f"extra_fields: a model without parameters has no {statistics[0]!r}")
+        samples = {name: np.broadcast_to(x, shape + x.shape) for name, x in constants.items()}
+        self._states = jax.tree.map(array, {self._sample_field: samples, "diverging": np.zeros(shape, bool)})
+        self._states_flat = self._last_state = self._make_last_state = self.posterior = None
 
     def _initial(self, init_params: Any) -> Any:
         """Returns the unconstrained initial points with a leading axis, or None."""
@@ -165,16 +220,15 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
             raise InputError(f"init_params must have a leading axis of num_chains = {self.num_chains}")
         return z
 
-    def _target(self, z: Any) -> targets.Model | targets.Potential:
+    def _target(self, z: Any) -> targets.Target:
         kernel = kernels.continuous(self.sampler)
         if kernel.model is not None:
-            model = getattr(self.sampler, "_model", None) or _original(kernel.model)
-            return targets.Model(model, self._args, self._kwargs, kernels.samples_discrete(self.sampler))
+            return targets.Model(self.sampler, self._args, self._kwargs)
         if z is None:
             raise InputError("a kernel with a potential_fn needs init_params")
         return targets.Potential(kernel._potential_fn, jax.tree.map(lambda x: x[0], z))
 
-    def _collect(self, target: targets.Model | targets.Potential, fields: Sequence[str], phase: str, seed: int) -> None:
+    def _collect(self, target: targets.Target, fields: Sequence[str], phase: str, seed: int) -> None:
         """Sets the states that NumPyro's methods read. JAX narrows them to 32 bits unless x64 is on."""
         assert self.posterior is not None
         draws, stats = (self.posterior._drawn[phase + group].arrays for group in ("posterior", "sample_stats"))
@@ -194,47 +248,16 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
             states |= {field: z[field[2:]] for field in own}
         states = jax.tree.map(lambda x: x.reshape(*shape, *x.shape[1:]), states)
         states |= {field: _FIELDS[field](stats) for field in ("diverging", *fields) if field in _FIELDS}
-        self._states, self._states_flat, self._latent = jax.tree.map(_array, states), None, list(target.latent)
+        if "accept_prob" in fields and "block_accepted" in stats:  # that of HMCECS is its subsample's
+            states["accept_prob"] = stats["block_accepted"].astype(float)
+        self._states, self._states_flat, self._latent = jax.tree.map(array, states), None, list(target.latent)
         settled = {name: x[:, shape[1] // 2 if phase else 0 :] for name, x in draws.items()}  # early warmup drifts
-        kernel, warmup = kernels.continuous(self.sampler), self.num_warmup
         ends = {field: value(stats)[:, -1] for field, value in _FIELDS.items()}
-        ends["i"] = np.full(shape[0], self.num_warmup + (0 if phase else shape[1] * self.thinning))
-        self._make_last_state = lambda: _state(target, settled, ends, seed, (kernel, warmup))
-
-
-def _original(model: Any) -> Any:
-    """Returns the model within the wrapper that NumPyro's Gibbs kernels put around it."""
-    wrapped = getattr(getattr(model, "func", None), "__name__", "") == "_wrap_model"
-    return model.args[0] if wrapped else model
-
-
-def _array(x: Any) -> Any:
-    """Returns a JAX array without compiling a conversion."""
-    return jax.device_put(np.array(x, jax.dtypes.canonicalize_dtype(x.dtype)))
-
-
-def _state(
-    target: targets.Model | targets.Potential,
-    draws: Mapping[str, Any],
-    ends: Mapping[str, Any],
-    seed: int,
-    adaptation_of: tuple[Any, int],
-) -> Any:
-    """Returns the state after the last of some draws, without the leading axis for a single chain.
-
-    ends has the last values of fields, and adaptation_of the kernel and the length of its warmup.
-    """
-    chains, length = next(iter(draws.values())).shape[:2]
-    flat = target.unconstrained({name: x.reshape(chains * length, *x.shape[2:]) for name, x in draws.items()})
-    points = jax.tree.map(lambda x: x.reshape(chains, length, *x.shape[1:]), flat)
-    z = jax.tree.map(lambda x: x[:, -1], points)
-    sites = list(target.sizes()) if isinstance(target, targets.Model) else None
-    matrices = {f"adapt_state.{field}": x for field, x in metric.fields(*adaptation_of, points, sites).items()}
-    known = jax.tree.map(_array, {**ends, **matrices, "z": z, "z_grad": target.gradient(z)})
-    known["rng_key"] = jax.random.split(jax.random.fold_in(jax.random.key(seed % 2**31), seed >> 32), chains)
-    known = jax.tree.map(lambda x: x[0], known) if chains == 1 else known
-    adaptation = HMCAdaptState(*(known.get(f"adapt_state.{field}") for field in HMCAdaptState._fields))
-    return HMCState(*(known.get(field) for field in HMCState._fields))._replace(adapt_state=adaptation)
+        before = getattr(getattr(self._warmup_state, "hmc_state", self._warmup_state), "i", self.num_warmup)
+        ends["i"] = np.full(shape[0], np.asarray(before) + (0 if phase else shape[1] * self.thinning))
+        sampler = self.sampler
+        tuned = functools.partial(tuning.read, self.posterior, self._options, self._warmup_length(), self.thinning)
+        self._make_last_state = lambda: after(sampler, target, settled, ends, seed, tuned())
 
 
 def _seed(key: Any) -> int:
@@ -256,4 +279,5 @@ def _check_fields(fields: Sequence[str]) -> None:
         raise InputError(f"extra_fields: want a tuple of names, such as ({fields!r},)")
     for field in fields:
         if field not in _FIELDS and not field.startswith(("z.", "~z.")):
-            raise InputError(f"extra_fields: drey does not record {field!r}, only {', '.join(_FIELDS)} and z.SITE")
+            recorded = ", ".join(name for name in _FIELDS if not name.startswith("hmc_state."))
+            raise InputError(f"extra_fields: drey does not record {field!r}, only {recorded} and z.SITE")

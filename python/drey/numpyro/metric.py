@@ -1,7 +1,7 @@
 """The mass matrix in a NumPyro state.
 
-drey's own may be of low rank, or belong to a transport map, so the state has what NumPyro's warmup estimates instead:
-the covariance of a chain's unconstrained draws. A matrix that was not adapted is the one that was given.
+It has the blocks that the NumPyro kernel asks for, cut from drey's own matrix. If that is of low rank, or belongs to a
+transport map, the state has what NumPyro's warmup estimates instead: the covariance of a chain's unconstrained draws.
 """
 
 from __future__ import annotations
@@ -13,31 +13,41 @@ from typing import Any
 import jax
 import numpy as np
 
+from drey.numpyro import targets
+
 _FIELDS = ("inverse_mass_matrix", "mass_matrix_sqrt", "mass_matrix_sqrt_inv")
 
 # Stan and NumPyro shrink the covariance towards this multiple of the identity, weighted as this number of draws.
 _PRIOR_VARIANCE, _PRIOR_DRAWS = 1e-3, 5
 
 
-def fields(kernel: Any, warmup: int, points: Any, sites: Sequence[str] | None) -> dict[str, Any]:
+def fields(kernel: Any, warmup: int, points: Any, target: targets.Target, own: Any) -> dict[str, Any]:
     """Returns the matrices of an HMCAdaptState, with a leading axis of chains; none for a kernel that has no metric.
 
-    points is a pytree of arrays of the shape chains × draws × …. For a model, sites names its continuous ones, and each
-    matrix is a dict of blocks, by tuples of site names.
+    points is a pytree of arrays of the shape chains × draws × …, and own drey's inverse mass matrix, its diagonal or
+    None. For HMC on a model, each matrix is a dict of blocks, by tuples of site names.
     """
     if not hasattr(kernel, "_adapt_mass_matrix"):
         return {}
-    adapted = kernel._adapt_mass_matrix and warmup > 0
+    sites, spans = sorted(target.sizes()), target.spans()
+    is_model = isinstance(target, targets.Model)
+
+    def block(names: Sequence[str], dense: bool, given: Any) -> tuple[Any, Any, Any]:
+        arrays = [points[name] for name in names] if is_model else jax.tree.leaves(points)
+        if own is not None:
+            elements = np.array([i for name in names for i in spans[name]], int)
+            part = own[elements] if own.ndim == 1 else own[np.ix_(elements, elements)]
+            given = part if dense or np.ndim(given) == 2 or part.ndim == 1 else np.diag(part)
+        estimated = own is None and kernel._adapt_mass_matrix and warmup > 0
+        return _with_roots(_inverse(arrays, dense, given, estimated))
+
     given = getattr(kernel, "_inverse_mass_matrix", None)
-    if sites is None:
-        inverse = _inverse(jax.tree.leaves(points), bool(kernel._dense_mass), given, adapted)
-        return dict(zip(_FIELDS, _with_roots(inverse), strict=True))
-    if given is not None and not isinstance(given, Mapping):
-        given = {tuple(sorted(sites)): given}
-    blocks = {
-        names: _with_roots(_inverse([points[name] for name in names], dense, (given or {}).get(names), adapted))
-        for names, dense in _blocks(kernel._dense_mass, given or {}, sites).items()
-    }
+    if not is_model or type(kernel).__name__ == "BarkerMH":
+        return dict(zip(_FIELDS, block(sites, bool(kernel._dense_mass), given), strict=True))
+    if not isinstance(given, Mapping):
+        given = {} if given is None else {tuple(sites): given}
+    layout = _blocks(kernel._dense_mass, given, sites)
+    blocks = {names: block(names, dense, given.get(names)) for names, dense in layout.items() if names}
     return {field: {names: block[i] for names, block in blocks.items()} for i, field in enumerate(_FIELDS)}
 
 

@@ -6,6 +6,7 @@ and return arrays with a leading axis.
 
 from __future__ import annotations
 
+import hashlib
 import math
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -15,34 +16,83 @@ import jax.numpy as jnp
 import numpy as np
 from jax.flatten_util import ravel_pytree
 from numpyro import handlers, infer
+from numpyro.distributions import biject_to
 from numpyro.infer import util
 
-from drey import models
+from drey import __version__, models, warnings
 from drey.errors import InputError
+from drey.numpyro import kernels
 from drey.origins import Origin
 from drey.results import program
+from drey.subsampling import WholePlates
 from drey_export import widening
 
 _POSITION = "z"
 """The only site of a potential energy."""
 
 
-class Model:
-    """A model with its arguments. After export, latent has the manifest's descriptions of the sampled sites."""
+class _Exported:
+    """What the manifest of a target's program file says, once it is exported."""
 
-    def __init__(self, model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], sample_discrete: bool) -> None:
-        self._model, self._args, self._kwargs = model, tuple(args), dict(kwargs)
-        self._sample_discrete = sample_discrete
-        self._manifest: Mapping[str, Any] = {}
+    manifest: Mapping[str, Any]
+
+    def spans(self) -> dict[str, range]:
+        """Returns each latent site's elements of drey's position."""
+        latent = [site for site in self.manifest["sites"] if site["kind"] == "latent"]
+        return {s["name"]: range(s["offset"], s["offset"] + math.prod(s["unconstrained_shape"])) for s in latent}
+
+    def digest(self) -> str:
+        """Returns a digest of the log density, its data, and the version of drey, which may arrange them."""
+        entries = [self.manifest["programs"]["log_density"], *self.manifest["columns"]]
+        return hashlib.sha256(" ".join([__version__, *(entry["sha256"] for entry in entries)]).encode()).hexdigest()
+
+    def gibbs_option(self) -> str | None:
+        """Returns the option that has the function of HMCGibbs draw its sites, or None without one."""
+        sites = self.manifest.get("conditional_sites")
+        return f"own: {' '.join(sites)}" if sites else None
+
+
+class Model(_Exported):
+    """A kernel's model with its arguments. After export, latent has the manifest's descriptions of sampled sites."""
+
+    def __init__(self, kernel: Any, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
+        self._kernel, self._args, self._kwargs = kernel, tuple(args), dict(kwargs)
+        self._model = kernels.model(kernel)
+        if kernels.subsamples(kernel):
+            self._model = WholePlates(self._model)
         self.latent: dict[str, Any] = {}
 
     def export(self, directory: str, labels: Mapping[str, Any]) -> tuple[str, Origin]:
         """Writes the program file, and returns its path and what predicts with the model."""
-        drawn = self._discrete() if self._sample_discrete else []
-        path, origin = models.program(self._model, self._args, self._kwargs, labels, directory, drawn=drawn)
-        self._manifest = program.read(path)
-        self.latent = {site["name"]: site for site in self._manifest["sites"] if site["kind"] == "latent"}
+        drawn = self._discrete() if kernels.samples_discrete(self._kernel) else []
+        sites = {"drawn": drawn, "gibbs": kernels.gibbs(self._kernel)}
+        path, origin = models.program(self._model, self._args, self._kwargs, labels, directory, **sites)
+        self.manifest = program.read(path)
+        self.latent = {site["name"]: site for site in self.manifest["sites"] if site["kind"] == "latent"}
         return path, origin
+
+    def options(self) -> dict[str, Any]:
+        """Returns the options of HMCGibbs and HMCECS, which depend on the exported model."""
+        if not kernels.subsamples(self._kernel):
+            return {"gibbs": self.gibbs_option()}
+        if not self._model.requested:
+            raise InputError("HMCECS: the model subsamples no plate: give one a subsample_size, or use NUTS")
+        if drawn := [name for name, site in self.latent.items() if site.get("drawn")]:
+            warnings.warn(warnings.NoteWarning, f"HMCECS reads all rows, because it samples the discrete {drawn[0]!r}")
+            return {}
+        return {**kernels.subsampling_options(self._kernel), **self._model.options(self.manifest)}
+
+    def constants(self) -> dict[str, Any] | None:
+        """Returns the values of the sites if the model has nothing to sample, and otherwise None."""
+        try:
+            with models.running():
+                trace = self._trace(jax.random.key(0), infer.init_to_uniform)
+                latent = {k: s for k, s in trace.items() if s["type"] == "sample" and not s["is_observed"]}
+                free = any(np.size(biject_to(s["fn"].support).inv(s["value"])) for s in latent.values())
+        except Exception:  # a discrete site, or a mistake that the export reports
+            return None
+        stored = [name for name, site in trace.items() if name in latent or site["type"] == "deterministic"]
+        return None if free else {name: np.asarray(trace[name]["value"]) for name in stored}
 
     def _discrete(self) -> list[str]:
         """Returns the discrete latent sites that are not marked for enumeration."""
@@ -57,19 +107,21 @@ class Model:
         return handlers.trace(started).get_trace(*self._args, **self._kwargs)
 
     def sizes(self) -> dict[str, int]:
-        """Returns the continuous latent sites' numbers of unconstrained elements."""
-        return {k: math.prod(site["unconstrained_shape"]) for k, site in self.latent.items() if not site.get("drawn")}
+        """Returns the numbers of unconstrained elements of the sites that the continuous kernel updates."""
+        others = [k for k, site in self.latent.items() if site.get("drawn")]
+        others += self.manifest.get("conditional_sites", [])
+        return {name: len(span) for name, span in self.spans().items() if name not in others}
 
     def init(self, strategy: Any, chains: int, key: Any) -> Any:
         """Returns the option init for one of NumPyro's init strategies. drey retries those that it has itself."""
         function, keywords = getattr(strategy, "func", strategy), getattr(strategy, "keywords", {})
-        free = [name for name, size in self.sizes().items() if size]
+        free = [name for name, span in self.spans().items() if span and not self.latent[name].get("drawn")]
         if function is infer.init_to_uniform:
             radius = keywords.get("radius", 2)
             return None if radius == 2 else f"uniform:{radius}" if radius else "feasible"
         if function is infer.init_to_feasible:
             return "feasible"
-        if function is infer.init_to_sample and "prior" in self._manifest["programs"]:
+        if function is infer.init_to_sample and "prior" in self.manifest["programs"]:
             return "prior"
         if function is infer.init_to_value:
             given = {name: x for name, x in keywords.get("values", {}).items() if name in free}
@@ -90,6 +142,8 @@ class Model:
 
     def constrained(self, z: Any) -> Mapping[str, Any]:
         """Returns the values of the latent sites at unconstrained points."""
+        if isinstance(z, Mapping) and kernels.subsamples(self._kernel):  # NumPyro's own state has the subsample
+            z = {name: x for name, x in z.items() if name not in self._model.requested}
         if not isinstance(z, Mapping) or not set(self.sizes()) <= set(z) <= set(self.latent):
             raise InputError(f"init_params: want a dict with unconstrained values of {', '.join(self.sizes())}")
         return self._mapped(util.constrain_fn, z)
@@ -99,12 +153,12 @@ class Model:
         return self._mapped(util.unconstrain_fn, {name: values[name] for name in self.latent})
 
     def _mapped(self, convert: Any, points: Mapping[str, Any]) -> dict[str, Any]:
-        """Converts the continuous sites; discrete ones keep their values."""
+        """Converts the continuous kernel's sites; those of Gibbs updates keep their values."""
 
         def one(point: Mapping[str, Any]) -> dict[str, Any]:
             reals = {name: point[name].astype(float) for name in self.sizes()}
             counts = {name: x for name, x in point.items() if name not in reals}
-            model = handlers.seed(handlers.substitute(self._model, data=counts), 0)
+            model = handlers.seed(handlers.condition(self._model, data=counts), 0)
             converted = convert(model, self._args, self._kwargs, reals)
             return counts | {name: converted[name] for name in reals}
 
@@ -112,8 +166,8 @@ class Model:
             return dict(widening.call(jax.vmap(one), dict(points)))
 
     def gradient(self, z: Any) -> Any:
-        """Returns the gradient of the potential energy at unconstrained points, or None with discrete sites."""
-        if self._manifest.get("summed_out") or len(self.sizes()) < len(self.latent):
+        """Returns the gradient of the potential energy at unconstrained points, or None with Gibbs or discrete sites."""
+        if self.manifest.get("summed_out") or len(self.sizes()) < len(self.latent):
             return None
         model = handlers.seed(self._model, 0)
         return _gradient(lambda point: util.potential_energy(model, self._args, self._kwargs, point), z)
@@ -131,7 +185,7 @@ def _gradient(energy: Any, z: Any) -> Any:
             return widening.call(jax.vmap(jax.jacfwd(energy)), z)
 
 
-class Potential:
+class Potential(_Exported):
     """A potential energy, a function of any pytree of arrays. point is one such, and gives the structure."""
 
     def __init__(self, energy: Any, point: Any) -> None:
@@ -143,7 +197,9 @@ class Potential:
     def export(self, directory: str, labels: Mapping[str, Any]) -> tuple[str, Origin]:
         """Writes the program file, and returns its path and what predicts with the model."""
         density = models.LogDensity(lambda values: -self._energy(self._unravel(values[_POSITION])), self.sizes())
-        return models.program(density, (), {}, labels, directory)
+        path, origin = models.program(density, (), {}, labels, directory)
+        self.manifest = program.read(path)
+        return path, origin
 
     def sizes(self) -> dict[str, int]:
         """Returns the number of elements of the only site."""
@@ -167,3 +223,6 @@ class Potential:
         return _gradient(self._energy, z)
 
     samples = unconstrained
+
+
+Target = Model | Potential

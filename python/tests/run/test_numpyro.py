@@ -109,8 +109,8 @@ def test_cluster_none_and_import_of_everything(monkeypatch):
 
 def test_mcmc_refuses():
     lengths = {"num_warmup": 1, "num_samples": 1}
-    with pytest.raises(drey.InputError, match="no equivalent of the kernel HMCGibbs"):
-        infer.MCMC(infer.HMCGibbs(infer.NUTS(coin), lambda **_: {}, ["p"]), **lengths)
+    with pytest.raises(drey.InputError, match="no equivalent of the kernel Custom"):
+        infer.MCMC(type("Custom", (infer.NUTS,), {})(coin), **lengths)
     with pytest.raises(drey.OptionError, match="use num_chains"):
         infer.MCMC(infer.NUTS(coin), chains=2, **lengths)
     with pytest.raises(drey.InputError, match="does not record 'r'"):
