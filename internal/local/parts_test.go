@@ -158,13 +158,13 @@ func TestPartsAlone(t *testing.T) {
 		model        func(*model.Context, visits)
 		want         string
 	}{
-		{"an observation", "surrogate", 2, good, "observation buys[3615] = 2"},
+		{"an observation", "surrogate", 2, good, "in row 20000 of the data: model buying: observation buys = 2"},
 		{"a parameter a row for nuts", "nuts", 1, func(c *model.Context, d visits) {
 			d.Price = c.Plate("visitor", d.Price.Dim(0)).Sample("e", dist.Normal(0, 1))
 			buying(c, d)
 		}, `site "e"`},
-		{"a mean", "surrogate", 1, func(c *model.Context, d visits) {
-			d.Price = d.Price.Square().Sub(d.Price.Square().Mean())
+		{"a cumulative sum", "surrogate", 1, func(c *model.Context, d visits) {
+			d.Price = d.Price.Cumsum(0)
 			buying(c, d)
 		}, "all rows at once"},
 		{"places", "surrogate", 1, func(c *model.Context, d visits) {

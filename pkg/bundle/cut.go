@@ -16,7 +16,17 @@ var ErrSummed = errors.New("chains read sums in the place of the rows already")
 
 // Cut separates the sum over a plate's rows from the rest of the log density; "" selects the plate with the most rows.
 // The error is ErrSummed, or names the site that prevents the separation and says why.
+// If some columns have no elements, it separates their rows: see reduce.CutStreamed.
 func (r *Reduced) Cut(plate string) (*reduce.Cut, error) {
+	var streamed []int
+	for i, c := range r.Columns {
+		if len(c.Bytes) == 0 && tensor.NumElements(c.Shape) > 0 {
+			streamed = append(streamed, 1+i)
+		}
+	}
+	if streamed != nil {
+		return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) { return reduce.CutStreamed(f, streamed) })
+	}
 	return r.cut(plate, func(f *tensor.Func, rows int) (*reduce.Cut, error) { return reduce.CutRows(f, r.array, rows) })
 }
 
@@ -29,6 +39,9 @@ func (r *Reduced) CutPart() (*reduce.Cut, error) {
 
 // CutMany is Cut for the whole of sharded data, given the totals accumulated over the shards.
 func (r *Reduced) CutMany(totals []float64) (*reduce.Cut, error) {
+	if totals == nil {
+		return r.Cut("")
+	}
 	return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) {
 		return reduce.CutMany(f, totals, r.Columns[0].Shape[0])
 	})

@@ -15,6 +15,8 @@ type Function struct {
 	program *Program
 	order   Order
 	exe     engine.Executable
+	in      []tensor.Param // of exe: those of Program.Density, with the derived columns before the table's
+	derived *deriver       // nil without derived columns
 }
 
 // Parameters of Program.Density.
@@ -26,7 +28,10 @@ const (
 
 // Compile differentiates p up to the given order and compiles the result.
 func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
-	f, err := p.Density, error(nil)
+	before, f, err := splitDerived(p)
+	if err != nil {
+		return nil, err
+	}
 	switch order {
 	case Gradient:
 		f, err = grad.ValueAndGrad(f, paramValues)
@@ -40,11 +45,25 @@ func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Function{p, order, exe}, nil
+	out := &Function{program: p, order: order, exe: exe, in: f.In}
+	if before != nil {
+		if out.derived, err = newDeriver(p, before); err != nil {
+			return nil, errors.Join(err, exe.Close())
+		}
+	}
+	return out, nil
+}
+
+// Bytes returns the size of a session's inputs, including the derived columns.
+func (f *Function) Bytes() (n int64) {
+	for _, param := range f.in {
+		n += int64(engine.SizeOf(param))
+	}
+	return n
 }
 
 // Close frees the function. Its sessions must be closed first.
-func (f *Function) Close() error { return f.exe.Close() }
+func (f *Function) Close() error { return errors.Join(f.exe.Close(), f.derived.close()) }
 
 // Session holds one shard. It is not safe for concurrent use.
 type Session struct {
@@ -87,14 +106,28 @@ func (s *Session) Load(rows int, columns [][]byte) error {
 		return fmt.Errorf("a shard of %d rows in %d columns for a program of at most %d in %d", rows, len(columns), height, len(p.Columns))
 	}
 	err := s.session.Put(paramRows, engine.Bytes(&tensor.Array{DType: tensor.I32, Bits: []uint64{uint64(rows)}}))
+	first := len(s.f.in) - len(columns)
+	full := make([][]byte, len(columns))
 	for i, b := range columns {
-		param := paramData + len(p.Shared) + i
-		if size := engine.SizeOf(p.Density.In[param]); len(b) < size { // the last shard of a table
-			b = append(make([]byte, 0, size), b...)[:size]
-		}
-		err = errors.Join(err, s.session.Put(param, b))
+		full[i] = padded(b, engine.SizeOf(s.f.in[first+i]))
+		err = errors.Join(err, s.session.Put(first+i, full[i]))
 	}
-	return err
+	if s.f.derived == nil || err != nil {
+		return err
+	}
+	return s.f.derived.load(s.session, full)
+}
+
+// padded extends a column to the given size by repeating its rows. Zeros could be outside the domain of a function.
+func padded(column []byte, size int) []byte {
+	if len(column) >= size {
+		return column
+	}
+	out := make([]byte, size)
+	for at := 0; len(column) > 0 && at < size; {
+		at += copy(out[at:], column)
+	}
+	return out
 }
 
 // Sum returns the sums over the shard's rows at a position.

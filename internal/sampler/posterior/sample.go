@@ -63,9 +63,9 @@ func NewSample(c *reduce.Cut, total int, room int64) *Sample {
 	}
 	fits := max(shards.Size, int(room)/max(1, rowBytes))
 	s := &Sample{rows: chooseRows(total, min(sampleSize(c), total, fits))}
-	placeholders := make([]int, len(s.rows))
-	for i := range c.Columns {
-		s.columns = append(s.columns, sampledColumn(c, i, placeholders))
+	for i, a := range c.Columns {
+		empty := tensor.NewArray(a.DType, append([]int{len(s.rows)}, a.Shape[1:]...))
+		s.columns = append(s.columns, dataset.ColumnOf(fmt.Sprint("subsample:", i), empty))
 	}
 	return s
 }

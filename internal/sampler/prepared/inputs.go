@@ -89,7 +89,7 @@ func chainStarts(m Model, b *model.Bundle, cfg plan.Config, s starts) ([]chain.S
 		names := s.given(k)
 		key := strings.Join(names, "\x00")
 		if bundles[key] == nil {
-			other, err := model.Compile(m.Model, cfg.ModelOptions(names))
+			other, err := m.compile(cfg, cfg.ModelOptions(names))
 			if err != nil {
 				return nil, err
 			}

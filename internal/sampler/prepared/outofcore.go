@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/sampler/totals"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -21,7 +21,7 @@ type Rows struct {
 	files  plan.Document // origin of the rows, for the run's directory
 	kept   shards.Table  // the prepared rows that passes read
 	digest string
-	sample *posterior.Sample // of the prepared rows
+	totals totals.Known
 
 	objects *datafile.Objects // the files, if they are in object storage
 }
@@ -29,11 +29,11 @@ type Rows struct {
 // OutOfCore returns an out-of-core model, whose data come in parts with a memory budget of room bytes. files describes
 // their origin.
 func OutOfCore(m *model.Model, parts model.Parts, room int64, files plan.Document) (Model, error) {
-	table, err := shards.OfParts(m.Columns, parts.Rows(), m.PartColumns)
+	table, err := shards.OfParts(totals.Streamed(m.Columns), parts.Rows(), m.PartColumns)
 	if err != nil {
 		return Model{}, err
 	}
-	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files}}, nil
+	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files, totals: totals.Known{}}}, nil
 }
 
 // InObjects records that the rows come from files in object storage, if objects is not nil. A cluster's workers then read
@@ -69,46 +69,32 @@ func (r *Rows) Close() error {
 	return nil
 }
 
-// prepare checks all rows of a model's data, and stores the columns that the sum over rows needs where passes can read
-// them. It returns nil for a model whose rows are in memory.
-func (r *Rows) prepare(m Model, cfg plan.Config) (*surrogate.Rows, error) {
+// prepare stores the rows where passes can read them, unless it has done so. It returns nil for a model whose rows are in
+// memory.
+func (r *Rows) prepare(m Model, cfg plan.Config) (_ *surrogate.Rows, err error) {
 	if r == nil {
 		return nil, nil
 	}
+	workersRead := r.objects != nil && cfg.WorkersRead
+	if _, streamed := r.kept.(*shards.Streamed); r.kept != nil && streamed == workersRead {
+		return &surrogate.Rows{Table: r.kept}, nil
+	}
+	if err := r.Close(); err != nil {
+		return nil, err
+	}
 	defer shards.Frugal()()
-	first, err := r.table.Read(context.Background(), 0)
-	if err != nil {
-		return nil, err
+	digests := make([]shards.Digest, shards.Count(r.table))
+	var all []int
+	for i := range r.table.Columns() {
+		all = append(all, i)
 	}
-	some, err := newShardModel(m, cfg, first)
-	if err != nil {
-		return nil, err
-	}
-	models := func(x *shards.Shard) (*shardModel, error) {
-		if x.Rows != first.Rows { // the last shard
-			return newShardModel(m, cfg, x)
-		}
-		return some, nil
-	}
-	digests, totals := make([]shards.Digest, shards.Count(r.table)), make([][]float64, shards.Count(r.table))
-	r.sample = posterior.NewSample(some.cut, r.Len(), r.room/8) // each session that evaluates it has a copy
 	convert := func(x *shards.Shard) ([]model.Column, error) {
-		of, err := models(x)
-		if err != nil {
-			return nil, err
-		}
-		i := x.First / shards.Size
-		digests[i] = shards.DigestOf(x.Columns)
-		columns, sums, err := of.part(x)
-		if err != nil {
-			return nil, err
-		}
-		totals[i] = sums
-		return columns, r.sample.Add(x, columns)
+		digests[x.First/shards.Size] = shards.DigestOf(x.Columns)
+		return shards.Projected(x, all, nil), nil
 	}
 	var prepared shards.Table
-	if r.objects != nil && cfg.WorkersRead {
-		prepared, err = r.stream(m, convert, models)
+	if workersRead {
+		prepared, err = r.stream(m, convert, all)
 	} else {
 		prepared, err = r.cache(convert)
 	}
@@ -116,13 +102,7 @@ func (r *Rows) prepare(m Model, cfg plan.Config) (*surrogate.Rows, error) {
 		return nil, err
 	}
 	r.digest, r.kept = digestOfShards(digests), prepared
-	out := &surrogate.Rows{Table: prepared, Totals: make([]float64, len(totals[0]))}
-	for _, sums := range totals {
-		for i, x := range sums {
-			out.Totals[i] += x
-		}
-	}
-	return out, nil
+	return &surrogate.Rows{Table: prepared}, nil
 }
 
 // cache writes the converted rows to a temporary file.

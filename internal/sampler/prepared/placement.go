@@ -6,7 +6,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
-	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // This file starts chains without a transport map in the audit's dominant mode.
@@ -78,7 +77,7 @@ func (b *builder) startAt(draws []map[string][]float64) (init plan.Document, sta
 	}
 	init.Text, _ = json.Marshal(values) // nil if a value is not finite
 	if parsed, err := parseStarts(init, len(values)); err == nil && parsed != nil {
-		if bundle, err := model.Compile(b.Model.Model, b.given.ModelOptions(parsed.given(0))); err == nil {
+		if bundle, err := b.Model.compile(b.given, b.given.ModelOptions(parsed.given(0))); err == nil {
 			starts, _ = chainStarts(b.Model, bundle, cfg, parsed)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
@@ -103,5 +104,9 @@ func (b *builder) streamedPosterior() (*posterior.Density, error) {
 	if err != nil {
 		return nil, err
 	}
-	return posterior.Streamed(b.given.Context, whole, cut, table, b.Model.Rows.sample, b.given.Threads())
+	sample := posterior.NewSample(cut, cut.Rows, b.Model.Rows.room/8) // each session that evaluates it has a copy
+	if err := shards.Scan(b.given.Context, table, 0, func(x *shards.Shard) error { return sample.Add(x, x.Columns) }); err != nil {
+		return nil, err
+	}
+	return posterior.Streamed(b.given.Context, whole, cut, table, sample, b.given.Threads())
 }

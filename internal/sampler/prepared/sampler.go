@@ -158,6 +158,9 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	if p.Bundle, err = compileWith(m.Model, cfg, values.given(0)); err != nil {
 		return nil, err
 	}
+	if p.Bundle, err = m.specialise(cfg, p.Bundle); err != nil {
+		return nil, err
+	}
 	if err := checkData(p.Bundle, m); err != nil {
 		return nil, err
 	}

@@ -11,9 +11,9 @@ import (
 )
 
 // stream passes once over rows that workers will read from object storage, and returns a table that keeps few of them.
-// convert checks and projects a shard, and models returns the model for its height.
+// convert selects the columns of a shard that are listed in from.
 func (r *Rows) stream(
-	m Model, convert func(*shards.Shard) ([]model.Column, error), models func(*shards.Shard) (*shardModel, error),
+	m Model, convert func(*shards.Shard) ([]model.Column, error), from []int,
 ) (*shards.Streamed, error) {
 	count := shards.Count(r.table)
 	source := &shards.Source{Objects: r.objects, Encoding: m.PartEncoding(), Projection: shards.Projection{}, Digests: make([]string, count)}
@@ -31,14 +31,10 @@ func (r *Rows) stream(
 		} else if i < count-1 {
 			return nil
 		}
-		of, err := models(x)
-		if err != nil {
-			return err
-		}
 		mu.Lock()
 		defer mu.Unlock()
-		source.Projection[x.Rows], err = of.projection()
-		return err
+		source.Projection[x.Rows] = shards.ShardProjection{From: from}
+		return nil
 	})
 	if err != nil {
 		return nil, err

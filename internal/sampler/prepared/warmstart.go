@@ -17,7 +17,7 @@ const warmStartWarmup = 60
 // the covariance of its draws as the metric. Unless the user chose a metric, this one stays fixed. Warmup then only
 // adapts the step size, and is short unless its length was given.
 func WarmStart(c plan.Config, m Model, e warmstart.PreviousRun) (plan.Config, error) {
-	b, err := model.Compile(m.Model, c.ModelOptions(nil))
+	b, err := m.compile(c, c.ModelOptions(nil))
 	if err != nil {
 		return c, err
 	}

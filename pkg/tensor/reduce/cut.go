@@ -53,12 +53,19 @@ type cut struct {
 	rows       int
 	sums       []*tensor.Node // the sums over rows
 	holds      map[*tensor.Node]bool
-	inside     map[*tensor.Node]bool    // nodes computed row by row
+	inside     map[*tensor.Node]rowNode // nodes computed row by row
 	leaves     []tensor.Value           // columns: fixed Values with one entry per row
 	boundary   []tensor.Value           // varying inputs of the per-row nodes, and varying factors of the sums
 	bottleneck []tensor.Value           // the minimum cut between the position and the boundary
 	shared     []tensor.Value           // fixed Values used between that cut and the rows
-	known      map[*tensor.Node]float64 // values of the fixed sums, when the data are not in memory
+	known      map[*tensor.Node]float64 // values of the fixed sums, for CutMany
+	streamed   map[*tensor.Node]string  // see readers; nil if the rows are in memory
+}
+
+// rowNode says which axes of a node and of its operands index the rows.
+type rowNode struct {
+	axis     int
+	operands []int // Shared for those without rows
 }
 
 // CutRows separates the sum over the given number of rows from the log density f. If rows is 0, it chooses the longest
@@ -162,13 +169,13 @@ func (c *cut) touches(v tensor.Value, rows int, seen map[*tensor.Node]bool) bool
 
 // findSums finds the sums over the given number of rows and the nodes inside them.
 func (c *cut) findSums(rows int) error {
-	*c = cut{source: c.source, f: c.f, rows: rows, holds: map[*tensor.Node]bool{}, inside: map[*tensor.Node]bool{}}
+	*c = cut{source: c.source, f: c.f, rows: rows, holds: map[*tensor.Node]bool{}, inside: map[*tensor.Node]rowNode{}, streamed: c.streamed}
 	var reason error
 	for _, n := range c.f.Body.Nodes {
-		if !c.isRowSum(n) || n.In[0].Dim(0) != c.rows || !c.touches(n.In[0], c.rows, map[*tensor.Node]bool{}) {
+		if !c.isRowSum(n) || !c.hasRows(n.In[0]) {
 			continue
 		}
-		if err := c.byRow(n.In[0]); err != nil {
+		if err := c.byRow(n.In[0], slices.Index(n.In[0].Shape(), c.rows)); err != nil {
 			reason = err
 			continue
 		}
@@ -186,44 +193,59 @@ func (c *cut) findSums(rows int) error {
 	return c.linear(c.f.Body.Results[0])
 }
 
-// byRow marks the per-row nodes that the varying Value v depends on.
-func (c *cut) byRow(v tensor.Value) error {
+// hasRows reports whether v depends on the data, and has an axis for their rows.
+func (c *cut) hasRows(v tensor.Value) bool {
+	if c.streamed == nil {
+		return v.Dim(0) == c.rows && c.touches(v, c.rows, map[*tensor.Node]bool{})
+	}
+	_, reads := c.streamed[v.Node()]
+	return reads && slices.Contains(v.Shape(), c.rows)
+}
+
+// byRow marks the per-row nodes that v depends on, and records their inputs. axis indexes the rows of v.
+func (c *cut) byRow(v tensor.Value, axis int) error {
 	n := v.Node()
-	if c.inside[n] {
+	if c.isFixed(v) && axis == 0 {
+		if c.streamed != nil && n.Op == tensor.OpParam {
+			return nil
+		}
+		if c.streamed == nil && !c.isDerived(rowValue{v, axis}) {
+			c.leaves = union(c.leaves, v)
+			return nil
+		}
+	}
+	if marked, ok := c.inside[n]; ok {
+		if marked.axis != axis {
+			return c.dependent(n)
+		}
 		return nil
 	}
-	by, ok := byRow(n)
+	of, ok := rowAxes(n, axis)
 	if !ok {
 		return c.obstacle(v)
 	}
-	c.inside[n] = true
+	c.inside[n] = rowNode{axis: axis, operands: of}
 	for i, x := range n.In {
-		switch {
-		case !by[i] && !c.isFixed(x):
-			c.boundary = union(c.boundary, x)
-		case by[i] && c.isFixed(x):
-			c.leaf(x)
-		case by[i]:
-			if err := c.byRow(x); err != nil {
+		if of[i] != Shared {
+			if err := c.byRow(x, of[i]); err != nil {
 				return err
 			}
+		} else if !c.isFixed(x) {
+			c.boundary = union(c.boundary, x)
 		}
 	}
 	return nil
 }
 
-// leaf records a fixed per-row Value as a column, unless it is the same for all rows.
-func (c *cut) leaf(v tensor.Value) {
-	n := v.Node()
-	if by, ok := byRow(n); ok && n.Op == tensor.OpBroadcast && !by[0] {
-		return
-	}
-	c.leaves = union(c.leaves, v)
-}
-
 // obstacle explains why v, which has one entry per row, is not computed row by row.
 func (c *cut) obstacle(v tensor.Value) error {
 	n := v.Node()
+	switch {
+	case c.isFixed(v) && c.streamed != nil:
+		return c.allAtOnce(n)
+	case c.isFixed(v):
+		return c.dependent(n)
+	}
 	for x := v; ; x = x.Node().In[0] {
 		switch m := x.Node(); m.Op {
 		case tensor.OpParam:

@@ -8,9 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Data that do not fit in memory need two cuts. The first is made for one part of the rows: InParts validates it, and
-// Of computes each part's contribution. The second, CutMany, covers all rows without reading data, and takes the totals
-// of those contributions.
+// This file keeps an earlier way to cut streamed rows, which CutStreamed supersedes. InParts validates a cut of some
+// rows, Of computes each part's contribution, and CutMany takes the totals of those contributions.
 
 // Part is the contribution of some rows to a cut of all rows.
 type Part struct {

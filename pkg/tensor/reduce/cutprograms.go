@@ -180,18 +180,11 @@ func (c *cut) findShared() {
 		look(v)
 	}
 	for _, n := range c.f.Body.Nodes {
-		if !c.inside[n] && !c.holds[n] || c.isSumOverRows(n) {
-			continue
-		}
-		by := make([]bool, len(n.In))
-		if c.inside[n] {
-			by, _ = byRow(n)
-		}
+		row, inside := c.inside[n]
+		scales := c.holds[n] && (n.Op == tensor.OpMul || n.Op == tensor.OpDiv)
 		for i, x := range n.In {
-			if c.inside[n] && !by[i] || c.holds[n] && (n.Op == tensor.OpMul || n.Op == tensor.OpDiv) && !c.holds[x.Node()] {
+			if (inside && row.operands[i] == Shared) || (scales && !c.holds[x.Node()]) {
 				look(x)
-			} else if by[i] && c.isFixed(x) && !slices.Contains(c.leaves, x) {
-				look(x.Node().In[0]) // the same for all rows
 			}
 		}
 	}

@@ -88,6 +88,9 @@ func (e *rowEmission) part(v tensor.Value) tensor.Value {
 	n := v.Node()
 	if e.isSumOverRows(n) {
 		x := e.row(n.In[0])
+		if axis := e.inside[n.In[0].Node()].axis; axis > 0 {
+			x = x.Reshape(append([]int{tensor.NumElements(x.Shape()[:axis])}, x.Shape()[axis:]...)...).Sum(0)
+		}
 		if e.each {
 			return x.Reshape(e.height, x.Size()/e.height).Sum(1)
 		}
@@ -124,16 +127,16 @@ func (e *rowEmission) row(v tensor.Value) tensor.Value {
 		return x
 	}
 	n := v.Node()
-	by, _ := byRow(n)
+	axes := e.inside[n]
 	in := make([]tensor.Value, len(n.In))
 	for i, x := range n.In {
-		if by[i] {
+		if axes.operands[i] != Shared {
 			in[i] = e.row(x)
 		} else {
 			in[i] = e.env[x]
 		}
 	}
-	x := emitRows(n, in, e.height)
+	x := tensor.Emit(n.Op, ResizedAttr(n, axes.axis, e.height), in...)
 	e.made[v] = x
 	return x
 }

@@ -36,7 +36,7 @@ type hoister struct {
 	chosen map[*tensor.Node]int // indices into all
 	all    []tensor.Value
 	saved  int
-	// rows, if nonzero, restricts hoisting to Values with that many rows outside loops and branches.
+	// rows, if nonzero, restricts hoisting to Values with that many rows outside loops and varying branches.
 	rows int
 }
 
@@ -101,6 +101,11 @@ func (o *hoister) visit(v tensor.Value) {
 	}
 	for _, r := range n.Regions {
 		if o.rows == 0 {
+			o.region(r)
+		} else if n.Op == tensor.OpCond && o.isFixed(n.In[0]) { // as in Cut.Sum
+			for _, inner := range r.Nodes {
+				o.classify(inner)
+			}
 			o.region(r)
 		}
 	}

@@ -1,6 +1,8 @@
 package reduce
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
@@ -14,10 +16,39 @@ func HoistRows(f *tensor.Func, last int) (before, rest *tensor.Func, err error) 
 	if o.saved < minSavings {
 		return nil, f, nil
 	}
-	g, body := *f, *f.Body
-	g.Name, g.Out, body.Results, g.Body = f.Name+"_before", o.params(), o.all, &body
+	// Two branches may compute the same value, which shows once both are simplified together.
+	same := o.program(f).Body.Results
+	distinct := union(same)
+	all := o.all
+	o.all = make([]tensor.Value, len(distinct))
+	for i, v := range all {
+		k := slices.Index(distinct, same[i])
+		o.chosen[v.Node()] = k
+		o.all[k] = v
+	}
 	if rest, err = o.withParams(f, len(f.In)-last); err != nil {
 		return nil, nil, err
 	}
-	return simplify.Run(&g), simplify.Run(rest), nil
+	return o.program(f), simplify.Run(rest), nil
+}
+
+// program returns a program with f's parameters that computes the chosen Values.
+func (o *hoister) program(f *tensor.Func) *tensor.Func {
+	g := *f
+	g.Name, g.Out, g.Simplified = f.Name+"_before", o.params(), tensor.AsTraced
+	g.Body = &tensor.Region{Params: f.Body.Params, Nodes: o.fixedNodes(f.Body), Results: o.all}
+	return simplify.Run(&g)
+}
+
+// fixedNodes returns the fixed nodes of a region and of those within it, in order.
+func (s *source) fixedNodes(r *tensor.Region) (out []*tensor.Node) {
+	for _, n := range r.Nodes {
+		if s.fixed[n] {
+			out = append(out, n)
+		}
+		for _, inner := range n.Regions {
+			out = append(out, s.fixedNodes(inner)...)
+		}
+	}
+	return out
 }

@@ -45,9 +45,9 @@ func resized(n *tensor.Node, in []tensor.Value, was, rows int) ([]tensor.Value, 
 	if !has(n.Shape) && !slices.Contains(taken, true) && !n.Op.HasRegions() {
 		return nil, false
 	}
-	// Slices and concatenations are left out, so that the programs of stored runs stay the same.
-	if has(n.Shape) && !slices.Contains(n.Shape[1:], was) && n.Op != tensor.OpSlice && n.Op != tensor.OpConcat {
-		if by, ok := byRow(n); ok && slices.Equal(by, taken) {
+	if has(n.Shape) && !slices.Contains(n.Shape[1:], was) {
+		agrees := func(axis int, taken bool) bool { return (axis == 0 && taken) || (axis == Shared && !taken) }
+		if of, ok := rowAxes(n, 0); ok && slices.EqualFunc(of, taken, agrees) {
 			return []tensor.Value{emitRows(n, in, rows)}, true
 		}
 	}

@@ -26,14 +26,7 @@ var rowOps = []tensor.Op{tensor.OpBroadcast, tensor.OpReshape, tensor.OpSlice, t
 
 // emitRows emits n, which byRow accepts, for operands with another number of rows.
 func emitRows(n *tensor.Node, in []tensor.Value, rows int) tensor.Value {
-	a := n.Attr.Clone()
-	switch n.Op {
-	case tensor.OpBroadcast, tensor.OpReshape:
-		a.Shape = append([]int{rows}, n.Shape[1:]...)
-	case tensor.OpSlice:
-		a.Limit = append([]int{rows}, a.Limit[1:]...)
-	}
-	return tensor.Emit(n.Op, a, in...)
+	return tensor.Emit(n.Op, ResizedAttr(n, 0, rows), in...)
 }
 
 // rowwise analyzes the per-row Values of a program for one set of rows.

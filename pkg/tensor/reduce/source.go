@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
 // source is the program being rewritten. Its first parameter is the position, and the others are data.
@@ -16,6 +15,8 @@ type source struct {
 	position tensor.Value
 	policy   hoistPolicy
 	work     int // see baseWork
+
+	derivations map[rowValue]derivation // cache of derivationOf
 }
 
 func newSource(f *tensor.Func, data func(param int) *tensor.Array) *source {
@@ -43,6 +44,10 @@ func (s *source) array(v tensor.Value) *tensor.Array {
 	if a := s.arrays[n]; a != nil {
 		return a
 	}
+	if v.Rank() > 0 && v.Dim(0) > derivedRows && s.derivationOf(rowValue{v, 0}).widens {
+		s.arrays[n] = s.arrayInBlocks(v)
+		return s.arrays[n]
+	}
 	in := make([]*tensor.Array, len(n.In))
 	for i, x := range n.In {
 		in[i] = s.array(x)
@@ -54,10 +59,7 @@ func (s *source) array(v tensor.Value) *tensor.Array {
 	case tensor.OpConst:
 		a = n.Attr.Array
 	default:
-		var err error
-		if a, err = eval.Fold(n.Op, n.Attr, in); err != nil {
-			panic("reduce: " + err.Error()) // tracing has checked the operands
-		}
+		a = mustFold(n.Op, n.Attr, in)
 	}
 	s.arrays[n] = a
 	return a

@@ -1,0 +1,38 @@
+package prepared
+
+// This file compiles a model whose rows may be streamed.
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/totals"
+	"github.com/drey-sampler/drey/pkg/model"
+)
+
+// compile is model.Compile followed by specialise.
+func (m Model) compile(cfg plan.Config, options model.Options) (*model.Bundle, error) {
+	b, err := model.Compile(m.Model, options)
+	if err != nil {
+		return nil, err
+	}
+	return m.specialise(cfg, b)
+}
+
+// specialise validates streamed rows, and replaces the totals over them by constants. Only the first bundle of a model
+// usually needs a pass. If the rows are in memory, it returns b.
+func (m Model) specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, error) {
+	rows, err := m.Rows.prepare(m, cfg)
+	if rows == nil || err != nil {
+		return b, err
+	}
+	data := totals.Data{
+		Columns: m.Columns,
+		Table:   rows.Table,
+		Known:   m.Rows.totals,
+		Pass:    mapreduce.Options{Label: "checking the rows", Threads: cfg.Threads()},
+	}
+	return data.Specialise(cmp.Or(cfg.Context, context.Background()), b)
+}
