@@ -71,7 +71,7 @@ func inDirectory(ctx context.Context, dir, to string, m prepared.Model, rows *Ne
 	}
 	if from == fromPrior {
 		s := &posterior.Run().Settings
-		p, err = newPrior(m, s.Engine, s.Chains, s.Draws, posterior.Run().Seed)
+		p, err = newPrior(m, plan.LocalEngine(posterior.Run()), s.Chains, s.Draws, posterior.Run().Seed)
 	} else {
 		p, err = newPosterior(posterior, m, rows, from == mostLikely)
 	}

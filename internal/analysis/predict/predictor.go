@@ -90,7 +90,7 @@ type predictor struct {
 
 func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool) (*predictor, error) {
 	run := d.Run()
-	eng, err := engines.Open(run.Settings.Engine, 0)
+	eng, err := engines.Open(plan.LocalEngine(run), 0)
 	if err != nil {
 		return nil, err
 	}

@@ -68,6 +68,18 @@ type Progress struct {
 	Times       Times
 }
 
+// Classes returns the replay classes whose workers compute a run: one, unless it mixes engines or has not begun.
+func (m *Machine) Classes(id RunID) []string {
+	switch r := m.findRun(id); {
+	case r == nil:
+		return nil
+	case r.class == "":
+		return slices.Clone(r.spec.Classes)
+	default:
+		return []string{r.class}
+	}
+}
+
 // Runs returns the names of all runs, in order of submission.
 func (m *Machine) Runs() []RunID {
 	byOrder := slices.Clone(m.runs)

@@ -39,7 +39,8 @@ type draws struct {
 
 // cachedSummary caches the parameter summaries for statuses. They change when every chain has another block.
 type cachedSummary struct {
-	blocks     int // blocks it covers
+	blocks     int  // blocks it covers
+	final      bool // see finalise
 	parameters []transport.ParameterStatus
 	nestedRHat float64 // the maximum
 	ess        float64 // the minimum
@@ -247,8 +248,13 @@ func (s *Sink) Describe(ctx context.Context, l View, run transport.RunID, out *t
 		}
 		f.stale = s.cfg.Group != nil && f.misses(&ledger)
 	}
+	if out.State.Ended() && s.cfg.Open == nil && f.needsFinal() { // a local run prints its summary instead
+		if err = s.Note(ctx, l, run); err == nil {
+			err = f.finalise(ctx, s.cfg.Path(run))
+		}
+	}
 	f.describe(out)
-	return nil
+	return err
 }
 
 // misses reports whether a ledger has blocks that have not been added. The caller holds mu.
@@ -347,11 +353,26 @@ func (f *diagnostics) statistics() (out []transport.ParameterStatus) {
 
 // summarise computes the parameter summaries.
 func (f *diagnostics) summarise() cachedSummary {
-	t := cachedSummary{blocks: f.stream.Blocks(), nestedRHat: math.NaN(), ess: math.NaN(), at: time.Now()}
+	begin := time.Now()
+	t := f.summaryOf(f.estimates())
+	t.at, t.took = begin, time.Since(begin)
+	return t
+}
+
+// estimates returns the streaming diagnostics of all parameters.
+func (f *diagnostics) estimates() []transport.ParameterStatus {
 	all := make([]transport.ParameterStatus, 0, len(f.names))
 	for i, name := range f.names {
 		x := f.stream.Parameter(i)
 		all = append(all, transport.ParameterStatus{Name: name, Mean: x.Mean, SD: x.SD, MCSE: x.MCSE, ESS: x.ESS, RHat: x.RHat, NestedRHat: x.NestedRHat})
+	}
+	return all
+}
+
+// summaryOf selects what a status shows of all parameters.
+func (f *diagnostics) summaryOf(all []transport.ParameterStatus) cachedSummary {
+	t := cachedSummary{blocks: f.stream.Blocks(), nestedRHat: math.NaN(), ess: math.NaN()}
+	for _, x := range all {
 		if x.NestedRHat > t.nestedRHat || math.IsNaN(t.nestedRHat) { // a NaN or constant parameter has no R-hat, and must not mask the others
 			t.nestedRHat = x.NestedRHat
 		}
@@ -367,6 +388,5 @@ func (f *diagnostics) summarise() cachedSummary {
 			t.parameters[i].NestedRHat = math.NaN()
 		}
 	}
-	t.took = time.Since(t.at)
 	return t
 }

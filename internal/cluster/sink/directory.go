@@ -209,6 +209,7 @@ func (d *directory) end(ctx context.Context, l View, id transport.RunID, e Endin
 	err = d.blocks.Update(func(run *store.Run) {
 		run.State, run.Error, run.Counts, run.Seconds, run.Warmup, run.MadeBy = e.State, e.Error, counts, e.Seconds, e.Warmup, e.MadeBy
 		run.StoppedAfter = e.StoppedAfter
+		recordEngine(run, e.Classes)
 		run.Settings.Draws = max(run.Settings.Draws, int(draws)) // it may have been extended
 	})
 	if err == nil {
@@ -217,9 +218,12 @@ func (d *directory) end(ctx context.Context, l View, id transport.RunID, e Endin
 	return err
 }
 
-// recordTimes records the elapsed times of an active run.
+// recordTimes records the elapsed times and the engine of an active run.
 func (d *directory) recordTimes(e Ending) error {
-	return d.blocks.Update(func(run *store.Run) { run.Seconds, run.Warmup, run.MadeBy = e.Seconds, e.Warmup, e.MadeBy })
+	return d.blocks.Update(func(run *store.Run) {
+		run.Seconds, run.Warmup, run.MadeBy = e.Seconds, e.Warmup, e.MadeBy
+		recordEngine(run, e.Classes)
+	})
 }
 
 // resumed records that a run that had ended is active again. The caller holds mu.

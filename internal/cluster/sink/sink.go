@@ -50,6 +50,7 @@ type Ending struct {
 	Seconds store.Seconds // elapsed so far
 	Warmup  *store.Warmed // nil during warmup
 	MadeBy  []store.Maker // the versions that produced it, if there was more than one
+	Classes []string      // the replay classes of its workers; none before the first lease
 }
 
 // Config configures a Sink.

@@ -230,11 +230,21 @@ func (c Config) Threads() int {
 	return concurrent.Cores()
 }
 
+// LocalEngine returns the engine on which this machine evaluates a stored run's model. It need not have the XLA plugin
+// or the devices of a cluster's workers.
+func LocalEngine(r *store.Run) string {
+	if r.Cluster != "" && r.Settings.Engine != engines.Reference {
+		return engines.Wasm
+	}
+	return r.Settings.Engine
+}
+
 // ConfigOf returns the configuration of a stored run.
 func ConfigOf(r *store.Run) Config {
-	seed := r.Seed
+	seed, stored := r.Seed, r.Settings
+	stored.Engine = LocalEngine(r)
 	return Config{
-		Run:           settings.Run{Settings: r.Settings, Seed: &seed},
+		Run:           settings.Run{Settings: stored, Seed: &seed},
 		Stored:        true,
 		DropConstants: !r.Normalised,
 		JumpStarts:    r.JumpStarts,

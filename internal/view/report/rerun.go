@@ -42,7 +42,7 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 		differs := texts[d.Name] != standard[d.Name]
 		needed := neededToRerun(&d, &run.Settings, differs) || planned && differs && d.Name == "target-accept"
 		chosen := planned && run.Defaults[d.Key] != ""
-		if pinned && (d.Name == "chains" || d.Name == "kernel") {
+		if (pinned && (d.Name == "chains" || d.Name == "kernel")) || followsFromXLA(d.Name, &run) {
 			needed, chosen = true, false
 		}
 		if !needed || chosen || !run.Settings.Has(&d) || !d.Offered(fit) {
@@ -61,6 +61,22 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 		line = append(line, wholeWarmupFlag(&run)...)
 	}
 	return line
+}
+
+// followsFromXLA reports whether a setting affects the draws, and may have its value because XLA was available.
+func followsFromXLA(name string, run *store.Run) bool {
+	_, onXLA := engines.XLAPlatform(run.Settings.Engine)
+	besideXLA := run.Cluster != "" && !onXLA // the plan suits XLA if any worker has it
+	kernel := settings.TraitsOf(run.Settings.Kernel)
+	switch name {
+	case "engine", "batch": // XLA's rounding depends on the width of a pack
+		return onXLA
+	case "halve-steps":
+		return besideXLA && kernel.Has(name) && run.Settings.HalveSteps == plan.No
+	case "kernel":
+		return besideXLA && kernel.ManyChains
+	}
+	return false
 }
 
 // wholeWarmupFlag returns the flag that says whether a given warmup may end early, if the run departs from the default.

@@ -115,6 +115,7 @@ func ledgerOf(m *coordinator.Machine, run coordinator.RunID) (store.Ledger, sink
 		}
 	}
 	end := sink.Ending{State: finalStates[p.Status], Error: p.Reason, Seconds: seconds(p.Times), MadeBy: makers(m, run), StoppedAfter: spanMillis(p.Over)}
+	end.Classes = m.Classes(run)
 	if p.Warm {
 		end.Warmup = &store.Warmed{Transitions: int(p.Transitions)}
 	}
