@@ -195,3 +195,38 @@ func TestSubsamplesStayOnDevice(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// costlyRounds is a device on which a round of lockstep warmup needs a tenth of the memory for each chain.
+type costlyRounds struct{ collector }
+
+func (*costlyRounds) Devices() engine.Devices { return engine.Devices{Count: 1, Memory: 10 << 30} }
+
+func (*costlyRounds) Compile(f *tensor.Func, _ engine.Options) (engine.Executable, error) {
+	if (emitted{Func: f}).role() != "round" {
+		return planned{bytes: 1}, nil
+	}
+	return planned{bytes: int64(f.Out[0].Shape[1]) << 30}, nil
+}
+
+// planned is an Executable that only reports its memory.
+type planned struct {
+	notRun
+	bytes int64
+}
+
+func (x planned) SessionBytes() int64 { return x.bytes }
+
+func TestLockstepRoundsFitDevice(t *testing.T) {
+	p := deviceRun{"eight-schools", "lockstep"}.plan(t, 32)
+	in := chain.Inputs{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Starts: p.Starts}
+	program, err := chain.CompileToFit(&costlyRounds{collector{platform: "cuda"}}, in, p.Chain, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := program.Packing(); got.Batch != 8 {
+		t.Errorf("%s, want 8", got)
+	}
+	if err := program.Close(); err != nil {
+		t.Error(err)
+	}
+}

@@ -76,7 +76,11 @@ func TestGPU(t *testing.T) {
 			target := openTarget(t, gpu.description)
 			for _, r := range deviceRuns() {
 				t.Run(r.String(), func(t *testing.T) {
-					for _, p := range programsFor(t, "cuda", r.plan(t, gpuChains)) {
+					sampler := r.plan(t, gpuChains)
+					if r.kernel == "split" && (!sampler.UsesMap || sampler.Config.HalveSteps != plan.Yes) {
+						t.Errorf("want a transport map with step halving: %s", sampler.Record().Summary)
+					}
+					for _, p := range programsFor(t, "cuda", sampler) {
 						t.Run(p.role(), func(t *testing.T) {
 							thunks, memory := compileFor(t, target, p.module(t, "cuda"), false)
 							switch p.role() {
@@ -95,7 +99,7 @@ func TestGPU(t *testing.T) {
 
 func checkStep(t *testing.T, r deviceRun, step iteration, memory int64) {
 	logStep(t, "drey", step, memory)
-	if r.kernel == "nuts" && step.host > 0 {
+	if (r.kernel == "nuts" || r.kernel == "split") && step.host > 0 {
 		t.Errorf("the host drives %d loops and branches of a leapfrog step", step.host)
 	}
 	if limit := kernelLimits[r]; limit > 0 && step.kernels > limit {

@@ -84,7 +84,7 @@ func deviceRuns() []deviceRun {
 			runs = append(runs, deviceRun{cmp.Or(special[kernel], "eight-schools"), kernel})
 		}
 	}
-	return runs
+	return append(runs, deviceRun{"radon", "split"}) // a block map; that of the series has sparse solves
 }
 
 // plan returns the plan of one pack of chains, with the defaults of an XLA engine.

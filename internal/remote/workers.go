@@ -28,6 +28,7 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 		terms.Devices = terms.Slots
 	}
 	if !terms.MixEngines {
+		terms.CPUWorkers = cpuWorkers(able)
 		return terms, nil
 	}
 	for _, w := range able {
@@ -43,6 +44,24 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 		return terms, message.Errorf("--mix-engines admits at most %d kinds of workers, and the cluster has %d: name an --engine", coordinator.MaxClasses, len(terms.Classes))
 	}
 	return terms, nil
+}
+
+// cpuWorkers returns the wasm workers, or else those of xla:cpu, provided that the remaining workers include some on XLA.
+func cpuWorkers(workers []transport.WorkerSummary) prepared.WorkerGroup {
+	for _, engine := range []string{engines.Wasm, "xla:cpu"} {
+		group, othersOnXLA := prepared.WorkerGroup{Engine: engine}, false
+		for _, w := range workers {
+			if coordinator.HasEngine(w.Class, engine) {
+				group.Slots += int(w.Slots)
+			} else if onXLA(w) {
+				othersOnXLA = true
+			}
+		}
+		if group.Slots > 0 && othersOnXLA {
+			return group
+		}
+	}
+	return prepared.WorkerGroup{}
 }
 
 func onXLA(w transport.WorkerSummary) bool { return coordinator.HasEngine(w.Class, engines.XLA) }

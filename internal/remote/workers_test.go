@@ -40,6 +40,25 @@ func TestSuitWorkers(t *testing.T) {
 	}
 }
 
+func TestCPUWorkers(t *testing.T) {
+	for classes, want := range map[string]prepared.WorkerGroup{
+		"":                           {},
+		"wasm reference":             {},
+		"xla:cpu":                    {},
+		"xla:cuda xla:tpu":           {},
+		"xla:cuda xla:cpu":           {Engine: "xla:cpu", Slots: 2},
+		"wasm xla:cuda xla:cpu wasm": {Engine: "wasm", Slots: 4},
+	} {
+		var workers []transport.WorkerSummary
+		for engine := range strings.FieldsSeq(classes) {
+			workers = append(workers, transport.WorkerSummary{Class: engine + " v1", Slots: 2})
+		}
+		if got, err := suitWorkers(prepared.ClusterOptions{}, plan.DefaultConfig(), workers); err != nil || got.CPUWorkers != want {
+			t.Errorf("%s: %+v, want %+v: %v", classes, got.CPUWorkers, want, err)
+		}
+	}
+}
+
 func TestNoLockstep(t *testing.T) {
 	of := func(version string) transport.WorkerSummary {
 		return transport.WorkerSummary{Worker: "w", Class: "wasm 4 " + version}

@@ -33,7 +33,7 @@ type drawBuffers struct {
 	positions []byte
 	count     [4]byte
 	stats     [][]byte // in the program's layout
-	values    [][]byte // per site
+	values    [][]byte // per site, and then the log Jacobians after deferJacobian
 	sizes     []int    // element size per site
 	batch     Batch    // one lane's draws
 
@@ -73,6 +73,9 @@ func (r *drawBuffers) init(p *Program, run engine.Session) {
 		if lanes > 1 {
 			b.Values[i] = make([]byte, len(all)/lanes)
 		}
+	}
+	if p.mappedOnXLA() {
+		r.values = append(r.values, make([]byte, lanes*n*tensor.F64.Size()))
 	}
 	if len(r.values) > 0 {
 		r.positions, r.results = make([]byte, lanes*l.size(l.positions)), append(r.results, l.positions)
@@ -171,7 +174,13 @@ func (w *Worker) readAll(look func(result int, buffer []byte) ([]byte, error), c
 	if r.positions, err = look(l.positions, r.positions); err != nil {
 		return err
 	}
-	return r.transform(w.transform, count)
+	if err := r.transform(w.transform, count); err != nil {
+		return err
+	}
+	if w.p.mappedOnXLA() {
+		subtractJacobians(r.stats[scalar.LogDensity], r.values[len(r.values)-1], count*w.lanes.width)
+	}
+	return nil
 }
 
 // readLane extracts one lane's draws from what readAll has read.

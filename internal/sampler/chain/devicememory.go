@@ -81,12 +81,18 @@ func CompileToFit(eng engine.Engine, in Inputs, cfg Config, workers int) (*Progr
 	}
 	for {
 		p, err := Compile(eng, in.Bundle, in.Columns, cfg, in.Starts)
+		var round int64
+		if err == nil && devices.Count > 0 && budget > 0 {
+			if round, err = p.roundBytes(); err != nil {
+				p, err = nil, errors.Join(err, p.Close())
+			}
+		}
 		if devices.Count == 0 || err == nil && budget == 0 || err != nil && !errors.Is(err, engine.ErrOutOfMemory) {
 			return p, err
 		}
 		from, shrink := Packing{cfg.Batch, cfg.tiles}, 1.0
 		if err == nil {
-			need, data := p.deviceBytes((workers + devices.Count - 1) / devices.Count)
+			need, data := p.deviceBytes((workers+devices.Count-1)/devices.Count, round)
 			if need <= budget {
 				return p, nil
 			}
@@ -121,14 +127,30 @@ func tooLarge(why error, d engine.Devices, b *bundle.Bundle) error {
 	return fmt.Errorf("%w: %v%s: try %s, a larger --gpu-memory, or --engine wasm", engine.ErrOutOfMemory, why, has, remedy)
 }
 
+// roundBytes returns the memory of a RoundSession; 0 without a lockstep warmup. XLA keeps compiled programs on disk, so
+// the warmup does not compile them again.
+func (p *Program) roundBytes() (bytes int64, _ error) {
+	if !p.cfg.Kernel.Traits().Lockstep {
+		return 0, nil
+	}
+	rounds, err := p.NewRounds(1)
+	if err != nil {
+		return 0, err
+	}
+	for _, f := range rounds.programs {
+		bytes = max(bytes, f.SessionBytes())
+	}
+	return bytes, rounds.Close()
+}
+
 // deviceBytes returns the memory that a device needs for some Workers and for the sessions that all Workers share, and
-// how much of that is data.
-func (p *Program) deviceBytes(workers int) (need, data int64) {
+// how much of that is data. During a lockstep warmup, a session of round bytes replaces each Worker.
+func (p *Program) deviceBytes(workers int, round int64) (need, data int64) {
 	f := p.Footprint()
 	for i := range p.layout.params { // a second set of buffers is read while the first is filled
 		f.Worker += int64(p.lanes() * p.layout.size(i))
 	}
 	f.Worker -= int64(p.lanes()) * f.Chain
 	// The start program frees its large sessions before the chains run, but another pack may be starting meanwhile.
-	return f.Shared + int64(workers)*f.Worker, int64(workers * (p.run.DataBytes() + p.transform.DataBytes()))
+	return f.Shared + int64(workers)*max(f.Worker, round), int64(workers * (p.run.DataBytes() + p.transform.DataBytes()))
 }

@@ -88,6 +88,13 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		return nil, err
 	}
 	t.accelerator = isAccelerator(eng)
+	if p.mappedOnXLA() {
+		jacobian, err := t.deferJacobian()
+		if err != nil {
+			return nil, err
+		}
+		keep = append(keep, jacobian)
+	}
 	if p.replicas = cfg.ReplicaMap; cfg.ConcurrentReplicas(b.Manifest.Dimension) > 0 && p.replicas == nil {
 		if p.runner, err = NewReplicaRunner(eng, b, columns, 0); err != nil {
 			return nil, err
@@ -122,6 +129,9 @@ const (
 // lanes returns the number of chains that the programs compute at a time.
 func (p *Program) lanes() int { return max(1, p.cfg.Batch) }
 
+// A compiler is compileFunc or one of its variants.
+type compiler func(f *tensor.Func, perLane func(param int) bool, opt engine.Options) (*compiled.Func, error)
+
 // compile traces the programs and compiles them concurrently, largest first.
 func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 	k, err := t.kernel()
@@ -140,10 +150,10 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 		}
 	}
 	var jobs []func() error
-	job := func(f *tensor.Func, apart func(param int) bool, opt engine.Options) *compiled.Func {
+	job := func(compile compiler, f *tensor.Func, apart func(param int) bool, opt engine.Options) *compiled.Func {
 		c := new(compiled.Func) // filled in when the job runs
 		jobs = append(jobs, func() error {
-			done, err := p.compileFunc(f, apart, opt)
+			done, err := compile(f, apart, opt)
 			if err == nil {
 				*c = *done
 			}
@@ -151,9 +161,9 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 		})
 		return c
 	}
-	p.run = job(k.run, func(i int) bool { return i >= controlChain }, engine.Options{Donate: p.layout.donations()})
+	p.run = job(p.compileFunc, k.run, func(i int) bool { return i >= controlChain }, engine.Options{Donate: p.layout.donations()})
 	if k.tune != nil {
-		p.tuner = newTuner(p, k.tune, job(k.tune, func(i int) bool { return i != tuneSeed && i != tuneEvent }, engine.Options{Seldom: true}))
+		p.tuner = newTuner(p, k.tune, job(p.compileFunc, k.tune, func(i int) bool { return i != tuneSeed && i != tuneEvent }, engine.Options{Seldom: true}))
 	}
 	for _, s := range starts {
 		if p.starters[s.Init] != nil {
@@ -167,13 +177,13 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 		apart := func(i int) bool {
 			return i == startIndex || i >= startGiven && i < startGiven+given || i >= startGiven+given+len(p.first)
 		}
-		p.starters[s.Init] = newStarter(f, p, given, job(f, apart, engine.Options{Seldom: true}))
+		p.starters[s.Init] = newStarter(f, p, given, job(p.compileStart, f, apart, engine.Options{Seldom: true}))
 	}
 	transform, err := t.transform(keep)
 	if err != nil {
 		return err
 	}
-	p.transform = job(transform, func(i int) bool { return i != transformRows }, engine.Options{Donate: donateAll(transformValues, len(keep))})
+	p.transform = job(p.compileTransform, transform, func(i int) bool { return i != transformRows }, engine.Options{Donate: donateAll(transformValues, len(keep))})
 	return concurrently(jobs)
 }
 

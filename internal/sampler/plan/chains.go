@@ -103,13 +103,13 @@ func (p *Plan) chooseChains() {
 	} else if c.Cluster != nil {
 		where = "the cluster has " + phrase.Count(c.Cluster.Slots, "slot")
 	}
+	if p.onDevice() && (c.Traits().ManyChains || p.UsesMap) {
+		where = "a device advances many chains at once"
+	}
 	switch kernel := c.Kernel; {
 	case p.Facts.Starts > 0:
 		c.Chains, where = p.Facts.Starts, "each has its initial values"
 	case c.Traits().ManyChains:
-		if p.onDevice() {
-			where = "a device advances many chains at once"
-		}
 		c.Chains, where = p.ensembleChains(), fmt.Sprintf("%s, and %s gains from %d to %d chains", where, kernel, lockstep.MinChains, MaxAutoChains)
 	case p.Form == SharedRows || p.Form == Taylor:
 		c.Chains, where = settings.Default().Chains, "the cores share each pass over the rows"
@@ -228,7 +228,6 @@ func (p *Plan) mapSuitsAutoChains() error {
 		return nil
 	}
 	return first(
-		unless(!p.onDevice(), "the devices would wait for its fit"),
 		unless(s == nil || s.hasLocals(), "the model has no local parameters"),
 		unless(s == nil || p.mapWorthTrying(), "a lockstep warmup ends sooner than its fit would"),
 	)
@@ -239,6 +238,9 @@ func (p *Plan) MapChains() int {
 	c := &p.given
 	if !c.AutoChains {
 		return c.Chains
+	}
+	if p.onDevice() {
+		return cmp.Or(p.Facts.Starts, p.ensembleChains())
 	}
 	least := min(c.Chains, maxSeparateChains)
 	return cmp.Or(p.Facts.Starts, p.quickestChains(underMap, least, min(c.cores(), MaxAutoChains)))

@@ -117,7 +117,8 @@ var defaults = []struct {
 		{value: rate(func(k traits) float64 { return k.TargetAccept }), why: "the kernel's own default"},
 	}},
 	{"halve-steps", []rule{
-		{value: ifHas("halve-steps", No), applies: func(p *Plan) bool { return p.Facts.XLA }, when: "on XLA",
+		{value: ifKernel(func(k traits) bool { return k.Has("halve-steps") && !k.FitsMap }, No),
+			applies: func(p *Plan) bool { return p.Facts.XLA }, when: "on XLA",
 			why: "XLA evaluates every branch for every chain: halving made eight schools eight times as slow"},
 		{value: ifKernel(fitsMap, No), applies: func(p *Plan) bool { return !p.UsesMap },
 			when: "without a transport map", why: "no pilot has checked the tails, so only divergences would show a funnel"},

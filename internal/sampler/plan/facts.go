@@ -17,7 +17,7 @@ type Facts struct {
 	SufficientStatistics bool  // they have replaced some rows
 	Parts                int   // as in store.PlanFacts. No choice depends on it, and it is set once the programs are built
 
-	F64            bool
+	F64, Mixed     bool  // the precision; neither for f32
 	Gibbs          bool  // the run composes several kernels
 	BlockSums      bool  // one of them has sufficient statistics
 	BlackBox       bool  // another process evaluates a term of the density
@@ -92,6 +92,7 @@ type MapFit struct {
 	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
 	StepSize, Steps, Correlation float64
 	Seconds                      float64 // a bound on what the map adds to a leapfrog step
+	LoopSteps                    int     // the iterations of sequential loops that it adds, as in a sparse triangular solve
 	Stiffness                    float64 // as in transportmap.Result; 0 if it is unknown
 }
 

@@ -68,6 +68,8 @@ var (
 	poorTails  = fit(MapFit{Reason: errors.New("poor tails")})
 	refused    = all(poorTails, placed)
 	poor       = fit(MapFit{Steps: 14, StepSize: 0.1})
+	sequential = fit(MapFit{Steps: 2, StepSize: 0.8, LoopSteps: 1000})
+	onDevice   = all(onXLA, func(f *Facts, _ *Config) { f.Device = true })
 	twoModes   = all(poorTails, modes(SeveralModes))
 )
 
@@ -209,7 +211,11 @@ var cases = []struct {
 	{"f32", all(multilevel, rows(2000), func(f *Facts, _ *Config) { f.F64 = false }), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
 	{"gibbs", all(multilevel, rows(1e6), func(f *Facts, _ *Config) { f.Gibbs = true }), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
 	{"each", all(multilevel, rows(150_000), func(_ *Facts, c *Config) { c.Series = true }), "nuts, all rows, low-rank-diag, 1000", ""},
-	{"xla", all(multilevel, rows(2000), onXLA), "nuts, all rows, low-rank-diag, 1000", "structure audit"},
+	{"xla", all(multilevel, rows(2000), onXLA), "split, all rows, unit, 4, map", "structure audit map"},
+	{"mixed precision", all(multilevel, rows(2000), func(f *Facts, _ *Config) { f.F64, f.Mixed = false, true }), "split, all rows, unit, 4, map", "structure audit map"},
+	{"sequential map on xla", all(multilevel, noScale, rows(2000), sequential, onXLA), "split, all rows, unit, 4, map", "structure audit map"},
+	{"sequential map on a device", all(multilevel, noScale, rows(2000), sequential, onDevice), "nuts, all rows, low-rank-diag, 1000", "structure audit map placement"},
+	{"sequential map of a funnel on a device", all(multilevel, rows(2000), sequential, onDevice), "split, all rows, unit, 4, map", "structure audit map"},
 
 	// A kernel that was given.
 	{"nuts", all(multilevel, rows(150_000), set("kernel", "nuts")), "nuts, all rows, low-rank-diag, 1000", "structure audit"},

@@ -108,6 +108,16 @@ const (
 	nutsPerStiffness = 8
 )
 
+// What a step costs on a GPU or TPU. Estimates that no device has confirmed, with no case on either side (ADR 0096).
+const (
+	// DeviceStepSeconds is a lower bound on a pack's leapfrog step: 25 kernels of 2 µs each.
+	DeviceStepSeconds = 50e-6
+	// An iteration of a sequential loop takes deviceLoopSeconds, or five kernels, however little it computes.
+	deviceLoopSeconds = 10e-6
+	// Arithmetic is deviceSpeedup times as fast as its bound on wasm: half a TFLOP/s.
+	deviceSpeedup = 1000
+)
+
 // How chains run under a map.
 const (
 	// burnIn is the warmup of chains that start in the mode, with the step size of the map's pilot chain. A run with less

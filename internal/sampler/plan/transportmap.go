@@ -99,12 +99,11 @@ func (p *Plan) mapPossible() error {
 		unless(f.Dimension > 0, "the model has no continuous parameters"),
 		f.Unsearchable,
 		unless(!f.Gibbs, "the model is sampled in Gibbs blocks"),
-		unless(f.F64, "it needs the precision f64"),
+		unless(f.F64 || f.Mixed, "it needs the precision f64 or mixed"),
 		unless(!c.Series, "each data set would need its own"),
 		unless(len(c.Transport.Text) == 0, "a fitted guide was given instead"),
 		unless(len(c.InverseMassMatrix.Text) == 0, "the given inverse mass matrix is in the model's coordinates"),
 		unless(!p.auto() || c.StepSize == 0, "the given step size is in the model's coordinates"),
-		unless(!p.auto() || !f.XLA, "its sparse solves don't suit XLA"),
 		unless(!p.auto() || c.Warmup >= burnIn, "the warmup has fewer than %d iterations", burnIn),
 		unless(!p.auto() || c.transitions() >= minMapTransitions, "the run has fewer than %d iterations", minMapTransitions),
 	)
@@ -124,6 +123,18 @@ func (p *Plan) mapCost(fit *MapFit) float64 {
 	return fit.gradientsPerESS() * (1 + fit.Seconds/p.stepSeconds(p.gradientSeconds()))
 }
 
+// deviceLoopCost returns the time of a map's sequential loops on a GPU or TPU, in leapfrog steps without the map.
+func (p *Plan) deviceLoopCost(fit *MapFit) float64 {
+	arithmetic := float64(p.MapChains()) * p.stepSeconds(p.gradientSeconds()) / deviceSpeedup
+	return deviceLoopSeconds * float64(fit.LoopSteps) / (DeviceStepSeconds + arithmetic)
+}
+
+// HasSequentialMap reports whether a GPU or TPU would spend most of a step in the loops of a new run's transport map.
+func (p *Plan) HasSequentialMap() bool {
+	fit := p.Facts.Maps[p.Attempt]
+	return p.UsesMap && fit != nil && p.deviceLoopCost(fit) > 1
+}
+
 // MapPays judges the fit that the plan has asked for. It returns an error unless the user wants a map, or it promises more
 // effective draws per second than NUTS.
 func (p *Plan) MapPays(fit *MapFit) error {
@@ -135,8 +146,11 @@ func (p *Plan) MapPays(fit *MapFit) error {
 		limit = nutsMost
 	}
 	limit = max(limit, nutsPerStiffness*fit.Stiffness)
+	// In a funnel, a slow map is better than NUTS, which doesn't halve its steps on a device.
+	loopsCount := p.auto() && p.onDevice() && !f.Structure.mayHaveFunnel()
 	return first(
 		unless(!p.auto() || p.mapCost(fit) < limit, "its pilot chain was no faster"),
+		unless(!loopsCount || fit.gradientsPerESS()*p.deviceLoopCost(fit) < limit, "its sequential solves would be slow on a GPU or TPU"),
 		unless(!p.auto() || fit.Outcome != Rough || f.Structure.mayHaveFunnel() || p.nutsSeconds(hierarchicalSteps) >= affordableSeconds,
 			"it may diverge, and NUTS takes only seconds"),
 	)

@@ -27,7 +27,11 @@ func (p *Sampler) ChooseEngine() error {
 // or if wasm would finish before XLA has compiled. A run whose data exceed wasm's memory goes to XLA.
 func (p *Sampler) choose() error {
 	platform, ok := accelerator()
-	if p.Config.Engine != engines.Auto || !ok || p.UsesMap && platform == "cpu" { // a map's sparse solves don't suit XLA
+	if p.Config.Engine != engines.Auto || !ok {
+		return nil
+	}
+	// On a CPU, XLA compiles a map for longer than wasm samples with it.
+	if (p.UsesMap && platform == "cpu") || p.HasSequentialMap() {
 		return nil
 	}
 	if platform == "cpu" && p.arranged && p.Form == plan.InChains && p.Config.Chains <= fewChains {
@@ -44,7 +48,7 @@ func (p *Sampler) choose() error {
 	if platform == "cpu" {
 		c.xlaOverhead, c.minRatio = xlaOverheadSeconds*each, minTimeRatio
 	} else {
-		c.xlaOverhead = deviceStepSeconds / float64(p.Config.Chains)
+		c.xlaOverhead = plan.DeviceStepSeconds / float64(p.Config.Chains)
 	}
 	if most, ok := workOf(p.Run.LogDensity.Body); ok {
 		if c.wasm = most.all / float64(threads); c.hopeless() {

@@ -20,9 +20,6 @@ const (
 	// and deviceCompileSeconds the time to compile one for an A100.
 	compileSeconds       = 3.0
 	deviceCompileSeconds = 20.0
-	// deviceStepSeconds is a lower bound on a pack's leapfrog step on a GPU or TPU: 25 kernels of 2 µs each. It is an
-	// estimate, and only decides whether the sampler is timed.
-	deviceStepSeconds = 50e-6
 	// xlaOverheadSeconds is plan.OverheadSeconds for XLA, per chain and CPU core: 0.2 µs for the 10 dimensions of eight
 	// schools (docs/inference/gpus-and-tpus.md).
 	xlaOverheadSeconds = 0.02e-6

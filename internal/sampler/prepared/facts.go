@@ -50,8 +50,11 @@ func (b *builder) deriveFacts() (err error) {
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.densityUnavailable(), b.Config.Fit
 	_, installed := accelerator()
 	f.XLA, f.Accelerator = b.onXLA() || c.Lanes, b.onXLA() || installed && c.Engine == engines.Auto
-	if platform, xla := engines.XLAPlatform(b.Engine.Name()); c.AutoChains {
-		f.Device, f.Starts = xla && platform != "cpu", listedStarts(c.Init)
+	platform, xla := engines.XLAPlatform(b.Engine.Name())
+	f.Device = xla && platform != "cpu"
+	f.Mixed = m.Precision() == model.Mixed
+	if c.AutoChains {
+		f.Starts = listedStarts(c.Init)
 	}
 	f.BlockSums, err = b.hasBlockSums()
 	return err

@@ -47,6 +47,8 @@ type ClusterOptions struct {
 	Devices int
 	// Slots is the total number of slots of the workers that can take the run, or 0 if it is unknown.
 	Slots int
+	// CPUWorkers take a run whose transport map is sequential. They are set only if other workers, on XLA, could take it too.
+	CPUWorkers WorkerGroup
 	// MixEngines lets workers of all the replay classes in Classes share the run, which marks it as TimingDependent.
 	// Otherwise it stays with the class of its first worker.
 	MixEngines bool
@@ -90,11 +92,12 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 		return nil, nil, &plan.InputError{Err: errBlackBoxHere}
 	}
 	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
+	workers, lanes := p.chooseWorkers(cfg.Engine, opts)
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err
 	}
-	width := packWidth(cfg.Chains, cfg.Batch, opts.Slots, p.Config.Lanes)
+	width := packWidth(cfg.Chains, cfg.Batch, workers.Slots, lanes)
 	if opts.Devices > 0 && cfg.Batch == 0 {
 		width = max(width, balancedWidth(cfg.Chains, acceleratorPack, opts.Devices))
 	}
@@ -110,7 +113,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
 		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
 	}
-	j, manifest, err := p.submission(run, cfg.Engine, c, opts)
+	j, manifest, err := p.submission(run, workers.Engine, c, opts)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -61,7 +61,7 @@ func (b *builder) fitMap() (err error) {
 // the fit could not even be compiled.
 func (b *builder) attemptMap() (*attempt, error) {
 	defer concurrent.Stage("fit")()
-	run, err := b.inChains()
+	run, err := b.fittedDensity()
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +113,7 @@ func (b *builder) mapOptions(made *attempt) transportmap.Options {
 				Steps:       r.Steps,
 				Correlation: r.Correlation,
 				Seconds:     b.mapSeconds(r.Map),
+				LoopSteps:   loopSteps(r.Map),
 				Stiffness:   r.Stiffness,
 			}
 			if r.Rough {

@@ -53,6 +53,9 @@ func New(run *bundle.Reduced, own []dataset.Column, forward, pullback marginal.B
 	return m, nil
 }
 
+// Forward returns the program for the position.
+func (m *Map) Forward() *tensor.Func { return m.forward }
+
 // Pullback returns the program for the gradient. That of a block map computes the position too, and so has its whole cost.
 func (m *Map) Pullback() *tensor.Func { return m.pullback }
 
