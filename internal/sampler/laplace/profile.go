@@ -47,6 +47,7 @@ type station struct {
 // classify sorts the elements of θ into wide and narrow ones.
 func classify(p *marginal.Problem, m *marginal.Mode) {
 	top := p.Bound(m.Normal)
+	m.OneSided = oneSided(p, m)
 	for k, isWide := range marginal.Parallel(p, len(m.Theta), func(p *marginal.Problem, k int) bool {
 		sensitivity := 0.0
 		if p.Transformed[k] {
@@ -59,7 +60,7 @@ func classify(p *marginal.Problem, m *marginal.Mode) {
 		width := sensitivity * m.Deviation[k]
 		return width > alwaysWide || width > neverWide && !normalTails(p, m, k, top)
 	}) {
-		if isWide {
+		if isWide || slices.Contains(m.OneSided, k) {
 			m.Wide = append(m.Wide, k)
 		} else {
 			m.Narrow = append(m.Narrow, k)
@@ -142,6 +143,7 @@ func (f *profiler) profile(axis int, free []int) []station {
 func (f *profiler) walk(from station, axis int, free []int, sign float64) (out []station) {
 	k, top, start := len(from.Theta), from.value, from.Theta[axis]
 	sd := f.mode.Deviation[axis]
+	isCoefficient := slices.Contains(f.mode.OneSided, axis)
 	depth := func(s station) float64 { return math.Sqrt(2 * max(0, top-s.value)) }
 	ridge := vec.Scale(slices.Clone(f.mode.Covariance[axis*k:][:k]), 1/vec.Square(sd)) // the change in θ for a unit step
 	for step, tries := min(sd, 0.7), 0; len(out) < maxStations && tries < 2*maxStations; tries++ {
@@ -151,7 +153,7 @@ func (f *profiler) walk(from station, axis int, free []int, sign float64) (out [
 			sloped[j] += float64(sign * step * ridge[j])
 		}
 		isFar := math.Abs(level[axis]-start) >= 2*sd
-		isSteep := slices.ContainsFunc(free, func(j int) bool { return math.Abs(ridge[j])*sd > steepRidge*f.mode.Deviation[j] })
+		isSteep := isCoefficient || slices.ContainsFunc(free, func(j int) bool { return math.Abs(ridge[j])*sd > steepRidge*f.mode.Deviation[j] })
 		guesses := [][]float64{sloped}
 		if isFar && isSteep {
 			guesses = append(guesses, level)
@@ -172,7 +174,10 @@ func (f *profiler) walk(from station, axis int, free []int, sign float64) (out [
 		if top-next.value > profileDrop {
 			return out
 		}
-		step = min(step*vec.Clamp(1/max(change, 0.1), 0.6, 1.7), max(3, sd))
+		step *= vec.Clamp(1/max(change, 0.1), 0.6, 1.7)
+		if !isCoefficient { // whose long tail is that of its prior
+			step = min(step, max(3, sd))
+		}
 	}
 	return nil
 }
@@ -266,6 +271,12 @@ func (f *profiler) addPath(axis int, stations []station) {
 		above, _ := at(2*(j-lastKnot) + 1)
 		_, logScales := at(2 * (j - lastKnot))
 		path.slopes[j], path.logScales[j] = vec.Plus(above, -1, below), vec.Plus(logScales, -1, atCentre)
+	}
+	if slices.Contains(f.mode.OneSided, axis) {
+		centre = path.through(func(u int) []float64 {
+			theta, _ := at(2 * u)
+			return theta
+		})
 	}
 	for i, r := range f.out.root {
 		vec.Scale(r, numeric.Exp(atCentre[i]))

@@ -47,6 +47,7 @@ type Mode struct {
 	Via        *Normal   // the optimum of the mean-field bound from which Search came here, or nil
 	// Wide lists the elements of θ that need a path in package laplace's map of θ, and Narrow the others.
 	Wide, Narrow []int
+	OneSided     []int // the wide coefficients that the data bound on one side only
 }
 
 // FindMode searches from near the origin, failing that from a random point, and last from dispersed ones. It returns nil

@@ -1,0 +1,73 @@
+package laplace
+
+// This file handles coefficients that the data bound on one side only, as under separation: that of a category without
+// events has the long tail of its prior, and a wall. The curvature at the mode describes neither.
+
+import (
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
+)
+
+// A normal log density falls by 4.5 within three standard deviations. That of a one-sided coefficient falls by more than
+// wallDrop on one side, and by less than tailDrop on the other. With one event, the falls are 16 and 2.05.
+const wallDrop, tailDrop = 12, 2.5
+
+// oneSided returns such elements of θ. Several may share a wall, as when the reference category has no events. It then
+// belongs to the one that meets it soonest, and the others are tested again given that.
+func oneSided(p *marginal.Problem, m *marginal.Mode) (found []int) {
+	if m.Kinked {
+		return nil
+	}
+	top, _ := p.Marginal(m.Tangent, m.Theta)
+	free := slices.DeleteFunc(vec.Indices(len(m.Theta)), func(k int) bool { return p.Transformed[k] })
+	for suspects := free; len(suspects) > 0; {
+		covariance := vec.Inverse(len(free), vec.Submatrix(m.Precision, len(m.Theta), free))
+		walls := marginal.Collect(p, len(suspects), func(p *marginal.Problem, i int) float64 {
+			row := slices.Index(free, suspects[i])
+			ridge := make([]float64, len(m.Theta))
+			for j, k := range free {
+				ridge[k] = covariance[row*len(free)+j] / math.Sqrt(covariance[row*len(free)+row])
+			}
+			below, _ := p.Marginal(m.Tangent, vec.Plus(m.Theta, -3, ridge))
+			above, _ := p.Marginal(m.Tangent, vec.Plus(m.Theta, 3, ridge))
+			if top-max(below, above) < tailDrop {
+				return top - min(below, above)
+			}
+			return 0
+		})
+		highest := slices.Index(walls, slices.Max(walls))
+		if walls[highest] <= wallDrop {
+			break
+		}
+		chosen := suspects[highest]
+		found = append(found, chosen)
+		var others []int
+		for i, k := range suspects {
+			if walls[i] > wallDrop && k != chosen {
+				others = append(others, k)
+			}
+		}
+		suspects = others
+		free = slices.DeleteFunc(free, func(k int) bool { return k == chosen })
+	}
+	return found
+}
+
+// through returns the centre from which a path passes closest to the quantiles at its knots, in units of u. From the
+// median, the spline's error in the long tail would be several times the width of the wall.
+func (p *path) through(quantile func(u int) []float64) []float64 {
+	centre, total := make([]float64, len(p.slopes[0])), 0.0
+	for i, own := range p.slopes {
+		weight := 1 / vec.Square(own[p.axis])
+		total += weight
+		vec.AddScaled(centre, weight, quantile(i-lastKnot))
+		for j, slope := range p.slopes {
+			_, _, integral := hat(j, float64(i-lastKnot))
+			vec.AddScaled(centre, -weight*integral, slope)
+		}
+	}
+	return vec.Scale(centre, 1/total)
+}
