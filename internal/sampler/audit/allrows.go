@@ -11,53 +11,58 @@ import (
 
 // weighOnAllRows moves the modes that were found on the subsample to all rows, if there are several or that was asked for.
 func (a *Audit) weighOnAllRows() error {
+	if a.target.Tall != nil {
+		return a.weighByPasses()
+	}
 	s := a.search
 	if !s.onSubsample || len(s.found) == 0 || (!a.options.AllRows && len(s.others()) == 0) {
 		return nil
 	}
-	var d *marginal.Density
-	var err error
-	switch t := a.target; {
-	case t.Pass == nil:
-		d, err = a.open(t.Run)
-	case t.Structure.Coordinates == nil && t.Structure.Detached == nil:
-		d = marginal.OfPass(a.ctx, t.Pass)
-		d.Limit = math.MaxInt
-	default: // a pass evaluates only the plain density
-		s.coarse = true
-		return nil
-	}
+	d, err := a.open(a.target.Run)
 	if err != nil {
 		return err
 	}
-	s.moveTo(d, a.options.Budget)
-	return d.Err
-}
-
-// moveTo finds the subsample's modes again on the density of all rows. That takes few gradients, so it has at least the
-// subsample's budget. A mode that matters there and is not found again is reported without a mass.
-func (s *search) moveTo(d *marginal.Density, budget Budget) {
-	sub := *s
-	before := sub.found[:min(len(sub.found), 1+maxModes)]
+	sub, before := s.restart()
 	s.Density = d
-	s.onSubsample = false
-	s.found = nil
-	s.unconfirmed = nil
-	s.budget = Budget{Stage: max(budget.Stage, sub.budget.Stage)}
+	// Finding the modes again takes few gradients, so it has at least the subsample's budget.
+	s.budget.Stage = max(a.options.Budget.Stage, sub.budget.Stage)
 	for i, m := range round(s, len(before), s.budget.Stage, math.MaxInt, func(s *search, i int) *marginal.Mode {
 		return s.unlessCut(s.Climb(before[i].Normal, nil))
 	}) {
-		if o := s.add(m); o != nil {
-			o.hits += before[i].hits
-			o.preference = max(o.preference, before[i].preference)
-			continue
-		}
-		s.coarse = true
-		if sub.matters(before[i]) {
-			s.unconfirmed = append(s.unconfirmed, before[i].beside(before[i].Normal, math.NaN()))
-		}
+		s.addAgain(sub, before[i], m)
 	}
-	s.budget.Stage = budget.Stage
+	s.budget.Stage = a.options.Budget.Stage
+	s.rescan(sub)
+	return d.Err
+}
+
+// restart forgets the modes. It returns the search so far, and those of its modes that are worth finding again.
+func (s *search) restart() (sub *search, before []*optimum) {
+	sub = new(*s)
+	s.onSubsample = false
+	s.found = nil
+	s.unconfirmed = nil
+	s.budget.Optional = 0
+	return sub, sub.found[:min(len(sub.found), 1+maxModes)]
+}
+
+// addAgain is add for the end of a search from one of those. If that failed and the mode mattered, it is reported without a mass.
+func (s *search) addAgain(sub *search, before *optimum, m *marginal.Mode) *optimum {
+	o := s.add(m)
+	if o != nil {
+		o.hits += before.hits
+		o.preference = max(o.preference, before.preference)
+		return o
+	}
+	s.coarse = true
+	if sub.matters(before) {
+		s.unconfirmed = append(s.unconfirmed, before.beside(before.Normal, math.NaN()))
+	}
+	return nil
+}
+
+// rescan repeats the profiles of the heaviest mode, and keeps what only the earlier search knows.
+func (s *search) rescan(sub *search) {
 	if len(s.found) == 0 {
 		return
 	}
@@ -67,9 +72,9 @@ func (s *search) moveTo(d *marginal.Density, budget Budget) {
 
 	kept := sub.unconfirmed
 	if s.coarse && len(s.found[0].plateaus) == 0 { // the profiles may not have reached them
-		kept = slices.Concat(kept, before[0].plateaus)
+		kept = slices.Concat(kept, sub.found[0].plateaus)
 	}
 	for _, o := range kept {
-		s.unconfirmed = append(s.unconfirmed, s.found[0].beside(o.Normal, o.logMass-before[0].logMass))
+		s.unconfirmed = append(s.unconfirmed, s.found[0].beside(o.Normal, o.logMass-sub.found[0].logMass))
 	}
 }

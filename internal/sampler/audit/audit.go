@@ -55,6 +55,7 @@ type Audit struct {
 	options Options
 	search  *search
 	opened  []*marginal.Density
+	tall    tallState
 }
 
 // Run searches for the modes. It fails only if the engine does, or on cancellation. The caller closes the result.
@@ -72,11 +73,14 @@ func (a *Audit) run() error {
 	if err != nil {
 		return err
 	}
-	if a.target.Subsample != nil && (a.target.Structure.Detached == nil || a.target.Pass != nil) {
+	if a.target.Tall != nil {
+		return a.exploreTall(given)
+	}
+	if a.target.Subsample != nil && a.target.Structure.Detached == nil {
 		if err := a.explore(a.target.Subsample, a.options.SubsampleBudget, given); err != nil {
 			return err
 		}
-		if a.search.verdict() == nil || a.target.Pass != nil {
+		if a.search.verdict() == nil {
 			return a.weighOnAllRows()
 		}
 	}
@@ -89,12 +93,7 @@ func (a *Audit) explore(run *bundle.Reduced, budget Budget, given [][]float64) e
 	if err != nil {
 		return err
 	}
-	a.search = &search{
-		seed:         a.options.Seed,
-		budget:       budget,
-		onSubsample:  run == a.target.Subsample,
-		correlations: structure.Correlations(&run.Manifest),
-	}
+	a.newSearch(run, budget)
 	for p := range a.target.problems(d, budget) {
 		if a.search.begin(p, given) {
 			a.search.explore(given)
@@ -102,6 +101,15 @@ func (a *Audit) explore(run *bundle.Reduced, budget Budget, given [][]float64) e
 		}
 	}
 	return d.Err
+}
+
+func (a *Audit) newSearch(run *bundle.Reduced, budget Budget) {
+	a.search = &search{
+		seed:         a.options.Seed,
+		budget:       budget,
+		onSubsample:  run == a.target.Subsample,
+		correlations: structure.Correlations(&run.Manifest),
+	}
 }
 
 func (a *Audit) open(run *bundle.Reduced) (*marginal.Density, error) {
@@ -124,7 +132,7 @@ func (a *Audit) Heaviest() (*marginal.Problem, *marginal.Mode) {
 	return a.search.Problem, a.search.found[0].Mode
 }
 
-// Gradients returns the number that the audit has taken, apart from passes over streamed rows.
+// Gradients returns the number that the audit has taken, apart from passes over tall data.
 func (a *Audit) Gradients() (count int) {
 	for _, d := range a.opened {
 		count += d.Count
@@ -140,7 +148,7 @@ func (a *Audit) Close() (err error) {
 	for _, d := range a.opened {
 		err = errors.Join(err, d.Close())
 	}
-	return errors.Join(err, a.target.Close())
+	return errors.Join(err, a.tall.close(), a.target.Close())
 }
 
 // distinct returns the first MaxStarts distinct positions.

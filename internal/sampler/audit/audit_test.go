@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -51,15 +52,36 @@ func withSubsample(all, subsample *bundle.Reduced, passes *int) audit.Target {
 	target := testmodels.Target(all, testmodels.FirstGlobal(3, 0))
 	target.Subsample = subsample
 	if passes != nil {
-		density := testmodels.Evaluator(all.LogDensity, all.Columns)
-		target.Model, target.Run = subsample, subsample
-		target.Pass = func(position []float64) (float64, []float64, error) {
-			*passes++
-			value, gradient := density(position)
-			return value[0], gradient, nil
-		}
+		target.Model, target.Run, target.Weight = subsample, subsample, 2
+		target.Tall = tallOf(all, subsample, passes)
 	}
 	return target
+}
+
+// tallOf treats a density as that of all rows, and another as that of a subsample.
+func tallOf(all, subsample *bundle.Reduced, passes *int) *posterior.Tall {
+	exact := testmodels.Evaluator(all.LogDensity, all.Columns)
+	estimate := testmodels.Evaluator(subsample.LogDensity, subsample.Columns)
+	return &posterior.Tall{
+		Pass: func(positions [][]float64) ([]float64, [][]float64, error) {
+			*passes++
+			value, gradient := exact(positions[0])
+			return value, [][]float64{gradient}, nil
+		},
+		Corrected: func(positions [][]float64) (_ *bundle.Reduced, err error) {
+			*passes++
+			value, gradient := exact(positions[0])
+			roughValue, roughGradient := estimate(positions[0])
+			slopes := vec.Vector(vec.Plus(gradient, -1, roughGradient))
+			b := *subsample.Bundle
+			b.LogDensity, err = tensor.TraceLike(b.LogDensity, func(args []tensor.Value) []tensor.Value {
+				out := subsample.LogDensity.ApplyWith(nil, args...)
+				linear := args[0].Sub(vec.Vector(positions[0])).Mul(slopes).Sum()
+				return []tensor.Value{out[0].Add(linear).Add(value[0] - roughValue[0]), out[1].Add(slopes)}
+			})
+			return b.Whole(subsample.Columns), err
+		},
+	}
 }
 
 // TestSubsampleIsWeighedOnAllRows has a subsample that displaces both modes, and finds the heavier one negligible.
@@ -74,7 +96,7 @@ func TestSubsampleIsWeighedOnAllRows(t *testing.T) {
 			if !(math.Abs(main-1.5) < 0.05 && math.Abs(other+1.5) < 0.05) {
 				t.Errorf("the modes are at %v and %v, want ±1.5", main, other)
 			}
-			// Each mode takes a few Newton steps, of six passes each.
+			// Each mode takes a short search by L-BFGS, and a correction or two.
 			if passes != nil && *passes > 60 {
 				t.Errorf("%d passes", *passes)
 			}
@@ -184,7 +206,7 @@ func (brokenEngine) Compile(*tensor.Func, engine.Options) (engine.Executable, er
 func TestFailureIsAnError(t *testing.T) {
 	run := mixture(0.3, 0, 2)
 	o, target, streamed := testmodels.AuditOptions(run, 1), withSubsample(run, nil, nil), withSubsample(run, run, new(0))
-	streamed.Pass = func([]float64) (float64, []float64, error) { return 0, nil, errBroken }
+	streamed.Tall.Pass = func([][]float64) ([]float64, [][]float64, error) { return nil, nil, errBroken }
 	if _, err := audit.Run(t.Context(), streamed, o); !errors.Is(err, errBroken) {
 		t.Errorf("a failed pass gives %v", err)
 	}

@@ -23,6 +23,7 @@ type optimum struct {
 	plateaus        []*optimum         // at the ends of its profiles
 	meanFields      []*marginal.Normal // the optima of the mean-field bound that have led here
 	scanned         bool
+	isPeak          bool // of a profile, from which no search has converged
 }
 
 // beside returns a mode at g that is taken to have the shape of o, given its relative mass.

@@ -63,7 +63,9 @@ func (s *search) followPeaks(o *optimum, peaks []point) {
 	}
 	for i, reached := range s.follow(guesses) {
 		if reached == nil && peaks[i].Value > minRise && s.found[0] == o {
-			s.unconfirmed = append(s.unconfirmed, o.beside(guesses[i], math.NaN()))
+			peak := o.beside(guesses[i], math.NaN())
+			peak.isPeak = true
+			s.unconfirmed = append(s.unconfirmed, peak)
 		}
 	}
 }
@@ -76,13 +78,17 @@ func (s *search) isScale(o *optimum, k int) bool {
 	return s.Transformed[k] || (s.Quadratic && slices.Contains(o.Tangent.LogSD[0].Terms, marginal.Term{1 + k}))
 }
 
+// hopeless returns the log density, relative to a mode's, below which no valley is expected to lie.
+func (s *search) hopeless() float64 {
+	return -hopelessDrop - float64(hopelessPerLocal*float64(len(s.Z)))
+}
+
 // walk follows the profile of one element of θ to one side.
 func (s *search) walk(m *marginal.Mode, axis int, side float64) (p profile) {
 	ascent := s.NewAscent(m, axis, slack)
 	top := ascent.Height()
-	hopeless := -hopelessDrop - float64(hopelessPerLocal*float64(len(s.Z)))
 	last := point{Point: marginal.Point{Normal: m.Normal}}
-	for step := 1.0; last.distance < scanRange && last.Value > hopeless; {
+	for step := 1.0; last.distance < scanRange && last.Value > s.hopeless(); {
 		at := ascent.At(last.Normal, vec.Moved(last.Theta, axis, side*step))
 		// The first step measures the curvature here. Later ones must promise to regain a good part of the fall.
 		at, rising := ascent.Step(at, profileGain)

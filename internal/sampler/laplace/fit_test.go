@@ -181,3 +181,18 @@ func TestProfileFollowsRidge(t *testing.T) {
 		t.Errorf("the quantile at -3 is %v, want %v", got, want)
 	}
 }
+
+// TestCategoryWithoutEvents has Poisson counts in three categories, and wide priors. If the reference category has no
+// events, all coefficients share one wall.
+func TestCategoryWithoutEvents(t *testing.T) {
+	for _, counts := range [][]float64{{300, 200, 0}, {0, 300, 200}, {300, 0, 0}} {
+		run := testmodels.RunOf(func(c *model.Context) {
+			b := c.Plate("i", 3).Sample("b", dist.Normal(0, 75))
+			logRate := b.Mul([]float64{0, 1, 1}).Add(b.At(0))
+			c.Factor("counts", logRate.Mul(counts).Sub(logRate.Exp()).Sum())
+		})
+		if r := mustFit(t, run, testmodels.FirstGlobal(3, 0), 1); r.Steps > 5 || r.Correlation > 0.5 {
+			t.Errorf("counts %v: %.1f steps per draw, and an autocorrelation of %.2f", counts, r.Steps, r.Correlation)
+		}
+	}
+}

@@ -71,14 +71,6 @@ func (d *Density) compile(f *tensor.Func, columns []dataset.Column) (*compiled.S
 	return d.programs.add(compiled.Open(d.engine, f, columns))
 }
 
-// A Pass evaluates the log density and its gradient on rows that don't fit in memory.
-type Pass func(position []float64) (value float64, gradient []float64, err error)
-
-// OfPass returns the density that a pass evaluates. Problems on it must have the position's own coordinates, and no threads.
-func OfPass(ctx context.Context, pass Pass) *Density {
-	return &Density{ctx: ctx, pass: pass, Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
-}
-
 // standardisation is a change of coordinates after which x is nearly standard normal for every θ.
 type standardisation struct {
 	Coordinates *tensor.Func      // like that of structure.Structure
@@ -157,7 +149,7 @@ func (d *Density) Limited(gradients int, part func()) error {
 // At evaluates the model.
 func (p *Problem) At(theta, x []float64) evaluation {
 	if p.pass != nil {
-		return p.makePass(theta, x)
+		return p.makePass(theta, x)[0]
 	}
 	f := p.Full
 	if p.Standard != nil {
@@ -169,6 +161,10 @@ func (p *Problem) At(theta, x []float64) evaluation {
 
 // atBoth evaluates the model at two values of x, side by side.
 func (p *Problem) atBoth(theta, x, y []float64) (atX, atY evaluation) {
+	if p.pass != nil {
+		at := p.makePass(theta, slices.CompactFunc([][]float64{x, y}, slices.Equal)...)
+		return at[0], at[len(at)-1]
+	}
 	at := Collect(p, 2, func(p *Problem, i int) evaluation { return p.At(theta, [][]float64{x, y}[i]) })
 	return at[0], at[1]
 }
@@ -211,21 +207,6 @@ func (d *Density) charge() bool {
 		concurrent.Gradients(1)
 	}
 	return d.Err == nil
-}
-
-func (p *Problem) makePass(theta, x []float64) evaluation {
-	var value float64
-	var gradient []float64
-	if p.charge() {
-		value, gradient, p.Err = p.pass(p.Joined(theta, x))
-	}
-	if p.Err != nil {
-		value = math.NaN()
-		gradient = slices.Repeat([]float64{value}, len(p.Order))
-	}
-	gradient = vec.Permuted(gradient, p.Order)
-	k := len(theta)
-	return evaluation{Value: value, Global: gradient[:k:k], Local: gradient[k:]}
 }
 
 func (p *Problem) run(f *compiled.Session, globals int) evaluation {

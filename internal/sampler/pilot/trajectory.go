@@ -52,12 +52,18 @@ type trajectory struct {
 	endsAt   func(State) bool // if not nil, cuts it short
 }
 
-// newTrajectory draws the length and the momentum for a step size, on the thread d. It is cut short at MaxSteps.
+// newTrajectory is drawTrajectory with the density of the thread d.
 func (c *Chains) newTrajectory(d *marginal.Density, r vec.Random, from State, step float64) trajectory {
+	t := c.drawTrajectory(r, from, step)
+	t.density = c.density(d)
+	return t
+}
+
+// drawTrajectory draws the length and the momentum for a step size. It is cut short at MaxSteps.
+func (c *Chains) drawTrajectory(r vec.Random, from State, step float64) trajectory {
 	steps := max(1, int(min(QuarterPeriod/step, 1e9)+r.Float64()))
 	duration := QuarterPeriod * (1 - kernels.SplitJitter + float64(2*kernels.SplitJitter*r.Float64()))
 	return trajectory{
-		density:  c.density(d),
 		metric:   c.Metric,
 		from:     from,
 		momentum: r.Normals(len(from.Q)),

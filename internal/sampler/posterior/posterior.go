@@ -1,7 +1,7 @@
 // Package posterior holds the exact log density of a posterior, for checks that run on the host. It is in f64 and on
 // the model's own unconstrained space, whatever the chains evaluate.
 //
-// [Promote] converts a model of lower precision. [InMemory] and [Streamed] add a subsample of many rows, on which a
+// [Promote] converts a model of lower precision. [InMemory] and [OfTable] add a subsample of many rows, on which a
 // search is cheap.
 package posterior
 
@@ -14,28 +14,25 @@ import (
 // Density is a posterior's log density in several forms. Each has LogDensity and Constrain, which take an f64 position
 // and the form's Columns. The columns keep their dtypes, and begin with those of Model.
 type Density struct {
-	// Model is unreduced, as package structure needs it. For streamed rows it is the subsample's.
+	// Model is unreduced, as package structure needs it. For tall data it is the subsample's.
 	Model *bundle.Reduced
-	// Run covers all rows, through sufficient statistics if there are any. For streamed rows it is Subsample.
+	// Run covers all rows, through sufficient statistics if there are any. For tall data it is Subsample.
 	Run *bundle.Reduced
-	// Subsample estimates the sum over the rows from some of them. It is nil unless there are many. For streamed rows,
+	// Subsample estimates the sum over the rows from some of them. It is nil unless there are many. For tall data,
 	// its Constrain returns a scalar NaN for each site that depends on them.
 	Subsample *bundle.Reduced
-	// Weight is the number of rows that each row of Subsample stands for.
+	// Weight is the number of rows that each row of Subsample stands for, on average.
 	Weight float64
-	// Pass evaluates the density on all streamed rows, which each call reads. It is nil for rows in memory. It is safe
-	// for concurrent use.
-	Pass func(position []float64) (value float64, gradient []float64, err error)
-
-	pass *pass
+	// Tall is nil if Run covers all rows.
+	Tall *Tall
 }
 
-// Close frees what Pass has opened. Pass may be used again afterwards.
+// Close frees what passes have opened. Further ones may follow.
 func (d *Density) Close() error {
-	if d.pass == nil {
+	if d.Tall == nil || d.Tall.pass == nil {
 		return nil
 	}
-	return d.pass.close()
+	return d.Tall.pass.close()
 }
 
 // variant returns an f64 bundle for the given columns, without a density. It has the other programs of b that

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
@@ -66,12 +67,12 @@ func TestDropParams(t *testing.T) {
 	in := []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{1}}, {Name: "rows", DType: tensor.F64, Shape: []int{100}}}
 	f, err := tensor.Trace("f", tensor.F64, in, func(v []tensor.Value) []tensor.Value { return []tensor.Value{v[1].Mul(v[0]), v[0].Mul(2)} })
 	if err == nil {
-		f, err = dropParams(f, 1, 2)
+		f, _, err = dropParams(f, 1)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := eval.Run(f, []*tensor.Array{vector([]float64{3})})
+	out, err := eval.Run(f, []*tensor.Array{vec.Vector([]float64{3})})
 	if err != nil || !math.IsNaN(out[0].Float64s()[0]) || out[1].Float64s()[0] != 6 {
 		t.Errorf("got %v, %v, want NaN and 6", out, err)
 	}

@@ -4,10 +4,7 @@ package posterior
 
 import (
 	"fmt"
-	"slices"
 
-	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -22,7 +19,10 @@ const (
 )
 
 // sampleSize returns the number of rows that a subsample of a cut should have.
-func sampleSize(c *reduce.Cut) int { return max(minRows, rowsPerValue*c.Values.Out[0].Shape[0]) }
+func sampleSize(c *reduce.Cut) int { return max(minRows, rowsPerValue*valuesOf(c)) }
+
+// valuesOf returns the number of values that the rows of a cut depend on.
+func valuesOf(c *reduce.Cut) int { return c.Values.Out[0].Shape[0] }
 
 // chooseRows returns size of total row indices in ascending order: a stratified sample with one pseudo-random row from
 // each of size equal intervals. Every row has the same expected count, so neither sorted nor periodic data bias it. A
@@ -46,43 +46,4 @@ func sampledColumn(c *reduce.Cut, i int, rows []int) dataset.Column {
 		copy(some.Bits[k*width:], all.Bits[row*width:][:width])
 	}
 	return dataset.ColumnOf(fmt.Sprint("subsample:", i), some)
-}
-
-// Sample collects a subsample of streamed rows during a pass that is made anyway, so it costs no reads.
-type Sample struct {
-	rows    []int
-	columns []dataset.Column
-}
-
-// NewSample returns an unfilled sample of a table with total rows. c is the cut of one of its shards. The sample takes
-// at most room bytes, or as much as a shard if that is more.
-func NewSample(c *reduce.Cut, total int, room int64) *Sample {
-	rowBytes := 0
-	for _, a := range c.Columns {
-		rowBytes += a.DType.Size() * tensor.NumElements(a.Shape[1:])
-	}
-	fits := max(shards.Size, int(room)/max(1, rowBytes))
-	s := &Sample{rows: chooseRows(total, min(sampleSize(c), total, fits))}
-	for i, a := range c.Columns {
-		empty := tensor.NewArray(a.DType, append([]int{len(s.rows)}, a.Shape[1:]...))
-		s.columns = append(s.columns, dataset.ColumnOf(fmt.Sprint("subsample:", i), empty))
-	}
-	return s
-}
-
-// Add copies the chosen rows of a shard, given the cut's columns for it. Different shards may be added concurrently.
-func (s *Sample) Add(x *shards.Shard, columns []dataset.Column) error {
-	alike := func(a, b dataset.Column) bool { return a.DType == b.DType && slices.Equal(a.Shape[1:], b.Shape[1:]) }
-	if !slices.EqualFunc(columns, s.columns, alike) {
-		return message.Errorf("the model reads other columns of the rows from %d on than of the first ones: use a larger --memory", x.First)
-	}
-	from, _ := slices.BinarySearch(s.rows, x.First)
-	to, _ := slices.BinarySearch(s.rows, x.First+x.Rows)
-	for i, c := range columns {
-		width := len(s.columns[i].Bytes) / len(s.rows)
-		for k := from; k < to; k++ {
-			copy(s.columns[i].Bytes[k*width:], c.Bytes[(s.rows[k]-x.First)*width:][:width])
-		}
-	}
-	return nil
 }

@@ -14,23 +14,28 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-// InMemory returns the density of an unreduced f64 model m. reduced is m with its sufficient statistics, and run is
+// InMemory returns the density of an unreduced f64 model m. reduced is m with its sufficient statistics, and run returns
 // reduced, arranged or not.
-func InMemory(m, reduced, run *bundle.Reduced) (*Density, error) {
-	d := &Density{Model: m, Run: run}
-	c, err := cutManyRows(m, reduced)
+func InMemory(m, reduced *bundle.Reduced, run func() (*bundle.Reduced, error), o Options) (*Density, error) {
+	c, read, err := cutManyRows(m, reduced)
 	inseparable := errors.Is(err, bundle.ErrSummed) || errors.As(err, new(*reduce.Obstacle))
 	if err != nil && !inseparable {
 		return nil, err
 	}
-	if c == nil {
+	if c != nil && read >= max(minTallRows, minSaving*o.coresetSize(c)) {
+		if d, err := OfTable(m, c, nil, o); !errors.Is(err, errNoGradient) && !errors.Is(err, errReadsRows) {
+			return d, err
+		}
+	}
+	d := &Density{Model: m}
+	if d.Run, err = run(); err != nil {
+		return nil, err
+	}
+	if c == nil || read < minSaving*sampleSize(c) {
 		return d, nil
 	}
 	rows := chooseRows(c.Rows, sampleSize(c))
-	var added []dataset.Column
-	for i, a := range c.Shared {
-		added = append(added, dataset.ColumnOf(fmt.Sprint("shared:", i), a))
-	}
+	added := sharedColumns(c)
 	for i := range c.Columns {
 		added = append(added, sampledColumn(c, i, rows))
 	}
@@ -47,23 +52,23 @@ func InMemory(m, reduced, run *bundle.Reduced) (*Density, error) {
 	return d, nil
 }
 
-// cutManyRows separates the rows of m that reduced still reads, or returns nil if those are too few for a subsample.
+// cutManyRows separates the rows of m that reduced still reads, and says how many it reads. The cut is nil if they are few.
 //
 // A subsample of reduced itself would be far noisier: its rows may have very unequal weights, and a term that has a
 // sufficient statistic would no longer cancel the sampling error of the others.
-func cutManyRows(m, reduced *bundle.Reduced) (*reduce.Cut, error) {
+func cutManyRows(m, reduced *bundle.Reduced) (_ *reduce.Cut, read int, _ error) {
 	isLong := func(c dataset.Column) bool { return tensor.NumElements(c.Shape) >= minSaving*minRows }
 	if !slices.ContainsFunc(reduced.Read, isLong) {
-		return nil, nil
+		return nil, 0, nil
 	}
 	if len(reduced.Sums) == 0 {
 		reduced = m
 	}
 	c, err := reduced.Cut("")
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	read := c.Rows
+	read = c.Rows
 	if reduced != m {
 		rows := read
 		if i := slices.IndexFunc(reduced.Sums, func(s reduce.Sum) bool { return s.Kinds == read }); i >= 0 {
@@ -71,17 +76,22 @@ func cutManyRows(m, reduced *bundle.Reduced) (*reduce.Cut, error) {
 		}
 		f, err := m.PlainDensity()
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 		data := func(param int) *tensor.Array { return m.Columns[param-1].Shared() }
 		if c, err = reduce.CutRows(simplify.Run(f), data, rows); err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 	}
-	if read < minSaving*sampleSize(c) {
-		return nil, nil
+	return c, read, nil
+}
+
+// sharedColumns returns the data of a cut that all rows share.
+func sharedColumns(c *reduce.Cut) (columns []dataset.Column) {
+	for i, a := range c.Shared {
+		columns = append(columns, dataset.ColumnOf(fmt.Sprint("shared:", i), a))
 	}
-	return c, nil
+	return columns
 }
 
 var errNoGradient = errors.New("the density of a subsample has no gradient")
@@ -98,28 +108,36 @@ func subsample(m *bundle.Reduced, c *reduce.Cut, size int, added []dataset.Colum
 		params[i].Name = bundle.DataPrefix + column.Name
 	}
 	columns := slices.Concat(m.Columns, added)
-	b, err := variant(m.Bundle, columns, func(f *tensor.Func) (*tensor.Func, error) {
-		return retrace(f, slices.Concat(f.In, params), func(args []tensor.Value) []tensor.Value {
-			return f.ApplyWith(nil, args[:len(f.In)]...)
-		})
-	})
+	b, err := variant(m.Bundle, columns, func(f *tensor.Func) (*tensor.Func, error) { return withParams(f, params) })
 	if err != nil {
 		return nil, err
 	}
 	own := len(m.LogDensity.In)
-	f, err := retrace(m.LogDensity, slices.Concat(m.LogDensity.In, params), func(args []tensor.Value) []tensor.Value {
+	return b.Whole(columns), setDensity(b, m.LogDensity, slices.Concat(m.LogDensity.In, params), func(args []tensor.Value) tensor.Value {
 		values := applyPromoted(c.Values, args[:own]...)[0]
 		rest := applyPromoted(c.Rest, args[:own]...)[0]
 		count := tensor.In(values, int32(size))
 		rows := applyPromoted(sum, append([]tensor.Value{values, count}, args[own:]...)...)[0]
-		return []tensor.Value{rest.Add(rows.Mul(float64(c.Rows) / float64(size)))}
+		return rest.Add(rows.Mul(float64(c.Rows) / float64(size)))
 	})
+}
+
+// withParams returns f with further parameters, which it ignores.
+func withParams(f *tensor.Func, params []tensor.Param) (*tensor.Func, error) {
+	return retrace(f, slices.Concat(f.In, params), func(args []tensor.Value) []tensor.Value {
+		return f.ApplyWith(nil, args[:len(f.In)]...)
+	})
+}
+
+// setDensity traces the density of b, with the names of another, and differentiates it.
+func setDensity(b *bundle.Bundle, like *tensor.Func, in []tensor.Param, body func(args []tensor.Value) tensor.Value) error {
+	f, err := retrace(like, in, func(args []tensor.Value) []tensor.Value { return []tensor.Value{body(args)} })
 	if err != nil {
-		return nil, err
+		return err
 	}
 	b.Density = simplify.Run(f)
 	if b.LogDensity, err = bundle.WithGradient(b.Density, false); err != nil {
-		return nil, fmt.Errorf("%w: %w", errNoGradient, err)
+		return fmt.Errorf("%w: %w", errNoGradient, err)
 	}
-	return b.Whole(columns), nil
+	return nil
 }

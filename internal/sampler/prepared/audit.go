@@ -86,7 +86,11 @@ func (b *builder) runAudit() error {
 		Threads: b.hostThreads(),
 	}
 	if d.Subsample != nil {
-		o.SubsampleBudget = b.AuditBudget(gradientBound(d.Subsample))
+		seconds := gradientBound(d.Subsample)
+		if d.Tall != nil { // the rows that a map needs must not make the search coarser
+			seconds /= d.Tall.Surplus
+		}
+		o.SubsampleBudget = b.AuditBudget(seconds)
 	}
 	if o.Engine, err = b.watched(d.Run); err != nil {
 		return err

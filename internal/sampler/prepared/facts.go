@@ -47,7 +47,7 @@ func (b *builder) deriveFacts() (err error) {
 	}
 	f.DataBytes, f.SufficientStatistics = int64(bytesOf(b.base.Read)), len(b.base.Sums) > 0
 	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
-	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.densityUnavailable(), b.Config.Fit
+	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
 	_, installed := accelerator()
 	f.XLA, f.Accelerator = b.onXLA() || c.Lanes, b.onXLA() || installed && c.Engine == engines.Auto
 	platform, xla := engines.XLAPlatform(b.Engine.Name())

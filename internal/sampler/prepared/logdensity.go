@@ -29,10 +29,10 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d.Pass == nil {
+	if d.Tall == nil {
 		return compileLogDensity(d.Run.LogDensity, d.Run.Columns)
 	}
-	if run := p.unmapped; run.Surrogate != nil && run.Surrogate.Expansion != nil {
+	if run := p.unmapped; p.Model.Rows != nil && run.Surrogate != nil && run.Surrogate.Expansion != nil {
 		f, err := posterior.PromoteFunc(run.LogDensity, len(run.Columns))
 		if err != nil {
 			return nil, err
@@ -40,8 +40,11 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 		return compileLogDensity(f, run.Columns)
 	}
 	at := func(x []float64) (float64, error) {
-		value, _, err := d.Pass(x)
-		return value, err
+		values, _, err := d.Tall.Pass([][]float64{x})
+		if err != nil {
+			return 0, err
+		}
+		return values[0], nil
 	}
 	return &LogDensity{at: at, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
 }

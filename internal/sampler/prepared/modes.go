@@ -95,11 +95,17 @@ func (p *Sampler) search(d *modesearch.Density) []bundle.Mode {
 // densityUnavailable explains why the model's density cannot be optimised and integrated outside the chains; nil if it
 // can.
 func (p *Sampler) densityUnavailable() error {
+	if p.Model.Rows != nil {
+		return errors.New("the data do not fit in memory")
+	}
+	return p.unsearchable()
+}
+
+// unsearchable returns plan.Facts.Unsearchable.
+func (p *Sampler) unsearchable() error {
 	switch {
 	case p.Model.BlackBox() != nil:
 		return errors.New("the density is a black-box function")
-	case p.Model.Rows != nil:
-		return errors.New("the data do not fit in memory")
 	case slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.IsLatent() && s.Constraint == structure.Circular }):
 		return errors.New("the density is periodic in a circular parameter") // as in PyMC's transform
 	}

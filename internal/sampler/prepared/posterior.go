@@ -3,12 +3,13 @@ package prepared
 // This file provides the posterior's exact density on every route.
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
@@ -66,11 +67,7 @@ func (b *builder) offerPosterior() {
 		b.setPosterior(b.separatePosterior)
 	default:
 		b.setPosterior(func() (*posterior.Density, error) {
-			run, err := inChains()
-			if err != nil {
-				return nil, err
-			}
-			return posterior.InMemory(b.Model.Whole(b.Bundle), base, run)
+			return posterior.InMemory(b.Model.Whole(b.Bundle), base, inChains, b.posteriorOptions())
 		})
 	}
 }
@@ -90,7 +87,7 @@ func (p *Sampler) separatePosterior() (_ *posterior.Density, err error) {
 			return nil, err
 		}
 	}
-	return posterior.InMemory(whole, run, run)
+	return posterior.InMemory(whole, run, func() (*model.Reduced, error) { return run, nil }, p.posteriorOptions())
 }
 
 // streamedPosterior makes the density of out-of-core rows.
@@ -104,9 +101,14 @@ func (b *builder) streamedPosterior() (*posterior.Density, error) {
 	if err != nil {
 		return nil, err
 	}
-	sample := posterior.NewSample(cut, cut.Rows, b.Model.Rows.room/8) // each session that evaluates it has a copy
-	if err := shards.Scan(b.given.Context, table, 0, func(x *shards.Shard) error { return sample.Add(x, x.Columns) }); err != nil {
-		return nil, err
+	return posterior.OfTable(whole, cut, table, b.posteriorOptions())
+}
+
+func (p *Sampler) posteriorOptions() posterior.Options {
+	c := &p.given
+	return posterior.Options{
+		Context: c.Context,
+		Threads: cmp.Or(p.threads, c.Threads()),
+		ForMap:  c.Kernel == plan.KernelAuto || c.Traits().FitsMap,
 	}
-	return posterior.Streamed(b.given.Context, whole, cut, table, sample, b.given.Threads())
 }

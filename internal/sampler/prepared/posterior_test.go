@@ -173,7 +173,7 @@ func TestPosteriorRoutes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := plannedWith(m, change)
 			requireLogDensity(t, p, want[0], roundingError)
-			if d := orPanic(p.Posterior()); d.Subsample != nil || d.Pass != nil {
+			if d := orPanic(p.Posterior()); d.Subsample != nil || d.Tall != nil {
 				t.Errorf("few rows have the density %+v", d)
 			}
 		})
@@ -259,9 +259,12 @@ func TestStreamedPosterior(t *testing.T) {
 				requireRelative(t, "Constrain", resultsAtProbe(form.Constrain, form.Columns), sites, roundingError)
 			}
 			for range 2 {
-				value, gradient, err := d.Pass(probePosition(len(want) - 1))
-				requireRelative(t, "value of Pass", []float64{orPanic(value, err)}, want[:1], 1e-6)
-				requireRelative(t, "gradient of Pass", gradient, want[1:], roundingError)
+				probe := probePosition(len(want) - 1)
+				values, gradients, err := d.Tall.Pass([][]float64{make([]float64, len(probe)), probe})
+				requireRelative(t, "value of Pass", orPanic(values, err)[1:], want[:1], 1e-6)
+				requireRelative(t, "gradient of Pass", gradients[1], want[1:], roundingError)
+				corrected := orPanic(d.Tall.Corrected([][]float64{probe}))
+				requireRelative(t, "Corrected", resultsAtProbe(corrected.LogDensity, corrected.Columns), want, 1e-6)
 				if err := d.Close(); err != nil {
 					t.Fatal(err)
 				}

@@ -34,6 +34,9 @@ func (b *builder) assumingOneOptimum() *builder {
 	if err != nil || ahead.Next != plan.FitMap || !ahead.Attempt.IsBlockMap() {
 		return nil
 	}
+	if b.isTall() { // the fit needs the audit's correction
+		return nil
+	}
 	return &ahead
 }
 

@@ -61,13 +61,15 @@ func (b *builder) fitMap() (err error) {
 // the fit could not even be compiled.
 func (b *builder) attemptMap() (*attempt, error) {
 	defer concurrent.Stage("fit")()
-	run, err := b.fittedDensity()
-	if err != nil {
-		return nil, err
-	}
 	made := &attempt{}
 	fit := &made.Fit
 	o := b.mapOptions(made)
+	run, err := b.fitTarget(&o)
+	if errors.Is(err, marginal.ErrNoMode) {
+		return &attempt{Fit: plan.MapFit{Outcome: plan.Refused, Reason: err}}, nil
+	} else if err != nil {
+		return nil, err
+	}
 	if o.Engine, err = b.watched(run); err != nil {
 		return nil, err
 	}
@@ -130,7 +132,10 @@ var errSeveralOptima = errors.New("the posterior has several optima")
 // the right one among known optima. They start in all that matter, and agree if those are only bumps of one mode.
 func (b *builder) setPilotStarts(o *transportmap.Options) (err error) {
 	modes := b.facts.Audit.Modes
-	if modes == plan.DominantMode || modes == plan.SeveralModes {
+	if modes == plan.SeveralModes && b.isTall() { // its subsample is accurate in one mode only
+		return errSeveralOptima
+	}
+	if modes == plan.DominantMode || modes == plan.SeveralModes || b.isTall() {
 		o.Starts, err = b.audit.InitialPositions(transportmap.MaxStarts)
 		o.InModes = o.Starts != nil
 		if o.InModes || err != nil {
