@@ -15,15 +15,16 @@ import (
 // wallDrop on one side, and by less than tailDrop on the other. With one event, the falls are 16 and 2.05.
 const wallDrop, tailDrop = 12, 2.5
 
-// oneSided returns such elements of θ. Several may share a wall, as when the reference category has no events. It then
+// oneSided returns up to limit such elements of θ, the steepest first.
+// Several may share a wall, as when the reference category has no events. It then
 // belongs to the one that meets it soonest, and the others are tested again given that.
-func oneSided(p *marginal.Problem, m *marginal.Mode) (found []int) {
+func oneSided(p *marginal.Problem, m *marginal.Mode, limit int) (found []int) {
 	if m.Kinked {
 		return nil
 	}
 	top, _ := p.Marginal(m.Tangent, m.Theta)
 	free := slices.DeleteFunc(vec.Indices(len(m.Theta)), func(k int) bool { return p.Transformed[k] })
-	for suspects := free; len(suspects) > 0; {
+	for suspects := free; len(suspects) > 0 && len(found) < limit; {
 		covariance := vec.Inverse(len(free), vec.Submatrix(m.Precision, len(m.Theta), free))
 		walls := marginal.Collect(p, len(suspects), func(p *marginal.Problem, i int) float64 {
 			row := slices.Index(free, suspects[i])

@@ -47,7 +47,6 @@ type station struct {
 // classify sorts the elements of θ into wide and narrow ones.
 func classify(p *marginal.Problem, m *marginal.Mode) {
 	top := p.Bound(m.Normal)
-	m.OneSided = oneSided(p, m)
 	for k, isWide := range marginal.Parallel(p, len(m.Theta), func(p *marginal.Problem, k int) bool {
 		sensitivity := 0.0
 		if p.Transformed[k] {
@@ -60,17 +59,29 @@ func classify(p *marginal.Problem, m *marginal.Mode) {
 		width := sensitivity * m.Deviation[k]
 		return width > alwaysWide || width > neverWide && !normalTails(p, m, k, top)
 	}) {
-		if isWide || slices.Contains(m.OneSided, k) {
+		if isWide {
 			m.Wide = append(m.Wide, k)
 		} else {
 			m.Narrow = append(m.Narrow, k)
 		}
 	}
+	m.OneSided = oneSided(p, m, wideLimit(p)-len(m.Wide))
+	for _, k := range m.OneSided {
+		if i := slices.Index(m.Narrow, k); i >= 0 {
+			m.Narrow = slices.Delete(m.Narrow, i, i+1)
+			m.Wide = append(m.Wide, k)
+		}
+	}
 }
 
-func tooWide(p *marginal.Problem, m *marginal.Mode) bool {
-	return len(m.Wide) > maxWideAlone || len(m.Wide) > maxWide && len(p.Z) > 0
+func wideLimit(p *marginal.Problem) int {
+	if len(p.Z) > 0 {
+		return maxWide
+	}
+	return maxWideAlone
 }
+
+func tooWide(p *marginal.Problem, m *marginal.Mode) bool { return len(m.Wide) > wideLimit(p) }
 
 // normalTails reports whether the log density falls by about 4.5 within three standard deviations of element k, on both
 // sides.
