@@ -33,7 +33,7 @@ func (c *command) formulaFiles(dir, formula string, file dataFile) (files map[st
 	}
 	own, err := os.ReadFile(file.path)
 	table = filepath.Base(file.path)
-	whole := err == nil && file == dataFile{path: file.path} // a single file that needs no reading options
+	whole := err == nil && file.how.Sheet == "" && file.how.Decimal == "" // a single file that needs no reading options
 	source, err := text.Source(data, table, !whole)
 	if err != nil {
 		return nil, "", asUsage(err)
