@@ -21,12 +21,27 @@ type Bound struct {
 	Groups  map[string][]string // factor levels by column name and by shared name; indices of missing elements by MissingRow
 	Notes   []string            // notices for the user about how the data were read, such as unused columns
 	parts   *partly             // supplies the elements of data that are read in parts; otherwise nil
+
+	findings *Findings
 }
 
 // Bind validates data against a model's fields, which must have passed Check, and converts them. float is the model's
 // float type. Extra columns are allowed, and names may differ in case. The error joins all problems: missing or
 // misspelt columns, elements that are NaN or do not fit, and indices out of range.
 func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
+	return bind(fields, data, float, forWhole)
+}
+
+// purpose says what the data of bind stand for, and so which notes on their levels apply.
+type purpose int
+
+const (
+	forWhole purpose = iota // themselves
+	forTable                // a table, of whose columns they are excerpts of any length
+	forPart                 // a part of a table that has its notes already
+)
+
+func bind(fields []Field, data Data, float tensor.DType, use purpose) (*Bound, error) {
 	data, lacking := data.split()
 	data, notes, misspelt := matchNames(wanted(fields, data), data)
 	problems := append(checkMissing(fields, data, lacking), misspelt...)
@@ -64,7 +79,7 @@ func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
 			b.Notes = append(b.Notes, note)
 		}
 	}
-	problems = append(problems, b.number(raws))
+	problems = append(problems, b.number(raws, use))
 	firstDay := firstDay(fields, raws)
 	for _, f := range fields {
 		if f.Kind == Count {
@@ -82,7 +97,7 @@ func Bind(fields []Field, data Data, float tensor.DType) (*Bound, error) {
 }
 
 // number encodes the categorical columns and sets the int fields that count their levels.
-func (b *Bound) number(raws map[string]*raw) error {
+func (b *Bound) number(raws map[string]*raw, use purpose) error {
 	var problems []error
 	for _, set := range groupSets(b.Fields, raws, b.Statics) {
 		names, err := set.number()
@@ -94,16 +109,8 @@ func (b *Bound) number(raws map[string]*raw) error {
 			continue
 		}
 		b.Groups[set.name] = names
-		first := set.columns[0]
-		if note := alikeNote(first.name, names); note != "" && !set.levelsInTag(b.Fields) {
-			b.Notes = append(b.Notes, note)
-		}
-		for _, note := range []string{
-			equalNumbersNote(first.name, names), first.raw.declared.sharedLabelNote(first.name, names), orderNote(set, names, b.Fields, raws),
-		} {
-			if note != "" {
-				b.Notes = append(b.Notes, note)
-			}
+		if use != forPart {
+			b.noteLevels(set, names, raws, use)
 		}
 		for _, c := range set.columns {
 			b.Groups[c.name] = names
@@ -113,6 +120,20 @@ func (b *Bound) number(raws map[string]*raw) error {
 		}
 	}
 	return errors.Join(problems...)
+}
+
+// noteLevels adds notes on likely mistakes in the levels of a set.
+func (b *Bound) noteLevels(set groupSet, names []string, raws map[string]*raw, use purpose) {
+	var notes []string
+	first := set.columns[0]
+	if !set.levelsInTag(b.Fields) {
+		notes = append(notes, alikeNote(first.name, names))
+	}
+	notes = append(notes, equalNumbersNote(first.name, names), first.raw.declared.sharedLabelNote(first.name, names))
+	if use == forWhole {
+		notes = append(notes, orderNote(set, names, b.Fields, raws))
+	}
+	b.Notes = append(b.Notes, slices.DeleteFunc(notes, func(note string) bool { return note == "" })...)
 }
 
 func (b *Bound) column(f Field, r *raw, float tensor.DType, firstDay float64) (Column, error) {

@@ -184,6 +184,9 @@ func (e encoder) column(r *raw) (Column, error) {
 	size := e.dtype.Size()
 	c := Column{Name: e.name, DType: e.dtype, Shape: r.shape, Bytes: r.shared(e.dtype)}
 	shared := c.Bytes != nil
+	if shared && e.dtype == tensor.F64 && !slices.ContainsFunc(r.floats, func(x float64) bool { return !(math.Abs(x) <= math.MaxFloat64) }) {
+		return c, nil
+	}
 	if !shared {
 		c.Bytes = make([]byte, 0, size*r.size())
 	}
@@ -244,6 +247,9 @@ func (e encoder) goRemedy(r *raw, i int) string {
 }
 
 func (e encoder) float(x float64) (uint64, string) {
+	if e.dtype == tensor.F64 && math.Abs(x) <= math.MaxFloat64 {
+		return math.Float64bits(x), ""
+	}
 	bits := tensor.EncodeFloat(e.dtype, x)
 	y := tensor.DecodeFloat(e.dtype, bits)
 	switch {

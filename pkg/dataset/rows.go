@@ -135,6 +135,9 @@ func (b *Bound) encodedLike(c Column, x any, newGroups, isPart bool) (Array, err
 		r.nameBySpelling(c.Groups, spellingMatters(r), newGroups)
 		return Array{Shape: r.shape, Text: r.labels(), Groups: c.Groups, grows: newGroups, Place: r.place, Note: note}, nil
 	}
+	if isPart && r.done != nil { // a run's copy of its data
+		return Array{Shape: r.shape, F64: r.floats, I64: r.ints, Done: r.done, Place: r.place}, nil
+	}
 	if r.dateFormat.Describe() != "" {
 		note = dateNote(c.Name, r.dateFormat, c.Transform)
 	}

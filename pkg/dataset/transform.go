@@ -51,7 +51,7 @@ func (w Scaling) apply(name string, r *raw, firstDay float64) (*raw, *Transform,
 	columns := r.columns()
 	if r.as != nil {
 		t = r.as
-	} else if err := w.fit(t, name, spreadOf(x, columns), firstDay); err != nil {
+	} else if err := w.fit(t, name, spreadOf(x, r.rows(nil), columns), firstDay); err != nil {
 		return nil, nil, err
 	}
 	if n := max(len(t.Shift), len(t.Scale)); n > 0 && n != columns {
@@ -80,7 +80,7 @@ func (w Scaling) numbers(name string, r *raw) ([]float64, error) {
 			return nil, fmt.Errorf("data %q: %s is %v, which has no logarithm", name, r.where(name, i), x[i])
 		}
 		if w.Centre && r.as == nil && math.IsInf(x[i], 0) {
-			return nil, fmt.Errorf("data %q: %s is %v, and with it the data have no mean: correct it, or leave the row out", name, r.where(name, i), x[i])
+			return nil, noMean(name, r.where(name, i), x[i])
 		}
 	}
 	if !w.Log {
@@ -97,6 +97,10 @@ func (w Scaling) numbers(name string, r *raw) ([]float64, error) {
 		return nil, err
 	}
 	return out[0].Float64s(), nil
+}
+
+func noMean(name, place string, x float64) error {
+	return fmt.Errorf("data %q: %s is %v, and with it the data have no mean: correct it, or leave the row out", name, place, x)
 }
 
 // columns returns the number of columns of a matrix, or 1 for a vector or scalar.
@@ -137,8 +141,32 @@ func (s *spread) add(x []float64) {
 	}
 }
 
-// spreadOf returns the spread of numbers that are in memory.
-func spreadOf(x []float64, columns int) *spread {
+// exactSpread returns the spread of columns with the given sums.
+func exactSpread(sums []exactSums) *spread {
+	s := newSpread(len(sums))
+	for k, of := range sums {
+		s.known[k] = of.Count
+		s.mean[k], s.squares[k] = of.moments()
+	}
+	return s
+}
+
+// spreadOf returns the spread of numbers that are in memory. More rows than a survey's sample are summed exactly, as the
+// survey sums them.
+func spreadOf(x []float64, rows, columns int) *spread {
+	if rows > SampleRows {
+		sums := make([]exactSums, columns)
+		for k := range sums {
+			var a accumulator
+			for i := k; i < len(x); i += columns {
+				if !math.IsNaN(x[i]) && !math.IsInf(x[i], 0) {
+					a.add(x[i])
+				}
+			}
+			sums[k] = a.sums()
+		}
+		return exactSpread(sums)
+	}
 	s := newSpread(columns)
 	for ; s.turn < spreadTurns; s.turn++ {
 		s.add(x)

@@ -13,8 +13,11 @@ import (
 
 // Bound is a model function generated for one data set, together with the data in the form that it takes.
 type Bound struct {
-	Fields   []dataset.Field
-	Data     Data
+	Fields []dataset.Field
+	Data   Data
+	// Streamed replaces Data if it is not nil. It comes from a dataset.Survey, and has the model's float type.
+	Streamed *dataset.Bound
+	Text     string   // for Model.Text
 	Notes    []string // for Model.Notes
 	Function func(*Context, Inputs)
 	// Normalised is Function with the normalising constants that it drops; nil if it drops none. See Options.Normalised.
@@ -119,10 +122,13 @@ func (f Function) made(name string, float tensor.DType, data Data) (*Model, erro
 	if err != nil {
 		return nil, err
 	}
-	m, err := FunctionOn(b.Fields, b.Function).bind(name, float, b.Data)
-	if err != nil {
+	var m *Model
+	if on := FunctionOn(b.Fields, b.Function); b.Streamed != nil && on.wrong == nil {
+		m = on.bound(name, float, b.Streamed)
+	} else if m, err = on.bind(name, float, b.Data); err != nil {
 		return nil, err
 	}
+	m.Text = b.Text
 	m.Notes = append(m.Notes, b.Notes...)
 	m.complete, m.likelihood, m.measure, m.Weights = b.Complete, b.Likelihood, b.Measure, b.Weights
 	m.derive, m.Priors, m.Terms = b.Derive, b.Priors, b.Terms

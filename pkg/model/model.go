@@ -39,6 +39,9 @@ type Model struct {
 	// Unnormalised names priors that the model's text shows not to integrate to 1.
 	Unnormalised UnnormalisedPriors
 
+	// Text is the source that a run must store to build this model again, if that depends on the data; otherwise "".
+	Text string
+
 	Language Language
 	// NonCentred says how to non-centre each latent site that is centred, for languages whose sites have no distributions.
 	NonCentred map[string]string

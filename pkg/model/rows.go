@@ -72,6 +72,9 @@ func (f Function) NewOfParts(p Precision, name string, parts Parts) (*Model, err
 // Partly reports whether the model's data are read in parts, in which case its columns have no elements.
 func (m *Model) Partly() bool { return m.data.Partly() }
 
+// Findings returns what the survey of the model's data found, or nil if it had none. See dataset.Recall.
+func (m *Model) Findings() *dataset.Findings { return m.data.Findings() }
+
 // PartColumns returns the model's columns for the rows of part i. It is safe for concurrent use if Parts.Part is.
 func (m *Model) PartColumns(i int) ([]Column, error) { return m.data.Part(i, m.Float) }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/gmrf"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // The graphs of car(), and the matching of their areas to the data.
@@ -35,7 +34,7 @@ func (b *builder) bindAreas(responses []*response) {
 			if unknown := c.unknownAreas(b.data()); unknown != nil {
 				fail(f.at, "%s", g.lacks(c, unknown))
 			}
-			bind([]*column{c}, tensor.F64)
+			b.setLevels(c, g.Areas(), f.at)
 			b.noteAreas(c)
 		}
 		if unknown := slices.DeleteFunc(slices.Clone(c.levels), g.Has); len(unknown) > 0 {
@@ -70,8 +69,10 @@ func (a adjacency) lacks(c *column, areas []string) string {
 func (b *builder) noteAreas(c *column) {
 	var facts []string
 	empty := slices.Clone(c.levels)
-	for _, level := range c.numbers {
-		empty[int(level)] = ""
+	for level, rows := range b.cellCounts(c) {
+		if rows > 0 {
+			empty[level] = ""
+		}
 	}
 	if empty = slices.DeleteFunc(empty, func(name string) bool { return name == "" }); len(empty) > 0 {
 		facts = append(facts, fmt.Sprintf("%d without rows (%s)", len(empty), phrase.Names(empty)))

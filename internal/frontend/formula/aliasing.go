@@ -20,13 +20,14 @@ type design struct {
 	terms    []*codedTerm // copies whose columns are not centred
 	columns  int
 	rows     int
+	frame    *modelFrame
 	constant bool // an intercept, thresholds or a term of cell means absorb a constant
 }
 
 // findAliases notes the aliased coefficients of a linear predictor, unless notes on empty cells have explained them, and
 // adds a direction in their null space to the model's description. intercept is as for declareFixedEffects.
 func (b *builder) findAliases(p *linearPredictor, intercept, explained bool) {
-	d := design{rows: b.rows, constant: p.fixed.has(nil)}
+	d := design{rows: b.rows, frame: b.modelFrame, constant: p.fixed.has(nil)}
 	compared, _ := comparedTerms(p.fixedEffects)
 	for _, e := range compared {
 		c := b.coefficients(p, e)
@@ -67,6 +68,9 @@ func (b *builder) findAliases(p *linearPredictor, intercept, explained bool) {
 	maps.Copy(b.description.NullDirection, moves)
 }
 
+// maxVerified bounds the cost of the pass that tests the null vectors of a sample one by one.
+const maxVerified = 16
+
 // nullDirection returns the labels of the aliased coefficients, and a change of all coefficients that adds the same shift
 // to every row. It combines a null vector for each aliased coefficient, with weights that no contrast cancels. Each moves
 // its own column's contribution by about unit.
@@ -83,6 +87,13 @@ func (d design) nullDirection(unit float64) (aliased []string, direction []float
 		return direction
 	}
 	if _, ok := d.shiftOf(sum()); !ok { // some column is only nearly aliased, or only in a subsample of the rows
+		if d.frame.isSample() {
+			vectors = vectors[:min(len(vectors), maxVerified)]
+			labels = labels[:len(vectors)]
+			for _, v := range vectors {
+				d.frame.request(d.frame.measureOf(d.effectOf(v)), nil)
+			}
+		}
 		for k := len(vectors) - 1; k >= 0; k-- {
 			if _, ok := d.shiftOf(vectors[k]); !ok {
 				vectors, labels = slices.Delete(vectors, k, k+1), slices.Delete(labels, k, k+1)
@@ -103,10 +114,11 @@ func (d design) nullDirection(unit float64) (aliased []string, direction []float
 func (d design) nullVectors() (vectors [][]float64, labels []string) {
 	var centred []*codedTerm
 	var all []string
+	var sds []float64
 	for _, e := range d.terms {
 		term := *e
 		term.centred = d.constant
-		centred = append(centred, &term)
+		centred, sds = append(centred, &term), append(sds, e.sd...)
 		for cell := range e.sd {
 			all = append(all, e.label(cell))
 		}
@@ -123,7 +135,8 @@ func (d design) nullVectors() (vectors [][]float64, labels []string) {
 		return nil, nil
 	}
 	for j, row := range l {
-		if row[j] != 0 {
+		variesElsewhere := d.frame.isSample() && !(norms[j] > 0) && sds[j] > 0
+		if row[j] != 0 || variesElsewhere {
 			continue
 		}
 		v := make([]float64, d.columns)
@@ -165,5 +178,22 @@ func (d design) shiftOf(change []float64) (shift float64, ok bool) {
 		shift = added[0]
 	}
 	tolerance := 1e-7 * max(numeric.SD(size), 1e-4*slices.Max(size)) // lm's, or the rounding of columns far from 0
-	return shift, !slices.ContainsFunc(added, func(x float64) bool { return math.Abs(x-shift) > tolerance })
+	differs := func(x float64) bool { return math.Abs(x-shift) > tolerance }
+	ok = !slices.ContainsFunc(added, differs)
+	if ok && d.frame.isSample() && slices.ContainsFunc(change, func(x float64) bool { return x != 0 }) {
+		ok = !slices.ContainsFunc(d.frame.extremes(d.effectOf(change), added), differs)
+	}
+	return shift, ok
+}
+
+// effectOf returns what a change of the coefficients adds to each row.
+func (d design) effectOf(change []float64) expr {
+	sum := method(d.frame.columns[0].expr(), "Float").then("Mul", 0)
+	zero := sum.then("Take", 0, 0) // brings the constants into the trace
+	for _, e := range d.terms {
+		coefficients := call("tensor.Lift", change[:len(e.sd)]).then("Reshape", e.shape())
+		sum = sum.then("Add", e.contribution(zero.then("Add", coefficients)))
+		change = change[len(e.sd):]
+	}
+	return sum
 }

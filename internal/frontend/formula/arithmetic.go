@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
@@ -122,15 +123,34 @@ func (b *builder) compute(e expr, source *node) []float64 {
 		}
 	}
 	x := evalRows(e, b.rows, func(c *column) []float64 { return c.numbers })
-	if i := slices.IndexFunc(x, func(v float64) bool { return math.IsNaN(v) || math.IsInf(v, 0) }); i >= 0 {
-		fail(source.at, "%s is %v in %s: remove the row or change the term",
-			source, x[i], b.columns[0].rowName(i/(len(x)/b.rows)))
+	reject := func(x float64, place string) {
+		fail(source.at, "%s is %v in %s: remove the row or change the term", source, x, place)
+	}
+	if i := slices.IndexFunc(x, numeric.NotFinite); i >= 0 {
+		reject(x[i], b.columns[0].rowName(i/(len(x)/b.rows)))
+	}
+	if len(x) == b.rows { // a basis is finite where its argument is
+		inner, _, _ := unstandardised(e)
+		b.checkBeyondSample(inner, numeric.IsFinite, reject)
 	}
 	return x
 }
 
 // evalRows evaluates an expression without parameters on the given values of the columns.
-func evalRows(e expr, rows int, values func(*column) []float64) []float64 {
+func evalRows(e expr, rows int, values func(*column) []float64) (x []float64) {
+	const blockRows = 4096 // a spline has some 450 intermediate values in each row
+	for first := 0; first < rows; first += blockRows {
+		n := min(blockRows, rows-first)
+		block := evalBlock(e, n, func(c *column) []float64 { return values(c)[first : first+n] })
+		if x == nil {
+			x = make([]float64, 0, len(block)/n*rows)
+		}
+		x = append(x, block...)
+	}
+	return x
+}
+
+func evalBlock(e expr, rows int, values func(*column) []float64) []float64 {
 	x, _ := tensor.Static(eval.Constant(func(trace tensor.Value) tensor.Value {
 		v := tensor.In(trace, e.eval(&scope{column: func(c *column) any {
 			x := tensor.In(trace, tensor.Lift(values(c)))

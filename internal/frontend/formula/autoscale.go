@@ -81,6 +81,10 @@ func (b *builder) autoscale(o *response) priorScale {
 		floor = 1
 	}
 	r := b.scaleFromWorkingResponse(o.mean, z, floor)
+	if b.isSample() && link.apply == nil && o.family.support == realLine && o.mean.offsets == nil {
+		m := o.column.moments() // the working response is the column, whose outliers a sample may miss
+		r.centre, r.unit = m.mean, cmp.Or(max(m.sd, floor), 1)
+	}
 	if o.family.has("odds") {
 		r.bounded = o.link == "identity" || o.link == "log"
 	} else if strings.HasPrefix(o.family.links, positiveLinks) {

@@ -56,6 +56,7 @@ func (b *builder) chooseBaseline(o *response) {
 		}
 		return
 	}
+	b.needsAllRows(o.node.at, "family cox")
 	if first := slices.Min(o.column.numbers); first == slices.Max(o.column.numbers) {
 		fail(o.node.at, "%s is %v in all rows: there is nothing to explain", o.node, first)
 	}

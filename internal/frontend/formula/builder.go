@@ -43,6 +43,8 @@ type builder struct {
 	observed map[string]model.Response // for Model.Responses
 
 	recording *computedResponse // the response that is being compiled, if any
+
+	streamed *dataset.Bound // the data of a model that was built from a survey; otherwise nil
 }
 
 // New returns the model of the formula for the given data.
@@ -50,25 +52,34 @@ func (f *Formula) New(p model.Precision, name string, data model.Data) (*model.M
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
-	float := tensor.F32 // a run stores its data in this precision, and must rebuild the same model from them
-	if p == model.F64 {
-		float = tensor.F64
-	}
-	b, err := f.build(data, float)
+	b, err := f.buildInMemory(data, p)
 	if err != nil {
 		return nil, err
 	}
-	return model.FunctionFor(func(model.Data) (*model.Bound, error) { return b.bound(), nil }).New(p, name, data)
+	return f.modelOf(b, p, name)
 }
 
-// build compiles the formula.
+func (f *Formula) modelOf(b *builder, p model.Precision, name string) (*model.Model, error) {
+	bound := b.bound()
+	if b.streamed != nil {
+		bound.Streamed, bound.Text = b.streamed, f.storedText(true)
+	}
+	return model.FunctionFor(func(model.Data) (*model.Bound, error) { return bound, nil }).New(p, name, nil)
+}
+
+// build compiles the formula with a model frame that holds all rows.
 func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err error) {
 	defer f.recovered(&err)
 	data = WithVectors(data)
+	return f.compile(data, func(all columnUses) *modelFrame { return readModelFrame(all, data, float) }), nil
+}
+
+// compile compiles the formula. It needs only the names and shapes of data, since frame reads the columns.
+func (f *Formula) compile(data model.Data, frame func(columnUses) *modelFrame) *builder {
 	f, dot := f.resolved(data)
 	responses := f.responses(func(name string) bool { return hasColumn(data, name) })
 	b := &builder{
-		modelFrame: readModelFrame(f.ordered(usesOf(responses, f.interpret(responses, data))), data, float),
+		modelFrame: frame(f.ordered(usesOf(responses, f.interpret(responses, data)))),
 		program:    program{idents: map[string]bool{}, defined: map[string]expr{}}, significantDigits: f.digits,
 		centring: f.centring, priors: f.priors, used: map[int]bool{}, imputed: map[*column]expr{},
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
@@ -89,7 +100,7 @@ func (f *Formula) build(data model.Data, float tensor.DType) (_ *builder, err er
 	b.emitResponses(responses)
 	b.completeJoint()
 	b.rejectUnusedPriors()
-	return b, nil
+	return b
 }
 
 // inspectAll inspects the responses, and gives them prefixes if there are several.

@@ -19,13 +19,16 @@ func (b *builder) censored(o *response, d expr) expr {
 	}
 	a := n.arguments(1, "x", "y2")
 	indicator, codes := b.censoringCodes(a["x"])
-	for i, code := range codes {
-		if !slices.Contains([]float64{-1, 0, 1, intervalCensored}, code) {
-			fail(a["x"].at, "%s is %v in %s, but cens() takes 0 (observed), 1 (right), -1 (left) or 2 (interval)",
-				a["x"], code, o.column.rowName(i))
-		}
+	isCode := func(code float64) bool { return slices.Contains([]float64{-1, 0, 1, intervalCensored}, code) }
+	b.checkRows(indicator, codes, isCode, func(code float64, place string) {
+		fail(a["x"].at, "%s is %v in %s, but cens() takes 0 (observed), 1 (right), -1 (left) or 2 (interval)", a["x"], code, place)
+	})
+	extremes := b.extremes(indicator, codes)
+	least, most := slices.Min(extremes), slices.Max(extremes)
+	if most == intervalCensored {
+		b.needsAllRows(n.at, "interval censoring")
 	}
-	switch least, most := slices.Min(codes), slices.Max(codes); {
+	switch {
 	case most == intervalCensored && a["y2"] == nil:
 		fail(n.at, "%s marks %s as interval-censored: name the column of upper bounds, as in cens(%[1]s, upper)",
 			a["x"], o.column.rowName(slices.Index(codes, most)))

@@ -96,12 +96,14 @@ func (r residuals) sweepFixed(p *linearPredictor) {
 }
 
 // cells is cellsOf for the factors of a term.
-func (e *codedTerm) cells(rows int) (cells []int, n int) {
-	var columns []*column
+func (e *codedTerm) cells(rows int) (cells []int, n int) { return cellsOf(rows, e.columns()...) }
+
+// columns returns those of the term's factors.
+func (e *codedTerm) columns() (columns []*column) {
 	for _, c := range e.factors {
 		columns = append(columns, c.column)
 	}
-	return cellsOf(rows, columns...)
+	return columns
 }
 
 // preferCentred reports whether the data show clearly that the groups differ in every one of their random effects.
@@ -140,7 +142,11 @@ func (b *builder) preferCentred(p *linearPredictor, by *column, effects []*coded
 		// F is 1 + the ratio of the information in a group's rows to that in the population distribution. If the groups
 		// do not differ, it is 1 ± √(2/groups).
 		f := sum / (counts[i] - 1) / noise
-		if !(free > 0 && f > 2.5 && (f-1)*math.Sqrt((counts[i]-1)/2) > 6) {
+		inAllRows := f
+		if b.isSample() { // the information in a group grows with its rows
+			inAllRows = 1 + (f-1)*float64(b.total())/float64(b.rows)
+		}
+		if !(free > 0 && inAllRows > 2.5 && (f-1)*math.Sqrt((counts[i]-1)/2) > 6) {
 			return false
 		}
 	}

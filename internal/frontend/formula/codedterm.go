@@ -54,8 +54,12 @@ func (b *builder) codeTerms(terms termList, p *linearPredictor) []*codedTerm {
 			names, e.factors = append(names, c.name), append(e.factors, c)
 		}
 		e.name = strings.Join(names, ":")
-		out = append(out, b.withMoments(e))
+		out = append(out, e)
+		b.requestMoments(e)
 		b.noteReferences(e, p.prefix)
+	}
+	for _, e := range out {
+		b.withMoments(e)
 	}
 	return out
 }
@@ -75,7 +79,8 @@ func (b *builder) multiply(e *codedTerm, x covariate) {
 		e.basis = &x
 	default:
 		a, both := e.basis, covariate{name: e.basis.name + ":" + x.name}
-		both.expr = b.defineOnce(both.name+" basis", call("regress.TensorProduct", a.expr, x.expr))
+		product := call("regress.TensorProduct", a.expr, x.expr)
+		both.expr = b.standsFor(b.defineOnce(both.name+" basis", product), product)
 		for _, first := range a.labels {
 			for _, second := range x.labels {
 				both.labels = append(both.labels, first+","+second)
@@ -132,22 +137,39 @@ func (e *codedTerm) label(cell int) string {
 // maxCoefficients limits the size of a term. More suggest a mistake, such as a column of customer numbers.
 const maxCoefficients = 100_000
 
-// withMoments computes the moments of the term's design matrix columns from sums over each combination of levels.
-func (b *builder) withMoments(e *codedTerm) *codedTerm {
-	width := 1
+// size returns the number of the term's basis functions, and their product with its combinations of levels.
+func (e *codedTerm) size() (width, cells int) {
+	width = 1
 	if e.basis != nil {
 		width = len(e.basis.labels)
 	}
-	cells := width
+	cells = width
 	for _, c := range e.factors {
 		if cells *= len(c.levels); cells > maxCoefficients {
 			fail(e.at, "%s has more than %d coefficients: (1 | %s) has one only for each combination that occurs", e.name,
 				maxCoefficients, e.name)
 		}
 	}
+	return width, cells
+}
+
+// requestMoments announces what withMoments will ask of a survey, so that one pass serves several terms.
+func (b *builder) requestMoments(e *codedTerm) {
+	e.size() // fails for too many coefficients
+	if m, ok := b.cellMeasure(e.columns()); ok {
+		b.request(m, nil)
+	} else if e.factors == nil && e.basis == nil && b.needsPass(e.designColumn(0)) {
+		x, _, _ := unstandardised(e.designColumn(0))
+		b.request(b.measureOf(x), nil)
+	}
+}
+
+// withMoments computes the moments of the term's design matrix columns from sums over each combination of levels.
+func (b *builder) withMoments(e *codedTerm) *codedTerm {
+	width, cells := e.size()
 	x := e.product(b.rows)
 	if e.factors == nil && e.basis == nil { // two passes keep the precision of values far from 0
-		m := momentsOf(x)
+		m := b.momentsIn(e.designColumn(0), x)
 		e.mean, e.sd, e.sumSD = []float64{m.mean}, []float64{m.sd}, m.sd
 		return e
 	}
@@ -166,8 +188,10 @@ func (b *builder) withMoments(e *codedTerm) *codedTerm {
 			squares[cell*width+k] += float64(w * w)
 		}
 	}
-	e.mean, e.sd = e.columnMoments(sums, squares, float64(b.rows), false)
-	_, sd := e.columnMoments(sums, squares, float64(b.rows), true)
+	b.extrapolate(e, sums)
+	b.extrapolate(e, squares)
+	e.mean, e.sd = e.columnMoments(sums, squares, float64(b.total()), false)
+	_, sd := e.columnMoments(sums, squares, float64(b.total()), true)
 	e.sumSD = sd[0]
 	return e
 }

@@ -26,7 +26,7 @@ func declaredCategorical(u *columnUse, a dataset.Array) bool {
 		return allLabelled(a) && (u.asNumber < u.count || hasNumericLabels(d))
 	case d.Is(dataset.DeclaredText):
 		distinct, _ := countDistinct(a.Names(), func(string) bool { return true })
-		return u.isTerm && distinct <= max(manyValues, a.Shape[0]/2)
+		return u.isTerm && distinct <= max(manyValues, u.rows/2)
 	}
 	return a.Categories != nil
 }
@@ -139,17 +139,6 @@ func increasing(levels []string) bool {
 	sorted := slices.Clone(levels)
 	dataset.SortGroups(sorted, nil)
 	return areNumbers(levels) && slices.Equal(levels, sorted)
-}
-
-// spelledRows restricts a column's Spelled function to some rows.
-func spelledRows(spelled func() ([]string, error), rows []int) func() ([]string, error) {
-	if spelled == nil {
-		return nil
-	}
-	return func() ([]string, error) {
-		all, err := spelled()
-		return gather(all, rows), err
-	}
 }
 
 // groupsIn returns the column of new data as a factor whose levels are named as in the fitted data. New data alone

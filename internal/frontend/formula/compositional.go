@@ -112,4 +112,13 @@ func (b *builder) requireTotal(all []*response, total expr) {
 				want-left+last.numbers[i], last.rowName(i), want)
 		}
 	}
+	left := total
+	for _, o := range all[:len(all)-1] {
+		left = method(left, "Sub", o.column.expr())
+	}
+	isWrong := method(left, "Sub", all[len(all)-1].column.expr()).then("Abs").then("Gt", rounding)
+	if all[0].family.name() == dirichlet {
+		isWrong = isWrong.then("Or", method(left, "Le", 0))
+	}
+	b.forbidBeyondSample(isWrong, all[0].node.at, "the columns of %s don't add up to their total", all[0].statement)
 }

@@ -67,8 +67,10 @@ func (n *node) isLogical() bool {
 // not have them.
 func (b *builder) occurringLevels(c categorical, n *node) *column {
 	numbers := slices.Clone(b.compute(c.value, n))
-	values := slices.Compact(slices.Sorted(slices.Values(numbers)))
-	if len(values) > maxComputedLevels {
+	values := b.distinct(c.value, numbers, maxComputedLevels)
+	if values == nil {
+		fail(n.at, "%s has more than %d levels: %s", n, maxComputedLevels, addColumn)
+	} else if len(values) > maxComputedLevels {
 		fail(n.at, "%s has %d levels, and the limit is %d: %s", n, len(values), maxComputedLevels, addColumn)
 	}
 	out := &column{field: dataset.Field{Name: c.name, Kind: dataset.Groups}, ordered: c.ordered, numbers: numbers}
@@ -103,7 +105,7 @@ func (b *builder) cut(n *node) categorical {
 	a := n.arguments(2, "x", "breaks", "labels", "include.lowest", "right", "dig.lab", "ordered_result")
 	x, right, closed := b.number(a["x"]), a.booleanOr("right", true), a.boolean("include.lowest")
 	values := b.compute(x, a["x"])
-	breaks := b.breaks(a, values)
+	breaks := b.breaks(a, b.extremes(x, values))
 	labels := intervalLabels(breaks, a.integer("dig.lab", 3, 1, 15), right, closed)
 	if given := a["labels"]; given != nil && given.isBoolean() {
 		fail(given.at, "labels = %s is not supported: as.numeric(cut(…)) gives the codes of the intervals", given)
@@ -121,11 +123,9 @@ func (b *builder) cut(n *node) categorical {
 		return fmt.Sprintf("%s is %v, outside the intervals of cut(): extend the breaks, as far as -Inf and Inf, "+
 			"or set include.lowest = TRUE", a["x"], v)
 	}
-	for i, v := range values {
-		if problem := outside(v); problem != "" {
-			fail(n.at, "in %s, %s", b.columns[0].rowName(i), problem)
-		}
-	}
+	b.checkRows(x, values, func(v float64) bool { return outside(v) == "" }, func(v float64, place string) {
+		fail(n.at, "in %s, %s", place, outside(v))
+	})
 	b.requireInNewRows(x, outside)
 	return categorical{"cut(" + a["x"].String() + ")", call("regress.Interval", x, breaks[1:len(breaks)-1], right),
 		func(v float64) string { return labels[int(v)] }, true}

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -93,24 +92,24 @@ func (b *builder) summary(n *node) (values []float64) {
 		fail(n.at, "%s() of several arguments is not supported: p%[1]s(a, b) compares them in each row", n.name)
 	}
 	a := n.arguments(1, names...)
-	x := b.compute(b.number(a["x"]), a["x"])
-	m := momentsOf(x)
-	sd := m.sd * math.Sqrt(float64(b.rows)/float64(max(1, b.rows-1)))
-	if value, ok := map[string]float64{"mean": m.mean, "sd": sd, "var": sd * sd}[n.name]; ok {
+	e := b.number(a["x"])
+	x := b.compute(e, a["x"])
+	m, extremes := b.momentsIn(e, x), b.extremes(e, x)
+	sd := m.sd * math.Sqrt(float64(b.total())/float64(max(1, b.total()-1)))
+	known := map[string]float64{"mean": m.mean, "sd": sd, "var": sd * sd, "min": slices.Min(extremes), "max": slices.Max(extremes)}
+	if value, ok := known[n.name]; ok {
 		return []float64{value}
 	}
-	probs := map[string][]float64{"median": {0.5}, "min": {0}, "max": {1}, "quantile": {0, 0.25, 0.5, 0.75, 1}}[n.name]
+	probs := map[string][]float64{"median": {0.5}, "quantile": {0, 0.25, 0.5, 0.75, 1}}[n.name]
 	if a["probs"] != nil {
 		probs = b.constants(a["probs"])
 	}
-	sorted := slices.Sorted(slices.Values(x))
 	for _, p := range probs {
 		if !closedUnit.contains(p) {
-			fail(a["probs"].at, "the probabilities of numeric.Quantile() must be %s, not %v", closedUnit, p)
+			fail(a["probs"].at, "the probabilities of quantile() must be %s, not %v", closedUnit, p)
 		}
-		values = append(values, numeric.Quantile(sorted, p))
 	}
-	return values
+	return b.quantiles(e, slices.Sorted(slices.Values(x)), probs)
 }
 
 // constants returns the values of a vector of constants and summaries. They may be infinite.

@@ -9,12 +9,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// derived returns a column that is computed from others, adding it to the model frame on first use.
-func (t *modelFrame) derived(field dataset.Field, derive func(model.Data) (dataset.Array, bool)) *column {
+// derived returns a column that is computed from others, adding it to the model frame on first use. derive computes
+// it for rows in memory, and inTable says how a survey does.
+func (t *modelFrame) derived(field dataset.Field, derive func(model.Data) (dataset.Array, bool), inTable func() derivation) *column {
 	if c := t.column(field.Name); c != nil {
 		return c
 	}
 	c := &column{field: field, derive: derive}
+	if t.table != nil {
+		t.deriveInTable(c, inTable())
+		t.columns = append(t.columns, c)
+		return c
+	}
 	c.data, _ = derive(t.data())
 	if x, ok := t.stored[field.Name]; ok && field.Kind == dataset.Groups {
 		if a, err := toArray(field.Name, x); err == nil {
@@ -60,7 +66,7 @@ func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 				rows[c.field.Name] = a
 			}
 		} else if !there && !c.field.Optional && n > 0 {
-			rows[c.field.Name] = selectRows(c.data, make([]int, n))
+			rows[c.field.Name] = c.data.Select(make([]int, n))
 		}
 	}
 	for _, c := range t.columns {
@@ -81,7 +87,9 @@ func (t *modelFrame) complete(rows model.Data) (model.Data, error) {
 func (t *modelFrame) evaluator(e expr, round func(float64) float64) func(model.Data) ([]float64, bool) {
 	sources, origins := leaves[columnRef](e), map[*column]float64{}
 	for _, ref := range sources {
-		if c := ref.column; c.field.Scaling.Date { // all dates count from the first one in the model frame
+		if c := ref.column; c.field.Scaling.Date && t.table != nil {
+			origins[c] = c.transform.Back(0, 0)
+		} else if c.field.Scaling.Date { // all dates count from the first one in the model frame
 			days, _ := bindColumn(t.data(), c.field)
 			origins[c] = days.Done.Back(0, days.F64[0]) - c.numbers[0]
 		}
@@ -116,7 +124,7 @@ func allMissing(name string, x any) bool {
 		return false
 	}
 	present := slices.Repeat([]bool{true}, a.Shape[0])
-	markMissing(a, present)
+	a.MarkMissing(present)
 	return !slices.Contains(present, true)
 }
 

@@ -138,7 +138,7 @@ func (d distParam) fixedPrior() expr {
 
 // minimum returns the smallest observed response.
 func (o *response) minimum() float64 {
-	return slices.Min(slices.DeleteFunc(slices.Clone(o.column.numbers), math.IsNaN))
+	return slices.Min(slices.DeleteFunc(slices.Clone(o.column.extremes()), math.IsNaN))
 }
 
 // autoscaleDistParam returns the default prior of a scalar parameter, the centre for its linear predictor if it has

@@ -214,7 +214,8 @@ func (b *builder) groupingFactor(by ...*node) *column {
 	} else if len(by) == 1 {
 		name = "factor(" + name + ")"
 	}
-	return b.withField(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, b.interaction(names)))
+	inTable := func() derivation { return b.interactionDerivation(by) }
+	return b.withField(b.derived(dataset.Field{Name: name, Kind: dataset.Groups}, b.interaction(names), inTable))
 }
 
 // fixedLevels is groupingFactor for a factor with fixed effects: new data cannot add levels to it.
@@ -277,7 +278,7 @@ func (b *builder) covariate(n *node, p *linearPredictor) covariate {
 
 // basis returns the covariate whose columns are those of a matrix.
 func (b *builder) basis(name string, matrix expr, n *node) covariate {
-	f := covariate{name: name, values: b.compute(matrix, n), expr: b.defineOnce(name+" basis", matrix)}
+	f := covariate{name: name, values: b.compute(matrix, n), expr: b.standsFor(b.defineOnce(name+" basis", matrix), matrix)}
 	for k := range len(f.values) / b.rows {
 		f.labels = append(f.labels, strconv.Itoa(k+1))
 	}
@@ -285,14 +286,27 @@ func (b *builder) basis(name string, matrix expr, n *node) covariate {
 }
 
 // sortedValues returns x, the argument of the basis function in, with its values in increasing order. It fails if
-// fewer than minDistinct of them are distinct.
+// fewer than minDistinct of them are distinct. A sample is extended by the extremes of all rows, and by all their
+// values if it has too few.
 func (b *builder) sortedValues(x, in *node, minDistinct int) (e expr, sorted []float64) {
 	e = b.number(x)
 	sorted = slices.Sorted(slices.Values(b.compute(e, x)))
+	if b.needsPass(e) {
+		sorted = slices.Sorted(slices.Values(append(sorted, b.extremes(e, nil)...)))
+		sorted = b.withAtLeast(minDistinct, e, sorted)
+	}
 	if n := len(slices.Compact(slices.Clone(sorted))); n < minDistinct {
 		fail(in.at, "%s needs %d distinct values of %s, which has %d", in, minDistinct, x, n)
 	}
 	return e, sorted
+}
+
+// withAtLeast returns sorted values of e, to which it adds those of all rows if fewer than n are distinct.
+func (b *builder) withAtLeast(n int, e expr, sorted []float64) []float64 {
+	if !b.needsPass(e) || len(slices.Compact(slices.Clone(sorted))) >= n {
+		return sorted
+	}
+	return slices.Sorted(slices.Values(append(sorted, b.distinct(e, nil, maxDerivedLevels)...)))
 }
 
 // maxBasisSize limits the number of columns of a basis.
@@ -305,7 +319,7 @@ func (b *builder) polynomial(n *node) expr {
 	if a.boolean("raw") {
 		return call("regress.Powers", x, degree)
 	}
-	centres, squares := regress.Recurrence(b.compute(x, n), degree)
+	centres, squares := b.recurrence(x, b.compute(x, n), degree)
 	return call("regress.Poly", x, centres, squares)
 }
 
@@ -326,11 +340,11 @@ func (b *builder) spline(n *node) expr {
 	if given := a["knots"]; given != nil {
 		knots, inner = append(knots, b.constants(given)...), 0
 	}
+	probabilities := make([]float64, inner)
 	for k := range inner {
-		place := float64(float64(k+1) / float64(inner+1) * float64(len(sorted)-1))
-		i := int(place)
-		knots = append(knots, sorted[i]+float64((place-float64(i))*(sorted[i+1]-sorted[i])))
+		probabilities[k] = float64(k+1) / float64(inner+1)
 	}
+	knots = append(knots, b.quantiles(x, sorted, probabilities)...)
 	if slices.Sort(knots); knots[1] <= sorted[0] || knots[len(knots)-2] >= sorted[len(sorted)-1] {
 		fail(n.at, "the knots of %s must lie between %v and %v, the range of %s: use fewer, or set knots = c(…)", n,
 			sorted[0], sorted[len(sorted)-1], a["x"])
@@ -360,11 +374,13 @@ func (b *builder) monotonic(n *node, p *linearPredictor) covariate {
 		b.summaries = append(b.summaries,
 			priorSummary{site, "Dirichlet(1, …)", "each step's share of the total effect", nil, false})
 	}
-	return covariate{name: name, expr: b.defineOnce(name+" steps", steps), values: c.numbers}
+	effect := b.standsFor(b.defineOnce(name+" steps", steps), method(c.expr(), "Float"))
+	return covariate{name: name, expr: effect, values: c.numbers}
 }
 
 // measurementError returns me(x, sdx), the latent true values of a covariate with known measurement error.
 func (b *builder) measurementError(n *node) covariate {
+	b.needsAllRows(n.at, n.String())
 	a := n.arguments(2, "x", "sdx")
 	x, errors := b.number(a["x"]), b.number(a["sdx"])
 	f := covariate{name: "me(" + a["x"].String() + ")", values: b.compute(x, a["x"])}

@@ -88,7 +88,7 @@ func (b *builder) structure(p *linearPredictor, f fieldFactor, axis expr, field 
 			description: "correlation of consecutive steps", support: correlation,
 		}))
 	case f.call == "rw2" && alone && f.constr != anchored && !p.fixed.has(f.columns):
-		unit := p.scale.unit / momentsOf(b.column(f.columns[0].name).numbers).sd
+		unit := p.scale.unit / b.column(f.columns[0].name).moments().sd
 		return call("gmrf.RW2", axis).then("WithTrend", b.declare(parameter{
 			name: "slope_" + field, aliases: []string{p.prefix + "b"}, prior: call("dist.Normal", 0, b.rounded(priorWidth*unit)),
 			description: "slope of the linear trend", unit: unit,

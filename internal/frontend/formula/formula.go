@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
 // Formula is a parsed formula together with its family, priors and other settings.
@@ -30,6 +31,8 @@ type Formula struct {
 	// smooths non-centred, and keeps doing so.
 	rescaledSmooths bool
 	eventBaseline   bool // the text has the line breslowLine
+	surveyed        bool // the text has the line surveyedLine
+	sampleRows      int  // of a survey
 
 	rescor  residualCorrelation
 	objects int // calls of bf() so far
@@ -75,7 +78,7 @@ const priorDigits = 4
 func Read(text string) (*Formula, error) { return read(text, false) }
 
 func read(text string, stored bool) (_ *Formula, err error) {
-	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits, stored: stored}
+	f := &Formula{Text: strings.TrimSpace(text), digits: priorDigits, stored: stored, sampleRows: dataset.SampleRows}
 	defer f.recovered(&err)
 	f.cutFiles()
 	all := []rune(f.Text)
@@ -104,7 +107,10 @@ func ReadStored(text string) (*Formula, error) {
 
 // Stored returns the text to store with a run. It names the rule for default priors, the parameterisation of smooths
 // and the kind of baseline hazard, so that the run keeps them if the defaults change, and includes the files.
-func (f *Formula) Stored() string {
+func (f *Formula) Stored() string { return f.storedText(false) }
+
+// storedText is Stored for a model that may have been built from a survey.
+func (f *Formula) storedText(surveyed bool) string {
 	text := f.Text
 	if f.defaults == "" {
 		text += "\nprior " + autoscaledPriors
@@ -114,6 +120,9 @@ func (f *Formula) Stored() string {
 	}
 	if !f.stored && !f.eventBaseline && f.hasCox() {
 		text += "\n" + breslowLine
+	}
+	if surveyed && !f.surveyed {
+		text += "\n" + surveyedLine
 	}
 	for _, a := range f.files {
 		text += "\n" + a.line()
@@ -178,6 +187,8 @@ func (f *Formula) line(p *parser) {
 		f.centring = strings.NewReplacer("-", "", "centered", "centred").Replace(line)
 	case line == rescaledLine:
 		f.rescaledSmooths = true
+	case line == surveyedLine:
+		f.surveyed = true
 	case line == breslowLine:
 		f.eventBaseline = true
 	case word == "family":

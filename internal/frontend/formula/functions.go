@@ -123,7 +123,7 @@ func rejectUnknown(n *node) {
 func (b *builder) scaled(n *node) expr {
 	a := n.arguments(1, "x", "center", "scale")
 	x := b.number(a["x"])
-	m := momentsOf(b.compute(x, a["x"]))
+	m := b.momentsIn(x, b.compute(x, a["x"]))
 	centre := m.mean
 	if given := a["center"]; given != nil && !given.isBoolean() {
 		centre = b.scalar(given)
@@ -142,7 +142,7 @@ func (b *builder) scaled(n *node) expr {
 	case spread == 0 || b.rows == 1:
 		fail(n.at, "%s is %v in all rows and cannot be scaled", a["x"], m.mean)
 	}
-	return method(x, "Div", spread*math.Sqrt(float64(b.rows)/float64(b.rows-1)))
+	return method(x, "Div", spread*math.Sqrt(float64(b.total())/float64(b.total()-1)))
 }
 
 // asNumeric compiles as.numeric(x). As in R, a factor becomes its codes from 1, a logical column 0 or 1, and labelled

@@ -54,9 +54,13 @@ func (g randomEffect) withOptions(gr *node) (randomEffect, termList) {
 // correlations. Each has effects for all groups, of which only those of its own groups enter the linear predictor.
 func (b *builder) declareStratified(p *linearPredictor, g randomEffect, by *column, terms []*codedTerm) {
 	strata := b.asFactor(g.strata)
+	isNested := nestedIn(by, strata)
+	if isNested && b.isSample() && len(strata.levels) <= maxRandomEffects {
+		isNested = occupied(b.cellCounts(by, strata)) == occupied(b.cellCounts(by))
+	}
 	if g.id != "" || by.field.Index != "" {
 		fail(g.strata.at, "by is not supported together with an id or mm(): remove one of them")
-	} else if !nestedIn(by, strata) {
+	} else if !isNested {
 		fail(g.strata.at, "some level of %s occurs with several levels of %s; (0 + %[2]s || %[1]s) has an effect for each",
 			by.field.Name, g.strata)
 	} else if len(strata.levels) > maxRandomEffects {

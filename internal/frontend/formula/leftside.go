@@ -49,13 +49,14 @@ func (n *node) positional() *node {
 func (b *builder) censoredByStatus(status *node) expr {
 	x := b.indicator(status)
 	values, event := b.compute(x, status), 1.0
-	if slices.Max(values) == 2 {
+	highest := slices.Max(b.extremes(x, values))
+	if highest == 2 {
 		event = 2
 	}
-	if i := slices.IndexFunc(values, func(v float64) bool { return v != event && v != event-1 }); i >= 0 {
+	b.checkRows(x, values, func(v float64) bool { return v == event || v == event-1 }, func(v float64, place string) {
 		fail(status.at, "%s is %v in %s, but the status of Surv() is 0 or 1, or else 1 or 2: name the event, as in %[1]s == %[4]v",
-			status, values[i], b.columns[0].rowName(i), slices.Max(values))
-	}
+			status, v, place, highest)
+	})
 	return method(x, "Ne", event).then("Float")
 }
 
@@ -87,8 +88,9 @@ func (b *builder) countSuccesses(o *response) {
 	if !f.has("trials") || f.isCompositional() || o.node.op == "column" && (c == nil || c.levels != nil) {
 		return
 	}
-	shares, n := b.compute(b.number(o.node), o.node), w.soleArgument()
-	if f.name() == "binomial" && !slices.ContainsFunc(shares, func(x float64) bool { return !binary.contains(x) }) {
+	share := b.number(o.node)
+	shares, n := b.compute(share, o.node), w.soleArgument()
+	if f.name() == "binomial" && !slices.ContainsFunc(b.extremes(share, shares), func(x float64) bool { return !binary.contains(x) }) {
 		return
 	}
 	b.require(b.number(o.node), o.node, closedUnit, "a proportion with weights()")
@@ -100,6 +102,9 @@ func (b *builder) countSuccesses(o *response) {
 				"without trials", o.node, shares[i], trials, b.columns[0].rowName(i))
 		}
 	}
+	successes := method(share, "Mul", b.number(n))
+	isFraction := successes.then("Sub", successes.then("Round")).then("Abs").then("Gt", method(b.number(n), "Mul", rounding))
+	b.forbidBeyondSample(isFraction, o.node.at, "%s is no whole number of successes: family beta takes proportions without trials", o.node)
 	for _, c := range b.columns {
 		if mentions(n, c.field.Name) {
 			c.needed, c.field.Optional = true, false

@@ -18,6 +18,9 @@ func (b *builder) distributionOf(o *response) expr {
 // familyOf returns the distribution of a response's family for the given inputs.
 func (b *builder) familyOf(o *response, in familyInputs) expr {
 	b.applyAdditionTerms(o, in)
+	if o.mean != nil && o.mean.autoregression != nil {
+		b.needsAllRows(o.mean.autoregression.at, o.mean.autoregression.String())
+	}
 	if o.isUnstructured() {
 		return b.unstructured(o, in)
 	} else if o.mean != nil && o.mean.autoregression != nil {
@@ -41,6 +44,7 @@ func (b *builder) applyAdditionTerms(o *response, in familyInputs) {
 				fail(n.at, "%s is %v in %s, more than its %v trials", o.node, y, o.column.rowName(i), trials)
 			}
 		}
+		b.forbidBeyondSample(method(o.column.expr(), "Gt", in["trials"]), n.at, "%s is more than its trials", o.node)
 	}
 	if n := o.additions["dec"]; n != nil {
 		in["dec"] = b.indicator(n.soleArgument())
@@ -179,6 +183,10 @@ func (b *builder) truncated(o *response, d expr) expr {
 				fail(n.at, "%s is %v in %s, beyond the bound %v of trunc()", o.node, y, o.column.rowName(i), bound)
 			}
 		}
+		if b.isSample() {
+			beyond := method(o.column.expr(), []string{"Lt", "Gt"}[k], bounds[k])
+			b.forbidBeyondSample(beyond, n.at, "%s is beyond the bound of trunc()", o.node)
+		}
 	}
 	if len(a) == 0 {
 		fail(n.at, "trunc needs a bound: trunc(lb = 0), or ub")
@@ -204,7 +212,7 @@ func (b *builder) observe(o *response, distribution expr, keep bool) expr {
 	if n := o.additions["weights"]; n != nil {
 		weights := b.number(n.soleArgument())
 		b.require(weights, n.soleArgument(), nonNegative, "a weight")
-		b.noteWeights(o, n.soleArgument(), b.compute(weights, n))
+		b.noteWeights(o, n.soleArgument(), weights)
 		context = method(context, "Scale", weights)
 	}
 	name, verb := o.column.field.Name, "Observe"

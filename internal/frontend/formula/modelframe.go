@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,6 +38,11 @@ type column struct {
 	derive func(model.Data) (dataset.Array, bool) // computes it from other columns; nil unless it is derived
 	// computed is the expression for the codes of a factor that the model computes, and that is in no model frame.
 	computed expr
+
+	// In a surveyed frame, data has only distinct values or an example, and numbers has the sample. Otherwise these are nil.
+	frame  *modelFrame
+	tally  []int // the table's rows with each element of data
+	counts []int // the table's rows with each level
 }
 
 // expr returns the expression that reads the column.
@@ -53,6 +57,9 @@ func (c *column) partial() bool { return c.field.Kind == dataset.Partial }
 
 // rowName names a row for messages.
 func (c *column) rowName(i int) string {
+	if c.frame != nil {
+		return c.frame.locate(c.frame.table.positions[i])
+	}
 	if c.data.Place != nil {
 		return c.data.Place(i)
 	}
@@ -63,7 +70,7 @@ func (c *column) rowName(i int) string {
 type modelFrame struct {
 	notes   []string // on how columns were read, such as a type that was guessed
 	columns []*column
-	rows    int
+	rows    int                      // in the columns; see total
 	float   tensor.DType             // in which a run stores its data
 	checks  []func(model.Data) error // of new rows
 	omitted string                   // describes the dropped rows; "" if there are none
@@ -71,6 +78,9 @@ type modelFrame struct {
 	// levels would now be sorted differently.
 	stored  model.Data
 	dropped *model.DroppedRows
+
+	table     *surveyedTable  // nil unless the frame comes from a survey
+	rowValues map[string]expr // see standsFor
 }
 
 func (t *modelFrame) column(name string) *column {
@@ -100,12 +110,13 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 		if c.data.Shape[0] != len(keep) {
 			fail(u.at, "column %q has %d rows, and %q has %d", u.name, c.data.Shape[0], all[0].name, len(keep))
 		}
-		if !u.partial && markMissing(c.data, keep) {
+		if !u.partial && c.data.MarkMissing(keep) {
 			gaps = append(gaps, u.name)
 		}
 		t.columns = append(t.columns, c)
 	}
 	for i, u := range all {
+		u.rows = len(keep)
 		t.inferType(u, t.columns[i], keep)
 	}
 	var rows []int
@@ -114,21 +125,28 @@ func readModelFrame(all columnUses, data model.Data, float tensor.DType) *modelF
 			rows = append(rows, i)
 		}
 	}
-	if t.rows = len(rows); t.rows == 0 && gaps != nil {
-		fail(-1, "no row has a value in each of the columns %s", phrase.Names(gaps))
-	} else if t.rows == 0 {
-		fail(-1, "the data have no rows")
-	}
+	t.setRows(len(rows), len(keep), gaps)
 	if gaps != nil {
-		t.dropped = &model.DroppedRows{Count: len(keep) - t.rows, Of: len(keep), Columns: gaps}
-		t.omitted = t.dropped.Note()
 		for _, c := range t.columns {
 			c.fixDateOrder()
-			c.data = selectRows(c.data, rows)
+			c.data = c.data.Select(rows)
 		}
 	}
 	bind(t.columns, float)
 	return t
+}
+
+// setRows records how many of all rows are complete, and in which columns the others have gaps.
+func (t *modelFrame) setRows(complete, all int, gaps []string) {
+	if t.rows = complete; complete == 0 && gaps != nil {
+		fail(-1, "no row has a value in each of the columns %s", phrase.Names(gaps))
+	} else if complete == 0 {
+		fail(-1, "the data have no rows")
+	}
+	if gaps != nil {
+		t.dropped = &model.DroppedRows{Count: all - complete, Of: all, Columns: gaps}
+		t.omitted = t.dropped.Note()
+	}
 }
 
 // inferType sets the field of a column, of which the rows in keep remain.
@@ -200,50 +218,13 @@ func didYouMean(name string, data model.Data) string {
 	return ": they have " + strings.Join(names[:min(len(names), 12)], ", ")
 }
 
-// markMissing clears keep for the rows in which a is missing, and reports whether there are any.
-func markMissing(a dataset.Array, keep []bool) (found bool) {
-	for i := range keep {
-		isLevel := a.Categories != nil && a.Called != nil && a.Called[i] != "" // even if it is called NaN
-		if a.F64 != nil && math.IsNaN(a.F64[i]) && !isLevel || a.Text != nil && a.Text[i] == "" {
-			keep[i], found = false, true
-		}
-	}
-	return found
-}
-
-// selectRows returns the given rows of a column.
-func selectRows(a dataset.Array, rows []int) dataset.Array {
-	a.F64, a.I64, a.Bool, a.Text, a.Called = gather(a.F64, rows), gather(a.I64, rows), gather(a.Bool, rows),
-		gather(a.Text, rows), gather(a.Called, rows)
-	a.Spelled = spelledRows(a.Spelled, rows)
-	place := a.Place
-	a.Shape, a.Place = []int{len(rows)}, func(i int) string {
-		if place == nil {
-			return fmt.Sprintf("row %d", rows[i]+1)
-		}
-		return place(rows[i])
-	}
-	return a
-}
-
-func gather[T any](x []T, rows []int) []T {
-	if x == nil {
-		return nil
-	}
-	out := make([]T, len(rows))
-	for i, row := range rows {
-		out[i] = x[row]
-	}
-	return out
-}
-
 // fieldOf decides whether the model sees a column as a factor, dates or numbers. A run's copy of its data gets the same
 // field as the original.
 func fieldOf(u *columnUse, c *column) dataset.Field {
 	f := dataset.Field{Name: u.name, Optional: u.isResponse && !u.needed, Levels: u.levels, Index: u.sharedIndex}
 	a, date := c.data, holdsDates(u, c)
 	switch {
-	case u.asFactor == u.count || u.levels != nil || u.sharedIndex != "":
+	case u.isAlwaysFactor():
 		f.Kind = dataset.Groups
 	case date && u.asFactor > 0:
 		fail(u.at, "the dates in %s are numeric in one term and a factor in another: add a second copy of the column",

@@ -41,14 +41,24 @@ func (b *builder) noteReferences(e *codedTerm, prefix string) {
 }
 
 // noteWeights records how many observations the weights of a response stand for. n is their source.
-func (b *builder) noteWeights(o *response, n *node, weights []float64) {
+func (b *builder) noteWeights(o *response, n *node, e expr) {
 	w, squares := model.Weights{Response: o.column.field.Name, Whole: true}, 0.0
 	if n.op == "column" {
 		w.Column = n.String()
 	}
-	for _, x := range weights {
+	for _, x := range b.compute(e, n) {
 		if x > 0 {
 			w.Rows, w.Sum, squares, w.Whole = w.Rows+1, w.Sum+x, squares+float64(x*x), w.Whole && x == math.Trunc(x)
+		}
+	}
+	if b.isSample() {
+		rows, isCounted := float64(b.total()), method(e, "Gt", 0).then("Float")
+		w.Rows = int(math.Round(b.momentsIn(isCounted, b.compute(isCounted, n)).mean * rows))
+		values := b.compute(e, n)
+		m := b.momentsIn(e, values)
+		w.Sum, squares = m.mean*rows, m.rms()*m.rms()*rows
+		if w.Whole = !slices.ContainsFunc(b.extremes(e, values), func(x float64) bool { return x != math.Trunc(x) }); w.Whole {
+			w.Sum = math.Round(w.Sum)
 		}
 	}
 	if w.Rows > 0 {
@@ -64,12 +74,8 @@ func (b *builder) noteEmptyCells(e *codedTerm) {
 	for _, c := range e.factors {
 		columns, names = append(columns, c.column), append(names, c.name)
 	}
-	cells, n := cellsOf(b.rows, columns...)
-	empty := slices.Repeat([]bool{true}, n)
-	for _, cell := range cells {
-		empty[cell] = false
-	}
-	first := slices.Index(empty, true)
+	rows := b.cellCounts(columns...)
+	first := slices.Index(rows, 0)
 	if first < 0 {
 		return
 	}
@@ -78,7 +84,7 @@ func (b *builder) noteEmptyCells(e *codedTerm) {
 		levels[k], first = fmt.Sprintf("%s = %q", names[k], c.levels[first%len(c.levels)]), first/len(c.levels)
 	}
 	more := ""
-	if others := len(slices.DeleteFunc(empty, func(is bool) bool { return !is })) - 1; others > 0 {
+	if others := len(rows) - occupied(rows) - 1; others > 0 {
 		more = fmt.Sprintf(" (%s empty too)", phrase.Count(others, "more cell"))
 	}
 	note := fmt.Sprintf("%s has an empty cell: no row has %s%s. Estimates and predictions that involve it rest on the priors alone",

@@ -13,7 +13,7 @@ import (
 // Operand is a quantity in the units of the data that alone determines a response.
 type Operand struct {
 	Name   string
-	Values []float64                 // in the fitted rows
+	Values []float64                 // in the fitted rows, or in the sample of a large table
 	Apply  func([]float64) []float64 // returns the response for any values; NaN outside its domain
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // inspect determines the column, family, link and prior scale of a response, and validates them.
@@ -35,7 +36,7 @@ func (b *builder) inspect(o *response) {
 	case o.family.support == categories:
 	case levels != nil && (o.family.support != binary || len(levels) != 2):
 		fail(o.node.at, "%s has %d categories: use --family cumulative if they are ordered, categorical if not, or bernoulli for two", name, len(levels))
-	case o.family.support == binary && o.familySpec != nil && slices.Max(o.column.numbers) > 1:
+	case o.family.support == binary && o.familySpec != nil && slices.Max(o.column.extremes()) > 1:
 		fail(o.node.at, "%s has numbers above 1: for binomial counts write %[1]s | trials(n) ~ …, with --family binomial",
 			name)
 	default:
@@ -91,14 +92,24 @@ func (b *builder) responseColumn(o *response) *column {
 	if c != nil {
 		values = b.evaluator(e, b.stored32)
 	}
-	out := b.withField(b.derived(field, func(data model.Data) (dataset.Array, bool) {
-		x, ok := values(data)
+	asData := func(x []float64) dataset.Array {
 		a := dataset.Array{Shape: []int{len(x)}, F64: x}
 		for i := 0; c != nil && i < len(x); i++ {
 			a.F64, a.Text = nil, append(a.Text, c.levels[int(x[i])])
 		}
-		return a, ok
-	}))
+		return a
+	}
+	inMemory := func(data model.Data) (dataset.Array, bool) {
+		x, ok := values(data)
+		return asData(x), ok
+	}
+	inTable := func() derivation {
+		if c != nil {
+			return derivation{value: b.expressionOf(e, b.float), names: asData}
+		}
+		return derivation{value: b.expressionOf(e, tensor.F64)}
+	}
+	out := b.withField(b.derived(field, inMemory, inTable))
 	out.ordered = out.ordered || c != nil && c.ordered
 	return out
 }
@@ -120,7 +131,7 @@ func (o *response) defaultFamily() string {
 		return "wiener"
 	case len(c.levels) > 2 && c.ordinal():
 		return "cumulative"
-	case !slices.ContainsFunc(c.numbers, func(x float64) bool { return !binary.contains(x) }):
+	case !slices.ContainsFunc(c.extremes(), func(x float64) bool { return !binary.contains(x) }):
 		return "bernoulli"
 	}
 	return "gaussian"
@@ -128,15 +139,14 @@ func (o *response) defaultFamily() string {
 
 // spread returns the moments of a response on the scale of its family's sigma.
 func (o *response) spread() moments {
-	y := o.column.numbers
+	y, m := o.column.numbers, o.column.moments()
 	if strings.HasSuffix(o.family.name(), "lognormal") {
 		y = slices.DeleteFunc(slices.Clone(y), func(x float64) bool { return !(x > 0) })
 		if len(y) == 0 {
 			fail(o.node.at, "%s is 0 in all rows: there is nothing to explain", o.node)
 		}
-		y = logarithms(y...)
+		m = momentsOf(logarithms(y...))
 	}
-	m := momentsOf(y)
 	if !(m.sd > 0) && (o.family.has("sigma") || o.link == "identity") {
 		fail(o.node.at, "%s is %v in all rows: there is nothing to explain", o.node, o.column.numbers[0])
 	}
@@ -183,11 +193,9 @@ func (b *builder) checkFamilyTerms(o *response) {
 
 // require fails unless the value of e lies in a support in every row. n is its source, and what names its role.
 func (b *builder) require(e expr, n *node, s support, what string) {
-	for i, x := range b.compute(e, n) {
-		if !s.contains(x) && x == x {
-			fail(n.at, "%s is %v in %s, but %s must be %s", n, x, b.columns[0].rowName(i), what, s)
-		}
-	}
+	b.checkRows(e, b.compute(e, n), func(x float64) bool { return s.contains(x) || x != x }, func(x float64, place string) {
+		fail(n.at, "%s is %v in %s, but %s must be %s", n, x, place, what, s)
+	})
 }
 
 // emitPredictors declares the parameters and linear predictors of a response, and returns its likelihood's inputs.

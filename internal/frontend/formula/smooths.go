@@ -144,7 +144,7 @@ func (b *builder) withUnpenalisedPart(effects []*codedTerm, p *linearPredictor, 
 // centred returns a covariate of a smooth minus its mean.
 func (b *builder) centred(x, in *node) covariate {
 	e, sorted := b.sortedValues(x, in, 3)
-	m := momentsOf(sorted)
+	m := b.momentsIn(e, sorted)
 	e = method(e, "Sub", b.roundToWidth(m.mean, m.sd))
 	return covariate{name: x.String(), expr: e, values: b.compute(e, x)}
 }

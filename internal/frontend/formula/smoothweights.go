@@ -57,6 +57,7 @@ func (b *builder) estimateInformation(p *linearPredictor) {
 				information[cells[row]*k+j] += float64(v * v)
 			}
 		}
+		b.extrapolate(t.codedTerm, information)
 		for j, squares := range information {
 			information[j] = significantDigits(2).rounded(squares * precision)
 		}

@@ -26,7 +26,7 @@ type Source struct {
 // Source prints the model for the given data, which come from the named file. With table, the program always gets a CSV
 // file of its own.
 func (f *Formula) Source(data model.Data, file string, table bool) (Source, error) {
-	b, err := f.build(data, tensor.F64)
+	b, err := f.buildInMemory(data, model.F64)
 	if err != nil {
 		return Source{}, err
 	}
@@ -54,7 +54,13 @@ func (f *Formula) Source(data model.Data, file string, table bool) (Source, erro
 				return Source{}, err
 			}
 		}
-		out.Table, out.File = b.csv(), "rows.csv"
+		whole := b
+		if b.table != nil {
+			if whole, err = f.build(data, tensor.F64); err != nil {
+				return Source{}, err
+			}
+		}
+		out.Table, out.File = whole.csv(), "rows.csv"
 	}
 	body, options := b.source(), ""
 	if rate := f.TargetAccept(); rate != 0 {

@@ -72,7 +72,7 @@ func (b *builder) margin(s smooth, i int, n *node) expr {
 		}
 	}
 	if len(knots) != k {
-		distinct = slices.Compact(slices.Sorted(slices.Values(append(distinct, knots...))))
+		distinct = slices.Compact(slices.Sorted(slices.Values(append(b.withAtLeast(k, e, distinct), knots...))))
 		if len(distinct) < k {
 			fail(n.at, "%s has %d knots, but %s has only %d distinct values: lower k", n, k, x, len(distinct))
 		}

@@ -16,7 +16,10 @@ import (
 func (b *builder) timeAxis(f fieldFactor) (_ expr, size int) {
 	c := b.column(f.columns[0].name)
 	name, least := c.field.Name, map[string]int{"rw1": 2, "rw2": 3, "ar1": 2}[f.call]
-	times := slices.Compact(slices.Sorted(slices.Values(c.numbers)))
+	times := b.distinct(c.expr(), c.numbers, maxDerivedLevels)
+	if times == nil {
+		b.needsAllRows(f.at, "a series with this many distinct times")
+	}
 	if n := len(times); n < least {
 		fail(f.at, "%s needs %d distinct values of %s, which has %d", f, least, name, n)
 	}
@@ -42,7 +45,9 @@ func (b *builder) timeAxis(f fieldFactor) (_ expr, size int) {
 		name += "_by_" + formatNumber(step)
 	}
 	axis := call("gmrf.Times", name, c.expr(), times[0], source, int(steps))
-	if c.field.Scaling.Date {
+	if c.field.Scaling.Date && b.table != nil {
+		axis = axis.then("Dated", dates.Text(c.transform.Back(0, times[0])))
+	} else if c.field.Scaling.Date {
 		days, _ := bindColumn(b.data(), c.field)
 		axis = axis.then("Dated", dates.Text(days.Done.Back(0, slices.Min(days.F64))))
 	}

@@ -23,6 +23,12 @@ type columnUse struct {
 	logged      bool     // the response is its logarithm
 	sharedIndex string   // names the levels that it shares with other columns of an mm()
 	levels      []string // in the user's order
+	rows        int      // of the data; 0 if the column has too many values to be a factor
+}
+
+// isAlwaysFactor reports whether the column is a factor whatever its values are.
+func (u *columnUse) isAlwaysFactor() bool {
+	return u.asFactor == u.count || u.levels != nil || u.sharedIndex != ""
 }
 
 // columnUses lists the uses of all columns, in order of first occurrence.
