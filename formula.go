@@ -41,6 +41,6 @@ func prepareFormula(text string, options []Option) (*settings, binder, error) {
 	file := prepared.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
 	return s, func(data Data) (prepared.Model, error) {
 		m, err := f.New(s.precision, cmp.Or(s.name, f.Name()), data)
-		return prepared.Model{Model: m, DataSource: s.source(), File: file}, err
+		return prepared.Model{Model: m, DataSource: s.source(), File: file.For(m)}, err
 	}, nil
 }

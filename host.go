@@ -88,8 +88,13 @@ func loadModel(in *fitted.Inputs) (m prepared.Model, err error) {
 			if err != nil {
 				return m, err
 			}
+			if precision := model.Precision(in.Info.Settings.Precision); fitted.OutOfCore(in.Info) {
+				build := func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(precision, in.Info.Model, parts) }
+				m, err = fitted.ReopenSurveyed(build, in.Info, in.Dir)
+			} else {
+				m.Model, err = f.New(precision, in.Info.Model, data)
+			}
 			m.File = prepared.File{Document: plan.Document{Text: text, Source: kept.Source}, Name: kept.Name}
-			m.Model, err = f.New(model.Precision(in.Info.Settings.Precision), in.Info.Model, data)
 			return m, err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -70,13 +71,23 @@ func (f goSource) ofParts(precision model.Precision) fitted.PartsModel {
 	return func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(precision, f.Name, parts) }
 }
 
+// outline rebuilds the model of a run from its stored survey, without reading its rows. The columns have no elements. It
+// returns nil if the run stores no survey.
+func (f goSource) outline(run *store.Run, dir string, precision model.Precision) (*model.Model, error) {
+	findings, err := fitted.ReadSurvey(run, dir)
+	if findings == nil || f.NewOfParts == nil {
+		return nil, err
+	}
+	return f.NewOfParts(precision, f.Name, dataset.Recall(findings, nil))
+}
+
 func (f goSource) rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error) {
 	m := f.Model
 	var out prepared.Model
 	var data model.Data
 	for _, kept := range run.Files {
 		if kept.Name == store.DataFilesFile && m.NewOfParts != nil {
-			many, err := fitted.ReopenOutOfCore(f.ofParts(precision), dir)
+			many, err := fitted.ReopenSurveyed(f.ofParts(precision), run, dir)
 			many.DataSource = kept.Source
 			return many, asUsage(err)
 		}

@@ -47,6 +47,10 @@ type Text struct {
 	Funnel bool
 	Source Writer // translates it into Go; may be nil
 	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
+	// NewOfParts is as in Model.
+	NewOfParts func(p model.Precision, name string, parts model.Parts) (*model.Model, error)
+	// Uses reports whether the model may need a column of the data. If it is nil, all are read.
+	Uses func(column string) bool
 	// Debug is New for a language that has a debugger; otherwise nil.
 	Debug func(p model.Precision, name string, data model.Data) (*model.Model, prepared.Debugger, error)
 	// NamesMissingData says that the errors of New ask for --data where it is needed, so other errors get no such hint.
@@ -60,6 +64,7 @@ func (l Language) format() modelFormat {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
 		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel, namesMissingData: text.NamesMissingData}
+		m.NewOfParts = text.NewOfParts
 		m.from = languageSource{goSource{m}, prepared.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
 		return m
 	}
@@ -140,6 +145,7 @@ type languageSource struct {
 var _ modelSource = languageSource{}
 
 func (w languageSource) bind(in modelFlags) (prepared.Model, error) {
+	in.data.how.Uses = w.text.Uses
 	return w.complete(func(s goSource) (prepared.Model, error) { return s.bind(in) })
 }
 
@@ -158,6 +164,6 @@ func (w languageSource) complete(bind func(goSource) (prepared.Model, error)) (p
 		}
 	}
 	out, err := bind(goSource{&m})
-	out.File, out.Debugger = w.file, debugger
+	out.File, out.Debugger = w.file.For(out.Model), debugger
 	return out, err
 }

@@ -44,7 +44,9 @@ func (p inParts) Part(i int, names []string) (model.Data, error) {
 		from, to := first*row, (first+p.cuts[i])*row
 		b := a
 		b.Shape = append([]int{p.cuts[i]}, a.Shape[1:]...)
-		b.Place = func(i int) string { return a.Place(from + i) }
+		if a.Place != nil {
+			b.Place = func(i int) string { return a.Place(from + i) }
+		}
 		if a.F64 != nil {
 			b.F64 = a.F64[from:to]
 		}

@@ -72,6 +72,9 @@ func (f Function) NewOfParts(p Precision, name string, parts Parts) (*Model, err
 // Partly reports whether the model's data are read in parts, in which case its columns have no elements.
 func (m *Model) Partly() bool { return m.data.Partly() }
 
+// Fields returns the data fields of the model, including optional ones that the data lack.
+func (m *Model) Fields() []dataset.Field { return slices.Clone(m.data.Fields) }
+
 // Findings returns what the survey of the model's data found, or nil if it had none. See dataset.Recall.
 func (m *Model) Findings() *dataset.Findings { return m.data.Findings() }
 

@@ -45,6 +45,10 @@ const (
 	Predictions           = "predictions"              // run directory of predictions for other rows
 	LogLikelihood         = "log_likelihood"           // run directory of the log likelihood in each draw
 
+	// SurveyFile holds the summaries of a large table from which the model was built. Its prefix lets coordinators of
+	// earlier releases store it.
+	SurveyFile = ModelText + "survey"
+
 	// StatusFile holds the progress of an active local run, for other processes. It is not part of the run.
 	StatusFile = ".drey-status"
 

@@ -65,6 +65,7 @@ func textOf(f *formula.Formula) *cli.Text {
 		}
 		return cli.Source(source), err
 	}}
+	out.NewOfParts, out.Uses = f.NewOfParts, f.Uses
 	if f.Unversioned() {
 		out.Flags = []string{"--prior", "bambi"}
 	}

@@ -32,7 +32,7 @@ func (b *builder) levelValues(c *column, at int) expr {
 	}
 	indices, texts := d.Indices(c.levels), c.levels // without indices, --levels has named them by their values
 	if indices != nil {
-		texts = gather(d.Values, indices)
+		texts = dataset.Array{Text: d.Values}.Select(indices).Text
 	}
 	if texts == nil || !areNumbers(texts) {
 		fail(at, "the value labels of %s do not give each of its levels one number: give it the same labels in all files, "+

@@ -3,6 +3,7 @@ package prepared
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -39,6 +40,14 @@ type File struct {
 	plan.Document
 	Name  string // name of the copy in a run's directory
 	Whole bool   // it contains the data and all programs of the model
+}
+
+// For returns the file with the text that a run of m must store. m may be nil.
+func (f File) For(m *model.Model) File {
+	if m != nil && m.Text != "" {
+		f.Text = []byte(m.Text)
+	}
+	return f
 }
 
 // ProgramFile returns the File for a program file, NAME.drey.
@@ -148,11 +157,18 @@ func (m Model) copies(cfg plan.Config) ([]store.Input, []store.Copy, error) {
 		}
 		inputs, copies = append(inputs, data), append(copies, written)
 	}
+	var survey plan.Document
+	if findings := m.Findings(); findings != nil {
+		var err error
+		if survey.Text, err = json.Marshal(findings); err != nil {
+			return nil, nil, err
+		}
+	}
 	for _, d := range []struct {
 		role, name string
 		doc        plan.Document
 	}{
-		{"program", m.File.Name, m.File.Document},
+		{"program", m.File.Name, m.File.Document}, {"survey", store.SurveyFile, survey},
 		{"init", store.InitFile, cfg.Init}, {"inverse_mass_matrix", store.InverseMassMatrixFile, cfg.InverseMassMatrix},
 		{"transport", store.TransportFile, cfg.Transport}, {plan.MapRole, store.TransportFile, cfg.Map},
 	} {

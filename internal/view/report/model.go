@@ -25,7 +25,9 @@ import (
 // sourceOf returns the formula or Stan program of a run, whose model m may be zero. Other runs keep no source: "".
 func sourceOf(run *fitted.Run, m prepared.Model) (string, error) {
 	file := m.File
-	i := slices.IndexFunc(run.Info.Files, func(f store.Input) bool { return strings.HasPrefix(f.Name, store.ModelText) })
+	i := slices.IndexFunc(run.Info.Files, func(f store.Input) bool {
+		return strings.HasPrefix(f.Name, store.ModelText) && f.Name != store.SurveyFile
+	})
 	if i >= 0 && run.Dir != "" {
 		var err error
 		file.Name = run.Info.Files[i].Name

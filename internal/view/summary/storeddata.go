@@ -8,6 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -17,8 +19,9 @@ const maxExplainedBytes = 100 << 20
 // StoredData returns the data and observations in a run's directory, for Explain. It returns none if they cannot be had
 // without the program that made the run, or cannot be read: a summary does not need them.
 func StoredData(run *fitted.Inputs) Data {
-	if info, err := os.Stat(filepath.Join(run.Dir, store.DataFile)); err == nil && info.Size() > maxExplainedBytes {
-		return Data{}
+	info, err := os.Stat(filepath.Join(run.Dir, store.DataFile))
+	if fitted.OutOfCore(run.Info) || (err == nil && info.Size() > maxExplainedBytes) {
+		return surveyedData(run)
 	}
 	isModel := func(f store.Input) bool {
 		return f.Name == store.ProgramFile || strings.HasPrefix(f.Name, store.ModelText)
@@ -31,4 +34,20 @@ func StoredData(run *fitted.Inputs) Data {
 		return Data{}
 	}
 	return Data{Columns: t.Columns, Observed: t.Observed}
+}
+
+// surveyedData returns the rows that a run's survey kept, which show the same separation as all rows.
+func surveyedData(run *fitted.Inputs) Data {
+	findings, _ := fitted.ReadSurvey(run.Info, run.Dir)
+	if findings == nil {
+		return Data{}
+	}
+	outcome, columns := findings.Outcome()
+	d := Data{Columns: prepared.Model{Model: &model.Model{Columns: columns}}.DataColumns()}
+	for _, c := range columns {
+		if c.Name == outcome {
+			d.Observed = []loo.Observation{{Site: store.Site{Name: outcome, Shape: c.Shape}, Values: c.Array().Float64s()}}
+		}
+	}
+	return d
 }
