@@ -171,7 +171,7 @@ func (r *sourceReader) open() error {
 		return err
 	}
 	parts, encoding := PartsOf(files), r.source.Encoding
-	data, err := OfParts(encoding.Columns, parts.Rows(), func(i int) ([]dataset.Column, error) { return encoding.Part(parts, i) })
+	data, err := OfParts(encoding.Columns, encoding.Rows(parts), func(i int) ([]dataset.Column, error) { return encoding.Part(parts, i) })
 	if err != nil {
 		return err
 	}

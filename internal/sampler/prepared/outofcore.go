@@ -29,7 +29,7 @@ type Rows struct {
 // OutOfCore returns an out-of-core model, whose data come in parts with a memory budget of room bytes. files describes
 // their origin.
 func OutOfCore(m *model.Model, parts model.Parts, room int64, files plan.Document) (Model, error) {
-	table, err := shards.OfParts(totals.Streamed(m.Columns), parts.Rows(), m.PartColumns)
+	table, err := shards.OfParts(totals.Streamed(m.Columns), m.PartEncoding().Rows(parts), m.PartColumns)
 	if err != nil {
 		return Model{}, err
 	}
