@@ -115,8 +115,8 @@ func rowsPart(rows int) part {
 	}), model.Data{"x": x, "y": y}}
 }
 
-// The plan treats streamed rows alike however few they are, so few are streamed.
-const manyRows, streamedRows = 100_000, 400
+// The plan treats streamed rows alike however few they are. These just exceed their coreset, which passes must then correct.
+const manyRows, streamedRows = 100_000, 2400
 
 func withManyRows(p problem) (prepared.Model, error) { return withRows(p, manyRows, part.inMemory) }
 

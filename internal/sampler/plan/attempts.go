@@ -96,7 +96,7 @@ func (p *Plan) isBetter(fit, other *MapFit) bool {
 
 // mapLimit returns MapLimit. The first regression map gives way once it has cost as much as a block map would.
 func (p *Plan) mapLimit() int {
-	givesWay := p.Attempt == FirstRegression && p.hasBlocks() && !p.Facts.Structure.Field
+	givesWay := p.Attempt == FirstRegression && p.hasBlocks() && !p.Facts.Structure.Field && !p.Facts.Structure.Tall
 	if givesWay && (p.MapBudget == 0 || blockGradients < p.MapBudget) {
 		return blockGradients
 	}
@@ -114,7 +114,7 @@ func (p *Plan) regressionPossible() bool {
 // would wait for it. A block map rarely fails, and its fit need not wait for the audit.
 func (p *Plan) blockMapFirst() bool {
 	s := p.Facts.Structure
-	preferred := s.Correlations >= manyCorrelations || p.MapChains() >= maxSeparateChains
+	preferred := s.Correlations >= manyCorrelations || (p.MapChains() >= maxSeparateChains && !s.Tall)
 	return preferred && p.hasBlocks() && s.Effects <= manyEffects && !s.Field
 }
 

@@ -60,6 +60,9 @@ const (
 // Structure is the division of the parameters into global ones, such as coefficients and scales, and local ones, such as
 // random effects. If the Hessian is dense, all are global.
 type Structure struct {
+	// Tall says that maps are fitted to a subsample, so that a fit costs little beside the draws.
+	Tall bool
+
 	Local, Global int
 	Effects       int  // the elements that a block map would draw given the others; 0 if no parameter scales any
 	Scales        int  // the global parameters that have a constraint; at least 1 if the model has a log scale

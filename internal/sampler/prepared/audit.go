@@ -26,7 +26,9 @@ import (
 // analyseStructure divides the parameters into local and global ones.
 func (b *builder) analyseStructure() (err error) {
 	whole := b.Model.Whole(b.Bundle)
+	tall := b.Model.Rows != nil
 	if d, err := b.Posterior(); err == nil { // otherwise the audit says why there is none
+		tall = d.Tall != nil
 		whole = d.Model
 	}
 	if b.structure, err = structure.Analyse(whole.Bundle, whole.Columns); err != nil { // the Hessian is dense, or unknown
@@ -35,7 +37,7 @@ func (b *builder) analyseStructure() (err error) {
 			b.structure.Global = append(b.structure.Global, int32(i))
 		}
 	}
-	b.facts.Structure = &plan.Structure{Local: len(b.structure.Local), Global: len(b.structure.Global), Field: b.structure.HasField()}
+	b.facts.Structure = &plan.Structure{Tall: tall, Local: len(b.structure.Local), Global: len(b.structure.Global), Field: b.structure.HasField()}
 	for _, element := range structure.Scales(&b.Bundle.Manifest) {
 		b.facts.Structure.Scales += len(b.structure.GlobalIn(element, 1))
 	}

@@ -34,7 +34,7 @@ func (b *builder) assumingOneOptimum() *builder {
 	if err != nil || ahead.Next != plan.FitMap || !ahead.Attempt.IsBlockMap() {
 		return nil
 	}
-	if b.isTall() { // the fit needs the audit's correction
+	if b.facts.Structure.Tall { // the fit needs the audit's correction
 		return nil
 	}
 	return &ahead

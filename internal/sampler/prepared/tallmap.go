@@ -11,19 +11,10 @@ import (
 
 // This file fits the transport map of tall data to a subsample, and checks it on all rows.
 
-// isTall reports whether the host evaluates all rows only by passes.
-func (b *builder) isTall() bool {
-	if b.Model.Rows != nil {
-		return true
-	}
-	d, err := b.Posterior()
-	return err == nil && d.Tall != nil
-}
-
 // fitTarget returns the density that a map is fitted to. For tall data it adapts the options, and fails with
 // marginal.ErrNoMode if the audit has found no mode at which to correct the subsample.
 func (b *builder) fitTarget(o *transportmap.Options) (*model.Reduced, error) {
-	if !b.isTall() {
+	if !b.facts.Structure.Tall {
 		return b.fittedDensity()
 	}
 	run := b.audit.Corrected()

@@ -132,10 +132,10 @@ var errSeveralOptima = errors.New("the posterior has several optima")
 // the right one among known optima. They start in all that matter, and agree if those are only bumps of one mode.
 func (b *builder) setPilotStarts(o *transportmap.Options) (err error) {
 	modes := b.facts.Audit.Modes
-	if modes == plan.SeveralModes && b.isTall() { // its subsample is accurate in one mode only
+	if modes == plan.SeveralModes && b.facts.Structure.Tall { // its subsample is accurate in one mode only
 		return errSeveralOptima
 	}
-	if modes == plan.DominantMode || modes == plan.SeveralModes || b.isTall() {
+	if modes == plan.DominantMode || modes == plan.SeveralModes || b.facts.Structure.Tall {
 		o.Starts, err = b.audit.InitialPositions(transportmap.MaxStarts)
 		o.InModes = o.Starts != nil
 		if o.InModes || err != nil {
