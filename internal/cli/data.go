@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -27,7 +30,8 @@ func ReadData(path string) (model.Data, error) {
 type dataFile struct {
 	path   string // "" for none
 	how    datafile.Options
-	memory int64 // limit for the rows in bytes; 0 means the free memory
+	memory int64         // limit for the rows in bytes; 0 means the free memory
+	passes fitted.Passes // over rows that exceed it
 }
 
 // add defines --data and its flags.
@@ -68,7 +72,9 @@ type modelFlags struct {
 
 // bindModel is bind with a progress message.
 func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (prepared.Model, error) {
-	defer c.busy(o, "reading the data and the model")()
+	var passes mapreduce.Progress
+	in.data.passes.Context = passes.Attach(cmp.Or(in.data.passes.Context, context.Background()))
+	defer c.busyFunc(o, func() string { return passes.Below("reading the data and the model") })()
 	return c.bind(m, in)
 }
 

@@ -59,7 +59,7 @@ func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 
 // bindParts is bind for data that don't fit in memory.
 func (f goSource) bindParts(in modelFlags) (prepared.Model, error) {
-	out, err := fitted.BindOutOfCore(f.ofParts(in.precision), in.data.path, in.data.how, in.data.memory)
+	out, err := fitted.BindOutOfCore(f.ofParts(in.precision), in.data.path, in.data.how, in.data.memory, in.data.passes)
 	out.DataSource = filepath.Base(in.data.path)
 	if schema := new(model.SchemaError); err != nil && !errors.As(err, &schema) {
 		err = usage("--data: %w", err)

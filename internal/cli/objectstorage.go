@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -54,6 +56,11 @@ func (r *runFlags) leaveRowsToWorkers(m *Model) {
 	if rowwise && objectstore.IsURL(r.data.path) && r.data.memory == 0 && m.NewOfParts != nil {
 		r.data.memory = streamingMemory
 	}
+}
+
+// passesOn returns the passes that a cluster's workers make over the data of a model.
+func (c *command) passesOn(ctx context.Context, cluster *clusterFlags, name string, terms prepared.ClusterOptions) fitted.Passes {
+	return fitted.Passes{Context: ctx, Jobs: cluster.target().Jobs(name, terms, c.note), Folder: terms.Folder}
 }
 
 // The states that only archived runs have.

@@ -91,6 +91,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	}
 	if cluster.url != "" {
 		flags.leaveRowsToWorkers(m)
+		flags.data.passes = c.passesOn(ctx, cluster, m.Name, prepared.DefaultClusterOptions())
 	}
 	out, err := c.archived.Create(c.retrying(ctx), flags.config.Dir, flags.config.Overwrite) // before the data, which may take long
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/remote"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -114,6 +115,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 			return err
 		}
 	}
+	flags.run.data.passes = c.passesOn(ctx, &flags.cluster, cmp.Or(flags.name, m.Name), flags.terms)
 	if flags.run.each {
 		return c.submitEach(ctx, m, flags)
 	}
@@ -123,8 +125,9 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	flags.run.leaveRowsToWorkers(m)
 	return c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model prepared.Model) error {
 		return flags.cluster.connect(ctx, func(conn *client.Client) error {
-			defer c.busy(flags.run.output, "submitting the run")()
-			id, _, err := submitRun(ctx, conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name))
+			var passes mapreduce.Progress
+			defer c.busyFunc(flags.run.output, func() string { return passes.Below("submitting the run") })()
+			id, _, err := submitRun(passes.Attach(ctx), conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name))
 			if err != nil {
 				return clusterError(err)
 			}

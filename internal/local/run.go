@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
@@ -82,15 +84,18 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 
 // trace returns the plan of a run, and reports the stage meanwhile.
 func trace(cfg plan.Config, m prepared.Model) (*prepared.Sampler, error) {
-	end := Stage(cfg.Stage, "tracing the model")
+	var passes mapreduce.Progress
+	cfg.Context = passes.Attach(cmp.Or(cfg.Context, context.Background()))
+	begin := func(text string) (end func()) { return StageOf(cfg.Stage, func() string { return passes.Below(text) }) }
+	end := begin("tracing the model")
 	defer func() { end() }()
 	cfg.OnMapFit = func() {
 		end()
-		end = Stage(cfg.Stage, "fitting a transport map (--kernel nuts samples without one)")
+		end = begin("fitting a transport map (--kernel nuts samples without one)")
 	}
 	cfg.OnModeSearch = func() {
 		end()
-		end = Stage(cfg.Stage, "searching for modes")
+		end = begin("searching for modes")
 	}
 	return prepared.New(cfg, m)
 }

@@ -3,7 +3,9 @@ package remote
 // This file submits jobs (package purejob), and waits for them.
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
@@ -33,8 +36,10 @@ const (
 // Compute is the purejob.Func of a worker.
 func Compute(ctx context.Context, call purejob.Call) (any, error) {
 	switch call.Kind {
-	case purejob.Audit, purejob.Fit, purejob.BlockMap:
+	case purejob.Audit, purejob.Fit, purejob.BlockMap, purejob.Expand:
 		return prepared.Measure(ctx, call)
+	case purejob.Pass:
+		return mapreduce.Compute(ctx, call)
 	case purejob.Checks:
 		return fitted.ComputeChecks(ctx, call)
 	}
@@ -45,6 +50,25 @@ func Compute(ctx context.Context, call purejob.Call) (any, error) {
 func Origin(conn *client.Client, run transport.RunID, files []transport.File, notice func(string)) *fitted.Origin {
 	jobs := &jobRunner{conn: conn, name: client.ChecksPrefix + string(run), terms: prepared.DefaultClusterOptions(), notice: notice}
 	return &fitted.Origin{Jobs: jobs, Files: files}
+}
+
+// Jobs returns a runner for the jobs that precede a model, and so its submission. It connects for each of them.
+func (c Cluster) Jobs(name string, terms prepared.ClusterOptions, notice func(string)) purejob.Runner {
+	return connectingRunner{cluster: c, jobs: jobRunner{name: name, model: name, terms: terms, notice: notice}}
+}
+
+type connectingRunner struct {
+	cluster Cluster
+	jobs    jobRunner
+}
+
+func (r connectingRunner) Run(ctx context.Context, s purejob.Spec, result any) (worked time.Duration, err error) {
+	err = r.cluster.Connect(ctx, func(conn *client.Client) (err error) {
+		r.jobs.conn = conn
+		worked, err = r.jobs.Run(ctx, s, result)
+		return err
+	})
+	return worked, err
 }
 
 // jobRunner implements purejob.Runner. It is not safe for concurrent use.
@@ -78,11 +102,15 @@ func (j *jobRunner) Run(ctx context.Context, s purejob.Spec, result any) (time.D
 }
 
 func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked time.Duration, err error) {
+	j.awaitsWorkers = j.awaitsWorkers || s.Rows != nil // or all rows would pass through this machine
 	workers, able := j.workers(ctx)
 	if !able {
 		return 0, purejob.ErrDeclined
 	}
 	encoded, err := purejob.Encode(s.Args)
+	if err == nil && s.Rows != nil {
+		encoded.Rows, err = json.Marshal(s.Rows)
+	}
 	if err != nil {
 		return 0, err
 	}
@@ -177,10 +205,12 @@ func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers [
 func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec, companionWorks *atomic.Bool) (worked time.Duration, err error) {
 	ctx, withdraw := context.WithCancelCause(ctx)
 	defer withdraw(nil)
+	defer mapreduce.Relay(ctx, "")
 	began := time.Now()
 	var excused time.Duration // spent waiting for workers to start, or for the companion to free the quota
 	last, err := j.conn.Watch(ctx, id, func(status *transport.RunStatus) {
 		worked = duration(status.Warmup + status.Sampling)
+		mapreduce.Relay(ctx, fmt.Sprintf("job %s: %s", id, cmp.Or(status.Notice, s.Kind.Phase())))
 		j.show(s.Kind, status, time.Since(began))
 		unleased := duration(status.Seconds) - worked
 		if status.State != transport.Waiting {

@@ -39,6 +39,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	workers := fleet{about, current, build.Drey()}
 	terms.Autoscales, terms.NoLockstep = about.Autoscales, workers.noLockstep()
 	terms.NoSplitHalving = workers.lacks(feature.SplitHalving)
+	terms.NoDataFiles = workers.lacks(feature.DataFiles)
 	terms.By, cfg.Context = submitter(), ctx
 	jobs := &jobRunner{
 		conn:          conn,

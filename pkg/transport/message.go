@@ -85,6 +85,7 @@ var messageTypes = map[Type]func() Message{
 	78: func() Message { return new(RunTasks) }, 79: func() Message { return new(TaskResults) },
 	80: func() Message { return new(OpenPage) }, 81: func() Message { return new(LookPage) }, 82: func() Message { return new(PageLink) },
 	83: func() Message { return new(JobResult) },
+	84: func() Message { return new(CallRows) }, 85: func() Message { return new(CallResult) },
 }
 
 // typeNumbers is the inverse of messageTypes.
@@ -116,7 +117,7 @@ func limit(m Message) int {
 func strict(m Message) bool {
 	switch m.(type) {
 	case *Manifest, *Content, *Block, *Moments, *Decision, *CatchupReply, *Copy, *Fetched, *Commit, *Join,
-		*SumRows, *MoveReplicas, *RunTasks,
+		*SumRows, *CallRows, *MoveReplicas, *RunTasks,
 		*Submit, *Stop, *Extend, *Resume, *Remove, *DrainWorker, *Pull, *PutData, *DropData:
 		return true
 	}

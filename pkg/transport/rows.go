@@ -9,6 +9,7 @@ import (
 const (
 	maxSpans   = 1 << 15
 	maxSharers = 256
+	maxPass    = 256 // bytes
 )
 
 // Sharers reports which shards a worker holds of a data-parallel run, and asks which workers can share its passes over
@@ -22,6 +23,8 @@ type Sharers struct {
 	// All asks for every such worker instead of a small group, beginning with those that hold packs of the run. The
 	// request then reports nothing.
 	All bool
+	// Pass is the progress of the pass that a job is making, for its submitter.
+	Pass string
 }
 
 func (m *Sharers) fields(c *codec) {
@@ -30,7 +33,8 @@ func (m *Sharers) fields(c *codec) {
 	c.u32("Held", &m.Held)
 	c.u32("Of", &m.Of)
 	c.f64("Rate", &m.Rate)
-	c.more(func() bool { return m.All }, func(c *codec) { c.flag("All", &m.All) })
+	c.more(func() bool { return m.All || m.Pass != "" }, func(c *codec) { c.flag("All", &m.All) })
+	c.more(func() bool { return m.Pass != "" }, func(c *codec) { c.text("Pass", &m.Pass, maxPass) })
 }
 
 // Subject implements Sealed.
@@ -128,7 +132,7 @@ type Holding struct{ Ready bool }
 func (m *Holding) fields(c *codec) { c.flag("Ready", &m.Ready) }
 
 // SumRows asks another worker for shards' contributions to the log likelihood at some positions. It is idempotent.
-// Reply: RowSums.
+// Reply: RowSums. Only workers of earlier versions exchange it: see CallRows.
 type SumRows struct {
 	To        PartyID
 	Run       RunID
@@ -169,6 +173,45 @@ func (m *SumRows) Subject() Subject { return addressed(Rows, m, m.To) }
 type RowSums struct{ Sums []float64 }
 
 func (m *RowSums) fields(c *codec) { c.floats("Sums", &m.Sums, MaxMessage/8) }
+
+// CallRows is a request of a call, in which another worker of the same version makes its part of a pass over a run's rows.
+// A call takes as many requests as are needed to send its input, to wait, and to fetch its output. Reply: CallResult. The
+// error has kind NotFound unless HoldRows has opened the run.
+type CallRows struct {
+	To       PartyID
+	Run      RunID
+	Manifest Digest  // of its bytes
+	Call     Command // identifies it
+	Size     uint32  // of the whole input
+	Offset   uint32  // of Input in it
+	Input    []byte
+	Received uint32 // bytes of the output that the requester has
+}
+
+func (m *CallRows) fields(c *codec) {
+	c.party("To", &m.To)
+	c.run("Run", &m.Run)
+	c.digest("Manifest", &m.Manifest)
+	m.Call.visit(c)
+	c.u32("Size", &m.Size)
+	c.u32("Offset", &m.Offset)
+	c.bytes("Input", &m.Input, MaxInline)
+	c.u32("Received", &m.Received)
+}
+
+// Subject implements Sealed.
+func (m *CallRows) Subject() Subject { return addressed(Rows, m, m.To) }
+
+// CallResult reports on a call. It is sent as soon as the call is done, and otherwise within a second.
+type CallResult struct {
+	Output []byte // from CallRows.Received on, as much as fits; empty until the call is done
+	Size   uint32 // of the whole output; 0 until then
+}
+
+func (m *CallResult) fields(c *codec) {
+	c.bytes("Output", &m.Output, MaxInline)
+	c.u32("Size", &m.Size)
+}
 
 // Holdings asks which workers hold shards of a run. Reply: HoldingList.
 type Holdings struct {

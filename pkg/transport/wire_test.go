@@ -108,7 +108,7 @@ func sample(t Type) Message {
 	case *Register:
 		m.Features = ""
 	case *Sharers:
-		m.All = false
+		m.All, m.Pass = false, ""
 	case *SumRows:
 		m.Width = 1
 	case *MoveReplicas:

@@ -36,9 +36,9 @@ const (
 
 // BindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
 // the free memory.
-func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64) (prepared.Model, error) {
+func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64, passes Passes) (prepared.Model, error) {
 	ref := dataReference{Path: path, Sheet: how.Sheet, Decimal: how.Decimal, Order: declaredOrder, WholeColumns: true}
-	return ref.bind(build, memory)
+	return ref.bind(build, memory, passes)
 }
 
 // ReopenOutOfCore returns the model of the run in dir, with the data at the path that the run recorded.
@@ -52,16 +52,16 @@ func ReopenOutOfCore(build PartsModel, dir string) (prepared.Model, error) {
 	if err := json.Unmarshal(text, &ref); err != nil {
 		return prepared.Model{}, fmt.Errorf("%s: %w", name, err)
 	}
-	m, err := ref.bind(build, 0)
+	m, err := ref.bind(build, 0, Passes{})
 	if err != nil {
 		return m, fmt.Errorf("the run's data must stay at their original path: %w", err)
 	}
 	return m, nil
 }
 
-func (ref dataReference) bind(build PartsModel, memory int64) (prepared.Model, error) {
-	defer shards.Frugal()()
-	table, err := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal, ByPart: !ref.WholeColumns}.Open(ref.Path)
+func (ref dataReference) bind(build PartsModel, memory int64, passes Passes) (prepared.Model, error) {
+	how := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal, ByPart: !ref.WholeColumns}
+	table, err := how.Open(ref.Path)
 	if errors.Is(err, datafile.ErrWhole) {
 		err = fmt.Errorf("%s: does not fit in memory, and its format cannot be read in parts: convert it to Parquet", ref.Path)
 	}
@@ -78,23 +78,28 @@ func (ref dataReference) bind(build PartsModel, memory int64) (prepared.Model, e
 	if !ref.WholeColumns {
 		parts = shards.ByPart(parts)
 	}
-	m, err := build(parts)
-	if err != nil {
-		return prepared.Model{}, err
-	}
 	source := filepath.Base(ref.Path)
 	if table.Objects() == nil {
 		if ref.Path, err = filepath.Abs(ref.Path); err != nil {
 			return prepared.Model{}, err
 		}
 	}
+	files, err := passes.source(table, ref.Path, how)
+	if err != nil {
+		return prepared.Model{}, err
+	}
+	m, err := build(passes.surveyor(parts, files))
+	if err != nil {
+		return prepared.Model{}, err
+	}
 	text, err := json.MarshalIndent(ref, "", "  ")
 	if err != nil {
 		return prepared.Model{}, err
 	}
 	out, err := prepared.OutOfCore(m, parts, datafile.Room(memory), plan.Document{Text: append(text, '\n'), Source: source})
-	if err == nil {
-		out.Rows.InObjects(table.Objects())
+	if err == nil && files != nil {
+		files.Encoding = m.PartEncoding()
+		out.Rows.SetSource(files)
 	}
 	return out, err
 }

@@ -25,6 +25,9 @@ const SplitHalving = "step halving for split"
 // each site from another draw.
 const JointConditionals = "joint conditionals"
 
+// DataFiles is the ability to compute rows from the shards.Source of this version. Other workers are sent the rows.
+const DataFiles = "data files 2"
+
 // Jobs is the ability to compute the jobs of package purejob for submitters of the same version. It depends on a worker's
 // configuration, and so is not among Own.
 const Jobs = "jobs"
@@ -43,7 +46,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, TransportMaps, SplitHalving, JointConditionals}
+	out := []string{CompactCheckpoints, DataFiles, TransportMaps, SplitHalving, JointConditionals}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}

@@ -35,7 +35,7 @@ type Config struct {
 	Engine  engine.Engine // runs the chains
 	// Lanes makes the engine advance all chains of a pack in one vectorised call instead of one at a time.
 	Lanes bool
-	// Memory is the budget in bytes for data that is read in shards. 0 means all free memory.
+	// Memory is the budget in bytes for data that is read in shards. 0 means the default of job.LimitRows.
 	Memory int64
 	// MemoryLimit is the memory in bytes that runs may take together. Packs that do not fit are refused. 0 means no
 	// limit.

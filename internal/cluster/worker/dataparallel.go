@@ -2,6 +2,9 @@ package worker
 
 import (
 	"context"
+	"errors"
+	"math/bits"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,16 +17,18 @@ import (
 )
 
 // sharing distributes a run's passes over the rows, or its chains' replicas, across workers, and reports which rows
-// this worker holds. Chains use it as their mapreduce pass.
+// this worker holds. The run may be a job.
 type sharing struct {
 	w        *worker
 	run      *run
 	grant    *transport.Grant // peers need its manifest
 	work     divisibleWork    // whichever of the next two fields is not nil
-	rows     *mapreduce.Shared
+	rows     *mapreduce.Team
 	replicas *mapreduce.Rounds
-	what     string       // names the work in logs
-	answered atomic.Int64 // requests served for peers
+	sums     *mapreduce.Holder // the chains' pass over rows; nil for a job
+	loaded   atomic.Int64      // shards in this worker's part
+	what     string            // names the work in logs
+	answered atomic.Int64      // requests served for peers
 	end      context.CancelFunc
 	ended    chan struct{}
 	begun    chan struct{} // closed once the rows are assigned; before that every worker would fetch all of them
@@ -41,13 +46,11 @@ type sharing struct {
 type divisibleWork interface {
 	Count() int
 	Made() (passes int64, last time.Duration)
-	Use([]mapreduce.Part) error
-	Close() error
 }
 
 // Intervals and thresholds for sharing.
 const (
-	initialPollInterval = 200 * time.Millisecond // between membership queries before the first pass
+	initialPollInterval = 100 * time.Millisecond // between membership queries before the first pass
 	pollInterval        = 2 * time.Second        // between later queries
 	peerBackoff         = 30 * time.Second       // how long an unresponsive peer is skipped
 	reminderInterval    = servedIdleTime / 3     // between reminders to peers that their parts are still needed
@@ -64,20 +67,20 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 		threads = 0 // a slot is the whole device
 	}
 	s := &sharing{
-		w: w, run: r, grant: g, ended: make(chan struct{}), begun: make(chan struct{}), slow: r.job.Config.Rows != nil, skipped: map[transport.PartyID]time.Time{},
+		w: w, run: r, grant: g, ended: make(chan struct{}), begun: make(chan struct{}), slow: r.isJob() || r.job.Config.Rows != nil, skipped: map[transport.PartyID]time.Time{},
 	}
 	s.begin = sync.OnceFunc(func() { close(s.begun) })
 	if err := s.open(threads); err != nil {
 		return nil, err
 	}
 	if !s.slow {
-		s.begin()
+		s.workAlone()
 	}
 	ctx, end := context.WithCancel(context.Background())
 	s.end = end
 	go func() {
 		defer close(s.ended)
-		defer s.begin()
+		defer s.workAlone()
 		if err := chain.Guard(func() error { return s.serve(ctx) }); err != nil {
 			w.cfg.Log.Warn("failed to share "+s.what, "run", r.id, "reason", err)
 		}
@@ -85,8 +88,23 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 	return s, nil
 }
 
+// workAlone lets passes proceed without peers.
+func (s *sharing) workAlone() {
+	if s.rows != nil {
+		s.rows.Use([]mapreduce.Member{{Weight: 1}})
+	}
+	s.begin()
+}
+
 // open creates the local executor with the given number of threads.
 func (s *sharing) open(threads int) error {
+	lostCaller := func(p mapreduce.Caller, err error) { s.skipPeer(p.(*peer).name, err) }
+	s.what = "passes over the rows"
+	if s.run.isJob() {
+		s.rows = mapreduce.NewTeam(s.run.rows, threads, lostCaller)
+		s.work = s.rows
+		return nil
+	}
 	j, lost := s.run.job, func(p mapreduce.Peer, err error) { s.skipPeer(p.(*peer).name, err) }
 	watched := s.run.watchdog.Engine(s.w.cfg.Engine)
 	if n := s.run.spread(); n > 0 {
@@ -102,25 +120,27 @@ func (s *sharing) open(threads int) error {
 	if err != nil {
 		return err
 	}
-	s.rows = mapreduce.Share(own, lost)
-	s.work, s.what = s.rows, "passes over the rows"
+	s.sums = own
+	s.rows = mapreduce.Share(own, lostCaller)
+	s.work = s.rows
 	return nil
 }
 
-// held returns the number of shards in memory and the total.
+// held returns the number of shards in this worker's part and the total.
 func (s *sharing) held() (held, of int) {
 	if s.rows == nil {
 		return 0, 0
 	}
-	return s.rows.Own().Held(), s.rows.Count()
+	return int(s.loaded.Load()), s.rows.Count()
 }
 
-// Sums implements mapreduce.Pass.
-func (s *sharing) Sums(ctx context.Context, order mapreduce.Order, positions [][]float64) ([]mapreduce.Sum, error) {
-	if err := s.await(ctx); err != nil {
-		return nil, err
-	}
-	return s.rows.Sums(ctx, order, positions)
+// rest frees the memory of rows that are no longer in use.
+func (s *sharing) rest() error {
+	s.loaded.Store(0)
+	s.mu.Lock()
+	s.names = nil
+	s.mu.Unlock()
+	return s.rows.Free()
 }
 
 // Run moves replicas in parallel, here and on the peers.
@@ -145,7 +165,13 @@ func (s *sharing) await(ctx context.Context) error {
 func (s *sharing) Close() error {
 	s.end()
 	<-s.ended
-	return s.work.Close()
+	switch {
+	case s.replicas != nil:
+		return s.replicas.Close()
+	case s.sums != nil:
+		return errors.Join(s.rows.Free(), s.sums.Close())
+	}
+	return s.rows.Free()
 }
 
 // serve reports this worker's shards to the coordinator and, while the worker holds chains of the run, keeps the set of
@@ -163,6 +189,7 @@ func (s *sharing) serve(ctx context.Context) error {
 		}
 		reply, err := ask[*transport.SharerList](ctx, s.w, &transport.Sharers{
 			Command: s.w.command(), Run: s.run.id, Held: uint32(held), Of: uint32(of), Rate: float64(made-all) / now.Sub(last).Seconds(),
+			Pass: s.run.progress.String(),
 		})
 		all, last = made, now
 		if kind := transport.KindOf(err); err != nil && (kind == transport.Corrupt || kind == transport.Refused) { // the coordinator's version does not support sharing
@@ -177,7 +204,9 @@ func (s *sharing) serve(ctx context.Context) error {
 		select {
 		case <-s.begun:
 		default:
-			pause = initialPollInterval
+			if chains {
+				pause = initialPollInterval
+			}
 		}
 	}
 	return nil
@@ -186,11 +215,11 @@ func (s *sharing) serve(ctx context.Context) error {
 // breakEven returns the shortest pass worth sharing when every worker has the rows in memory. It grows with the number
 // of messages that the sums fill.
 func (s *sharing) breakEven() time.Duration {
-	b, order := s.run.job.Bundle.Surrogate, mapreduce.Value
+	b, size := s.run.job.Bundle.Surrogate, 1
 	if b.Whole != nil {
-		order = mapreduce.Gradient
+		size += b.Values.Out[0].Shape[0]
 	}
-	messages := chainsPerRequest * s.work.Count() * sumSize(order, b.Values.Out[0].Shape[0]) / maxNumbers
+	messages := chainsPerRequest * bits.Len(uint(s.work.Count())) * size / maxNumbers
 	return minTimePerMessage * time.Duration(1+messages)
 }
 
@@ -204,34 +233,60 @@ func (s *sharing) repartition(ctx context.Context, workers []transport.Sharer) e
 	if same && (len(names) == 1 || time.Since(s.asked) < reminderInterval) {
 		return nil
 	}
-	var parts []mapreduce.Part
-	if len(names) > 1 {
-		holders := make([]mapreduce.Holding, len(names))
-		for i, x := range names {
-			holders[i] = mapreduce.Holding{Name: string(x.Worker), Size: max(1, int(x.Slots))}
-		}
-		for i, list := range mapreduce.Divide(s.work.Count(), holders) {
-			if names[i].Worker != s.w.cfg.Name && len(list) > 0 {
-				parts = append(parts, mapreduce.Part{Peer: &peer{s, names[i].Worker}, Shards: list})
-			}
-		}
-		if !s.ready(ctx, parts) {
-			return nil // try again in the next round
-		}
-		s.asked = time.Now()
+	members, parts, own := s.divide(names)
+	if !s.ready(ctx, parts) {
+		return nil // try again in the next round
 	}
+	s.asked = time.Now()
 	if same {
 		return nil
 	}
-	if err := s.work.Use(parts); err != nil {
+	var err error
+	switch {
+	case s.replicas != nil:
+		err = s.replicas.Use(parts)
+	case s.sums != nil:
+		err = s.sums.Keep(own)
+	}
+	if err != nil {
 		return err
+	}
+	if s.rows != nil {
+		s.loaded.Store(int64(len(own)))
+		s.rows.Use(members)
 	}
 	s.begin()
 	s.mu.Lock()
 	s.names = names
 	s.mu.Unlock()
-	s.w.cfg.Log.Info(s.what+" are shared", "run", s.run.id, "workers", len(names))
+	s.w.cfg.Log.Info(s.what+" are shared", "run", s.run.id, "workers", len(names), "own", len(own))
 	return nil
+}
+
+// divide returns the workers as a team, the parts of the peers among them, and this worker's part.
+func (s *sharing) divide(names []transport.Sharer) (members []mapreduce.Member, parts []mapreduce.Part, own []int) {
+	weights := make([]int, len(names))
+	for i, x := range names {
+		weights[i] = max(1, int(x.Slots))
+	}
+	order := mapreduce.Range{Until: s.work.Count()}.List()
+	if s.replicas != nil { // neighbouring temperatures are equally slow, so ranges of them would be unbalanced
+		order = rand.New(rand.NewPCG(0, 0)).Perm(len(order))
+	}
+	for i, r := range mapreduce.Divide(len(order), weights) {
+		list := slices.Sorted(slices.Values(order[r.From:r.Until]))
+		if names[i].Worker == s.w.cfg.Name {
+			own = list
+			members = append(members, mapreduce.Member{Weight: weights[i]})
+			continue
+		}
+		p := &peer{s, names[i].Worker}
+		members = append(members, mapreduce.Member{Peer: p, Weight: weights[i]})
+		if len(list) > 0 {
+			parts = append(parts, mapreduce.Part{Peer: p, Shards: list})
+		}
+	}
+	return members, parts, own
 }
 
 // candidates returns, sorted by name, the workers that have not failed recently, or only this one if sharing is not

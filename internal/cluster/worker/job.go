@@ -6,31 +6,72 @@ package worker
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"runtime"
 	"sync"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // jobPoll is the interval at which a job looks whether to give way, and whether its companion has ended.
 const jobPoll = 25 * time.Millisecond
 
-// fetchArgs is the rest of prepare for a job.
-func (w *worker) fetchArgs(ctx context.Context, r *run) (err error) {
+// prepareJob is the rest of prepare for a job.
+func (w *worker) prepareJob(ctx context.Context, r *run, g *transport.Grant) (err error) {
 	r.args, err = fetchInput(ctx, w.cfg.Log, func(ctx context.Context) (purejob.Encoded, error) {
 		return purejob.Get(ctx, w.meteredInputs(r), r.manifest)
 	})
+	if err == nil && len(r.args.Rows) > 0 {
+		err = w.openRows(ctx, r, g)
+	}
 	r.abandoned = ctx.Err() != nil
+	return err
+}
+
+// openRows opens a job's table, and starts sharing the passes over it.
+func (w *worker) openRows(ctx context.Context, r *run, g *transport.Grant) (err error) {
+	var source shards.Source
+	if err := json.Unmarshal(r.args.Rows, &source); err != nil {
+		return err
+	}
+	r.rows, r.releaseRows, err = job.OpenSource(ctx, &source)
+	if errors.Is(err, job.ErrFolder) {
+		return unfit{err, maxPause}
+	}
+	if err != nil {
+		return err
+	}
+	job.LimitRows(r.rows, w.cfg.Memory)
+	r.watchdog = &watchdog.Watchdog{} // peers hold it, but it watches no program
+	if w.cfg.Share {
+		r.sharing, err = w.share(r, g)
+	}
+	return err
+}
+
+// closeJob is close for a job.
+func (r *run) closeJob() (err error) {
+	if r.sharing != nil {
+		err = r.sharing.Close()
+	}
+	if r.releaseRows != nil {
+		err = errors.Join(err, r.releaseRows())
+	}
 	return err
 }
 
 // computeJob is sample for a job.
 func (w *worker) computeJob(l *lease, r *run) error {
-	defer w.runs.discard(r) // no other pack will need it
+	if r.rows == nil { // no other pack will need it, but the run that follows needs its cached shards
+		defer w.runs.discard(r)
+	}
 	if w.cfg.Compute == nil {
 		return unfit{errors.New("this worker computes no jobs"), maxPause}
 	}
@@ -51,14 +92,18 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 	call := purejob.Call{
 		Kind:      purejob.KindOf(r.manifest),
 		Args:      r.args,
+		Rows:      r.rows,
 		Threads:   func(bytesEach int64) (int, error) { return w.reserveThreads(l.ctx, r, bytesEach) },
 		Downloads: w.transport.Objects(transport.Outcome),
+	}
+	if r.sharing != nil {
+		call.Rows = r.sharing.rows
 	}
 	if id := purejob.CompanionOf(r.manifest); id != "" {
 		call.Companion = func(ctx context.Context, result any) error { return w.awaitJob(ctx, id, result) }
 	}
 	began := time.Now()
-	result, err := w.callOnSlot(l.ctx, r, call)
+	result, err := w.callOnSlot(r.progress.Attach(l.ctx), r, call)
 	if err != nil {
 		return nil, err
 	}

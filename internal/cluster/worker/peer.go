@@ -2,14 +2,13 @@ package worker
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// peer is another worker that computes partial sums over a run's rows, or moves replicas of its chains.
+// peer is another worker that makes a part of the passes over a run's rows, or moves replicas of its chains.
 type peer struct {
 	s    *sharing
 	name transport.PartyID
@@ -18,40 +17,33 @@ type peer struct {
 // maxNumbers is the maximum number of floats in a request or reply.
 const maxNumbers = transport.MaxInline / 8
 
-// Some implements mapreduce.Peer. Requests that exceed a message are split.
-func (p *peer) Some(ctx context.Context, order mapreduce.Order, positions [][]float64, list []int) ([][]mapreduce.Sum, error) {
-	width := len(positions[0])
-	if n := len(positions) / 2; n > 0 && len(positions)*width > maxNumbers {
-		first, err := p.Some(ctx, order, positions[:n], list)
+// callTimeout is how long a peer may be silent. It replies within taskPollTime however slow its part of a pass is.
+const callTimeout = 5 * time.Second
+
+// Call implements mapreduce.Caller.
+func (p *peer) Call(ctx context.Context, input []byte) (output []byte, err error) {
+	m := transport.CallRows{To: p.name, Run: p.s.run.id, Manifest: p.s.run.digest, Call: p.s.w.command(), Size: uint32(len(input))}
+	for {
+		m.Offset += uint32(len(m.Input))
+		m.Input = input[m.Offset:min(len(input), int(m.Offset)+transport.MaxInline)]
+		m.Received = uint32(len(output))
+		limited, cancel := context.WithTimeout(ctx, callTimeout)
+		reply, err := transport.Ask[*transport.CallResult](limited, p.s.w.transport, &m)
+		cancel()
 		if err != nil {
 			return nil, err
 		}
-		rest, err := p.Some(ctx, order, positions[n:], list)
-		if err != nil {
-			return nil, err
+		if reply.Size == 0 {
+			continue
 		}
-		for i := range first {
-			first[i] = append(first[i], rest[i]...)
+		if output == nil {
+			output = make([]byte, 0, min(reply.Size, transport.MaxContent))
 		}
-		return first, nil
-	}
-	if n := len(list) / 2; n > 0 && len(list)*len(positions)*sumSize(order, width) > maxNumbers {
-		first, err := p.Some(ctx, order, positions, list[:n])
-		if err != nil {
-			return nil, err
+		output = append(output, reply.Output...)
+		if len(output) >= int(reply.Size) {
+			return output, nil
 		}
-		rest, err := p.Some(ctx, order, positions, list[n:])
-		return append(first, rest...), err
 	}
-	m := &transport.SumRows{To: p.name, Run: p.s.run.id, Manifest: p.s.run.digest, Order: uint8(order), Width: uint32(width), Shards: transport.Spans(list)}
-	for _, at := range positions {
-		m.Positions = append(m.Positions, at...)
-	}
-	reply, err := transport.Ask[*transport.RowSums](ctx, p.s.w.transport, m)
-	if err != nil {
-		return nil, err
-	}
-	return unflatten(reply.Sums, order, width, len(positions), len(list))
 }
 
 // Run implements mapreduce.Peer by moving replicas. Requests that exceed a message are split.
@@ -67,46 +59,4 @@ func (p *peer) Run(ctx context.Context, errands [][]float64) (ends [][]float64, 
 		ends = slices.AppendSeq(ends, slices.Chunk(reply.Ends, max(1, len(reply.Ends)/len(some))))
 	}
 	return ends, nil
-}
-
-// sumSize returns the number of floats in the sums at one position.
-func sumSize(order mapreduce.Order, width int) int {
-	return [...]int{1, 1 + width, 1 + width + width*width}[order]
-}
-
-// flatten lays out the shards' sums as in transport.RowSums.
-func flatten(all [][]mapreduce.Sum) (out []float64) {
-	for _, sums := range all {
-		for _, x := range sums {
-			out = append(append(append(out, x.Value), x.Gradient...), x.Hessian...)
-		}
-	}
-	return out
-}
-
-// unflatten is the inverse of flatten.
-func unflatten(all []float64, order mapreduce.Order, width, positions, shards int) ([][]mapreduce.Sum, error) {
-	if want := shards * positions * sumSize(order, width); len(all) != want {
-		return nil, fmt.Errorf("sums of %d numbers, want %d", len(all), want)
-	}
-	take := func(n int) []float64 {
-		out := all[:n:n]
-		all = all[n:]
-		return out
-	}
-	out := make([][]mapreduce.Sum, shards)
-	for i := range out {
-		out[i] = make([]mapreduce.Sum, positions)
-		for k := range out[i] {
-			x := &out[i][k]
-			x.Value = take(1)[0]
-			if order >= mapreduce.Gradient {
-				x.Gradient = take(width)
-			}
-			if order == mapreduce.Hessian {
-				x.Hessian = take(width * width)
-			}
-		}
-	}
-	return out, nil
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -23,6 +22,7 @@ type peerServer struct {
 	mu       sync.Mutex // guards the fields below
 	list     map[servedKey]*servedRun
 	sessions map[transport.Command]*taskSession
+	calls    map[transport.Command]*rowsCall
 }
 
 type servedKey struct {
@@ -45,7 +45,7 @@ type servedRun struct {
 
 // Limits for serving peers.
 const (
-	maxPeerRequests     = 16               // handled concurrently
+	maxPeerRequests     = 256              // handled concurrently; most only wait for a call
 	servedIdleTime      = time.Minute      // a run's rows are unloaded after this long without a request
 	servedCheckInterval = 10 * time.Second // between checks for that
 	loadBatch           = 16               // shards loaded between two passes
@@ -100,8 +100,8 @@ func (g *peerServer) reply(ctx context.Context, m transport.Sealed) (transport.M
 	switch m := m.(type) {
 	case *transport.HoldRows:
 		return g.hold(ctx, m)
-	case *transport.SumRows:
-		return g.serve(servedKey{m.Run, m.Manifest}, func(s *sharing) (transport.Message, error) { return s.sum(ctx, m) })
+	case *transport.CallRows:
+		return g.callRows(ctx, m)
 	case *transport.MoveReplicas:
 		return g.serve(servedKey{m.Run, m.Manifest}, func(s *sharing) (transport.Message, error) { return s.move(ctx, m) })
 	case *transport.RunTasks:
@@ -141,7 +141,7 @@ func (g *peerServer) hold(ctx context.Context, m *transport.HoldRows) (transport
 			return &transport.Holding{}, nil
 		}
 	}
-	return &transport.Holding{Ready: true}, nil
+	return &transport.Holding{Ready: x.run != nil}, nil
 }
 
 // manage opens a run and loads its shards on demand, until it has been idle for a while.
@@ -189,6 +189,7 @@ var errIdle = transport.Errorf(transport.NotFound, "worker", "the run's rows wer
 // load loads shards in batches, so that passes can proceed in between.
 func (x *servedRun) load(ctx context.Context, list []int) {
 	defer x.run.watchdog.Hold()()
+	x.run.sharing.loaded.Store(0)
 	for len(list) > 0 {
 		n := min(loadBatch, len(list))
 		if err := x.run.sharing.prepare(ctx, list[:n]); err != nil {
@@ -206,12 +207,13 @@ func (x *servedRun) load(ctx context.Context, list []int) {
 	}
 }
 
-// prepare loads the given shards. Replicas need nothing but their program.
+// prepare loads the given shards. Replicas need nothing but their program, and a job's first pass reads the files anyway.
 func (s *sharing) prepare(ctx context.Context, list []int) error {
-	if s.rows == nil {
+	if s.sums == nil {
 		return nil
 	}
-	return s.rows.Own().Prepare(ctx, list)
+	s.loaded.Add(int64(len(list)))
+	return s.sums.Prepare(ctx, list)
 }
 
 // serve handles a request for an open run.
@@ -240,18 +242,6 @@ func (g *peerServer) serve(key servedKey, answer func(*sharing) (transport.Messa
 		g.w.runs.discard(r)
 	}
 	return reply, err
-}
-
-// sum computes part of a pass.
-func (s *sharing) sum(ctx context.Context, m *transport.SumRows) (transport.Message, error) {
-	if s.rows == nil {
-		return nil, transport.Errorf(transport.Invalid, "worker", "the run has no passes over rows")
-	}
-	sums, err := s.rows.Own().Some(ctx, mapreduce.Order(m.Order), slices.Collect(slices.Chunk(m.Positions, int(m.Width))), transport.Shards(m.Shards))
-	if err != nil {
-		return nil, err
-	}
-	return &transport.RowSums{Sums: flatten(sums)}, nil
 }
 
 // move computes the trajectories of some replicas.

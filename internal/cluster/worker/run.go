@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -28,6 +30,9 @@ type run struct {
 	manifest       *transport.Manifest
 	job            *job.Job
 	args           purejob.Encoded // of a pure job
+	rows           shards.Table    // that a pure job reads, or nil
+	releaseRows    func() error
+	progress       mapreduce.Progress // of a pure job's passes
 	program        *chain.Program
 	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache
 	sharing        *sharing           // splits passes over rows, or replicas, between workers; nil if there are none or no peers
@@ -82,7 +87,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 	}
 	r.manifest = manifest
 	if r.isJob() {
-		return w.fetchArgs(ctx, r)
+		return w.prepareJob(ctx, r, g)
 	}
 	if !w.hasEngine(manifest.Engine) {
 		return unfit{fmt.Errorf("the run requires the engine %s, but this worker has %s", manifest.Engine, w.cfg.Engine.Name()), maxPause}
@@ -101,7 +106,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 			r.abandoned = ctx.Err() != nil
 			return err
 		}
-		r.job.Limit(w.cfg.Memory)
+		job.LimitRows(r.job.Config.Rows, w.cfg.Memory)
 	}
 	if err = w.compileWithin(r, g); err == nil {
 		err = w.reserveProgram(ctx, r)
@@ -138,7 +143,10 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 			return err
 		}
 		if r.sharing.rows != nil {
-			cfg.Pass = r.sharing
+			cfg.Pass = r.sharing.sums
+			if cfg.Rows != nil {
+				cfg.Rows = r.sharing.rows
+			}
 		} else {
 			cfg.ReplicaMap = r.sharing
 		}
@@ -207,7 +215,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 // close frees the run's resources. It must no longer be in use.
 func (r *run) close() error {
 	if r.job == nil {
-		return nil
+		return r.closeJob()
 	}
 	errs := []error{r.rounds.close()}
 	if r.program != nil {

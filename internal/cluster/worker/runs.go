@@ -123,7 +123,7 @@ func (rs *runs) close(r *run) error {
 	}
 	rs.mu.Unlock()
 	if rests && !slices.Contains(drop, r) {
-		return errors.Join(r.sharing.rows.Own().Keep(nil), rs.free(drop)) // its rows may occupy most of the memory
+		return errors.Join(r.sharing.rest(), rs.free(drop)) // its rows may occupy most of the memory
 	}
 	return rs.free(drop)
 }

@@ -119,7 +119,7 @@ func newWorker(t transport.Transport, cfg Config) (*worker, error) {
 		signals: signals{acquire: make(chan struct{}, 1), renew: make(chan struct{}, 1), drain: make(chan string, 1), heartbeat: make(chan struct{}, 1)},
 	}
 	w.runs = &runs{prepare: w.prepare, memory: &w.memory, prepared: func() { signal(w.signals.heartbeat) }}
-	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}, sessions: map[transport.Command]*taskSession{}}
+	w.peers = peerServer{w: w, list: map[servedKey]*servedRun{}, sessions: map[transport.Command]*taskSession{}, calls: map[transport.Command]*rowsCall{}}
 	w.slots = newSlots(cfg.Slots, w.runs, &w.memory)
 	w.memory = memory{limit: cfg.MemoryLimit, evict: w.evict, accounts: map[*run]*account{}}
 	return w, nil

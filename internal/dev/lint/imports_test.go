@@ -78,7 +78,7 @@ var below = map[string][]string{
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},
 	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/freemem", "internal/text", "pkg/dataset"},
-	"internal/sampler/mapreduce": {"internal/format", "internal/sampler/compiled"},
+	"internal/sampler/mapreduce": {"internal/sampler/compiled", "internal/sampler/purejob"},
 	"internal/sampler/dense":     {"internal/concurrent", "internal/numeric", "pkg/lanes"},
 	"internal/sampler/fisher":    {"internal/numeric", "internal/sampler/dense", "pkg/adapt"},
 	"internal/sampler/modemass":  {"internal/numeric", "pkg/store"},
@@ -86,7 +86,7 @@ var below = map[string][]string{
 	"internal/sampler/structure": {"internal/numeric", "internal/sampler/sparse", "pkg/bundle"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
 	"internal/sampler/job":       {"internal/sampler/chain", "internal/sampler/purejob"},
-	"internal/sampler/purejob":   {"pkg/tensor", "pkg/transport"},
+	"internal/sampler/purejob":   {"internal/format", "pkg/transport"},
 
 	// The plan decides when these algorithms run. They do not depend on it.
 	"internal/sampler/mvnormal":   {"internal/numeric", "pkg/bundle"},

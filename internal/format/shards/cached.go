@@ -5,123 +5,117 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Cached is a table in a temporary file, from which shards are read at the speed of the disk or the page cache.
+// Cached is a table that gets each shard from its origin on first use, and keeps it in a temporary file. A machine
+// therefore stores only the shards that it reads. One that is damaged on disk is fetched again.
 type Cached struct {
-	columns []dataset.Column
-	rows    int
-	shard   int64    // the size of a shard in bytes
-	sums    []uint32 // the CRC-32C of each shard
-	file    *os.File
-	remove  string        // the file's name, if it can be removed only after it is closed
-	free    sync.Pool     // of *[]byte, each the size of a shard
-	room    int           // the number of shards that readers may keep in memory
-	sizes   []int         // the size of a row in each column
-	checked []atomic.Bool // shards that were verified, so that single rows may be read
+	columns  []dataset.Column
+	rows     int
+	sizes    []int // the bytes of a row in each column
+	rowBytes int
+
+	// fetch returns a group of consecutive shards, serialised as by Pack.
+	fetch     func(ctx context.Context, group int) ([]byte, error)
+	groupSize int
+	fetching  []sync.Mutex // by group
+
+	entries    []entry      // by shard
+	file       *TempFile    // nil if every read goes to the origin
+	end        atomic.Int64 // the size of the file
+	free       sync.Pool    // of *[]byte, each the size of a shard
+	room, used atomic.Int64 // bytes of shards in memory
 }
 
-// checksumError reports that a shard differs from what was written.
-type checksumError struct{ error }
+// entry is the state of a shard.
+type entry struct {
+	stored   atomic.Pointer[extent] // nil unless it is on disk
+	verified atomic.Bool            // it has been read back, so that single rows may be read
+	held     atomic.Pointer[[]byte]
+	digest   atomic.Pointer[Digest] // nil for a shard from a bundle
+}
+
+// extent is a shard in the file.
+type extent struct {
+	offset   int64
+	checksum uint32 // CRC-32C
+}
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Cache writes the shards of a table to a file in a directory. The file disappears when the table is closed or the
-// process ends. If change is not nil, it transforms each shard's columns, and must keep their rows.
-func Cache(ctx context.Context, t Table, dir string, change func(*Shard) ([]dataset.Column, error)) (*Cached, error) {
-	if Rows(t) == 0 {
+func newCached(columns []dataset.Column, dir string, groupSize int) (_ *Cached, err error) {
+	if len(columns) == 0 || len(columns[0].Shape) == 0 || columns[0].Shape[0] <= 0 {
 		return nil, errors.New("a table without rows or columns")
 	}
-	if change == nil {
-		change = func(s *Shard) ([]dataset.Column, error) { return s.Columns, nil }
-	}
-	k, err := newCached(Rows(t), dir)
-	if err != nil {
-		return nil, err
-	}
-	if err := k.fill(ctx, t, change); err != nil {
-		return nil, errors.Join(err, k.Close())
-	}
-	return k, nil
-}
-
-func newCached(rows int, dir string) (*Cached, error) {
-	file, err := os.CreateTemp(dir, ".drey-rows-*")
-	if err != nil {
-		return nil, err
-	}
-	k := &Cached{rows: rows, sums: make([]uint32, (rows+Size-1)/Size), checked: make([]atomic.Bool, (rows+Size-1)/Size),
-		file: file}
-	if os.Remove(file.Name()) != nil { // Windows cannot remove an open file
-		k.remove = file.Name()
-	}
-	return k, nil
-}
-
-// Scratch returns the directory for temporary files. The system's is often in memory, so it is used only if there is no
-// usable home directory: in a container that may be /, which is read-only.
-func Scratch() (string, error) {
-	dir, err := cachedir.Path("rows")
-	if err != nil {
-		return os.TempDir(), nil
-	}
-	if err = os.MkdirAll(dir, 0o700); err != nil && os.Getenv("XDG_CACHE_HOME") == "" {
-		return os.TempDir(), nil
-	}
-	return dir, err
-}
-
-// fill writes all shards concurrently.
-func (k *Cached) fill(ctx context.Context, t Table, change func(*Shard) ([]dataset.Column, error)) error {
-	write := func(s *Shard) error { return k.write(s, change) }
-	if err := visit(ctx, t, 0, write); err != nil { // the first shard determines the columns
-		return err
-	}
-	return Scan(ctx, t, 1, write)
-}
-
-// write writes a shard.
-func (k *Cached) write(s *Shard, change func(*Shard) ([]dataset.Column, error)) error {
-	i := s.First / Size
-	columns, err := change(s)
-	if err != nil {
-		return err
-	}
-	var all []byte
+	k := &Cached{columns: outlines(columns, -1), rows: columns[0].Shape[0], groupSize: groupSize}
 	for _, c := range columns {
-		if len(c.Shape) == 0 || c.Shape[0] != s.Rows {
-			return fmt.Errorf("column %q has the shape %v for %d rows", c.Name, c.Shape, s.Rows)
+		if len(c.Shape) == 0 || c.Shape[0] != k.rows {
+			return nil, fmt.Errorf("column %q has the shape %v for %d rows", c.Name, c.Shape, k.rows)
 		}
-		all = append(all, c.Bytes...)
 	}
-	if i == 0 {
-		k.columns, k.shard = outlines(columns, k.rows), int64(len(all))
-		k.sizes = rowSizes(k)
-	} else if want := k.shard / int64(min(Size, k.rows)) * int64(s.Rows); int64(len(all)) != want {
-		return fmt.Errorf("shard %d has %d bytes, want %d", i, len(all), want)
+	k.sizes = RowSizes(k)
+	for _, size := range k.sizes {
+		k.rowBytes += size
 	}
-	k.sums[i] = crc32.Checksum(all, castagnoli)
-	if _, err := k.file.WriteAt(all, int64(i)*k.shard); err != nil {
-		return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w",
-			phrase.Bytes(k.shard*int64(len(k.sums))), err)
+	k.entries = make([]entry, Count(k))
+	k.fetching = make([]sync.Mutex, Count(k)/groupSize+1)
+	k.free.New = func() any { return new(make([]byte, k.bytes(0, 1))) }
+	if dir != "" {
+		if k.file, err = NewTempFile(dir); err != nil {
+			return nil, err
+		}
 	}
-	return nil
+	return k, nil
 }
 
-// Hold sets how many bytes of rows readers may keep in memory to avoid reading them again.
-func (k *Cached) Hold(bytes int64) { k.room = int(bytes / max(1, k.shard)) }
+// bytes returns the size of up to n shards from the given one on.
+func (k *Cached) bytes(first, n int) int { return k.rowBytes * min(n*Size, k.rows-first*Size) }
 
-// Room returns that limit as a number of shards.
-func (k *Cached) Room() int { return min(k.room, len(k.sums)) }
+// Hold sets how many bytes of shards stay in memory. Passes are cyclic, so the first to be read stay.
+func (k *Cached) Hold(bytes int64) { k.room.Store(bytes) }
+
+// Room returns the argument of Hold.
+func (k *Cached) Room() int64 { return k.room.Load() }
+
+// Evict frees the shards that are in memory.
+func (k *Cached) Evict() {
+	for i := range k.entries {
+		if held := k.entries[i].held.Swap(nil); held != nil {
+			k.used.Add(-int64(len(*held)))
+		}
+	}
+}
+
+// hold keeps a copy of a shard in memory if there is room.
+func (k *Cached) hold(i int, data []byte) {
+	size := int64(len(data))
+	if k.used.Add(size) > k.room.Load() || !k.entries[i].held.CompareAndSwap(nil, new(slices.Clone(data))) {
+		k.used.Add(-size)
+	}
+}
+
+// discard makes the next read of a shard go to the origin.
+func (k *Cached) discard(i int) {
+	k.entries[i].verified.Store(false)
+	k.entries[i].stored.Store(nil)
+	k.Evict()
+}
+
+// Stored returns the number of shards on this machine's disk.
+func (k *Cached) Stored() (n int) {
+	for i := range k.entries {
+		if k.entries[i].stored.Load() != nil {
+			n++
+		}
+	}
+	return n
+}
 
 // Columns implements Table.
 func (k *Cached) Columns() []dataset.Column { return slices.Clone(k.columns) }
@@ -132,31 +126,89 @@ func (k *Cached) Read(ctx context.Context, i int) (*Shard, error) {
 	if err != nil {
 		return nil, err
 	}
-	room, _ := k.free.Get().(*[]byte)
-	if room == nil {
-		b := make([]byte, k.shard)
-		room = &b
+	s := &Shard{First: first, Rows: rows, Columns: outlines(k.columns, rows)}
+	var data []byte
+	if held := k.entries[i].held.Load(); held != nil {
+		data = *held
+	} else {
+		buffer := k.free.Get().(*[]byte)
+		s.release = func() { k.free.Put(buffer) }
+		data = (*buffer)[:k.bytes(i, 1)]
+		if err := k.load(ctx, i, data); err != nil {
+			return nil, err
+		}
+		k.hold(i, data)
 	}
-	all := (*room)[:k.shard/int64(min(Size, k.rows))*int64(rows)]
-	if _, err := k.file.ReadAt(all, int64(i)*k.shard); err != nil {
-		return nil, fmt.Errorf("rows %d to %d of the data can't be read again: %w", first, first+rows-1, err)
-	}
-	if crc32.Checksum(all, castagnoli) != k.sums[i] {
-		return nil, checksumError{fmt.Errorf("rows %d to %d of the data were damaged on disk, in %s: start again, and use another disk if it happens again", first, first+rows-1, k.file.Name())}
-	}
-	s := &Shard{First: first, Rows: rows, Columns: outlines(k.columns, rows), release: func() { k.free.Put(room) }}
-	for c := range s.Columns {
-		row := s.Columns[c].DType.Size() * tensor.NumElements(s.Columns[c].Shape[1:])
-		s.Columns[c].Bytes, all = all[:rows*row:rows*row], all[rows*row:]
+	s.digest = k.entries[i].digest.Load()
+	for c, size := range k.sizes {
+		s.Columns[c].Bytes, data = data[:rows*size:rows*size], data[rows*size:]
 	}
 	return s, nil
 }
 
+// load reads a shard from the disk, or else from the origin.
+func (k *Cached) load(ctx context.Context, i int, dst []byte) error {
+	if k.readStored(i, dst) {
+		return nil
+	}
+	group := i / k.groupSize
+	k.fetching[group].Lock()
+	defer k.fetching[group].Unlock()
+	if k.readStored(i, dst) { // another thread has fetched it meanwhile
+		return nil
+	}
+	data, err := k.fetch(ctx, group)
+	if err != nil {
+		return err
+	}
+	if err := k.store(group, data); err != nil {
+		return err
+	}
+	copy(dst, data[i%k.groupSize*Size*k.rowBytes:])
+	return nil
+}
+
+// readStored reads a shard from the disk, and reports whether it was there and intact.
+func (k *Cached) readStored(i int, dst []byte) bool {
+	e := &k.entries[i]
+	at := e.stored.Load()
+	if at == nil {
+		return false
+	}
+	_, err := k.file.ReadAt(dst, at.offset)
+	intact := err == nil && crc32.Checksum(dst, castagnoli) == at.checksum
+	e.verified.Store(intact)
+	return intact
+}
+
+// store writes a group to the disk. The caller holds its lock.
+func (k *Cached) store(group int, data []byte) error {
+	i := group * k.groupSize
+	if want := k.bytes(i, k.groupSize); len(data) != want {
+		return fmt.Errorf("the rows from %d on have %d bytes, want %d", i*Size, len(data), want)
+	}
+	for ; len(data) > 0 && k.file != nil; i++ {
+		e, shard := &k.entries[i], data[:k.bytes(i, 1)]
+		data = data[len(shard):]
+		checksum := crc32.Checksum(shard, castagnoli)
+		at := e.stored.Load()
+		if at == nil {
+			at = &extent{offset: k.end.Add(int64(len(shard))) - int64(len(shard)), checksum: checksum}
+		} else if checksum != at.checksum {
+			return fmt.Errorf("%w: the rows from %d on", ErrOtherRows, i*Size)
+		}
+		if _, err := k.file.WriteAt(shard, at.offset); err != nil {
+			return fmt.Errorf("the rows of the data take %s on disk, and can't be written: %w", phrase.Bytes(k.rows*k.rowBytes), err)
+		}
+		e.stored.Store(at)
+	}
+	return nil
+}
+
 // Close removes the file. All shards must have been released.
 func (k *Cached) Close() error {
-	err := k.file.Close()
-	if k.remove != "" {
-		err = errors.Join(err, os.Remove(k.remove))
+	if k.file == nil {
+		return nil
 	}
-	return err
+	return k.file.Close()
 }

@@ -56,7 +56,7 @@ func TestKeptIsWhatItWas(t *testing.T) {
 			t.Fatal(err)
 		}
 		dir := t.TempDir()
-		kept, err := shards.Cache(context.Background(), table, dir, nil)
+		kept, err := shards.Cache(table, dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +84,7 @@ func TestPick(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	kept, err := shards.Cache(context.Background(), table, t.TempDir(), nil)
+	kept, err := shards.Cache(table, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,12 @@ func TestPick(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer fetched.Close()
-	for _, x := range []shards.Table{table, kept, fetched} {
+	diskless, err := shards.Cache(table, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	diskless.Hold(1 << 20)
+	for _, x := range []shards.Table{table, kept, kept, kept, fetched, diskless} { // a cache first fetches, then verifies, then reads single rows
 		for _, some := range [][]int{{}, {0}, {rows - 1, 0, shards.Size, shards.Size - 1, 7, 7, rows - 5, rows - 6, 3, 9 * shards.Size}} {
 			got := make([][]byte, len(want))
 			for i, c := range want {
@@ -111,31 +116,6 @@ func TestPick(t *testing.T) {
 					}
 				}
 			}
-		}
-	}
-}
-
-func TestKeepRefuses(t *testing.T) {
-	table, err := shards.Of(columns(2*shards.Size + 1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	wrong := errors.New("wrong")
-	for name, change := range map[string]func(*shards.Shard) ([]dataset.Column, error){
-		"an error": func(*shards.Shard) ([]dataset.Column, error) { return nil, wrong },
-		"a later error": func(s *shards.Shard) ([]dataset.Column, error) {
-			return s.Columns, map[bool]error{true: wrong}[s.First > 0]
-		},
-		"fewer rows":     func(*shards.Shard) ([]dataset.Column, error) { return columns(3), nil },
-		"fewer columns":  func(s *shards.Shard) ([]dataset.Column, error) { return s.Columns[:3-s.First/shards.Size], nil },
-		"a file in them": nil,
-	} {
-		dir := t.TempDir()
-		if change == nil {
-			dir = filepath.Join(dir, "none")
-		}
-		if _, err := shards.Cache(context.Background(), table, dir, change); err == nil {
-			t.Errorf("%s is no error", name)
 		}
 	}
 }

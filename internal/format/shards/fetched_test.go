@@ -68,14 +68,14 @@ func TestFetched(t *testing.T) {
 	if n := fetched.Load(); n != 2 {
 		t.Errorf("%d bundles were fetched, want 2", n)
 	}
-	if _, err := f.file.WriteAt([]byte{1, 2, 3}, 5*f.shard+100); err != nil {
+	if _, err := f.file.WriteAt([]byte{1, 2, 3}, f.entries[5].stored.Load().offset+100); err != nil {
 		t.Fatal(err)
 	}
 	same()
 	if n := fetched.Load(); n != 3 {
 		t.Errorf("%d bundles were fetched, want 3 after one was damaged", n)
 	}
-	if _, err := f.file.WriteAt([]byte{1, 2, 3}, 5*f.shard+100); err != nil {
+	if _, err := f.file.WriteAt([]byte{1, 2, 3}, f.entries[5].stored.Load().offset+100); err != nil {
 		t.Fatal(err)
 	}
 	away.Store(true)

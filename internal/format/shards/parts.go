@@ -3,22 +3,12 @@ package shards
 import (
 	"context"
 	"fmt"
-	"runtime/debug"
 	"slices"
 	"sort"
 	"sync"
 
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
-
-// Frugal makes the garbage collector run more often, for passes over large data. Call the result to restore it.
-func Frugal() (end func()) {
-	before := debug.SetGCPercent(20)
-	return func() {
-		debug.SetGCPercent(before)
-		debug.FreeOSMemory()
-	}
-}
 
 // maxParts is the number of parts in memory at a time. A shard may span two.
 const maxParts = 2
@@ -56,6 +46,7 @@ type heldPart struct {
 	columns []dataset.Column
 	err     error
 	used    int // the time of its last use, for eviction
+	served  int // rows that have been read from it
 }
 
 func (t *partTable) Columns() []dataset.Column { return slices.Clone(t.columns) }
@@ -96,6 +87,7 @@ func (t *partTable) Read(ctx context.Context, i int) (*Shard, error) {
 		number := sort.Search(len(t.starts), func(k int) bool { return t.starts[k] > at }) - 1
 		columns, err := t.part(number)
 		if err != nil {
+			t.consume(number, 0, 0) // so that the next read tries again
 			return nil, err
 		}
 		from := at - t.starts[number]
@@ -113,6 +105,52 @@ func (t *partTable) Read(ctx context.Context, i int) (*Shard, error) {
 			}
 		}
 		have += take
+		t.consume(number, take, columns[0].Shape[0])
 	}
 	return s, nil
+}
+
+// consume counts rows that were read from a part, and drops the part after the last of them.
+func (t *partTable) consume(part, rows, of int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if p := t.held[part]; p != nil {
+		p.served += rows
+		if p.served >= of {
+			delete(t.held, part)
+		}
+	}
+}
+
+// Unencoded returns a table for the passes that precede a model, and so read the files' own columns: see Shard.Files.
+func Unencoded(files dataset.Parts) Table {
+	t := &unencoded{files: files, parts: map[int][]int{}}
+	sizes := files.Rows()
+	for _, n := range sizes {
+		t.rows += n
+	}
+	t.rows = max(t.rows, 1) // empty parts need a shard too
+	first := 0
+	for part, n := range sizes {
+		shard := min(first, t.rows-1) / Size
+		t.parts[shard] = append(t.parts[shard], part)
+		first += n
+	}
+	return t
+}
+
+type unencoded struct {
+	files dataset.Parts
+	rows  int
+	parts map[int][]int // by shard
+}
+
+func (t *unencoded) Columns() []dataset.Column { return []dataset.Column{{Shape: []int{t.rows, 0}}} }
+
+func (t *unencoded) Read(ctx context.Context, i int) (*Shard, error) {
+	first, rows, err := span(ctx, t, i)
+	if err != nil {
+		return nil, err
+	}
+	return &Shard{First: first, Rows: rows, Files: t.files, Parts: t.parts[i]}, nil
 }

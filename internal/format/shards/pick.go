@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -16,8 +18,8 @@ type Picker interface {
 	Pick(ctx context.Context, rows []int, dst [][]byte) error
 }
 
-// rowSizes returns the size in bytes of a row in each column.
-func rowSizes(t Table) []int {
+// RowSizes returns the size in bytes of a row in each column.
+func RowSizes(t Table) []int {
 	columns := t.Columns()
 	out := make([]int, len(columns))
 	for i, c := range columns {
@@ -27,7 +29,7 @@ func rowSizes(t Table) []int {
 }
 
 func (w inMemory) Pick(ctx context.Context, rows []int, dst [][]byte) error {
-	for i, size := range rowSizes(w) {
+	for i, size := range RowSizes(w) {
 		for k, row := range rows {
 			copy(dst[i][k*size:(k+1)*size], w[i].Bytes[row*size:])
 		}
@@ -41,49 +43,47 @@ const concurrentReads = 8
 
 // Pick implements Picker. A shard is read whole and its checksum verified before its first row is used.
 func (k *Cached) Pick(ctx context.Context, rows []int, dst [][]byte) error {
-	return pick(ctx, rows, func(i int) error { return k.check(ctx, i, k.Read) }, func(i int) error { return k.row(rows[i], i, dst) })
-}
-
-// Pick implements Picker. It fetches missing bundles.
-func (f *Fetched) Pick(ctx context.Context, rows []int, dst [][]byte) error {
-	for i := 0; f.Sequential && i < len(f.bundles); i++ {
-		if err := f.ensureBundle(ctx, i, false); err != nil {
-			return err
+	byShard := map[int][]int{} // indices into rows
+	for i, row := range rows {
+		if row < 0 || row >= k.rows {
+			return fmt.Errorf("row %d of %d", row, k.rows)
 		}
+		byShard[row/Size] = append(byShard[row/Size], i)
 	}
-	return pick(ctx, rows, func(i int) error { return f.check(ctx, i, f.Read) }, func(i int) error { return f.row(rows[i], i, dst) })
-}
-
-// pick prepares the shards of the rows, and then copies the rows concurrently.
-func pick(ctx context.Context, rows []int, ready func(shard int) error, one func(i int) error) error {
-	err := concurrent.For(concurrentReads, len(rows), func(_, i int) error {
-		if err := ready(rows[i] / Size); err != nil {
+	var single []int
+	for _, shard := range slices.Sorted(maps.Keys(byShard)) { // data files are slow to read in any other order
+		e, wanted := &k.entries[shard], byShard[shard]
+		if e.verified.Load() && e.held.Load() == nil && len(wanted) <= maxSingleRows {
+			single = append(single, wanted...)
+			continue
+		}
+		s, err := k.Read(ctx, shard)
+		if err != nil {
 			return err
 		}
-		return one(i)
-	})
+		for c, size := range k.sizes {
+			for _, i := range wanted {
+				copy(dst[c][i*size:(i+1)*size], s.Columns[c].Bytes[(rows[i]-s.First)*size:])
+			}
+		}
+		s.Release()
+	}
+	err := concurrent.For(concurrentReads, len(single), func(_, i int) error { return k.row(rows[single[i]], single[i], dst) })
 	return errors.Join(err, context.Cause(ctx))
 }
 
-// check verifies a shard, once.
-func (k *Cached) check(ctx context.Context, shard int, read func(context.Context, int) (*Shard, error)) error {
-	if k.checked[shard].Load() {
-		return nil
-	}
-	s, err := read(ctx, shard)
-	if err != nil {
-		return err
-	}
-	s.Release()
-	k.checked[shard].Store(true)
-	return nil
-}
+// maxSingleRows is the number of rows whose system calls, of about 1 µs for each column, cost as much as reading their shard.
+const maxSingleRows = 32
 
 // row copies a row to index i of dst.
 func (k *Cached) row(row, i int, dst [][]byte) error {
 	shard := row / Size
 	height := min(Size, k.rows-shard*Size)
-	at := int64(shard) * k.shard
+	stored := k.entries[shard].stored.Load()
+	if stored == nil { // it has just been discarded
+		return fmt.Errorf("%w: row %d", ErrOtherRows, row)
+	}
+	at := stored.offset
 	for c, size := range k.sizes {
 		if _, err := k.file.ReadAt(dst[c][i*size:(i+1)*size], at+int64(row-shard*Size)*int64(size)); err != nil {
 			return fmt.Errorf("row %d of the data can't be read again: %w", row, err)

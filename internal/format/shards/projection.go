@@ -1,7 +1,10 @@
 package shards
 
+// This file serves the runs that earlier versions submit, whose tables hold derived columns.
+
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"slices"
 
@@ -82,4 +85,39 @@ func (p Projection) compile() (projector, error) {
 		}
 		return Projected(x, p[x.Rows].From, computed), nil
 	}, nil
+}
+
+// of returns the projection of a table. A nil Projection changes nothing.
+func (p Projection) of(t Table) (Table, error) {
+	if p == nil {
+		return t, nil
+	}
+	project, err := p.compile()
+	if err != nil {
+		return nil, err
+	}
+	height := min(Size, Rows(t))
+	zeros := &Shard{Rows: height, Columns: outlines(t.Columns(), height)}
+	for c, size := range RowSizes(t) {
+		zeros.Columns[c].Bytes = make([]byte, height*size)
+	}
+	columns, err := project(zeros) // for their types
+	return &projectedTable{input: t, project: project, columns: outlines(columns, Rows(t))}, err
+}
+
+type projectedTable struct {
+	input   Table
+	project projector
+	columns []dataset.Column
+}
+
+func (t *projectedTable) Columns() []dataset.Column { return slices.Clone(t.columns) }
+
+func (t *projectedTable) Read(ctx context.Context, i int) (*Shard, error) {
+	x, err := t.input.Read(ctx, i)
+	if err != nil {
+		return nil, err
+	}
+	columns, err := t.project(x)
+	return &Shard{First: x.First, Rows: x.Rows, Columns: columns, release: x.Release}, err
 }

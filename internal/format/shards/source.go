@@ -1,146 +1,149 @@
 package shards
 
 import (
-	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
-	"sync"
+	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// Source says how to compute a table from data files in object storage, so that each machine can read the rows that it
-// needs. It is marshalled as JSON.
+// Source says how to compute a table from data files in object storage or in a shared folder, so that each machine can
+// read the rows that it needs. It is marshalled as JSON.
 type Source struct {
 	Objects    *datafile.Objects `json:"objects"`
-	Encoding   *dataset.Encoding `json:"encoding"`   // from the files' columns to the model's
-	Projection Projection        `json:"projection"` // from those to the table's
-	Digests    []string          `json:"digests"`    // of the table's shards, in hexadecimal
+	Folder     string            `json:"folder,omitempty"`     // the shared folder that has the files: see Share
+	Encoding   *dataset.Encoding `json:"encoding"`             // from the files' columns to the model's; nil before there is a model
+	Projection Projection        `json:"projection,omitempty"` // from those to the table's, in runs of earlier versions
+	Digests    []string          `json:"digests"`              // of the table's shards, in hexadecimal; nil before the first pass
 }
 
 // ErrOtherRows means that the files of a Source no longer give its table.
 var ErrOtherRows = errors.New("the data have changed since the run was submitted")
 
-// Streamed is the table of a Source. Each pass reads the files again, except for the few shards that Hold allows.
-type Streamed struct {
-	Source  *Source
-	data    Table // with the model's columns
-	project projector
-	columns []dataset.Column
-
-	mu     sync.Mutex // guards the following fields
-	held   map[int]*Shard
-	wanted []int // the shards to hold
+// Sourced is the table of a Source. It verifies the digests, so draws never depend on which machine converted the rows.
+// Several may have one cache.
+type Sourced struct {
+	*Cached
+	Source *Source
 }
 
-// Hold makes the table keep the listed shards once they are read: as many as fit in the given bytes.
-func (t *Streamed) Hold(bytes int64, list []int) {
-	shard := int64(0)
-	for _, size := range rowSizes(t) {
-		shard += Size * int64(size)
-	}
-	t.held = map[int]*Shard{}
-	t.wanted = list[:min(len(list), int(bytes/max(1, shard)))]
-}
-
-// keep holds a copy of a shard if it is wanted. The shard itself would keep its whole part in memory.
-func (t *Streamed) keep(i int, s *Shard) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !slices.Contains(t.wanted, i) || t.held[i] != nil {
-		return
-	}
-	kept := &Shard{First: s.First, Rows: s.Rows, Columns: outlines(s.Columns, -1)}
-	for k, c := range s.Columns {
-		kept.Columns[k].Bytes = bytes.Clone(c.Bytes)
-	}
-	t.held[i] = kept
-}
-
-// Stream returns the source's table. columns are its columns without elements, and data has the model's columns.
-func (s *Source) Stream(columns []dataset.Column, data Table) (*Streamed, error) {
-	project, err := s.Projection.compile()
+// Open returns the source's table. It reads no file yet. dir is as for Cache. A worker must call Check first.
+func (s *Source) Open(dir string) (*Sourced, error) {
+	t, err := s.Projection.of(&sourceReader{source: s, turn: make(chan struct{}, 1)})
 	if err != nil {
 		return nil, err
 	}
-	t := &Streamed{Source: s, data: data, project: project, columns: outlines(columns, Rows(data))}
-	if len(s.Digests) != Count(data) {
-		return nil, fmt.Errorf("%w: they have %d rows", ErrOtherRows, Rows(data))
-	}
-	return t, nil
-}
-
-// Columns implements Table.
-func (t *Streamed) Columns() []dataset.Column { return outlines(t.columns, -1) }
-
-// Room returns 0: readers must not keep shards.
-func (t *Streamed) Room() int { return 0 }
-
-// Read implements Table. It verifies the shard's digest, so draws never depend on which machine converted the rows.
-func (t *Streamed) Read(ctx context.Context, i int) (*Shard, error) {
-	t.mu.Lock()
-	held := t.held[i]
-	t.mu.Unlock()
-	if held != nil {
-		return held, nil
-	}
-	x, err := t.data.Read(ctx, i)
+	k, err := Cache(t, dir)
 	if err != nil {
 		return nil, err
 	}
-	columns, err := t.project(x)
+	return &Sourced{Cached: k, Source: s}, nil
+}
+
+// Read implements Table.
+func (t *Sourced) Read(ctx context.Context, i int) (*Shard, error) {
+	s, err := t.Cached.Read(ctx, i)
 	if err != nil {
 		return nil, err
 	}
-	if digest := DigestOf(columns); hex.EncodeToString(digest[:]) != t.Source.Digests[i] {
-		return nil, fmt.Errorf("%w, or this version of drey reads them differently: rows %d to %d", ErrOtherRows, x.First, x.First+x.Rows-1)
-	}
-	s := &Shard{First: x.First, Rows: x.Rows, Columns: columns, release: x.release}
-	t.keep(i, s)
-	return s, nil
+	return s, t.verify(i)
 }
 
-// Check verifies that this machine can read the first file, and that it is unchanged.
+// Pick implements Picker.
+func (t *Sourced) Pick(ctx context.Context, rows []int, dst [][]byte) error {
+	err := t.Cached.Pick(ctx, rows, dst)
+	for i := 0; i < len(rows) && err == nil; i++ {
+		err = t.verify(rows[i] / Size)
+	}
+	return err
+}
+
+// verify compares a shard that has been read with its digest.
+func (t *Sourced) verify(i int) error {
+	want := t.Source.Digests
+	if want == nil || (i < len(want) && want[i] == hex.EncodeToString(t.entries[i].digest.Load()[:])) {
+		return nil
+	}
+	t.discard(i) // the file may be restored
+	return fmt.Errorf("%w, or this version of drey reads them differently: rows %d to %d", ErrOtherRows, i*Size, min((i+1)*Size, t.rows)-1)
+}
+
+// Check verifies that this machine may read the files, that it can read the first one, and that this is unchanged.
 func (s *Source) Check(ctx context.Context) error {
-	if s.Objects == nil || len(s.Objects.Files) == 0 || s.Encoding == nil {
+	if s.Objects == nil || len(s.Objects.Files) == 0 {
 		return fmt.Errorf("%w: the run names no files", ErrOtherRows)
+	}
+	if err := s.checkShared(); err != nil {
+		return err
 	}
 	return unchanged(ctx, s.Objects.Files[0])
 }
 
 // unchanged returns an error unless an object is still there in the same version.
 func unchanged(ctx context.Context, o objectstore.Object) error {
-	now, err := objectstore.Stat(ctx, o.URL)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && now != o {
-		return fmt.Errorf("%w: %s was replaced or removed", ErrOtherRows, o.URL)
+	now, err := o.Current(ctx)
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && now != o) {
+		return replaced(o)
 	}
 	return err
 }
 
-// Bundles returns a function for Fetch that computes bundles from the files. It is safe for concurrent use.
-func (s *Source) Bundles(columns []dataset.Column) func(ctx context.Context, bundle int) ([]byte, error) {
-	r := &sourceReader{source: s, columns: columns, turn: make(chan struct{}, 1)}
-	return r.bundle
+func replaced(o objectstore.Object) error {
+	return fmt.Errorf("%w: %s was replaced or removed; restore it and resume the run, or submit a new one", ErrOtherRows, o.URL)
 }
 
-// sourceReader computes one bundle at a time, which bounds its memory by maxParts.
+// How reads of the files are retried. Chains wait meanwhile.
+const (
+	outageTimeout = 2 * time.Minute
+	retryInterval = time.Second
+	maxAttempts   = 3 // while the storage answers; the file is then taken to be damaged
+)
+
+// sourceReader is the table of the model's columns. It reads one shard at a time, which bounds its memory by maxParts.
 type sourceReader struct {
-	source  *Source
-	columns []dataset.Column
+	source *Source
 
 	turn   chan struct{} // a lock that can be waited for with a context; guards the following fields
-	table  Table         // nil before the first use and after an error
+	table  Table         // nil before the first use
 	reads  context.Context
 	cancel context.CancelFunc // ends the reads of table
 }
 
-func (r *sourceReader) bundle(ctx context.Context, i int) (data []byte, err error) {
+func (r *sourceReader) Columns() []dataset.Column { return outlines(r.source.Encoding.Columns, -1) }
+
+func (r *sourceReader) Read(ctx context.Context, i int) (s *Shard, err error) {
+	began := time.Now()
+	for attempt := 1; ; attempt++ {
+		err = concurrent.Guard(func() (err error) { // the source is a user's input
+			s, err = r.read(ctx, i)
+			return err
+		})
+		if err == nil {
+			return s, nil
+		}
+		// Readers of files do not all keep the cause, so the storage is asked.
+		storage := objectstore.Each(ctx, r.source.Objects.Files, unchanged)
+		if errors.Is(storage, ErrOtherRows) {
+			return nil, storage
+		}
+		outage := storage != nil || errors.As(err, new(*objectstore.Error))
+		if time.Since(began) > outageTimeout || (!outage && attempt >= maxAttempts) {
+			return nil, err
+		}
+		if concurrent.Sleep(ctx, retryInterval) != nil {
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+func (r *sourceReader) read(ctx context.Context, i int) (*Shard, error) {
 	select {
 	case r.turn <- struct{}{}:
 		defer func() { <-r.turn }()
@@ -153,39 +156,15 @@ func (r *sourceReader) bundle(ctx context.Context, i int) (data []byte, err erro
 	}
 	defer context.AfterFunc(ctx, r.cancel)()
 	if r.table == nil {
-		err = r.open()
+		files, err := r.source.Objects.Open(r.reads)
+		if err != nil {
+			return nil, err
+		}
+		parts, encoding := PartsOf(files), r.source.Encoding
+		r.table, err = OfParts(encoding.Columns, encoding.Rows(parts), func(i int) ([]dataset.Column, error) { return encoding.Part(parts, i) })
+		if err != nil {
+			return nil, err
+		}
 	}
-	if err == nil {
-		data, err = Pack(ctx, r.table, i)
-	}
-	if err != nil {
-		r.cancel() // the table remembers the errors of its parts
-		return nil, r.diagnose(ctx, err)
-	}
-	return data, nil
-}
-
-func (r *sourceReader) open() error {
-	files, err := r.source.Objects.Open(r.reads)
-	if err != nil {
-		return err
-	}
-	parts, encoding := PartsOf(files), r.source.Encoding
-	data, err := OfParts(encoding.Columns, encoding.Rows(parts), func(i int) ([]dataset.Column, error) { return encoding.Part(parts, i) })
-	if err != nil {
-		return err
-	}
-	table, err := r.source.Stream(r.columns, data)
-	if err == nil {
-		r.table = table
-	}
-	return err
-}
-
-// diagnose marks the errors that no retry will fix. Readers of files do not all keep the cause, so it asks the storage.
-func (r *sourceReader) diagnose(ctx context.Context, err error) error {
-	if changed := objectstore.Each(ctx, r.source.Objects.Files, unchanged); errors.Is(changed, ErrOtherRows) {
-		return changed
-	}
-	return err
+	return r.table.Read(ctx, i)
 }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
-	"runtime"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -31,7 +29,11 @@ type Shard struct {
 	Rows  int
 	// Columns holds the table's columns with the elements of these rows. They are read-only.
 	Columns []dataset.Column
+	// Files and Parts replace Columns in the result of Unencoded. Parts lists those that begin in this shard.
+	Files dataset.Parts
+	Parts []int
 
+	digest  *Digest // if the table knows it
 	release func()
 }
 
@@ -55,30 +57,16 @@ func Rows(t Table) int {
 // Count returns the number of shards of a table.
 func Count(t Table) int { return (Rows(t) + Size - 1) / Size }
 
-// Room returns how many shards of a table a reader may keep in memory. It must read the others again.
-func Room(t Table) int {
-	if k, ok := t.(interface{ Room() int }); ok {
-		return k.Room()
-	}
-	return Count(t)
-}
-
-// Scan calls f with the shards of a table from the given one on, concurrently and roughly in order.
-func Scan(ctx context.Context, t Table, from int, f func(*Shard) error) error {
-	return concurrent.For(runtime.GOMAXPROCS(0), Count(t)-from, func(_, i int) error { return visit(ctx, t, from+i, f) })
-}
-
-func visit(ctx context.Context, t Table, i int, f func(*Shard) error) error {
-	s, err := t.Read(ctx, i)
-	if err != nil {
-		return err
-	}
-	defer s.Release()
-	return f(s)
-}
-
 // Digest is the SHA-256 of a shard's columns: their names, dtypes, shapes and elements.
 type Digest [sha256.Size]byte
+
+// Digest returns the digest of the shard's columns.
+func (s *Shard) Digest() Digest {
+	if s.digest != nil {
+		return *s.digest
+	}
+	return DigestOf(s.Columns)
+}
 
 // DigestOf returns the digest of a shard.
 func DigestOf(columns []dataset.Column) Digest {

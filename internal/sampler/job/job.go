@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -35,6 +36,8 @@ type Job struct {
 	Files []File
 	// Folder is a shared directory for rows that do not fit in memory. If it is "", they are stored as cluster objects.
 	Folder string
+
+	releaseRows func() error // nil unless Get has opened Config.Rows
 }
 
 // File is a file in a run's directory.
@@ -218,11 +221,15 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 	}
 	switch {
 	case rows.Source != nil:
-		j.Config.Rows, err = objectRows(ctx, rows.Source, table)
+		j.Config.Rows, j.releaseRows, err = OpenSource(ctx, rows.Source)
+		return j, err
 	case rows.Folder != nil:
 		j.Config.Rows, err = rows.Folder.rows(table)
 	default:
 		j.Config.Rows, err = getRows(inputs, table, m.Columns[len(own):])
+	}
+	if err == nil {
+		j.releaseRows = shards.CacheOf(j.Config.Rows).Close
 	}
 	return j, err
 }

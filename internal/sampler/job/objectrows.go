@@ -2,22 +2,24 @@ package job
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// Rows in object storage are not transmitted. The program object has their shards.Source, and each worker reads the
+// Rows in object storage, or in data files in a shared folder, are not transmitted. The program object has their shards.Source, and each worker reads the
 // files with its own credentials.
 
-// sourceOf returns the source of a table that workers read from object storage, and nil for any other.
+// sourceOf returns the source of a table that workers read from data files, and nil for any other.
 func sourceOf(t shards.Table) *shards.Source {
-	if streamed, ok := t.(*shards.Streamed); ok {
-		return streamed.Source
+	if sourced, ok := t.(*shards.Sourced); ok {
+		return sourced.Source
 	}
 	return nil
 }
@@ -31,32 +33,91 @@ func (e unreadable) Error() string {
 
 func (unreadable) Is(target error) bool { return target == ErrFolder }
 
-// objectRows returns a table whose bundles are computed from files in object storage.
-func objectRows(ctx context.Context, source *shards.Source, info []bundle.ColumnInfo) (shards.Table, error) {
-	if err := source.Check(ctx); errors.Is(err, shards.ErrOtherRows) || ctx.Err() != nil {
-		return nil, errors.Join(err, ctx.Err())
-	} else if err != nil {
-		return nil, unreadable{err}
+// OpenSource returns a worker's table of a source, and the function that releases it. An error that matches ErrFolder
+// concerns only this worker.
+func OpenSource(ctx context.Context, source *shards.Source) (t shards.Table, release func() error, err error) {
+	switch err := source.Check(ctx); {
+	case errors.Is(err, shards.ErrOtherRows) || ctx.Err() != nil:
+		return nil, nil, errors.Join(err, ctx.Err())
+	case err != nil && source.Folder != "":
+		return nil, nil, fmt.Errorf("%w: %w", ErrFolder, err)
+	case err != nil:
+		return nil, nil, unreadable{err}
 	}
-	columns, err := columnsOf(info)
-	if err != nil {
-		return nil, err
-	}
-	compute := source.Bundles(columns)
-	bundles := (len(source.Digests) + shards.Bundle - 1) / shards.Bundle
-	t, err := lazyTable(info, bundles, func(ctx context.Context, i int) (data []byte, err error) {
-		err = chain.Guard(func() (err error) { // the source is a user's input
-			data, err = compute(ctx, i)
-			return err
-		})
-		if errors.Is(err, shards.ErrOtherRows) {
-			err = &transport.Error{Kind: transport.Invalid, Op: "read the rows", Err: err}
+	err = chain.Guard(func() (err error) { // the source is a user's input
+		if source.Encoding == nil {
+			t, release, err = openUnencoded(ctx, source)
+		} else {
+			t, release, err = caches.open(source)
 		}
-		return data, err
+		return err
 	})
+	return t, release, err
+}
+
+func openUnencoded(ctx context.Context, source *shards.Source) (shards.Table, func() error, error) {
+	reads, cancel := context.WithCancel(context.Background())
+	defer context.AfterFunc(ctx, cancel)()
+	files, err := source.Objects.Open(reads)
 	if err != nil {
-		return nil, err
+		cancel()
+		return nil, nil, err
 	}
-	t.(*shards.Fetched).Sequential = true
-	return t, nil
+	release := func() error {
+		cancel()
+		return nil
+	}
+	return shards.Unencoded(shards.PartsOf(files)), release, nil
+}
+
+// caches lets a run use the shards that the job which planned it has decoded.
+var caches = cacheSet{bySource: map[transport.Digest]*sharedCache{}}
+
+type cacheSet struct {
+	mu       sync.Mutex // guards the field below, and the counts of users
+	bySource map[transport.Digest]*sharedCache
+}
+
+type sharedCache struct {
+	*shards.Cached
+	users int
+}
+
+func (s *cacheSet) open(source *shards.Source) (shards.Table, func() error, error) {
+	recipe := *source
+	recipe.Digests = nil
+	text, err := json.Marshal(recipe)
+	if err != nil {
+		return nil, nil, err
+	}
+	key := sha256.Sum256(text)
+	dir, err := shards.Scratch()
+	if err != nil {
+		return nil, nil, err
+	}
+	fresh, err := recipe.Open(dir) // it runs a user's program, so not under the lock
+	if err != nil {
+		return nil, nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.bySource[key]
+	if c == nil {
+		c = &sharedCache{Cached: fresh.Cached}
+		s.bySource[key] = c
+	} else if err := fresh.Close(); err != nil {
+		return nil, nil, err
+	}
+	c.users++
+	release := func() error {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		c.users--
+		if c.users > 0 {
+			return nil
+		}
+		delete(s.bySource, key)
+		return c.Close()
+	}
+	return &shards.Sourced{Cached: c.Cached, Source: source}, sync.OnceValue(release), nil
 }

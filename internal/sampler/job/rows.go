@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -105,21 +106,23 @@ func lazyTable(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Con
 	if want := shards.Bundles(t); want != bundles {
 		return nil, errors.Join(fmt.Errorf("rows of the data in %d parts, want %d", bundles, want), t.Close())
 	}
-	t.Hold(datafile.Room(0) / 2)
 	return t, nil
 }
 
-// Limit sets the memory, in bytes, available for out-of-core rows. 0 means the free memory.
-func (j *Job) Limit(memory int64) {
-	if t, ok := j.Config.Rows.(*shards.Fetched); ok {
-		t.Hold(datafile.Room(memory) / 2)
+// defaultMemory is a worker's memory for rows unless it has --memory. More gains little over the system's page cache.
+const defaultMemory = 200e6
+
+// LimitRows sets the memory, in bytes, available for a table's rows. 0 means the default.
+func LimitRows(t shards.Table, memory int64) {
+	if cache := shards.CacheOf(t); cache != nil {
+		cache.Hold(datafile.Room(cmp.Or(memory, defaultMemory)) / 2)
 	}
 }
 
 // Close deletes the rows that a job from Get has cached on disk.
 func (j *Job) Close() error {
-	if t, ok := j.Config.Rows.(*shards.Fetched); ok {
-		return t.Close()
+	if j.releaseRows != nil {
+		return j.releaseRows()
 	}
 	return nil
 }

@@ -4,19 +4,16 @@ import (
 	"context"
 	"errors"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// Peer is another machine that has the data or can fetch them. Its methods call those of the same name on that
-// machine's LocalPass and LocalMap.
-type Peer interface {
-	Some(ctx context.Context, order Order, positions [][]float64, list []int) ([][]Sum, error)
-	ParallelMap
-}
+// Peer is another machine's Runner.
+type Peer = ParallelMap
 
-// Part lists the shards that a peer sums, or the indices of the tasks that it runs.
+// Part lists the indices of the tasks that a peer runs.
 type Part struct {
 	Peer   Peer
 	Shards []int
@@ -28,18 +25,32 @@ type dispatcher struct {
 	count int // number of tasks
 	lost  func(Peer, error)
 
-	passes   atomic.Int64 // passes
-	lastPass atomic.Int64 // duration of the last pass in ns
+	passTimer
 
 	mu    sync.Mutex // guards the field below
 	parts []Part
 }
 
-// Count returns the number of shards, or of tasks in a round.
+// Count returns the number of tasks in a round.
 func (t *dispatcher) Count() int { return t.count }
 
+// passTimer counts and times passes.
+type passTimer struct {
+	passes   atomic.Int64
+	lastPass atomic.Int64 // duration in ns
+}
+
+// time begins a pass.
+func (t *passTimer) time() (end func()) {
+	begin := time.Now()
+	return func() {
+		t.passes.Add(1)
+		t.lastPass.Store(int64(time.Since(begin)))
+	}
+}
+
 // Made returns the number of passes so far and the duration of the last one.
-func (t *dispatcher) Made() (passes int64, last time.Duration) {
+func (t *passTimer) Made() (passes int64, last time.Duration) {
 	return t.passes.Load(), time.Duration(t.lastPass.Load())
 }
 
@@ -65,10 +76,7 @@ type response struct {
 // dispatch runs every task once. remote asks a peer to run its tasks, and local runs the listed tasks on this machine.
 func (t *dispatcher) dispatch(ctx context.Context, remote func(context.Context, Part) (commit func(), err error), local func(list []int) error) error {
 	begin := time.Now()
-	defer func() {
-		t.passes.Add(1)
-		t.lastPass.Store(int64(time.Since(begin)))
-	}()
+	defer t.time()()
 	t.mu.Lock()
 	parts := t.parts
 	t.mu.Unlock()
@@ -142,4 +150,21 @@ func (t *dispatcher) drop(peer Peer, err error) {
 	t.parts = rest
 	t.mu.Unlock()
 	t.lost(peer, err)
+}
+
+// unassigned returns the tasks below count that are not assigned to a peer.
+func unassigned(count int, parts []Part) []int {
+	taken := make([]bool, count)
+	for _, p := range parts {
+		for _, i := range p.Shards {
+			taken[i] = true
+		}
+	}
+	out := make([]int, 0, count)
+	for i, t := range taken {
+		if !t {
+			out = append(out, i)
+		}
+	}
+	return slices.Clip(out)
 }

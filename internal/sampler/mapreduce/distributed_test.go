@@ -3,169 +3,194 @@ package mapreduce_test
 import (
 	"context"
 	"errors"
+	"math"
+	"math/rand/v2"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
-// peer is a fake machine. fail, if set, can replace its nth response.
-type peer struct {
-	*mapreduce.Holder
-	mapreduce.ParallelMap
-	asked atomic.Int64
-	fail  func(n int64, sums [][]mapreduce.Sum) ([][]mapreduce.Sum, error)
+func must[T any](x T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return x
 }
 
-func (p *peer) Some(ctx context.Context, order mapreduce.Order, positions [][]float64, list []int) ([][]mapreduce.Sum, error) {
-	sums, err := p.Holder.Some(ctx, order, positions, list)
-	if n := p.asked.Add(1); err == nil && p.fail != nil {
-		return p.fail(n, sums)
-	}
-	return sums, err
+// machine is a member of a team, with a cache of its own.
+type machine struct {
+	*mapreduce.Team
+	cache  *shards.Cached
+	calls  atomic.Int64
+	diesAt int64        // the first call whose reply is lost; 0 for none
+	bytes  atomic.Int64 // of its replies
 }
 
-// TestDistributedPass checks that a distributed pass is bit-identical to a local one, even when a peer dies or sends malformed
-// sums.
-func TestDistributedPass(t *testing.T) {
-	columns, _ := data(6*shards.Size+5, []float64{0, 0})
-	holder := func() *mapreduce.Holder {
-		t.Helper()
-		h, err := mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), table(t, columns), 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := h.Close(); err != nil {
-				t.Error(err)
-			}
-		})
-		return h
+func (m *machine) Call(ctx context.Context, request []byte) ([]byte, error) {
+	reply, err := m.Serve(ctx, request)
+	if n := m.calls.Add(1); m.diesAt > 0 && n >= m.diesAt {
+		return nil, errors.New("it was killed")
 	}
-	dead := errors.New("it was killed")
-	peers := []*peer{{Holder: holder()}, {Holder: holder(), fail: func(n int64, sums [][]mapreduce.Sum) ([][]mapreduce.Sum, error) {
-		if n == 3 {
-			return nil, dead
-		}
-		return sums, nil
-	}}, {Holder: holder(), fail: func(n int64, sums [][]mapreduce.Sum) ([][]mapreduce.Sum, error) { return sums[:len(sums)-1], nil }}}
-	var lost []mapreduce.Peer
-	shared := mapreduce.Share(holder(), func(p mapreduce.Peer, err error) { lost = append(lost, p) })
-	held := mapreduce.Divide(shared.Own().Count(), []mapreduce.Holding{{"a", 1}, {"b", 1}, {"c", 1}, {"d", 1}})
-	var parts []mapreduce.Part
-	for i, p := range peers {
-		parts = append(parts, mapreduce.Part{Peer: p, Shards: held[i+1]})
+	m.bytes.Add(int64(len(reply)))
+	return reply, err
+}
+
+// team returns machines with the given weights, of which the first makes the passes, and the count of lost peers.
+func team(t *testing.T, origin shards.Table, weights ...int) ([]*machine, *atomic.Int64) {
+	var machines []*machine
+	var members []mapreduce.Member
+	lost := new(atomic.Int64)
+	for _, w := range weights {
+		m := &machine{cache: must(shards.Cache(origin, t.TempDir()))}
+		m.Team = mapreduce.NewTeam(m.cache, w, func(mapreduce.Caller, error) { lost.Add(1) })
+		t.Cleanup(func() { must(0, errors.Join(m.Free(), m.cache.Close())) })
+		machines = append(machines, m)
+		members = append(members, mapreduce.Member{Peer: m, Weight: w})
 	}
-	alone := holder()
-	for n := range 5 {
-		for order := mapreduce.Value; order <= mapreduce.Hessian; order++ {
-			at := [][]float64{{0.1 * float64(n), -1}, {2, 0.3}}
-			want, err := alone.Sums(t.Context(), order, at)
-			if err != nil {
-				t.Fatal(err)
+	members[0].Peer = nil
+	machines[0].Use(members)
+	return machines, lost
+}
+
+// firstBytes lists the first bytes of each shard, and fails at one of them.
+type firstBytes struct{ FailsAt int }
+
+func init() { mapreduce.Register(&firstBytes{}) }
+
+func (m *firstBytes) Open() (func(*shards.Shard) ([]byte, error), func() error, error) {
+	return func(x *shards.Shard) ([]byte, error) {
+		if x.First/shards.Size == m.FailsAt {
+			return nil, errors.New("an invalid row")
+		}
+		return slices.Clone(x.Columns[0].Bytes[:8]), nil
+	}, nil, nil
+}
+
+func (*firstBytes) Merge(earlier, next []byte) []byte { return append(earlier, next...) }
+
+// everyPass returns the results of each kind of pass.
+func everyPass(t *testing.T, table shards.Table) (out []any) {
+	ctx, last := t.Context(), shards.Count(table)-1
+	out = append(out, must(mapreduce.Reduce(ctx, table, mapreduce.Options{}, &firstBytes{FailsAt: -1})))
+	h := must(mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), table, 2))
+	defer h.Close()
+	at := [][]float64{{0.1, -1}, {2, 0.3}}
+	for order := mapreduce.Value; order <= mapreduce.Hessian; order++ {
+		out = append(out, must(h.Sums(ctx, order, at)))
+	}
+	out = append(out, must(h.Some(ctx, mapreduce.Gradient, at, []int{last, last / 2, 0})))
+	rows := []int{shards.Rows(table) - 1, 0, shards.Rows(table) / 2, 0}
+	var picked [][]byte
+	for _, size := range shards.RowSizes(table) {
+		picked = append(picked, make([]byte, size*len(rows)))
+	}
+	must(0, table.(shards.Picker).Pick(ctx, rows, picked))
+	return append(out, picked)
+}
+
+func TestParallelTeamsHaveTheSameBits(t *testing.T) {
+	for _, count := range []int{1, 2, 3, 13} {
+		columns, _ := data((count-1)*shards.Size+5, []float64{0, 0})
+		origin := table(t, columns)
+		want := everyPass(t, origin)
+		for _, weights := range [][]int{{1}, {1, 1, 1}, {3, 1, 2, 1}} {
+			machines, lost := team(t, origin, weights...)
+			if got := everyPass(t, machines[0].Team); !reflect.DeepEqual(got, want) || lost.Load() > 0 {
+				t.Errorf("%d shards, weights %v: %d peers lost; got %v, want %v", count, weights, lost.Load(), got, want)
 			}
-			got, err := shared.Sums(t.Context(), order, at)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for i := range want {
-				if got[i].Value != want[i].Value || !slices.Equal(got[i].Gradient, want[i].Gradient) || !slices.Equal(got[i].Hessian, want[i].Hessian) {
-					t.Errorf("pass %d of order %d: %+v, want %+v", n, order, got[i], want[i])
+			for i, r := range mapreduce.Divide(count, weights) {
+				if n := machines[i].cache.Stored(); n != r.Until-r.From {
+					t.Errorf("%d shards, weights %v: machine %d has %d on its disk, and owns %v", count, weights, i, n, r)
 				}
 			}
 		}
-		if n == 0 {
-			if err := shared.Use(parts); err != nil {
-				t.Fatal(err)
-			}
-			if n := shared.Own().Held(); n != len(held[0]) {
-				t.Errorf("%d shards are in memory beside those of others, want %d", n, len(held[0]))
-			}
-		}
-	}
-	if len(lost) != 2 || !slices.Contains(lost, mapreduce.Peer(peers[1])) || !slices.Contains(lost, mapreduce.Peer(peers[2])) || peers[0].asked.Load() != 12 {
-		t.Errorf("%d peers were lost, want 2; the other was asked %d times, want 12", len(lost), peers[0].asked.Load())
 	}
 }
 
-// TestAssignShards checks that each shard has one node, that shares follow the weights, and that few shards move when a node
-// leaves.
-func TestAssignShards(t *testing.T) {
-	holders := []mapreduce.Holding{{"w1", 2}, {"w2", 2}, {"w3", 4}, {"w4", 1}, {"w5", 2}}
-	for _, count := range []int{1, 7, 62, 1000, 3052} {
-		of := func(holders []mapreduce.Holding) map[int]string {
-			out, all := map[int]string{}, 0
-			for _, h := range holders {
-				all += h.Size
-			}
-			for i, list := range mapreduce.Divide(count, holders) {
-				if most := count * holders[i].Size / all; len(list) < most || len(list) > most+1 {
-					t.Errorf("%v has %d of %d shards", holders[i], len(list), count)
-				}
-				for _, shard := range list {
-					if out[shard] != "" {
-						t.Errorf("shard %d has two holders", shard)
-					}
-					out[shard] = holders[i].Name
-				}
-			}
-			if len(out) != count {
-				t.Errorf("%d of %d shards have a holder", len(out), count)
-			}
-			return out
+// TestPeerKilledInAnyCall kills a peer in its first call, then in its second, and so on.
+func TestPeerKilledInAnyCall(t *testing.T) {
+	const count = 15
+	columns, _ := data(count*shards.Size-5, []float64{0, 0})
+	origin := table(t, columns)
+	want := everyPass(t, origin)
+	for call := int64(1); ; call++ {
+		machines, lost := team(t, origin, 1, 1, 1)
+		machines[1].diesAt = call
+		if got := everyPass(t, machines[0].Team); !reflect.DeepEqual(got, want) {
+			t.Errorf("killed in call %d: got %v, want %v", call, got, want)
 		}
-		before, after, moved := of(holders), of(holders[1:]), 0
-		for shard, name := range before {
-			if name != "w1" && after[shard] != name {
-				moved++
-			}
+		if n := machines[0].cache.Stored(); n > count/2 {
+			t.Errorf("killed in call %d: the requester has taken over %d shards", call, n)
 		}
-		if moved > count/4 {
-			t.Errorf("%d of %d shards move between others when one leaves", moved, count)
+		if lost.Load() == 0 {
+			if int(call) <= len(want) {
+				t.Errorf("%d calls for %d passes", call-1, len(want))
+			}
+			return
 		}
 	}
 }
 
-// silent is a peer that never answers.
-type silent struct{ mapreduce.ParallelMap }
-
-func (*silent) Some(ctx context.Context, _ mapreduce.Order, _ [][]float64, _ []int) ([][]mapreduce.Sum, error) {
-	<-ctx.Done()
-	return nil, context.Cause(ctx)
+func TestErrorInAPeersShard(t *testing.T) {
+	columns, _ := data(3*shards.Size, []float64{0, 0})
+	machines, _ := team(t, table(t, columns), 1, 1, 1)
+	_, err := mapreduce.Reduce(t.Context(), machines[0].Team, mapreduce.Options{}, &firstBytes{FailsAt: 2})
+	if err == nil || err.Error() != "an invalid row" {
+		t.Errorf("got %v", err)
+	}
 }
 
-// TestPeerTimeout checks that the shards of a peer that times out are summed locally and that the peer is dropped.
-func TestPeerTimeout(t *testing.T) {
-	columns, _ := data(2*shards.Size, []float64{0, 0})
-	synctest.Test(t, func(t *testing.T) {
-		own, err := mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), table(t, columns), 0)
-		if err != nil {
-			t.Fatal(err)
+// TestPeersSendSubtrees: a peer with 8 aligned shards sends one sum.
+func TestPeersSendSubtrees(t *testing.T) {
+	columns, _ := data(16*shards.Size, []float64{0, 0})
+	machines, _ := team(t, table(t, columns), 1, 1)
+	h := must(mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), machines[0].Team, 1))
+	defer h.Close()
+	must(h.Sums(t.Context(), mapreduce.Hessian, [][]float64{{1, 2}}))
+	if n, one := machines[1].bytes.Load(), int64(8*(1+2+4)); n < one || n >= 2*one {
+		t.Errorf("%d bytes, where a sum has %d", n, one)
+	}
+}
+
+func TestProgress(t *testing.T) {
+	columns, _ := data(5*shards.Size, []float64{0, 0})
+	var p mapreduce.Progress
+	var last string
+	o := mapreduce.Options{Label: "reading", Threads: 1}
+	must(0, mapreduce.Fold(p.Attach(t.Context()), table(t, columns), o, &firstBytes{FailsAt: -1}, func(int, []byte) error {
+		last = p.Below("planning")
+		return nil
+	}))
+	if last != "planning\npass 1, reading: 4 of 5 shards" || p.String() != "" {
+		t.Errorf("during the pass %q, and after it %q", last, p.String())
+	}
+}
+
+// TestDivide checks that the ranges cover the shards, and follow the weights.
+func TestDivide(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 1000 {
+		count, total := random.IntN(1<<random.IntN(15)), 0
+		weights := make([]int, 1+random.IntN(16))
+		for i := range weights {
+			weights[i] = 1 + random.IntN(8)
+			total += weights[i]
 		}
-		lost := 0
-		shared := mapreduce.Share(own, func(mapreduce.Peer, error) { lost++ })
-		at := [][]float64{{1, 2}}
-		want, err := shared.Sums(t.Context(), mapreduce.Value, at)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := shared.Use([]mapreduce.Part{{Peer: &silent{}, Shards: []int{1}}}); err != nil {
-			t.Fatal(err)
-		}
-		for range 2 {
-			if got, err := shared.Sums(t.Context(), mapreduce.Value, at); err != nil || got[0].Value != want[0].Value {
-				t.Errorf("%v (%v), want %v", got, err, want)
+		next := 0
+		for i, r := range mapreduce.Divide(count, weights) {
+			fair := float64(count*weights[i]) / float64(total)
+			if r.From != next || math.Abs(float64(r.Until-r.From)-fair) > 1+fair/16 {
+				t.Fatalf("%d shards, weights %v: range %d is %v", count, weights, i, r)
 			}
+			next = r.Until
 		}
-		if lost != 1 {
-			t.Errorf("%d machines were lost, want 1", lost)
+		if next != count {
+			t.Fatalf("%d of %d shards have an owner", next, count)
 		}
-		if err := shared.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	}
 }

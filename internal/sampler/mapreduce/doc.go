@@ -3,8 +3,8 @@
 //
 // The rows of a plate are split into shards. The map step computes each shard's contribution, a pure function of a
 // Program, the shard and a position, so any thread or cluster worker may compute it, even twice. The reduce step adds
-// the contributions in shard order, so the result is bit-identical however the work was divided. Shards are assigned to
-// machines by rendezvous hashing (Thaler & Ravishankar 1998).
+// the contributions along a fixed tree, so the result is bit-identical however the work was divided. [Fold] is the pass for
+// any other function of a shard. If the table is a [Team], each machine makes both kinds over its own range of shards.
 //
 // A ParallelMap distributes calls of a pure function of the whole data set in the same way. Parallel tempering uses it
 // for the trajectories of its replicas. A Pool does so for rounds of varying length, such as those of a lockstep warmup.

@@ -69,7 +69,7 @@ func (f *Function) Close() error { return errors.Join(f.exe.Close(), f.derived.c
 type Session struct {
 	f       *Function
 	session engine.Session
-	values  []byte
+	shard   int // the one that a Holder has loaded, or -1
 	raw     [3][]byte
 }
 
@@ -86,7 +86,7 @@ func (f *Function) NewSession() (*Session, error) {
 	}
 	p := f.program.Width()
 	size := f.program.Density.Float.Size()
-	out := &Session{f: f, session: s, values: make([]byte, p*size)}
+	out := &Session{f: f, session: s, shard: -1}
 	for i, n := range [...]int{1, p, p * p} {
 		if Order(i) <= f.order {
 			out.raw[i] = make([]byte, n*size)
@@ -132,20 +132,25 @@ func padded(column []byte, size int) []byte {
 
 // Sum returns the sums over the shard's rows at a position.
 func (s *Session) Sum(position []float64) (Sum, error) {
+	p := s.f.program
+	flat := make([]float64, s.f.order.size(p.Width()))
+	err := s.sumInto(flat, engine.Bytes(tensor.ArrayOf(p.Density.Float, []int{len(position)}, position)))
+	return s.f.order.split(flat, p.Width())[0], err
+}
+
+// sumInto is Sum for an encoded position. It writes the value, the gradient and the Hessian one after another.
+func (s *Session) sumInto(dst []float64, position []byte) error {
+	if err := errors.Join(s.session.Put(paramValues, position), s.session.Run()); err != nil {
+		return err
+	}
 	float := s.f.program.Density.Float
-	engine.Encode(s.values, tensor.ArrayOf(float, []int{len(position)}, position))
-	if err := errors.Join(s.session.Put(paramValues, s.values), s.session.Run()); err != nil {
-		return Sum{}, err
-	}
-	var out [3][]float64
-	for i, b := range s.raw {
-		if b == nil {
-			continue
-		}
+	for i, b := range s.raw[:s.f.order+1] {
 		if err := s.session.Get(i, b); err != nil {
-			return Sum{}, err
+			return err
 		}
-		out[i] = engine.ArrayOf(float, []int{len(b) / float.Size()}, b).Float64s()
+		n := len(b) / float.Size()
+		decodeFloats(dst[:n], float, b)
+		dst = dst[n:]
 	}
-	return Sum{out[0][0], out[1], out[2]}, nil
+	return nil
 }

@@ -13,10 +13,11 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Holder is a Pass that divides the shards of a table among this machine's cores.
+// Holder is a Pass that divides the shards of a table among this machine's cores, and among machines if it is a Team.
 type Holder struct {
 	engine  engine.Engine
 	program *Program
@@ -24,12 +25,16 @@ type Holder struct {
 	columns []int // indices into the table's columns, in the program's order
 	threads int
 
+	team     *Team                     // nil if this machine sums all shards
+	portable func() (*function, error) // the program, for peers
+
 	mu        sync.Mutex // guards functions
 	functions [Hessian + 1]*Function
 
-	passMu   sync.Mutex   // serializes passes; guards held
+	passMu   sync.Mutex   // serializes passes; guards the next two fields
+	scratch  []*Session   // by thread: a session of the last pass's order for the other shards, or nil
 	cached   []*Session   // by shard: a session of the usual order that caches its rows, or nil
-	capacity atomic.Int64 // number of further shards that fit in memory
+	capacity atomic.Int64 // bytes that are left for such sessions
 }
 
 // Local returns a pass of p over the table columns that p names. It uses the given number of threads; 0 means one per
@@ -39,7 +44,16 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 		threads = max(runtime.GOMAXPROCS(0), engine.DevicesOf(eng).Count)
 	}
 	l := &Holder{engine: eng, program: p, table: table, threads: threads, cached: make([]*Session, shards.Count(table))}
-	l.capacity.Store(room(eng, p, table))
+	l.scratch = make([]*Session, threads)
+	if team, ok := table.(*Team); ok {
+		if eng.Name() != (wasm.Engine{}).Name() {
+			return nil, fmt.Errorf("peers can't repeat the sums of the engine %s", eng.Name())
+		}
+		l.team = team
+		l.table = team.Table
+		l.portable = sync.OnceValues(func() (*function, error) { return encodeFunction(p.plain()) })
+	}
+	l.capacity.Store(room(eng, l.table))
 	all := table.Columns()
 	for i, name := range p.Columns {
 		at := slices.IndexFunc(all, func(c dataset.Column) bool { return c.Name == name })
@@ -62,17 +76,37 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 // temporaries of a pass and for the chains.
 const DeviceShare = 2
 
-// room returns how many shards can stay loaded. On an accelerator they are spread over the memory of all its devices.
-func room(eng engine.Engine, p *Program, table shards.Table) int64 {
-	d := engine.DevicesOf(eng)
-	if d.Memory == 0 {
-		return int64(shards.Room(table))
+// derivedRoom is the room of a table that is in memory. A resource bound.
+const derivedRoom = 128 << 20
+
+// room returns the bytes of the sessions that stay loaded. On an accelerator they are spread over all its devices.
+func room(eng engine.Engine, table shards.Table) int64 {
+	if d := engine.DevicesOf(eng); d.Memory > 0 {
+		return int64(d.Count) * (d.Memory / DeviceShare)
 	}
-	bytes := int64(0)
-	for _, param := range p.Density.In {
-		bytes += int64(engine.SizeOf(param))
+	if cache := shards.CacheOf(table); cache != nil {
+		return cache.Room()
 	}
-	return int64(d.Count) * (d.Memory / DeviceShare / bytes)
+	return derivedRoom
+}
+
+// sessionBytes returns what it costs to keep a shard loaded, or 0 if that gains nothing. On the host, loading is just a copy
+// unless columns are derived, and a session's temporaries can be far larger than its rows.
+func (l *Holder) sessionBytes(f *Function) int64 {
+	if d := engine.DevicesOf(l.engine); d.Memory > 0 {
+		each := d.Memory / DeviceShare
+		if f.Bytes() > each {
+			return 0
+		}
+		return each / (each / f.Bytes()) // a shard is on one device
+	}
+	if f.derived == nil {
+		return 0
+	}
+	if sized, ok := f.exe.(engine.Sized); ok {
+		return max(f.Bytes(), sized.SessionBytes())
+	}
+	return f.Bytes()
 }
 
 // function returns the function for an order, compiling it on first use.
@@ -91,6 +125,10 @@ func (l *Holder) function(order Order) (*Function, error) {
 
 // load reads a shard into a session.
 func (l *Holder) load(ctx context.Context, s *Session, shard int) error {
+	if s.shard == shard {
+		return nil
+	}
+	s.shard = -1
 	x, err := l.table.Read(ctx, shard)
 	if err != nil {
 		return err
@@ -100,79 +138,58 @@ func (l *Holder) load(ctx context.Context, s *Session, shard int) error {
 	for i, at := range l.columns {
 		parts[i] = x.Columns[at].Bytes
 	}
-	return s.Load(x.Rows, parts)
+	if err := s.Load(x.Rows, parts); err != nil {
+		return err
+	}
+	s.shard = shard
+	return nil
 }
 
 // Count returns the number of shards.
 func (l *Holder) Count() int { return len(l.cached) }
 
-// Sums implements Pass.
-func (l *Holder) Sums(ctx context.Context, order Order, positions [][]float64) ([]Sum, error) {
-	all := make([][]Sum, l.Count())
-	list := make([]int, len(all))
-	for i := range list {
-		list[i] = i
-	}
-	if err := l.sumShards(ctx, order, positions, list, all); err != nil {
-		return nil, err
-	}
-	return l.total(order, all, len(positions)), nil
-}
-
 // Prepare loads the listed shards ahead of the first pass.
 func (l *Holder) Prepare(ctx context.Context, list []int) error {
-	_, err := l.Some(ctx, l.program.Often, nil, list)
-	return err
+	return l.sumShards(ctx, &request{Order: l.program.Often, List: list}, newLeaves(0), &meter{})
 }
 
-// Some returns the contribution of each listed shard at each position.
-func (l *Holder) Some(ctx context.Context, order Order, positions [][]float64, list []int) ([][]Sum, error) {
-	for _, i := range list {
-		if i < 0 || i >= l.Count() {
-			return nil, fmt.Errorf("shard %d of %d", i, l.Count())
-		}
+// sumShards computes the sums of a request's shards on this machine.
+func (l *Holder) sumShards(ctx context.Context, q *request, into collector, progress *meter) error {
+	if err := checkList(q.List, l.Count()); err != nil {
+		return err
 	}
-	all := make([][]Sum, l.Count())
-	if err := l.sumShards(ctx, order, positions, list, all); err != nil {
-		return nil, err
-	}
-	out := make([][]Sum, len(list))
-	for i, shard := range list {
-		out[i] = all[shard]
-	}
-	return out, nil
-}
-
-// sumShards stores the sums of the listed shards in all, which is indexed by shard.
-func (l *Holder) sumShards(ctx context.Context, order Order, positions [][]float64, list []int, all [][]Sum) error {
-	for _, at := range positions {
-		if len(at) != l.program.Width() {
-			return fmt.Errorf("a position of %d numbers for a program of %d", len(at), l.program.Width())
-		}
-	}
-	f, err := l.function(order)
+	f, err := l.function(q.Order)
 	if err != nil {
 		return err
 	}
+	size := q.Order.size(l.program.Width())
 	l.passMu.Lock() // each pass uses all threads
 	defer l.passMu.Unlock()
-	scratch := make([]*Session, l.threads)
-	err = concurrent.For(l.threads, len(list), func(thread, i int) (err error) {
+	return concurrent.For(l.threads, len(q.List), func(thread, i int) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		all[list[i]], err = l.sumShard(ctx, f, &scratch[thread], list[i], positions)
-		return err
-	})
-	for _, s := range scratch {
-		if s != nil {
-			err = errors.Join(err, s.Close())
+		shard := q.List[i]
+		s, err := l.session(f, thread, shard)
+		if err != nil {
+			return err
 		}
-	}
-	return err
+		if err := l.load(ctx, s, shard); err != nil {
+			return err
+		}
+		sums := into.vector()
+		for k, at := range q.Positions {
+			if err := s.sumInto(sums[k*size:], at); err != nil {
+				return err
+			}
+		}
+		into.add(node{Index: shard}, sums)
+		progress.done.Add(1)
+		return nil
+	})
 }
 
-// Held returns how many shards are in memory.
+// Held returns how many shards have sessions of their own.
 func (l *Holder) Held() (n int) {
 	l.passMu.Lock()
 	defer l.passMu.Unlock()
@@ -197,89 +214,59 @@ func (l *Holder) Keep(list []int) error {
 		if s != nil && !keep[i] {
 			errs = append(errs, s.Close())
 			l.cached[i] = nil
-			l.capacity.Add(1)
+			l.capacity.Add(l.sessionBytes(s.f))
 		}
+	}
+	for i := range l.scratch {
+		errs = append(errs, l.closeScratch(i))
 	}
 	return errors.Join(errs...)
 }
 
-// sumShard returns the sums of a shard at each position. For the usual order it caches the shard in a session of its own
-// while memory lasts. Otherwise it loads the shard into the thread's scratch session.
-func (l *Holder) sumShard(ctx context.Context, f *Function, scratch **Session, shard int, positions [][]float64) ([]Sum, error) {
-	s, keeps := scratch, f.order == l.program.Often && (l.cached[shard] != nil || l.reserve())
-	if keeps {
-		s = &l.cached[shard]
+func (l *Holder) closeScratch(thread int) error {
+	s := l.scratch[thread]
+	if s == nil {
+		return nil
 	}
-	fresh := *s == nil
-	if fresh {
-		var err error
-		if *s, err = f.NewSession(); err != nil {
-			if keeps && errors.Is(err, engine.ErrOutOfMemory) { // something else has taken the room
-				l.capacity.Store(0)
-				return l.sumShard(ctx, f, scratch, shard, positions)
-			}
-			return nil, err
+	l.scratch[thread] = nil
+	return s.Close()
+}
+
+// session returns the session in which to sum a shard. For the usual order the shard has its own while memory
+// lasts. Otherwise it is the thread's.
+func (l *Holder) session(f *Function, thread, shard int) (_ *Session, err error) {
+	if f.order == l.program.Often {
+		if l.cached[shard] == nil && l.reserve(l.sessionBytes(f)) {
+			l.cached[shard], err = f.NewSession()
+		}
+		if errors.Is(err, engine.ErrOutOfMemory) { // something else has taken the room
+			l.capacity.Store(0)
+		} else if err != nil || l.cached[shard] != nil {
+			return l.cached[shard], err
 		}
 	}
-	if fresh || !keeps {
-		if err := l.load(ctx, *s, shard); err != nil {
-			if keeps { // a later pass must not take the session for loaded
-				err = errors.Join(err, (*s).Close())
-				*s = nil
-				l.capacity.Add(1)
-			}
-			return nil, err
-		}
+	if s := l.scratch[thread]; s != nil && s.f == f {
+		return s, nil
 	}
-	sums := make([]Sum, len(positions))
-	for i, at := range positions {
-		var err error
-		if sums[i], err = (*s).Sum(at); err != nil {
-			return nil, err
-		}
+	if err := l.closeScratch(thread); err != nil {
+		return nil, err
 	}
-	return sums, nil
+	l.scratch[thread], err = f.NewSession()
+	return l.scratch[thread], err
 }
 
 // reserve reserves memory for one more shard and reports whether it succeeded.
-func (l *Holder) reserve() bool {
-	if l.capacity.Add(-1) >= 0 {
+func (l *Holder) reserve(bytes int64) bool {
+	if bytes > 0 && l.capacity.Add(-bytes) >= 0 {
 		return true
 	}
-	l.capacity.Add(1)
+	l.capacity.Add(bytes)
 	return false
-}
-
-// total adds the sums of all shards at n positions, in shard order.
-func (l *Holder) total(order Order, all [][]Sum, n int) []Sum {
-	out, p := make([]Sum, n), l.program.Width()
-	for i := range out {
-		if order >= Gradient {
-			out[i].Gradient = make([]float64, p)
-		}
-		if order == Hessian {
-			out[i].Hessian = make([]float64, p*p)
-		}
-	}
-	for _, sums := range all {
-		for i := range sums {
-			out[i].Add(&sums[i])
-		}
-	}
-	return out
 }
 
 // Close implements Pass.
 func (l *Holder) Close() error {
-	l.passMu.Lock()
-	defer l.passMu.Unlock()
-	var errs []error
-	for i, s := range l.cached {
-		if s != nil {
-			errs = append(errs, s.Close())
-			l.cached[i] = nil
-		}
-	}
+	errs := []error{l.Keep(nil)}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i, f := range l.functions {

@@ -12,6 +12,9 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
+// peer makes a ParallelMap comparable.
+type peer struct{ mapreduce.ParallelMap }
+
 // mapFunc adapts a function to ParallelMap.
 type mapFunc func(arguments [][]float64) ([][]float64, error)
 

@@ -27,6 +27,16 @@ func (p *Program) Width() int { return p.Density.In[0].Shape[0] }
 // Height returns the maximum number of rows in a shard.
 func (p *Program) Height() int { return p.Density.In[len(p.Density.In)-1].Shape[0] }
 
+// plain returns a copy that purejob can encode.
+func (p *Program) plain() *Program {
+	out := *p
+	out.Shared = nil
+	for _, c := range p.Shared {
+		out.Shared = append(out.Shared, dataset.Column{Name: c.Name, DType: c.DType, Shape: c.Shape, Bytes: c.Bytes})
+	}
+	return &out
+}
+
 // Order is the highest order of derivative that a pass computes.
 type Order int
 

@@ -19,6 +19,19 @@ func usesAudit(m plan.Measurement) bool {
 	return m == plan.SearchModes || m == plan.FitMap || m == plan.PlaceChains
 }
 
+// nextStep returns the function that makes the measurement that the plan is waiting for, here or on a worker.
+func (b *builder) nextStep() func() error {
+	workersRead := b.Model.Rows.Source() != nil
+	switch {
+	case b.jobs == nil:
+	case usesAudit(b.Next), workersRead && b.Next == plan.AnalyseStructure: // which takes a subsample of the rows
+		return b.delegate
+	case workersRead && b.Next == plan.ExpandRows:
+		return b.delegateExpansion
+	}
+	return b.measure
+}
+
 // findings is the result of such a job.
 type findings struct {
 	Facts      plan.Facts
@@ -35,15 +48,18 @@ func (b *builder) delegate() error {
 	b.facts.Audit = nil
 	clear(b.facts.Maps[:])
 	args := b.portable()
+	if b.structure == nil { // that worker has analysed it too
+		b.facts.Structure = nil
+	}
 	if args == nil || b.HasEvidence() { // findModes needs the audit here
 		b.jobs = nil
 		return nil
 	}
-	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Limit: b.TimeLeft()}
+	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Rows: b.Model.Rows.Source(), Limit: b.TimeLeft()}
 	if b.TriesMap {
 		spec.Kind = purejob.Fit
 	}
-	if b.assumingOneOptimum() != nil {
+	if spec.Rows == nil && b.assumingOneOptimum() != nil {
 		spec.Companion = purejob.BlockMap
 	}
 	var found findings
@@ -62,6 +78,7 @@ func (b *builder) delegate() error {
 }
 
 func (b *builder) adopt(found *findings) (err error) {
+	b.facts.Structure = found.Facts.Structure
 	b.facts.Audit = found.Facts.Audit
 	b.facts.Maps = found.Facts.Maps
 	b.modeSearch = found.ModeSearch
@@ -81,7 +98,7 @@ func (b *builder) adopt(found *findings) (err error) {
 	return err
 }
 
-// Measure is the purejob.Func of the kinds Audit, Fit and BlockMap.
+// Measure is the purejob.Func of the kinds Audit, Fit, BlockMap and Expand.
 func Measure(ctx context.Context, call purejob.Call) (_ any, err error) {
 	defer concurrent.Stage("planning")()
 	var args Portable
@@ -93,6 +110,9 @@ func Measure(ctx context.Context, call purejob.Call) (_ any, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, b.close()) }()
+	if call.Kind == purejob.Expand {
+		return b.expandForJob()
+	}
 	b.maps = map[plan.Attempt]*transportmap.Map{}
 	if err := b.analyseStructure(); err != nil {
 		return nil, err

@@ -1,14 +1,17 @@
 package prepared
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 
-	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/sampler/totals"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -23,7 +26,9 @@ type Rows struct {
 	digest string
 	totals totals.Known
 
-	objects *datafile.Objects // the files, if they are in object storage
+	source *shards.Source // nil unless a cluster's workers can read the files
+	jobs   purejob.Runner // of that cluster; nil if there is none
+	passes shards.Table   // kept, or the table that leaves passes to those workers
 }
 
 // OutOfCore returns an out-of-core model, whose data come in parts with a memory budget of room bytes. files describes
@@ -36,9 +41,19 @@ func OutOfCore(m *model.Model, parts model.Parts, room int64, files plan.Documen
 	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files, totals: totals.Known{}}}, nil
 }
 
-// InObjects records that the rows come from files in object storage, if objects is not nil. A cluster's workers then read
-// them there.
-func (r *Rows) InObjects(objects *datafile.Objects) { r.objects = objects }
+// SetSource records how a cluster's workers can compute the rows from their files.
+func (r *Rows) SetSource(s *shards.Source) { r.source = s }
+
+// Source returns the source of rows that a cluster's workers read, and otherwise nil. r may be nil.
+func (r *Rows) Source() *shards.Source {
+	if r == nil {
+		return nil
+	}
+	if t, ok := r.kept.(*shards.Sourced); ok {
+		return t.Source
+	}
+	return nil
+}
 
 // Len returns the number of rows.
 func (r *Rows) Len() int { return shards.Rows(r.table) }
@@ -75,65 +90,79 @@ func (r *Rows) prepare(m Model, cfg plan.Config) (_ *surrogate.Rows, err error) 
 	if r == nil {
 		return nil, nil
 	}
-	workersRead := r.objects != nil && cfg.WorkersRead
-	if _, streamed := r.kept.(*shards.Streamed); r.kept != nil && streamed == workersRead {
-		return &surrogate.Rows{Table: r.kept}, nil
+	workersRead := r.source != nil && cfg.WorkersRead
+	if r.kept != nil && workersRead == (r.Source() != nil) {
+		return &surrogate.Rows{Table: r.passes}, nil
 	}
-	if err := r.Close(); err != nil {
+	if err := cmp.Or(r.Close(), r.open(workersRead)); err != nil {
 		return nil, err
 	}
-	defer shards.Frugal()()
-	digests := make([]shards.Digest, shards.Count(r.table))
-	var all []int
-	for i := range r.table.Columns() {
-		all = append(all, i)
-	}
-	convert := func(x *shards.Shard) ([]model.Column, error) {
-		digests[x.First/shards.Size] = shards.DigestOf(x.Columns)
-		return shards.Projected(x, all, nil), nil
-	}
-	var prepared shards.Table
-	if workersRead {
-		prepared, err = r.stream(m, convert, all)
-	} else {
-		prepared, err = r.cache(convert)
-	}
+	digests, err := readAll(cmp.Or(cfg.Context, context.Background()), r.passes, cfg.Threads())
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, r.Close())
 	}
-	r.digest, r.kept = digestOfShards(digests), prepared
-	return &surrogate.Rows{Table: prepared}, nil
+	r.digest = digestOfShards(digests)
+	if source := r.Source(); source != nil {
+		for _, d := range digests {
+			source.Digests = append(source.Digests, hex.EncodeToString(d[:]))
+		}
+	}
+	return &surrogate.Rows{Table: r.passes}, nil
 }
 
-// cache writes the converted rows to a temporary file.
-func (r *Rows) cache(convert func(*shards.Shard) ([]model.Column, error)) (*shards.Cached, error) {
+// open sets kept and passes.
+func (r *Rows) open(workersRead bool) error {
+	var t shards.Table
 	dir, err := shards.Scratch()
+	switch {
+	case workersRead && err != nil: // a submitter needs no disk
+		t, err = new(*r.source).Open("")
+	case workersRead:
+		t, err = new(*r.source).Open(dir)
+	case err == nil:
+		t, err = shards.Cache(r.table, dir)
+	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	kept, err := shards.Cache(context.Background(), r.table, dir, convert)
-	if err == nil {
-		kept.Hold(r.room / 2)
+	shards.CacheOf(t).Hold(r.room / 2)
+	r.kept = t
+	r.passes = t
+	if workersRead && r.jobs != nil {
+		r.passes = &mapreduce.Remote{Table: t, Source: r.Source(), Jobs: r.jobs}
 	}
-	return kept, err
+	return nil
 }
 
 // sum returns the digest of all rows.
 func (r *Rows) sum() (string, error) {
-	if r.digest != "" {
-		return r.digest, nil
-	}
-	digests := make([]shards.Digest, shards.Count(r.table))
-	for i := range digests {
-		x, err := r.table.Read(context.Background(), i)
+	if r.digest == "" {
+		digests, err := readAll(context.Background(), r.table, 0)
 		if err != nil {
 			return "", err
 		}
-		digests[i] = shards.DigestOf(x.Columns)
-		x.Release()
+		r.digest = digestOfShards(digests)
 	}
-	r.digest = digestOfShards(digests)
 	return r.digest, nil
+}
+
+// readAll returns the digests of a table's shards. It is the pass that fills the caches.
+func readAll(ctx context.Context, t shards.Table, threads int) ([]shards.Digest, error) {
+	return mapreduce.Reduce(ctx, t, mapreduce.Options{Label: "decoding the rows", Threads: threads}, &digester{})
+}
+
+type digester struct{}
+
+func init() { mapreduce.Register(&digester{}) }
+
+// Open implements mapreduce.Mapper.
+func (*digester) Open() (func(*shards.Shard) ([]shards.Digest, error), func() error, error) {
+	return func(x *shards.Shard) ([]shards.Digest, error) { return []shards.Digest{x.Digest()}, nil }, nil, nil
+}
+
+// Merge implements mapreduce.Reducer.
+func (*digester) Merge(earlier, next []shards.Digest) []shards.Digest {
+	return append(earlier, next...)
 }
 
 func digestOfShards(digests []shards.Digest) string {

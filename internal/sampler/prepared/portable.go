@@ -4,16 +4,20 @@ package prepared
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -31,6 +35,10 @@ type Portable struct {
 	Sources   []string    // as in job.Job
 	// WithoutJacobians is the result of Model.WithoutJacobians, if the job needs it.
 	WithoutJacobians *model.Bundle
+
+	// For streamed rows:
+	Dominant  []float64 // as in builder
+	Expansion []byte    // that of a finished sampler, as JSON; nil for none
 }
 
 // Portable returns the sampler's portable form, or nil if its work on the host is quick or can't be done elsewhere.
@@ -50,7 +58,11 @@ func (p *Sampler) reopen() *builder {
 }
 
 func (b *builder) portable() *Portable {
-	if !b.IsSlow() || b.Model.Rows != nil || b.posteriorUnavailable() != nil {
+	pays := b.IsSlow()
+	if b.Model.Rows != nil {
+		pays = b.Model.Rows.Source() != nil
+	}
+	if !pays || b.posteriorUnavailable() != nil {
 		return nil
 	}
 	positions, err := b.givenPositions()
@@ -65,6 +77,13 @@ func (b *builder) portable() *Portable {
 		Mixed:     b.Model.Precision() == model.Mixed,
 		Positions: positions,
 		Sources:   b.Model.sources(),
+	}
+	if b.Model.Rows != nil {
+		if b.Run != nil && (b.Form == plan.Taylor || b.Form == plan.Subsample) {
+			if x.Expansion, err = json.Marshal(b.Run.Surrogate.At); err != nil {
+				return nil
+			}
+		}
 	}
 	x.Config.Began = time.Time{}
 	x.Config.Workers = b.given.Threads() // the plan must not see the worker's
@@ -84,6 +103,9 @@ func (x *Portable) Restore(ctx context.Context, call purejob.Call) (*Sampler, er
 	if !x.Unplanned {
 		b.Plan, err = plan.Decide(b.given, b.facts)
 	}
+	if err == nil && call.Rows != nil {
+		err = b.restoreExpansion(x.Expansion)
+	}
 	return b.Sampler, err
 }
 
@@ -92,21 +114,32 @@ const sessionsPerThread = 4
 
 // restore returns a builder in the state after deriveFacts.
 func (x *Portable) restore(ctx context.Context, call purejob.Call) (*builder, error) {
-	m, err := x.model()
+	m, err := x.model(call.Rows)
 	if err != nil {
 		return nil, err
 	}
 	cfg := x.Config
 	cfg.Context = ctx
 	b := &builder{
-		Sampler: &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg},
-		facts:   x.Facts,
+		Sampler:  &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg},
+		facts:    x.Facts,
+		dominant: x.Dominant,
+	}
+	b.Engine = wasm.Engine{}
+	b.rows = func() (*surrogate.Rows, error) {
+		if call.Rows == nil {
+			return nil, nil
+		}
+		return &surrogate.Rows{Table: call.Rows}, nil
 	}
 	if b.base, err = b.withSufficientStatistics(b.Bundle); err != nil {
 		return nil, err
 	}
 	peak, _ := compiled.PeakBytes(b.base.LogDensity.Body)
 	session := int64(min(peak, 1<<50)) + int64(bytesOf(b.base.Read))
+	if rows := m.Rows; rows != nil { // sessions have a shard or a subsample
+		session = int64(peak * min(1, shards.Size/float64(rows.Len())))
+	}
 	if b.threads, err = call.Threads(sessionsPerThread * session); err != nil {
 		return nil, err
 	}
@@ -119,14 +152,15 @@ func (x *Portable) restore(ctx context.Context, call purejob.Call) (*builder, er
 	return b, nil
 }
 
-// model returns a model that has data, but no function to trace.
-func (x *Portable) model() (_ Model, err error) {
+// model returns a model that has data, but no function to trace. rows is nil unless they are streamed.
+func (x *Portable) model(rows shards.Table) (_ Model, err error) {
 	if x.Bundle == nil || x.Bundle.LogDensity == nil || x.Config.Seed == nil {
 		return Model{}, errors.New("the job has no log density or no seed")
 	}
 	for _, c := range x.Columns {
+		streamed := rows != nil && len(c.Bytes) == 0
 		isNegative := func(n int) bool { return n < 0 }
-		if slices.ContainsFunc(c.Shape, isNegative) || len(c.Bytes) != engine.SizeOf(c.Param()) {
+		if slices.ContainsFunc(c.Shape, isNegative) || (!streamed && len(c.Bytes) != engine.SizeOf(c.Param())) {
 			return Model{}, fmt.Errorf("data %q: %d bytes for %s of shape %v", c.Name, len(c.Bytes), c.DType, c.Shape)
 		}
 	}
@@ -137,7 +171,11 @@ func (x *Portable) model() (_ Model, err error) {
 		}
 	}
 	m.Columns = x.Columns
-	return Model{Model: m, restoredFrom: x}, nil
+	out := Model{Model: m, restoredFrom: x}
+	if rows != nil {
+		out.Rows = &Rows{table: rows, kept: rows, passes: rows}
+	}
+	return out, nil
 }
 
 // WithoutJacobians returns the model's bundle without the Jacobians of its constraints.

@@ -84,6 +84,9 @@ func New(cfg plan.Config, m Model) (*Sampler, error) { return NewWith(nil, cfg, 
 // NewWith is New with the same result, but leaves a slow audit and fit to a cluster's workers, unless jobs is nil.
 func NewWith(jobs purejob.Runner, cfg plan.Config, m Model) (_ *Sampler, err error) {
 	traced := time.Now()
+	if m.Rows != nil {
+		m.Rows.jobs = jobs
+	}
 	p, err := compile(cfg, m)
 	if err != nil {
 		return nil, err
@@ -177,11 +180,7 @@ func (b *builder) decide() (err error) {
 		if b.Plan, err = plan.Decide(b.given, b.facts); err != nil || b.Next == plan.Nothing {
 			return err
 		}
-		step := b.measure
-		if b.jobs != nil && usesAudit(b.Next) {
-			step = b.delegate
-		}
-		if err := chain.Guard(step); err != nil {
+		if err := chain.Guard(b.nextStep()); err != nil {
 			return err
 		}
 	}

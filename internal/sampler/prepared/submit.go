@@ -61,6 +61,8 @@ type ClusterOptions struct {
 	NoLockstep string
 	// NoSplitHalving is as in plan.Cluster.
 	NoSplitHalving bool
+	// NoDataFiles says that some worker can't compute streamed rows from their files.
+	NoDataFiles bool
 	// Folder is as in job.Job.
 	Folder   string
 	By       string         // the submitter, for display
@@ -130,7 +132,7 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 		lanes = lanes || opts.Lanes
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
-	c.Lanes, c.WorkersRead = c.Lanes || lanes, opts.Folder == ""
+	c.Lanes, c.WorkersRead = c.Lanes || lanes, !opts.NoDataFiles
 	c.Cluster = &plan.Cluster{Slots: opts.Slots, Devices: opts.Devices > 0, NoLockstep: opts.NoLockstep, NoSplitHalving: opts.NoSplitHalving}
 	if opts.Autoscales {
 		c.Cluster.Slots = 0

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"math"
 	"reflect"
@@ -88,6 +89,10 @@ func (d *decoder) value(v reflect.Value) {
 		for i := range v.Len() {
 			d.value(v.Index(i))
 		}
+	case t.Implements(jsonType):
+		if err := json.Unmarshal(d.bytes(), v.Addr().Interface()); err != nil {
+			d.fail(err)
+		}
 	case t.Kind() == reflect.Struct:
 		for i := range t.NumField() {
 			if t.Field(i).IsExported() {
@@ -106,7 +111,7 @@ func (d *decoder) next(t reflect.Type) reflect.Value {
 	return v
 }
 
-// referent reads a reference that is not nil. Slices and maps grow as they are read, so a false length allocates nothing.
+// referent reads a reference that is not nil. Slices and maps grow as they are read, so a false length allocates little.
 func (d *decoder) referent(v reflect.Value) {
 	switch t := v.Type(); {
 	case t == errorType:
@@ -120,6 +125,12 @@ func (d *decoder) referent(v reflect.Value) {
 		for n := d.length(); n > 0 && d.err == nil; n-- {
 			key := d.next(t.Key())
 			v.SetMapIndex(key, d.next(t.Elem()))
+		}
+	case t.Elem().Kind() >= reflect.Int && t.Elem().Kind() <= reflect.Float64 && t.Elem().Kind() != reflect.Uint8:
+		n := d.length() // a number takes at most 8 times the bytes that were sent
+		v.Set(reflect.MakeSlice(t, n, n))
+		for i := range n {
+			d.value(v.Index(i))
 		}
 	case t.Elem().Kind() != reflect.Uint8:
 		v.Set(reflect.MakeSlice(t, 0, 0))

@@ -6,6 +6,7 @@ package purejob
 import (
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"math"
 	"reflect"
@@ -20,6 +21,8 @@ type Encoded struct {
 	Body []byte
 	// Arrays are its long byte slices. As objects of their own, data columns are stored once for a job and its run.
 	Arrays [][]byte
+	// Rows is Spec.Rows as JSON, or empty. It travels with a job's arguments, but peers read it without them.
+	Rows []byte
 }
 
 // minArray is the length from which a byte slice is worth the round trips of an object. A resource bound.
@@ -33,7 +36,13 @@ type program struct {
 	Simplified tensor.Simplified
 }
 
+// JSON holds a value that is not plain, and travels as JSON.
+type JSON[T any] struct{ Value *T }
+
+func (JSON[T]) travelsAsJSON() {}
+
 var (
+	jsonType    = reflect.TypeFor[interface{ travelsAsJSON() }]()
 	errorType   = reflect.TypeFor[error]()
 	programType = reflect.TypeFor[*tensor.Func]()
 )
@@ -44,6 +53,13 @@ func Encode(v any) (Encoded, error) {
 	var e encoder
 	err := e.encode(v)
 	return e.Encoded, err
+}
+
+// Marshal is Encode with everything in Body, which it returns. That is never nil.
+func Marshal(v any) ([]byte, error) {
+	e := encoder{Encoded: Encoded{Body: []byte{}}, inline: true}
+	err := e.encode(v)
+	return e.Body, err
 }
 
 type encoder struct {
@@ -104,6 +120,10 @@ func (e *encoder) value(v reflect.Value) {
 		e.bytes([]byte(v.String()))
 	case t.Kind() == reflect.Array:
 		e.elements(v)
+	case t.Implements(jsonType):
+		text, err := json.Marshal(v.Interface())
+		e.err = cmp.Or(e.err, err)
+		e.bytes(text)
 	case t.Kind() == reflect.Struct:
 		for i := range t.NumField() {
 			if t.Field(i).IsExported() {

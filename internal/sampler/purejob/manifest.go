@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -53,7 +54,8 @@ func NewManifest(kind Kind, args []transport.Object, companion transport.RunID) 
 
 // Put stores a job's arguments.
 func Put(ctx context.Context, inputs transport.Objects, args Encoded) (objects []transport.Object, err error) {
-	for _, data := range append([][]byte{args.Body}, args.Arrays...) {
+	head := slices.Concat(args.Rows, []byte{0}, args.Body) // JSON has no zero byte
+	for _, data := range append([][]byte{head}, args.Arrays...) {
 		digest, err := inputs.Put(ctx, data)
 		if err != nil {
 			return nil, err
@@ -73,16 +75,17 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 		}
 		all = append(all, data)
 	}
-	return Encoded{Body: all[0], Arrays: all[1:]}, nil
+	rows, body, _ := bytes.Cut(all[0], []byte{0})
+	return Encoded{Body: body, Arrays: all[1:], Rows: rows}, nil
 }
 
 // Content returns the block that holds a job's result.
 func Content(result any) (*transport.Content, error) {
-	e := encoder{inline: true}
-	if err := e.encode(result); err != nil {
+	body, err := Marshal(result)
+	if err != nil {
 		return nil, err
 	}
-	return &transport.Content{Chains: 1, Warmup: true, Draws: 1, States: []transport.EndState{{Bytes: e.Body}}}, nil
+	return &transport.Content{Chains: 1, Warmup: true, Draws: 1, States: []transport.EndState{{Bytes: body}}}, nil
 }
 
 // ReadResult decodes the reply to transport.JobResult into a pointer.

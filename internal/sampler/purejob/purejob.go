@@ -11,6 +11,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -23,6 +24,8 @@ const (
 	Fit      Kind = "fit"    // that search, and the attempts to fit a map
 	BlockMap Kind = "map"    // the first of those attempts, on the assumption that there is one optimum
 	Checks   Kind = "checks" // those that follow sampling
+	Pass     Kind = "pass"   // one pass over streamed rows, such as their survey or their validation
+	Expand   Kind = "expand" // the Taylor expansion of streamed rows
 )
 
 // Phase says what a job of this kind is doing.
@@ -32,6 +35,10 @@ func (k Kind) Phase() string {
 		return "searching for modes"
 	case Fit, BlockMap:
 		return "fitting a transport map"
+	case Pass:
+		return "reading the rows"
+	case Expand:
+		return "expanding the likelihood"
 	case Checks:
 		return "checking priors and tails"
 	}
@@ -42,6 +49,8 @@ func (k Kind) Phase() string {
 type Spec struct {
 	Kind Kind
 	Args any // a pointer
+	// Rows, unless it is nil, is a table that the job's worker reads together with its peers.
+	Rows *shards.Source
 	// Companion, unless it is "", is a function of the same arguments that computes a part of this one. It becomes a second
 	// job if another worker is idle.
 	Companion Kind
@@ -68,6 +77,7 @@ var (
 type Call struct {
 	Kind Kind
 	Args Encoded
+	Rows shards.Table // of Spec.Rows, or nil
 	// Threads reserves memory for as many threads as have idle cores and fit, and returns their number. It fails if not
 	// even one fits.
 	Threads func(bytesEach int64) (int, error)

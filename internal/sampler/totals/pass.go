@@ -33,17 +33,10 @@ func (d Data) accumulate(ctx context.Context, all []total) (err error) {
 	if m.Last, err = program(wanted, 1+(shards.Rows(d.Table)-1)%shards.Size); err != nil {
 		return err
 	}
-	var values [][]float64
-	err = mapreduce.Fold(ctx, d.Table, d.Pass, m, func(_ int, parts [][]float64) error {
-		if values == nil {
-			values = parts
-			return nil
-		}
-		for i, t := range wanted {
-			combine(t.node.Op, values[i], parts[i])
-		}
-		return nil
-	})
+	for _, t := range wanted {
+		m.Ops = append(m.Ops, t.node.Op)
+	}
+	values, err := mapreduce.Reduce(ctx, d.Table, d.Pass, m)
 	if err != nil {
 		return err
 	}
@@ -68,7 +61,10 @@ func combine(op tensor.Op, into, part []float64) {
 }
 
 // mapper runs the result of program for a full shard, or for the last one.
-type mapper struct{ Full, Last *tensor.Func }
+type mapper struct {
+	Full, Last *tensor.Func
+	Ops        []tensor.Op // the reduction of each result
+}
 
 func init() { mapreduce.Register(&mapper{}) }
 
@@ -97,4 +93,12 @@ func (m *mapper) Open() (func(*shards.Shard) ([][]float64, error), func() error,
 		return parts, err
 	}
 	return apply, func() error { return errors.Join(sessions[m.Full].Close(), sessions[m.Last].Close()) }, nil
+}
+
+// Merge implements mapreduce.Reducer.
+func (m *mapper) Merge(earlier, next [][]float64) [][]float64 {
+	for i, op := range m.Ops {
+		combine(op, earlier[i], next[i])
+	}
+	return earlier
 }

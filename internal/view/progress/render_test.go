@@ -44,7 +44,7 @@ func TestRender(t *testing.T) {
 		"w0         1      2      0.25        0.8          2M      0",
 		"w1         1      2       0.5        0.8          1M      2  silent for 9.00 s",
 		"w2         0      0         -          -           0      0  draining",
-		"rows in memory: w0 50 %, 12 passes/s; w1 50 %, 0 passes/s\n",
+		"rows held: w0 50 %, 12 passes/s; w1 50 %, 0 passes/s\n",
 		"divergences cluster where tau is small (14 of 17 start below its 10th percentile), mu is large (9 of 17 start above its 90th percentile)\n" +
 			"diverged: chain 3, draw 90, from mu = 2, tau = 0.02\ndiverged: chain 1, draw 17",
 		"\noutlying log density after warmup, possibly a separate mode: chains 1, 3\nwarmup window 2 adapted from 7 packs, excluding late packs: 0, 4\nchain",

@@ -197,7 +197,7 @@ func heldRows(r *Run) string {
 		return ""
 	}
 	var all []string
-	title := "rows in memory: "
+	title := "rows held: "
 	for _, w := range r.Rows[:min(len(r.Rows), maxWorkers)] {
 		if w.Of == 0 { // the workers share replicas, not data
 			title, all = "replicas run on: ", append(all, fmt.Sprintf("%s, %s rounds/s", w.Worker, withSIPrefix(w.Rate)))

@@ -13,6 +13,7 @@ import (
 type heldRows struct {
 	transport.HeldRows
 	lastSeen time.Time
+	pass     string // as in transport.Sharers
 }
 
 // maxSharers is the maximum number of workers that share a run's passes over the data, since each queries all the
@@ -37,7 +38,7 @@ func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
 				delete(i.rows, run)
 			}
 		}
-		i.rows[m.Run] = heldRows{transport.HeldRows{Worker: m.Command.Party, Held: m.Held, Of: m.Of, Rate: m.Rate}, time.Now()}
+		i.rows[m.Run] = heldRows{transport.HeldRows{Worker: m.Command.Party, Held: m.Held, Of: m.Of, Rate: m.Rate}, time.Now(), m.Pass}
 	})
 	workers := r.list(false).Workers
 	self := slices.IndexFunc(workers, func(w transport.WorkerSummary) bool { return w.Worker == m.Command.Party })
@@ -92,4 +93,17 @@ func (r *registry) holdings(run transport.RunID) *transport.HoldingList {
 	}
 	slices.SortFunc(out.Workers, func(a, b transport.HeldRows) int { return strings.Compare(string(a.Worker), string(b.Worker)) })
 	return out
+}
+
+// pass returns the progress of the pass that a job is making, or "".
+func (r *registry) pass(run transport.RunID) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var latest heldRows
+	for _, i := range r.workers {
+		if x := i.rows[run]; x.pass != "" && x.lastSeen.After(latest.lastSeen) && time.Since(x.lastSeen) <= transport.SilentTime {
+			latest = x
+		}
+	}
+	return latest.pass
 }

@@ -84,7 +84,13 @@ func (d *statusService) runStatus(ctx context.Context, run transport.RunID) (tra
 	notice, rounds := "", d.workers.rounds(run, &state)
 	switch p.Status {
 	case coordinator.Running:
-		notice = d.explain(&state, headway{p.Blocks, len(decisions), rounds}, d.notice(ctx, run, &p))
+		blocked := d.notice(ctx, run, &p)
+		if s.isJob() && blocked.text == "" {
+			notice = d.workers.pass(run)
+		}
+		if notice == "" {
+			notice = d.explain(&state, headway{p.Blocks, len(decisions), rounds}, blocked)
+		}
 	case coordinator.Stopped:
 		notice = stoppedNotice(s.manifest, &state, &p)
 	}
