@@ -100,6 +100,7 @@ nav:
       - clusters/slurm.md
       - clusters/ssh.md
       - clusters/object-storage.md
+      - clusters/bucket-to-predictions.md
       - clusters/dashboard.md
       - clusters/security.md
       - clusters/operations.md

@@ -88,6 +88,7 @@ func inOneCommand(t *testing.T, m *machines, now person) {
 		t.Errorf("workers with one CPU: %s", workers)
 	}
 	t.Run("bad neighbours", func(t *testing.T) { badNeighbours(t, m, now, "own") })
+	t.Run("bucket to predictions", func(t *testing.T) { bucketToPredictions(t, m, now, "own") })
 	now.run(t, "down", "--yes")
 	await(t, "the cluster has gone", func() bool {
 		return m.kubectl(t, "get", "statefulsets,deployments,services,secrets,persistentvolumeclaims", "--namespace", "own", "-o", "jsonpath={.items[*].metadata.name}") == ""
