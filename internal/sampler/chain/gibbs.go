@@ -128,7 +128,7 @@ func (c Config) GibbsBlocks(b *bundle.Bundle) ([]kernels.Block, error) {
 		target, _ := a.TargetAccept(c.TargetAccept)
 		if a.Traits().ExactConditional {
 			if b.Conditionals == nil {
-				return nil, fmt.Errorf("gibbs: only a Go model can have its own conditionals: give %s another kernel", phrase.Names(a.Sites))
+				return nil, fmt.Errorf("gibbs: the model has no conditionals of its own: give %s another kernel", phrase.Names(a.Sites))
 			}
 			sitesPerDraw := 1 // each site is drawn given the others
 			if len(m.JointConditional) > 0 {

@@ -18,6 +18,7 @@ from jax.flatten_util import ravel_pytree
 from numpyro import handlers, infer
 from numpyro.distributions import biject_to
 from numpyro.infer import util
+from numpyro.util import _validate_model
 
 from drey import __version__, models, warnings
 from drey.errors import InputError
@@ -69,7 +70,18 @@ class Model(_Exported):
         path, origin = models.program(self._model, self._args, self._kwargs, labels, directory, **sites)
         self.manifest = program.read(path)
         self.latent = {site["name"]: site for site in self.manifest["sites"] if site["kind"] == "latent"}
+        self._warn_of_missing_plates()
         return path, origin
+
+    def _warn_of_missing_plates(self) -> None:
+        """Issues the warning of NumPyro's MCMC about a batch dimension without a plate, often a wrong broadcast."""
+        try:
+            with models.running():
+                jax.eval_shape(lambda: _validate_model(self._trace(jax.random.key(0), infer.init_to_uniform)))
+        except Warning:  # which the caller has made an error
+            raise
+        except Exception:  # a model that only the export can trace
+            return
 
     def options(self) -> dict[str, Any]:
         """Returns the options of HMCGibbs and HMCECS, which depend on the exported model."""

@@ -107,6 +107,15 @@ def test_cluster_none_and_import_of_everything(monkeypatch):
     assert names["NUTS"] is numpyro.infer.NUTS and names["MCMC"] is infer.MCMC is not numpyro.infer.MCMC
 
 
+def test_a_missing_plate():
+    def model():
+        with numpyro.plate("rows", 3):
+            numpyro.sample("x", dist.Normal(np.zeros((3, 1))))
+
+    with pytest.warns(UserWarning, match="Missing a plate statement"):
+        ran(infer.NUTS(model))
+
+
 def test_mcmc_refuses():
     lengths = {"num_warmup": 1, "num_samples": 1}
     with pytest.raises(drey.InputError, match="no equivalent of the kernel Custom"):

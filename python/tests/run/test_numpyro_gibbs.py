@@ -33,6 +33,7 @@ def assert_moments(post, name, mean, sd):
     assert abs(row["sd"] - sd) < 5 * row["mcse_sd"]
 
 
+@pytest.mark.filterwarnings("ignore::drey.warnings.SubsamplingWarning")
 def test_hmcecs():
     proxy = infer.HMCECS.taylor_proxy({"rate": 3.0}, degree=1)
     mcmc = ran(infer.HMCECS(infer.NUTS(counts), num_blocks=5, proxy=proxy), COUNTS)
