@@ -33,6 +33,5 @@ class WholePlates(Messenger):  # type: ignore[misc]
         deterministic = [site for site in manifest["sites"] if site["kind"] == "deterministic"]
         return {
             "subsample": f"{plate}={self.requested[plate][1]}",
-            "no_reduce": True,  # sufficient statistics would leave no rows to subsample
             "exclude": [site["name"] for site in deterministic if plate in site["dims"]],  # each draw would read all
         }
