@@ -72,3 +72,16 @@ func TestXLAMixedEngines(t *testing.T) {
 		t.Errorf("%d lines of draws", got)
 	}
 }
+
+// TestXLAWorkerIsRecorded checks that a default run on an XLA worker has a transport map, and names that worker's engine.
+func TestXLAWorkerIsRecorded(t *testing.T) {
+	require.SlowXLA(t)
+	u, _, _ := open(t)
+	deviceWorker(t, u, "1")
+	summary := u.must(t, "run", "eight-schools", "--cluster", u.cluster, "--seed", "1", "--json", "--out", filepath.Join(t.TempDir(), "run"))
+	for _, want := range []string{`"engine": ?"xla:cpu"`, `"kernel": ?"split"`} {
+		if !regexp.MustCompile(want).MatchString(summary) {
+			t.Errorf("the summary lacks %s:\n%s", want, summary)
+		}
+	}
+}

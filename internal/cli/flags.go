@@ -432,10 +432,10 @@ func (r *runFlags) ranges() error {
 	return errors.Join(append(problems, maxTimeRange(r.command, r.flags, c.MaxTime), gpuMemoryRange(r.flags, c.GPUMemory))...)
 }
 
-// inputs returns the model's data file and precision. On a TPU the default is mixed, unless the kernel needs f64.
+// inputs returns the model's data file and precision. On a TPU the default is mixed.
 func (r *runFlags) inputs() modelFlags {
 	in := modelFlags{r.data, model.Precision(r.config.Precision), r.flags.Changed("precision")}
-	if !in.precisionGiven && in.precision == model.F64 && !r.config.Traits().FitsMap && engines.EmulatesF64(r.config.Engine) {
+	if !in.precisionGiven && in.precision == model.F64 && engines.EmulatesF64(r.config.Engine) {
 		in.precision = model.Mixed
 	}
 	return in

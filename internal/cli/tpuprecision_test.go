@@ -16,7 +16,7 @@ func TestTPUPrecision(t *testing.T) {
 	}{
 		{[]string{"--engine=xla:tpu"}, model.Mixed},
 		{[]string{"--engine=xla:tpu", "--precision=f64"}, model.F64},
-		{[]string{"--engine=xla:tpu", "--kernel=split"}, model.F64},
+		{[]string{"--engine=xla:tpu", "--kernel=split"}, model.Mixed},
 		{[]string{"--engine=xla:cuda"}, model.F64},
 	} {
 		r, f := &runFlags{command: "run"}, pflag.NewFlagSet("run", pflag.ContinueOnError)

@@ -65,7 +65,11 @@ func parameterRows(r *Run, columns int) []string {
 		return []string{fmt.Sprintf("parameters: no estimates until all chains have draws (%d have some)", begun)}
 	}
 	shown := WorstFirst(s.Parameters)[:min(len(s.Parameters), maxParameters)]
-	names, rows := []string{"worst parameters"}, []string{fmt.Sprintf(" %9s %9s %9s %8s %6s", "mean", "sd", "mcse_mean", "ess_mean", "r_hat")}
+	ess := "ess_mean"
+	if s.State.Ended() { // the coordinator has replaced it by the smaller of the bulk and tail ESS
+		ess = "ess"
+	}
+	names, rows := []string{"worst parameters"}, []string{fmt.Sprintf(" %9s %9s %9s %8s %6s", "mean", "sd", "mcse_mean", ess, "r_hat")}
 	for _, p := range shown {
 		names = append(names, p.Name)
 		rows = append(rows, fmt.Sprintf(" %9s %9s %9s %8s %6s", formatNumber(p.Mean), formatNumber(p.SD), formatNumber(p.MCSE), formatAmount(p.ESS), formatRHat(p.RHat)))
