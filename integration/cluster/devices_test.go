@@ -36,7 +36,7 @@ func TestXLADevicesKilled(t *testing.T) {
 	require.SlowXLA(t)
 	u, _, _ := open(t)
 	first := deviceWorker(t, u, "3")
-	s := schools{seed: 31, draws: 3000, warmup: 100, chains: 6, of: []string{"eight-schools", "--engine", "xla:cpu", "--batch", "2"}}
+	s := schools{seed: 31, draws: 3000, warmup: 100, chains: 6, of: []string{"eight-schools", "--kernel", "nuts", "--engine", "xla:cpu", "--batch", "2"}}
 	run := strings.TrimSpace(u.must(t, append([]string{"submit", "--lease", "3s"}, s.args()...)...))
 	u.reaches(t, run, 300)
 	first.kill()

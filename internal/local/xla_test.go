@@ -24,6 +24,7 @@ func TestXLAPack(t *testing.T) {
 	}
 	cfg := localtest.Config(20260102)
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Engine = 64, 300, 250, "xla:cpu"
+	cfg.Kernel = "chees" // a transport map would leave no warmup to test
 	for _, batch := range []int{0, 25} {
 		cfg.Batch, cfg.Dir, cfg.Save = batch, t.TempDir(), everySite()
 		r, err := local.Run(context.Background(), cfg, localtest.Schools(t), nil)
