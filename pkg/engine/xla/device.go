@@ -17,6 +17,8 @@ func Lower(platform string, f *tensor.Func) (*tensor.Func, error) {
 	}
 	var rules []tensor.Rule
 	switch platform {
+	case lower.CPU:
+		rules = []tensor.Rule{rowMajorProducts, vectorisedLogarithms}
 	case lower.CUDA:
 		rules = []tensor.Rule{forAccelerator}
 	case lower.TPU:

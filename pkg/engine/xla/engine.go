@@ -213,12 +213,32 @@ func toolkitOptions(path string) []pjrt.Option {
 // takes a ninth of the time, packs of them two thirds. It is for programs that isOrdered says it is right about.
 var analysed = pjrt.Option{Name: "xla_cpu_copy_insertion_use_region_analysis", Value: true}
 
+// withoutLibrary makes XLA emit its own code for matrix products (tiledProducts), which it does only if Eigen has no threads.
+var withoutLibrary = pjrt.Option{Name: "xla_cpu_multi_thread_eigen", Value: false}
+
 // unoptimised about halves the time that a program takes to compile, and makes slower code.
 var unoptimised = pjrt.Option{Name: "xla_backend_optimization_level", Value: 0}
 
 // unoptimisedWork is the most operations on elements, loops turned once, of a program for which that pays: the step size is looked for
 // with some hundred gradients a run.
 const unoptimisedWork = 1 << 21
+
+// cpuOptions returns the options that depend on a program, which withLoops has rewritten.
+func cpuOptions(f *tensor.Func, opt engine.Options, whole bool) (options []pjrt.Option) {
+	if isOrdered(f.Body) {
+		options = append(options, analysed)
+	}
+	if opt.Seldom && cost.OfTurn(f.Body) <= unoptimisedWork {
+		options = append(options, unoptimised)
+	}
+	if contains(f.Body, needsLibrary) { // the older emitters would turn the scatter of withScatter into a loop
+		return options
+	}
+	if !whole {
+		options = append(options, smallKernels...)
+	}
+	return append(options, withoutLibrary)
+}
 
 // Name returns "xla:cpu", "xla:cuda" or "xla:tpu".
 func (e *Engine) Name() string { return e.info.Name }
@@ -252,12 +272,7 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 			return nil, fmt.Errorf("%s: %w", f.Name, err)
 		}
 		whole = isWhole(lowered)
-		if isOrdered(lowered.Body) {
-			special = append(special, analysed)
-		}
-		if opt.Seldom && cost.OfTurn(lowered.Body) <= unoptimisedWork {
-			special = append(special, unoptimised)
-		}
+		special = cpuOptions(lowered, opt, whole)
 	}
 	options := append(compilerOptions(e.platform, e.info.Plugin), special...)
 	module, err := moduleFor(e.platform, lowered, opt, whole)

@@ -25,6 +25,10 @@ const (
 	// number is that of the bytes from which on a loop is not small.
 	smallLoops = "xla_cpu_small_while_loop_byte_threshold=1000000000000"
 
+	// tiledProducts makes it emit register-tiled code for matrix products of any size. A tile of the result has 6 rows of 2 vectors,
+	// which with its operands fills the 16 registers of AVX2.
+	tiledProducts = "xla_force_enable_experimental_llvm_ir_gemm,xla_llvm_ir_gemm_tile_size=6:1:2*vectwidth"
+
 	// shortCode keeps LLVM from writing out long loops over lanes, which is half of a sampler's code and makes ticks a few hundredths
 	// faster at most. Loops of up to 16 turns and 75 instructions altogether are written out: sums over a few rows are computed for
 	// many lanes at once only then. It takes a sixth to a quarter off the time to compile packs.
@@ -43,7 +47,7 @@ func compilerFlags(platform, user string) string {
 	}
 	own := "--" + extraOptions + "=" + smallLoops
 	if platform == lower.CPU {
-		own += "," + shortCode
+		own += "," + tiledProducts + "," + shortCode
 	}
 	return strings.TrimSpace(own + " " + user)
 }

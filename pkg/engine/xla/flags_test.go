@@ -8,7 +8,7 @@ import "testing"
 func TestCompilerFlags(t *testing.T) {
 	const own = "--xla_backend_extra_options="
 	for _, c := range []struct{ platform, user, want string }{
-		{"cpu", "", own + smallLoops + "," + shortCode},
+		{"cpu", "", own + smallLoops + "," + tiledProducts + "," + shortCode},
 		{"cuda", "", own + smallLoops},
 		{"", "--a=1 word", own + smallLoops + " --a=1 word"},
 		{"cpu", "--a=1 " + own + "b=2", "--a=1 " + own + "b=2"},

@@ -26,11 +26,14 @@ func withLoops(f *tensor.Func) (*tensor.Func, error) {
 	}
 	loops, env := joiner{}, tensor.Env{}
 	loops.region(g.Body)
-	rule := func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
+	var rule tensor.Rule
+	rule = func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		switch {
 		case loops[n] != nil:
 			return loops.results(n, env), true
-		case isApart(n):
+		case isSplit(n):
+			return splitLoop(n, in, env, rule), true
+		case needsLibrary(n):
 			return []tensor.Value{tensor.Emit(n.Op, n.Attr, append([]tensor.Value{in[0], withScatter(in[1])}, in[2:]...)...)}, true
 		case isWritten(n):
 			return []tensor.Value{oneByOne(n, in)}, true
@@ -38,38 +41,6 @@ func withLoops(f *tensor.Func) (*tensor.Func, error) {
 		return nil, false
 	}
 	return tensor.TraceLike(g, func(args []tensor.Value) []tensor.Value { return tensor.CopyRegion(g.Body, env, args, rule) })
-}
-
-// wholeProduct is the number of multiplications from which on a product of matrices takes XLA's library less time than all
-// kernels of a tick take to start.
-const wholeProduct = 1 << 16
-
-// isApart reports whether an instruction is a product of matrices, more than a vector each, that is to run in XLA's library.
-func isApart(n *tensor.Node) bool {
-	if n.Op != tensor.OpDot {
-		return false
-	}
-	d, x, y, size := n.Attr.Dot, n.In[0], n.In[1], tensor.NumElements(n.Shape)
-	shared := 1
-	for _, a := range d.BatchA {
-		shared *= x.Dim(a)
-	}
-	contracted := 1
-	for _, a := range d.ContractA {
-		contracted *= x.Dim(a)
-	}
-	if size*contracted < wholeProduct {
-		return false
-	}
-	return x.Size() > shared*contracted && y.Size() > shared*contracted
-}
-
-// withScatter returns x by way of a scatter that writes nothing: so the loop around it is not one kernel. XLA does without a
-// scatter of one element.
-func withScatter(x tensor.Value) tensor.Value {
-	flat := x.Reshape(x.Size())
-	nowhere := tensor.In(x, tensor.Full(-1, 2))
-	return flat.ScatterAdd(0, nowhere, tensor.In(x, tensor.Zeros(x.DType(), 2))).Reshape(x.Shape()...)
 }
 
 // writesRow reports whether an instruction writes one row a lane; lanes are along the last axis.

@@ -16,7 +16,10 @@ var apart = []tensor.Op{tensor.OpSort, tensor.OpArgsort, tensor.OpScatter, tenso
 
 // isWhole reports whether XLA's compiler for CPUs can make one kernel of a program. It else makes one of each few instructions
 // outside of loops, which takes it longer, and then starts them one after another.
-func isWhole(f *tensor.Func) bool { return smallest(f.In) >= 0 && len(f.Out) > 0 && isTogether(f.Body) }
+func isWhole(f *tensor.Func) bool {
+	isApart := func(n *tensor.Node) bool { return slices.Contains(apart, n.Op) }
+	return smallest(f.In) >= 0 && len(f.Out) > 0 && !contains(f.Body, isApart)
+}
 
 // smallest returns the place of the smallest parameter that has elements, -1 if there is none.
 func smallest(parameters []tensor.Param) int {
@@ -29,9 +32,10 @@ func smallest(parameters []tensor.Param) int {
 	return least
 }
 
-func isTogether(r *tensor.Region) bool {
-	return !slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
-		return slices.Contains(apart, n.Op) || slices.ContainsFunc(n.Regions, func(r *tensor.Region) bool { return !isTogether(r) })
+// contains reports whether an instruction of r, or of a region within it, satisfies is.
+func contains(r *tensor.Region, is func(*tensor.Node) bool) bool {
+	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
+		return is(n) || slices.ContainsFunc(n.Regions, func(r *tensor.Region) bool { return contains(r, is) })
 	})
 }
 
