@@ -66,6 +66,26 @@ func TestRowsOfKilledWorker(t *testing.T) {
 	}
 }
 
+// TestPeerCompilesLate checks that a worker that only sums rows for another compiles no sampler, until it inherits the chain.
+func TestPeerCompilesLate(t *testing.T) {
+	u, worker, _ := open(t)
+	workers := []*process{worker(), worker()}
+	model := []string{"rating-curve", "--data", gaugings(t, 40_000), "--kernel", "surrogate", "--memory", "1MB"}
+	s := schools{seed: 31, draws: 500, warmup: 200, chains: 1, batch: 1, of: model}
+	run := s.submit(t, u)
+	holder := -1
+	await(t, "workers share the rows", func() bool {
+		holder = slices.IndexFunc(workers, func(w *process) bool { return w.shares("passes over the rows", run) })
+		return holder >= 0
+	})
+	const compiled = `msg="program compiled"`
+	if strings.Contains(workers[1-holder].out.String(), compiled) {
+		t.Error("the worker without a pack compiled the sampler")
+	}
+	workers[holder].kill()
+	s.check(t, u, run)
+}
+
 // TestManyRowsKernels: kernels for many rows have the draws of one machine on a cluster too, where chains adapt together and a worker is killed. Their rows may
 // be in a folder that all can read.
 func TestManyRowsKernels(t *testing.T) {

@@ -60,7 +60,7 @@ func (p *progressReporter) watch(r *session) (end func()) {
 		return func() {}
 	}
 	p.began = time.Now()
-	compiled := Stage(r.plan.Config.Stage, compiling(r.plan))
+	compiled := compilingStage(r.plan)
 	life, stop := context.WithCancel(context.Background())
 	var parts sync.WaitGroup
 	parts.Go(func() { p.listen(life, r) })

@@ -2,6 +2,7 @@ package local
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -49,6 +50,20 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 	return func() {
 		close(stop)
 		<-stopped
+	}
+}
+
+// compilingStage is Stage for the compilation of a run. XLA always takes seconds, so there it is reported at once.
+func compilingStage(p *prepared.Sampler) (end func()) {
+	tell, text := p.Config.Stage, compiling(p)
+	if tell == nil || !strings.HasPrefix(p.Engine.Name(), "xla:") {
+		return Stage(tell, text)
+	}
+	tell(text, 0)
+	stop := Stage(tell, text)
+	return func() {
+		stop()
+		tell("", 0)
 	}
 }
 

@@ -2,7 +2,10 @@ package local_test
 
 import (
 	"context"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
@@ -27,9 +30,18 @@ func TestXLAPack(t *testing.T) {
 	cfg.Kernel = "chees" // a transport map would leave no warmup to test
 	for _, batch := range []int{0, 25} {
 		cfg.Batch, cfg.Dir, cfg.Save = batch, t.TempDir(), everySite()
-		r, err := local.Run(context.Background(), cfg, localtest.Schools(t), nil)
+		var announced atomic.Bool
+		cfg.Stage = func(text string, took time.Duration) {
+			if strings.HasPrefix(text, "compiling") && took == 0 {
+				announced.Store(true)
+			}
+		}
+		r, err := local.Run(context.Background(), cfg, localtest.Schools(t), func(local.Progress) {})
 		if err != nil {
 			t.Fatal(err)
+		}
+		if !announced.Load() {
+			t.Error("the run did not say at once that it was compiling")
 		}
 		compareWithExact(t, cfg, r)
 		want := batch

@@ -150,7 +150,7 @@ func (m *Machine) choose(w *worker) (r *run, pack uint32, ok bool) {
 			if c.status != Running || !c.admits(w) || r != nil && c.order > r.order {
 				continue
 			}
-			if i := c.furthestBehind(w.id, want, m.now); i >= 0 {
+			if i := c.furthestBehind(want, c.stragglersFor(w.id, m.now)); i >= 0 {
 				r, pack = c, uint32(i)
 			}
 		}
@@ -183,16 +183,21 @@ func HasEngine(class, engine string) bool {
 	return engine == "" || engine == name || engine == family
 }
 
+// stragglersFor returns isStraggler as a test of packs.
+func (r *run) stragglersFor(w WorkerID, now uint64) func(*pack) bool {
+	return func(p *pack) bool { return r.isStraggler(p, w, now) }
+}
+
 // furthestBehind returns the runnable pack with the fewest blocks among those that have the given number of leases, or
-// −1. A leased pack qualifies only if it is a straggler that w does not hold.
-func (r *run) furthestBehind(w WorkerID, leases int, now uint64) int {
+// −1. A leased pack qualifies only if it is late.
+func (r *run) furthestBehind(leases int, isLate func(*pack) bool) int {
 	best, limit := -1, r.limit()
 	for i := range r.packs {
 		p := &r.packs[i]
 		if p.head() >= limit || len(p.leases) != leases || best >= 0 && p.head() >= r.packs[best].head() {
 			continue
 		}
-		if leases > 0 && !r.isStraggler(p, w, now) {
+		if leases > 0 && !isLate(p) {
 			continue
 		}
 		best = i

@@ -11,6 +11,19 @@ type SchedulerInput struct {
 	Age func(PackRef) uint64
 	// Awaited reports whether a worker has not asked for packs since a run started, but is expected to soon.
 	Awaited func(RunID, WorkerID) bool
+	// Compiling reports whether a worker that holds packs of a run is still compiling its program. It may be nil.
+	Compiling func(RunID, WorkerID) bool
+}
+
+// maxCompileMillis is how long a worker may compile before it is taken to hang.
+const maxCompileMillis = 5 * 60 * 1000
+
+// compileMillis returns the time for compiling that does not make a leased pack late. A second worker would need it too.
+func (t *SchedulerInput) compileMillis(r *run, p *pack) uint64 {
+	if t.Compiling != nil && t.Compiling(r.id, p.leases[0].worker) {
+		return maxCompileMillis
+	}
+	return uint64(r.times.compile)
 }
 
 // exchanging reports whether a pending pack is under one of a run's quotas. It may be about to replace a lease, and a
@@ -183,19 +196,22 @@ func nextContender(runs []*contender, rations *quotaUsage, spare bool) (out *con
 // pickStraggler returns a straggler held by another worker, from the oldest run that has one.
 func (m *Machine) pickStraggler(w *worker, rations *quotaUsage, t *SchedulerInput) []PackRef {
 	var late *run
-	var pack int
+	var index int
 	for _, r := range m.runs {
 		claim, known := t.Claims[r.id]
 		if r.status != Running || !known || claim.Fit != Fits || !r.admits(w) || late != nil && r.order > late.order || !rations.hasRoom(claim.Quotas) {
 			continue
 		}
-		if i := r.furthestBehind(w.id, 1, m.now); i >= 0 && !slices.Contains(t.Pending, PackRef{r.id, uint32(i)}) {
-			late, pack = r, i
+		isLate := func(p *pack) bool {
+			return r.isStraggler(p, w.id, m.now) && m.now-p.lastProgress >= uint64(r.spec.LateMillis)+t.compileMillis(r, p)
+		}
+		if i := r.furthestBehind(1, isLate); i >= 0 && !slices.Contains(t.Pending, PackRef{r.id, uint32(i)}) {
+			late, index = r, i
 		}
 	}
 	if late == nil {
 		return nil
 	}
 	rations.take(&contender{run: late, Claim: t.Claims[late.id]})
-	return []PackRef{{late.id, uint32(pack)}}
+	return []PackRef{{late.id, uint32(index)}}
 }

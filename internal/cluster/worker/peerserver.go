@@ -146,7 +146,7 @@ func (g *peerServer) hold(ctx context.Context, m *transport.HoldRows) (transport
 
 // manage opens a run and loads its shards on demand, until it has been idle for a while.
 func (g *peerServer) manage(ctx context.Context, key servedKey, x *servedRun) {
-	r, err := g.w.runs.open(ctx, x.grant)
+	r, err := g.w.runs.openForPeer(ctx, x.grant)
 	if err == nil && r.sharing == nil {
 		err = errors.Join(errors.New("the run has no work to share"), g.w.runs.close(r))
 	}

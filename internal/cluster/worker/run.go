@@ -34,6 +34,7 @@ type run struct {
 	releaseRows    func() error
 	progress       mapreduce.Progress // of a pure job's passes
 	program        *chain.Program
+	deferred       *deferredSampler   // nil if program was compiled with the rest
 	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache
 	sharing        *sharing           // splits passes over rows, or replicas, between workers; nil if there are none or no peers
 	rounds         roundPrograms      // of a lockstep warmup
@@ -108,7 +109,7 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		}
 		job.LimitRows(r.job.Config.Rows, w.cfg.Memory)
 	}
-	if err = w.compileWithin(r, g); err == nil {
+	if err = w.compileWithin(r, g); err == nil && !r.deferred.pending() {
 		err = w.reserveProgram(ctx, r)
 	}
 	if err != nil {
@@ -151,6 +152,17 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 			cfg.ReplicaMap = r.sharing
 		}
 	}
+	compile := func() error { return w.compileSampler(r, cfg, told, wanted) }
+	forPeer := g.Lease.Epoch == 0 // those of leases start at 1
+	if forPeer && r.sharing != nil && r.sharing.rows != nil {
+		r.deferred = w.deferSampler(r, compile)
+		return nil
+	}
+	return compile()
+}
+
+// compileSampler sets a run's program, with the wanted packing if that fits in a device.
+func (w *worker) compileSampler(r *run, cfg chain.Config, told string, wanted chain.Packing) error {
 	if err := w.program(r, cfg, told); err != nil {
 		return w.notCompiled(r, err)
 	}

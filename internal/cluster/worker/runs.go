@@ -23,8 +23,8 @@ type runs struct {
 // idleRuns is the number of unused programs kept in case one of their packs returns.
 const idleRuns = 2
 
-// open returns a grant's run, which is compiled once for all of its packs. The caller must close it.
-func (rs *runs) open(ctx context.Context, g *transport.Grant) (*run, error) {
+// openForPeer is open for a caller that needs no sampler: see deferredSampler.
+func (rs *runs) openForPeer(ctx context.Context, g *transport.Grant) (*run, error) {
 	for {
 		r, found := rs.acquire(g)
 		if !found {
@@ -71,7 +71,7 @@ func (rs *runs) compiled() (out []transport.Compilation) {
 	for _, r := range rs.list {
 		select {
 		case <-r.ready:
-			if r.err == nil && r.users > 0 {
+			if r.err == nil && r.users > 0 && !r.deferred.pending() {
 				out = append(out, transport.Compilation{Run: r.id, Millis: uint32(r.compileTime.Milliseconds())})
 			}
 		default:

@@ -110,13 +110,14 @@ const lineEvery = 5 * time.Second
 // stageEvery is the time between two lines about the same preparation step.
 const stageEvery = 4 * lineEvery
 
-// Stage reports a preparation step once it has taken lineEvery, and then every stageEvery.
+// Stage reports a preparation step once it has taken lineEvery, and then every stageEvery. A step that is announced
+// with a duration of 0 is known to be slow, and is reported at once.
 func (l *Lines) Stage(text string, took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	what, hint, _ := strings.Cut(text, "\n")
 	switch {
-	case text == "" || took < lineEvery:
+	case text == "" || (took > 0 && took < lineEvery):
 	case what != l.stage:
 		l.stage, l.hint, l.written = what, hint, took
 		_, _ = fmt.Fprintln(l.w, text)

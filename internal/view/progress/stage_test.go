@@ -30,7 +30,7 @@ func TestStage(t *testing.T) {
 	}
 }
 
-// TestLongStage checks that a log periodically reports that a stage is still running.
+// TestLongStage checks that a log reports an announced stage at once, and periodically that it is still running.
 func TestLongStage(t *testing.T) {
 	var log strings.Builder
 	lines := progress.NewLines(&log)
@@ -41,7 +41,7 @@ func TestLongStage(t *testing.T) {
 		}
 		lines.Stage("compiling\n"+hint, time.Duration(took)*time.Second)
 	}
-	if got, want := log.String(), "compiling\na hint\ncompiling: 25.0 s\ncompiling: 45.0 s, 40 % done\n"; got != want {
+	if got, want := log.String(), "compiling\na hint\ncompiling: 20.0 s\ncompiling: 40.0 s, 40 % done\n"; got != want {
 		t.Errorf("the log got %q, want %q", got, want)
 	}
 }

@@ -76,7 +76,7 @@ func (c *reservations) backOff(run coordinator.RunID) {
 
 // assign runs the scheduler for a worker and returns all of its leases, including any new ones.
 func (d *leaseService) assign(ctx context.Context, cmd *coordinator.Acquire) ([]coordinator.Grant, error) {
-	terms := coordinator.SchedulerInput{Slots: d.workers.slots, Claims: d.policy.claims(ctx)}
+	terms := coordinator.SchedulerInput{Slots: d.workers.slots, Claims: d.policy.claims(ctx), Compiling: d.workers.compiling}
 	d.placement.restrict(cmd.Worker, &terms)
 	d.excludeUnsupported(ctx, cmd.Worker, terms.Claims)
 	var held []coordinator.Grant

@@ -37,6 +37,8 @@ func (d *statusService) forecast(s *transport.RunStatus, m *transport.Manifest, 
 	switch {
 	case s.State == transport.Warming && purejob.KindOf(m) != "":
 		s.Phase = purejob.KindOf(m).Phase()
+	case (s.State == transport.Warming || s.State == transport.Sampling) && d.workers.allCompiling(state):
+		s.Phase = compilingPhase
 	case s.State == transport.Warming && inLockstepWarmup(m, state):
 		s.Window, s.Windows = d.workers.rounds(s.Run, state), 0
 		s.Phase = pace.LockstepPhase(s.Window, d.workers.agreement(s.Run, state))

@@ -165,7 +165,7 @@ func (d *statusService) pendingStep(state *coordinator.RunState) wait {
 		return wait{forWorkers, fmt.Sprintf("waiting for %s from %s, which has gone silent", block, who)}
 	case sent:
 		return wait{forStorage, fmt.Sprintf("waiting for %s, which %s has computed, to reach the coordinators' disks", block, who)}
-	case !slices.ContainsFunc(info.compiled, func(c transport.Compilation) bool { return c.Run == run }):
+	case !info.hasCompiled(run):
 		return wait{forComputation, fmt.Sprintf("waiting for %s to load and compile the model", who)}
 	}
 	return wait{forComputation, fmt.Sprintf("waiting for %s to compute %s", who, block)}

@@ -33,7 +33,7 @@ func TestStallIsExplained(t *testing.T) {
 		worker      *shelltest.WorkerConfig
 	}{
 		{"no worker is registered", "workers", nil},
-		{"waiting for worker w1 to load and compile the model", "computation", &shelltest.WorkerConfig{Slots: 3, Beat: time.Second, Block: time.Hour}},
+		{"waiting for worker w1 to load and compile the model", "computation", &shelltest.WorkerConfig{Slots: 3, Beat: time.Second, Block: time.Hour, Compile: time.Hour}},
 		{"to adapt to the warmup after block 1; the last attempt failed: coordinator: the coordinator is dead", "decision", &shelltest.WorkerConfig{Slots: 3}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -36,6 +36,8 @@ type WorkerConfig struct {
 	More  func(index uint64) time.Duration
 	Renew time.Duration // interval between renewals
 	Beat  time.Duration // interval between heartbeats; 0 sends none
+	// Compile is how long after its start its heartbeats list the programs of its packs as compiled.
+	Compile time.Duration
 	// Zombie makes the worker keep sampling after it has lost a lease.
 	Zombie bool
 	// Die, if not nil, reports whether the worker crashes at a failpoint of a block.
@@ -240,13 +242,17 @@ func (w *Worker) renew(ctx context.Context) {
 
 // beat publishes heartbeats.
 func (w *Worker) beat(ctx context.Context) {
+	began := time.Now()
 	for m := (&transport.Heartbeat{Worker: w.cfg.Name, Slots: w.cfg.Slots}); ctx.Err() == nil; m.Sequence++ {
 		concurrent.Sleep(ctx, w.cfg.Beat)
-		m.Packs = m.Packs[:0]
+		m.Packs, m.Compiled = nil, nil
 		w.mu.Lock()
 		for ref, l := range w.leases {
 			if l.held {
 				m.Packs = append(m.Packs, transport.PackProgress{Lease: ref, Block: l.committed})
+			}
+			if l.held && time.Since(began) >= w.cfg.Compile {
+				m.Compiled = append(m.Compiled, transport.Compilation{Run: ref.Run, Millis: uint32(w.cfg.Compile.Milliseconds())})
 			}
 		}
 		w.mu.Unlock()
