@@ -195,6 +195,8 @@ func compilerOptions(platform, path string) []pjrt.Option {
 		}
 	case "cuda":
 		out := []pjrt.Option{{Name: "xla_gpu_deterministic_ops", Value: true}, {Name: "xla_allow_excess_precision", Value: false}}
+		// A product that is fused with a slice cannot be part of a CUDA graph.
+		out = append(out, pjrt.Option{Name: "xla_gpu_enable_dynamic_slice_fusion", Value: false})
 		return append(out, toolkitOptions(path)...)
 	}
 	return nil
