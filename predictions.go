@@ -37,7 +37,7 @@ func (p *Posterior) Forecast(ctx context.Context, steps int) (out *Posterior, er
 
 // PredictionTable has the rows of the data, each with a summary of its predictive distribution.
 //
-// After the columns of the data, a numeric site y has the columns y_mean, y_sd, y_q5 and y_q95, in the units of the data.
+// After the columns of the data, a numeric site y has the columns y_mean, y_sd, y_median, y_q5 and y_q95, in the units of the data.
 // A categorical site has a column y=LEVEL with the probability of each level.
 type PredictionTable struct {
 	Rows    int
@@ -65,7 +65,7 @@ func (p *Posterior) PredictionTable(ctx context.Context) (*PredictionTable, erro
 		}
 		predictions, err := predict.Existing(run, nil)
 		if err == nil {
-			out.table, err = predictions.Table(ctx, defaultProb)
+			out.table, err = predictions.Table(ctx, predict.Interval{Prob: defaultProb})
 		}
 		return err
 	})
@@ -128,7 +128,7 @@ func (p *Posterior) PredictionTableWith(ctx context.Context, o PredictionOptions
 		if err != nil {
 			return err
 		}
-		out.table, err = made.Table(ctx, prob)
+		out.table, err = made.Table(ctx, predict.Interval{Prob: prob})
 		return errors.Join(err, made.Draws.Close())
 	})
 	if err != nil {

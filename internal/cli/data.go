@@ -101,12 +101,7 @@ func (p *Program) reopen(command string, at runLocation) (prepared.Model, error)
 	if out, ok, err := p.reopenText(run, at.dir); ok || err != nil {
 		return out, err
 	}
-	var m *Model
-	for i := range p.Models {
-		if p.Models[i].Name == run.Model {
-			m = &p.Models[i]
-		}
-	}
+	m := p.modelNamed(run.Model)
 	if m == nil && p.BuiltIn {
 		return prepared.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: "+
 			"it comes from a cluster of an earlier version, or the copy was lost", at.run, run.Model, command)
@@ -145,6 +140,36 @@ func (p *Program) reopenText(run *store.Run, dir string) (out prepared.Model, ok
 	out, err = m.source().rebind(run, dir, model.Precision(run.Settings.Precision))
 	out.Program = p.identity()
 	return out, true, err
+}
+
+// outlineOf is reopen without the rows. It returns the zero Model if they are needed, or the run is another program's.
+func (p *Program) outlineOf(run *store.Run, dir string) (out prepared.Model, err error) {
+	if run.Program.BuiltIn != p.BuiltIn || !fitted.Keeps(run, store.SurveyFile) {
+		return out, nil
+	}
+	m := p.modelNamed(run.Model)
+	if kind, kept, ok := p.storedFormat(run); ok {
+		m, err = kind.reopen(filepath.Join(dir, kept.Name), kept.Source)
+	}
+	if m == nil || err != nil {
+		return out, err
+	}
+	out.Program = p.identity()
+	out.Model, err = goSource{m}.outline(run, dir, model.Precision(run.Settings.Precision))
+	if text, ok := m.source().(languageSource); ok {
+		out.File = text.file.For(out.Model)
+	}
+	return out, err
+}
+
+// modelNamed returns the program's own model of that name, or nil.
+func (p *Program) modelNamed(name string) *Model {
+	for i := range p.Models {
+		if p.Models[i].Name == name {
+			return &p.Models[i]
+		}
+	}
+	return nil
 }
 
 // owner names the program that made a run.

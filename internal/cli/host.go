@@ -19,6 +19,7 @@ func (c *command) host(name string) *fitted.Host {
 		LoadTraceable: func(in *fitted.Inputs) (prepared.Model, error) {
 			return c.reopen(name, runLocation{dir: in.Dir, run: in.Name})
 		},
+		LoadOutline: func(in *fitted.Inputs) (prepared.Model, error) { return c.outlineOf(in.Info, in.Dir) },
 		Delegates: func(err error) bool {
 			other := new(otherProgram)
 			if !errors.As(err, &other) {

@@ -31,6 +31,11 @@ func addFolds(f *pflag.FlagSet, v *refit.Validation) {
 	f.StringVar(&v.File, "data", "", "data `file` with the column for --by or --time, if the model does not read it")
 }
 
+func addSubsample(f *pflag.FlagSet, v *refit.Validation) {
+	f.IntVar(&v.Subsample, "subsample", 0,
+		fmt.Sprintf("estimate elpd_loo from this many random `rows` (default: all, or %d of a streamed table)", loo.DefaultSubsample))
+}
+
 // pool returns the fitters of the cluster that --cluster names, or else of this machine.
 func (c *command) pool(cluster *clusterFlags) refit.Pool {
 	return func(ctx context.Context, cfg plan.Config, fits int, use func(refit.Fitter) error) error {
@@ -55,6 +60,9 @@ func (c *command) validate(folds bool) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return cluster.locating(args).withOpenRun(cmd, args, func(r *fitted.Run) error {
 				if keep || out != "" {
+					if v.Subsample != 0 {
+						return usage("loo: --keep and --out save all rows: leave out --subsample")
+					}
 					return c.saveLikelihood(cmd.Context(), r, out)
 				}
 				e, err := v.Run(cmd.Context(), r, site, c.pool(cluster))
@@ -76,6 +84,7 @@ func (c *command) validate(folds bool) *cobra.Command {
 		addFolds(cmd.Flags(), v)
 	} else {
 		cmd.Flags().BoolVar(&v.Refit, "refit", false, "refit without each observation whose Pareto k is too high")
+		addSubsample(cmd.Flags(), v)
 		cmd.Flags().BoolVar(&keep, "keep", false, "instead save the pointwise log likelihood in DIR/"+store.LogLikelihood+", for export")
 		cmd.Flags().StringVar(&out, "out", "", "save the pointwise log likelihood in this `directory`")
 	}
@@ -126,6 +135,7 @@ func (c *command) compare() *cobra.Command {
 	cmd.Flags().StringSliceVar(&sites, "site", nil, "observed `sites` to predict: one for all runs, or one per run (default: the only one)")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	cmd.Flags().BoolVar(&v.Refit, "refit", false, "compute elpd_loo by refits where Pareto k is too high")
+	addSubsample(cmd.Flags(), v)
 	addFolds(cmd.Flags(), v)
 	cluster.add(cmd.Flags())
 	return cmd

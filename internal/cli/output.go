@@ -142,11 +142,12 @@ func terminalSize(file *os.File) func() (columns, rows int) {
 type summaryOptions struct {
 	prob float64 // of the intervals
 	outputFlags
-	hpdi bool   // include highest posterior density intervals in the JSON
-	run  string // the run's name, if that is not its directory
-	to   string // spreadsheet to write; "" prints a table
-	more int    // lines that follow the summary on the screen
-	view summary.View
+	hpdi     bool   // include highest posterior density intervals in the JSON
+	showHPDI bool   // show them in the table, instead of quantiles
+	run      string // the run's name, if that is not its directory
+	to       string // spreadsheet to write; "" prints a table
+	more     int    // lines that follow the summary on the screen
+	view     summary.View
 }
 
 // report prints the summary of a run.
@@ -185,6 +186,7 @@ func (c *command) printSummary(s *results.Summary, d results.Draws, dir string, 
 		}
 		return err
 	}
+	s.HPDI = how.showHPDI
 	how.view.Columns, how.view.Rows, how.view.File = 0, 0, true
 	if file, ok := c.Out.(*os.File); ok && terminal(file) {
 		how.view.Columns, how.view.Rows = terminalSize(file)()

@@ -44,6 +44,7 @@ func (c *command) plot() *cobra.Command {
 		"`name` of the x axis: a data column or row, for predictions; a parameter, for a scatter plot against the one in --sites")
 	flags.Var(&choiceFlag{&o.Sort, summary.Orders()}, "sort", "order of the intervals; mean and sd put the largest first")
 	flags.Float64Var(&o.Prob, "prob", o.Prob, "probability of the intervals")
+	addHPDI(flags, &o.HPDI)
 	file.add(flags)
 	cluster.add(flags)
 	return cmd

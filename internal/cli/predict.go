@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,6 +30,7 @@ type predictFlags struct {
 	predict.Options
 	kind  effects.Prediction
 	prob  float64
+	hpdi  bool
 	data  dataFile // of new rows; none for the run's own
 	ahead int
 	to    string
@@ -96,7 +97,8 @@ func (f *predictFlags) add(flags *pflag.FlagSet, draws int) {
 	addTimes(flags, &f.kind.Times)
 	flags.BoolVar(&f.kind.Population, "population", false, "set a formula's group-level effects to 0, as with re_formula = NA in brms")
 	addProb(flags, &f.prob)
-	flags.StringVar(&f.to, "to", "", "CSV `file` for the rows of the data with their predictions")
+	addHPDI(flags, &f.hpdi)
+	flags.StringVar(&f.to, "to", "", "CSV or Parquet `file` for the rows of the data with their predictions")
 	flags.StringVar(&f.Dir, "out", "", "`directory` for the draws (default: one inside the run's, or in runs/)")
 	flags.BoolVar(&f.Prior, "prior", false, "draw all sites from the prior instead; takes a run or a model")
 	flags.Uint64Var(&f.seed, "seed", 0, "seed for the prior of a model (default: random)")
@@ -121,8 +123,10 @@ func (f *predictFlags) check(c *command, ofModel bool) error {
 		return usage("--most-likely is for the posterior of the run's own rows: leave out --prior and --data")
 	case f.NewGroups && f.data.path == "":
 		return usage("--new-groups is for new data: give them with --data FILE")
-	case f.to != "" && !strings.EqualFold(filepath.Ext(f.to), ".csv"):
-		return usage("--to %s: the name must end in .csv (%s export writes other formats)", f.to, c.call())
+	case f.hpdi && f.to == "" && !ofModel:
+		return usage("--hpdi is for the table of predictions: name its file with --to")
+	case f.to != "" && !predict.IsTableFile(f.to):
+		return usage("--to %s: the name must end in .csv or .parquet (%s export writes other formats)", f.to, c.call())
 	}
 	return cmp.Or(probability(f.prob), c.free(f.Dir))
 }
@@ -145,7 +149,8 @@ func (f *predictFlags) newData() *predict.NewData {
 	if f.data.path == "" {
 		return nil
 	}
-	return &predict.NewData{Name: f.data.path, Read: func() (datafile.Columns, error) {
+	open := func() (*datafile.Table, error) { return f.data.how.Open(f.data.path) }
+	return &predict.NewData{Name: f.data.path, Open: open, Read: func() (datafile.Columns, error) {
 		columns, err := f.data.how.Read(f.data.path)
 		if err != nil {
 			return nil, usage("--data: %w", err)
@@ -162,14 +167,24 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 	}
 	if f.Data = f.newData(); f.ahead > 0 {
 		f.Data = forecast.Future(run.Inputs, f.ahead)
+	} else if f.Data != nil && f.kind.Times == nil { // times are compared with the observed ones
+		predict.UseOutline(run)
 	}
+	f.MayStream = f.to != "" && f.Dir == ""
 	p, err := effects.Predict(ctx, run, f.Options, f.kind)
 	if err != nil {
 		return err
 	}
+	if p.Draws == nil {
+		rows, err := c.writePredictions(ctx, p, run.Name, f)
+		if err != nil {
+			return err
+		}
+		return say(c.Out, fmt.Sprintf("predictions for %s, summarised in %s; the draws of a large table are not stored\n", summary.Count(rows, "row"), f.to))
+	}
 	defer func() { err = errors.Join(err, p.Draws.Close()) }()
 	if f.to != "" {
-		if err := c.writePredictions(ctx, p, run.Name, f); err != nil {
+		if _, err := c.writePredictions(ctx, p, run.Name, f); err != nil {
 			return err
 		}
 	}
@@ -191,16 +206,18 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 		summary.Count(s.Chains, "chain"), summary.Count(s.Draws, kind), phrase.List(p.Sites()), where))
 }
 
-// writePredictions writes the table of predictions from the named run.
-func (c *command) writePredictions(ctx context.Context, p *predict.Predictions, run string, f predictFlags) error {
-	defer c.busy(outputFlags{}, "summarising predictions")()
-	table, err := p.Table(ctx, f.prob)
+// writePredictions writes the table of predictions from the named run, and returns its number of rows.
+func (c *command) writePredictions(ctx context.Context, p *predict.Predictions, run string, f predictFlags) (rows int, err error) {
+	ctx, end := c.busyContext(ctx, "summarising predictions")
+	defer end()
+	err = export.WriteFile(f.to, func(w io.Writer) (err error) {
+		rows, err = p.WriteTable(ctx, w, f.to, predict.Interval{Prob: f.prob, HPDI: f.hpdi})
+		return err
+	})
 	if errors.Is(err, predict.ErrNoRowSites) {
-		return usage("--to: %w: %s export %s writes the draws", err, c.call(), run)
-	} else if err != nil {
-		return fmt.Errorf("--to: %w", err)
+		return 0, usage("--to: %w: %s export %s writes the draws", err, c.call(), run)
 	}
-	return export.WriteFile(f.to, table.WriteCSV)
+	return rows, err
 }
 
 // predictPrior draws from the prior of a model, which needs no run, and prints the summary.
@@ -239,13 +256,13 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 	if f.to != "" {
 		p, err := predict.Existing(c.host("predict").Wrap(draws, bound), f.newData())
 		if err == nil {
-			err = c.writePredictions(ctx, p, dir, f)
+			_, err = c.writePredictions(ctx, p, dir, f)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if err := c.report(draws, dir, summaryOptions{prob: f.prob, more: 2}); err != nil {
+	if err := c.report(draws, dir, summaryOptions{prob: f.prob, showHPDI: f.hpdi, more: 2}); err != nil {
 		return err
 	}
 	return say(c.Out, fmt.Sprintf("%s plot %s plots them; %[1]s summary and %[1]s export take that directory too\n", c.call(), dir))

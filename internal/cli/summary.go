@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
@@ -45,6 +46,7 @@ func (c *command) summary() *cobra.Command {
 	cmd.Flags().SortFlags = false
 	cmd.Flags().BoolVar(&how.json, "json", false, "print one JSON object")
 	cmd.Flags().Float64Var(&how.prob, "prob", how.prob, "probability of the credible intervals")
+	addHPDI(cmd.Flags(), &how.showHPDI)
 	cmd.Flags().StringSliceVar(&how.view.Sites, "sites", nil, "`sites` or elements to show (default: all)")
 	how.view.Sort = summary.Worst
 	cmd.Flags().Var(&choiceFlag{&how.view.Sort, summary.Orders()}, "sort", "order of the rows")
@@ -53,6 +55,10 @@ func (c *command) summary() *cobra.Command {
 	addRequireConvergence(cmd.Flags(), &how.requireConvergence)
 	cluster.add(cmd.Flags())
 	return cmd
+}
+
+func addHPDI(f *pflag.FlagSet, hpdi *bool) {
+	f.BoolVar(hpdi, "hpdi", false, "show highest posterior density intervals instead of central ones")
 }
 
 // checkFile validates --to.

@@ -70,6 +70,10 @@ func formulaOf(run *fitted.Run, command, remedy string) (prepared.Model, error) 
 	if !run.IsFormula() {
 		return prepared.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
 	}
+	if fitted.OutOfCore(run.Info) && command != "predict" {
+		return prepared.Model{}, fitted.Invalidf("%s: %s has more rows than fit in memory: use predict --expected on the rows that you want to compare",
+			command, run.Name)
+	}
 	return run.Model()
 }
 

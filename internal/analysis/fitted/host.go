@@ -18,6 +18,9 @@ type Host struct {
 	// LoadTraceable is Load for tasks that trace the model again, for which its compiled programs may not be enough.
 	// If it is nil, Load is used.
 	LoadTraceable func(*Inputs) (prepared.Model, error)
+	// LoadOutline is LoadTraceable without reading the data: the model's columns have no elements. It returns the zero
+	// Model for a run that stores no survey of its data. It may be nil.
+	LoadOutline func(*Inputs) (prepared.Model, error)
 	// Delegates reports whether an error of Load means that the front end will hand the whole task to the program
 	// that has the model. Such an error is returned even by tasks that could do without the model.
 	Delegates func(error) bool

@@ -66,7 +66,7 @@ func (h *Host) Wrap(d results.Draws, m prepared.Model) *Run {
 		in.Dir, in.Name = r.Dir(), r.Dir()
 	}
 	if m.Model != nil {
-		in.model, in.given = &m, true
+		in.SetModel(m)
 	}
 	return &Run{Inputs: in, Draws: d}
 }
@@ -120,6 +120,9 @@ func (in *Inputs) Model() (prepared.Model, error) {
 	}
 	return *in.model, nil
 }
+
+// SetModel sets the result of Model and Traceable.
+func (in *Inputs) SetModel(m prepared.Model) { in.model, in.given = &m, true }
 
 // Traceable returns the run's model in a form that can be traced again: for new data, say, or for its graph.
 func (in *Inputs) Traceable() (prepared.Model, error) {

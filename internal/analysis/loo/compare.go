@@ -21,12 +21,16 @@ func Compare(names []string, estimates []*Estimate) ([]diag.Comparison, error) {
 		}
 		models[i] = e.LOO
 	}
-	return diag.Compare(models...), nil
+	compared := diag.Compare(models...)
+	if len(estimates) > 0 && estimates[0].Subsample != nil {
+		extrapolateDifferences(estimates, compared)
+	}
+	return compared, nil
 }
 
 // mismatch describes why the scores of two estimates are not comparable, or returns "".
 func (e *Estimate) mismatch(other *Estimate) string {
-	if problem := e.groupMismatch(other); problem != "" {
+	if problem := cmp.Or(e.subsampleMismatch(other), e.groupMismatch(other)); problem != "" {
 		return problem
 	}
 	rows, otherRows := e.countedRows(), other.countedRows()

@@ -28,9 +28,10 @@ type Estimate struct {
 	Guide       string // the guide, if the run is a variational fit
 	Weighted    bool   // the log likelihood of each observation is multiplied by a weight
 	// Failed lists the convergence diagnostics that the run fails. Callers set it for comparisons; "" if there are none.
-	Failed string
-	Refits *Refits // nil if the model was not refitted
-	Groups *Groups // nil unless the observations are groups of rows; Observed still has a value for each row
+	Failed    string
+	Refits    *Refits    // nil if the model was not refitted
+	Groups    *Groups    // nil unless the observations are groups of rows; Observed still has a value for each row
+	Subsample *Subsample // nil if all rows were evaluated
 
 	scoring scoring
 }
@@ -114,7 +115,12 @@ func relativeESS(ctx context.Context, d results.Draws) (float64, error) {
 }
 
 // Names returns the flat names of the unmasked observations: y[3].
-func (e *Estimate) Names() []string { return e.unmasked(store.FlatNames(e.Site)) }
+func (e *Estimate) Names() []string {
+	if e.Subsample != nil { // the labels are the indices among all rows
+		return e.Labels()
+	}
+	return e.unmasked(store.FlatNames(e.Site))
+}
 
 // Labels returns their names with coordinates, if any: y[Linz].
 func (e *Estimate) Labels() []string { return e.unmasked(store.Labels(e.Site)) }

@@ -20,15 +20,22 @@ type summary struct {
 	Weighted     bool        `json:"weighted,omitempty"`
 	GroupedBy    string      `json:"grouped_by,omitempty"`
 	refitCounts
+
+	SubsampleSize int          `json:"subsample_size,omitempty"`
+	SubsamplingSE *store.Float `json:"subsampling_se,omitempty"`
 }
 
 func (e *Estimate) summary() summary {
 	l := &e.LOO
-	return summary{
-		Site: e.Site.Name, Observations: len(e.Elements), Draws: e.Draws,
+	out := summary{
+		Site: e.Site.Name, Observations: e.Count(), Draws: e.Draws,
 		ELPD: store.Float(l.ELPD), SE: store.Float(l.SE), P: store.Float(l.EffectiveParameters), GoodK: store.Float(l.GoodK), Warning: l.Unreliable,
 		Weighted: e.Weighted, GroupedBy: e.GroupedBy(), refitCounts: e.refitCounts(),
 	}
+	if s := e.Subsample; s != nil {
+		out.SubsampleSize, out.SubsamplingSE = s.Size, new(store.Float(s.SE))
+	}
+	return out
 }
 
 // MarshalJSON returns an object with the totals and, in rows, the pointwise estimates.
@@ -69,10 +76,18 @@ type difference struct {
 	Weight    store.Float `json:"weight"`
 	PseudoBMA store.Float `json:"pseudo_bma"`
 	Failed    string      `json:"failed_diagnostics,omitempty"`
+
+	SubsamplingDSE *store.Float `json:"subsampling_dse,omitempty"`
 }
 
 func (e *Estimate) difference(c diag.Comparison) difference {
-	return difference{store.Float(c.ELPDDiff), store.Float(c.SEDiff), store.Float(c.Weight), store.Float(c.PseudoBMA), e.Failed}
+	out := difference{
+		Diff: store.Float(c.ELPDDiff), DSE: store.Float(c.SEDiff), Weight: store.Float(c.Weight), PseudoBMA: store.Float(c.PseudoBMA), Failed: e.Failed,
+	}
+	if e.Subsample != nil {
+		out.SubsamplingDSE = new(store.Float(e.Subsample.DiffSE))
+	}
+	return out
 }
 
 // Table returns a comparison in the form for JSON, the best model first.

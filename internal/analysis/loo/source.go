@@ -51,6 +51,15 @@ func FromModel(m prepared.Model, run *store.Run) (*Source, error) {
 func FromSampled(m prepared.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
 
 func fromModel(m prepared.Model, run *store.Run, check bool) (*Source, error) {
+	s, err := ungrouped(m, run, check)
+	if err != nil {
+		return nil, err
+	}
+	return s.groupSeries()
+}
+
+// ungrouped is fromModel without grouping the rows of series, which needs the elements of the columns.
+func ungrouped(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 	b, err := model.Compile(m.Model, plan.OptionsOf(run))
 	if err != nil {
 		return nil, err
@@ -66,7 +75,7 @@ func fromModel(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 	}
 	s := &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}
 	s.design = sync.OnceValues(func() (*tensor.Func, error) { return m.ScoreDesign(), nil })
-	return s.groupSeries()
+	return s, nil
 }
 
 // Kept reports whether a run's directory stores the likelihood that FromRun reads.
@@ -139,6 +148,14 @@ func (s *Source) Sites() []string {
 		out = append(out, s.program.Out[i].Name)
 	}
 	return out
+}
+
+// Size returns the number of observations of the largest site, including masked ones.
+func (s *Source) Size() (n int) {
+	for i := range s.Sites() {
+		n = max(n, tensor.NumElements(s.describe(i).Shape))
+	}
+	return n
 }
 
 // find returns the index of an observed site; "" means the only one.

@@ -37,7 +37,7 @@ func CompleteCases(m *model.Model, table model.Data) (model.Data, Complete, erro
 		}
 		i := slices.IndexFunc(m.Columns, func(c model.Column) bool { return formula.NormalisedName(c.Name) == formula.NormalisedName(name) })
 		switch {
-		case i < 0 || slices.ContainsFunc(fitted.Values(m.Columns[i]), math.IsNaN): // the model imputes it
+		case i < 0 || (!m.Partly() && slices.ContainsFunc(fitted.Values(m.Columns[i]), math.IsNaN)): // the model imputes it
 		case !slices.Contains(m.Terms, m.Columns[i].Name):
 			delete(data, name)
 		case keep == nil || len(keep) == a.Shape[0]:

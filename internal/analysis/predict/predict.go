@@ -23,30 +23,38 @@ type Options struct {
 	Dir        string   // where to store the draws; "" for a subdirectory of the run
 	InMemory   bool     // do not store them; not with Prior or MostLikely
 	Variant    *Variant // nil for observations of the model as it is
+	// MayStream says that only WriteTable will be called, so that a large table can be predicted in blocks.
+	MayStream bool
 }
 
 // NewData is a table of rows to predict.
 type NewData struct {
 	Name string // of its file
 	Read func() (datafile.Columns, error)
-	Data model.Data // the rows, if Read is nil
+	Data model.Data                      // the rows, if Read is nil
+	Open func() (*datafile.Table, error) // is Read in parts; may be nil
 }
 
 // Predictions are predictive draws with the rows that they are for. The caller closes Draws.
 type Predictions struct {
-	Draws     results.Draws
+	Draws     results.Draws  // nil if WriteTable makes them in blocks
 	Role      string         // store.PosteriorPredictive, store.PriorPredictive or store.Predictions
 	Fitted    prepared.Model // the model with the run's data
 	Predicted prepared.Model // the model with the predicted rows
 
 	columns  func() (datafile.Columns, error) // the rows as the user gave them
 	complete Complete
+	stream   *stream // nil if there are Draws
+	notef    func(format string, args ...any)
 }
+
+const tooManyRows = "predict: %s has more rows than fit in memory: give the rows to predict with --data FILE"
 
 // Draw makes predictive draws from a run.
 func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error) {
-	if fitted.OutOfCore(run.Info) && o.Data == nil {
-		return nil, fitted.Invalidf("predict: %s has more rows than fit in memory: give the rows to predict with --data FILE", run.Name)
+	o.MayStream = o.MayStream && !o.Prior && !o.MostLikely
+	if fitted.OutOfCore(run.Info) && o.Data == nil && !o.MayStream {
+		return nil, fitted.Invalidf(tooManyRows+", or write only a table with --to FILE", run.Name)
 	}
 	require := run.RequirePosterior
 	if o.Prior {
@@ -62,16 +70,13 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 		return nil, err
 	}
 	m.Notice = func(line string) { run.Notef("%s", line) }
-	p := &Predictions{Role: store.PosteriorPredictive, Fitted: m, Predicted: m, columns: columnsOf(run.Inputs)}
-	var rows *NewRows
-	if o.Data != nil {
-		if rows, err = p.bind(run, o); err != nil {
-			return nil, err
-		}
+	p := &Predictions{Role: store.PosteriorPredictive, Fitted: m, Predicted: m, columns: columnsOf(run.Inputs), notef: run.Notef}
+	if p.stream, err = newStream(run, m, o); p.stream != nil || err != nil {
+		return p, err
 	}
-	if o.Variant != nil {
-		rows, p.Role = cmp.Or(rows, &NewRows{Model: m}), store.Predictions
-		rows.Model.Model, rows.variant = rows.With(o.Variant.Handlers...), o.Variant
+	rows, err := p.rows(o)
+	if err != nil {
+		return nil, err
 	}
 	switch {
 	case o.InMemory:
@@ -89,8 +94,22 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 	return p, err
 }
 
+// rows returns the model with the new data and the variant, or nil if there are neither.
+func (p *Predictions) rows(o Options) (rows *NewRows, err error) {
+	if o.Data != nil {
+		if rows, err = p.bind(o); err != nil {
+			return nil, err
+		}
+	}
+	if o.Variant != nil {
+		rows, p.Role = cmp.Or(rows, &NewRows{Model: p.Predicted}), store.Predictions
+		rows.Model.Model, rows.variant = rows.With(o.Variant.Handlers...), o.Variant
+	}
+	return rows, nil
+}
+
 // bind reads the new data and gives them to the model.
-func (p *Predictions) bind(run *fitted.Run, o Options) (*NewRows, error) {
+func (p *Predictions) bind(o Options) (*NewRows, error) {
 	data, columns, err := o.Data.read()
 	if err != nil {
 		return nil, err
@@ -110,14 +129,17 @@ func (p *Predictions) bind(run *fitted.Run, o Options) (*NewRows, error) {
 	if columns == nil {
 		columns = p.Predicted.AllColumns()
 	}
-	if c := p.complete; c.Rows != nil {
-		run.Notef("No prediction for %d of %d rows, which have no value in %s.",
-			c.Of-len(c.Rows), c.Of, strings.Join(c.Missing, " or "))
+	if c := p.complete; c.Rows != nil && p.stream == nil {
+		p.noteIncomplete(c.Of-len(c.Rows), c.Of, c.Missing)
 	}
 	for _, note := range p.Predicted.Notes {
-		run.Notef("%s", note)
+		p.notef("%s", note)
 	}
 	return &NewRows{Model: p.Predicted, Draw: o.NewGroups, Complete: p.complete}, nil
+}
+
+func (p *Predictions) noteIncomplete(count, rows int, columns []string) {
+	p.notef("No prediction for %d of %d rows, which have no value in %s.", count, rows, strings.Join(columns, " or "))
 }
 
 func columnsOf(in *fitted.Inputs) func() (datafile.Columns, error) {
@@ -140,7 +162,7 @@ func Existing(draws *fitted.Run, data *NewData) (*Predictions, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Predictions{Draws: draws.Draws, Role: draws.Role(), columns: columnsOf(owner)}
+	p := &Predictions{Draws: draws.Draws, Role: draws.Role(), columns: columnsOf(owner), notef: draws.Notef}
 	if data != nil {
 		p.columns = data.Read
 	}

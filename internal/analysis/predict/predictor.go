@@ -80,6 +80,8 @@ type predictor struct {
 	program   *tensor.Func
 	columns   []model.Column
 	sites     []store.Site
+	outputs   []int           // the program's result for each of sites
+	stride    int             // posterior draws per predictive draw
 	posterior []results.Array // of the latent sites; nil for the prior
 	from      store.Settings
 	seed      uint64
@@ -89,7 +91,27 @@ type predictor struct {
 }
 
 func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool) (*predictor, error) {
-	run := d.Run()
+	v, err := verify(d, m, likely)
+	if err != nil {
+		return nil, err
+	}
+	return v.predictor(rows)
+}
+
+// verified is a posterior sample with the compiled model that made it.
+type verified struct {
+	draws  results.Draws
+	model  prepared.Model
+	engine engine.Engine
+	bundle *model.Bundle
+}
+
+// verify compiles m, and checks that it made d. The data are checked too, unless m is an outline.
+func verify(d results.Draws, m prepared.Model, likely bool) (*verified, error) {
+	run := new(*d.Run())
+	if isOutline(m) {
+		run.Files = slices.DeleteFunc(slices.Clone(run.Files), func(f store.Input) bool { return f.Role == "data" })
+	}
 	eng, err := engines.Open(plan.LocalEngine(run), 0)
 	if err != nil {
 		return nil, err
@@ -103,6 +125,12 @@ func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool)
 	if err := m.CheckAgainst(run, b, version.Of(eng)); err != nil {
 		return nil, fmt.Errorf("predictive draws can't be made: %w", err)
 	}
+	return &verified{draws: d, model: m, engine: eng, bundle: b}, nil
+}
+
+// predictor returns a predictor for rows, or if that is nil for the model's own.
+func (v *verified) predictor(rows *NewRows) (_ *predictor, err error) {
+	d, run, m, b := v.draws, v.draws.Run(), v.model, v.bundle
 	columns := m.Columns
 	if rows != nil {
 		columns = rows.Columns
@@ -117,7 +145,7 @@ func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool)
 	if b.Predictive == nil {
 		return nil, fmt.Errorf("predictive draws can't be made: %s", b.Manifest.Unavailable["predictive"])
 	}
-	p := &predictor{engine: eng, bundle: b, program: b.Predictive, columns: columns, from: run.Settings, seed: run.Seed}
+	p := &predictor{engine: v.engine, bundle: b, program: b.Predictive, columns: columns, stride: 1, from: run.Settings, seed: run.Seed}
 	p.from.Draws = d.Len(store.Sampling)
 	p.first, p.step = run.Settings.Warmup+run.Settings.Thin-1, run.Settings.Thin
 	for _, site := range b.Manifest.Sites {
@@ -181,7 +209,8 @@ func newPrior(m prepared.Model, engineName string, chains, draws int, seed uint6
 // describeSites lists the sites that are stored.
 func (p *predictor) describeSites() error {
 	p.validator = newValidator(p.bundle, p.program)
-	for _, out := range p.results {
+	for i, out := range p.results {
+		p.outputs = append(p.outputs, i)
 		site := p.bundle.Manifest.Site(out.Name)
 		kind := store.Predictive
 		if site.Kind != model.Observed && !site.Generated {
@@ -195,6 +224,19 @@ func (p *predictor) describeSites() error {
 		return errors.New("the model observes nothing: there is nothing to predict")
 	}
 	return nil
+}
+
+// keepOnly drops the sites that are not among the given ones.
+func (p *predictor) keepOnly(sites []store.Site) {
+	for i, site := range slices.Backward(p.sites) {
+		if !hasSite(sites, site.Name) {
+			p.sites, p.outputs = slices.Delete(p.sites, i, i+1), slices.Delete(p.outputs, i, i+1)
+		}
+	}
+}
+
+func hasSite(sites []store.Site, name string) bool {
+	return slices.ContainsFunc(sites, func(s store.Site) bool { return s.Name == name })
 }
 
 // describe returns the description of the predictive draws as a run.
@@ -296,7 +338,7 @@ func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
 			return err
 		}
 		for i := range b.Values {
-			b.Values[i] = append(b.Values[i], t.draw.Raw(i)...)
+			b.Values[i] = append(b.Values[i], t.draw.Raw(t.p.outputs[i])...)
 		}
 		if b.Len++; b.Len < t.capacity && d < t.p.from.Draws-1 {
 			continue
@@ -317,7 +359,7 @@ func (t *predictThread) chain(ctx context.Context, c int, to chain.Sink) error {
 func (t *predictThread) predictDraw(c, d int) error {
 	key := 0 // index of the seed among the program's parameters
 	if t.p.posterior != nil {
-		if err := t.putPosition(c, d); err != nil {
+		if err := t.putPosition(c, d*t.p.stride); err != nil {
 			return err
 		}
 		if key = 1; t.unconstrain == nil {

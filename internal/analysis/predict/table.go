@@ -8,14 +8,18 @@ import (
 	"io"
 	"maps"
 	"math"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -33,64 +37,88 @@ type Column struct {
 	Values []float64 // NaN where missing; nil for text
 	Text   []string  // factor levels, dates and other text; nil for numbers
 	Cells  []string  // as CSV has them
+
+	integer bool // Cells has the exact values
 }
 
 // WriteCSV writes the table with a header line.
-func (t *Table) WriteCSV(w io.Writer) error {
-	var b strings.Builder
-	for row := -1; row < t.Rows; row++ {
-		for i, c := range t.Columns {
-			if i > 0 {
-				b.WriteByte(',')
-			}
-			if row < 0 {
-				b.WriteString(store.CSVCell(c.Name))
-			} else {
-				b.WriteString(c.Cells[row])
-			}
-		}
-		b.WriteByte('\n')
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
+func (t *Table) WriteCSV(w io.Writer) error { return (&csvWriter{w: w}).add(t) }
+
+// Interval selects the intervals of a table.
+type Interval struct {
+	Prob float64
+	HPDI bool // the shortest interval instead of the central one
 }
 
 // ErrNoRowSites is the error of Table for a model whose sites do not follow the rows of its data.
 var ErrNoRowSites = errors.New("no site has a prediction for each row")
 
-// Table returns the data with the predictions for each row. A numeric site gets its mean, standard deviation and central
-// interval of probability prob in the units of the data, and a categorical site the probability of each category.
-func (p *Predictions) Table(ctx context.Context, prob float64) (*Table, error) {
+// Table returns the data with the predictions for each row. A numeric site gets its mean, standard deviation, median and
+// interval in the units of the data, and a categorical site the probability of each category.
+func (p *Predictions) Table(ctx context.Context, interval Interval) (*Table, error) {
+	l, err := p.layout(p.Draws.Run())
+	if err != nil {
+		return nil, err
+	}
+	return p.table(ctx, l, interval)
+}
+
+// layout says which sites a table has, and how they are coded.
+type layout struct {
+	sites []store.Site
+	coding
+}
+
+// layout chooses among the sites that were drawn, and notes those that the table omits or has in other units.
+func (p *Predictions) layout(drawn *store.Run) (l layout, err error) {
+	if _, l.sites = RowSites(drawn, p.rowSites(drawn)); l.sites == nil {
+		return l, ErrNoRowSites
+	}
+	if l.coding, err = responseCoding(p.Fitted); err != nil {
+		return l, err
+	}
+	var omitted []string
+	unconverted := l.unknown
+	for _, site := range drawn.Schema.Sites {
+		switch {
+		case site.Kind != store.Deterministic || p.Fitted.Terms != nil: // those of a formula are its coefficients
+		case !hasSite(l.sites, site.Name):
+			omitted = append(omitted, site.Name)
+		case len(l.transforms) > 0:
+			unconverted = append(unconverted, site.Name)
+		}
+	}
+	if omitted != nil {
+		p.notef("The table omits sites that do not have one value per row: %s.", phrase.Names(omitted))
+	}
+	if unconverted != nil {
+		p.notef("The table has %s on the model's scale, not in the units of the data.", phrase.Names(unconverted))
+	}
+	return l, nil
+}
+
+func (p *Predictions) table(ctx context.Context, l layout, interval Interval) (*Table, error) {
 	data, err := p.columns()
 	if err != nil {
 		return nil, fmt.Errorf("reading the predicted rows: %w", err)
 	}
-	rows, sites := RowSites(p.Draws.Run(), p.rowSites())
-	if rows == 0 {
-		return nil, ErrNoRowSites
-	}
-	transforms, levels, err := responseCoding(p.Fitted)
-	if err != nil {
-		return nil, err
-	}
-	s, err := results.Summarise(InDataUnits(p.Draws, transforms), prob)
-	if err != nil {
-		return nil, err
-	}
 	var columns []Column
-	for _, site := range sites {
-		switch {
-		case len(site.Shape) == 2:
-			columns = append(columns, wideMoments(s, site)...)
-		case site.Kind != store.Discrete && levels[site.Name] == nil:
-			columns = append(columns, moments(s, site.Name)...)
-		default:
-			categories, err := probabilities(ctx, p.Draws, site, levels[site.Name])
-			if err != nil {
-				return nil, err
-			}
-			columns = append(columns, categories...)
+	rows := 0
+	for _, chosen := range l.sites {
+		site := *p.Draws.Run().Schema.Site(chosen.Name) // blocks differ in length
+		var more []Column
+		if len(site.Shape) == 1 && (site.Kind == store.Discrete || l.levels[site.Name] != nil) {
+			more, err = probabilities(ctx, p.Draws, site, l.levels[site.Name])
+		} else {
+			more, err = statistics(ctx, InDataUnits(p.Draws, l.transforms), site, interval)
 		}
+		if err != nil {
+			return nil, err
+		}
+		if len(site.Shape) == 2 {
+			more = byComponent(more, site)
+		}
+		rows, columns = site.Shape[0], append(columns, more...)
 	}
 	for i := range columns {
 		columns[i].fill(p.complete)
@@ -129,8 +157,8 @@ func RowSites(run *store.Run, candidates []string) (rows int, sites []store.Site
 				if kind == store.Predictive && site.Dims != nil {
 					plates[site.Dims[0]] = true
 				}
-				// Deterministic sites outside the observations' plates may be intermediate results.
-				if kind != store.Deterministic || site.Dims != nil && plates[site.Dims[0]] {
+				// Outside the observations' plates, a deterministic site may have their length by chance.
+				if kind != store.Deterministic || candidates != nil || (site.Dims != nil && plates[site.Dims[0]]) {
 					rows, sites = site.Shape[0], append(sites, site)
 				}
 			}
@@ -151,7 +179,7 @@ func DataColumns(data datafile.Columns, rows int) (out []Column) {
 		}
 		transform := fitted.TransformOf(col)
 		// Only text is escaped: a number may begin with a minus sign.
-		isText := col.Called != nil || col.F64 == nil && (col.I64 == nil || col.Groups != nil)
+		isText := col.Called != nil || col.Words[1] != "" || col.F64 == nil && (col.I64 == nil || col.Groups != nil)
 		c := Column{Name: col.Name, Cells: make([]string, rows), Text: make([]string, rows)}
 		for row := range rows {
 			switch {
@@ -166,30 +194,85 @@ func DataColumns(data datafile.Columns, rows int) (out []Column) {
 			}
 		}
 		if !isText && (transform == nil || !transform.Date) {
-			c.Values, c.Text = fitted.Original(col), nil
+			c.Values, c.Text, c.integer = fitted.Original(col), nil, col.I64 != nil
+			c.restoreDigits(col)
 		}
 		out = append(out, c)
 	}
 	return out
 }
 
-// moments returns the mean, standard deviation and interval of each element of a site.
-func moments(s *results.Summary, site string) []Column {
-	low, high := results.QuantileNames(s.Prob)
-	out := []Column{{Name: site + "_mean"}, {Name: site + "_sd"}, {Name: site + "_" + low}, {Name: site + "_" + high}}
-	for i := range s.Parameters {
-		if p := &s.Parameters[i]; p.Site == site {
-			for k, x := range []float64{p.Mean, p.SD, p.QLow, p.QHigh} {
-				out[k].Values = append(out[k].Values, x)
-			}
+// restoreDigits gives long identifiers their exact cells. Missing values turn a column of integers into floats.
+func (c *Column) restoreDigits(col *datafile.Column) {
+	if col.Spelled == nil || !slices.ContainsFunc(col.F64, func(x float64) bool { return math.Abs(x) >= 1<<53 }) {
+		return
+	}
+	spelled, err := col.Spelled()
+	if err != nil {
+		return
+	}
+	cells := slices.Clone(spelled)
+	for i := range cells {
+		if math.IsNaN(col.F64[i]) {
+			cells[i] = ""
+		} else if _, err := strconv.ParseInt(cells[i], 10, 64); err != nil {
+			return
 		}
 	}
-	return out
+	c.Cells, c.integer = cells, true
 }
 
-// wideMoments is moments for a matrix: it returns a set of columns for each column of the site.
-func wideMoments(s *results.Summary, site store.Site) (out []Column) {
-	all := moments(s, site.Name)
+// statistics returns the mean, standard deviation, median and interval of each element of a site.
+func statistics(ctx context.Context, d results.Draws, site store.Site, interval Interval) ([]Column, error) {
+	low, high := results.IntervalNames(interval.Prob, interval.HPDI)
+	var out []Column
+	for _, name := range []string{"mean", "sd", "median", low, high} {
+		out = append(out, Column{Name: site.Name + "_" + name, Values: make([]float64, site.Size())})
+	}
+	spaces := make([]diag.Workspace, runtime.GOMAXPROCS(0))
+	singles := make([][][]float64, len(spaces))
+	return out, eachBatch(ctx, d, site, func(first int, batch [][][]float64) error {
+		return concurrent.For(len(spaces), len(batch), func(thread, i int) error {
+			// Chains of one draw get no convergence diagnostics, which would take most of the time.
+			draws := singles[thread][:0]
+			for _, chain := range batch[i] {
+				for k := range chain {
+					draws = append(draws, chain[k:k+1])
+				}
+			}
+			singles[thread] = draws
+			s := spaces[thread].Summarise(draws, interval.Prob)
+			if interval.HPDI {
+				s.QLow, s.QHigh = s.HPDILow, s.HPDIHigh
+			}
+			for k, x := range []float64{s.Mean, s.SD, s.Median, s.QLow, s.QHigh} {
+				out[k].Values[first+i] = x
+			}
+			return nil
+		})
+	})
+}
+
+// eachBatch passes the draws of a site to visit, as [element][chain][draw]. first is the index of the first element.
+func eachBatch(ctx context.Context, d results.Draws, site store.Site, visit func(first int, batch [][][]float64) error) error {
+	for first := 0; first < site.Size(); first += batchRows {
+		elements := make([]store.Element, min(batchRows, site.Size()-first))
+		for i := range elements {
+			elements[i] = store.Element{Site: site.Name, Index: first + i}
+		}
+		batch, err := d.Elements(ctx, store.Sampling, d.Len(store.Sampling), elements)
+		if err == nil {
+			err = visit(first, batch)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// byComponent splits the statistics of a matrix into a set for each of its columns.
+func byComponent(all []Column, site store.Site) (out []Column) {
 	row := store.Site{Name: site.Name, Shape: site.Shape[1:], Coords: site.Coords}
 	if site.Dims != nil {
 		row.Dims = site.Dims[1:]
@@ -219,19 +302,12 @@ func probabilities(ctx context.Context, draws results.Draws, site store.Site, le
 	for value := range levels {
 		counts[float64(value)] = make([]float64, rows)
 	}
-	for first := 0; first < rows; first += batchRows {
-		batch := make([]store.Element, min(batchRows, rows-first))
+	hasNaN := false
+	err := eachBatch(ctx, draws, site, func(first int, batch [][][]float64) error {
 		for i := range batch {
-			batch[i] = store.Element{Site: site.Name, Index: first + i}
-		}
-		all, err := draws.Elements(ctx, store.Sampling, n, batch)
-		if err != nil {
-			return nil, err
-		}
-		for i := range batch {
-			for _, x := range slices.Concat(all[i]...) {
-				if math.IsNaN(x) {
-					return nil, nil
+			for _, x := range slices.Concat(batch[i]...) {
+				if hasNaN = hasNaN || math.IsNaN(x); hasNaN {
+					return nil
 				}
 				if counts[x] == nil {
 					counts[x] = make([]float64, rows)
@@ -239,6 +315,10 @@ func probabilities(ctx context.Context, draws results.Draws, site store.Site, le
 				counts[x][first+i]++
 			}
 		}
+		return nil
+	})
+	if err != nil || hasNaN {
+		return nil, err
 	}
 	if levels == nil && len(counts) > maxCategories {
 		return nil, nil

@@ -15,28 +15,49 @@ import (
 
 // A model may observe a transformed response, such as a standardised one. Its predictions are shown untransformed.
 
-// responseCoding returns, by observed site, the transform or the factor levels of the column that the site observes.
-func responseCoding(m prepared.Model) (transforms map[string]*model.Transform, levels map[string][]string, err error) {
-	if m, err = m.First(); err != nil { // out of core, the first rows are enough
-		return nil, nil, err
+// coding has, by observed site, the transform or the factor levels of the column that the site observes.
+type coding struct {
+	transforms map[string]*model.Transform
+	levels     map[string][]string
+	unknown    []string // sites whose transform would depend on outcomes that the data lack
+}
+
+// responseCoding finds the column of each observed site by its values. Placeholders stand in for rows that are not in
+// memory, and for absent outcomes.
+func responseCoding(m prepared.Model) (c coding, err error) {
+	if m.Language == model.Stan && m.Partly() { // it has no transforms, and is specialised to its number of rows
+		return c, nil
+	}
+	var absent []string
+	if m.Partly() {
+		m = m.Subset(placeholderRows(m.Columns))
+	} else {
+		m.Model, absent = withPlaceholderOutcomes(m.Model)
 	}
 	coded := slices.DeleteFunc(m.AllColumns(), func(col datafile.Column) bool { return col.Done == "" && col.Groups == nil })
 	if len(coded) == 0 {
-		return nil, nil, nil
+		return c, nil
 	}
 	observed, err := loo.ObservedFromDataCheck(m)
 	if err != nil {
-		return nil, nil, err
+		return c, err
 	}
-	transforms, levels = map[string]*model.Transform{}, map[string][]string{}
+	c.transforms, c.levels = map[string]*model.Transform{}, map[string][]string{}
 	for _, o := range observed {
 		for i := range coded {
-			if fitted.IsObserved(&coded[i], []loo.Observation{o}) {
-				transforms[o.Site.Name], levels[o.Site.Name] = ResponseTransform(&coded[i]), coded[i].Groups
+			col := &coded[i]
+			switch t := ResponseTransform(col); {
+			case !fitted.IsObserved(col, []loo.Observation{o}):
+			case t == nil:
+				c.levels[o.Site.Name] = col.Groups
+			case t.Shift != nil && slices.Contains(absent, col.Name):
+				c.unknown = append(c.unknown, o.Site.Name)
+			default:
+				c.transforms[o.Site.Name] = t
 			}
 		}
 	}
-	return transforms, levels, nil
+	return c, nil
 }
 
 // ResponseTransform returns the transform to undo in predictions of a column, or nil. Dates stay numbers of days, since

@@ -85,10 +85,10 @@ func (v *Variant) mark(sites []store.Site) {
 
 // rowSites returns the names of the sites that follow the rows, for RowSites: the model's, unless a variant of a
 // formula has replaced its observed sites.
-func (p *Predictions) rowSites() []string {
+func (p *Predictions) rowSites(drawn *store.Run) []string {
 	own := p.Fitted.RowSites()
 	var replacements []string
-	for _, s := range p.Draws.Run().Schema.Sites {
+	for _, s := range drawn.Schema.Sites {
 		if s.Kind == store.Predictive && (p.Fitted.Terms == nil || slices.Contains(own, s.Name)) {
 			return own
 		} else if s.Kind == store.Predictive {

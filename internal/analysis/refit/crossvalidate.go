@@ -24,6 +24,8 @@ import (
 type Validation struct {
 	Refit bool // PSIS-LOO, with a refit for each observation whose Pareto k is too high
 	KFold bool // K-fold cross-validation (Vehtari, Gelman and Gabry 2017, section 2.3); implied by Folds, By and Time
+	// Subsample is the number of rows from which PSIS-LOO is estimated. 0 means all, unless a run is streamed.
+	Subsample int
 
 	Folds int    // 0 means 10, or one for each group or time point
 	By    string // a column whose groups are held out whole
@@ -40,11 +42,12 @@ type Validation struct {
 }
 
 // RunAll returns the estimates of n runs for a comparison. run validates the i-th with v. If one of them leaves out
-// whole groups, because its residuals are correlated within them, the others do so too.
+// whole groups, because its residuals are correlated within them, the others do so too. The same holds
+// for subsampling.
 func (v *Validation) RunAll(n int, run func(i int) (*loo.Estimate, error)) (all []*loo.Estimate, err error) {
 	all = make([]*loo.Estimate, n)
 	for i := 0; i < n; i++ {
-		if all[i] != nil && all[i].Groups != nil {
+		if all[i] != nil && (all[i].Groups != nil || all[i].Subsample != nil) {
 			continue
 		}
 		if all[i], err = run(i); err != nil {
@@ -52,16 +55,25 @@ func (v *Validation) RunAll(n int, run func(i int) (*loo.Estimate, error)) (all 
 		}
 		if v.groups == nil && all[i].Groups != nil {
 			v.groups, i = all[i].Groups, -1 // the earlier runs again
+		} else if v.Subsample == 0 && all[i].Subsample != nil {
+			v.Subsample, i = all[i].Subsample.Size, -1
 		}
 	}
 	return all, nil
 }
+
+// minSubsample is the fewest rows whose variance gives a usable subsampling error.
+const minSubsample = 100
 
 // Validate returns an error for options that are out of range, or that exclude each other.
 func (v *Validation) Validate() error {
 	switch {
 	case v.Refit && v.method() != loo.LeaveOneOut:
 		return fitted.Invalidf("--refit is for leave-one-out, and --folds, --by and --time always refit: leave it out")
+	case v.Subsample != 0 && v.Subsample < minSubsample:
+		return fitted.Invalidf("--subsample %d: want at least %d rows", v.Subsample, minSubsample)
+	case v.Subsample > 0 && (v.Refit || v.method() != loo.LeaveOneOut):
+		return fitted.Invalidf("--subsample is for PSIS-LOO without refits: leave out --refit, --folds, --by and --time")
 	case v.By != "" && v.Time != "":
 		return fitted.Invalidf("--by holds out groups and --time the future: choose one")
 	case v.Folds < 0 || v.Folds == 1 && v.Time == "":
@@ -90,6 +102,12 @@ func (v *Validation) method() loo.Method {
 func (v *Validation) Run(ctx context.Context, r *fitted.Run, site string, pool Pool) (*loo.Estimate, error) {
 	if err := v.Validate(); err != nil {
 		return nil, err
+	}
+	if v.Subsample > 0 {
+		return r.SubsampledLOO(ctx, site, v.Subsample)
+	}
+	if v.Refit && fitted.OutOfCore(r.Info) {
+		return nil, fitted.Invalidf("--refit: %s has more rows than fit in memory: leave it out", r.Name)
 	}
 	c := &crossValidation{run: r, pool: pool, site: site, groups: v.groups}
 	if v.method() != loo.LeaveOneOut {

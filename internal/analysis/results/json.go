@@ -162,6 +162,14 @@ func (p *Parameter) appendJSON(b []byte, low, high string, hpdi bool) []byte {
 	return append(b, '}')
 }
 
+// IntervalNames returns the names of the ends of the highest-density interval, or else of the central one.
+func IntervalNames(prob float64, hpdi bool) (low, high string) {
+	if hpdi {
+		return "hpdi_low", "hpdi_high"
+	}
+	return QuantileNames(prob)
+}
+
 // QuantileNames returns the names of the quantiles at the ends of a central interval: q5 and q95 for 0.9.
 func QuantileNames(prob float64) (low, high string) {
 	percent := math.Round((1-prob)/2*1e8) / 1e6

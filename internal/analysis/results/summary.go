@@ -40,7 +40,7 @@ type Summary struct {
 	Parameters  []Parameter  // without auxiliary sites, unless Settings.Save names them
 	Notice      string       // set if chains of unequal length were cut to the shortest
 	Transient   bool         // the draws are not stored, so the run can't be extended
-	HPDI        bool         // MarshalJSON writes highest-density intervals
+	HPDI        bool         // tables show highest-density intervals, and MarshalJSON adds them
 	Advice      []string     // for MarshalJSON: the texts of the notes and warnings
 
 	// Cause is the problem in the model or the data that explains bad diagnostics. It is zero if none is known.

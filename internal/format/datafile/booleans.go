@@ -1,7 +1,6 @@
 package datafile
 
 import (
-	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -116,10 +115,10 @@ func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		c := cols.Get(name).known()
-		if errors.As(c.Err, new(unreadable)) {
-			return nil, c.Err
+		if err := cols.Damage(); err != nil {
+			return nil, err
 		}
+		c := cols.Get(name).known()
 		if len(c.Strings) > 0 && !c.toBool(pair[0], pair[1]) {
 			t.truths[key] = nil
 			return nil, nil

@@ -1,7 +1,6 @@
 package datafile
 
 import (
-	"errors"
 	"slices"
 )
 
@@ -64,10 +63,10 @@ func (t *Table) examplesOf(name string) ([]example, error) {
 		if err != nil {
 			return nil, err
 		}
-		c := cols.Get(name).known()
-		if errors.As(c.Err, new(unreadable)) {
-			return nil, c.Err
+		if err := cols.Damage(); err != nil {
+			return nil, err
 		}
+		c := cols.Get(name).known()
 		for row, cell := range c.Strings {
 			if cell == "" || (isMissingCode(cell) && c.Categories == nil) || isText() {
 				continue

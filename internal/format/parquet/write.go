@@ -8,7 +8,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// Column describes a required numeric or boolean column to write.
+// Column describes a column to write. A ByteArray is UTF-8 text, and must be Optional.
 type Column struct {
 	Name string
 	Type Type
@@ -16,6 +16,8 @@ type Column struct {
 	// Key marks a signed integer column by which rows are looked up. Its minimum and maximum are stored for each row
 	// group.
 	Key bool
+	// Optional allows nulls. Either all columns are optional, and written by OptionalGroup, or none is.
+	Optional bool
 }
 
 // Is reports whether a leaf of a file matches the column.
@@ -116,22 +118,27 @@ func (w *Writer) chunk(c *Column, b []byte) (out writtenChunk, err error) {
 			}
 			body = w.split
 		}
-		w.packed = w.zstd.EncodeAll(body, w.packed[:0])
-		head := pageHeader(len(part)/size, c.encoding(), len(body), len(w.packed))
-		if err := w.write(head); err != nil {
+		if err := w.page(&out, c, len(part)/size, body); err != nil {
 			return out, err
 		}
-		if err := w.write(w.packed); err != nil {
-			return out, err
-		}
-		out.uncompressed += int64(len(head) + len(body))
 	}
-	out.compressed = w.at - out.at
 	return out, nil
 }
 
+// page compresses and writes a data page of a chunk.
+func (w *Writer) page(chunk *writtenChunk, c *Column, rows int, body []byte) error {
+	w.packed = w.zstd.EncodeAll(body, w.packed[:0])
+	head := pageHeader(rows, c.encoding(), len(body), len(w.packed))
+	chunk.uncompressed += int64(len(head) + len(body))
+	chunk.compressed += int64(len(head) + len(w.packed))
+	if err := w.write(head); err != nil {
+		return err
+	}
+	return w.write(w.packed)
+}
+
 func (c *Column) encoding() int64 {
-	if c.Type == Float || c.Type == Double {
+	if !c.Optional && (c.Type == Float || c.Type == Double) {
 		return encodingSplit
 	}
 	return encodingPlain
@@ -165,7 +172,7 @@ func pageHeader(values int, encoding int64, uncompressed, compressed int) []byte
 	e.structure(5, func() {
 		e.int(1, kindI32, int64(values))
 		e.int(2, kindI32, encoding)
-		e.int(3, kindI32, encodingRLE) // of the levels, which are absent
+		e.int(3, kindI32, encodingRLE) // of the levels, if any
 		e.int(4, kindI32, encodingRLE)
 	})
 	e.end()
@@ -218,8 +225,15 @@ func (w *Writer) Close() error {
 func (c *Column) schema(e *encoder) {
 	e.begin()
 	e.int(1, kindI32, int64(c.Type))
-	e.int(3, kindI32, 0) // required
+	repetition := int64(0) // REQUIRED
+	if c.Optional {
+		repetition = 1
+	}
+	e.int(3, kindI32, repetition)
 	e.text(4, c.Name)
+	if c.Type == ByteArray {
+		e.int(6, kindI32, 0) // the ConvertedType UTF8
+	}
 	if signed := c.Bits == 8; c.Bits > 0 {
 		e.int(6, kindI32, map[int]int64{8: 15, 32: 13, 64: 14}[c.Bits]) // ConvertedType, for older readers
 		e.structure(10, func() {

@@ -183,18 +183,34 @@ func (c *Canvas) Truncate(text string, size, width float64) string {
 func (p Figure) WithMargin(margin float64) Figure {
 	return Figure{Title: p.Title, Draw: func(c *Canvas) {
 		inner := p.render(c.Width-2*margin, c.Terminal)
-		for _, s := range inner.shapes {
-			moved := make([][]Point, len(s.parts))
-			for i, part := range s.parts {
-				for _, at := range part {
-					moved[i] = append(moved[i], Point{at.X + margin, at.Y + margin})
-				}
-			}
-			s.parts = moved
-			c.shapes = append(c.shapes, s)
-		}
+		c.paste(inner, Point{X: margin, Y: margin})
 		c.Extend(inner.Height + 2*margin)
 	}}
+}
+
+// Stack returns figures one below the other.
+func Stack(title string, figures []Figure) Figure {
+	return Figure{Title: title, Draw: func(c *Canvas) {
+		for _, p := range figures {
+			inner := p.render(c.Width, c.Terminal)
+			c.paste(inner, Point{Y: c.Height})
+			c.Extend(c.Height + inner.Height)
+		}
+	}}
+}
+
+// paste copies the shapes of another canvas, with its top left corner at a point.
+func (c *Canvas) paste(other *Canvas, corner Point) {
+	for _, s := range other.shapes {
+		moved := make([][]Point, len(s.parts))
+		for i, part := range s.parts {
+			for _, at := range part {
+				moved[i] = append(moved[i], Point{at.X + corner.X, at.Y + corner.Y})
+			}
+		}
+		s.parts = moved
+		c.shapes = append(c.shapes, s)
+	}
 }
 
 // render draws the figure on a new canvas.

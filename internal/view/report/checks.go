@@ -6,8 +6,10 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -16,24 +18,66 @@ import (
 
 // Posterior predictive checks: plots, and test statistics (Gelman et al. 2013, Bayesian Data Analysis, section 6.3).
 
-// maxPredicted is how many numbers a report predicts at most, for a run that has no predictive draws yet.
+// maxPredicted is how many numbers a report predicts for all rows. Above it, the checks use a sample of the rows.
 const maxPredicted = 20e6
 
-// predictiveChecks has a check of each observed site, or says why there is none. It is nil without observations.
-func (b *builder) predictiveChecks(ctx context.Context) (out []Block) {
-	n := 0
+// observations returns the number of observed values.
+func (b *builder) observations() (n int) {
 	for _, o := range b.data.Observed {
 		n += len(o.Values)
 	}
-	switch stored := b.run.Has(store.PosteriorPredictive); {
+	return n
+}
+
+// readData sets the data of the report, and replicates a sample of the rows if they are many. For a streamed run that
+// sample is all the data that the report has.
+func (b *builder) readData(ctx context.Context, m prepared.Model) (err error) {
+	if b.data, err = b.run.Table(); err != nil {
+		return err
+	}
+	b.rows = rowCount(b.data)
+	streamed := fitted.OutOfCore(b.run.Info)
+	large := float64(b.observations()*b.summary.Draws*b.run.Info.Settings.Chains) > maxPredicted
+	if m.Model == nil || b.run.Has(store.PosteriorPredictive) || !(streamed || large) {
+		return nil
+	}
+	if streamed {
+		b.rows = m.Rows.Len()
+	}
+	b.sample, b.sampleErr = predict.ReplicateSample(ctx, b.run, m, runplot.MaxReplicates)
+	if streamed && b.sampleErr == nil {
+		b.data, err = b.sample.Table()
+	}
+	return err
+}
+
+// sampleNote says which rows a table has, or returns "" if it has all.
+func (b *builder) sampleNote(t *fitted.Table) string {
+	if rowCount(t) == b.rows {
+		return ""
+	}
+	return fmt.Sprintf(" This section uses a random sample of %d of the %d rows.", rowCount(t), b.rows)
+}
+
+// predictiveChecks has a check of each observed site, or says why there is none. It is nil without observations.
+func (b *builder) predictiveChecks(ctx context.Context) (out []Block) {
+	switch n := b.observations(); {
+	case b.sampleErr != nil && fitted.OutOfCore(b.run.Info):
+		return []Block{{Text: fmt.Sprintf("None were made: %v.", b.sampleErr)}}
+	case b.sampleErr != nil:
+		return []Block{{Text: "None were made, because the data are large. The report includes them once drey predict has stored replicated data."}}
 	case n == 0 && b.source != "" && !b.run.IsFormula():
 		return []Block{{Text: "None were made: no observed variable of the program could be identified."}}
-	case n == 0, !stored && b.model == nil:
+	case n == 0, !b.run.Has(store.PosteriorPredictive) && b.model == nil:
 		return nil
-	case !stored && float64(n*b.summary.Draws*b.run.Info.Settings.Chains) > maxPredicted:
-		return []Block{{Text: "None were made, because the data are large. The report includes them once drey predict has stored replicated data."}}
 	}
-	replicated, err := predict.Replicate(ctx, b.run)
+	replicated, checked := b.sample, b.data
+	var err error
+	if replicated == nil {
+		replicated, err = predict.Replicate(ctx, b.run)
+	} else {
+		checked, err = replicated.Table()
+	}
 	if err != nil {
 		return []Block{{Text: "None were made, because the model could not generate replicated data."}}
 	}
@@ -53,7 +97,7 @@ func (b *builder) predictiveChecks(ctx context.Context) (out []Block) {
 	if out == nil {
 		return nil
 	}
-	return slices.Insert(out, 0, Block{Text: "Data that are simulated from a model that fits look like the observed data."})
+	return slices.Insert(out, 0, Block{Text: "Data that are simulated from a model that fits look like the observed data." + b.sampleNote(checked)})
 }
 
 // minChecked is the fewest observations whose statistics are worth a table.

@@ -36,7 +36,11 @@ func rowCount(t *fitted.Table) (rows int) {
 }
 
 // describeData returns descriptive statistics of the data that the model used.
-func describeData(data *fitted.Table) []Block {
+func (b *builder) describeData() []Block {
+	data := b.data
+	if len(data.Columns) == 0 && fitted.OutOfCore(data.Info) {
+		return nil
+	}
 	if len(data.Columns) == 0 {
 		return []Block{{Text: "The model has no data."}}
 	}
@@ -53,7 +57,7 @@ func describeData(data *fitted.Table) []Block {
 	if len(data.Columns) > maxColumns {
 		caption = fmt.Sprintf("The first %d of the %d variables that the model used.", maxColumns, len(data.Columns))
 	}
-	return []Block{{Table: t, Caption: caption}}
+	return []Block{{Table: t, Caption: caption + b.sampleNote(data)}}
 }
 
 // describeColumn gives the counts of a factor's levels, or the mean, standard deviation and range of numbers.

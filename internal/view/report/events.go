@@ -14,7 +14,7 @@ import (
 
 // eventCounts describes the events of each response of a formula that has any: 165 in 228 rows, 63 right-censored.
 func (b *builder) eventCounts() (out []string) {
-	if b.model == nil {
+	if b.model == nil || b.model.Partly() {
 		return nil
 	}
 	for _, o := range b.data.Observed {

@@ -49,7 +49,7 @@ func sentences(all ...string) string {
 }
 
 func (b *builder) modelSentences() string {
-	rows := rowCount(b.data)
+	rows := b.rows
 	if !b.run.IsFormula() {
 		if rows == 0 {
 			return "We used the model " + b.modelName() + "."

@@ -98,9 +98,9 @@ func (b *builder) facts() (facts [][2]string) {
 	add("Events", strings.Join(b.eventCounts(), "; "))
 	add("Reference levels", assignments(b.run.Info.ReferenceLevels))
 	add("Groups", strings.Join(b.groupingFactors(), ", "))
-	if rows := rowCount(b.data); rows > 0 {
+	if rows := b.rows; rows > 0 {
 		text := fmt.Sprint(rows)
-		if i := slices.IndexFunc(b.run.Info.Files, func(f store.Input) bool { return f.Name == store.DataFile && f.Source != "" }); i >= 0 {
+		if i := slices.IndexFunc(b.run.Info.Files, func(f store.Input) bool { return f.Role == "data" && f.Source != "" }); i >= 0 {
 			text += ", from " + b.run.Info.Files[i].Source
 		}
 		if dropped := summary.DroppedRows(b.summary); dropped != "" {

@@ -41,6 +41,10 @@ type builder struct {
 	model   *model.Model // nil if it is not available
 	source  string       // the formula or Stan program; "" for other models
 	spec    model.Description
+
+	rows      int         // of the run, of which data may have a sample
+	sample    *fitted.Run // replicates of a sample of the rows; nil unless they are many
+	sampleErr error       // why many rows have no sample
 }
 
 // Build returns the report of a posterior sample.
@@ -70,7 +74,7 @@ func Build(ctx context.Context, run *fitted.Run, o Options) (*Document, error) {
 	if err := summary.Explain(b.summary, run.Draws, o.Explain); err != nil {
 		return nil, err
 	}
-	if b.data, err = run.Table(); err != nil {
+	if err := b.readData(ctx, m); err != nil {
 		return nil, err
 	}
 	estimates, err := b.estimates(ctx)
@@ -80,7 +84,7 @@ func Build(ctx context.Context, run *fitted.Run, o Options) (*Document, error) {
 	date, _, _ := strings.Cut(run.Info.Created, "T")
 	d := &Document{Title: cmp.Or(o.Title, run.Info.Model), Subtitle: summary.About(b.summary) + ", " + date, Sections: []Section{
 		{"Model", b.specification()},
-		{"Data", describeData(b.data)},
+		{"Data", b.describeData()},
 		{"Estimates", estimates},
 		{"Effects and contrasts", b.computedTables()},
 		{"Posterior predictive checks", b.predictiveChecks(ctx)},

@@ -51,7 +51,7 @@ func bins(x []float64, thin, limit int) (out [][]int) {
 
 // binnedProportions returns the predicted and the observed proportion of ones in each bin.
 func binnedProportions(
-	ctx context.Context, d results.Draws, site []*results.Parameter, x rowAxis, prob float64,
+	ctx context.Context, d results.Draws, site []*results.Parameter, x rowAxis, o Options,
 ) (s plot.Series, err error) {
 	s.Name = site[0].Site
 	limit := maxBins
@@ -79,9 +79,12 @@ func binnedProportions(
 			}
 		}
 		quantile := func(p float64) float64 { return diag.Quantile(proportion, p) }
+		low, high := quantile((1-o.Prob)/2), quantile((1+o.Prob)/2)
+		if o.HPDI {
+			low, high = diag.HPDI(proportion, o.Prob)
+		}
 		s.X = append(s.X, centre)
-		s.Points = append(s.Points,
-			plot.Interval{Low: quantile((1 - prob) / 2), Middle: quantile(0.5), High: quantile((1 + prob) / 2), Observed: observed})
+		s.Points = append(s.Points, plot.Interval{Low: low, Middle: quantile(0.5), High: high, Observed: observed})
 	}
 	return s, nil
 }

@@ -19,13 +19,23 @@ import (
 // Posterior and prior predictive checks: the observed data against replicated data sets.
 
 const (
-	maxReplicates = 200
+	MaxReplicates = 200     // data sets in a check
 	maxNumbers    = 5 << 20 // in all replicates together, though there are at least 20
 	maxPanels     = 12
 )
 
 // predictiveCheck plots a check of one site. run is replicated data, or a run that has some.
 func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.Figure, err error) {
+	if fitted.OutOfCore(run.Info) {
+		m, err := run.Traceable()
+		if err == nil {
+			run, err = predict.ReplicateSample(ctx, run, m, MaxReplicates)
+		}
+		if err != nil {
+			return p, err
+		}
+		run.Notef("The plot shows a random sample of the rows.")
+	}
 	owner, err := run.DataOwner()
 	if err != nil {
 		return p, err
@@ -144,7 +154,7 @@ func thinnedReplicates(d results.Draws, site string, size int) ([][]float64, err
 		return nil, err
 	}
 	chains, draws := a.Shape()[0], a.Shape()[1]
-	sets := make([][]float64, min(chains*draws, maxReplicates, max(20, maxNumbers/max(1, size))))
+	sets := make([][]float64, min(chains*draws, MaxReplicates, max(20, maxNumbers/max(1, size))))
 	for i := range sets {
 		k := i * chains * draws / len(sets)
 		sets[i] = make([]float64, size)

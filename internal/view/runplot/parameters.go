@@ -22,7 +22,7 @@ const MaxParameters = 100
 const firstParameters = "The plot shows the first %d of %d parameters: choose others with --sites."
 
 func intervals(run *fitted.Run, o Options) (canvas.Figure, error) {
-	s, err := run.Summarise(o.Prob)
+	s, err := o.summarise(run)
 	if err != nil {
 		return canvas.Figure{}, err
 	}
@@ -33,7 +33,24 @@ func intervals(run *fitted.Run, o Options) (canvas.Figure, error) {
 	if o.Sort != summary.Model {
 		summary.Sort(s, selected, o.Sort)
 	}
-	return plot.IntervalPanels(arrange(run, s, selected, o), fmt.Sprintf("median and %.4g %% interval", 100*o.Prob)), nil
+	kind := "interval"
+	if o.HPDI {
+		kind = "HPDI"
+	}
+	return plot.IntervalPanels(arrange(run, s, selected, o), fmt.Sprintf("median and %.4g %% %s", 100*o.Prob, kind)), nil
+}
+
+// summarise returns the summary of a run, with the ends of the plotted intervals in QLow and QHigh.
+func (o Options) summarise(run *fitted.Run) (*results.Summary, error) {
+	s, err := run.Summarise(o.Prob)
+	if err != nil || !o.HPDI {
+		return s, err
+	}
+	for i := range s.Parameters {
+		p := &s.Parameters[i]
+		p.QLow, p.QHigh = p.HPDILow, p.HPDIHigh
+	}
+	return s, nil
 }
 
 // selectSites returns the summaries of the named sites or elements. Their Observed is NaN unless it is known.
@@ -82,7 +99,7 @@ func siteAgainstSite(run *fitted.Run, o Options) (canvas.Figure, error) {
 	if len(o.Sites) != 1 || o.Sites[0] == o.X {
 		return invalid("--x %s is a site of the run: name the other one with --sites", o.X)
 	}
-	s, err := run.Summarise(o.Prob)
+	s, err := o.summarise(run)
 	if err != nil {
 		return canvas.Figure{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/view/canvas"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/summary"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -64,9 +65,15 @@ func againstColumn(ctx context.Context, run *fitted.Run, o Options) (p canvas.Fi
 	return curves(ctx, run, data, x, o)
 }
 
-// curves plots the sites that have one or more elements for each row.
+// curves plots the sites that have one or more elements for each row. Each site has its own axis, since it may be on
+// the scale of a link function. Named sites are there to be compared, and share one unless a transform was undone.
 func curves(ctx context.Context, run *fitted.Run, data *fitted.Table, x rowAxis, o Options) (p canvas.Figure, err error) {
-	s, err := run.Summarise(o.Prob)
+	// An HPDI is not invariant under a transform, so the draws are converted, not their summary.
+	converted, transforms := *run, responseTransforms(data, run.Info)
+	if len(transforms) > 0 {
+		converted.Draws = predict.InDataUnits(run.Draws, transforms)
+	}
+	s, err := o.summarise(&converted)
 	if err != nil {
 		return p, err
 	}
@@ -74,12 +81,18 @@ func curves(ctx context.Context, run *fitted.Run, data *fitted.Table, x rowAxis,
 	if err != nil {
 		return p, err
 	}
-	var all []plot.Series
+	var all [][]plot.Series // by site
 	var names []string
 	rows, named := len(x.values), len(o.Sites) > 0
+	shared := named
 	for _, site := range BySite(selected) {
 		name, discrete := site[0].Site, site[0].Kind == store.Discrete
-		untransform(data, site)
+		if transform := transforms[name]; transform != nil {
+			shared = false
+			for i, p := range site {
+				p.Observed = transform.Back(i, p.Observed)
+			}
+		}
 		switch {
 		case discrete && named:
 			return invalid("--x: %s is discrete, so its plot shows the probability of each value: leave out --x", name)
@@ -88,37 +101,44 @@ func curves(ctx context.Context, run *fitted.Run, data *fitted.Table, x rowAxis,
 				name, summary.Count(len(site), "element"), o.X, summary.Count(rows, "row"))
 		case discrete || len(site)%rows != 0:
 		case len(site) == rows && isBinary(site, run.Draws.Len(store.Sampling)*run.Info.Settings.Chains):
-			binned, err := binnedProportions(ctx, run.Draws, site, x, o.Prob)
+			binned, err := binnedProportions(ctx, converted.Draws, site, x, o)
 			if err != nil {
 				return p, err
 			}
-			names, all = append(names, "proportion of "+name), append(all, binned)
+			names, all = append(names, "proportion of "+name), append(all, []plot.Series{binned})
 		default:
-			names, all = append(names, name), append(all, seriesOf(site, x)...)
+			names, all = append(names, name), append(all, seriesOf(site, x))
 		}
 	}
 	if len(all) == 0 {
 		return invalid("--x: no site of the run has an element for each of the %d rows of %s", rows, o.X)
 	}
-	return plot.Curves(x.XAxis, strings.Join(names, ", "), all), nil
+	return curvePanels(x.XAxis, names, all, shared), nil
 }
 
-// untransform converts a predicted site's quantiles and observations to the units of the data. Transforms are
-// increasing, so quantiles stay quantiles.
-func untransform(data *fitted.Table, site []*results.Parameter) {
-	if site[0].Kind != store.Predictive {
-		return
+// curvePanels plots the series of some sites on a shared axis, or else in a panel for each site.
+func curvePanels(x plot.XAxis, sites []string, series [][]plot.Series, shared bool) canvas.Figure {
+	together := plot.Curves(x, strings.Join(sites, ", "), slices.Concat(series...))
+	if shared || len(sites) == 1 {
+		return together
 	}
-	col, _ := data.Response(site[0].Site)
-	transform := predict.ResponseTransform(col)
-	if transform == nil {
-		return
+	panels := make([]canvas.Figure, len(sites))
+	for i, site := range sites {
+		panels[i] = plot.Curves(x, site, series[i])
 	}
-	for _, p := range site {
-		for _, x := range []*float64{&p.QLow, &p.Median, &p.QHigh, &p.Observed} {
-			*x = transform.Back(0, *x)
+	return canvas.Stack(together.Title, panels)
+}
+
+// responseTransforms returns the transforms that take predicted sites to the units of the data.
+func responseTransforms(data *fitted.Table, run *store.Run) map[string]*model.Transform {
+	out := map[string]*model.Transform{}
+	for _, site := range run.Schema.Sites {
+		col, _ := data.Response(site.Name)
+		if transform := predict.ResponseTransform(col); transform != nil && site.Kind == store.Predictive {
+			out[site.Name] = transform
 		}
 	}
+	return out
 }
 
 // seriesOf returns a series for each element that a site has in a row.

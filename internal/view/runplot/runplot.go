@@ -51,6 +51,7 @@ type Options struct {
 	X       string
 	Sort    string  // order of intervals, one of summary.Orders
 	Prob    float64 // of credible and predictive intervals
+	HPDI    bool    // intervals are the shortest ones instead of central; only for the kind Interval
 	Predict bool    // make temporary posterior predictive draws if the plot needs them and the run has none
 	Quiet   bool    // no notes about parameters that a plot of chains leaves out
 	// Summary is that of the run at Prob, if the caller has it. A plot of chains then does not compute it again.
@@ -68,6 +69,8 @@ func (o Options) Validate() error {
 		return fitted.Invalidf("--kind %s has no --x: leave one of them out", o.Kind)
 	case o.Sort != summary.Model && (o.Kind != Interval || o.X != ""):
 		return fitted.Invalidf("--sort %s applies to plain interval plots only: leave out --kind and --x", o.Sort)
+	case o.HPDI && o.Kind != Interval:
+		return fitted.Invalidf("--hpdi applies to interval plots only: leave out --kind")
 	case o.Kind == Energy && len(o.Sites) > 0:
 		return fitted.Invalidf("--kind energy covers all sites together: leave out --sites")
 	}

@@ -38,7 +38,7 @@ const weightsNote = "Note: the observations have weights, and each row is left o
 // directory, if it has one.
 func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 	var b strings.Builder
-	about := fmt.Sprintf("%s of %s, %s", Count(len(e.Elements), "observation"), e.Site.Name, Count(e.Draws, "draw"))
+	about := fmt.Sprintf("%s of %s, %s", Count(e.Count(), "observation"), e.Site.Name, Count(e.Draws, "draw"))
 	if place != "" {
 		about += ", in " + screen.Printable(place)
 	}
@@ -56,6 +56,11 @@ func Estimate(w io.Writer, e *loo.Estimate, place string) error {
 		{"elpd_waic", twoDecimals(e.WAIC.ELPD), twoDecimals(e.WAIC.SE)}, {"p_waic", twoDecimals(e.WAIC.EffectiveParameters), ""},
 	})
 	b.WriteByte('\n')
+	if s := e.Subsample; s != nil {
+		wrap(&b, fmt.Sprintf("These are estimates from %s, and pareto_k covers only those. The subsampling standard error of elpd_loo is %s; "+
+			"a larger --subsample reduces it.", Count(s.Size, "random row"), twoDecimals(s.SE)))
+		b.WriteByte('\n')
+	}
 	if e.Weighted {
 		wrap(&b, weightsNote)
 		b.WriteByte('\n')
@@ -130,9 +135,13 @@ func highParetoKWarning(e *loo.Estimate, bad int) string {
 	if bad == 1 {
 		have, them, right = "has", "it", "Is the value"
 	}
+	refit := "drey loo --refit computes it exactly. "
+	if e.Subsample != nil {
+		refit = ""
+	}
 	out := fmt.Sprintf("%d of %s %s a pareto_k above %.2g: elpd_loo is unreliable there, because removing %s would change the posterior too much. "+
-		"drey loo --refit computes it exactly. %s correct? If so, try a likelihood with heavier tails (StudentT, NegativeBinomial2), or fewer parameters per observation.",
-		bad, Count(len(e.Elements), "observation"), have, e.LOO.GoodK, them, right)
+		"%s%s correct? If so, try a likelihood with heavier tails (StudentT, NegativeBinomial2), or fewer parameters per observation.",
+		bad, Count(len(e.Elements), "observation"), have, e.LOO.GoodK, them, refit, right)
 	if e.LOO.GoodK < fullGoodK {
 		out += fmt.Sprintf(" With %d draws the threshold would be %.1f.", enoughDraws, fullGoodK)
 	}
@@ -159,34 +168,50 @@ func Comparison(w io.Writer, names []string, estimates []*loo.Estimate, compared
 	for i := 0; method != loo.LeaveOneOut && i < len(rows); i++ {
 		rows[i] = rows[i][:len(rows[i])-1] // there is no Pareto k
 	}
+	if estimates[0].Subsample != nil {
+		column := slices.Index(rows[0], "weight")
+		rows[0][column] = "sub_dse"
+		for rank, i := range order {
+			rows[1+rank][column] = twoDecimals(estimates[i].Subsample.DiffSE)
+		}
+	}
 	align(&b, rows)
 	b.WriteByte('\n')
-	if method != loo.LeaveOneOut {
-		wrap(&b, describeFolds(estimates[0].Refits))
-	}
-	if estimates[0].Groups != nil {
-		wrap(&b, groupsNote(estimates[0]))
-	}
-	if len(order) > 1 {
-		wrap(&b, comparisonVerdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]]))
-	}
-	if method == loo.LeaveOneOut && slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
-		wrap(&b, weightsNote)
-	}
-	for _, i := range order {
-		if failed := estimates[i].Failed; failed != "" {
-			wrap(&b, fmt.Sprintf("%s may not have converged, so this comparison is unreliable: %s. Its summary says what to do.",
-				screen.Printable(names[i]), failed))
-		}
-		if problem := refitProblems(estimates[i].Refits); problem != "" {
-			wrap(&b, screen.Printable(names[i])+": "+problem)
-		}
-	}
+	writeComparisonNotes(&b, names, estimates, compared, order)
 	if unsure > 0 {
 		wrapWarning(&b, "bad_k counts the observations with a high pareto_k, for which elpd_loo is unreliable: drey loo DIR lists them, and --refit computes it exactly.")
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// writeComparisonNotes writes the method, the verdict and the caveats of a comparison. order lists the best model first.
+func writeComparisonNotes(b *strings.Builder, names []string, estimates []*loo.Estimate, compared []diag.Comparison, order []int) {
+	method := estimates[0].Method()
+	if s := estimates[0].Subsample; s != nil {
+		wrap(b, fmt.Sprintf("These are estimates from the same %s. sub_dse is the subsampling standard error of elpd_diff.", Count(s.Size, "random row")))
+	}
+	if method != loo.LeaveOneOut {
+		wrap(b, describeFolds(estimates[0].Refits))
+	}
+	if estimates[0].Groups != nil {
+		wrap(b, groupsNote(estimates[0]))
+	}
+	if len(order) > 1 {
+		wrap(b, comparisonVerdict(screen.Printable(names[order[0]]), screen.Printable(names[order[1]]), compared[order[1]], estimates[order[1]].Subsample))
+	}
+	if method == loo.LeaveOneOut && slices.ContainsFunc(estimates, func(e *loo.Estimate) bool { return e.Weighted }) {
+		wrap(b, weightsNote)
+	}
+	for _, i := range order {
+		if failed := estimates[i].Failed; failed != "" {
+			wrap(b, fmt.Sprintf("%s may not have converged, so this comparison is unreliable: %s. Its summary says what to do.",
+				screen.Printable(names[i]), failed))
+		}
+		if problem := refitProblems(estimates[i].Refits); problem != "" {
+			wrap(b, screen.Printable(names[i])+": "+problem)
+		}
+	}
 }
 
 // FailedDiagnostics lists the signs that an MCMC run has not converged to its posterior, or returns "". A low effective
@@ -224,10 +249,12 @@ func trimCommonDir(paths []string) []string {
 }
 
 // comparisonVerdict interprets the difference between the two best models.
-func comparisonVerdict(best, next string, c diag.Comparison) string {
+func comparisonVerdict(best, next string, c diag.Comparison, s *loo.Subsample) string {
 	switch {
 	case math.IsNaN(c.ELPDDiff):
 		return "An elpd_loo is NaN: the models can't be compared."
+	case s != nil && c.ELPDDiff < clearSEs*math.Hypot(c.SEDiff, s.DiffSE) && (s.DiffSE > c.SEDiff || c.ELPDDiff >= clearSEs*c.SEDiff):
+		return fmt.Sprintf("The subsample does not show whether %s or %s predicts better: use a larger --subsample.", best, next)
 	case c.ELPDDiff < smallELPDDiff:
 		return fmt.Sprintf("%s and %s predict about equally well: a difference below %d is small.", best, next, smallELPDDiff)
 	case c.ELPDDiff < clearSEs*c.SEDiff:

@@ -39,7 +39,13 @@ func (c *column) cell(p *results.Parameter, f format) string {
 
 // columnsOf returns the columns of a summary. Predictive draws have no diagnostics.
 func columnsOf(s *results.Summary) []column {
-	low, high := results.QuantileNames(s.Prob)
+	low, high := results.IntervalNames(s.Prob, s.HPDI)
+	ends := func(p *results.Parameter) [2]float64 {
+		if s.HPDI {
+			return [2]float64{p.HPDILow, p.HPDIHigh}
+		}
+		return [2]float64{p.QLow, p.QHigh}
+	}
 	like := func(x float64, f format) string { return f.text(x) }
 	places := func(more int) func(float64, format) string { // chooses an exponent independently of the mean
 		return func(x float64, f format) string { return format{decimals: f.decimals + more}.text(x) }
@@ -48,8 +54,8 @@ func columnsOf(s *results.Summary) []column {
 		{name: "mean", number: func(p *results.Parameter) float64 { return p.Mean }, text: like},
 		{name: "sd", number: func(p *results.Parameter) float64 { return p.SD }, text: places(0)},
 		{name: "median", number: func(p *results.Parameter) float64 { return p.Median }, text: like, spare: 2},
-		{name: low, number: func(p *results.Parameter) float64 { return p.QLow }, text: like},
-		{name: high, number: func(p *results.Parameter) float64 { return p.QHigh }, text: like},
+		{name: low, number: func(p *results.Parameter) float64 { return ends(p)[0] }, text: like},
+		{name: high, number: func(p *results.Parameter) float64 { return ends(p)[1] }, text: like},
 	}
 	if s.HasObserved {
 		out = slices.Insert(out, 0, column{name: "observed", number: func(p *results.Parameter) float64 { return p.Observed }, text: func(x float64, _ format) string {

@@ -268,8 +268,8 @@ class _Analyses:
             prob: The probability of the intervals.
 
         Returns:
-            The columns of the data, followed for an outcome `y` by `y_mean`, `y_sd`, `y_q5` and `y_q95` in the units
-            of the data. A categorical outcome has the probability of each category instead, as `y=yes`.
+            The columns of the data, followed for an outcome `y` by `y_mean`, `y_sd`, `y_median`, `y_q5` and `y_q95` in
+            the units of the data. A categorical outcome has the probability of each category instead, as `y=yes`.
         """
         kind = prediction_kind(expected, scale, population, times)
         return self._prediction_table(data=data, new_groups=new_groups or None, prob=prob, **kind)

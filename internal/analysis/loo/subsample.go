@@ -1,0 +1,206 @@
+package loo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/diag"
+	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// PSIS-LOO from a subsample of the rows, as loo_subsample in R. One pass evaluates all rows at the posterior mean, and
+// the subsample estimates the error of that approximation.
+
+// DefaultSubsample is ten times the default of R's loo, so that an event in 1 % of the rows occurs about 40 times.
+const DefaultSubsample = 4000
+
+// Subsample describes an Estimate whose pointwise values are those of a random subset of the rows. Its totals are
+// estimates for all rows.
+type Subsample struct {
+	Size         int     // rows in the subsample
+	Observations int     // in all rows
+	SE           float64 // the standard error that subsampling adds to elpd_loo
+	DiffSE       float64 // the same for the difference from the best model; set by Compare
+
+	approximate *approximation
+}
+
+// Subsampled estimates PSIS-LOO and WAIC for an observed site from at most size rows. m is the model that made d.
+func Subsampled(ctx context.Context, m prepared.Model, d results.Draws, site string, size int) (*Estimate, error) {
+	if err := IndependentRows(m, d.Run()); err != nil {
+		return nil, fmt.Errorf("its rows can't be subsampled: %w", err)
+	}
+	whole, err := FromModel(m, d.Run())
+	if err != nil {
+		return nil, err
+	}
+	pass, err := newPlugIn(whole, m, d, site, size)
+	if err != nil {
+		return nil, err
+	}
+	sample, err := m.Gather(ctx, pass.rows, func(x *shards.Shard) error {
+		chain.AddProgress(ctx, float64(x.Rows)/float64(m.Columns[0].Shape[0]))
+		return pass.add(x)
+	})
+	if err := errors.Join(err, pass.program.Close()); err != nil {
+		return nil, err
+	}
+	source, err := FromSampled(sample, d.Run())
+	if err != nil {
+		return nil, err
+	}
+	source.masked = false // a log density of 0 adds nothing, and both passes must count the same observations
+	e, err := source.Estimate(ctx, d, site)
+	if err != nil {
+		return nil, err
+	}
+	a := pass.approximate
+	e.Subsample = &Subsample{Size: len(pass.rows), Observations: a.count, SE: a.extrapolate(&e.LOO), approximate: a}
+	a.extrapolate(&e.WAIC)
+	labels := make([]string, len(pass.rows))
+	for i, row := range pass.rows {
+		labels[i] = strconv.Itoa(row)
+	}
+	e.Site.Dims, e.Site.Coords = []string{"row"}, map[string][]string{"row": labels}
+	return e, nil
+}
+
+// plugIn is the pass that evaluates the log likelihood of all rows at the posterior mean.
+type plugIn struct {
+	program     *chain.Evaluator // of a shard's log densities and mask
+	rows        []int            // of the subsample
+	signs       *rng.Stream
+	approximate *approximation
+}
+
+func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, size int) (*plugIn, error) {
+	at, err := whole.find(site)
+	if err != nil {
+		return nil, err
+	}
+	if s := whole.describe(at); len(s.Shape) != 1 {
+		return nil, fmt.Errorf("its rows can't be subsampled: %s has several observations in each", s.Name)
+	}
+	mean, err := whole.posteriorMean(d)
+	if err != nil {
+		return nil, err
+	}
+	shard, err := FromSampled(m.Subset(prepared.Resized(m.Columns, shards.Size)), d.Run())
+	if err != nil {
+		return nil, err
+	}
+	f, err := shard.results(resultsPerSite*at, resultsPerSite*at+1)
+	if err != nil {
+		return nil, err
+	}
+	program, err := chain.NewEvaluator(wasm.Engine{}, f)
+	if err != nil {
+		return nil, err
+	}
+	if err := program.PutFloats(0, mean); err != nil {
+		return nil, errors.Join(err, program.Close())
+	}
+	return &plugIn{
+		program: program, rows: prepared.RandomRows(m.Columns[0].Shape[0], size),
+		signs: rng.NewStream(0, 0, 0, rng.PurposePredictive, 0), approximate: newApproximation(),
+	}, nil
+}
+
+// add evaluates the next shard.
+func (p *plugIn) add(x *shards.Shard) error {
+	for i, c := range x.Columns {
+		values := c.Bytes
+		if x.Rows < shards.Size { // filled with copies of its first row
+			values = slices.Concat(values, slices.Repeat(values[:len(values)/x.Rows], shards.Size-x.Rows))
+		}
+		if err := p.program.Put(1+i, values); err != nil {
+			return err
+		}
+	}
+	if err := p.program.Run(); err != nil {
+		return err
+	}
+	out := p.program.Results()
+	densities, counts, a := out[0].Float64s()[:x.Rows], out[1].Bits, p.approximate
+	for i, density := range densities {
+		if math.IsNaN(density) || math.IsInf(density, 0) {
+			densities[i] = 0 // the mean need not be in the support; any approximation leaves the estimator unbiased
+		}
+		if counts[i] != 0 {
+			a.add(densities[i], float64(p.signs.Uint32()&2)-1)
+		}
+	}
+	from, _ := slices.BinarySearch(p.rows, x.First)
+	to, _ := slices.BinarySearch(p.rows, x.First+x.Rows)
+	for _, row := range p.rows[from:to] {
+		if counts[row-x.First] != 0 {
+			a.sampled = append(a.sampled, densities[row-x.First])
+		}
+	}
+	return nil
+}
+
+// posteriorMean returns the means of the latent sites, on constrained space, as the program takes them.
+func (s *Source) posteriorMean(d results.Draws) (all []float64, err error) {
+	latent, err := s.latent(d)
+	if err != nil {
+		return nil, err
+	}
+	draws := d.Len(store.Sampling)
+	total := d.Run().Settings.Chains * draws
+	for _, a := range latent {
+		site := a.Site()
+		mean, draw := make([]float64, site.Size()), make([]float64, site.Size())
+		for k := range total {
+			if err := a.Draw(draw, k/draws, k%draws); err != nil {
+				return nil, err
+			}
+			for i, x := range draw {
+				mean[i] += x / float64(total)
+			}
+		}
+		all = append(all, mean...)
+	}
+	return all, nil
+}
+
+// Count returns the number of observations that the totals cover.
+func (e *Estimate) Count() int {
+	if e.Subsample != nil {
+		return e.Subsample.Observations
+	}
+	return len(e.Elements)
+}
+
+// subsampleMismatch describes how two estimates differ in their subsamples, or returns "".
+func (e *Estimate) subsampleMismatch(other *Estimate) string {
+	switch a, b := e.Subsample, other.Subsample; {
+	case a == nil && b == nil:
+	case e.Count() != other.Count():
+		return fmt.Sprintf("the numbers of observations differ: %d and %d", e.Count(), other.Count())
+	case a == nil || b == nil || !slices.Equal(e.Site.Coords["row"], other.Site.Coords["row"]):
+		return "they are not estimated from the same subsample of the rows"
+	}
+	return ""
+}
+
+// extrapolateDifferences turns a comparison on a common subsample into one on all rows. Stacking needs the exact value of
+// every observation, so its weights become NaN.
+func extrapolateDifferences(estimates []*Estimate, compared []diag.Comparison) {
+	best := estimates[slices.IndexFunc(compared, func(c diag.Comparison) bool { return c.Rank == 0 })]
+	for i, e := range estimates {
+		c, difference := &compared[i], best.Subsample.approximate.minus(e.Subsample.approximate)
+		c.ELPDDiff, c.SEDiff, e.Subsample.DiffSE = difference.total(subtract(best.LOO.Pointwise, e.LOO.Pointwise))
+		c.Weight = math.NaN()
+	}
+}
