@@ -115,6 +115,9 @@ func (m *interpreter) function(f *library.Function, args []*values.Value) *value
 	if m.padding {
 		return f.CallRagged(m.state, args)
 	}
+	if m.rows > 0 && m.state.Trace.IsValid() {
+		return m.streamedCall(f, args)
+	}
 	return f.Call(m.state, args)
 }
 

@@ -26,6 +26,9 @@ func (m *interpreter) bound(e syntax.Expr, shape []int) *values.Value {
 		return nil
 	}
 	v := m.eval(e)
+	if m.frame != nil && m.hasRows(v) {
+		v = m.frame.row(v)
+	}
 	if n := len(shape) - len(v.Shape); n < 0 || !slices.Equal(v.Shape, shape[n:]) {
 		panic(syntax.Errorf(e.Position(), "this has %s elements, and its variable %s", values.FormatShape(v.Shape), values.FormatShape(shape)))
 	}
@@ -37,10 +40,16 @@ func (m *interpreter) bound(e syntax.Expr, shape []int) *values.Value {
 func (m *interpreter) validate(d *syntax.Declaration) {
 	m.pos = d.Pos
 	variable := m.scope.names[d.Name]
-	v, sp := variable.value, m.state
-	if v.Size() == 0 {
+	if variable.value.Size() == 0 {
 		return
 	}
+	variable.set = setOf(d.Type)
+	m.checkByRow(variable.value, d.Type.Constraint, func(v *values.Value) { m.validateValue(d, v) })
+}
+
+// validateValue is validate for the variable's value, or for one of its streamed rows.
+func (m *interpreter) validateValue(d *syntax.Declaration, v *values.Value) {
+	sp := m.state
 	for _, b := range []struct {
 		e        syntax.Expr
 		op, word string
@@ -60,12 +69,12 @@ func (m *interpreter) validate(d *syntax.Declaration) {
 		}
 		m.rejectUnless(sp.Binary("==", sp.Sum(inside), values.Int(v.Size())), d.Name+" is "+b.word)
 	}
-	if variable.set = setOf(d.Type); d.Type.Constraint != "" {
-		inside := library.Contains(sp, variable.set, v)
+	if set := setOf(d.Type); d.Type.Constraint != "" {
+		inside := library.Contains(sp, set, v)
 		if slices.Contains(inside.Numbers, 0) {
-			values.Fail("%s is no %s", d.Name, variable.set)
+			values.Fail("%s is no %s", d.Name, set)
 		}
-		m.rejectUnless(inside, d.Name+" is no "+variable.set)
+		m.rejectUnless(inside, d.Name+" is no "+set)
 	}
 }
 

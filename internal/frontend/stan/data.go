@@ -93,11 +93,19 @@ func dataValue(m *interpreter, d *syntax.Declaration, data model.Data) *values.V
 	}
 	a := x.(dataset.Array)
 	numbers := elements(d, a)
-	got := slices.Clone(a.Shape)
-	if len(numbers) == size && (slices.Equal(got, shape) || size == 1 || slices.Equal(got, append(slices.Clip(shape), 1)) || slices.Equal(shape, append(got, 1))) {
+	if len(numbers) == size && (size == 1 || sameElements(a.Shape, shape)) {
 		return values.FromSlice(t, shape, numbers)
 	}
-	panic(syntax.Errorf(d.Pos, "%s has %s elements in the data, and is declared with %s", d.Name, values.FormatShape(got), values.FormatShape(shape)))
+	panic(shapeError(d, a.Shape, shape))
+}
+
+// sameElements reports whether two shapes are equal, except perhaps for a last axis of length 1.
+func sameElements(a, b []int) bool {
+	return slices.Equal(a, b) || slices.Equal(a, append(slices.Clip(b), 1)) || slices.Equal(b, append(slices.Clip(a), 1))
+}
+
+func shapeError(d *syntax.Declaration, got, want []int) *syntax.Error {
+	return syntax.Errorf(d.Pos, "%s has %s elements in the data, and is declared with %s", d.Name, values.FormatShape(got), values.FormatShape(want))
 }
 
 // suggestName returns the end of the message about a missing variable: a similar name, or the names in the data.
@@ -192,8 +200,12 @@ func inferSizes(list []*syntax.Declaration, data model.Data) (notes []string) {
 		if x := elements(d, a); len(x) > 0 {
 			data[n.Name] = model.Array{I64: []int64{int64(slices.Max(x))}}
 			wanted[n.Name] = false
-			notes = append(notes, fmt.Sprintf("the data have no %s: it is taken to be %v, the largest of %s", n.Name, slices.Max(x), d.Name))
+			notes = append(notes, sizeNote(n.Name, slices.Max(x), d.Name))
 		}
 	}
 	return notes
+}
+
+func sizeNote(size string, value float64, variable string) string {
+	return fmt.Sprintf("the data have no %s: it is taken to be %v, the largest of %s", size, value, variable)
 }

@@ -12,6 +12,9 @@
 //   - lowered to a scan, whose body is traced once, and which may contain other scans (scan.go, buckets.go);
 //   - unrolled, if it is short or nothing else works (unroll.go).
 //
+// If the rows of a table are streamed, its columns are traced too (streamed.go), and a loop over them is traced for one
+// row (rowloops.go).
+//
 // The subpackages are the stages: syntax parses, typecheck checks types, library has the built-in functions and
 // distributions, pedantic warns about likely mistakes, values has the operations on known and traced values, and
 // convert translates a program to Go source.

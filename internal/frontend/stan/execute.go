@@ -1,6 +1,7 @@
 package stan
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/library"
@@ -73,6 +74,9 @@ func (m *interpreter) parameter(d *syntax.Declaration, h handler) {
 	if v.Size() == 0 {
 		m.declare(d.Name, values.FromSlice(v.Type, v.Shape, nil), true)
 		return
+	}
+	if slices.Contains(v.Shape, m.rows) {
+		cannotStream("each row has a parameter of its own")
 	}
 	m.countParameters(v.Size())
 	c := m.constraint(d.Type, v.Shape)

@@ -196,6 +196,9 @@ func (m *interpreter) access(e syntax.Expr) *values.Value {
 
 // index applies indices to a value. t is the type of the result.
 func (m *interpreter) index(v *values.Value, t syntax.Type, by []values.Index) *values.Value {
+	if m.hasRows(v) {
+		return m.indexRows(v, t, by)
+	}
 	if values.HasTracedIndex(by) {
 		m.checkTracedIndices(values.RequireRectangular(v).Shape, by)
 		return values.MapParts(t, []*values.Value{m.state.InLanes(v)}, func(_ syntax.Type, a []*values.Value) *values.Value {
@@ -229,6 +232,8 @@ func (m *interpreter) load(name string, t syntax.Type, by []values.Index) *value
 		return m.read(v)
 	case v.reference != nil:
 		return m.loadReference(v.reference, t, by)
+	case m.hasRows(v.value):
+		return m.loadRows(v, t, by)
 	case values.HasTracedIndex(by):
 		if v.record != nil {
 			v.record.anywhere = true

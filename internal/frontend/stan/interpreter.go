@@ -56,6 +56,12 @@ type interpreter struct {
 	watcher     *watcher  // nil unless the arguments of print and reject are wanted
 	profiler    *profiler // nil unless profile blocks are counted
 	opaque      int       // the number of enclosing solvers and traced while loops, which watcher and profiler can't see into
+
+	// The rest is zero unless the rows are streamed.
+	table   *streamedProgram
+	rows    int
+	columns map[tensor.Value]string // the names of the table's columns
+	frame   *rowFrame               // set while code runs for one row
 }
 
 // newInterpreter returns an interpreter with the data and transformed data in scope.
@@ -204,7 +210,14 @@ func (m *interpreter) uninitializedOf(d *syntax.SizedType) *values.Value {
 	if d.Type().PartTypes() != nil {
 		return values.Tuple(d.Type(), func(i int, _ syntax.Type) *values.Value { return m.uninitializedOf(partOf(d, i)) })
 	}
-	return unassigned(d.Type(), m.shape(d))
+	shape := m.shape(d)
+	if m.rows > 0 && m.state.Trace.IsValid() && slices.Contains(shape, m.rows) {
+		if shape[0] != m.rows {
+			cannotStream("the rows must be the first dimension of a variable")
+		}
+		return m.state.Wrap(d.Type(), shape, nil, tensor.In(m.state.Trace, uninitialized))
+	}
+	return unassigned(d.Type(), shape)
 }
 
 // partOf returns the type of the variable that holds part i of a tuple or complex value. A part of an array is an

@@ -97,10 +97,16 @@ type boundProgram struct {
 	keepsConstants bool // ~ and _lupdf drop nothing
 }
 
-// with reads and transforms the data.
-func (p *Program) with(data model.Data) (*boundProgram, error) {
+// unbound returns the program before it has read any data.
+func (p *Program) unbound() *boundProgram {
 	b := &boundProgram{Program: p, known: map[string]*values.Value{}, constants: values.NewConstants(), loops: newStrategyCache(), levels: map[string][]string{}, random: randomNames(p.tree.GeneratedQuantities)}
 	b.stages, b.memo = newStageCache(p.tree), new(atomic.Pointer[values.Memo])
+	return b
+}
+
+// with reads and transforms the data.
+func (p *Program) with(data model.Data) (*boundProgram, error) {
+	b := p.unbound()
 	err := b.read(data)
 	if err == nil {
 		err = b.transform()

@@ -48,7 +48,8 @@ func (m *interpreter) emitSites(b *boundProgram, h handler) {
 		line, terms := "line "+strconv.Itoa(from.pos.Line), bySource[from]
 		switch {
 		case from.observed && len(terms) == 1:
-			m.observe(h, unique(b.observed(terms[0].observation, line)), terms[0].observation)
+			o := terms[0].observation
+			m.observe(h, unique(cmp.Or(m.columns[o.args[0].Traced], b.observed(o, line))), o)
 		case from.reason != "":
 			h.factor(unique(line+": "+from.reason), m.sumOf(terms))
 		default:
@@ -93,7 +94,7 @@ func (m *interpreter) sumOf(terms []*term) tensor.Value {
 	for _, t := range terms {
 		var v tensor.Value
 		if t.observation == nil {
-			v = tensor.In(m.state.Trace, m.state.Tensor(t.value))
+			v = tensor.In(m.state.Trace, m.state.Tensor(cmp.Or(t.byRow, t.value)))
 		} else {
 			d := t.observation.density(m.state)
 			v = d.Dist.LogProb(d.Y)

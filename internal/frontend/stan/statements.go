@@ -178,6 +178,8 @@ func (m *interpreter) storeAt(name string, by []values.Index, x *values.Value, a
 	}
 	switch v := m.scope.find(name); {
 	case x.Parts != nil:
+	case m.hasRows(v.value):
+		m.storeRows(v, by, x)
 	case values.HasTracedIndex(by):
 		m.storeTraced(v, by, x)
 	case len(by) == 0 && v.lengths == nil:

@@ -67,6 +67,9 @@ func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
 	if it.total == 0 {
 		return outcome{}
 	}
+	if out, ok := m.streamedLoop(it, then); ok {
+		return out
+	}
 	if m.wholeNest && it.total > maxDataNest {
 		panic(&values.VectorizeError{Reason: "it has too many iterations"})
 	}

@@ -25,6 +25,7 @@ type term struct {
 	jacobian    bool
 	rngCheck    bool          // the term checks an argument of a _rng function
 	value       *values.Value // nil if observation is set
+	byRow       *values.Value // the summands of value, if they are those of streamed rows
 	observation *observation
 	print       *printCall // set for a term of value 0 that carries a message
 }
@@ -142,7 +143,8 @@ func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool, el
 	}
 	m.checkArguments(o.family, list, o.args, true)
 	all := slices.Concat(o.args, []*values.Value{orInfinite(o.low, -1), orInfinite(o.high, 1)})
-	if o.args[0].Known() && !values.AllKnown(all) && m.conditionsKnown(0) && o.family.Observable() && m.profiler == nil && !m.inBranch {
+	isData := (o.args[0].Known() && m.frame == nil) || m.observesRows(o, list[0])
+	if isData && !values.AllKnown(all) && m.conditionsKnown(0) && o.family.Observable() && m.profiler == nil && !m.inBranch {
 		o.name, _ = baseVariable(list[0])
 		o.name, _, _ = strings.Cut(o.name, "#") // see perElement
 		if m.state.Lanes.IsScan() {
@@ -153,6 +155,7 @@ func (m *interpreter) density(o *observation, list []syntax.Expr, drops bool, el
 			m.addToRunningTarget(m.masked(m.state.Apply(all, o.logDensity)))
 		}
 	} else {
+		m.checkSupport(o.family, list[0], o.args)
 		x := m.state.Apply(all, o.logDensity)
 		if i := slices.IndexFunc(x.Numbers, isImpossible); i >= 0 && len(m.conditions) == 0 {
 			panic(syntax.Errorf(at, "the data are impossible here: their log density is %v", x.Numbers[i]))
@@ -196,11 +199,13 @@ func (m *interpreter) checkArguments(f *library.Distribution, list []syntax.Expr
 			continue
 		}
 		what := fmt.Sprintf("%s of %s is not %s", []string{"the value", "the first argument", "the second argument", "the third argument", "the fourth argument"}[i], f.Name, library.Describe(set))
-		inside := library.Contains(m.state, set, args[i])
-		if slices.Contains(inside.Numbers, 0) && len(m.conditions) == 0 {
-			values.Fail("%s", what)
-		}
-		m.rejectUnless(inside, what)
+		m.checkByRow(args[i], set, func(v *values.Value) {
+			inside := library.Contains(m.state, set, v)
+			if slices.Contains(inside.Numbers, 0) && len(m.conditions) == 0 {
+				values.Fail("%s", what)
+			}
+			m.rejectUnless(inside, what)
+		})
 	}
 }
 
