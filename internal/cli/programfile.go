@@ -3,6 +3,7 @@ package cli
 import (
 	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -13,6 +14,7 @@ import (
 type programFile struct {
 	*dreyfile.File
 	source string // its base name
+	model  *Model
 }
 
 var _ modelSource = &programFile{}
@@ -23,7 +25,18 @@ func openProgram(path, source string) (*Model, error) {
 	if err != nil {
 		return nil, asUsage(err)
 	}
-	return &Model{Name: f.Model.Name, from: &programFile{f, source}}, nil
+	file := &programFile{File: f, source: source}
+	file.model = &Model{Name: f.Model.Name, from: file}
+	if f.Streams() {
+		file.model.NewOfParts = func(_ model.Precision, _ string, parts model.Parts) (*model.Model, error) { return f.OfParts(parts) }
+	}
+	return file.model, nil
+}
+
+// streamed adds the file to its model with the rows of a table.
+func (f *programFile) streamed(m prepared.Model, err error) (prepared.Model, error) {
+	m.File = prepared.ProgramFile(f.Content, f.source)
+	return m, err
 }
 
 // bind returns the model with the file's data, some of which --data may replace. Asking for a precision other than the
@@ -36,6 +49,9 @@ func (f *programFile) bind(in modelFlags) (prepared.Model, error) {
 	if in.data.path == "" {
 		return out, nil
 	}
+	if f.model.NewOfParts != nil {
+		return f.streamed(goSource{f.model}.bindParts(in))
+	}
 	out.DataSource, out.Replaced = filepath.Base(in.data.path), true
 	data, err := in.data.read()
 	if err != nil {
@@ -46,7 +62,10 @@ func (f *programFile) bind(in modelFlags) (prepared.Model, error) {
 }
 
 // rebind returns the model with the run's copy of any replacement data.
-func (f *programFile) rebind(run *store.Run, dir string, _ model.Precision) (prepared.Model, error) {
+func (f *programFile) rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error) {
+	if f.model.NewOfParts != nil && fitted.OutOfCore(run) {
+		return f.streamed(goSource{f.model}.rebind(run, dir, precision))
+	}
 	in, source := modelFlags{}, ""
 	for _, kept := range run.Files {
 		if kept.Name == store.DataFile {

@@ -45,6 +45,8 @@ type Bundle struct {
 	Supports map[string]string
 	// Gaps maps each site whose log density depends on missing values to the column that has them.
 	Gaps map[string]string
+	// Places has the source line of each site with a log density, where it is known.
+	Places map[string]string
 	// Notes holds warnings about likely mistakes in a model that can nevertheless run.
 	Notes []string
 

@@ -25,9 +25,40 @@ func (r *Reduced) Cut(plate string) (*reduce.Cut, error) {
 		}
 	}
 	if streamed != nil {
-		return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) { return reduce.CutStreamed(f, streamed) })
+		return r.cutStreamed(streamed)
 	}
 	return r.cut(plate, func(f *tensor.Func, rows int) (*reduce.Cut, error) { return reduce.CutRows(f, r.array, rows) })
+}
+
+// cutStreamed is Cut, given the parameters that take streamed columns. Its error names the first site that can't be cut on
+// its own, with its line.
+func (r *Reduced) cutStreamed(columns []int) (*reduce.Cut, error) {
+	c, err := r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) { return reduce.CutStreamed(f, columns) })
+	var o *reduce.Obstacle
+	if !errors.As(err, &o) {
+		return c, err
+	}
+	place := func(site string) string {
+		if r.Places[site] == "" {
+			return ""
+		}
+		return " (" + r.Places[site] + ")"
+	}
+	if s := r.siteAt(o.Latent); s != nil {
+		return nil, fmt.Errorf("%w%s", err, place(s.Name))
+	}
+	for i, site := range r.SiteLogDensity.Out {
+		f, failure := tensor.TraceLike(r.SiteLogDensity, func(args []tensor.Value) []tensor.Value {
+			return []tensor.Value{r.SiteLogDensity.ApplyWith(nil, args...)[i].Sum()}
+		})
+		if failure == nil {
+			_, failure = reduce.CutStreamed(simplify.Run(f), columns)
+		}
+		if errors.As(failure, &o) && o.Rows > 0 {
+			return nil, fmt.Errorf("site %q%s: %w", site.Name, place(site.Name), o)
+		}
+	}
+	return nil, err
 }
 
 // CutPart is Cut for one shard of sharded data. It selects the plate whose size is the shard's row count.

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -71,6 +72,7 @@ type compiler struct {
 	manifest Manifest
 	supports map[string]string // Bundle.Supports
 	gaps     map[string]string // Bundle.Gaps
+	places   map[string]string // Bundle.Places
 	notes    []string          // Bundle.Notes
 	apart    map[string]bool   // latent sites that NonCentred supports
 	density  *tensor.Func      // Bundle.Density
@@ -87,6 +89,9 @@ func Compile(m *Model, opts Options) (_ *Bundle, err error) {
 	defer m.recovered(&err)
 	if err := opts.Validate(); err != nil {
 		return nil, err
+	}
+	if m.imported != nil && m.part {
+		return nil, m.imported.problem("its programs take all streamed rows, and can't be applied to some of them")
 	}
 	if m.imported != nil {
 		return m.imported.compile(opts)
@@ -153,6 +158,7 @@ func (k *compiler) bundle(density *tensor.Func) (_ *Bundle, err error) {
 		b.Predictive = k.optional("predictive", k.predictive)
 		b.Prior = k.optional("prior", k.prior)
 	}
+	b.Places = k.places
 	b.Manifest, b.Supports, b.Gaps, b.Notes, b.Density = k.manifest, k.supports, k.gaps, k.notes, k.density
 	b.Digest = b.LogDensity.Digest()
 	return b, nil
@@ -467,6 +473,7 @@ func (k *compiler) constrain() (*tensor.Func, error) {
 }
 
 func (k *compiler) siteLogDensity() (*tensor.Func, error) {
+	k.places = map[string]string{}
 	discrete := &k.layout.discrete
 	f, err := k.m.trace("site_log_density", []tensor.Param{k.positionParam()}, discrete.params(), func(p Program, lead, trail []tensor.Value) []result {
 		t := Record(p.With(handle(allRows{}), handle(discrete.valuing(trail)), handle(positioned{layout: &k.layout, position: lead[0]})))
@@ -474,6 +481,9 @@ func (k *compiler) siteLogDensity() (*tensor.Func, error) {
 		for _, s := range t.Sites {
 			if s.logProb.IsValid() {
 				out = append(out, result{s.Name, s.LogDensity()})
+			}
+			if s.logProb.IsValid() && s.File != "" {
+				k.places[s.Name] = fmt.Sprintf("%s:%d", path.Base(s.File), s.Line)
 			}
 		}
 		return out

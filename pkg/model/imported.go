@@ -8,14 +8,17 @@ import (
 
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // Imported holds the programs and data of a model written in another system, such as NumPyro. Parameters and results
 // are as in Bundle, in the same order. Their names are ignored, except for the results of SiteLogDensity.
 type Imported struct {
-	Manifest  Manifest // sites are latent, deterministic and observed; Columns is taken from the field below
-	Columns   []Column
+	Manifest Manifest // sites are latent, deterministic and observed; Columns is taken from the field below
+	Columns  []Column
+	// Streamed has those of Columns that are read in parts, and have no elements. It may be nil.
+	Streamed  *dataset.Bound
 	Given     []string // the columns that the programs take as inputs, which WithData can replace
 	SummedOut []string // discrete sites that LogDensity marginalises; not in the manifest
 	Notes     []string // for Bundle.Notes
@@ -50,6 +53,9 @@ func Import(p Imported) (*Model, error) {
 	}
 	p.Manifest.Columns = bundle.ColumnInfos(p.Columns)
 	m := &Model{Name: p.Manifest.Model, Float: float, Columns: p.Columns, Language: cmp.Or(p.Language, Python)}
+	if p.Streamed != nil {
+		m.data = *p.Streamed
+	}
 	m.program = func([]tensor.Value, map[string]int) Program {
 		return func(*Context) { tensor.Fail("import", "handlers can't change a model that was imported as programs") }
 	}
@@ -141,7 +147,7 @@ func (k *importer) columns() error {
 			return k.problem("the name %q of a data column is empty or used twice", c.Name)
 		}
 		seen[c.Name] = true
-		if want := c.DType.Size() * tensor.NumElements(c.Shape); len(c.Bytes) != want {
+		if want := c.DType.Size() * tensor.NumElements(c.Shape); len(c.Bytes) != want && (c.Bytes != nil || !k.m.Partly()) {
 			return k.problem("data %q has %d bytes, want %d", c.Name, len(c.Bytes), want)
 		}
 	}

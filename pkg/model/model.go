@@ -45,6 +45,8 @@ type Model struct {
 	Language Language
 	// NonCentred says how to non-centre each latent site that is centred, for languages whose sites have no distributions.
 	NonCentred map[string]string
+	// Places replaces Bundle.Places for a streamed model that is not written in Go.
+	Places map[string]string
 
 	data     dataset.Bound
 	derive   func(Data) (Data, error) // of Bound

@@ -40,7 +40,8 @@ def sample(
     model is the name of one of drey's own ("eight-schools"), the path of a .drey or .stan file, the text of a Stan program, a model of PyMC
     or bambi, or one of NumPyro, whose arguments follow it as for mcmc.run. Without one it is the PyMC model within whose context this is called.
     Keywords that are parameters of the model are its data. All others are options: the flags of `drey run`, with underscores
-    (print(drey.options()) lists them). Where a name is both, give the model's by its position.
+    (print(drey.options()) lists them). Where a name is both, give the model's by its position. With data=PATH, a NumPyro or PyMC
+    model's longest arrays are only example rows: the columns of the same names are streamed from those files instead.
 
     Without options there are 4 chains of 1000 kept draws after at most 1000 of warmup, with a seed that is drawn. The run's files are in
     dir, which may be "s3://…" or "gs://…", or else in a temporary directory that goes with the result. With cluster="nats://HOST:PORT" the

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import blackbox, flags, guides, models, notes, process, stan
+from drey import blackbox, flags, guides, models, notes, process, stan, streaming
 from drey import progress as displays
 from drey.errors import Error, InputError, OptionError
 from drey.origins import Origin
@@ -71,12 +71,23 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
         if args:
             raise OptionError(f"{path.removeprefix(inputs + os.sep)} takes no arguments: data=FILE gives it other data")
         return Task(command, path, keywords, inputs)
-    data, rest = models.divide(model, args, keywords, flags.known(command))
+    streams = isinstance(keywords.get("data"), (str, os.PathLike)) and "data" not in models.parameters(model, len(args))[0]
+    files = {name: x for name, x in keywords.items() if streams and name in flags.FILE_OPTIONS}
+    data, rest = models.divide(model, args, {k: x for k, x in keywords.items() if k not in files}, flags.known(command))
+    if streams:
+        args, data = models.as_arrays(args, data) or (args, data)
+        rest |= files
     labels = {name: rest.pop(name) for name in models.LABELS if name in rest}
     fit_params = command.endswith("fit") and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")
     whole = models.whole_plates(model) if rest.get("kernel") == "hmcecs" else None
+
+    def export(args: Sequence[Any], data: Mapping[str, Any], directory: str) -> tuple[str, Origin]:
+        return models.program(whole or model, args, data, labels, directory, drawn=models.drawn(rest), fit_params=fit_params, guide=guide)
+
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
-        path, origin = models.program(whole or model, args, data, labels, inputs, drawn=models.drawn(rest), fit_params=fit_params, guide=guide)
+        path, origin = export(args, data, inputs)
+        if streams:
+            streaming.generalise(whole or model, args, data, path, export)
     if whole:
         from drey.results import program
 

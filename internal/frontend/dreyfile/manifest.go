@@ -35,6 +35,7 @@ type manifest struct {
 	Conditional []string          `json:"conditional_sites"`
 	Notes       []string          `json:"notes"`
 	Language    model.Language    `json:"language"`
+	Rows        *rowLayout        `json:"rows"`
 }
 
 type site struct {
@@ -67,6 +68,9 @@ type column struct {
 type program struct {
 	Outputs []string `json:"outputs"`
 	entry
+
+	rows    int // set by manifest.resize
+	numbers []rowNumber
 }
 
 // entry refers to an entry of the archive.

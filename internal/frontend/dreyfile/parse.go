@@ -22,27 +22,41 @@ type archive map[string]*zip.File
 
 // Parse returns the model in the content of a program file.
 func Parse(content []byte) (*model.Model, error) {
-	a, err := open(content)
+	a, m, err := openManifest(content)
 	if err != nil {
 		return nil, err
+	}
+	p, err := a.imported(m)
+	if err != nil {
+		return nil, err
+	}
+	return model.Import(p)
+}
+
+func openManifest(content []byte) (archive, *manifest, error) {
+	a, err := open(content)
+	if err != nil {
+		return nil, nil, err
 	}
 	text, err := a.read(manifestName, maxManifest)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	m, err := parseManifest(text)
-	if err != nil {
-		return nil, err
-	}
-	p := model.Imported{SummedOut: m.SummedOut, Notes: m.Notes}
+	return a, m, err
+}
+
+// imported reads the data and programs that a manifest lists.
+func (a archive) imported(m *manifest) (p model.Imported, err error) {
+	p = model.Imported{SummedOut: m.SummedOut, Notes: m.Notes}
 	if m.Language == model.NumPyro || m.Language == model.PyMC { // other exporters get the advice for any Python model
 		p.Language = m.Language
 	}
 	if p.Manifest, err = m.modelManifest(); err != nil {
-		return nil, err
+		return p, err
 	}
 	if p.Columns, err = a.columns(m.Columns); err != nil {
-		return nil, err
+		return p, err
 	}
 	for _, c := range m.Columns {
 		if c.Given {
@@ -50,12 +64,10 @@ func Parse(content []byte) (*model.Model, error) {
 		}
 	}
 	if err := a.programs(m, &p); err != nil {
-		return nil, err
+		return p, err
 	}
-	if err := dropEmpty(&p); err != nil {
-		return nil, err
-	}
-	return model.Import(p)
+	err = dropEmpty(&p)
+	return p, err
 }
 
 func open(content []byte) (archive, error) {
@@ -210,7 +222,11 @@ func (a archive) program(from program) (*tensor.Func, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := stablehlo.Parse(string(text))
+	resized, err := from.resized(text)
+	if err != nil {
+		return nil, err
+	}
+	f, err := stablehlo.Parse(resized)
 	if err != nil {
 		return nil, err
 	}

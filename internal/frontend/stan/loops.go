@@ -64,6 +64,11 @@ func (m *interpreter) iterations(s *syntax.For) *iterations {
 	}
 	lanes, lengths := m.state.Lanes, m.state.RangeLengths(from, to, "the range of this loop")
 	it.first = from
+	if lanes == nil && m.rows > 0 && lengths.Scalar(0) <= float64(m.rows) { // streamed rows take no memory
+		it.total = int(lengths.Scalar(0))
+		it.counts = []int{it.total}
+		return it
+	}
 	it.total = values.Memoize(m.state.LoopMemo(), "total", func() int { return countIterations(lanes, lengths) },
 		lengths, lanes, lanes.ActiveMask())
 	it.counts = values.Memoize(m.state.LoopMemo(), "counts", func() []int {

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
+	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // derivedRows is the height of the blocks in which derived columns are computed. Their intermediate results, up to some
@@ -50,12 +51,41 @@ func splitDerived(p *Program) (derive, rest *tensor.Func, err error) {
 // newDeriver compiles the first result of splitDerived.
 func newDeriver(p *Program, f *tensor.Func) (_ *deriver, err error) {
 	d := &deriver{program: p, out: f.Out, blocks: 1}
-	if block := reduce.Resize(f, paramData+len(p.Shared), derivedRows); block != nil && p.Height()%derivedRows == 0 {
-		f = block
+	first := paramData + len(p.Shared)
+	if row := reduce.Resize(f, first, 1); row != nil && p.Height()%derivedRows == 0 {
+		if f, err = acrossRows(row, first); err != nil {
+			return nil, err
+		}
 		d.blocks = p.Height() / derivedRows
 	}
 	d.f, err = compiled.Bind(wasm.Engine{}, f, nil)
 	return d, err
+}
+
+// acrossRows returns the program of a block, given that of one row, whose columns are the parameters from first on. The
+// rows are the last axis of its intermediate results, since a row of a basis is too short for vector instructions.
+func acrossRows(row *tensor.Func, first int) (*tensor.Func, error) {
+	in := slices.Clone(row.In)
+	batched := make([]bool, len(in))
+	for i := first; i < len(in); i++ {
+		in[i].Shape = append([]int{derivedRows}, in[i].Shape[1:]...)
+		batched[i] = true
+	}
+	lanes, err := vmap.Of(row, derivedRows, batched)
+	if err != nil {
+		return nil, err
+	}
+	return tensor.Trace(row.Name, row.Float, in, func(args []tensor.Value) []tensor.Value {
+		args = slices.Clone(args)
+		for i := first; i < len(in); i++ {
+			args[i] = args[i].Reshape(derivedRows, -1).Transpose().Reshape(lanes.In[i].Shape...)
+		}
+		out := lanes.ApplyWith(nil, args...)
+		for i, v := range out {
+			out[i] = v.Reshape(-1, derivedRows).Transpose()
+		}
+		return out
+	})
 }
 
 // load puts the columns derived from a padded shard into a session of a Function.

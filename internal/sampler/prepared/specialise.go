@@ -29,10 +29,14 @@ func (m Model) specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, erro
 		return b, err
 	}
 	data := totals.Data{
-		Columns: m.Columns,
-		Table:   rows.Table,
-		Known:   m.Rows.totals,
-		Pass:    mapreduce.Options{Label: "checking the rows", Threads: cfg.Threads()},
+		Columns:      m.Columns,
+		Table:        rows.Table,
+		Known:        m.Rows.totals,
+		Pass:         mapreduce.Options{Label: "checking the rows", Threads: cfg.Threads()},
+		CheckIndices: m.File.Whole, // the exporter has seen only its example rows
+	}
+	if m.Places != nil {
+		b.Places = m.Places
 	}
 	return data.Specialise(cmp.Or(cfg.Context, context.Background()), b)
 }

@@ -26,14 +26,20 @@ func (d Data) firstInvalid(check *tensor.Func) (*tensor.Func, error) {
 		first := tensor.In(args[0], rows)
 		results := check.ApplyWith(nil, args...)
 		for i := 0; i < len(results); i += 2 {
-			if valid := results[i]; d.isPerRow(valid) {
-				first = first.Min(tensor.Select(valid, rows, rowIndex(valid)).MinOver())
-			} else {
-				first = tensor.Select(valid.All(), first, int32(noRow))
-			}
+			first = first.Min(d.firstFalse(results[i]))
 		}
 		return []tensor.Value{first}
 	})
+}
+
+// firstFalse returns the first row in which a condition fails, noRow if it fails and has no rows, and otherwise the
+// number of rows.
+func (d Data) firstFalse(valid tensor.Value) tensor.Value {
+	rows := int32(shards.Rows(d.Table))
+	if d.isPerRow(valid) {
+		return tensor.Select(valid, rows, rowIndex(valid)).MinOver()
+	}
+	return tensor.Select(valid.All(), rows, int32(noRow)).Convert(tensor.I32)
 }
 
 func (d Data) isPerRow(v tensor.Value) bool { return v.Rank() > 0 && v.Dim(0) == shards.Rows(d.Table) }

@@ -28,6 +28,8 @@ type Data struct {
 	Table   shards.Table
 	Known   Known // Specialise adds to it
 	Pass    mapreduce.Options
+	// CheckIndices makes it an error if a column indexes an array out of range, instead of clamping the index.
+	CheckIndices bool
 }
 
 // IsStreamed reports whether a column of a model has a shape, but not its elements.
@@ -46,9 +48,16 @@ func (d Data) Specialise(ctx context.Context, b *bundle.Bundle) (*bundle.Bundle,
 	if err != nil {
 		return nil, err
 	}
-	err = d.replace(ctx, &invalid, &out.LogDensity, &out.Density, &out.Init, &out.StartCheck, &out.Unconstrain,
+	violations, err := d.violations(b)
+	if err != nil {
+		return nil, err
+	}
+	err = d.replace(ctx, &invalid, &violations, &out.LogDensity, &out.Density, &out.Init, &out.StartCheck, &out.Unconstrain,
 		&out.Constrain, &out.SiteLogDensity, &out.Conditionals)
 	if err != nil {
+		return nil, err
+	}
+	if err := d.reportViolation(violations); err != nil {
 		return nil, err
 	}
 	if err := d.reportInvalid(ctx, b, invalid); err != nil {

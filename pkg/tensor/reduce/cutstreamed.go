@@ -3,6 +3,8 @@ package reduce
 // This file has the rules of a cut whose rows are streamed: their columns have shapes, but no elements.
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,6 +21,9 @@ func CutStreamed(f *tensor.Func, columns []int) (*Cut, error) {
 	}
 	c := &cut{source: newSource(f, nil), f: f, streamed: readers(f, columns)}
 	if err := c.findSums(f.In[columns[0]].Shape[0]); err != nil {
+		if o, ok := errors.AsType[*Obstacle](err); ok && o.Rows == 0 { // there is no sum, perhaps for a better reason
+			return nil, cmp.Or(c.checkRemainder(), err)
+		}
 		return nil, err
 	}
 	for _, p := range columns {

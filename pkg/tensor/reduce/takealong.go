@@ -6,11 +6,16 @@ import (
 )
 
 // lowerTakeAlong rewrites Value.TakeAlong on varying rows, such as the probability of each row's category, as a masked
-// sum within each row. As a gather it would index into all rows, so every shard would need all of them.
+// sum within each row. As a gather it would index into all rows, so every shard would need all of them. If the rows
+// are streamed, it also writes inner products as sums.
 func lowerTakeAlong(f *tensor.Func, s *source) (*tensor.Func, error) {
 	found := false
 	out, err := tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
 		return f.ApplyWith(func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
+			if s.data == nil && n.Op == tensor.OpDot && len(n.Shape) == 0 && in[0].Rank() == 1 {
+				found = true
+				return []tensor.Value{in[0].Mul(in[1]).Sum()}, true
+			}
 			x, which, ok := tensor.Along(n, in)
 			if !ok || s.isFixed(n.In[0]) {
 				return nil, false

@@ -16,6 +16,7 @@ type traced struct {
 	Manifest  model.Manifest     `json:"manifest"`
 	Supports  map[string]string  `json:"supports,omitempty"`
 	Gaps      map[string]string  `json:"gaps,omitempty"`
+	Places    map[string]string  `json:"places,omitempty"`
 	Notes     []string           `json:"notes,omitempty"`
 	Digest    string             `json:"digest"`
 	Structure *model.Structure   `json:"structure,omitempty"`
@@ -43,7 +44,7 @@ func programsOf(t *model.Traced) map[string]**tensor.Func {
 
 // addTraced adds programs to a message.
 func addTraced(m *message, t *model.Traced) error {
-	m.Traced = &traced{Manifest: t.Manifest, Supports: t.Supports, Gaps: t.Gaps, Notes: t.Notes, Digest: t.Digest,
+	m.Traced = &traced{Manifest: t.Manifest, Supports: t.Supports, Gaps: t.Gaps, Places: t.Places, Notes: t.Notes, Digest: t.Digest,
 		Structure: t.Structure, Programs: map[string]program{}}
 	for name, f := range programsOf(t) {
 		if *f == nil || name == "prior" && t.LogDensity != nil {
@@ -62,6 +63,7 @@ func addTraced(m *message, t *model.Traced) error {
 // tracedOf returns the programs of a message.
 func tracedOf(m *message) (*model.Traced, error) {
 	out := &model.Traced{}
+	out.Places = m.Traced.Places
 	out.Manifest, out.Supports, out.Gaps, out.Notes, out.Digest, out.Structure = m.Traced.Manifest, m.Traced.Supports,
 		m.Traced.Gaps, m.Traced.Notes, m.Traced.Digest, m.Traced.Structure
 	for name, f := range programsOf(out) {

@@ -1,0 +1,95 @@
+"""NumPyro and PyMC models whose rows drey streams from files: sample(model, …, data=PATH).
+
+The model's longest arrays are example rows. The columns of the same names in the files replace them.
+"""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from drey import models
+from drey.errors import InputError, ModelError
+from drey.origins import Origin
+
+Export = Callable[[Sequence[Any], Mapping[str, Any], str], tuple[str, Origin]]
+"""models.program, given the model's arguments and a directory."""
+
+
+def generalise(model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], path: str, export: Export) -> None:
+    """Makes a model's program file valid for any number of rows."""
+    from drey_export import ExportError, rows
+
+    with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
+        try:
+            if models._is_of(model, "pymc"):
+                rows.generalise(path, *_of_pymc(model, export, scratch))
+            elif callable(model):
+                rows.generalise(path, *_of_numpyro(model, args, kwargs, export, scratch))
+            else:
+                raise InputError("data=PATH needs a model of NumPyro or PyMC, a Stan program or a formula")
+        except (ExportError, ModelError) as e:
+            raise ModelError(f"the model's rows can't be streamed from files: {e}") from None
+
+
+def _more_rows(arrays: Mapping[str, Any], what: str) -> dict[str, Any]:
+    """Returns the longest arrays, repeated to the length of the second export."""
+    import numpy as np
+    from drey_export import rows
+
+    lengths = {name: len(x) for name, x in arrays.items() if np.ndim(x) > 0}
+    count = max(lengths.values(), default=0)
+    if count < 2:
+        raise InputError(f"data=PATH replaces {what} by the columns of the same names: give it at least 2 example rows")
+    repeated = np.arange(rows.other_count(count)) % count
+    return {name: arrays[name][repeated] for name, n in lengths.items() if n == count}
+
+
+def _of_numpyro(
+    model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], export: Export, directory: str
+) -> tuple[str, list[str], dict[str, str]]:
+    """Returns the second program file, the names of the row arguments, and the line of each site."""
+    import jax
+    from drey_export.arguments import names_of
+    from drey_export.errors import place
+    from drey_export.messengers import Places
+    from numpyro import handlers, infer
+
+    names = names_of(model, len(args))
+    given = dict(zip(names, args, strict=True)) | dict(kwargs)
+    more = _more_rows({k: x for k, x in given.items() if hasattr(x, "dtype")}, "the model's array arguments")
+
+    def arguments(columns: Mapping[str, Any]) -> tuple[list[Any], dict[str, Any]]:
+        values = given | dict(columns)
+        return [values[k] for k in names], {k: values[k] for k in kwargs}
+
+    places = Places(model)
+    sites: list[str] = []
+
+    def trace(columns: Mapping[str, Any]) -> None:
+        positional, named = arguments(columns)
+        started = handlers.substitute(handlers.seed(places, rng_seed=0), substitute_fn=infer.init_to_uniform())
+        sites.extend(handlers.trace(started).get_trace(*positional, **named))
+
+    try:
+        with models.running():
+            jax.eval_shape(trace, more)
+    except (jax.errors.JAXTypeError, jax.errors.JAXIndexError) as e:
+        raise ModelError(f"it needs their values{place(e)}: use jax.numpy, and pass sizes as arguments") from e
+    except (TypeError, ValueError, AssertionError) as e:
+        raise ModelError(f"it fails with another number of rows{place(e)}: take that from len(y). {e}") from e
+    return export(*arguments(more), directory)[0], list(more), {k: places.of(k) for k in sites}
+
+
+def _of_pymc(model: Any, export: Export, directory: str) -> tuple[str, list[str], dict[str, str]]:
+    """Returns the second program file, the names of the pymc.Data with rows, and the line of each site."""
+    from drey_export.pymc import _place
+
+    from drey.origins.pymc import PyMC
+
+    origin = PyMC(model)
+    more = _more_rows(origin._data, "the model's pymc.Data")
+    with origin._having(origin._resized(more), {}):
+        other, _ = export((), {}, directory)
+    return other, list(more), {name: _place(v)[2:-1] for name, v in model.named_vars.items()}
