@@ -90,6 +90,6 @@ def _of_pymc(model: Any, export: Export, directory: str) -> tuple[str, list[str]
 
     origin = PyMC(model)
     more = _more_rows(origin._data, "the model's pymc.Data")
-    with origin._having(origin._resized(more), {}):
+    with origin._having(more, {}):
         other, _ = export((), {}, directory)
     return other, list(more), {name: _place(v)[2:-1] for name, v in model.named_vars.items()}
