@@ -51,10 +51,13 @@ func (r *Reduced) cutStreamed(columns []int) (*reduce.Cut, error) {
 		f, failure := tensor.TraceLike(r.SiteLogDensity, func(args []tensor.Value) []tensor.Value {
 			return []tensor.Value{r.SiteLogDensity.ApplyWith(nil, args...)[i].Sum()}
 		})
-		if failure == nil {
-			_, failure = reduce.CutStreamed(simplify.Run(f), columns)
+		if failure != nil {
+			return nil, failure
 		}
-		if errors.As(failure, &o) && o.Rows > 0 {
+		if f = simplify.Run(f); !usedBy(f)[f.Body.Params[0]] {
+			continue // its sum is a constant of the log density
+		}
+		if _, failure = reduce.CutStreamed(f, columns); errors.As(failure, &o) && o.Rows > 0 {
 			return nil, fmt.Errorf("site %q%s: %w", site.Name, place(site.Name), o)
 		}
 	}

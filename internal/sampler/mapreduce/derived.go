@@ -4,6 +4,7 @@ package mapreduce
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"sync"
 
@@ -40,12 +41,42 @@ type derivation struct {
 // splitDerived is reduce.HoistRows for p.Density. Derived columns must not depend on the number of rows in a shard.
 func splitDerived(p *Program) (derive, rest *tensor.Func, err error) {
 	derive, rest, err = reduce.HoistRows(p.Density, len(p.Columns))
-	if derive != nil {
-		if _, used := simplify.Used(derive, paramRows); slices.Contains(used, paramRows) {
-			return nil, p.Density, nil
-		}
+	if derive == nil || err != nil {
+		return nil, rest, err
 	}
-	return derive, rest, err
+	if _, used := simplify.Used(derive, paramRows); slices.Contains(used, paramRows) {
+		return nil, p.Density, nil
+	}
+	finite := finiteNodes(derive)
+	for i, v := range derive.Body.Results { // or else each gradient would make a guarded copy of a basis
+		rest.In[paramData+len(p.Shared)+i].Finite = finite[v.Node()]
+	}
+	return derive, rest, nil
+}
+
+// finiteNodes marks the nodes that are piecewise polynomials in finite parameters. Like package grad, it ignores overflow.
+func finiteNodes(f *tensor.Func) map[*tensor.Node]bool {
+	finite := map[*tensor.Node]bool{}
+	for i, v := range f.Body.Params {
+		finite[v.Node()] = f.In[i].Finite || !v.DType().IsFloat()
+	}
+	for _, n := range f.Body.Nodes {
+		is := !slices.ContainsFunc(n.In, func(v tensor.Value) bool { return !finite[v.Node()] })
+		switch n.Op {
+		case tensor.OpConst:
+			is = !slices.ContainsFunc(n.Attr.Array.Float64s(), func(x float64) bool { return math.IsInf(x, 0) || math.IsNaN(x) })
+		case tensor.OpDiv:
+			divisors, known := tensor.Static(n.In[1])
+			is = is && known && !slices.Contains(divisors, 0)
+		case tensor.OpAdd, tensor.OpSub, tensor.OpMul, tensor.OpNeg, tensor.OpMin, tensor.OpMax, tensor.OpFloor, tensor.OpDot,
+			tensor.OpSelect, tensor.OpConvert, tensor.OpBroadcast, tensor.OpReshape, tensor.OpTranspose, tensor.OpSlice,
+			tensor.OpConcat, tensor.OpPad, tensor.OpTake:
+		default:
+			is = false
+		}
+		finite[n] = is || !n.DType.IsFloat()
+	}
+	return finite
 }
 
 // newDeriver compiles the first result of splitDerived.
