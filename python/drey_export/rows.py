@@ -1,7 +1,7 @@
 """Program files for any number of rows, so that drey can stream the rows from files.
 
 JAX specialises a program to its shapes, and folds len(x) into constants. So the model is exported for two numbers of
-rows. The two texts may differ only in numbers that are c·rows, c/rows or rows + c, and the file lists those.
+rows. The two texts may differ only in numbers that are c·rows, rows + c or their reciprocals. The file lists those.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _NUMBER = re.compile(rb"(?<=<)0x[0-9A-F]{16}(?=>)|\d+\.\d+(?:[eE][-+]?\d+)?|\d+"
 # The programs that draw observations are left out: the layout of their random bits depends on the rows in other ways.
 _SAMPLING = ("log_density", "constrain", "unconstrain", "site_log_density", "data_check", "start", "conditional")
 
-# Far above the rounding of a few operations in f64, and far below the difference between the three forms.
+# Far above the rounding of a few operations in f64, and far below the difference between the forms.
 _TOLERANCE = 1e-13
 
 
@@ -100,14 +100,13 @@ def _value(text: bytes) -> float:
 
 
 def _form(a: float, b: float, rows: int) -> dict[str, float]:
-    """Returns the coefficients of times·rows + over/rows + plus, given its values in the two exports."""
+    """Returns a number as times·rows + plus, or as its reciprocal, given its values in the two exports."""
     more = other_count(rows)
-    if math.isclose(a / rows, b / more, rel_tol=_TOLERANCE):
-        return {"times": a / rows}
-    if math.isclose(a * rows, b * more, rel_tol=_TOLERANCE):
-        return {"over": a * rows}
-    if a - rows == b - more:
-        return {"times": 1, "plus": a - rows}
+    for reciprocal in (False, True) if a and b else (False,):
+        x, y = (1 / a, 1 / b) if reciprocal else (a, b)
+        for times, plus in ((x / rows, 0), (1, x - rows)):
+            if math.isclose(times * more + plus, y, rel_tol=_TOLERANCE):
+                return {"times": times, "plus": plus, "reciprocal": reciprocal}
     raise ExportError(
         f"a constant of the model is {a:g} for {rows} rows and {b:g} for {more}: compute it with jax.numpy, or pass "
         "its value for all rows as an argument"

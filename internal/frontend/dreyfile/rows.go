@@ -23,13 +23,13 @@ type rowLayout struct {
 	Places  map[string]string      `json:"places"`  // FILE:LINE by site
 }
 
-// rowNumber is a number in the bytes [Start, End) of a program's text, whose value is Times·rows + Over/rows + Plus.
+// rowNumber is a number in the bytes [Start, End) of a program's text, whose value is Times·rows + Plus or its reciprocal.
 type rowNumber struct {
-	Start int     `json:"start"`
-	End   int     `json:"end"`
-	Times float64 `json:"times"`
-	Over  float64 `json:"over"`
-	Plus  float64 `json:"plus"`
+	Start      int     `json:"start"`
+	End        int     `json:"end"`
+	Times      float64 `json:"times"`
+	Plus       float64 `json:"plus"`
+	Reciprocal bool    `json:"reciprocal"`
 }
 
 // Streams reports whether the file was exported for any number of rows.
@@ -111,7 +111,10 @@ func (p program) resized(text []byte) (string, error) {
 			return "", fmt.Errorf("%s lists a number at the bytes %d to %d, which is out of order or range", manifestName, n.Start, n.End)
 		}
 		out = append(out, text[at:n.Start]...)
-		x := float64(n.Times*float64(p.rows)) + n.Over/float64(p.rows) + n.Plus
+		x := float64(n.Times*float64(p.rows)) + n.Plus
+		if n.Reciprocal {
+			x = 1 / x
+		}
 		if bytes.ContainsAny(text[n.Start:n.End], ".x") {
 			out = strconv.AppendFloat(out, x, 'e', 16, 64)
 		} else {

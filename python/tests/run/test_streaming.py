@@ -68,7 +68,7 @@ def test_pymc(table: Path) -> None:
     [
         ({"scaled": lambda x: x - np.median(x)}, r"needs their values \(test_streaming.py:\d+\)"),
         ({"scaled": lambda x: x / len(x) ** 0.5}, "is 4.47214 for 20 rows"),
-        ({"scaled": lambda x: x.sort()}, r'site "y" \(test_streaming.py:\d+\).*all rows at once'),
+        ({"scaled": lambda x: x.cumsum()}, r'site "y" \(test_streaming.py:\d+\).*all rows at once'),
         ({"size": SIZE[:2], "g": G[:20] % 2}, rf'row {1 + np.argmax(G == 2)} .* column "g" is out of range for 2'),
     ],
 )
