@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -156,6 +157,7 @@ func TestInvalidRow(t *testing.T) {
 }
 
 func TestRowsThatInteract(t *testing.T) {
+	want := regexp.MustCompile(`site "y" \(totals_test.go:\d+\): .* of column "x"`)
 	for name, f := range map[string]func(b tensor.Value, d data) tensor.Value{
 		"a cumulative sum": func(b tensor.Value, d data) tensor.Value { return d.X.Cumsum(0).Mul(b) },
 		"another row":      func(b tensor.Value, d data) tensor.Value { return d.X.At(d.A).Mul(b) },
@@ -163,7 +165,7 @@ func TestRowsThatInteract(t *testing.T) {
 		"a varying mean":   func(b tensor.Value, d data) tensor.Value { return d.X.Sub(d.X.Mul(b).Tanh().Mean()) },
 	} {
 		eta := func(c *model.Context, d data) tensor.Value { return f(c.Sample("b", dist.Normal(0, 1)), d) }
-		if _, _, err := stream(t, logistic(eta, 100, 3, 1)); err == nil || !strings.Contains(err.Error(), `of column "x"`) {
+		if _, _, err := stream(t, logistic(eta, 100, 3, 1)); err == nil || !want.MatchString(err.Error()) {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}
