@@ -126,7 +126,8 @@ var (
 )
 
 // TestStreamed checks that a formula has the same program and the same columns from a table in memory, in random parts,
-// from its stored survey and from a run's copy of its data. The columns are also those of a frame with all rows.
+// from its stored survey and from a run's copy of its data. The columns are also those of a frame with all rows,
+// and a pass over them gives the same density.
 func TestStreamed(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Shift(1), 101))
 	columns, order := tall(r), r.Perm(len(tallTerms))
@@ -136,7 +137,7 @@ func TestStreamed(t *testing.T) {
 			term = other + " + " + term
 		}
 		text := fmt.Sprintf(tallResponses[i%len(tallResponses)], term)
-		p, table := []model.Precision{model.F64, model.F32, model.Mixed}[r.IntN(3)], divided(columns, r)
+		p, table := []model.Precision{model.F64, model.F64, model.F64, model.F32, model.Mixed}[r.IntN(5)], divided(columns, r)
 		size := []int{tallSample, tallSample, tallRows}[r.IntN(3)]
 		t.Run(fmt.Sprint(text, " ", p, " ", size), func(t *testing.T) {
 			f := sampling(text, size)
@@ -166,6 +167,9 @@ func TestStreamed(t *testing.T) {
 				if digest(t, m) != want {
 					t.Errorf("%s: another program, with the priors %q instead of %q", how, m.Priors(), inMemory.Priors())
 				}
+			}
+			if p == model.F64 {
+				wantSameDensity(t, streamed, table, inMemory)
 			}
 			if !slices.Equal(streamed.Notes, plain.Notes) {
 				t.Errorf("notes %q, want %q", streamed.Notes, plain.Notes)
