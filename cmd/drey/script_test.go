@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -42,6 +43,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"jsonkeys": jsonKeys, "jsonis": jsonIs, "status": status, "await": await, "lines": lines, "beginning": beginning,
+			"repeatrows": repeatRows,
 		},
 	})
 }
@@ -151,4 +153,12 @@ func beginning(ts *testscript.TestScript, _ bool, args []string) {
 	if !strings.HasPrefix(ts.ReadFile(args[1]), ts.ReadFile(args[0])) {
 		ts.Fatalf("%s does not begin with %s", args[1], args[0])
 	}
+}
+
+// repeatRows implements "repeatrows FILE N", which repeats all lines of a file but the first.
+func repeatRows(ts *testscript.TestScript, _ bool, args []string) {
+	n, err := strconv.Atoi(args[1])
+	ts.Check(err)
+	header, rows, _ := strings.Cut(ts.ReadFile(args[0]), "\n")
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(header+"\n"+strings.Repeat(rows, n)), 0o600))
 }

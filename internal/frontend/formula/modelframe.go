@@ -207,6 +207,15 @@ func lookUp(data model.Data, name string) (any, bool) {
 	return found[0], true
 }
 
+// namesOf returns data in which each column is replaced by its name.
+func namesOf(data model.Data) model.Data {
+	names := model.Data{}
+	for name := range data {
+		names[name] = name
+	}
+	return names
+}
+
 func didYouMean(name string, data model.Data) string {
 	names := slices.Sorted(maps.Keys(data))
 	if near := spelling.Nearest(name, names); near != "" && len(name) > 2 {

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+	"weak"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -268,5 +271,28 @@ func TestLargeWithoutSurvey(t *testing.T) {
 		if m := must(f.New(model.F64, "m", data)); m.Findings() != nil || m.Text != "" {
 			t.Errorf("%q was built from a survey", f.Text)
 		}
+	}
+}
+
+// TestTableIsReleased checks that a model of a large table keeps the codes of a factor, but not its texts.
+func TestTableIsReleased(t *testing.T) {
+	r := rand.New(rand.NewPCG(6, 101))
+	table := divided(tall(r), r)
+	texts := weak.Make(&table.columns["f"].Text[0])
+	m := must(sampling("y ~ s(x) + f", tallSample).New(model.F64, "m", table.whole()))
+	if runtime.GC(); texts.Value() != nil {
+		t.Error("the texts are still in memory")
+	}
+	runtime.KeepAlive(m)
+}
+
+// TestStoredSurvey rebuilds a model from a stored run's survey, whose answers are found only while queries keep their JSON.
+func TestStoredSurvey(t *testing.T) {
+	const text = "y ~ log(y + x) + three"
+	findings := new(dataset.Findings)
+	must(findings, json.Unmarshal(must(os.ReadFile("testdata/model-text.survey")), findings))
+	m := must(sampling(text, 3).NewOfParts(model.F64, "m", dataset.Recall(findings, nil)))
+	if digest(t, m) != digest(t, must(sampling(text, 3).New(model.F64, "m", few()))) {
+		t.Error("the stored survey gives another program than the rows")
 	}
 }

@@ -70,10 +70,7 @@ func surveyModelFrame(all columnUses, survey *dataset.Survey, head model.Data, f
 
 // tallyRequests finds the columns in the table, and returns what must be known of their values.
 func (t *modelFrame) tallyRequests(all columnUses, head model.Data) (requests []dataset.TallyRequest) {
-	names := model.Data{}
-	for name := range head {
-		names[name] = name
-	}
+	names := namesOf(head)
 	for _, u := range all {
 		arrayOf(u, head) // fails for an absent or unusable column
 		if u.partial {

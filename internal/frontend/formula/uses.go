@@ -38,12 +38,13 @@ type columnUses []*columnUse
 type interpretation struct {
 	piColumn bool // pi is a column, not the constant
 	byFactor bool // the by variable of a smooth is a factor even if it is numeric
-	data     model.Data
+	data     model.Data // only the names, since a model must not keep a large table alive
 }
 
 // interpret resolves the ambiguities for the given data. As in R, a column hides the constant pi. One with another
 // spelling, such as PI, does so only if pi is a variable of a term, which the constant could not be.
 func (f *Formula) interpret(responses []*response, data model.Data) interpretation {
+	data = namesOf(data)
 	if f.unversioned {
 		return interpretation{byFactor: true, data: data}
 	}
