@@ -1,0 +1,1 @@
+"""The tables and the peers of the suite `tall`."""
