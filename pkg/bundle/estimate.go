@@ -56,12 +56,14 @@ func (r *Reduced) estimate(c *reduce.Cut, size int, proxy Proxy) error {
 		k.shared = append(k.shared, r.columnAt(name))
 	}
 	if proxy != NoProxy {
-		k.centre = r.columnAt(s.centre)
 		if k.along, err = k.curves(); err != nil {
 			return err
 		}
 	}
 	in := slices.Clone(s.rest.In)
+	if s.At != nil && len(s.At.ExactRows) > 0 {
+		in[1+r.columnAt(skippedRows)].Name = skippedRows
+	}
 	for i, p := range each.In[len(each.In)-len(s.Columns):] {
 		p.Name = fmt.Sprint(rowPrefix, i)
 		in = append(in, p)
@@ -102,7 +104,6 @@ type estimate struct {
 	each   *tensor.Func // reduce.Cut.Each
 	along  *tensor.Func // see curves
 	shared []int
-	centre int // the first of the expansion's columns
 }
 
 // curves returns a program for directional derivatives at the centre: (centre f[P], rows, shared…, columns…, direction
@@ -195,13 +196,17 @@ func (k *estimate) trace(args []tensor.Value) []tensor.Value {
 	off := k.each.ApplyWith(linear.copied, append([]tensor.Value{values}, rows...)...)[0]
 	sum := tensor.In(off, 0.0)
 	if k.proxy != NoProxy {
-		centre, gradient, value, hessian := columns[k.centre], columns[k.centre+1], columns[k.centre+2], columns[k.centre+3]
+		centre, gradient, value := k.s.taylor.coefficients(columns)
 		d := values.Sub(centre)
 		at := k.along.ApplyWith(linear.apart, slices.Concat([]tensor.Value{centre}, rows, []tensor.Value{d, d.StopGradient()})...)
 		off, sum = off.Sub(at[0]).Sub(at[1]), value.Add(gradient.Mul(d).Sum())
 		if k.proxy == Taylor2 {
-			off, sum = off.Sub(halved(at[3])), sum.Add(halved(hessian.Dot(d).StopGradient().Mul(d).Sum()))
+			off, sum = off.Sub(halved(at[3])), sum.Add(halved(k.s.taylor.hessianTimes(columns, d).StopGradient().Mul(d).Sum()))
 		}
+	}
+	if k.s.At != nil {
+		n -= float64(len(k.s.At.ExactRows))
+		sum = k.s.taylor.addExactRows(columns, values, sum)
 	}
 	mean := off.Sum().Div(m)
 	variance := off.Sub(mean.StopGradient()).Square().Sum().Mul(n * n / (m * m)) // its derivative with respect to the mean is 0

@@ -36,16 +36,26 @@ type Surrogate struct {
 	// At holds the coefficients of Expansion. It is not serialised.
 	At *Expansion
 
-	centre string       // the first of the columns that Expansion takes
+	taylor *taylor      // locates At among the columns
 	rest   *tensor.Func // (position, columns…) → f[], the log density without the rows
 }
 
-// Expansion is the second-order Taylor expansion of a sum over rows about Centre, a vector of length P.
+// Expansion approximates a sum over rows. It evaluates ExactRows, and replaces all other rows by their second-order Taylor
+// expansion about Centre, a vector of length P.
 type Expansion struct {
 	Centre   []float64 `json:"centre"`
 	Value    float64   `json:"value"`
 	Gradient []float64 `json:"gradient"`
-	Hessian  []float64 `json:"hessian"` // P·P, symmetric
+	// Hessian is a symmetric matrix of P·P elements. If it is nil, Entries holds the nonzero elements of its lower triangle,
+	// and Positions holds row·P + column for each.
+	Hessian   []float64 `json:"hessian,omitempty"`
+	Positions []int64   `json:"positions,omitempty"`
+	Entries   []float64 `json:"entries,omitempty"`
+
+	ExactRows []int    `json:"exact_rows,omitempty"` // ascending indices
+	ExactData [][]byte `json:"exact_data,omitempty"` // those rows of each of Surrogate.Columns
+	// Subsample is the number of rows that estimate the expansion's error well enough; 0 if it is unknown.
+	Subsample int `json:"subsample,omitempty"`
 }
 
 // Finder chooses the centre and computes the expansion of a cut's sum over rows. s has Sum and the names of its
@@ -66,9 +76,8 @@ func (r *Reduced) Expand(c *reduce.Cut, height int, find Finder) (*Reduced, erro
 	if err != nil {
 		return nil, err
 	}
-	p, float := len(x.Centre), c.Values.Float
-	if p != c.Values.Out[0].Shape[0] || len(x.Gradient) != p || len(x.Hessian) != p*p {
-		return nil, fmt.Errorf("model %s: an expansion in %d numbers, where %d reach the rows", r.Manifest.Model, p, c.Values.Out[0].Shape[0])
+	if err := x.check(c); err != nil {
+		return nil, fmt.Errorf("model %s: %w", r.Manifest.Model, err)
 	}
 	s.At = x
 	if s.rest, err = out.wider(c.Rest, known); err != nil {
@@ -78,17 +87,13 @@ func (r *Reduced) Expand(c *reduce.Cut, height int, find Finder) (*Reduced, erro
 		return nil, err
 	}
 	before := len(out.added)
-	s.centre = fmt.Sprint(reducedPrefix, len(out.added))
-	for _, a := range []*tensor.Array{
-		tensor.ArrayOf(float, []int{p}, x.Centre), tensor.ArrayOf(float, []int{p}, x.Gradient), tensor.ArrayOf(float, []int{}, []float64{x.Value}),
-		tensor.ArrayOf(float, []int{p, p}, x.Hessian),
-	} {
-		out.addColumn(a)
+	if s.taylor, err = out.addTaylor(c, s); err != nil {
+		return nil, err
 	}
 	if s.Values, err = out.wider(c.Values, known); err != nil {
 		return nil, err
 	}
-	if s.Expansion, err = out.expansion(); err != nil {
+	if s.Expansion, err = out.expansion(s.taylor); err != nil {
 		return nil, err
 	}
 	if s.rest, err = out.wider(s.rest, before); err != nil {
@@ -128,27 +133,33 @@ func (r *Reduced) rowsOf(c *reduce.Cut, height int) (*Surrogate, error) {
 
 // addColumn adds a column and returns its name.
 func (r *Reduced) addColumn(a *tensor.Array) string {
-	c := dataset.ColumnOf(fmt.Sprint(reducedPrefix, len(r.added)), a)
+	return r.addNamedColumn(fmt.Sprint(reducedPrefix, len(r.added)), a)
+}
+
+func (r *Reduced) addNamedColumn(name string, a *tensor.Array) string {
+	c := dataset.ColumnOf(name, a)
 	r.added = append(r.added[:len(r.added):len(r.added)], c)
 	r.Columns = append(r.Columns[:len(r.Columns):len(r.Columns)], c)
 	return c.Name
 }
 
-// expansion traces Surrogate.Expansion, whose data are the last four columns. Its gradient takes one product with the Hessian, as its value does.
-func (r *Reduced) expansion() (*tensor.Func, error) {
-	at := r.Columns[len(r.Columns)-4:]
-	in := []tensor.Param{{Name: "values", DType: at[0].DType, Shape: at[0].Shape, Finite: true}}
+// expansion traces Surrogate.Expansion. Its gradient takes one product with the Hessian, as its value does.
+func (r *Reduced) expansion(t *taylor) (*tensor.Func, error) {
+	at := r.Columns[t.first]
+	in := []tensor.Param{{Name: "values", DType: at.DType, Shape: at.Shape, Finite: true}}
 	for _, c := range r.Columns {
 		p := c.Param()
 		p.Name = DataPrefix + p.Name
 		in = append(in, p)
 	}
-	f, err := tensor.Trace("expansion", at[0].DType, in, func(v []tensor.Value) []tensor.Value {
-		centre, gradient, value, hessian := v[len(v)-4], v[len(v)-3], v[len(v)-2], v[len(v)-1]
+	f, err := tensor.Trace("expansion", at.DType, in, func(v []tensor.Value) []tensor.Value {
+		columns := v[1:]
+		centre, gradient, value := t.coefficients(columns)
 		d := v[0].Sub(centre)
-		turn := tensor.Emit(tensor.OpStopGradient, nil, hessian.Dot(d))
+		turn := tensor.Emit(tensor.OpStopGradient, nil, t.hessianTimes(columns, d))
 		still := tensor.Emit(tensor.OpStopGradient, nil, d)
-		return []tensor.Value{gradient.Add(turn).Mul(d).Sum().Sub(turn.Mul(still).Sum().Mul(0.5)).Add(value)}
+		sum := gradient.Add(turn).Mul(d).Sum().Sub(turn.Mul(still).Sum().Mul(0.5)).Add(value)
+		return []tensor.Value{t.addExactRows(columns, v[0], sum)}
 	})
 	if err != nil {
 		return nil, err

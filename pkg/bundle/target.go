@@ -117,13 +117,19 @@ func (t Target) Estimate(e Env, rows []tensor.Value, position tensor.Value) (log
 	return out[0], out[2], out[1]
 }
 
-// Subsample returns the total number of rows and the subsample size.
+// Subsample returns the number of rows that a subsample is drawn from, and its size.
 func (t Target) Subsample() (of, m int) {
 	if t.Surrogate.Estimate == nil {
 		tensor.Fail("estimate", "the model's bundle has none")
 	}
 	in := t.Surrogate.Estimate.In
-	return t.Surrogate.Rows, in[len(in)-1].Shape[0]
+	of = t.Surrogate.Rows
+	for _, p := range in {
+		if p.Name == skippedRows {
+			of -= p.Shape[0]
+		}
+	}
+	return of, in[len(in)-1].Shape[0]
 }
 
 // input returns the value of an input of the program, absent where e has none.
@@ -133,6 +139,8 @@ func (e Env) input(name string) tensor.Value {
 		return e.Beta
 	case sum:
 		return e.Sum.Value
+	case skippedRows:
+		return e.Data[skippedRows]
 	case slope:
 		return e.Sum.Gradient
 	}

@@ -22,8 +22,21 @@ type SubsampledTarget interface {
 	Ready(e bundle.Env, rows []tensor.Value, position tensor.Value) []tensor.Value
 	// Estimate returns the log density f[] estimated from m rows, its gradient f[D], and the estimator's variance f[].
 	Estimate(e bundle.Env, rows []tensor.Value, position tensor.Value) (logDensity, gradient, variance tensor.Value)
-	// Subsample returns the total number of rows and the subsample size m.
+	// Subsample returns the number of rows that a subsample is drawn from, and its size m.
 	Subsample() (of, m int)
+}
+
+// stratified is a SubsampledTarget that may evaluate some rows exactly. A subsample must leave those out.
+type stratified interface {
+	TableRows(e bundle.Env, index tensor.Value) tensor.Value
+}
+
+// tableRows converts indices among the rows that can be subsampled to indices among all rows.
+func tableRows(t SubsampledTarget, e bundle.Env, index tensor.Value) tensor.Value {
+	if x, ok := t.(stratified); ok {
+		return x.TableRows(e, index)
+	}
+	return index
 }
 
 // Relocatable is a kernel state whose current point can be replaced between transitions.
@@ -188,6 +201,7 @@ func (c ECS[S]) Init(t Target, e bundle.Env, position tensor.Value) ECSState[S] 
 	inner := c.Inner.Init(t, e, position)
 	zero, no := tensor.ZerosLike(inner.Current().LogDensity), tensor.In(position, false)
 	rows := tensor.Iota(tensor.F64, 0, m).Mul(float64(of) / float64(m)).Floor().Convert(tensor.I32)
+	rows = tableRows(x, e, rows)
 	s := ECSState[S]{
 		Inner: inner, Rows: tensor.In(position, rows.Reshape(c.Blocks, m/c.Blocks)), Settled: no, Chosen: no, Variance: zero, Taken: no,
 		Question: HostRequest{no, tensor.ZerosLike(x.Values(e, position)), zero}, Asked: no, Weight: zero,
@@ -249,7 +263,7 @@ func (c ECS[S]) Tick(k rng.Key, t Target, e bundle.Env, p Params, s ECSState[S])
 // begin updates the subsample, first requesting the new rows if they have to be fetched.
 func (c ECS[S]) begin(k rng.Key, t SubsampledTarget, e bundle.Env, p Params, s ECSState[S]) ECSState[S] {
 	if !s.Waited.IsValid() {
-		index := c.proposeBlock(k, t)
+		index := c.proposeBlock(k, t, e)
 		return c.acceptBlock(k, t, e, p, s, index, c.read(t, e, index))
 	}
 	return tensor.Cond(s.Waited,
@@ -258,15 +272,16 @@ func (c ECS[S]) begin(k rng.Key, t SubsampledTarget, e bundle.Env, p Params, s E
 			next, ahead := s, k
 			ahead.Draw = k.Draw.Add(1)
 			next.Waited = tensor.In(s.Waited, true)
-			next.Fetch = Fetch{next.Waited, c.proposeBlock(k, t), c.proposeBlock(ahead, t)}
+			next.Fetch = Fetch{next.Waited, c.proposeBlock(k, t, e), c.proposeBlock(ahead, t, e)}
 			return next
 		})
 }
 
 // proposeBlock draws the row indices of the transition's new block.
-func (c ECS[S]) proposeBlock(k rng.Key, t SubsampledTarget) tensor.Value {
+func (c ECS[S]) proposeBlock(k rng.Key, t SubsampledTarget, e bundle.Env) tensor.Value {
 	of, m := t.Subsample()
-	return k.With(rng.PurposeSubsample).Bits(m / c.Blocks).Convert(tensor.F64).Mul(float64(of) / (1 << 32)).Floor().Convert(tensor.I32)
+	index := k.With(rng.PurposeSubsample).Bits(m / c.Blocks).Convert(tensor.F64).Mul(float64(of) / (1 << 32)).Floor().Convert(tensor.I32)
+	return tableRows(t, e, index)
 }
 
 // acceptBlock accepts or rejects the rows at index as a new block of the subsample, and starts the trajectory.

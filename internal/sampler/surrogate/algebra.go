@@ -5,56 +5,117 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/internal/sampler/sparse"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
-// maxEigenDim is the largest Hessian that the search diagonalises. Larger ones would take minutes.
+// maxEigenDim is the largest Hessian that every step of the search may diagonalise. Larger ones would take minutes.
 const maxEigenDim = 300
 
-// absCurvature returns the Hessian with its eigenvalues replaced by their absolute values. Above maxEigenDim it returns
-// the negated Hessian, which may be indefinite.
-func absCurvature(n int, hessian []float64) []float64 {
-	a := negative(hessian)
-	if n > maxEigenDim || lanes.Factor(slices.Clone(a), n) {
-		return a
+// positivePart returns the part of hessian − diag(penalty) that has positive eigenvalues.
+func positivePart(hessian matrix, penalty []float64) matrix {
+	n, a := hessian.N, matrix{N: hessian.N}.plus(-1, hessian).dense()
+	for i, x := range penalty {
+		a[i*n+i] += x
+	}
+	out := matrix{N: n}
+	if lanes.Factor(slices.Clone(a), n) {
+		return out
 	}
 	values, vectors := dense.Eigen(n, a)
-	out := make([]float64, n*n)
+	part := make([]float64, n*n)
 	for k, v := range vectors {
-		by := math.Abs(values[k])
-		for i := range n {
-			for j := range n {
-				out[i*n+j] += float64(by * float64(v[i]*v[j]))
+		for i := 0; i < n && values[k] < 0; i++ {
+			for j := range i + 1 {
+				part[i*n+j] -= float64(values[k] * float64(v[i]*v[j]))
 			}
+		}
+	}
+	for at, x := range part {
+		if x != 0 {
+			out.push(int64(at), x)
 		}
 	}
 	return out
 }
 
-func negative(x []float64) []float64 {
-	out := make([]float64, len(x))
-	for i, v := range x {
-		out[i] = -v
-	}
-	return out
+// solver factorises sorted matrices. It keeps the symbolic factorisation of the last pattern, which seldom changes.
+type solver struct {
+	positions []int64
+	layout    *sparse.Layout
+	source    []int32 // for each entry of the factor, that of the matrix; -1 for fill
 }
 
-// makeConcave subtracts from the rows' Hessian the directions in which the total Hessian, all, is positive. The
-// expansion would be unbounded along them, and chains would run away.
-func makeConcave(n int, rows, all []float64) {
-	if lanes.Factor(negative(all), n) {
-		return
+// analyse prepares for matrices with the pattern of m. It returns errTooDense if their factor is too large.
+func (s *solver) analyse(m matrix) error {
+	if s.layout != nil && slices.Equal(s.positions, m.Positions) {
+		return nil
 	}
-	values, vectors := dense.Eigen(n, slices.Clone(all))
-	for k, v := range vectors {
-		up := values[k]
-		if up <= 0 {
-			continue
+	graph := sparse.NewBuilder(m.N)
+	for c := range m.all() {
+		graph.Add(int32(c.i), int32(c.j))
+	}
+	layout := sparse.AnalyseWithin(graph.Graph(), 2*maxEntries)
+	if layout == nil {
+		return errTooDense
+	}
+	*s = solver{positions: m.Positions, layout: layout, source: make([]int32, len(layout.Row))}
+	for k, i := range layout.Row {
+		j := layout.Col[k]
+		at, found := slices.BinarySearch(m.Positions, int64(max(i, j))*int64(m.N)+int64(min(i, j)))
+		if !found {
+			at = -1
 		}
-		for i := range n {
-			for j := range n {
-				rows[i*n+j] -= float64(up * float64(v[i]*v[j]))
-			}
+		s.source[k] = int32(at)
+	}
+	return nil
+}
+
+// cholesky is the factorisation (I+N) D (I+N)ᵀ of a precision matrix.
+type cholesky struct {
+	layout   *sparse.Layout
+	n, d     []float64
+	definite bool // otherwise it is that of a modified matrix
+}
+
+// factor factorises diag(ridge) − hessian.
+func (s *solver) factor(hessian matrix, ridge []float64) (*cholesky, error) {
+	if err := s.analyse(hessian); err != nil {
+		return nil, err
+	}
+	offDiagonal := make([]float64, len(s.source))
+	for k, at := range s.source {
+		if at >= 0 {
+			offDiagonal[k] = -hessian.Entries[at]
 		}
 	}
+	diagonal := hessian.diagonal()
+	for i, x := range diagonal {
+		diagonal[i] = ridge[i] - x
+		if diagonal[i] == 0 { // a level without rows
+			diagonal[i] = maxPenalty
+		}
+	}
+	n, d, repaired := s.layout.Factor(offDiagonal, diagonal)
+	return &cholesky{layout: s.layout, n: n, d: d, definite: repaired == 0}, nil
+}
+
+// solve returns the product of the matrix's inverse with b.
+func (c *cholesky) solve(b []float64) []float64 {
+	x := slices.Clone(b)
+	c.layout.SolveLower(c.n, x)
+	for i := range x {
+		x[i] /= c.d[i]
+	}
+	c.layout.SolveUpper(c.n, x)
+	return x
+}
+
+// correlate transforms white noise in place, so that its covariance is the matrix's inverse.
+func (c *cholesky) correlate(z []float64) []float64 {
+	for i := range z {
+		z[i] /= math.Sqrt(c.d[i])
+	}
+	c.layout.SolveUpper(c.n, z)
+	return z
 }

@@ -1,22 +1,20 @@
 package surrogate
 
 import (
-	"context"
 	"errors"
 	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // optimizer maximises the likelihood of the rows by Newton's method.
 type optimizer struct {
-	ctx     context.Context
-	rows    mapreduce.Pass
+	rows    likelihood
+	solver  *solver
 	prior   *priorTerms
 	n       int       // number of values
 	count   int       // number of rows
@@ -40,28 +38,27 @@ const (
 	minDamping, maxDamping = 1e-6, 1e12
 )
 
-// iterate is the objective at the values x: for the rows alone, and including the prior terms and the penalty.
+// iterate is the objective at the values x: for the rows alone, and including the prior terms and the penalty. The Hessians
+// leave out the penalty.
 type iterate struct {
 	x         []float64
-	rows, all mapreduce.Sum
-	curvature []float64 // absCurvature of the objective, computed on demand
+	rows, all quadratic
+	concave   *matrix // all.Hessian with its positive eigenvalues negated, computed on demand
 }
+
+// errUnbounded means that an expansion has no maximum, so that chains would run away.
+var errUnbounded = errors.New("the search for a maximum of the likelihood ended at a saddle point")
 
 // errNotFinite means that a search cannot begin. The origin is the last start to be tried.
 var errNotFinite = errors.New("the likelihood of the rows is not finite where all unconstrained parameters are 0")
 
-// search returns the expansion about the maximum that it reaches from the values start.
-func (f *optimizer) search(rows *mapreduce.Holder, start []float64) (_ *bundle.Expansion, err error) {
-	g := *f
-	if start, g.penalty, err = f.warmStart(rows, f.count, start); err != nil {
+// search returns the maximum that it reaches from the values start, and sets the penalty.
+func (f *optimizer) search(start []float64) (at *iterate, err error) {
+	f.penalty = nil
+	if start, err = f.warmStart(start); err != nil {
 		return nil, err
 	}
-	return g.find(start)
-}
-
-func (f *optimizer) find(x []float64) (*bundle.Expansion, error) {
-	at, err := f.evaluate(x, mapreduce.Hessian)
-	if err != nil {
+	if at, err = f.evaluate(start, mapreduce.Hessian); err != nil {
 		return nil, err
 	}
 	if !numeric.IsFinite(at.all.Value) {
@@ -70,8 +67,22 @@ func (f *optimizer) find(x []float64) (*bundle.Expansion, error) {
 	if at, err = f.maximize(at, tolerance); err != nil {
 		return nil, err
 	}
-	makeConcave(f.n, at.rows.Hessian, at.all.Hessian)
-	return &bundle.Expansion{Centre: at.x, Value: at.rows.Value, Gradient: at.rows.Gradient, Hessian: at.rows.Hessian}, nil
+	return at, f.makeConcave(at)
+}
+
+// makeConcave removes from the Hessians the directions in which the objective's is positive.
+func (f *optimizer) makeConcave(at *iterate) error {
+	precision, err := f.solver.factor(at.all.Hessian, f.penalty)
+	if err != nil || precision.definite {
+		return err
+	}
+	if f.n > MaxValues {
+		return errUnbounded
+	}
+	up := positivePart(at.all.Hessian, f.penalty)
+	at.rows.Hessian = at.rows.Hessian.plus(-1, up)
+	at.all.Hessian = at.all.Hessian.plus(-1, up)
+	return nil
 }
 
 // maximize ascends, escaping saddle points, until it is within near of the maximum or cannot improve.
@@ -104,12 +115,14 @@ func (f *optimizer) maximize(at *iterate, near float64) (*iterate, error) {
 func (f *optimizer) newton(at *iterate, near float64) (*iterate, error) {
 	damping := 0.0
 	for range maxSteps {
-		step, distance, used := f.step(at, 0)
-		if distance <= near {
-			break
+		step, distance, used, err := f.step(at, 0)
+		if err != nil || distance <= near {
+			return at, err
 		}
 		if damping > used {
-			step, distance, used = f.step(at, damping)
+			if step, distance, used, err = f.step(at, damping); err != nil {
+				return nil, err
+			}
 		}
 		damping = used
 		next, err := f.lineSearch(at, step, distance)
@@ -125,46 +138,52 @@ func (f *optimizer) newton(at *iterate, near float64) (*iterate, error) {
 		if damping /= 10; damping < minDamping {
 			damping = 0
 		}
-		if at, err = f.evaluate(next, mapreduce.Hessian); err != nil {
-			return nil, err
-		}
+		at = next
 	}
 	return at, nil
 }
 
 // evaluate evaluates the objective at x. The first evaluation, which must be of a Hessian, sets the penalty.
 func (f *optimizer) evaluate(x []float64, order mapreduce.Order) (*iterate, error) {
-	positions := [][]float64{x}
-	if f.penalty == nil && !slices.Equal(x, f.origin) { // at a mode, a weakly identified value has no curvature left
-		positions = append(positions, f.origin)
-	}
-	sums, err := f.rows.Sums(f.ctx, order, positions)
+	rows, err := f.rows.at(x, order)
 	if err != nil {
 		return nil, err
 	}
 	if f.penalty == nil {
-		for i := range x {
-			curvature := -sums[len(sums)-1].Hessian[i*f.n+i]
-			if math.IsNaN(curvature) {
-				curvature = -sums[0].Hessian[i*f.n+i]
-			}
-			f.penalty = append(f.penalty, min(penaltyFraction*max(0, curvature), maxPenalty))
+		if err := f.setPenalty(x, rows); err != nil {
+			return nil, err
 		}
 	}
-	return f.objective(x, sums[0])
+	return f.objective(x, rows)
+}
+
+// setPenalty sets the penalty, given the sum over the rows at x.
+func (f *optimizer) setPenalty(x []float64, rows quadratic) (err error) {
+	here := rows.Hessian.diagonal()
+	if !slices.Equal(x, f.origin) { // at a mode, a weakly identified value has no curvature left
+		if rows, err = f.rows.at(f.origin, mapreduce.Hessian); err != nil {
+			return err
+		}
+	}
+	for i, second := range rows.Hessian.diagonal() {
+		if math.IsNaN(second) {
+			second = here[i]
+		}
+		f.penalty = append(f.penalty, min(penaltyFraction*max(0, -second), maxPenalty))
+	}
+	return nil
 }
 
 // objective adds the prior terms and the penalty to the sum over the rows at x.
-func (f *optimizer) objective(x []float64, rows mapreduce.Sum) (p *iterate, err error) {
+func (f *optimizer) objective(x []float64, rows quadratic) (p *iterate, err error) {
 	p = &iterate{x: x, rows: rows}
 	if p.all, err = f.prior.at(x); err != nil {
 		return nil, err
 	}
-	p.all.Add(&p.rows)
+	p.all = p.all.plus(1, rows)
 	for i, v := range x {
 		p.all.Value -= float64(float64(f.penalty[i]*v) * v / 2)
 		p.all.Gradient[i] -= float64(f.penalty[i] * v)
-		p.all.Hessian[i*f.n+i] -= f.penalty[i]
 	}
 	return p, nil
 }
@@ -172,36 +191,41 @@ func (f *optimizer) objective(x []float64, rows mapreduce.Sum) (p *iterate, err 
 // step returns a Newton step with at least the given damping, its squared length in standard deviations, and the
 // damping used. Negative curvature is replaced by its absolute value: Dauphin et al. (2014), "Identifying and attacking
 // the saddle point problem in high-dimensional non-convex optimization".
-func (f *optimizer) step(at *iterate, damping float64) (step []float64, distance, used float64) {
-	if at.curvature == nil {
-		at.curvature = absCurvature(f.n, at.all.Hessian)
-	}
-	for ; ; damping = max(minDamping, damping*10) {
-		a := slices.Clone(at.curvature)
-		for i := range f.n {
-			d := math.Abs(a[i*f.n+i])
-			a[i*f.n+i] += float64(damping * max(d, 1e-8))
+func (f *optimizer) step(at *iterate, damping float64) (step []float64, distance, used float64, err error) {
+	if at.concave == nil {
+		at.concave = &at.all.Hessian
+		if f.n <= maxEigenDim {
+			at.concave = new(at.all.Hessian.plus(-2, positivePart(at.all.Hessian, f.penalty)))
 		}
-		if lanes.Factor(a, f.n) || damping > maxDamping {
-			step = dense.CholeskySolve(f.n, a, at.all.Gradient)
-			return step, lanes.Dot(step, at.all.Gradient), damping
+	}
+	scales := vec.Each(vec.Plus(f.penalty, -1, at.concave.diagonal()), func(d float64) float64 { return max(math.Abs(d), 1e-8) })
+	for ; ; damping = max(minDamping, damping*10) {
+		precision, err := f.solver.factor(*at.concave, vec.Plus(f.penalty, damping, scales))
+		if err != nil {
+			return nil, 0, 0, err
+		}
+		if precision.definite || damping > maxDamping {
+			step = precision.solve(at.all.Gradient)
+			return step, lanes.Dot(step, at.all.Gradient), damping, nil
 		}
 	}
 }
 
-// lineSearch backtracks along a step until the objective increases. It returns nil if it never does.
-func (f *optimizer) lineSearch(at *iterate, step []float64, slope float64) ([]float64, error) {
+// lineSearch backtracks along a step until the objective increases, and returns that point with its Hessian. It returns
+// nil if there is none.
+func (f *optimizer) lineSearch(at *iterate, step []float64, slope float64) (*iterate, error) {
+	order := mapreduce.Hessian // the whole step usually succeeds, and then takes one pass
 	for size := 1.0; size > 1e-4; size /= 4 {
-		x := make([]float64, f.n)
-		for i := range x {
-			x[i] = at.x[i] + float64(size*step[i])
-		}
-		p, err := f.evaluate(x, mapreduce.Value)
-		if err != nil {
+		p, err := f.evaluate(vec.Plus(at.x, size, step), order)
+		switch {
+		case err != nil:
 			return nil, err
-		}
-		if p.all.Value >= at.all.Value+float64(1e-4*size*slope) { // Armijo's rule
-			return x, nil
+		case !(p.all.Value >= at.all.Value+float64(1e-4*size*slope)): // Armijo's rule
+			order = mapreduce.Value
+		case order == mapreduce.Hessian:
+			return p, nil
+		default:
+			return f.evaluate(p.x, mapreduce.Hessian)
 		}
 	}
 	return nil, nil

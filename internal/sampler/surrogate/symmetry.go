@@ -11,16 +11,17 @@ import (
 func (f *optimizer) breakSymmetry(at *iterate) []float64 {
 	const alike = 1e-6
 	var out []float64
-	for i, x := range at.x {
-		before, all := 0, 0
-		for j, y := range at.x {
-			if math.Abs(x-y) <= alike*(1+math.Abs(x)) {
+	diagonal := at.rows.Hessian.diagonal()
+	for _, i := range f.prior.dense { // among thousands of levels, some are equal by chance
+		x, before, all := at.x[i], 0, 0
+		for _, j := range f.prior.dense {
+			if math.Abs(x-at.x[j]) <= alike*(1+math.Abs(x)) {
 				if all++; j < i {
 					before++
 				}
 			}
 		}
-		curve := math.Abs(at.rows.Hessian[i*f.n+i])
+		curve := math.Abs(diagonal[i])
 		if all == 1 || curve == 0 {
 			continue
 		}

@@ -2,21 +2,21 @@ package surrogate
 
 import (
 	"cmp"
-	"context"
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/dense"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // A subset of the rows gives a good estimate of the maximum and its curvature. That leaves few passes over all rows,
-// and only one for the Hessian, which costs as much as P gradient passes.
+// and only one for the Hessian, which costs a gradient for each dense value.
 const (
-	partShards = 8 // the subset has one shard in so many; with fewer shards, all are used
+	subsetStride    = 8  // the least distance between the subset's shards; a table with fewer has no subset
+	maxSubsetShards = 64 // a resource bound: a million rows
 	// subsetTolerance is the squared distance from the subset's maximum, in full-data standard deviations, at which its
 	// fit stops. The full-data maximum is further away than that anyway.
 	subsetTolerance = 1.0
@@ -27,60 +27,46 @@ const (
 
 // SubsetShards returns the shards in the subset of a table with count shards.
 func SubsetShards(count int) (list []int) {
-	for i := partShards / 2; i < count-1; i += partShards { // the last shard may be short
+	stride := max(subsetStride, count/maxSubsetShards)
+	for i := stride / 2; i < count-1; i += stride { // the last shard may be short
 		list = append(list, i)
 	}
 	return list
 }
 
-// warmStart returns a point near the maximum and its penalty. If the subset is uninformative, it returns start and no
-// penalty.
-func (f *optimizer) warmStart(rows *mapreduce.Holder, all int, start []float64) (x, penalty []float64, err error) {
-	if rows.Count() < partShards {
-		return start, nil, nil
+// warmStart returns a point near the maximum, or start if the subset is uninformative. It sets the penalty if the subset
+// has rows for all values.
+func (f *optimizer) warmStart(start []float64) ([]float64, error) {
+	count := shards.Count(f.rows.table)
+	if count < subsetStride {
+		return start, nil
 	}
 	some := *f
-	some.rows = newShardSubset(rows, all)
+	some.rows.subset = SubsetShards(count)
 	at, err := some.evaluate(start, mapreduce.Hessian)
 	if err != nil || !numeric.IsFinite(at.all.Value) {
-		return start, nil, err
-	}
-	for i := range start {
-		if !(at.rows.Hessian[i*f.n+i] < 0) { // for example a group with no rows in the subset
-			return start, nil, nil
-		}
+		return start, err
 	}
 	maximum, err := some.maximize(at, subsetTolerance)
 	if err != nil {
-		return start, nil, err
+		return nil, err
 	}
-	candidates := []*iterate{maximum}
-	if !slices.Equal(start, f.origin) { // a subset of sorted rows may lead away from the given mode
-		candidates = append(candidates, at)
-	}
-	near := *f
-	near.penalty = some.penalty
-	at, onAll, err := near.highest(candidates)
+	some.rows = f.rows
+	at, onAll, err := some.highest(maximum, at) // a subset of sorted rows may lead away from the mode
 	if err != nil {
-		return start, nil, err
+		return nil, err
 	}
-	x, err = near.chordMethod(at, onAll)
-	return x, some.penalty, err
+	if !(slices.Min(some.penalty) > 0) {
+		return at.x, nil
+	}
+	f.penalty = some.penalty
+	return f.chordMethod(at, onAll)
 }
 
-// highest returns the candidate with the highest objective on all rows, and that objective with its gradient. It makes
-// one pass.
-func (f *optimizer) highest(candidates []*iterate) (best, onAll *iterate, err error) {
-	var positions [][]float64
+// highest returns the candidate with the highest objective, and that objective with its gradient.
+func (f *optimizer) highest(candidates ...*iterate) (best, onAll *iterate, err error) {
 	for _, c := range candidates {
-		positions = append(positions, c.x)
-	}
-	sums, err := f.rows.Sums(f.ctx, mapreduce.Gradient, positions)
-	if err != nil {
-		return nil, nil, err
-	}
-	for i, c := range candidates {
-		at, err := f.objective(c.x, sums[i])
+		at, err := f.evaluate(c.x, mapreduce.Gradient)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -94,9 +80,9 @@ func (f *optimizer) highest(candidates []*iterate) (best, onAll *iterate, err er
 // chordMethod takes Newton steps with the fixed Hessian of at for as long as they converge. now is the objective on all
 // rows at the same point.
 func (f *optimizer) chordMethod(at, now *iterate) (_ []float64, err error) {
-	a := negative(at.all.Hessian)
-	if !lanes.Factor(a, f.n) {
-		return at.x, nil
+	precision, err := f.solver.factor(at.all.Hessian, f.penalty)
+	if err != nil || !precision.definite {
+		return at.x, err
 	}
 	best, x, left := at.x, at.x, math.Inf(1)
 	for k := range chordSteps {
@@ -105,7 +91,7 @@ func (f *optimizer) chordMethod(at, now *iterate) (_ []float64, err error) {
 				return nil, err
 			}
 		}
-		step := dense.CholeskySolve(f.n, a, now.all.Gradient)
+		step := precision.solve(now.all.Gradient)
 		distance := lanes.Dot(step, now.all.Gradient)
 		if !(distance <= chordGain*left) {
 			break
@@ -113,47 +99,7 @@ func (f *optimizer) chordMethod(at, now *iterate) (_ []float64, err error) {
 		if best, left = x, distance; distance <= tolerance {
 			break
 		}
-		x = make([]float64, f.n)
-		for i := range x {
-			x[i] = best[i] + step[i]
-		}
+		x = vec.Plus(best, 1, step)
 	}
 	return best, nil
-}
-
-// shardSubset estimates the sum over all shards from some of them.
-type shardSubset struct {
-	*mapreduce.Holder
-	list []int
-	each float64 // ratio of all rows to the subset's rows
-}
-
-func newShardSubset(rows *mapreduce.Holder, all int) *shardSubset {
-	p := &shardSubset{Holder: rows, list: SubsetShards(rows.Count())}
-	p.each = float64(all) / float64(len(p.list)*chain.ShardRows)
-	return p
-}
-
-// Sums implements mapreduce.Pass.
-func (p *shardSubset) Sums(ctx context.Context, order mapreduce.Order, positions [][]float64) ([]mapreduce.Sum, error) {
-	all, err := p.Some(ctx, order, positions, p.list)
-	if err != nil {
-		return nil, err
-	}
-	out := all[0]
-	for _, sums := range all[1:] {
-		for i := range sums {
-			out[i].Add(&sums[i])
-		}
-	}
-	for i := range out {
-		out[i].Value *= p.each
-		for k := range out[i].Gradient {
-			out[i].Gradient[k] *= p.each
-		}
-		for k := range out[i].Hessian {
-			out[i].Hessian[k] *= p.each
-		}
-	}
-	return out, nil
 }

@@ -42,12 +42,9 @@ func TestManyShards(t *testing.T) {
 			c.Plate("row", d.Y.Dim(0)).Observe("y", dist.BernoulliLogits(a.At(d.Group).Add(b.Mul(d.X))), d.Y)
 		}, model.Data{"x": x, "y": y, "group": g, "J": groups})
 		n := len(at.Centre)
-		a := make([]float64, n*n)
-		for i, h := range at.Hessian {
-			a[i] = -h
-		}
+		a := matrix{N: n}.plus(-1, matrix{n, at.Positions, at.Entries}).dense()
 		if n != groups+1 || !lanes.Factor(a, n) {
-			t.Fatalf("%s: %d values, Hessian %v", name, n, at.Hessian)
+			t.Fatalf("%s: %d values, Hessian %v", name, n, a)
 		}
 		if step := dense.CholeskySolve(n, a, at.Gradient); lanes.Dot(step, at.Gradient) > 0.01 { // the prior moves it by less
 			t.Errorf("%s: the largest likelihood is %v away from the centre %v", name, step, at.Centre)

@@ -1,0 +1,149 @@
+package surrogate
+
+// This file moves the rows that the expansion fits poorly out of it. They are the take-all stratum of survey sampling.
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+const (
+	// rayLength is the length of remainderPass.Ray in Newton steps. In an exponential tail each step moves the linear
+	// predictor by 1, and a row counts as separated after 4. The rest allows for a prior that shortens the steps.
+	rayLength = 30
+	// probePenalty is the fraction of the penalty that the probes keep, to bound the directions that no row depends on.
+	probePenalty = 1e-3
+	// maxExactBytes is a resource bound on the exact rows, which every chain and the run's directory hold.
+	maxExactBytes = 8 << 20
+)
+
+// expansionOf returns the expansion of some rows about the values x.
+func expansionOf(x []float64, rows quadratic) *bundle.Expansion {
+	return &bundle.Expansion{Centre: x, Value: rows.Value, Gradient: rows.Gradient, Positions: rows.Hessian.Positions, Entries: rows.Hessian.Entries}
+}
+
+// stratify returns the expansion about a maximum, with the exact rows that make a kernel fastest.
+func (f *optimizer) stratify(at *iterate, each *tensor.Func, kernel costModel) (_ *bundle.Expansion, err error) {
+	pass, err := f.probes(at)
+	if err != nil {
+		return nil, err
+	}
+	if pass.Program, err = remainderProgram(each, f.rows.curvature.Program.Shared); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, pass.Program.Compiled.Close()) }()
+	all, worst, err := f.rows.grade(pass, nil)
+	if err != nil {
+		return nil, err
+	}
+	options := strataOf(all.Grades, f.rows.maxExactRows(), len(at.rows.Hessian.Entries))
+	best := cheapest(kernel, options)
+	if err := kernel.refusal(best); err != nil {
+		return nil, err
+	}
+	x := expansionOf(at.x, at.rows)
+	if best.exact > 0 {
+		pass.Collect = best.grade
+		x, err = f.withExactRows(at, pass, worst)
+		if errors.Is(err, errUnbounded) {
+			best = options[len(options)-1]
+			x, err = expansionOf(at.x, at.rows), kernel.refusal(best)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	x.Subsample = best.neededRows()
+	return x, nil
+}
+
+// probes returns a pass, without its program, whose probes follow the Laplace approximation at a maximum. Hierarchical
+// priors are not in the objective. They would narrow the posterior, but also move it away from the centre by as much.
+func (f *optimizer) probes(at *iterate) (*remainderPass, error) {
+	var precision *cholesky
+	for share := probePenalty; share < 2 && (precision == nil || !precision.definite); share *= 10 {
+		var err error
+		if precision, err = f.solver.factor(at.all.Hessian, vec.Scale(slices.Clone(f.penalty), share)); err != nil {
+			return nil, err
+		}
+	}
+	pull := vec.Plus(at.all.Gradient, 1, vec.Multiply(slices.Clone(at.x), f.penalty))
+	pass := &remainderPass{Centre: at.x, Ray: vec.Scale(precision.solve(pull), rayLength), Collect: numGrades}
+	random := vec.Random{Stream: rng.NewStream(0, 0, 0, rng.PurposeSubsample, 0)}
+	for range rankingProbes { // signs move every level by its standard deviation, so that none escapes by chance
+		pass.Probes = append(pass.Probes, precision.correlate(random.Signs(f.n))...)
+	}
+	for range testProbes {
+		pass.Probes = append(pass.Probes, precision.correlate(random.Normals(f.n))...)
+	}
+	return pass, nil
+}
+
+// maxExactRows returns how many rows may be evaluated exactly.
+func (l likelihood) maxExactRows() int {
+	size := 8 // of a row's index
+	for _, c := range l.table.Columns() {
+		size += c.DType.Size() * tensor.NumElements(c.Shape[1:])
+	}
+	return min(shards.Rows(l.table)/minSpeedup, maxExactBytes/size)
+}
+
+// grade makes a pass over the listed shards, or over all for nil. It also returns the highest grade in each shard.
+func (l likelihood) grade(pass *remainderPass, list []int) (all *graded, worst []int, err error) {
+	all, worst = &graded{Data: make([][]byte, len(l.table.Columns()))}, make([]int, shards.Count(l.table))
+	options := mapreduce.Options{Label: "finding poorly fitted rows", Threads: l.threads, Shards: list}
+	err = mapreduce.Fold(l.ctx, l.table, options, pass, func(shard int, part graded) error {
+		for grade := range part.Grades {
+			all.Grades[grade].add(&part.Grades[grade])
+			if part.Grades[grade].Rows > 0 {
+				worst[shard] = grade
+			}
+		}
+		all.Rows = append(all.Rows, part.Rows...)
+		for i, data := range part.Data {
+			all.Data[i] = append(all.Data[i], data...)
+		}
+		return nil
+	})
+	return all, worst, err
+}
+
+// withExactRows collects the rows of a pass, and returns the expansion of the others. worst is a result of grade. The
+// error is errUnbounded if the others have no maximum, which can happen unless the likelihood is log-concave.
+func (f *optimizer) withExactRows(at *iterate, pass *remainderPass, worst []int) (*bundle.Expansion, error) {
+	list := slices.DeleteFunc(vec.Indices(len(worst)), func(shard int) bool { return worst[shard] < pass.Collect })
+	found, _, err := f.rows.grade(pass, list)
+	if err != nil {
+		return nil, err
+	}
+	columns := slices.Clone(f.rows.table.Columns())
+	for i := range columns {
+		columns[i].Shape = append([]int{len(found.Rows)}, columns[i].Shape[1:]...)
+		columns[i].Bytes = found.Data[i]
+	}
+	exact := f.rows
+	if exact.table, err = shards.Of(columns); err != nil {
+		return nil, err
+	}
+	part, err := exact.withHessian(at.x, 1)
+	if err != nil {
+		return nil, err
+	}
+	precision, err := f.solver.factor(at.all.Hessian.plus(-1, part.Hessian), f.penalty)
+	if err != nil {
+		return nil, err
+	}
+	if !precision.definite {
+		return nil, errUnbounded
+	}
+	x := expansionOf(at.x, at.rows.plus(-1, part))
+	x.ExactRows, x.ExactData = found.Rows, found.Data
+	return x, nil
+}
