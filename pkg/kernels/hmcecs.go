@@ -57,6 +57,12 @@ func (s HMCState) Placed(at Point) HMCState {
 	return s
 }
 
+// Placed returns the state moved to another point.
+func (s HalvingState) Placed(at Point) HalvingState {
+	s.Tree = s.Tree.Placed(at)
+	return s
+}
+
 // ECS is Hamiltonian Monte Carlo with energy conserving subsampling (HMC-ECS). Each transition redraws one block of the
 // subsample with a Metropolis test, then runs the inner kernel on the subsample's estimate of the log density. The
 // draws come from a slightly perturbed posterior. Warmup runs on the Taylor expansion (the control variate) alone.

@@ -13,6 +13,7 @@ type Subsampling struct {
 	BlockAcceptance float64 // acceptance rate of the subsample's block updates
 	Reweighted      int     // draws that were reweighted with the full data
 	ParetoK         float64 // of their importance weights; NaN if there are too few
+	Spread          float64 // standard deviation of their log weights
 	// Shift is the largest |Parameter.Shift|, and Of names that parameter.
 	Shift float64
 	Of    string
@@ -46,6 +47,7 @@ func subsamplingOf(element func(name string) ([][]float64, error)) (*Subsampling
 	}
 	s.Variance, s.BlockAcceptance, s.Reweighted = s.Variance/float64(draws), float64(total(taken))/float64(draws), len(known)
 	if s.ParetoK = math.NaN(); len(known) > 0 {
+		s.Spread = new(diag.Workspace).Summarise([][]float64{known}, 0.9).SD
 		known, s.ParetoK = diag.PSIS(known, 1)
 	}
 	for _, chain := range logs {

@@ -28,6 +28,10 @@ const JointConditionals = "joint conditionals"
 // DataFiles is the ability to compute rows from the shards.Source of this version. Other workers are sent the rows.
 const DataFiles = "data files 2"
 
+// ExactRows is the ability to leave the rows that are evaluated exactly out of a subsample. The plan of a run with such
+// rows has a choice of this name.
+const ExactRows = "exact rows"
+
 // Jobs is the ability to compute the jobs of package purejob for submitters of the same version. It depends on a worker's
 // configuration, and so is not among Own.
 const Jobs = "jobs"
@@ -46,7 +50,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, DataFiles, TransportMaps, SplitHalving, JointConditionals}
+	out := []string{CompactCheckpoints, DataFiles, TransportMaps, SplitHalving, JointConditionals, ExactRows}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}
@@ -69,6 +73,9 @@ func Needs(kernel string, run *store.Run) []string {
 	isProgramFile := slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.ProgramFile })
 	if isProgramFile && len(run.Settings.Owned()) > 1 {
 		out = append(out, JointConditionals)
+	}
+	if run.Plan != nil && slices.ContainsFunc(run.Plan.Choices, func(c store.PlanChoice) bool { return c.Topic == ExactRows }) {
+		out = append(out, ExactRows)
 	}
 	for _, s := range run.Schema.Stats {
 		out = append(out, Statistic(s.Name))

@@ -2,6 +2,7 @@ package chain
 
 import (
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 
@@ -45,6 +46,30 @@ func hmcECS() implementation {
 	}
 	r := standard
 	r.check = func(s settings.Kernels) error { return variant(s).check(s) }
-	r.trace = func(t *tracer) (*traced, error) { return variant(t.cfg.Kernels).trace(t) }
+	r.trace = func(t *tracer) (*traced, error) {
+		if Kernel(t.cfg.Inner) != HMC && hasExactRows(t.bundle.Surrogate) {
+			return halvingECS().trace(t)
+		}
+		return variant(t.cfg.Kernels).trace(t)
+	}
 	return r
+}
+
+// halvingECS implements HMCECS for a posterior that is far from normal in some directions. That of a level without events
+// is as wide as its prior, and ends at a steep wall where steps of a fixed size diverge.
+func halvingECS() implementation {
+	return implement(HMCECS, stepAndMetric(), func(s settings.Kernels) kernels.ECS[kernels.HalvingState] {
+		inner := kernels.DefaultHalving()
+		inner.NUTS = nutsOf(s)
+		return kernels.ECS[kernels.HalvingState]{Inner: inner, Blocks: s.Blocks, Weigh: auditEvery}
+	})
+}
+
+// hasExactRows reports whether a subsample leaves out some rows, because their Taylor expansion is poor.
+func hasExactRows(s *bundle.Surrogate) bool {
+	if s == nil || s.Estimate == nil {
+		return false
+	}
+	subsampled, _ := bundle.Target{Surrogate: s}.Subsample()
+	return subsampled < s.Rows
 }

@@ -106,7 +106,7 @@ var defaults = []struct {
 			when:    fmt.Sprintf("for multilevel or smooth formulas with fewer than %d groups and some built-in models", manyGroups),
 			why:     "a scale near 0 makes a funnel, in which larger steps diverge"},
 		{value: rate(func(k traits) float64 { return k.LargeSubsampleTarget }),
-			applies: func(p *Plan) bool { return p.expansion().Rows >= gaussianRows*p.Facts.Dimension },
+			applies: (*Plan).isNearlyGaussian,
 			when:    fmt.Sprintf("with %d or more rows per parameter", gaussianRows),
 			why:     "the posterior is nearly Gaussian, so larger steps do not diverge"},
 		{value: rate(func(k traits) float64 { return k.PooledMetricTarget }),
@@ -170,6 +170,11 @@ var defaults = []struct {
 
 // gaussianRows is the number of rows per parameter above which a posterior is taken to be nearly Gaussian.
 const gaussianRows = 1000
+
+func (p *Plan) isNearlyGaussian() bool {
+	x := p.expansion()
+	return x.Rows >= gaussianRows*p.Facts.Dimension && x.ExactRows == 0
+}
 
 var withHostMetric = fmt.Sprintf("with --metric %s, %s or %s",
 	adapt.MetricDenseGradients.Name(), adapt.MetricLowRankDiagonal.Name(), adapt.MetricWindows.Name())

@@ -38,6 +38,7 @@ func (p *Plan) Record() *store.Plan {
 		WithoutEffect: p.ignored, Summary: p.summary(),
 		MapUntried: p.mapUntried(),
 	}
+	r.Choices = append(r.Choices, p.exactRowsChoices()...)
 	if c.AutoChains {
 		r.Choices = append(r.Choices, p.chainsChoice())
 	}

@@ -133,4 +133,5 @@ type Expansion struct {
 	Rows        int    // of the subsampled plate; 0 if there is none
 	Subsample   string // PLATE=M
 	Blocks      int
+	ExactRows   int // that the expansion fits poorly, and leaves out
 }

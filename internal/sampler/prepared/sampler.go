@@ -121,7 +121,7 @@ const PlanLabel = "plan: "
 func (p *Sampler) announce() {
 	m, c := p.Model, &p.Config
 	if m.Notice != nil {
-		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows()) {
+		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows(), p.subsamplingHint()) {
 			m.Notice(line)
 		}
 	}

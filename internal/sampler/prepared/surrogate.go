@@ -62,6 +62,7 @@ func (b *builder) expandRows() error {
 	switch {
 	case x.Failure == nil:
 		s := b.expanded.Surrogate
+		x.ExactRows = len(s.At.ExactRows)
 		if x.HasTaylor = s.Expansion != nil; s.Estimate != nil {
 			x.Rows = s.Rows
 		} else {
@@ -88,6 +89,14 @@ func (p *Sampler) subsampleOf() int {
 		return s.Rows
 	}
 	return 0
+}
+
+// subsamplingHint returns a line that suggests hmcecs, if that would be much faster than the plan's kernel.
+func (p *Sampler) subsamplingHint() []string {
+	if !p.SubsamplingPays() {
+		return nil
+	}
+	return []string{fmt.Sprintf("with %d rows, the kernel %s would be much faster; its draws are approximate", p.Facts.Rows, chain.HMCECS)}
 }
 
 // kernelError returns the error for a kernel that cannot separate a model's rows.
@@ -121,7 +130,7 @@ func (p *Sampler) subsample() (plate string, size int, err error) {
 }
 
 // defaultSubsample returns the plate to subsample, the size and the reason. "" and 0 stand for the largest plate and
-// surrogate.DefaultRows, which package surrogate limits to half of the rows once it has found them.
+// the size that package surrogate finds necessary.
 func (p *Sampler) defaultSubsample() (plate string, size int, why string) {
 	for _, x := range p.Bundle.Manifest.Plates {
 		if x.Rows < x.Size {

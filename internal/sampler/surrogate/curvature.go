@@ -96,7 +96,7 @@ func differentiateTwice(f *tensor.Func, wrt ...int) (gradient, jvp *tensor.Func,
 	if gradient, err = grad.ValueAndGrad(f, wrt...); err != nil {
 		return nil, nil, err
 	}
-	if jvp, err = grad.JVP(gradient, wrt...); err != nil {
+	if jvp, err = grad.HessianProduct(f, wrt...); err != nil {
 		return nil, nil, err
 	}
 	return gradient, simplify.Run(jvp), nil

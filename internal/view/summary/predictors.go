@@ -183,6 +183,9 @@ const unboundedSD = 3
 // separationWarning looks for separation: a predictor that predicts a binary outcome perfectly, so that only the prior
 // bounds its effect (Albert and Anderson 1984, Biometrika 71, 1).
 func separationWarning(s *results.Summary, d *Data) string {
+	if text, isReference := levelSeparationWarning(s); isReference || len(d.Observed) == 0 {
+		return text
+	}
 	var widest *results.Parameter
 	for i := range s.Parameters {
 		if p := &s.Parameters[i]; (widest == nil || p.SD > widest.SD) && hasPrior(s, p) {

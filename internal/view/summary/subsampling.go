@@ -22,10 +22,31 @@ const (
 // (2019), section 5.
 const maxLikelihoodVariance = 2.0
 
-// subsamplingWarning reports the bias of draws made with a subsampled likelihood.
+// negligibleBias is the shift of a mean, in posterior standard deviations, that equals its Monte Carlo error at an ESS of
+// 400.
+const negligibleBias = 0.05
+
+// minReweighted is the number of checked draws whose spread is known to within a factor of about two.
+const minReweighted = 8
+
+// hasNegligibleBias reports whether reweighting with the full data finds no bias that matters.
+func hasNegligibleBias(s *results.Summary) bool {
+	c := s.Subsampling
+	if c.Reweighted < minReweighted || !(max(c.Variance, c.Spread*c.Spread) <= maxLikelihoodVariance) {
+		return false
+	}
+	if c.Spread <= negligibleBias { // it bounds every shift, by the Cauchy-Schwarz inequality, whatever the Pareto k
+		return true
+	}
+	// Weights that are mere noise shift the means too. The largest such shift exceeds this bound in under 1 % of runs.
+	noise := c.Spread * math.Sqrt(2*math.Log(200*float64(max(1, len(s.Parameters))))/float64(c.Reweighted))
+	return c.ParetoK <= maxParetoK && c.Shift <= max(negligibleBias, noise)
+}
+
+// subsamplingWarning reports the bias of draws made with a subsampled likelihood, unless it is negligible.
 func subsamplingWarning(s *results.Summary) string {
 	c := s.Subsampling
-	if c == nil || c.Reweighted == 0 {
+	if c == nil || c.Reweighted == 0 || hasNegligibleBias(s) {
 		return ""
 	}
 	more := ""

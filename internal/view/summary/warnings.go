@@ -54,7 +54,7 @@ func Warnings(s *results.Summary) []message.Warning {
 	case !s.Run.Schema.SampleStats: // predictive draws are not a Markov chain
 	case s.Cause.Text != "":
 		all = append(all, s.Cause, warn(s.Cause.Kind, symptoms(s)), warn(message.RHat, singleChainWarning(s)),
-			warn(message.WarmupDeadline, deadlineWarning(s)))
+			warn(message.Subsampling, subsamplingWarning(s)), warn(message.WarmupDeadline, deadlineWarning(s)))
 	default:
 		all = append(all, samplerWarnings(s)...)
 	}

@@ -87,6 +87,16 @@ func Hessian(f *tensor.Func, wrt int) (*tensor.Func, error) {
 	return h, nil
 }
 
+// HessianProduct is JVP of ValueAndGrad: its last results are the products of the Hessian with the tangents. Unlike that
+// composition, it is also right where a first derivative is exactly 0.
+func HessianProduct(f *tensor.Func, wrt ...int) (*tensor.Func, error) {
+	g, err := valueAndGrad(f, true, wrt...)
+	if err != nil {
+		return nil, err
+	}
+	return JVP(g, wrt...)
+}
+
 // directions returns the tangents of result along each element of parameter i, stacked along a new first axis. It scans
 // over the basis vectors and computes only tangents in the loop; the primal Values stay outside.
 func (f *forward) directions(body *tensor.Region, i int, result tensor.Value) tensor.Value {
