@@ -56,6 +56,8 @@ type Expansion struct {
 	ExactData [][]byte `json:"exact_data,omitempty"` // those rows of each of Surrogate.Columns
 	// Subsample is the number of rows that estimate the expansion's error well enough; 0 if it is unknown.
 	Subsample int `json:"subsample,omitempty"`
+	// Covariance approximates that of the posterior on unconstrained space, where warmup couldn't estimate it; otherwise nil.
+	Covariance [][]float64 `json:"covariance,omitempty"`
 }
 
 // Finder chooses the centre and computes the expansion of a cut's sum over rows. s has Sum and the names of its

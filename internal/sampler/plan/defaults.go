@@ -73,7 +73,9 @@ var defaults = []struct {
 			when: "if that fits in memory", why: "a dense matrix would cost more than it gains, and a few directions cost little"},
 		{value: ifMetric(settings.CorrelatedMetric, adapt.MetricWindows),
 			why: "with so many chains and parameters, correlations would not fit in memory or in messages"},
-		{value: ifKernel(func(k traits) bool { return k.Likelihood != settings.FullLikelihood }, adapt.MetricDense),
+		{value: ifKernel(expands, adapt.MetricUnit), applies: (*Plan).hasExpansionMetric,
+			when: "under separation", why: "the Taylor expansion gives a better dense matrix than warmup could estimate"},
+		{value: ifKernel(expands, adapt.MetricDense),
 			applies: (*Plan).affordsDenseOnSurrogate, when: fmt.Sprintf("for up to %d parameters", maxDenseDim),
 			why: "warmup on the surrogate is cheap, and large data correlate an intercept strongly with group effects"},
 		{value: is(adapt.MetricDraws), why: "Stan's diagonal metric is robust and cheap"},
@@ -131,7 +133,7 @@ var defaults = []struct {
 	// Package prepared chooses these from the machine, and from the rows that it finds, and records why.
 	{"engine", described("wasm, or XLA if it is installed and measures faster")},
 	{"batch", described("1; a few for large data; many on XLA")},
-	{"subsample", described("the model's own, or 1,000 rows of the largest plate")},
+	{"subsample", described("the model's own, or 1,000 or more rows of the largest plate")},
 
 	// These stay 0, for which package kernels derives the size from the elements of each Gibbs block.
 	{"walkers", ofKernel("4 per parameter, at least 16",
@@ -196,6 +198,8 @@ func (p *Plan) expansion() Expansion {
 	}
 	return *p.Facts.Expansion
 }
+
+func expands(k traits) bool { return k.Likelihood != settings.FullLikelihood }
 
 func inLockstep(k traits) bool { return k.Lockstep }
 

@@ -133,5 +133,6 @@ type Expansion struct {
 	Rows        int    // of the subsampled plate; 0 if there is none
 	Subsample   string // PLATE=M
 	Blocks      int
-	ExactRows   int // that the expansion fits poorly, and leaves out
+	ExactRows   int  // that the expansion fits poorly, and leaves out
+	HasMetric   bool // it has the covariance of a posterior with separated rows
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"strconv"
 
+	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -17,6 +18,16 @@ func (p *Plan) SubsamplingPays() bool {
 	separable := f.OutOfCore || (f.Separation != nil && f.Separation.Obstacle == nil)
 	return chosen && separable && !f.Gibbs && p.allowsOneMode() &&
 		f.Rows >= max(suggestedRows, suggestedRowsPerParameter*f.Dimension)
+}
+
+func (p *Plan) hasExpansionMetric() bool {
+	return p.expansion().HasMetric && len(p.given.InverseMassMatrix.Text) == 0 && len(p.given.Transport.Text) == 0
+}
+
+// MetricFromExpansion reports whether the chains keep the expansion's covariance as their inverse mass matrix.
+func (p *Plan) MetricFromExpansion() bool {
+	const fixed = string(adapt.MetricUnit)
+	return p.hasExpansionMetric() && p.Config.Metric == fixed && p.given.Metric != fixed
 }
 
 // exactRowsTopic is also feature.ExactRows, which the workers of such a run need.

@@ -28,6 +28,11 @@ func (b *builder) build() (err error) {
 	if b.MetricFromMode {
 		b.Config.InverseMassMatrix = b.fromMode.inverseMass
 	}
+	if b.MetricFromExpansion() {
+		if err := b.useExpansionMetric(); err != nil {
+			return err
+		}
+	}
 	if b.UsesMap {
 		return b.applyMap()
 	}

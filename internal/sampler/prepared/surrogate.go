@@ -63,6 +63,7 @@ func (b *builder) expandRows() error {
 	case x.Failure == nil:
 		s := b.expanded.Surrogate
 		x.ExactRows = len(s.At.ExactRows)
+		x.HasMetric = s.At.Covariance != nil
 		if x.HasTaylor = s.Expansion != nil; s.Estimate != nil {
 			x.Rows = s.Rows
 		} else {
@@ -89,6 +90,21 @@ func (p *Sampler) subsampleOf() int {
 		return s.Rows
 	}
 	return 0
+}
+
+// useExpansionMetric makes the expansion's covariance the inverse mass matrix.
+func (b *builder) useExpansionMetric() (err error) {
+	sites := slices.DeleteFunc(slices.Clone(b.Bundle.Manifest.Sites), func(s model.SiteInfo) bool {
+		return !s.IsLatent() || s.UnconstrainedSize == 0
+	})
+	slices.SortFunc(sites, func(a, b model.SiteInfo) int { return a.Offset - b.Offset })
+	var names []string
+	for _, s := range sites {
+		names = append(names, s.Name)
+	}
+	b.Reasons["inverse_mass_matrix"] = "it is the covariance of the Taylor expansion and the prior"
+	b.Config.InverseMassMatrix.Text, err = json.Marshal(map[string]any{"sites": names, "dense": b.expanded.Surrogate.At.Covariance})
+	return err
 }
 
 // subsamplingHint returns a line that suggests hmcecs, if that would be much faster than the plan's kernel.

@@ -151,17 +151,26 @@ func (p *curvaturePass) Open() (func(*shards.Shard) (quadratic, error), func() e
 	}
 	hessian := newAssembler(len(p.At))
 	return func(x *shards.Shard) (quadratic, error) {
-		if err := s.run(x); err != nil {
-			return quadratic{}, err
+		sum := quadratic{Gradient: make([]float64, len(p.At))}
+		columns := make([]float64, len(s.results[2]))
+		diagonal := make([]float64, 1+len(p.At)) // indexed as in lookup.levels
+		err := s.runBlocks(x, func(block *shards.Shard) {
+			sum.Value += s.results[0][0]
+			vec.AddScaled(sum.Gradient, 1, s.results[1])
+			vec.AddScaled(columns, 1, s.results[2])
+			p.assemble(hessian, diagonal, block.Rows, s.results[3:])
+		})
+		hessian.addColumns(p.Dense, columns)
+		for i, second := range diagonal[1:] {
+			hessian.add(i, i, second)
 		}
-		hessian.addColumns(p.Dense, s.results[2])
-		p.assemble(hessian, x.Rows, s.results[3:])
-		return quadratic{Value: s.results[0][0], Gradient: slices.Clone(s.results[1]), Hessian: hessian.take()}, nil
+		sum.Hessian = hessian.take()
+		return sum, err
 	}, s.Close, nil
 }
 
 // assemble adds the second derivatives with respect to the levels, given the program's results for the lookups.
-func (p *curvaturePass) assemble(hessian *assembler, rows int, results [][]float64) {
+func (p *curvaturePass) assemble(hessian *assembler, diagonal []float64, rows int, results [][]float64) {
 	type slot struct {
 		levels, derivatives []float64
 		stride, size        int
@@ -172,7 +181,6 @@ func (p *curvaturePass) assemble(hessian *assembler, rows int, results [][]float
 			slots = append(slots, slot{levels: results[l][k:], derivatives: results[len(p.Slots)+l][k:], stride: width, size: len(results[l])})
 		}
 	}
-	diagonal := make([]float64, 1+hessian.N) // by label
 	for k, a := range slots {
 		for row := range rows {
 			diagonal[int(a.levels[row*a.stride])] += a.derivatives[k*a.size+row*a.stride]
@@ -188,8 +196,5 @@ func (p *curvaturePass) assemble(hessian *assembler, rows int, results [][]float
 				}
 			}
 		}
-	}
-	for i, x := range diagonal[1:] {
-		hessian.add(i, i, x)
 	}
 }

@@ -20,6 +20,8 @@ const (
 	rayLength = 30
 	// probePenalty is the fraction of the penalty that the probes keep, to bound the directions that no row depends on.
 	probePenalty = 1e-3
+	// minPrecision is the curvature below which a difference of Hessians is taken for rounding error, as under a flat prior.
+	minPrecision = 1e-10
 	// maxExactBytes is a resource bound on the exact rows, which every chain and the run's directory hold.
 	maxExactBytes = 8 << 20
 )
@@ -123,16 +125,7 @@ func (f *optimizer) withExactRows(at *iterate, pass *remainderPass, worst []int)
 	if err != nil {
 		return nil, err
 	}
-	columns := slices.Clone(f.rows.table.Columns())
-	for i := range columns {
-		columns[i].Shape = append([]int{len(found.Rows)}, columns[i].Shape[1:]...)
-		columns[i].Bytes = found.Data[i]
-	}
-	exact := f.rows
-	if exact.table, err = shards.Of(columns); err != nil {
-		return nil, err
-	}
-	part, err := exact.withHessian(at.x, 1)
+	exact, part, err := f.rows.over(found, at.x)
 	if err != nil {
 		return nil, err
 	}
@@ -145,5 +138,52 @@ func (f *optimizer) withExactRows(at *iterate, pass *remainderPass, worst []int)
 	}
 	x := expansionOf(at.x, at.rows.plus(-1, part))
 	x.ExactRows, x.ExactData = found.Rows, found.Data
-	return x, nil
+	if f.onPosition && f.n <= maxEigenDim && found.Grades[separatedGrade].Rows > 0 {
+		x.Covariance, err = f.separatedCovariance(at, *pass, exact)
+	}
+	return x, err
+}
+
+// over returns the likelihood of some collected rows, and its derivatives at the values x.
+func (l likelihood) over(found *graded, x []float64) (_ likelihood, _ quadratic, err error) {
+	columns := slices.Clone(l.table.Columns())
+	for i := range columns {
+		columns[i].Shape = append([]int{len(found.Rows)}, columns[i].Shape[1:]...)
+		columns[i].Bytes = found.Data[i]
+	}
+	l.sums = nil
+	if l.table, err = shards.Of(columns); err != nil {
+		return l, quadratic{}, err
+	}
+	sum, err := l.withHessian(x, 1)
+	return l, sum, err
+}
+
+// separatedCovariance returns the covariance of the Laplace approximation without the separated rows, which are among the
+// exact ones, or nil if that is improper. Their likelihood is flat in most of the posterior.
+//
+// If a reference level is separated, all contrasts lie on a ridge that is thousands of times longer than wide. A
+// regularised estimate from warmup can't represent that.
+func (f *optimizer) separatedCovariance(at *iterate, pass remainderPass, exact likelihood) ([][]float64, error) {
+	pass.Collect = separatedGrade
+	separated, _, err := exact.grade(&pass, nil)
+	if err != nil {
+		return nil, err
+	}
+	_, part, err := exact.over(separated, at.x)
+	if err != nil {
+		return nil, err
+	}
+	precision, err := f.solver.factor(at.all.Hessian.plus(-1, part.Hessian), make([]float64, f.n))
+	if err != nil || !precision.definite || slices.Min(precision.d) < minPrecision {
+		return nil, err
+	}
+	out := make([][]float64, f.n)
+	for i := range out {
+		out[i] = precision.solve(vec.Moved(make([]float64, f.n), i, 1))
+		for j := range i {
+			out[i][j] = out[j][i]
+		}
+	}
+	return out, nil
 }

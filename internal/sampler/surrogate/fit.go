@@ -15,7 +15,7 @@ import (
 // fit finds the expansion of a cut's rows about the maximum that it reaches from an unconstrained position, or from the
 // origin for nil.
 func fit(r *bundle.Reduced, c *reduce.Cut, rows likelihood, shared []dataset.Column, start []float64, kernel costModel) (*bundle.Expansion, error) {
-	each, err := c.Each(min(c.Rows, chain.ShardRows))
+	each, err := c.Each(min(c.Rows, blockRows))
 	if err != nil {
 		return nil, err
 	}
@@ -34,6 +34,7 @@ func fit(r *bundle.Reduced, c *reduce.Cut, rows likelihood, shared []dataset.Col
 	}
 	origin := starts[len(starts)-1]
 	f := &optimizer{rows: rows, solver: &solver{}, prior: prior, n: len(origin), count: c.Rows, origin: origin}
+	f.onPosition = f.n == r.Manifest.Dimension // of several minimum cuts, the one nearest to the position is taken
 	at, err := f.search(starts[0])
 	if errors.Is(err, errNotFinite) && start != nil { // a subsample's mode may rule out other rows
 		at, err = f.search(origin)

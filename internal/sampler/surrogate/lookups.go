@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// maxSlots is a resource bound on the levels that one row looks up. A shard stores its square for each row: 32 MB.
-const maxSlots = 16
+// maxSlots is a resource bound on the levels that one row looks up. A block stores its square for each row: 16 MB.
+const maxSlots = 32
 
 // lookup is an instruction table[index], where the index is data and the table only rearranges values.
 type lookup struct {

@@ -20,6 +20,8 @@ type optimizer struct {
 	count   int       // number of rows
 	origin  []float64 // the values at the origin of unconstrained space
 	penalty []float64 // precision of a zero-centred ridge penalty, per value
+
+	onPosition bool // the values are the unconstrained position, so the prior terms are the whole prior
 }
 
 const (

@@ -24,6 +24,10 @@ const (
 	paramShared
 )
 
+// blockRows is the most rows that a program takes at once. Its intermediate results, such as those of a spline basis, can
+// take kilobytes for each.
+const blockRows = 2048
+
 // shardProgram is a program whose parameters are those of reduce.Cut.Each, and perhaps more. Its results are f64.
 type shardProgram struct {
 	Func   *tensor.Func
@@ -91,7 +95,23 @@ func (s *shardSession) putFloats(param int, x []float64) error {
 	return s.Put(param, engine.Bytes(tensor.ArrayOf(s.Param(param).DType, []int{len(x)}, x)))
 }
 
-// run sets results to those of a shard.
+// runBlocks runs the program on each block of a shard, and then calls use.
+func (s *shardSession) runBlocks(x *shards.Shard, use func(block *shards.Shard)) error {
+	for first := 0; first < x.Rows; first += blockRows {
+		block := &shards.Shard{First: x.First + first, Rows: min(blockRows, x.Rows-first), Columns: slices.Clone(x.Columns)}
+		for i, c := range x.Columns {
+			size := len(c.Bytes) / x.Rows
+			block.Columns[i].Bytes = c.Bytes[first*size:][:block.Rows*size]
+		}
+		if err := s.run(block); err != nil {
+			return err
+		}
+		use(block)
+	}
+	return nil
+}
+
+// run sets results to those of a block.
 func (s *shardSession) run(x *shards.Shard) error {
 	err := s.Put(paramRows, engine.Bytes(vec.Integers([]int{x.Rows})))
 	for i, c := range x.Columns {

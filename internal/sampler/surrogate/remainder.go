@@ -122,15 +122,14 @@ func (p *remainderPass) Open() (func(*shards.Shard) (graded, error), func() erro
 		return nil, nil, err
 	}
 	return func(x *shards.Shard) (graded, error) {
-		if err := s.run(x); err != nil {
-			return graded{}, err
-		}
-		return p.grade(x, s.results[0], s.results[1]), nil
+		out := graded{Data: make([][]byte, len(x.Columns))}
+		err := s.runBlocks(x, func(block *shards.Shard) { p.grade(&out, block, s.results[0], s.results[1]) })
+		return out, err
 	}, s.Close, nil
 }
 
-func (p *remainderPass) grade(x *shards.Shard, scores, tests []float64) graded {
-	out := graded{Data: make([][]byte, len(x.Columns))}
+// grade adds some rows to out, given the program's results.
+func (p *remainderPass) grade(out *graded, x *shards.Shard, scores, tests []float64) {
 	grades := make([]uint8, x.Rows)
 	for row, score := range scores[:x.Rows] {
 		grade := gradeOf(score)
@@ -152,5 +151,4 @@ func (p *remainderPass) grade(x *shards.Shard, scores, tests []float64) graded {
 			g.Sums[k] += r
 		}
 	}
-	return out
 }

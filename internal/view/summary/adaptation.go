@@ -28,7 +28,7 @@ func adaptationWarning(s *results.Summary) string {
 		remedy = s.Style.Sprintf("the metric and initial values of the earlier run may not suit these data; omit --like")
 	case set.Warmup < shortWarmup && set.StepSize == 0 && !inLockstep(s):
 		remedy = s.Style.Sprintf("warmup was too short to find the posterior and adapt the sampler; omit --warmup")
-	case fixed && given:
+	case fixed && given && s.Run.Defaults["inverse_mass_matrix"] == "":
 		remedy = s.Style.Sprintf("the given metric may not suit these data; omit --inverse-mass-matrix and --metric")
 	default:
 		return ""
