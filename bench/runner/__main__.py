@@ -10,7 +10,7 @@ from bench.runner import cluster, executable, outcomes, page, peers, records
 from bench.runner.cases import Case
 from bench.runner.records import BenchError
 from bench.runner.session import Session, Store
-from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling, slow
+from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling, slow, tall
 from bench.runner.tool import Tool
 from bench.structured.posteriors import OUT
 
@@ -32,6 +32,7 @@ SUITES = {
     "auto": scaling.AUTO,
     "coordinator": scaling.COORDINATOR,
     "libraries": libraries.SUITE,
+    "tall": tall.SUITE,
 }
 
 
@@ -67,7 +68,7 @@ def arguments() -> argparse.Namespace:
 
 
 def selected_tools(args: argparse.Namespace) -> dict[str, Tool]:
-    tools = {"drey": executable.tool(args.drey), **peers.PEERS, **libraries.tools(args.drey)}
+    tools = {"drey": executable.tool(args.drey), **peers.PEERS, **libraries.tools(args.drey), **tall.tools(args.drey)}
     tools |= {"cluster": cluster.emulated(args.drey, args.slow_worker), "coordinator": cluster.coordinator(args.drey)}
     if args.earlier:
         path = Path(args.earlier)

@@ -36,6 +36,11 @@ def cpu_seconds(*pids: int) -> float:
     return sum(int(f[11]) + int(f[12]) for f in fields) / os.sysconf("SC_CLK_TCK")
 
 
+def peak_megabytes(pid: int) -> float:
+    """Returns the largest resident memory of a process so far."""
+    return int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0]) * 1024 / 1e6
+
+
 def wait_until(condition: Callable[[], bool], what: str, timeout: float, interval: float) -> None:
     deadline = time.monotonic() + timeout
     while not condition():

@@ -101,3 +101,42 @@ func TestSmallSubsampleText(t *testing.T) {
 		wantAdvice(t, &results.Summary{Run: run, Subsampling: subsampling}, want)
 	}
 }
+
+func TestNegligibleBiasIsNoWarning(t *testing.T) {
+	for name, c := range map[string]struct {
+		results.Subsampling
+		warns bool
+	}{
+		"tiny, heavy-tailed weights": {results.Subsampling{Reweighted: 128, Spread: 0.004, Shift: 0.001, ParetoK: 0.9}, false},
+		"noise":                      {results.Subsampling{Reweighted: 128, Variance: 1, Spread: 1, Shift: 0.2}, false},
+		"a shift":                    {results.Subsampling{Reweighted: 128, Spread: 0.3, Shift: 0.2}, true},
+		"heavy tails":                {results.Subsampling{Reweighted: 128, Spread: 0.3, Shift: 0.01, ParetoK: 0.9}, true},
+		"rows never drawn":           {results.Subsampling{Reweighted: 128, Spread: 9, Shift: 1}, true},
+		"two checks":                 {results.Subsampling{Reweighted: 2, Spread: 0.001}, true},
+	} {
+		s := &results.Summary{Run: &store.Run{}, Subsampling: &c.Subsampling}
+		if text := subsamplingWarning(s); (text != "") != c.warns {
+			t.Errorf("%s: %q", name, text)
+		}
+	}
+}
+
+func TestSeparationWithoutData(t *testing.T) {
+	run := &store.Run{Events: map[string]string{"y": "1"}, ReferenceLevels: map[string]string{"g": "a"}}
+	for want, scales := range map[string][]float64{
+		"within g[c],":                         {0.1, -75},
+		`within g = "a" (the reference level)`: {75, 75},
+		"within g[b] and g[c],":                {75, -75},
+		"":                                     {0.1, 2},
+	} {
+		s := &results.Summary{Run: run}
+		for i, label := range []string{"g[b]", "g[c]"} {
+			p := results.Parameter{Site: "g", Label: label, Kind: store.Latent}
+			p.Mean, p.Median, p.SD = 0.8*scales[i], 0.67*scales[i], 0.6*math.Abs(scales[i]) // of a half-normal distribution
+			s.Parameters = append(s.Parameters, p)
+		}
+		if text := separationWarning(s, &Data{}); !strings.Contains(text, want) || (text == "") != (want == "") {
+			t.Errorf("%q, want %q", text, want)
+		}
+	}
+}
