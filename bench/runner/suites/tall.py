@@ -120,7 +120,7 @@ def submit(drey: Path, job: Job, running: cluster.Cluster) -> Sample:
     used |= {name: [cluster.cpu_seconds(pid), round(cluster.peak_megabytes(pid))] for name, pid in pids.items()}
     seconds, megabytes = zip(*used.values(), strict=True)
     directory = job.scratch / "run"
-    subprocess.check_output([drey, "fetch", run_id, "--cluster", running.url, "--out", directory])
+    subprocess.check_output([drey, "pull", run_id, directory, "--cluster", running.url])
     summary = subprocess.check_output([drey, "summary", directory, "--json"], text=True)
     facts = {"seconds": sum(seconds), "megabytes": max(megabytes), "processes": used}
     return executable.finished(drey, job, summary, facts)

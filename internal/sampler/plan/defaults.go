@@ -107,8 +107,10 @@ var defaults = []struct {
 			applies: (*Plan).hasFunnel,
 			when:    fmt.Sprintf("for multilevel or smooth formulas with fewer than %d groups and some built-in models", manyGroups),
 			why:     "a scale near 0 makes a funnel, in which larger steps diverge"},
+		{value: rate(func(k traits) float64 { return k.LargeSubsampleTarget }), applies: (*Plan).hasExpansionMetric,
+			when: "under separation", why: "steps are halved at the posterior's edge, and a higher target would shorten all of them"},
 		{value: rate(func(k traits) float64 { return k.LargeSubsampleTarget }),
-			applies: (*Plan).isNearlyGaussian,
+			applies: func(p *Plan) bool { return p.expansion().Rows >= gaussianRows*p.Facts.Dimension },
 			when:    fmt.Sprintf("with %d or more rows per parameter", gaussianRows),
 			why:     "the posterior is nearly Gaussian, so larger steps do not diverge"},
 		{value: rate(func(k traits) float64 { return k.PooledMetricTarget }),
@@ -133,7 +135,7 @@ var defaults = []struct {
 	// Package prepared chooses these from the machine, and from the rows that it finds, and records why.
 	{"engine", described("wasm, or XLA if it is installed and measures faster")},
 	{"batch", described("1; a few for large data; many on XLA")},
-	{"subsample", described("the model's own, or 1,000 or more rows of the largest plate")},
+	{"subsample", described("the model's own, or at least 1,000 rows of the largest plate")},
 
 	// These stay 0, for which package kernels derives the size from the elements of each Gibbs block.
 	{"walkers", ofKernel("4 per parameter, at least 16",
@@ -172,11 +174,6 @@ var defaults = []struct {
 
 // gaussianRows is the number of rows per parameter above which a posterior is taken to be nearly Gaussian.
 const gaussianRows = 1000
-
-func (p *Plan) isNearlyGaussian() bool {
-	x := p.expansion()
-	return x.Rows >= gaussianRows*p.Facts.Dimension && x.ExactRows == 0
-}
 
 var withHostMetric = fmt.Sprintf("with --metric %s, %s or %s",
 	adapt.MetricDenseGradients.Name(), adapt.MetricLowRankDiagonal.Name(), adapt.MetricWindows.Name())

@@ -20,23 +20,24 @@ const (
 	minSpeedup = 4
 	// stepsPerPass is about the number of gradients of the expansion for each draw of the kernel surrogate.
 	stepsPerPass = 100
-	// maxProposalVariance is the variance σ² of the total remainder at which an independent proposal's acceptance rate,
-	// 2Φ(−σ/√2), is down to 0.5 %.
-	maxProposalVariance = 16
+	// maxPassesPerDraw is the cost of an effective draw from which NUTS on all rows is faster. It takes 10 to 30 passes, and
+	// the prediction is good to a factor of two.
+	maxPassesPerDraw = 60
 )
 
 // strata is a division of a table into exact rows and the rest.
 type strata struct {
-	grade     int // the lowest of the exact rows
-	exact     int
-	rest      remainders
-	separated int // among the rest
-	entries   int // of the Hessian
+	grade        int // the lowest of the exact rows
+	exact        int
+	rest         remainders
+	separated    int // among the rest
+	allSeparated int
+	entries      int // of the Hessian
 }
 
 // strataOf lists the divisions with at most limit exact rows. The last has none.
 func strataOf(grades [numGrades]remainders, limit, entries int) (out []strata) {
-	s := strata{entries: entries}
+	s := strata{entries: entries, allSeparated: grades[separatedGrade].Rows}
 	for _, g := range grades {
 		s.exact += g.Rows
 	}
@@ -107,11 +108,11 @@ func (delayedAcceptance) cost(s strata) float64 {
 	return (float64(s.rows()) + float64(stepsPerPass*s.stepCost())) * slowdown(s.proposalVariance())
 }
 
-func (delayedAcceptance) refusal(s strata) error {
-	if s.isSmall() || (s.separated == 0 && s.proposalVariance() <= maxProposalVariance) {
+func (k delayedAcceptance) refusal(s strata) error {
+	if s.isSmall() || (s.separated == 0 && k.cost(s) <= maxPassesPerDraw*float64(s.rows())) {
 		return nil
 	}
-	return message.Errorf("almost no proposal would be accepted: %w: "+useDefault, s.cause())
+	return message.Errorf("its proposals would be too slow or too seldom accepted: %w: "+useDefault, s.cause())
 }
 
 // subsampling is the costModel of the kernel hmcecs.
@@ -147,8 +148,8 @@ func (k subsampling) refusal(s strata) error {
 // cause returns the main reason why a division is costly.
 func (s strata) cause() error {
 	switch {
-	case s.separated > 0:
-		return message.Errorf("the predictors determine the outcome of %d rows (separation), as in levels without events", s.separated)
+	case s.separated > 0 || 2*s.allSeparated > s.exact+s.neededRows()+s.entries:
+		return message.Errorf("the predictors determine the outcome of %d rows (separation), as in levels without events", s.allSeparated)
 	case entryCost*float64(s.entries) > float64(s.exact+s.neededRows()):
 		return message.Errorf("they couple %d pairs of parameters", s.entries)
 	}

@@ -136,7 +136,7 @@ func never(int) bool { return false }
 
 func TestLevelWithoutEvents(t *testing.T) {
 	const rows = shards.Size + 1000
-	for _, every := range []int{rows, rows - 1, 100, 5} { // 1, 2, 174 and 3,477 rows
+	for _, every := range []int{rows, rows - 1, 100, 8} { // 1, 2, 174 and 2,173 rows
 		eventless := func(i int) bool { return i%every == 0 }
 		r := levelsModel(rows, 2, func(i int) int { return min(1, i%every) }, eventless)
 		fitted, _, err := subsampled(t, r, nil)
@@ -194,7 +194,7 @@ func TestRefusals(t *testing.T) {
 		_, proposing := Of(t.Context(), wasm.Engine{}, r, 0, nil, nil)
 		for _, err := range []error{subsampling, proposing} {
 			if err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("the error is %v, want %q", err, want)
+				t.Errorf("the errors are %v and %v, want %q", subsampling, proposing, want)
 			}
 		}
 	}

@@ -108,7 +108,7 @@ func TestNegligibleBiasIsNoWarning(t *testing.T) {
 		warns bool
 	}{
 		"tiny, heavy-tailed weights": {results.Subsampling{Reweighted: 128, Spread: 0.004, Shift: 0.001, ParetoK: 0.9}, false},
-		"noise":                      {results.Subsampling{Reweighted: 128, Variance: 1, Spread: 1, Shift: 0.2}, false},
+		"noise":                      {results.Subsampling{Reweighted: 128, Variance: 1, Spread: 1, Shift: 0.2, ParetoK: 0.9}, false},
 		"a shift":                    {results.Subsampling{Reweighted: 128, Spread: 0.3, Shift: 0.2}, true},
 		"heavy tails":                {results.Subsampling{Reweighted: 128, Spread: 0.3, Shift: 0.01, ParetoK: 0.9}, true},
 		"rows never drawn":           {results.Subsampling{Reweighted: 128, Spread: 9, Shift: 1}, true},

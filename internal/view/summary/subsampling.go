@@ -40,7 +40,9 @@ func hasNegligibleBias(s *results.Summary) bool {
 	}
 	// Weights that are mere noise shift the means too. The largest such shift exceeds this bound in under 1 % of runs.
 	noise := c.Spread * math.Sqrt(2*math.Log(200*float64(max(1, len(s.Parameters))))/float64(c.Reweighted))
-	return c.ParetoK <= maxParetoK && c.Shift <= max(negligibleBias, noise)
+	// The estimator's own noise gives lognormal weights, whose Pareto k is often overestimated from so few.
+	isNoise := c.Spread*c.Spread <= 2*c.Variance
+	return (isNoise || c.ParetoK <= maxParetoK) && c.Shift <= max(negligibleBias, noise)
 }
 
 // subsamplingWarning reports the bias of draws made with a subsampled likelihood, unless it is negligible.

@@ -172,7 +172,7 @@ func about(s *results.Summary, v *View) []string {
 			parts = append(parts, fmt.Sprintf("Pareto k %.2f", max(0, c.ParetoK))) // a negative k means bounded weights, which is as good as 0
 		}
 		if c := s.Subsampling; c != nil && hasNegligibleBias(s) { // otherwise a warning reports it
-			parts = append(parts, fmt.Sprintf("subsampling bias at most %.2g sd", max(c.Shift, 0.001)))
+			parts = append(parts, fmt.Sprintf("subsampling bias up to %.2g sd", max(c.Shift, 0.001)))
 		}
 		if t := s.Tempering; t != nil && t.Error >= 0 {
 			parts = append(parts, logEvidence(t))
