@@ -16,7 +16,7 @@ func TestRulesAreDocumented(t *testing.T) {
 		}
 	}
 	target := settings.Lookup("target-accept")
-	for kernel, want := range map[string]string{"mala": "0.574", "hmcecs": "0.6 with 1000 or more rows per parameter; otherwise 0.9"} {
+	for kernel, want := range map[string]string{"mala": "0.574", "hmcecs": "0.6 under separation; 0.6 with 1000 or more rows per parameter; otherwise 0.9"} {
 		if got := DescribeDefault(target, kernel); got != want {
 			t.Errorf("%s: %q, want %q", kernel, got, want)
 		}
