@@ -36,8 +36,8 @@ type columnUses []*columnUse
 
 // interpretation resolves the ambiguous parts of a formula.
 type interpretation struct {
-	piColumn bool // pi is a column, not the constant
-	byFactor bool // the by variable of a smooth is a factor even if it is numeric
+	piColumn bool       // pi is a column, not the constant
+	byFactor bool       // the by variable of a smooth is a factor even if it is numeric
 	data     model.Data // only the names, since a model must not keep a large table alive
 }
 
