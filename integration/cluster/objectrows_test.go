@@ -128,7 +128,7 @@ func testManyRows(t *testing.T, s *seaweed) {
 }
 
 // testWorkersRead: workers code the categories of a partitioned table as the submitter did. One without credentials
-// leaves the run to others, an outage only delays it, and files that were replaced fail it.
+// leaves the run to others, an outage only delays it, and files that were replaced fail it until they are restored.
 func testWorkersRead(t *testing.T, s *seaweed) {
 	laptop, node := s.machine(t), s.machine(t)
 	for floor := range 2 {
@@ -161,11 +161,18 @@ func testWorkersRead(t *testing.T, s *seaweed) {
 		t.Error("the draws differ from those from local files")
 	}
 
-	worker.kill()
+	worker.signal(t, syscall.SIGTERM) // a killed one would still be offered the submitter's jobs
+	<-worker.exited
 	run = strings.TrimSpace(remote.must(t, submit...))
 	s.must(t, http.MethodPut, "houses/floor=1/part.csv", []byte("y,county\n1,county-0\n"))
 	node.worker(t, u)
-	remote.fails(t, "the data have changed since the run was submitted", "watch", run)
+	remote.fails(t, "houses/floor=1/part.csv was replaced or removed", "watch", run)
+	s.putFolder(t, filepath.Join(laptop.home, "houses"), "houses")
+	remote.must(t, "resume", run)
+	remote.must(t, "watch", run)
+	if remote.draws(t, run) != laptop.draws(t, "alone") {
+		t.Error("the draws differ after the file was restored")
+	}
 }
 
 // testCoordinatorArchive: the coordinator archives a finished run once the storage is back, and again when it is extended.

@@ -35,20 +35,23 @@ type servedRun struct {
 	grant *transport.Grant
 	wants chan []int // shards that peers want loaded
 
-	mu    sync.Mutex // guards the fields below
-	run   *run       // nil until it is compiled
-	err   error      // why it is unavailable
-	ready map[int]bool
-	used  time.Time
-	users sync.WaitGroup // requests in progress
+	mu     sync.Mutex // guards the fields below
+	run    *run       // nil until it is compiled
+	err    error      // why it is unavailable
+	ready  map[int]bool
+	used   time.Time
+	active int            // requests in progress
+	rested bool           // its sessions were freed after the last request
+	users  sync.WaitGroup // counts the active requests
 }
 
 // Limits for serving peers.
 const (
-	maxPeerRequests     = 256              // handled concurrently; most only wait for a call
-	servedIdleTime      = time.Minute      // a run's rows are unloaded after this long without a request
-	servedCheckInterval = 10 * time.Second // between checks for that
-	loadBatch           = 16               // shards loaded between two passes
+	maxPeerRequests     = 256             // handled concurrently; most only wait for a call
+	servedIdleTime      = time.Minute     // a run's rows are unloaded after this long without a request
+	servedCheckInterval = time.Second     // between checks for that
+	jobRestTime         = 3 * time.Second // a job's sessions are freed after this long, since peers don't learn of its end
+	loadBatch           = 16              // shards loaded between two passes
 )
 
 // run serves other workers until ctx ends.
@@ -167,8 +170,13 @@ func (g *peerServer) manage(ctx context.Context, key servedKey, x *servedRun) {
 			x.load(ctx, list)
 		case <-look.C:
 			x.mu.Lock()
-			idle = time.Since(x.used) > servedIdleTime
+			idle = x.active == 0 && time.Since(x.used) > servedIdleTime
+			rest := r.isJob() && !x.rested && x.active == 0 && time.Since(x.used) > jobRestTime
+			x.rested = x.rested || rest
 			x.mu.Unlock()
+			if rest {
+				g.w.logError(nil, r.sharing.rows.Free())
+			}
 		case <-ctx.Done():
 		}
 	}
@@ -230,10 +238,10 @@ func (g *peerServer) serve(key servedKey, answer func(*sharing) (transport.Messa
 		x.mu.Unlock()
 		return nil, errIdle
 	}
-	x.used = time.Now()
+	x.active++
 	x.users.Add(1)
 	x.mu.Unlock()
-	defer x.users.Done()
+	defer x.endRequest()
 	defer r.watchdog.Hold()()
 	reply, err := answer(r.sharing)
 	if err == nil {
@@ -242,6 +250,15 @@ func (g *peerServer) serve(key servedKey, answer func(*sharing) (transport.Messa
 		g.w.runs.discard(r)
 	}
 	return reply, err
+}
+
+func (x *servedRun) endRequest() {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.active--
+	x.used = time.Now()
+	x.rested = false
+	x.users.Done()
 }
 
 // move computes the trajectories of some replicas.

@@ -139,6 +139,7 @@ func (l *Holder) askPeer(ctx context.Context, peer Caller, q request, into colle
 	for i, n := range r.Nodes {
 		sum := into.vector()
 		decodeFloats(sum, tensor.F64, r.Results[i])
+		r.Results[i] = nil
 		into.add(n, sum)
 	}
 	progress.done.Add(int64(len(q.List)))

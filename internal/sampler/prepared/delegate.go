@@ -56,7 +56,8 @@ func (b *builder) delegate() error {
 		return nil
 	}
 	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Rows: b.Model.Rows.Source(), Limit: b.TimeLeft()}
-	if b.TriesMap {
+	mayTryMap := b.facts.Structure == nil && (b.given.Kernel == plan.KernelAuto || b.given.Traits().FitsMap)
+	if b.TriesMap || mayTryMap {
 		spec.Kind = purejob.Fit
 	}
 	if spec.Rows == nil && b.assumingOneOptimum() != nil {

@@ -197,6 +197,9 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 	if p.Chain.Kernel.Traits().Lockstep { // its whole warmup is one block, however long that takes
 		late = 0
 	}
+	if p.Model.Rows != nil { // a duplicate would wait for the same workers' passes, and double their work
+		late = 0
+	}
 	return j, &transport.Manifest{
 		Engine: wanted, Chains: uint32(cfg.Chains), Width: uint32(c.width), Warmup: job.Warmup(p.Chain, c.warm), Block: uint32(c.drawn),
 		Draws: uint64(cfg.Draws), Stop: cfg.StopRule(), Lease: uint32(opts.Lease.Milliseconds()), Late: late, About: about,
