@@ -24,6 +24,15 @@ func TestWorkerKilledInEveryJob(t *testing.T) {
 	s := schools{seed: 37, draws: 100, warmup: 100, chains: 2, of: []string{"q ~ h", "--data", folder, "--kernel", "hmcecs", "--memory", "1MB"}}
 	submit := start(t, slices.Concat([]string{"submit", "--cluster", u.cluster, "--lease", "3s", "--shared-folder", folder}, s.args())...)
 	disturbed := map[string]bool{}
+	// submitted returns the ID of the run once that has been disturbed too.
+	submitted := func() string {
+		for id := range strings.SplitSeq(submit.out.String(), "\n") {
+			if disturbed[id] {
+				return id
+			}
+		}
+		return ""
+	}
 	for run := ""; ; {
 		leader := -1
 		await(t, "further passes begin", func() bool {
@@ -33,17 +42,17 @@ func TestWorkerKilledInEveryJob(t *testing.T) {
 					return !disturbed[run]
 				})
 			})
-			return leader >= 0
+			return leader >= 0 || submitted() != ""
 		})
+		if leader < 0 {
+			break
+		}
 		disturbed[run] = true
 		victim := (leader + len(disturbed)%2) % len(workers)
 		workers[victim].kill()
 		workers[victim] = worker()
-		if slices.Contains(strings.Split(submit.out.String(), "\n"), run) {
-			s.check(t, u, run)
-			break
-		}
 	}
+	s.check(t, u, submitted())
 	const least = 6 // the survey, the decoding, the validation, the audit, the expansion and the run
 	if said := submit.out.String(); len(disturbed) < least || strings.Contains(said, "on this machine") {
 		t.Errorf("%d jobs and runs made passes; the submitter said:\n%s", len(disturbed), said)

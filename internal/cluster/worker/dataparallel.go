@@ -3,6 +3,7 @@ package worker
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
@@ -189,7 +190,7 @@ func (s *sharing) serve(ctx context.Context) error {
 		}
 		reply, err := ask[*transport.SharerList](ctx, s.w, &transport.Sharers{
 			Command: s.w.command(), Run: s.run.id, Held: uint32(held), Of: uint32(of), Rate: float64(made-all) / now.Sub(last).Seconds(),
-			Pass: s.run.progress.String(),
+			Pass: s.progress(chains),
 		})
 		all, last = made, now
 		if kind := transport.KindOf(err); err != nil && (kind == transport.Corrupt || kind == transport.Refused) { // the coordinator's version does not support sharing
@@ -210,6 +211,15 @@ func (s *sharing) serve(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// progress returns what a job is doing, if this worker holds its lease.
+func (s *sharing) progress(leased bool) string {
+	passes, _ := s.work.Made()
+	if now := s.run.progress.String(); now != "" || passes == 0 || !leased || !s.run.isJob() {
+		return now
+	}
+	return fmt.Sprintf("computing on one worker, after pass %d", passes)
 }
 
 // breakEven returns the shortest pass worth sharing when every worker has the rows in memory. It grows with the number
