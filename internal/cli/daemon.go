@@ -234,7 +234,7 @@ func (c *command) worker() *cobra.Command {
 	f.IntVar(&cfg.Batch, "batch", 0, "largest pack to accept, in chains, if device memory is short (default: any)")
 	addGPUMemory(f, &cfg.GPUMemory)
 	f.Var(byteSize{&cfg.Memory}, "memory", "maximum `size` of out-of-core data held in memory; "+
-		"the rest is read from disk in each pass (default: 200MB)")
+		"the rest is read from disk in each pass (default: 100MB)")
 	f.Var(byteSize{&cfg.MaxMemory}, "max-memory", "`size` of the memory that the worker may use; "+
 		"it refuses packs that do not fit (default: the limit of its container, or the machine's memory)")
 	f.IntVar(&cfg.Slots, "slots", 0, "packs of chains to run at once (default: one per core; on XLA, one per device)")

@@ -110,7 +110,7 @@ func lazyTable(info []bundle.ColumnInfo, bundles int, fetch func(ctx context.Con
 }
 
 // defaultMemory is a worker's memory for rows unless it has --memory. More gains little over the system's page cache.
-const defaultMemory = 200e6
+const defaultMemory = 100e6
 
 // LimitRows sets the memory, in bytes, available for a table's rows. 0 means the default.
 func LimitRows(t shards.Table, memory int64) {
