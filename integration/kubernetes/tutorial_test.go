@@ -121,12 +121,12 @@ func bucketToPredictions(t *testing.T, m *machines, now person, namespace string
 		t.Fatal(err)
 	}
 	columns, err := datafile.Options{}.Read(path)
-	if err != nil || columns.Get("mean") == nil {
+	if err != nil || columns.Get("returned_mean") == nil {
 		t.Fatalf("the predictions have no means: %v", err)
 	}
 	// The mean of 1,000 binary draws has a standard error of at most 0.016, and a shop's 4,000 rows add 0.01.
 	near := func(a, b float64) bool { return math.Abs(a-b) < 5*0.019 }
-	if got := columns.Get("mean").F64; !slices.EqualFunc(got, want, near) {
+	if got := columns.Get("returned_mean").F64; !slices.EqualFunc(got, want, near) {
 		t.Errorf("predicted %v, want %v", got, want)
 	}
 }
