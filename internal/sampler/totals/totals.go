@@ -98,6 +98,7 @@ func (d Data) replace(ctx context.Context, programs ...**tensor.Func) (err error
 
 // substitute returns f with constants for some known totals, and for the columns that are in memory.
 func (d Data) substitute(f *tensor.Func, totals []total) (*tensor.Func, error) {
+	rows := shards.Rows(d.Table)
 	values := map[*tensor.Node]*tensor.Array{}
 	for _, t := range totals {
 		values[t.node] = d.Known[t.digest]
@@ -111,7 +112,7 @@ func (d Data) substitute(f *tensor.Func, totals []total) (*tensor.Func, error) {
 		}
 		return f.ApplyWith(func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 			if values[n] == nil {
-				return nil, false
+				return withinRows(n, in, rows)
 			}
 			v := tensor.In(args[0], values[n])
 			if n.Op == tensor.OpScatterAdd {

@@ -33,7 +33,7 @@ def logistic(x: Any, g: Any, size: Any, y: Any = None, scaled: Any = lambda x: (
     u = numpyro.sample("u", numpyro.distributions.Normal(size))
     with numpyro.plate("row", len(x)):
         eta = numpyro.deterministic("eta", u[g] + b * scaled(x))
-        numpyro.sample("y", numpyro.distributions.Bernoulli(logits=eta), obs=y)
+        numpyro.sample("y", numpyro.distributions.Categorical(logits=eta[:, None] * np.arange(2.0)), obs=y)
 
 
 def assert_density_of_all_rows(result: Any) -> None:
