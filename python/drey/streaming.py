@@ -36,6 +36,7 @@ def generalise(model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], path:
 def _more_rows(arrays: Mapping[str, Any], what: str) -> dict[str, Any]:
     """Returns the longest arrays, repeated to the length of the second export."""
     import numpy as np
+
     from drey_export import rows
 
     lengths = {name: len(x) for name, x in arrays.items() if np.ndim(x) > 0}
@@ -51,10 +52,11 @@ def _of_numpyro(
 ) -> tuple[str, list[str], dict[str, str]]:
     """Returns the second program file, the names of the row arguments, and the line of each site."""
     import jax
+    from numpyro import handlers, infer
+
     from drey_export.arguments import names_of
     from drey_export.errors import place
     from drey_export.messengers import Places
-    from numpyro import handlers, infer
 
     names = names_of(model, len(args))
     given = dict(zip(names, args, strict=True)) | dict(kwargs)
@@ -84,9 +86,8 @@ def _of_numpyro(
 
 def _of_pymc(model: Any, export: Export, directory: str) -> tuple[str, list[str], dict[str, str]]:
     """Returns the second program file, the names of the pymc.Data with rows, and the line of each site."""
-    from drey_export.pymc import _place
-
     from drey.origins.pymc import PyMC
+    from drey_export.pymc import _place
 
     origin = PyMC(model)
     more = _more_rows(origin._data, "the model's pymc.Data")
