@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -53,6 +54,12 @@ func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 			err = message.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
 		}
 		return out, asUsage(err)
+	}
+	if in.data.path != "" && m.NewOfParts != nil && fitted.ShouldStream(out, in.data.memory) {
+		// A file format, a term or the transformed data of a Stan program may still need all rows at once.
+		if streamed, err := f.bindParts(in); err == nil && loo.IndependentRows(streamed, nil) == nil {
+			return streamed, nil
+		}
 	}
 	return out, nil
 }

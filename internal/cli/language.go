@@ -164,6 +164,9 @@ func (w languageSource) complete(bind func(goSource) (prepared.Model, error)) (p
 		}
 	}
 	out, err := bind(goSource{&m})
+	if out.Rows != nil { // a debugger would be that of the rows in memory
+		debugger = nil
+	}
 	out.File, out.Debugger = w.file.For(out.Model), debugger
 	return out, err
 }

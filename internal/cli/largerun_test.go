@@ -87,7 +87,8 @@ func TestLargeRun(t *testing.T) {
 	w.write("rows.csv", "y,x,g\n"+rows.String())
 	w.write("gaps.csv", "id,x,g\n"+strings.ReplaceAll(gaps.String(), "NaN", ""))
 	const short = " --data rows.csv --chains 1 --warmup 150 --draws 100 --seed 1 --quiet --out "
-	w.call(cli.ExitDone, "run log(y)~x+g --kernel surrogate --no-reduce --memory 1MB"+short+"streamed")
+	// Three copies of the columns fit in 3 MB, but the run does not.
+	w.call(cli.ExitDone, "run log(y)~x+g --kernel surrogate --no-reduce --memory 3MB"+short+"streamed")
 	w.call(cli.ExitDone, "run log(y)~x+(1|g)"+short+"full")
 	w.call(cli.ExitDone, "run log(y)~x"+short+"simple")
 
