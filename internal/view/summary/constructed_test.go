@@ -126,7 +126,7 @@ func TestSeparationWithoutData(t *testing.T) {
 	for want, scales := range map[string][]float64{
 		"within g[c],":                         {0.1, -75},
 		`within g = "a" (the reference level)`: {75, 75},
-		"within g[b] and g[c],":                {75, -75},
+		"within 2 elements of g,":              {75, -75},
 		"":                                     {0.1, 2},
 	} {
 		s := &results.Summary{Run: run}
