@@ -37,6 +37,24 @@ func TestTransportMaps(t *testing.T) {
 	}
 }
 
+// TestJointConditionals checks that only a program file's conditional of several sites is kept from older workers.
+func TestJointConditionals(t *testing.T) {
+	for _, c := range []struct {
+		file, gibbs string
+		want        bool
+	}{
+		{store.ProgramFile, "own: a b", true},
+		{store.ProgramFile, "own: a, slice: b", false},
+		{store.DataFile, "own: a b", false},
+	} {
+		run := &store.Run{Files: []store.Input{{Name: c.file}}}
+		run.Settings.Gibbs = c.gibbs
+		if got := slices.Contains(Missing(Needs("nuts", run), Assumed("")), JointConditionals); got != c.want {
+			t.Errorf("%q with %s: missing is %v, want %v", c.gibbs, c.file, got, c.want)
+		}
+	}
+}
+
 // TestNames checks that no name has changed, which would keep runs from the workers of other versions.
 func TestNames(t *testing.T) {
 	if unknown := Missing(append(Assumed(""), Lockstep()...), Own()); len(unknown) > 0 {

@@ -178,7 +178,7 @@ class Model(_Exported):
             return dict(widening.call(jax.vmap(one), dict(points)))
 
     def gradient(self, z: Any) -> Any:
-        """Returns the gradient of the potential energy at unconstrained points, or None with Gibbs or discrete sites."""
+        """Returns the gradient of the potential energy at unconstrained points; None with Gibbs or discrete sites."""
         if self.manifest.get("summed_out") or len(self.sizes()) < len(self.latent):
             return None
         model = handlers.seed(self._model, 0)
