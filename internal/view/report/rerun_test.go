@@ -16,6 +16,7 @@ func TestRerunBesideXLA(t *testing.T) {
 		run.Defaults[key] = "the plan chose it"
 	}
 	run.Settings.Kernel, run.Settings.Batch, run.Settings.HalveSteps = "nuts", 4, plan.No
+	run.Settings.Precision = "f64"
 	for engine, want := range map[string]string{
 		"xla:cuda": "--seed 0 --engine xla:cuda --batch 4",
 		"wasm":     "--seed 0 --halve-steps no",
