@@ -111,6 +111,8 @@ func (p *Plan) chooseChains() {
 		c.Chains, where = p.Facts.Starts, "each has its initial values"
 	case c.Traits().ManyChains:
 		c.Chains, where = p.ensembleChains(), fmt.Sprintf("%s, and %s gains from %d to %d chains", where, kernel, lockstep.MinChains, MaxAutoChains)
+	case p.UsesMap && p.Facts.OutOfCore: // their warmup is short, and reading the rows costs as much as several gradients
+		c.Chains, where = maxSeparateChains, "the chains share each pass over the rows"
 	case p.Form == SharedRows || p.Form == Taylor:
 		c.Chains, where = settings.Default().Chains, "the cores share each pass over the rows"
 	case p.Form == BlackBox:

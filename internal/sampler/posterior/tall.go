@@ -52,9 +52,12 @@ type Tall struct {
 func (o Options) coresetSize(c *reduce.Cut) int {
 	size := sampleSize(c)
 	if o.ForMap {
+		if size > maxCoreset/2 { // the search can have the correction instead: see Tall.Thin
+			size = 0
+		}
 		size = max(size, c.Rows/mapThinning)
 	}
-	return min(size, c.Rows, max(maxCoreset, leastRowsPerValue*valuesOf(c)))
+	return min(c.Rows, max(min(size, maxCoreset), leastRowsPerValue*valuesOf(c)))
 }
 
 var errReadsRows = errors.New("the rest of the density reads the rows too")

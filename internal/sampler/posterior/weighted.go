@@ -4,6 +4,7 @@ package posterior
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
@@ -61,7 +62,21 @@ func (w *weighted) traceSum(set *coreset.Coreset) error {
 		rows := applyPromoted(each, slices.Concat([]tensor.Value{args[0], count}, args[2:])...)[0]
 		return []tensor.Value{rows.Mul(args[1]).Sum()}
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	// Derived columns, such as a spline basis, are computed once for all corrections.
+	sum, derived, err := reduce.HoistData(simplify.Run(w.sum), func(param int) *tensor.Array { return w.columns[param-1].Shared() })
+	if err != nil {
+		return err
+	}
+	for i, a := range derived {
+		c := dataset.ColumnOf(fmt.Sprint("subsample:derived:", i), a)
+		w.columns = append(w.columns, c)
+		sum.In[len(w.columns)].Name = bundle.DataPrefix + c.Name
+	}
+	w.sum = sum
+	return nil
 }
 
 func finiteParam(c dataset.Column) tensor.Param {
@@ -109,7 +124,11 @@ func (w *weighted) columnsWith(constant float64, slopes []float64) []dataset.Col
 
 // with returns the model with a correction, prepared for many gradients.
 func (w *weighted) with(constant float64, slopes []float64) (*bundle.Reduced, error) {
-	return w.bundle.Reduce(w.columnsWith(constant, slopes), false)
+	run, err := w.bundle.Reduce(w.columnsWith(constant, slopes), false)
+	if err != nil {
+		return nil, err
+	}
+	return run.Arrange()
 }
 
 // ErrNotFinite says that a correction was asked for where some rows have no finite density or gradient.
