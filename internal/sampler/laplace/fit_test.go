@@ -185,7 +185,7 @@ func TestProfileFollowsRidge(t *testing.T) {
 // TestCategoryWithoutEvents has Poisson counts in three categories, and wide priors. If the reference category has no
 // events, all coefficients share one wall.
 func TestCategoryWithoutEvents(t *testing.T) {
-	for _, counts := range [][]float64{{300, 200, 0}, {0, 300, 200}, {300, 0, 0}} {
+	for _, counts := range [][]float64{{300, 200, 0}, {0, 300, 200}, {0, 30_000, 20_000}, {300, 0, 0}} {
 		run := testmodels.RunOf(func(c *model.Context) {
 			b := c.Plate("i", 3).Sample("b", dist.Normal(0, 75))
 			logRate := b.Mul([]float64{0, 1, 1}).Add(b.At(0))
@@ -194,5 +194,19 @@ func TestCategoryWithoutEvents(t *testing.T) {
 		if r := mustFit(t, run, testmodels.FirstGlobal(3, 0), 1); r.Steps > 5 || r.Correlation > 0.5 {
 			t.Errorf("counts %v: %.1f steps per draw, and an autocorrelation of %.2f", counts, r.Steps, r.Correlation)
 		}
+	}
+}
+
+// TestRareReferenceCategory has a reference category of one row, which is an event. The other coefficients then lie on a
+// ridge that is thousands of times as long as it is wide.
+func TestRareReferenceCategory(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) {
+		b := c.Plate("i", 6).Sample("b", dist.Normal(0, 600))
+		logit := b.Mul([]float64{0, 1, 1, 1, 1, 1}).Add(b.At(0))
+		events, rows := []float64{1, 400, 500, 300, 700, 20}, []float64{1, 2e4, 2e4, 2e4, 2e4, 1e3}
+		c.Factor("events", logit.Mul(events).Sub(logit.Softplus().Mul(rows)).Sum())
+	})
+	if r := mustFit(t, run, testmodels.FirstGlobal(6, 0), 1); r.Steps > 5 || r.Correlation > 0.5 {
+		t.Errorf("%.1f steps per draw, and an autocorrelation of %.2f", r.Steps, r.Correlation)
 	}
 }

@@ -246,61 +246,6 @@ func (p *Problem) Better(g *Normal, other []float64) []float64 {
 	return other
 }
 
-// Curvature returns the negative Hessian of the marginal log density in the free elements of θ, made positive definite,
-// and whether that changed it; nil if it is not finite. gradient is that at θ, and sd gives the scale of each element.
-func (p *Problem) Curvature(m *LocalMap, theta, gradient []float64, free []int, sd []float64) (_ []float64, saddle bool) {
-	n := len(free)
-	h := make([]float64, n*n)
-	step := func(i int) float64 { return DifferenceStep * sd[free[i]] / 10 }
-	for i, after := range Collect(p, n, func(p *Problem, i int) []float64 {
-		_, after := p.Marginal(m, vec.Moved(theta, free[i], step(i)))
-		return after
-	}) {
-		for j, l := range free {
-			half := (gradient[l] - after[l]) / (2 * step(i))
-			h[i*n+j] += half
-			h[j*n+i] += half
-		}
-	}
-	if !numeric.IsFinite(numeric.Sum(h)) {
-		return nil, false
-	}
-	for i, k := range free {
-		if p.Transformed[k] && math.Abs(h[i*n+i]) < minCurvature {
-			h[i*n+i] = minCurvature
-		}
-	}
-	if lanes.Factor(slices.Clone(h), n) {
-		return h, false
-	}
-	return absolute(n, h), true
-}
-
-// absolute replaces the eigenvalues of a symmetric matrix, scaled to a unit diagonal, by their absolute values (Dauphin
-// et al. 2014). It returns nil if the diagonal has a zero.
-func absolute(n int, h []float64) []float64 {
-	unit := make([]float64, n)
-	for i := range unit {
-		if unit[i] = math.Sqrt(math.Abs(h[i*n+i])); unit[i] == 0 {
-			return nil
-		}
-	}
-	for i := range h {
-		h[i] /= unit[i/n] * unit[i%n]
-	}
-	values, vectors := dense.Eigen(n, h)
-	out := make([]float64, n*n)
-	for k, v := range vectors {
-		for i := range n {
-			vec.AddScaled(out[i*n:], max(math.Abs(values[k]), 1e-8)*v[i], v)
-		}
-	}
-	for i := range out {
-		out[i] *= unit[i/n] * unit[i%n]
-	}
-	return out
-}
-
 // NewtonStep returns a step in all of θ that changes only the free elements. It damps the transformed elements until
 // none moves by more than 1, and lets coefficients, which can be in any units, go all the way.
 func (p *Problem) NewtonStep(curvature, gradient []float64, free []int) []float64 {
