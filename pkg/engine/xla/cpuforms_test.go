@@ -3,6 +3,7 @@ package xla_test
 import (
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/drey-sampler/drey/pkg/engine/enginetest"
@@ -74,7 +75,7 @@ func TestManyLogarithms(t *testing.T) {
 // TestSplitLoop runs a loop that is long and heavy enough to be split into kernels, for no, one and two iterations.
 func TestSplitLoop(t *testing.T) {
 	e, r := open(t), rand.New(rand.NewPCG(16, 0))
-	x := tensor.ArrayOf(tensor.I32, []int{512}, numbers(512, func() float64 { return float64(r.Int32()) }))
+	x := tensor.ArrayOf(tensor.I32, []int{4096}, numbers(4096, func() float64 { return float64(r.Int32()) }))
 	loop := func(v []tensor.Value) []tensor.Value {
 		return tensor.WhileN(v,
 			func(c []tensor.Value) tensor.Value { return c[0].Gt(0) },
@@ -86,10 +87,18 @@ func TestSplitLoop(t *testing.T) {
 				return []tensor.Value{c[0].Sub(1), y}
 			})
 	}
+	want := slices.Clone(x.Float64s())
 	for iterations := range 3 {
 		c := caseOf(t, loop, tensor.ArrayOf(tensor.I32, nil, []float64{float64(iterations)}), x)
-		if problem := enginetest.CloseTo(e, c, 1); problem != "" {
-			t.Errorf("%d iterations: %s", iterations, problem)
+		if got := enginetest.Evaluate(t, e, c.Func, c.Args)[1].Float64s(); !slices.Equal(got, want) {
+			t.Errorf("%d iterations: the result begins with %v, want %v", iterations, got[:3], want[:3])
+		}
+		for i, step := range x.Float64s() {
+			y := int32(want[i])
+			for range 800 {
+				y = (y + int32(step)) ^ int32(want[i])
+			}
+			want[i] = float64(y)
 		}
 	}
 }

@@ -11,12 +11,12 @@ import (
 // On a CPU a loop is one kernel, and so one function of LLVM, whose time to optimise grows faster than its length. A long
 // loop is therefore split into XLA's usual small kernels, if its arrays are so large that starting those costs little.
 const (
-	// longLoop is the number of instructions from which splitting shortens the compilation. Tuned: the loop of HMCECS has
-	// about 2,000, and compiles in about half the time.
+	// longLoop is the number of instructions from which a loop is split. Tuned: the mapped sampler of the benchmark model
+	// "crossed" has 1,600, and compiles in 70 % of the time.
 	longLoop = 1500
-	// kernelWork is the least mean number of arithmetic operations per instruction. A kernel has several instructions, which
-	// then take longer than its start.
-	kernelWork = 400
+	// kernelWork is the least mean number of arithmetic operations per instruction. Tuned: with 32 chains that sampler has
+	// 13,000 and runs as fast when split, whereas four chains of HMCECS have 600 and take twice as long.
+	kernelWork = 4000
 )
 
 // smallKernels are the options of a program with many kernels. XLA's newer emitters run MLIR and LLVM once for each.
