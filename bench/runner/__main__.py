@@ -10,7 +10,7 @@ from bench.runner import cluster, executable, outcomes, page, peers, records
 from bench.runner.cases import Case
 from bench.runner.records import BenchError
 from bench.runner.session import Session, Store
-from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling, slow, tall
+from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling, slow, tall, xla
 from bench.runner.tool import Tool
 from bench.structured.posteriors import OUT
 
@@ -33,6 +33,8 @@ SUITES = {
     "coordinator": scaling.COORDINATOR,
     "libraries": libraries.SUITE,
     "tall": tall.SUITE,
+    "xla-step": xla.STEP,
+    "xla": xla.DEFAULT,
 }
 
 
@@ -69,6 +71,7 @@ def arguments() -> argparse.Namespace:
 
 def selected_tools(args: argparse.Namespace) -> dict[str, Tool]:
     tools = {"drey": executable.tool(args.drey), **peers.PEERS, **libraries.tools(args.drey), **tall.tools(args.drey)}
+    tools |= xla.tools(args.drey)
     tools |= {"cluster": cluster.emulated(args.drey, args.slow_worker), "coordinator": cluster.coordinator(args.drey)}
     if args.earlier:
         path = Path(args.earlier)

@@ -3,13 +3,13 @@
 import re
 from pathlib import Path
 
-from bench.runner import records, tables
+from bench.runner import records, tables, xla_tables
 from bench.runner.records import BenchError, Record
 
 ROOT = Path(__file__).resolve().parents[2]
 PUBLISHED = ROOT / "bench" / "records.jsonl"
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "README.md")
-SUITES = ("large", "scaling", "posteriordb", "held-out-peers")
+SUITES = ("large", "scaling", "posteriordb", "held-out-peers", "xla-step", "xla")
 MARKED = re.compile(r"^(<!-- table: (\S+) -->\n).*?^(<!-- end of table -->)$", re.M | re.S)
 
 
@@ -38,6 +38,8 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
         "scaling": tables.scaling(suites["scaling"]),
         "posteriordb": tables.posteriordb(suites["posteriordb"]),
         "losses": tables.losses(suites["posteriordb"]),
+        "xla-step": xla_tables.step(suites["xla-step"]),
+        "xla": xla_tables.default(suites["xla"]),
     }
     return {page: MARKED.sub(lambda m: f"{m[1]}\n{blocks[m[2]]}\n\n{m[3]}", page.read_text()) for page in PAGES}
 
