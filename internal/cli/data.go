@@ -32,6 +32,9 @@ type dataFile struct {
 	how    datafile.Options
 	memory int64         // limit for the rows in bytes; 0 means the free memory
 	passes fitted.Passes // over rows that exceed it
+
+	mayStream       bool  // rows that fit in memory may be streamed too
+	preferredMemory int64 // the default of memory for such rows
 }
 
 // add defines --data and its flags.

@@ -1,11 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -24,12 +24,19 @@ func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 	var out prepared.Model
 	var data model.Data
 	var err error
+	mayStream := in.data.mayStream && in.data.path != "" && m.NewOfParts != nil
 	switch {
 	case in.data.path != "":
 		out.DataSource = filepath.Base(in.data.path)
 		many, err := in.data.exceedsMemory()
 		if many && m.NewOfParts != nil {
 			return f.bindParts(in)
+		}
+		if mayStream && in.data.isLarge() {
+			if streamed, ok := f.tryParts(in); ok {
+				return streamed, nil
+			}
+			mayStream = false
 		}
 		if many && in.data.memory > 0 {
 			err = message.Errorf("%s is larger than --memory %s, and the model needs all rows at once", in.data.path, phrase.Bytes(in.data.memory))
@@ -55,13 +62,20 @@ func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 		}
 		return out, asUsage(err)
 	}
-	if in.data.path != "" && m.NewOfParts != nil && fitted.ShouldStream(out, in.data.memory) {
-		// A file format, a term or the transformed data of a Stan program may still need all rows at once.
-		if streamed, err := f.bindParts(in); err == nil && loo.IndependentRows(streamed, nil) == nil {
+	if mayStream && fitted.ShouldStream(out, in.data.memory) {
+		if streamed, ok := f.tryParts(in); ok {
 			return streamed, nil
 		}
 	}
 	return out, nil
+}
+
+// tryParts is bindParts for data that can also be held in memory. It fails if the file format or the model needs all rows
+// at once, or if a site would be lost.
+func (f goSource) tryParts(in modelFlags) (_ prepared.Model, ok bool) {
+	in.data.memory = cmp.Or(in.data.memory, in.data.preferredMemory)
+	m, err := f.bindParts(in)
+	return m, err == nil && fitted.StreamsWithoutLoss(m)
 }
 
 // bindParts is bind for data that don't fit in memory.

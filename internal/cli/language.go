@@ -49,6 +49,8 @@ type Text struct {
 	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
 	// NewOfParts is as in Model.
 	NewOfParts func(p model.Precision, name string, parts model.Parts) (*model.Model, error)
+	// PrefersMemory says that streaming may lose results, so only rows that exceed the memory are streamed.
+	PrefersMemory bool
 	// Uses reports whether the model may need a column of the data. If it is nil, all are read.
 	Uses func(column string) bool
 	// Debug is New for a language that has a debugger; otherwise nil.
@@ -146,6 +148,7 @@ var _ modelSource = languageSource{}
 
 func (w languageSource) bind(in modelFlags) (prepared.Model, error) {
 	in.data.how.Uses = w.text.Uses
+	in.data.mayStream = in.data.mayStream && !w.text.PrefersMemory
 	return w.complete(func(s goSource) (prepared.Model, error) { return s.bind(in) })
 }
 

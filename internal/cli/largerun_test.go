@@ -105,6 +105,22 @@ func TestLargeRun(t *testing.T) {
 	w.call(cli.ExitDone, "predict streamed --to own.csv", "predictions for 32769 rows")
 	w.checkMedians("own.csv")
 
+	w.call(cli.ExitDone, "predict simple --to stored.csv", "100 posterior predictive draws")
+	w.call(cli.ExitDone, "predict full --to blocks.parquet", "predictions for 32769 rows")
+
+	// The likelihood of a subsample would use the subsample's own mean or size.
+	const program = "data { int N; vector[N] x, y; } parameters { real b; } model { y ~ normal(b * (x - %s), 3); }"
+	for centre, want := range map[string]string{"mean(x)": "all rows at once", "N / 1e4": "the number of rows"} {
+		w.write("m.stan", fmt.Sprintf(program, centre))
+		w.call(cli.ExitDone, "run m.stan --overwrite --kernel surrogate --memory 1MB"+short+"stan")
+		w.call(cli.ExitFailed, "loo stan", want)
+	}
+	w.write("m.stan", fmt.Sprintf(program, "1")+"generated quantities { real largest = max(b * x); }")
+	w.call(cli.ExitDone, "run m.stan --overwrite --memory 2MB"+short+"stan")
+	w.call(cli.ExitDone, "summary stan --json", `"largest"`)
+
+	w.write("rows.csv", "y,x,g\n1"+rows.String())
+	w.call(cli.ExitFailed, "loo streamed", "rows.csv was modified")
 	w.must(os.Remove("rows.csv"))
 	w.call(cli.ExitDone, "predict streamed --data gaps.csv --to gaps.parquet", "No prediction for 20000 of 32769 rows")
 	w.checkMedians("gaps.parquet")

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"strings"
@@ -8,6 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -52,9 +55,25 @@ func (d *dataFile) addMemory(f *pflag.FlagSet) {
 
 // exceedsMemory reports whether the data exceed their memory limit.
 func (d dataFile) exceedsMemory() (bool, error) {
-	size, err := d.how.Size(d.path)
+	size, err := d.how.MinSize(d.path)
 	if err != nil || d.path == "-" {
 		return false, err
 	}
 	return !datafile.Fits(size, d.memory), nil
+}
+
+// isLarge reports whether the data are better streamed, if the model allows it.
+func (d dataFile) isLarge() bool {
+	size, err := d.how.Size(d.path)
+	return err == nil && !datafile.Fits(size, cmp.Or(d.memory, d.preferredMemory))
+}
+
+// allowsStreaming reports whether the command and its settings can work with streamed rows.
+func (r *runFlags) allowsStreaming() bool {
+	c := &r.config
+	if (r.command != "run" && r.command != "submit") || r.each || r.transport != "" || c.ShareRows == plan.No {
+		return false
+	}
+	return !r.flags.Changed("kernel") || c.Kernel == plan.KernelAuto || c.Traits().Has("share-rows") ||
+		c.Traits().FitsMap || c.Traits().Likelihood != settings.FullLikelihood
 }

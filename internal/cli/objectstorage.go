@@ -54,7 +54,11 @@ const streamingMemory = 200e6
 func (r *runFlags) leaveRowsToWorkers(m *Model) {
 	rowwise := settings.TraitsOf(r.config.Kernel).Likelihood != settings.FullLikelihood
 	if rowwise && objectstore.IsURL(r.data.path) && r.data.memory == 0 && m.NewOfParts != nil {
-		r.data.memory = streamingMemory
+		if _, ok := m.source().(languageSource); ok { // it stays in memory if it can't stream
+			r.data.preferredMemory = streamingMemory
+		} else {
+			r.data.memory = streamingMemory
+		}
 	}
 }
 

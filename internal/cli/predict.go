@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -171,6 +172,7 @@ func (c *command) predictRun(ctx context.Context, run *fitted.Run, f predictFlag
 		predict.UseOutline(run)
 	}
 	f.MayStream = f.to != "" && f.Dir == ""
+	f.PreferStored = !temporary && strings.EqualFold(filepath.Ext(f.to), ".csv")
 	p, err := effects.Predict(ctx, run, f.Options, f.kind)
 	if err != nil {
 		return err

@@ -82,7 +82,7 @@ func TestPredictedTable(t *testing.T) {
 		for name := range want {
 			t.Errorf("%s has no column %s:\n%s", file, name, text)
 		}
-		if header := strings.Join(rows[0], " "); !strings.Contains(header, " expected_mean expected_sd expected_median expected_q5 expected_q95") || strings.Contains(header, "unlike") {
+		if header := strings.Join(rows[0], " "); !strings.Contains(header, " expected_mean expected_sd expected_q5 expected_q95") || strings.Contains(header, "unlike") {
 			t.Errorf("%s has the columns %s, want those of what is computed for each row", file, header)
 		}
 		if file == "new-predicted.csv" && rows[1][1] != "Linz, Ost" {
@@ -240,7 +240,7 @@ func TestPredictedRowsAlone(t *testing.T) {
 		}
 	}
 	text, err := os.ReadFile("predicted.csv")
-	if err != nil || !strings.HasPrefix(string(text), "species,height_mean,height_sd,height_median,height_q5,height_q95\noak,5") {
+	if err != nil || !strings.HasPrefix(string(text), "species,height_mean,height_sd,height_q5,height_q95,height_median\noak,5") {
 		t.Errorf("%v:\n%s", err, text)
 	}
 }

@@ -71,7 +71,8 @@ func formulaOf(run *fitted.Run, command, remedy string) (prepared.Model, error) 
 		return prepared.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
 	}
 	if fitted.OutOfCore(run.Info) && command != "predict" {
-		return prepared.Model{}, fitted.Invalidf("%s: %s has more rows than fit in memory: use predict --expected on the rows that you want to compare",
+		return prepared.Model{}, fitted.Invalidf("%s: %s has more rows than fit in memory: "+
+			"use predict --expected on the rows that you want to compare, or refit with a larger --memory",
 			command, run.Name)
 	}
 	return run.Model()

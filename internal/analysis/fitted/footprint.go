@@ -31,6 +31,18 @@ func ShouldStream(m prepared.Model, memory int64) bool {
 	return needed > cmp.Or(memory, freemem.Bytes()) && loo.IndependentRows(m, nil) == nil
 }
 
+// StreamsWithoutLoss reports whether a streamed model has independent rows, and would store no site with a value per row.
+func StreamsWithoutLoss(m prepared.Model) bool {
+	if loo.IndependentRows(m, nil) != nil {
+		return false
+	}
+	b, err := model.Compile(m.Model, model.Options{})
+	if err != nil || b.Conditionals != nil { // Gibbs updates keep their rows in the chains
+		return false
+	}
+	return !slices.ContainsFunc(b.Manifest.Kept(), func(s model.SiteInfo) bool { return slices.Contains(s.Shape, m.Rows.Len()) })
+}
+
 // rowValues counts the elements of the arrays over the rows that a run precomputes, such as spline bases: those that
 // depend only on the data, and are combined with the position, which is the first parameter of f.
 func rowValues(f *tensor.Func, rows int) (count int64) {

@@ -4,10 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -26,6 +30,8 @@ type dataReference struct {
 	Order   string `json:"order,omitempty"` // the rule for the levels of groups; "" in the oldest runs, which sorted them bytewise
 	// WholeColumns is false in earlier runs, which inferred the types of each part from its own rows.
 	WholeColumns bool `json:"whole_columns,omitempty"`
+	// Files serve only to name a change, which the digest of the rows detects. Earlier runs have none.
+	Files []objectstore.Object `json:"files,omitempty"`
 }
 
 // The values of dataReference.Order.
@@ -88,8 +94,20 @@ func (ref dataReference) bind(build PartsModel, memory int64, passes Passes) (pr
 	if err != nil {
 		return prepared.Model{}, err
 	}
+	current := table.Objects()
+	if current == nil {
+		if current, err = how.LocalObjects(ref.Path); err != nil {
+			return prepared.Model{}, err
+		}
+	}
+	if ref.Files == nil {
+		ref.Files = current.Files
+	}
+	changed := describeChanges(ref.Files, current.Files)
 	m, err := build(passes.surveyor(parts, files))
-	if err != nil {
+	if err != nil && changed != "" {
+		return prepared.Model{}, fmt.Errorf("%s: %w", changed, err)
+	} else if err != nil {
 		return prepared.Model{}, err
 	}
 	text, err := json.MarshalIndent(ref, "", "  ")
@@ -101,5 +119,31 @@ func (ref dataReference) bind(build PartsModel, memory int64, passes Passes) (pr
 		files.Encoding = m.PartEncoding()
 		out.Rows.SetSource(files)
 	}
+	out.ChangedFiles = changed
 	return out, err
+}
+
+// describeChanges names the files that differ between two listings, or returns "".
+func describeChanges(before, now []objectstore.Object) string {
+	missing := map[string]objectstore.Object{}
+	for _, file := range before {
+		missing[file.URL] = file
+	}
+	var changes []string
+	for _, file := range now {
+		if earlier, ok := missing[file.URL]; !ok {
+			changes = append(changes, file.URL+" is new")
+		} else if earlier != file {
+			changes = append(changes, file.URL+" was modified")
+		}
+		delete(missing, file.URL)
+	}
+	for _, name := range slices.Sorted(maps.Keys(missing)) {
+		changes = append(changes, name+" is missing")
+	}
+	const shown = 3
+	if len(changes) > shown {
+		changes = append(changes[:shown], fmt.Sprintf("and %d more", len(changes)-shown))
+	}
+	return strings.Join(changes, ", ")
 }

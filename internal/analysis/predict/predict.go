@@ -25,6 +25,8 @@ type Options struct {
 	Variant    *Variant // nil for observations of the model as it is
 	// MayStream says that only WriteTable will be called, so that a large table can be predicted in blocks.
 	MayStream bool
+	// PreferStored limits that to tables whose draws are too many to store.
+	PreferStored bool
 }
 
 // NewData is a table of rows to predict.

@@ -23,6 +23,9 @@ import (
 // blockDraws bounds the draws of a site in a block: 64 MiB.
 const blockDraws = 8 << 20
 
+// maxStoredDraws bounds the draws of a site under Options.PreferStored: 8 GiB.
+const maxStoredDraws = 1 << 30
+
 // stream predicts new data, or the model's own rows.
 type stream struct {
 	*verified
@@ -36,7 +39,7 @@ type stream struct {
 	missing []string // the columns in which they have no value
 }
 
-// newStream returns nil if the rows are to be predicted at once: they fit in one shard, or depend on each other.
+// newStream returns nil if the rows are to be predicted at once: they are few, or depend on each other.
 func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err error) {
 	if !o.MayStream {
 		return nil, nil
@@ -44,7 +47,9 @@ func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err err
 	s = &stream{options: o}
 	s.open(m)
 	required := o.Data == nil && m.Partly()
-	if s.rows <= shards.Size && !required {
+	draws := int64(s.rows) * int64(run.Info.Settings.Chains*run.Draws.Len(store.Sampling))
+	stored := s.rows <= shards.Size || o.PreferStored && draws <= maxStoredDraws
+	if stored && !required {
 		return nil, nil
 	}
 	if s.verified, err = verify(run.Draws, m, false); err == nil {
@@ -58,6 +63,8 @@ func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err err
 		obstacle = errors.New("the model has a discrete latent variable")
 	} else if m.Language == model.Stan {
 		obstacle = errors.New("the transformed data and generated quantities of a Stan program may use all rows")
+	} else if obstacle == nil {
+		obstacle = loo.IndependentSites(m)
 	}
 	switch {
 	case obstacle == nil:

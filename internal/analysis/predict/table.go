@@ -39,6 +39,7 @@ type Column struct {
 	Cells  []string  // as CSV has them
 
 	integer bool // Cells has the exact values
+	median  bool
 }
 
 // WriteCSV writes the table with a header line.
@@ -126,7 +127,13 @@ func (p *Predictions) table(ctx context.Context, l layout, interval Interval) (*
 	if p.complete.Rows != nil {
 		rows = p.complete.Of
 	}
-	return &Table{rows, append(DataColumns(data, rows), columns...)}, nil
+	return &Table{rows, append(DataColumns(data, rows), mediansLast(columns)...)}, nil
+}
+
+// mediansLast moves the medians to the end, because scripts may read the other columns by position.
+func mediansLast(columns []Column) []Column {
+	medians := slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return !c.median })
+	return append(slices.DeleteFunc(columns, func(c Column) bool { return c.median }), medians...)
 }
 
 // fill formats the cells of predictions, and leaves gaps for the incomplete rows, which were not predicted.
@@ -227,7 +234,7 @@ func statistics(ctx context.Context, d results.Draws, site store.Site, interval 
 	low, high := results.IntervalNames(interval.Prob, interval.HPDI)
 	var out []Column
 	for _, name := range []string{"mean", "sd", "median", low, high} {
-		out = append(out, Column{Name: site.Name + "_" + name, Values: make([]float64, site.Size())})
+		out = append(out, Column{Name: site.Name + "_" + name, Values: make([]float64, site.Size()), median: name == "median"})
 	}
 	spaces := make([]diag.Workspace, runtime.GOMAXPROCS(0))
 	singles := make([][][]float64, len(spaces))
@@ -279,7 +286,7 @@ func byComponent(all []Column, site store.Site) (out []Column) {
 	}
 	for k, label := range store.Labels(row) {
 		for _, statistic := range all {
-			c := Column{Name: label + strings.TrimPrefix(statistic.Name, site.Name)}
+			c := Column{Name: label + strings.TrimPrefix(statistic.Name, site.Name), median: statistic.median}
 			for i := range site.Shape[0] {
 				c.Values = append(c.Values, statistic.Values[i*site.Shape[1]+k])
 			}

@@ -105,7 +105,10 @@ func stanText(p *stan.Program) *cli.Text {
 	debug := func(precision model.Precision, name string, data model.Data) (*model.Model, prepared.Debugger, error) {
 		return p.New(precision, name, data)
 	}
-	return &cli.Text{Whole: p.Stored(), New: p.Function().New, NewOfParts: p.NewOfParts, Debug: debug, Pedantic: p.Pedantic, NamesMissingData: true}
+	return &cli.Text{
+		Whole: p.Stored(), New: p.Function().New, NewOfParts: p.NewOfParts, PrefersMemory: p.HasGeneratedQuantities(),
+		Debug: debug, Pedantic: p.Pedantic, NamesMissingData: true,
+	}
 }
 
 func convertStan(path string) ([]byte, error) {

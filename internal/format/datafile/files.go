@@ -144,7 +144,7 @@ func (o Options) openColumns(path string, paths []string) ([]columnFile, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := fits(path, o.sizeOf(paths, footers)); err != nil {
+	if err := fits(path, o.sizeOf(paths, footers, false)); err != nil {
 		return nil, err
 	}
 	files := make([]columnFile, len(paths))

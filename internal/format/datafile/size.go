@@ -9,7 +9,12 @@ import (
 const valueBytes = 8
 
 // Size estimates the size in memory of the data at path. It reads only footers, and the first lines of text.
-func (o Options) Size(path string) (int64, error) {
+func (o Options) Size(path string) (int64, error) { return o.size(path, true) }
+
+// MinSize is Size, but counts text at its size on disk. It decides whether data are too large to read at once.
+func (o Options) MinSize(path string) (int64, error) { return o.size(path, false) }
+
+func (o Options) size(path string, parsed bool) (int64, error) {
 	if path == "-" {
 		return 0, nil
 	}
@@ -21,11 +26,11 @@ func (o Options) Size(path string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return o.sizeOf(paths, footers), nil
+	return o.sizeOf(paths, footers, parsed), nil
 }
 
-// sizeOf is Size for files with the given footers.
-func (o Options) sizeOf(paths []string, footers []*parquetFile) (size int64) {
+// sizeOf is Size for files with the given footers, or MinSize unless parsed is set.
+func (o Options) sizeOf(paths []string, footers []*parquetFile, parsed bool) (size int64) {
 	folders, _ := o.split(partitionsOf(paths).columns.Names())
 	growth := 0.0 // of the first text file
 	for i, path := range paths {
@@ -39,7 +44,7 @@ func (o Options) sizeOf(paths []string, footers []*parquetFile) (size int64) {
 		if err != nil || !mode.IsRegular() {
 			continue // reading reports the error
 		}
-		if kind, err := o.formatByName(path); err == nil && kind.text && !kind.zipped {
+		if kind, err := o.formatByName(path); parsed && err == nil && kind.text && !kind.zipped {
 			if growth == 0 {
 				growth = o.textGrowth(path)
 			}

@@ -126,7 +126,7 @@ func (d design) nullVectors() (vectors [][]float64, labels []string) {
 	if d.columns == 0 {
 		return nil, nil
 	}
-	l, rows := crossProducts(centred, d.columns, d.rows)
+	l, rows := crossProducts(centred, d.columns, d.rows, nil)
 	norms := make([]float64, d.columns)
 	for j, row := range l {
 		norms[j] = math.Sqrt(row[j])

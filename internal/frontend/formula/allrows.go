@@ -297,6 +297,31 @@ func (t *modelFrame) extrapolate(e *codedTerm, sums []float64) {
 	}
 }
 
+// rowWeights returns how many rows of the table each row of a sample stands for, or nil if the frame has all rows. Rare
+// levels are oversampled, so the weights are raked to the counts of the levels (iterative proportional fitting).
+func (t *modelFrame) rowWeights() []float64 {
+	if !t.isSample() {
+		return nil
+	}
+	const sweeps = 8
+	weights := slices.Repeat([]float64{float64(t.total()) / float64(t.rows)}, t.rows)
+	for range sweeps {
+		for _, c := range t.columns {
+			if c.counts == nil || occupied(c.counts) > maxVIFColumns {
+				continue
+			}
+			sums := make([]float64, len(c.counts))
+			for i, level := range c.numbers {
+				sums[int(level)] += weights[i]
+			}
+			for i, level := range c.numbers {
+				weights[i] *= float64(c.counts[int(level)]) / sums[int(level)]
+			}
+		}
+	}
+	return weights
+}
+
 // quantiles returns R's quantiles of e in all rows, given its sorted values in the frame.
 func (t *modelFrame) quantiles(e expr, sorted, probabilities []float64) (out []float64) {
 	if !t.needsPass(e) || len(probabilities) == 0 {

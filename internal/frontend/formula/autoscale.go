@@ -138,6 +138,15 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 	if n := cmp.Or(o.additions["trials"], o.additions["rate"]); n != nil {
 		sizes = b.compute(b.number(n.soleArgument()), n.soleArgument())
 	}
+	if inside && b.isSample() && !o.family.has("hu") { // a sample may have few of the events, or none
+		size := 1.0
+		if n := cmp.Or(o.additions["trials"], o.additions["rate"]); n != nil {
+			size = b.momentsIn(b.number(n.soleArgument()), sizes).mean
+		}
+		rows := float64(b.total())
+		events := jeffreys + float64(o.column.moments().mean*rows)
+		return shrinkTowards(y, sizes, events, float64(size*rows), o.family.has("odds")), 0
+	}
 	if inside {
 		return shrunkRates(y, sizes, o.family.has("odds")), 0
 	}
@@ -161,15 +170,22 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 // rate and is worth one event. Large counts keep their rates, and the zeros of rare events get the pooled rate. With
 // bounded, the sizes are trials and the event is the rarer of success and failure.
 func shrunkRates(counts, sizes []float64, bounded bool) []float64 {
-	const half = 0.5 // Jeffreys' prior: the pooled rate is inside the bounds even if all counts are 0
-	events, total := half, 0.0
+	events, total := jeffreys, 0.0
 	for i, y := range counts {
 		if y == y {
 			events, total = events+y, total+sizes[i]
 		}
 	}
+	return shrinkTowards(counts, sizes, events, total, bounded)
+}
+
+// jeffreys is the pseudocount of Jeffreys' prior. The pooled rate is then inside the bounds even if all counts are 0.
+const jeffreys = 0.5
+
+// shrinkTowards is shrunkRates, given the sum of the counts with the pseudocount, and the sum of the sizes.
+func shrinkTowards(counts, sizes []float64, events, total float64, bounded bool) []float64 {
 	if bounded {
-		total += 2 * half
+		total += 2 * jeffreys
 	}
 	pooled := events / total
 	weight := 1 / pooled

@@ -40,7 +40,7 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 	if columns < 2 {
 		return false
 	}
-	products, rows := crossProducts(compared, columns, b.rows)
+	products, rows := crossProducts(compared, columns, b.rows, b.rowWeights())
 	factors, rank := varianceInflation(products)
 	if constant && levels == nil {
 		rank, columns = rank+1, columns+1
@@ -114,8 +114,8 @@ func (e *codedTerm) sparseRows(first, rows int) (appendRow func(to []entry, row 
 }
 
 // crossProducts returns the lower triangle of X'X/n for the terms' columns, centred where the terms are, and n, the
-// number of rows used.
-func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float64, used int) {
+// number of rows used. weights are those of a sample's rows, or nil.
+func crossProducts(effects []*codedTerm, columns, rows int, weights []float64) (products [][]float64, used int) {
 	var parts []func([]entry, int) []entry
 	var centred []bool
 	most := 0
@@ -130,6 +130,7 @@ func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float6
 	const rowsPerColumn = 4 // fewer would make columns look collinear
 	share := max(2*maxCrossProducts/float64(most*most), rowsPerColumn*float64(columns)) / float64(rows)
 	var row []entry
+	n := 0.0
 	for i := range rows {
 		// Multiples of the golden ratio are equidistributed and share no period with a designed experiment.
 		if _, u := math.Modf(float64(float64(i) * math.Phi)); u >= share {
@@ -139,14 +140,19 @@ func crossProducts(effects []*codedTerm, columns, rows int) (products [][]float6
 		for _, part := range parts {
 			row = part(row, i)
 		}
+		weight := 1.0
+		if weights != nil {
+			weight = weights[i]
+		}
+		n += weight
 		for k, a := range row { // sorted by column
+			a.value = float64(weight * a.value)
 			means[a.column] += a.value
 			for _, c := range row[:k+1] {
 				products[a.column][c.column] += float64(a.value * c.value)
 			}
 		}
 	}
-	n := float64(used)
 	for j, line := range products {
 		for k := range line {
 			if line[k] /= n; centred[j] || centred[k] {

@@ -296,3 +296,18 @@ func TestStoredSurvey(t *testing.T) {
 		t.Error("the stored survey gives another program than the rows")
 	}
 }
+
+// TestPriorsOfRareValues checks that default priors don't depend on how often a rare level or event is sampled.
+func TestPriorsOfRareValues(t *testing.T) {
+	r := rand.New(rand.NewPCG(testseed.Shift(7), 101))
+	table := divided(tall(r), r)
+	f := sampling("flag ~ f; levels f = rare|f0|f1|f2", tallSample)
+	want := must(f.build(table.whole(), tensor.F64)).current.mean
+	got := must(f.buildSurveyed(table, nil, model.F64)).current.mean
+	if math.Abs(got.scale.centre-want.scale.centre) > 0.02 {
+		t.Errorf("the intercept's prior is centred at %g, want %g", got.scale.centre, want.scale.centre)
+	}
+	if a, b := got.fixedEffects[0].inflation[0], want.fixedEffects[0].inflation[0]; math.Abs(a/b-1) > 0.02 {
+		t.Errorf("collinearity widens the prior by %g, want %g", a, b)
+	}
+}

@@ -297,6 +297,9 @@ func (s *streamedProgram) transform(m *interpreter) {
 	}
 }
 
+// HasGeneratedQuantities reports whether the program has that block, of which streaming may drop a part.
+func (p *Program) HasGeneratedQuantities() bool { return p.tree.GeneratedQuantities != nil }
+
 // withoutRowQuantities returns the program without the generated quantities that are random or involve the rows.
 func (s *streamedProgram) withoutRowQuantities(m *interpreter) *boundProgram {
 	if s.tree.GeneratedQuantities == nil {

@@ -60,7 +60,9 @@ func (m Model) SameData(run *store.Run) error {
 		} else {
 			digest = sum
 		}
-		if f.SHA256 != digest {
+		if f.SHA256 != digest && m.ChangedFiles != "" {
+			return errors.New("the data differ: " + m.ChangedFiles)
+		} else if f.SHA256 != digest {
 			return errors.New("the data differ")
 		}
 	}

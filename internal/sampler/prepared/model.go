@@ -28,6 +28,8 @@ type Model struct {
 	Rows       *Rows         // all rows, if the model holds only the first ones; otherwise nil
 	Debugger   Debugger      // nil unless the model's language has one
 	Seed       *uint64       // in a Series, the seed for these data; nil for that of the Series
+	// ChangedFiles names the files of Rows that were modified, added or removed since their run began; "" for none.
+	ChangedFiles string
 	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
 	// and unavailable predictive draws.
 	Notice func(line string)
