@@ -121,8 +121,11 @@ func (r *Reduced) rowsOf(c *reduce.Cut, height int) (*Surrogate, error) {
 		for i, a := range arrays {
 			if p := param(i); p > 0 {
 				out = append(out, r.Columns[p-1].Name)
-			} else {
-				out = append(out, r.addColumn(a))
+				continue
+			}
+			out = append(out, r.addColumn(a))
+			if a.DType == tensor.F64 { // the cut shares the new column's memory, which frees its own copy
+				arrays[i] = r.Columns[len(r.Columns)-1].Shared()
 			}
 		}
 		return out

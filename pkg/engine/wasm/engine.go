@@ -326,9 +326,29 @@ func put(mem []byte, p schedule.Slot, data []byte) {
 	}
 }
 
+// validPrefix returns the bytes of a prefix of I32 indices that are all within 0 … highest. A pass puts every shard anew,
+// so it tests two indices per word: one is out of range if it has its sign bit set, before or after adding the headroom.
+func validPrefix(indices []byte, highest int32) int {
+	const signs = 1<<63 | 1<<31
+	headroom := uint64(1<<31-1-highest) * (1<<32 + 1)
+	rest := indices
+	for ; len(rest) >= 32; rest = rest[32:] {
+		a, b := binary.LittleEndian.Uint64(rest), binary.LittleEndian.Uint64(rest[8:])
+		c, d := binary.LittleEndian.Uint64(rest[16:]), binary.LittleEndian.Uint64(rest[24:])
+		negative := a | b | c | d
+		tooHigh := (a + headroom) | (b + headroom) | (c + headroom) | (d + headroom)
+		if (negative|tooHigh)&signs != 0 {
+			break
+		}
+	}
+	return len(indices) - len(rest)
+}
+
 // putClamped copies I32 indices, clamping them to 0 … highest.
 func putClamped(dst, src []byte, highest int32) {
-	for at := 0; at < len(src); at += 4 {
+	valid := validPrefix(src, highest)
+	copyYielding(dst, src[:valid])
+	for at := valid; at < len(src); at += 4 {
 		i := int32(binary.LittleEndian.Uint32(src[at:]))
 		binary.LittleEndian.PutUint32(dst[at:], uint32(min(max(i, 0), highest)))
 	}

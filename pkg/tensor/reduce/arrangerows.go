@@ -125,6 +125,7 @@ func (l *layout) indicesOf(n *tensor.Node) []int32 {
 		v, clamps = inner, true
 	}
 	bits, index := l.array(v).Bits, make([]int32, l.rows)
+	delete(l.arrays, v.Node()) // it is twice as large as index
 	for i := range index {
 		k := int32(uint32(bits[i]))
 		if index[i] = min(max(k, 0), highest); !clamps && index[i] != k {

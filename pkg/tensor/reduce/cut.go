@@ -118,6 +118,7 @@ func (c *cut) programs() (*Cut, error) {
 	for _, v := range c.shared {
 		out.Shared = append(out.Shared, c.elements(v))
 	}
+	clear(c.arrays) // the Cut would keep all intermediate results alive
 	var errs [3]error
 	out.Values, errs[0] = c.values()
 	out.Rest, errs[1] = c.rest()

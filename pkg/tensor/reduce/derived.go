@@ -87,6 +87,19 @@ func (s *source) isDerived(v rowValue) bool {
 // basis take 3,600 bytes per row.
 const derivedRows = 1024
 
+// maxIntermediate is the most elements of an elementwise result for which its operands are cached too. A resource bound:
+// 1 MB for each.
+const maxIntermediate = 1 << 17
+
+// needsBlocks reports whether the intermediate results of a fixed Value are too large to hold for all rows.
+func (s *source) needsBlocks(v tensor.Value) bool {
+	if v.Rank() == 0 || v.Dim(0) <= derivedRows {
+		return false
+	}
+	isLarge := v.Node().Op.IsElementwise() && v.Size() > maxIntermediate
+	return isLarge || s.derivationOf(rowValue{v, 0}).widens
+}
+
 // arrayInBlocks returns the elements of a derived column, without holding its intermediate results for all rows.
 func (s *source) arrayInBlocks(v tensor.Value) *tensor.Array {
 	out := tensor.NewArray(v.DType(), v.Shape())
@@ -104,7 +117,9 @@ func (s *source) rowsOf(v rowValue, first, rows int, made map[rowValue]*tensor.A
 		return a
 	}
 	n := v.Node()
-	if !s.derivationOf(v).rowwise {
+	d := s.derivationOf(v)
+	isLookup := n.Op == tensor.OpTake && !d.widens // eval.Fold would scan its table once per block
+	if !d.rowwise || (v.axis == 0 && (isLookup || s.arrays[n] != nil)) {
 		bits := s.array(v.Value).Bits[first*v.width():][:rows*v.width()]
 		return &tensor.Array{DType: n.DType, Shape: append([]int{rows}, n.Shape[1:]...), Bits: bits}
 	}

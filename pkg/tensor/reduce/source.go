@@ -44,7 +44,7 @@ func (s *source) array(v tensor.Value) *tensor.Array {
 	if a := s.arrays[n]; a != nil {
 		return a
 	}
-	if v.Rank() > 0 && v.Dim(0) > derivedRows && s.derivationOf(rowValue{v, 0}).widens {
+	if s.needsBlocks(v) {
 		s.arrays[n] = s.arrayInBlocks(v)
 		return s.arrays[n]
 	}

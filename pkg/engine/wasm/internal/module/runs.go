@@ -1,6 +1,7 @@
 package module
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 
@@ -38,15 +39,29 @@ func (r *Runs) reserve(e *emitter) {
 	}
 }
 
+// countRuns returns the number of runs of equal i32 indices, at least 1. It stops counting at limit.
+func countRuns(data []byte, limit int) int {
+	const stretch = 1024 // bytes
+	runs := 1
+	for len(data) > 4 && runs < limit {
+		size := min(stretch, len(data)-4)
+		if !bytes.Equal(data[:size], data[4:4+size]) { // sorted or partitioned rows are mostly constant
+			for some := data[:4+size]; len(some) >= 8; some = some[4:] {
+				if binary.LittleEndian.Uint32(some) != binary.LittleEndian.Uint32(some[4:]) {
+					runs++
+				}
+			}
+		}
+		data = data[size:]
+	}
+	return min(runs, limit)
+}
+
 // Put notes how little-endian i32 indices come.
 func (r *Runs) Put(mem, data []byte) {
 	index := func(i int) uint32 { return binary.LittleEndian.Uint32(data[4*i:]) }
-	n, runs := len(data)/4, 1
-	for i := 1; i < n; i++ {
-		if index(i) != index(i-1) {
-			runs++
-		}
-	}
+	n := len(data) / 4
+	runs := countRuns(data, n/3+1)
 	kind := avx.RandomIndices
 	if 3*runs < n {
 		kind = avx.LongRuns
@@ -58,7 +73,8 @@ func (r *Runs) Put(mem, data []byte) {
 	binary.LittleEndian.PutUint32(mem[r.kind:], uint32(kind))
 	quads := 0 // short runs are summed with masks, in all rows or none
 	for ; kind != avx.ShortRuns && quads+4 <= n; quads += 4 {
-		if x := index(quads); x != index(quads+1) || x != index(quads+2) || x != index(quads+3) {
+		quad := data[4*quads:][:16]
+		if pair := binary.LittleEndian.Uint64(quad); pair != binary.LittleEndian.Uint64(quad[8:]) || uint32(pair) != uint32(pair>>32) {
 			break
 		}
 	}
