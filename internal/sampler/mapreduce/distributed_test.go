@@ -80,7 +80,7 @@ func everyPass(t *testing.T, table shards.Table) (out []any) {
 	h := must(mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), table, 2))
 	defer h.Close()
 	at := [][]float64{{0.1, -1}, {2, 0.3}}
-	for order := mapreduce.Value; order <= mapreduce.Hessian; order++ {
+	for order := mapreduce.Value; order <= mapreduce.Gradient; order++ {
 		out = append(out, must(h.Sums(ctx, order, at)))
 	}
 	out = append(out, must(h.Some(ctx, mapreduce.Gradient, at, []int{last, last / 2, 0})))
@@ -151,8 +151,8 @@ func TestPeersSendSubtrees(t *testing.T) {
 	machines, _ := team(t, table(t, columns), 1, 1)
 	h := must(mapreduce.Local(wasm.Engine{}, regression(t, shards.Size), machines[0].Team, 1))
 	defer h.Close()
-	must(h.Sums(t.Context(), mapreduce.Hessian, [][]float64{{1, 2}}))
-	if n, one := machines[1].bytes.Load(), int64(8*(1+2+4)); n < one || n >= 2*one {
+	must(h.Sums(t.Context(), mapreduce.Gradient, [][]float64{{1, 2}}))
+	if n, one := machines[1].bytes.Load(), int64(8*(1+2)); n < one || n >= 2*one {
 		t.Errorf("%d bytes, where a sum has %d", n, one)
 	}
 }

@@ -1,4 +1,4 @@
-// Package mapreduce evaluates a log likelihood, its gradient and its Hessian over a large table in parallel, like
+// Package mapreduce evaluates a log likelihood and its gradient over a large table in parallel, like
 // Stan's reduce_sum and map_rect.
 //
 // The rows of a plate are split into shards. The map step computes each shard's contribution, a pure function of a

@@ -32,14 +32,10 @@ func Compile(eng engine.Engine, p *Program, order Order) (*Function, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch order {
-	case Gradient:
-		f, err = grad.ValueAndGrad(f, paramValues)
-	case Hessian:
-		f, err = grad.Hessian(f, paramValues)
-	}
-	if err != nil {
-		return nil, err
+	if order == Gradient {
+		if f, err = grad.ValueAndGrad(f, paramValues); err != nil {
+			return nil, err
+		}
 	}
 	exe, err := eng.Compile(simplify.Run(f), engine.Options{Seldom: order != p.Often})
 	if err != nil {
@@ -70,7 +66,7 @@ type Session struct {
 	f       *Function
 	session engine.Session
 	shard   int // the one that a Holder has loaded, or -1
-	raw     [3][]byte
+	raw     [Gradient + 1][]byte
 }
 
 // NewSession returns a session without rows.
@@ -87,7 +83,7 @@ func (f *Function) NewSession() (*Session, error) {
 	p := f.program.Width()
 	size := f.program.Density.Float.Size()
 	out := &Session{f: f, session: s, shard: -1}
-	for i, n := range [...]int{1, p, p * p} {
+	for i, n := range [...]int{1, p} {
 		if Order(i) <= f.order {
 			out.raw[i] = make([]byte, n*size)
 		}
@@ -138,7 +134,7 @@ func (s *Session) Sum(position []float64) (Sum, error) {
 	return s.f.order.split(flat, p.Width())[0], err
 }
 
-// sumInto is Sum for an encoded position. It writes the value, the gradient and the Hessian one after another.
+// sumInto is Sum for an encoded position. It writes the value and then the gradient.
 func (s *Session) sumInto(dst []float64, position []byte) error {
 	if err := errors.Join(s.session.Put(paramValues, position), s.session.Run()); err != nil {
 		return err

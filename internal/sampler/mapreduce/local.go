@@ -29,7 +29,7 @@ type Holder struct {
 	portable func() (*function, error) // the program, for peers
 
 	mu        sync.Mutex // guards functions
-	functions [Hessian + 1]*Function
+	functions [Gradient + 1]*Function
 
 	passMu   sync.Mutex   // serializes passes; guards the next two fields
 	scratch  []*Session   // by thread: a session of the last pass's order for the other shards, or nil

@@ -44,14 +44,12 @@ type Order int
 const (
 	Value Order = iota
 	Gradient
-	Hessian
 )
 
 // Sum is the contribution of some rows at one position.
 type Sum struct {
 	Value    float64
 	Gradient []float64 // P; nil for Value
-	Hessian  []float64 // P·P, row-major; nil unless the order is Hessian
 }
 
 // Add adds t to s. Rounding depends on the order of the additions, so callers must add in shard order.
@@ -59,9 +57,6 @@ func (s *Sum) Add(t *Sum) {
 	s.Value += t.Value
 	for i, x := range t.Gradient {
 		s.Gradient[i] += x
-	}
-	for i, x := range t.Hessian {
-		s.Hessian[i] += x
 	}
 }
 

@@ -31,19 +31,16 @@ func regression(t *testing.T, height int) *mapreduce.Program {
 	return &mapreduce.Program{Density: f, Columns: []string{"x", "y"}}
 }
 
-// data returns a table and its exact value, gradient and Hessian at b.
+// data returns a table and its exact value and gradient at b.
 func data(rows int, b []float64) ([]dataset.Column, mapreduce.Sum) {
 	x, y := make([]float64, 2*rows), make([]float64, rows)
-	want := mapreduce.Sum{Gradient: make([]float64, 2), Hessian: make([]float64, 4)}
+	want := mapreduce.Sum{Gradient: make([]float64, 2)}
 	for i := range rows {
 		x[2*i], x[2*i+1], y[i] = 1, math.Sin(float64(i)), math.Cos(3*float64(i))
 		r := y[i] - b[0] - b[1]*x[2*i+1]
 		want.Value -= r * r / 2
 		for j := range 2 {
 			want.Gradient[j] += r * x[2*i+j]
-			for k := range 2 {
-				want.Hessian[2*j+k] -= x[2*i+j] * x[2*i+k]
-			}
 		}
 	}
 	return []dataset.Column{dataset.ColumnOf("y", tensor.ArrayOf(tensor.F64, []int{rows}, y)), dataset.ColumnOf("x", tensor.ArrayOf(tensor.F64, []int{rows, 2}, x))}, want
@@ -72,13 +69,13 @@ func TestLocal(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for order := mapreduce.Value; order <= mapreduce.Hessian; order++ {
+			for order := mapreduce.Value; order <= mapreduce.Gradient; order++ {
 				all, err := p.Sums(context.Background(), order, [][]float64{{1, 2}, b})
 				if err != nil {
 					t.Fatal(err)
 				}
 				got := all[1]
-				if !near([]float64{got.Value}, []float64{want.Value}) || order >= mapreduce.Gradient && !near(got.Gradient, want.Gradient) || order == mapreduce.Hessian && !near(got.Hessian, want.Hessian) {
+				if !near([]float64{got.Value}, []float64{want.Value}) || order >= mapreduce.Gradient && !near(got.Gradient, want.Gradient) {
 					t.Errorf("%s, %d rows, order %d: %+v, want %+v", eng.Name(), rows, order, got, want)
 				}
 			}

@@ -19,20 +19,17 @@ import (
 // resource bound: 4 MB.
 const maxSumLength = 1 << 19
 
-var sumLabels = [...]string{Value: "summing the likelihood", Gradient: "summing gradients", Hessian: "summing the curvature"}
+var sumLabels = [...]string{Value: "summing the likelihood", Gradient: "summing gradients"}
 
 // size returns the numbers in a Sum of this order.
-func (o Order) size(width int) int { return [...]int{1, 1 + width, 1 + width + width*width}[o] }
+func (o Order) size(width int) int { return [...]int{1, 1 + width}[o] }
 
 // split returns the sums that a vector holds one after another.
 func (o Order) split(flat []float64, width int) (out []Sum) {
 	for x := range slices.Chunk(flat, o.size(width)) {
 		s := Sum{Value: x[0]}
-		if o >= Gradient {
+		if o == Gradient {
 			s.Gradient = x[1 : 1+width : 1+width]
-		}
-		if o == Hessian {
-			s.Hessian = x[1+width:]
 		}
 		out = append(out, s)
 	}
@@ -148,6 +145,9 @@ func (l *Holder) askPeer(ctx context.Context, peer Caller, q request, into colle
 
 // serve is the other side of askPeer.
 func (l *Holder) serve(ctx context.Context, q *request) (*reply, error) {
+	if q.Order != Value && q.Order != Gradient {
+		return nil, errors.New("a pass sums only values and gradients")
+	}
 	length := len(q.Positions) * q.Order.size(l.program.Width())
 	tree := newSumTree(l.Count(), length)
 	into, sums := collector(tree), tree.pending

@@ -12,7 +12,6 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -103,7 +102,7 @@ func TestSparseHessian(t *testing.T) {
 		count := dataset.ColumnOf("rows", tensor.ArrayOf(tensor.I32, nil, []float64{rows}))
 		zeros := make([]float64, cut.Values.Out[0].Shape[0]) // where some first derivatives are exactly 0
 		for _, at := range [][]float64{zeros, vec.Each(zeros, func(float64) float64 { return random.NormFloat64() })} {
-			got := must(l.at(at, mapreduce.Hessian))
+			got := must(l.at(at, secondOrder))
 			want := call(must(grad.Hessian(outside.Surrogate.Sum, 0)), at, slices.Concat([]dataset.Column{count}, shared, columns))
 			wantNear(t, name, slices.Concat([]float64{got.Value}, got.Gradient, got.Hessian.dense()), want, 1e-8)
 		}

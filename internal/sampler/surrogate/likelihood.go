@@ -33,13 +33,16 @@ type likelihood struct {
 	subset    []int // if not nil, the full shards from which the sum over all rows is estimated
 }
 
+// secondOrder requests the Hessian too, which a curvaturePass computes.
+const secondOrder = mapreduce.Gradient + 1
+
 // at returns the log likelihood at the values x, with its derivatives up to an order.
 func (l likelihood) at(x []float64, order mapreduce.Order) (quadratic, error) {
 	weight := 1.0
 	if l.subset != nil {
 		weight = float64(shards.Rows(l.table)) / float64(len(l.subset)*shards.Size)
 	}
-	if order == mapreduce.Hessian {
+	if order == secondOrder {
 		return l.withHessian(x, weight)
 	}
 	parts, err := make([][]mapreduce.Sum, 1), error(nil)

@@ -60,7 +60,7 @@ func (f *optimizer) search(start []float64) (at *iterate, err error) {
 	if start, err = f.warmStart(start); err != nil {
 		return nil, err
 	}
-	if at, err = f.evaluate(start, mapreduce.Hessian); err != nil {
+	if at, err = f.evaluate(start, secondOrder); err != nil {
 		return nil, err
 	}
 	if !numeric.IsFinite(at.all.Value) {
@@ -98,7 +98,7 @@ func (f *optimizer) maximize(at *iterate, near float64) (*iterate, error) {
 		if x == nil {
 			break
 		}
-		next, err := f.evaluate(x, mapreduce.Hessian)
+		next, err := f.evaluate(x, secondOrder)
 		if err != nil {
 			return nil, err
 		}
@@ -163,7 +163,7 @@ func (f *optimizer) evaluate(x []float64, order mapreduce.Order) (*iterate, erro
 func (f *optimizer) setPenalty(x []float64, rows quadratic) (err error) {
 	here := rows.Hessian.diagonal()
 	if !slices.Equal(x, f.origin) { // at a mode, a weakly identified value has no curvature left
-		if rows, err = f.rows.at(f.origin, mapreduce.Hessian); err != nil {
+		if rows, err = f.rows.at(f.origin, secondOrder); err != nil {
 			return err
 		}
 	}
@@ -216,7 +216,7 @@ func (f *optimizer) step(at *iterate, damping float64) (step []float64, distance
 // lineSearch backtracks along a step until the objective increases, and returns that point with its Hessian. It returns
 // nil if there is none.
 func (f *optimizer) lineSearch(at *iterate, step []float64, slope float64) (*iterate, error) {
-	order := mapreduce.Hessian // the whole step usually succeeds, and then takes one pass
+	order := secondOrder // the whole step usually succeeds, and then takes one pass
 	for size := 1.0; size > 1e-4; size /= 4 {
 		p, err := f.evaluate(vec.Plus(at.x, size, step), order)
 		switch {
@@ -224,10 +224,10 @@ func (f *optimizer) lineSearch(at *iterate, step []float64, slope float64) (*ite
 			return nil, err
 		case !(p.all.Value >= at.all.Value+float64(1e-4*size*slope)): // Armijo's rule
 			order = mapreduce.Value
-		case order == mapreduce.Hessian:
+		case order == secondOrder:
 			return p, nil
 		default:
-			return f.evaluate(p.x, mapreduce.Hessian)
+			return f.evaluate(p.x, secondOrder)
 		}
 	}
 	return nil, nil

@@ -43,7 +43,7 @@ func (f *optimizer) warmStart(start []float64) ([]float64, error) {
 	}
 	some := *f
 	some.rows.subset = SubsetShards(count)
-	at, err := some.evaluate(start, mapreduce.Hessian)
+	at, err := some.evaluate(start, secondOrder)
 	if err != nil || !numeric.IsFinite(at.all.Value) {
 		return start, err
 	}
