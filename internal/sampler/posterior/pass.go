@@ -33,7 +33,7 @@ type pass struct {
 func (p *pass) at(positions [][]float64) (values []float64, gradients [][]float64, _ error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_, sums, err := p.sums(positions)
+	_, sums, err := p.sums(mapreduce.Gradient, positions)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -48,8 +48,24 @@ func (p *pass) at(positions [][]float64) (values []float64, gradients [][]float6
 	return values, gradients, nil
 }
 
+// value implements Tall.Value.
+func (p *pass) value(position []float64) (float64, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	inputs, sums, err := p.sums(mapreduce.Value, [][]float64{position})
+	if err != nil {
+		return 0, err
+	}
+	noGradient := make([]float64, len(inputs[0]))
+	out, err := p.whole.Call(vec.Vector(position), tensor.ArrayOf(tensor.F64, nil, []float64{sums[0].Value}), vec.Vector(noGradient))
+	if err != nil {
+		return 0, err
+	}
+	return out[0].Float64s()[0], nil
+}
+
 // sums returns the cut's values at some positions, and the sums over the rows there. The caller holds mu.
-func (p *pass) sums(positions [][]float64) (inputs [][]float64, sums []mapreduce.Sum, err error) {
+func (p *pass) sums(order mapreduce.Order, positions [][]float64) (inputs [][]float64, sums []mapreduce.Sum, err error) {
 	if p.rows == nil {
 		if err := p.open(); err != nil {
 			return nil, nil, errors.Join(err, p.release())
@@ -62,7 +78,7 @@ func (p *pass) sums(positions [][]float64) (inputs [][]float64, sums []mapreduce
 		}
 		inputs = append(inputs, out[0].Float64s())
 	}
-	sums, err = p.rows.Sums(p.ctx, mapreduce.Gradient, inputs)
+	sums, err = p.rows.Sums(p.ctx, order, inputs)
 	return inputs, sums, err
 }
 

@@ -36,6 +36,8 @@ type Options struct {
 type Tall struct {
 	// Pass evaluates the density on all rows. It is safe for concurrent use.
 	Pass func(positions [][]float64) (values []float64, gradients [][]float64, err error)
+	// Value is Pass for one position, without the gradient.
+	Value func(position []float64) (float64, error)
 	// Corrected returns Subsample plus a linear function of the values that enter the rows, with which it has the mean log
 	// density and gradient of all rows at some positions. That takes one pass. Source: Jordan, Lee & Yang (2019),
 	// "Communication-efficient distributed statistical inference".
@@ -92,6 +94,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err != nil {
 		return nil, err
 	}
+	w.cut = nil // it has a copy of rows that are in memory
 	return &Density{
 		Model:     w.bundle.Whole(w.columnsWith(0, none)),
 		Run:       run,
@@ -99,6 +102,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 		Weight:    float64(c.Rows) / float64(len(set.Weights)),
 		Tall: &Tall{
 			Pass:      w.pass.at,
+			Value:     w.pass.value,
 			Corrected: w.corrected,
 			Thin:      size < min(sampleSize(c), c.Rows),
 			Surplus:   max(1, float64(len(set.Weights))/float64(sampleSize(c))),

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/coreset"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -21,7 +22,7 @@ import (
 
 // weighted is a model whose rows are replaced by a coreset and a linear correction.
 type weighted struct {
-	cut  *reduce.Cut
+	cut  *reduce.Cut // nil once the programs are traced
 	pass *pass
 
 	values, rest, constrain *tensor.Func     // of the position alone
@@ -137,7 +138,7 @@ var ErrNotFinite = errors.New("the density of all rows is not finite where that 
 // corrected implements Tall.Corrected.
 func (w *weighted) corrected(positions [][]float64) (_ *bundle.Reduced, err error) {
 	w.pass.mu.Lock()
-	inputs, sums, err := w.pass.sums(positions)
+	inputs, sums, err := w.pass.sums(mapreduce.Gradient, positions)
 	w.pass.mu.Unlock()
 	if err != nil {
 		return nil, err

@@ -39,14 +39,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 		}
 		return compileLogDensity(f, run.Columns)
 	}
-	at := func(x []float64) (float64, error) {
-		values, _, err := d.Tall.Pass([][]float64{x})
-		if err != nil {
-			return 0, err
-		}
-		return values[0], nil
-	}
-	return &LogDensity{at: at, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
+	return &LogDensity{at: d.Tall.Value, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
 }
 
 // compileLogDensity compiles only the value of an f64 density with a gradient, which is quicker to compile and to run.

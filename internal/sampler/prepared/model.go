@@ -57,11 +57,11 @@ func ProgramFile(text []byte, source string) File {
 	return File{plan.Document{Text: text, Source: source}, store.ProgramFile, true}
 }
 
-// largeData is the data size, in bytes, above which parsing leaves enough garbage to justify a collection.
+// largeData is the data size, in bytes, above which parsing or planning leaves enough garbage to justify a collection.
 const largeData = 16 << 20
 
-// freeText returns the parser's memory to the operating system, which Go would otherwise keep for minutes.
-func (m Model) freeText() {
+// releaseGarbage returns temporary copies of large data to the operating system. Go would otherwise keep them for minutes.
+func (m Model) releaseGarbage() {
 	if bytesOf(m.Columns) >= largeData {
 		debug.FreeOSMemory()
 	}

@@ -101,6 +101,7 @@ func NewWith(jobs purejob.Runner, cfg plan.Config, m Model) (_ *Sampler, err err
 			return nil, err
 		}
 	}
+	m.releaseGarbage()
 	p.Began, p.Trace = cmp.Or(cfg.Began, traced), store.Float(time.Since(traced).Seconds())
 	p.announce()
 	return p, nil
@@ -167,7 +168,7 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	if err := checkData(p.Bundle, m); err != nil {
 		return nil, err
 	}
-	m.freeText()
+	m.releaseGarbage()
 	if p.Starts, err = chainStarts(m, p.Bundle, cfg, values); err != nil {
 		return nil, &plan.InputError{Err: err}
 	}

@@ -56,8 +56,11 @@ func predictorsOf(s *results.Summary, d *Data) (out []predictor) {
 	}
 	for at, i := range slices.Concat(named, unnamed) {
 		c := &d.Columns[i]
+		if c.Err != nil || c.Groups != nil || len(c.Shape) == 0 || len(c.Shape) > 2 {
+			continue
+		}
 		values, err := c.Float64s()
-		if err != nil || c.Err != nil || c.Groups != nil || len(c.Shape) == 0 || len(c.Shape) > 2 || observed(d, values) {
+		if err != nil || observed(d, values) {
 			continue
 		}
 		done, err := model.ParseTransform(c.Done)
@@ -69,7 +72,7 @@ func predictorsOf(s *results.Summary, d *Data) (out []predictor) {
 			width = c.Shape[1]
 		}
 		for k := range width {
-			x := predictor{name: c.Name, transform: done}
+			x := predictor{name: c.Name, transform: done, values: make([]float64, 0, len(values)/width)}
 			if width > 1 {
 				x.name, x.transform = fmt.Sprintf("%s[%d]", c.Name, first+k), nil
 			}

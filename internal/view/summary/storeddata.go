@@ -3,6 +3,7 @@ package summary
 import (
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -28,6 +29,9 @@ func StoredData(run *fitted.Inputs) Data {
 	}
 	if !slices.ContainsFunc(run.Info.Files, isModel) && !loo.Kept(run.Info) {
 		return Data{}
+	}
+	if err == nil && info.Size() > maxExplainedBytes/4 {
+		debug.FreeOSMemory() // the sampler's garbage is too fragmented to hold the file
 	}
 	t, err := run.Table()
 	if err != nil {
