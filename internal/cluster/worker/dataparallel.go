@@ -1,11 +1,11 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/bits"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -280,8 +280,8 @@ func (s *sharing) divide(names []transport.Sharer) (members []mapreduce.Member, 
 		weights[i] = max(1, int(x.Slots))
 	}
 	order := mapreduce.Range{Until: s.work.Count()}.List()
-	if s.replicas != nil { // neighbouring temperatures are equally slow, so ranges of them would be unbalanced
-		order = rand.New(rand.NewPCG(0, 0)).Perm(len(order))
+	if s.replicas != nil { // neighbouring temperatures are equally slow, and bit reversal spreads them evenly
+		slices.SortFunc(order, func(a, b int) int { return cmp.Compare(bits.Reverse(uint(a)), bits.Reverse(uint(b))) })
 	}
 	for i, r := range mapreduce.Divide(len(order), weights) {
 		list := slices.Sorted(slices.Values(order[r.From:r.Until]))
