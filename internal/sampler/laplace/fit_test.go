@@ -198,12 +198,12 @@ func TestCategoryWithoutEvents(t *testing.T) {
 }
 
 // TestRareReferenceCategory has a reference category of one row, which is an event. The other coefficients then lie on a
-// ridge that is thousands of times as long as it is wide.
+// ridge that is thousands of times as long as it is wide. The last category has no events.
 func TestRareReferenceCategory(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
 		b := c.Plate("i", 6).Sample("b", dist.Normal(0, 600))
 		logit := b.Mul([]float64{0, 1, 1, 1, 1, 1}).Add(b.At(0))
-		events, rows := []float64{1, 400, 500, 300, 700, 20}, []float64{1, 2e4, 2e4, 2e4, 2e4, 1e3}
+		events, rows := []float64{1, 400, 500, 300, 700, 0}, []float64{1, 2e4, 2e4, 2e4, 2e4, 1e3}
 		c.Factor("events", logit.Mul(events).Sub(logit.Softplus().Mul(rows)).Sum())
 	})
 	if r := mustFit(t, run, testmodels.FirstGlobal(6, 0), 1); r.Steps > 5 || r.Correlation > 0.5 {

@@ -11,9 +11,10 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
-// A normal log density falls by 4.5 within three standard deviations. That of a one-sided coefficient falls by more than
-// wallDrop on one side, and by less than tailDrop on the other. With one event, the falls are 16 and 2.05.
-const wallDrop, tailDrop = 12, 2.5
+// A normal log density falls by 4.5 within three standard deviations. That of a one-sided coefficient falls by less than
+// tailDrop on one side. On the other it falls by more than wallDrop, and by wallRatio times as much. With one event, the
+// falls are 2.05 and 16.
+const tailDrop, wallDrop, wallRatio = 8, 12, 5
 
 // oneSided returns up to limit such elements of θ, the steepest first.
 // Several may share a wall, as when the reference category has no events. It then
@@ -34,8 +35,9 @@ func oneSided(p *marginal.Problem, m *marginal.Mode, limit int) (found []int) {
 			}
 			below, _ := p.Marginal(m.Tangent, vec.Plus(m.Theta, -3, ridge))
 			above, _ := p.Marginal(m.Tangent, vec.Plus(m.Theta, 3, ridge))
-			if top-max(below, above) < tailDrop {
-				return top - min(below, above)
+			tail, wall := top-max(below, above), top-min(below, above)
+			if tail < tailDrop && wall > wallRatio*tail {
+				return wall
 			}
 			return 0
 		})
@@ -71,4 +73,11 @@ func (p *path) through(quantile func(u int) []float64) []float64 {
 		}
 	}
 	return vec.Scale(centre, 1/total)
+}
+
+// ridgeOf returns the change in θ for a unit step along an axis, if only the free elements follow it.
+func ridgeOf(m *marginal.Mode, axis int, free []int) []float64 {
+	moving := append(slices.Clone(free), axis)
+	last := vec.RootOf(vec.Submatrix(m.Precision, len(m.Theta), moving), moving, len(m.Theta))[len(free)]
+	return vec.Scale(last, 1/last[axis])
 }

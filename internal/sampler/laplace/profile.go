@@ -122,7 +122,9 @@ func fitGlobal(p *marginal.Problem, m *marginal.Mode, local *marginal.LocalMap) 
 		root: vec.RootOf(vec.Submatrix(vec.Inverse(k, m.Covariance), k, narrow), narrow, k),
 	}}
 	for i, axis := range wide {
-		stations := f.profile(axis, slices.Concat(narrow, wide[i+1:]))
+		// The optimum of a one-sided coefficient is so flat that a path through it would shift the wall at random.
+		later := slices.DeleteFunc(slices.Clone(wide[i+1:]), func(k int) bool { return slices.Contains(m.OneSided, k) })
+		stations := f.profile(axis, slices.Concat(narrow, later))
 		if stations == nil {
 			return nil, nil, errTail
 		}
@@ -157,7 +159,14 @@ func (f *profiler) walk(from station, axis int, free []int, sign float64) (out [
 	isCoefficient := slices.Contains(f.mode.OneSided, axis)
 	depth := func(s station) float64 { return math.Sqrt(2 * max(0, top-s.value)) }
 	ridge := vec.Scale(slices.Clone(f.mode.Covariance[axis*k:][:k]), 1/vec.Square(sd)) // the change in θ for a unit step
-	for step, tries := min(sd, 0.7), 0; len(out) < maxStations && tries < 2*maxStations; tries++ {
+	if len(f.mode.OneSided) > 0 {                                                      // the free elements must not follow those, which stay
+		ridge = ridgeOf(f.mode, axis, free)
+	}
+	stations := maxStations
+	if isCoefficient { // the steps must grow to the width of its prior, and shrink to that of its wall
+		stations *= 3
+	}
+	for step, tries := min(sd, 0.7), 0; len(out) < stations && tries < 2*stations; tries++ {
 		level := vec.Moved(from.Theta, axis, sign*step)
 		sloped := slices.Clone(level)
 		for _, j := range free {
