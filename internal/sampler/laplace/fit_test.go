@@ -198,11 +198,11 @@ func TestCategoryWithoutEvents(t *testing.T) {
 }
 
 // TestRareReferenceCategory has a reference category of one row, which is an event. The other coefficients then lie on a
-// ridge that is thousands of times as long as it is wide. The last category has no events.
+// ridge that is thousands of times as long as it is wide. The last coefficient is that of another factor, without events.
 func TestRareReferenceCategory(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
 		b := c.Plate("i", 6).Sample("b", dist.Normal(0, 600))
-		logit := b.Mul([]float64{0, 1, 1, 1, 1, 1}).Add(b.At(0))
+		logit := b.Mul([]float64{0, 1, 1, 1, 1, 1}).Add(b.At(0)).Add(b.At(1).Mul([]float64{0, 0, 0, 0, 0, 1}))
 		events, rows := []float64{1, 400, 500, 300, 700, 0}, []float64{1, 2e4, 2e4, 2e4, 2e4, 1e3}
 		c.Factor("events", logit.Mul(events).Sub(logit.Softplus().Mul(rows)).Sum())
 	})
