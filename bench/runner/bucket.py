@@ -6,6 +6,7 @@ import os
 import shutil
 import socket
 import subprocess
+import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from unittest import mock
@@ -47,7 +48,8 @@ def server(directory: Path) -> Iterator[str]:
         finally:
             process.kill()
             for service in SERVICES:  # a killed server leaves these, and no flag moves them
-                Path(f"/tmp/seaweedfs-{service}-grpc-{ports[service + '.port.grpc']}.sock").unlink(missing_ok=True)
+                name = f"seaweedfs-{service}-grpc-{ports[service + '.port.grpc']}.sock"
+                Path(tempfile.gettempdir(), name).unlink(missing_ok=True)
 
 
 def upload(folder: Path, endpoint: str) -> None:

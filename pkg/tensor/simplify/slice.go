@@ -168,6 +168,9 @@ func (g *graph) rewriteTake(axis int, shape []int, x, idx *node) *node {
 	if !isConstant(idx) || tensor.NumElements(idx.shape) == 0 {
 		return nil
 	}
+	if idx.op != tensor.OpConst && tensor.NumElements(idx.shape) > 1 { // a repeated index, perhaps for 10⁸ streamed rows
+		return nil
+	}
 	at := idx.array().Bits
 	n := x.shape[axis]
 	pos := func(i int) int { return max(0, min(int(int32(uint32(at[i]))), n-1)) }
