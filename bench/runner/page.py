@@ -3,13 +3,13 @@
 import re
 from pathlib import Path
 
-from bench.runner import records, tables, xla_tables
+from bench.runner import records, tables, tall_tables, xla_tables
 from bench.runner.records import BenchError, Record
 
 ROOT = Path(__file__).resolve().parents[2]
 PUBLISHED = ROOT / "bench" / "records.jsonl"
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "README.md")
-SUITES = ("large", "scaling", "posteriordb", "held-out-peers", "xla-step", "xla")
+SUITES = ("large", "scaling", "posteriordb", "held-out-peers", "xla-step", "xla", "tall")
 MARKED = re.compile(r"^(<!-- table: (\S+) -->\n).*?^(<!-- end of table -->)$", re.M | re.S)
 
 
@@ -35,6 +35,7 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
         "held-out-headline": tables.held_out_headline(held_out),
         "held-out": tables.held_out(held_out),
         "large": tables.large(suites["large"]),
+        "tall": tall_tables.table(suites["tall"]),
         "scaling": tables.scaling(suites["scaling"]),
         "posteriordb": tables.posteriordb(suites["posteriordb"]),
         "losses": tables.losses(suites["posteriordb"]),
