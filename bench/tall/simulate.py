@@ -40,7 +40,7 @@ class Rows:
 
     def factor(self, name: str, levels: int, sd: float, eventless: int = 0) -> None:
         """Adds a factor with normal effects. The first `eventless` rows get one more level, which has no events."""
-        effects = np.append(self.parameters.normal(0, sd, levels), -np.inf)
+        effects = np.array([*self.parameters.normal(0, sd, levels), -np.inf])
         labels = [f"{name[0]}{level:0{len(str(levels))}}" for level in range(levels)] + ["small"]
         codes = self.noise.integers(levels, size=self.count)
         codes[:eventless] = levels
