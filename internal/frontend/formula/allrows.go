@@ -334,7 +334,7 @@ func (t *modelFrame) quantiles(e expr, sorted, probabilities []float64) (out []f
 	var fractions []float64
 	last := t.total() - 1
 	for _, p := range probabilities {
-		rank, fraction := math.Modf(p * float64(last))
+		rank, fraction := math.Modf(float64(p * float64(last)))
 		ranks, fractions = append(ranks, int(rank), min(int(rank)+1, last)), append(fractions, fraction)
 	}
 	values := t.orderStatistics(e, sorted, ranks)
