@@ -20,6 +20,8 @@ const (
 	// Each correction removes nine tenths or more of a mode's error in log density. They end once one has gained less than
 	// settledGain, plus settledPerLocal for each local parameter, or else fail after maxCorrections.
 	settledGain, settledPerLocal, maxCorrections = 2, 0.02, 10
+	// A coefficient's sd may grow by the factor settledWidth. One Newton step into an exponential tail gives √e.
+	settledWidth = 1.25
 	// maxWeighings bounds how often further modes, which were found around the heaviest, have all weighed again.
 	maxWeighings = 2
 )
@@ -84,7 +86,7 @@ func (a *Audit) exploreCorrected(given [][]float64) error {
 	if len(given) > 0 {
 		guess = s.GuessAt(given[0])
 	}
-	m, err := a.climbByPasses(guess)
+	m, err := a.climbByPasses(s.Problem.On(a.tall.exact).MeanFieldGivenScales(guess, exactQuasiNewton/2))
 	if o := s.add(m); o != nil {
 		a.tall.anchors[o] = a.tall.anchor
 		o.hit(nil)
@@ -147,17 +149,30 @@ func (a *Audit) climbByPasses(guess *marginal.Normal) (m *marginal.Mode, _ error
 		} else if err != nil {
 			return nil, err
 		}
+		last := m
 		s.Limited(s.budget.Stage, func() { m = s.unlessCut(s.Climb(guess, nil)) })
 		if m == nil {
 			break
 		}
 		gain := s.MeanFieldValue(m.Normal) - s.MeanFieldValue(guess)
-		if gain < settledGain+float64(settledPerLocal*float64(len(s.Z))) {
+		rests := a.target.Weight == 1 || i == maxCorrections-1 || (last != nil && !s.widens(last, m))
+		if rests && gain < settledGain+float64(settledPerLocal*float64(len(s.Z))) {
 			return m, s.Err
 		}
 		guess = m.Normal
 	}
 	return nil, cmp.Or(a.tall.exact.Err, s.Err)
+}
+
+// widens reports whether a coefficient is still on its way into a flat tail, as under separation. It gains little there, but
+// a correction from before would tilt that tail.
+func (s *search) widens(before, after *marginal.Mode) bool {
+	for k, isScale := range s.Transformed {
+		if !isScale && after.Deviation[k] > settledWidth*before.Deviation[k] {
+			return true
+		}
+	}
+	return false
 }
 
 // correctAt makes the search evaluate the subsample with its correction at g.

@@ -23,13 +23,32 @@ const (
 // MeanField returns a normal distribution with independent elements that is near a mode, and whether the search for it
 // converged within some iterations.
 func (p *Problem) MeanField(guess *Normal, iterations int) (_ *Normal, converged bool) {
+	return p.maximiseBound(p.MeanFieldBound, guess, iterations)
+}
+
+// MeanFieldGivenScales is MeanField with the transformed elements of θ held. From the origin, the scale of thousands of
+// effects would otherwise collapse before they have moved.
+func (p *Problem) MeanFieldGivenScales(guess *Normal, iterations int) *Normal {
+	g, _ := p.maximiseBound(func(at []float64) (float64, []float64) {
+		value, gradient := p.MeanFieldBound(at)
+		for k, isScale := range p.Transformed {
+			if isScale {
+				gradient[k] = 0
+			}
+		}
+		return value, gradient
+	}, guess, iterations)
+	return g
+}
+
+func (p *Problem) maximiseBound(bound func([]float64) (float64, []float64), guess *Normal, iterations int) (_ *Normal, converged bool) {
 	k, n := len(guess.Theta), len(guess.Mean)
 	at := slices.Concat(guess.Theta, guess.Mean)
 	for _, from := range p.Groups[:len(p.Groups)-1] {
 		at = append(at, numeric.Log(guess.SD[from]))
 	}
 	isLog := func(j int) bool { return j >= k+n || (j < k && p.Transformed[j]) }
-	at, _, converged = Maximise(p.MeanFieldBound, at, iterations, isLog)
+	at, _, converged = Maximise(bound, at, iterations, isLog)
 	return p.independent(at), converged
 }
 
