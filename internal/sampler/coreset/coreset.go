@@ -44,15 +44,25 @@ func Choose(ctx context.Context, table shards.Table, size, values, threads int) 
 		Rate:   float64(size) / float64(shards.Rows(table)),
 		Quota:  float64(min(max(size/values/2, minQuota), maxQuota)),
 	}
-	c := &Coreset{}
-	for i, column := range table.Columns() {
-		c.Columns = append(c.Columns, dataset.Column{Name: fmt.Sprint("subsample:", i), DType: column.DType, Shape: slices.Clone(column.Shape)})
-	}
-	if err := mapreduce.Fold(ctx, table, mapreduce.Options{Label: "subsampling the rows", Threads: threads}, s, c.add); err != nil {
+	c, err := s.run(ctx, table, threads)
+	if err != nil {
 		return nil, err
 	}
 	c.rake(strata)
 	return c, nil
+}
+
+// Uniform returns about size rows without regard to their values, and so the same ones whichever columns a table has.
+func Uniform(ctx context.Context, table shards.Table, size, threads int) (*Coreset, error) {
+	return (&selector{Rate: float64(size) / float64(shards.Rows(table))}).run(ctx, table, threads)
+}
+
+func (s *selector) run(ctx context.Context, table shards.Table, threads int) (*Coreset, error) {
+	c := &Coreset{}
+	for i, column := range table.Columns() {
+		c.Columns = append(c.Columns, dataset.Column{Name: fmt.Sprint("subsample:", i), DType: column.DType, Shape: slices.Clone(column.Shape)})
+	}
+	return c, mapreduce.Fold(ctx, table, mapreduce.Options{Label: "subsampling the rows", Threads: threads}, s, c.add)
 }
 
 func (c *Coreset) add(_ int, s selection) error {
@@ -66,7 +76,7 @@ func (c *Coreset) add(_ int, s selection) error {
 
 // selector is the pass that keeps each row independently (Poisson sampling).
 type selector struct {
-	Strata *strata
+	Strata *strata // nil for a uniform sample
 	Rate   float64 // the least probability
 	Quota  float64 // the least expected number of rows from a stratum
 }
@@ -86,9 +96,11 @@ func (s *selector) Open() (apply func(*shards.Shard) (selection, error), release
 
 func (s *selector) apply(x *shards.Shard) (selection, error) {
 	rates := slices.Repeat([]float64{s.Rate}, x.Rows)
-	for variable, labels := range s.Strata.labels(x.Columns) {
-		for row, label := range labels {
-			rates[row] = max(rates[row], s.Quota/float64(s.Strata.Sizes[variable][label]))
+	if s.Strata != nil {
+		for variable, labels := range s.Strata.labels(x.Columns) {
+			for row, label := range labels {
+				rates[row] = max(rates[row], s.Quota/float64(s.Strata.Sizes[variable][label]))
+			}
 		}
 	}
 	out := selection{Columns: make([][]byte, len(x.Columns))}

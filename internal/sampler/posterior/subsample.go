@@ -22,7 +22,7 @@ func InMemory(m, reduced *bundle.Reduced, run func() (*bundle.Reduced, error), o
 	if err != nil && !inseparable {
 		return nil, err
 	}
-	if c != nil && read >= max(minTallRows, minSaving*o.coresetSize(c)) {
+	if c != nil && (read >= minTallRows || o.ForExpansion) && read >= minSaving*o.coresetSize(c) {
 		if d, err := OfTable(m, c, nil, o); !errors.Is(err, errNoGradient) && !errors.Is(err, errReadsRows) {
 			return d, err
 		}

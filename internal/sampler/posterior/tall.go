@@ -30,6 +30,8 @@ type Options struct {
 	Context context.Context
 	Threads int
 	ForMap  bool // a transport map may be fitted, which needs a more accurate coreset than a search
+	// ForExpansion says that an expansion starts from the mode. Its bits must not depend on whether the rows are streamed.
+	ForExpansion bool
 }
 
 // Tall is what a Density has instead of a program for all rows.
@@ -62,6 +64,13 @@ func (o Options) coresetSize(c *reduce.Cut) int {
 	return min(c.Rows, max(min(size, maxCoreset), leastRowsPerValue*valuesOf(c)))
 }
 
+func (o Options) choose(table shards.Table, size, values int) (*coreset.Coreset, error) {
+	if o.ForExpansion { // a cut in memory has other columns, and so other strata
+		return coreset.Uniform(o.Context, table, size, o.Threads)
+	}
+	return coreset.Choose(o.Context, table, size, values, o.Threads)
+}
+
 var errReadsRows = errors.New("the rest of the density reads the rows too")
 
 // OfTable returns the density of a model m of any precision with tall data. table has the columns of its cut c, and is nil
@@ -82,7 +91,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 		}
 	}
 	size := o.coresetSize(c)
-	set, err := coreset.Choose(o.Context, table, size, valuesOf(c), o.Threads)
+	set, err := o.choose(table, size, valuesOf(c))
 	if err != nil {
 		return nil, err
 	}

@@ -107,8 +107,9 @@ func (b *builder) streamedPosterior() (*posterior.Density, error) {
 func (p *Sampler) posteriorOptions() posterior.Options {
 	c := &p.given
 	return posterior.Options{
-		Context: c.Context,
-		Threads: cmp.Or(p.threads, c.Threads()),
-		ForMap:  c.Kernel == plan.KernelAuto || c.Traits().FitsMap,
+		Context:      c.Context,
+		Threads:      cmp.Or(p.threads, c.Threads()),
+		ForMap:       c.Kernel == plan.KernelAuto || c.Traits().FitsMap,
+		ForExpansion: c.Traits().Likelihood != settings.FullLikelihood,
 	}
 }
