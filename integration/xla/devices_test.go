@@ -139,7 +139,7 @@ func TestShardsStayOnDevices(t *testing.T) {
 	for _, c := range []struct {
 		devices string
 		held    int
-	}{{"3x2MB", shards}, {"1x2MB", 3}} {
+	}{{"3x2MB", shards}, {"1x3MB", 4}} { // a shard has 330 kB, and a pass needs one more and 720 kB of temporaries
 		cfg := onVirtual(t, c.devices)
 		cfg.ShareRows = plan.Yes
 		p, e := meteredPlan(t, cfg, shards*chain.ShardRows)
