@@ -31,7 +31,7 @@ func sharedSource(t *testing.T) *Source {
 	check(t, err)
 	s, err := Share(files, dir)
 	check(t, err)
-	table, err := datafile.Options{}.Open(dir) // the marker is no part of the table
+	table, err := datafile.Options{}.Open(dir) // the marker is not part of the table
 	check(t, err)
 	bound, err := dataset.BindParts([]dataset.Field{{Name: "x"}}, PartsOf(table), tensor.F64)
 	check(t, err)

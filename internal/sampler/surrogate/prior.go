@@ -13,7 +13,7 @@ import (
 // included in the objective.
 //
 // Among more than maxEigenDim values, the levels' block of the Hessian is replaced by its row sums, which is exact for
-// independent priors. It only guides the search, and is no part of the expansion.
+// independent priors. It only guides the search, and is not part of the expansion.
 type priorTerms struct {
 	*chain.Evaluator
 	dense   []int // the values that get a whole column of the Hessian
