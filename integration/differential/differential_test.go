@@ -127,7 +127,7 @@ func (s session) expectedValues(text []byte) (rows []estimate) {
 	return rows
 }
 
-// predictions reads a table of predictions, whose last columns are the mean, sd and interval.
+// predictions reads a table of predictions, whose last columns are the mean, sd, interval and median.
 func (s session) predictions(name string) (rows []estimate) {
 	text, err := os.ReadFile(filepath.Join(s.dir, name))
 	if err != nil {
@@ -138,7 +138,7 @@ func (s session) predictions(name string) (rows []estimate) {
 		s.Fatal(err)
 	}
 	for _, record := range records[1:] {
-		var x [4]float64
+		var x [5]float64
 		for k, cell := range record[len(record)-len(x):] {
 			if x[k], err = strconv.ParseFloat(cell, 64); err != nil {
 				s.Fatal(err)
