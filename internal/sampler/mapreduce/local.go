@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -28,8 +27,9 @@ type Holder struct {
 	team     *Team                     // nil if this machine sums all shards
 	portable func() (*function, error) // the program, for peers
 
-	mu        sync.Mutex // guards functions
+	mu        sync.Mutex // guards the next two fields
 	functions [Gradient + 1]*Function
+	waiting   []*scan // for passMu; replaced, never changed in place
 
 	passMu   sync.Mutex   // serializes passes; guards the next two fields
 	scratch  []*Session   // by thread: a session of the last pass's order for the other shards, or nil
@@ -151,42 +151,6 @@ func (l *Holder) Count() int { return len(l.cached) }
 // Prepare loads the listed shards ahead of the first pass.
 func (l *Holder) Prepare(ctx context.Context, list []int) error {
 	return l.sumShards(ctx, &request{Order: l.program.Often, List: list}, newLeaves(0), &meter{})
-}
-
-// sumShards computes the sums of a request's shards on this machine.
-func (l *Holder) sumShards(ctx context.Context, q *request, into collector, progress *meter) error {
-	if err := checkList(q.List, l.Count()); err != nil {
-		return err
-	}
-	f, err := l.function(q.Order)
-	if err != nil {
-		return err
-	}
-	size := q.Order.size(l.program.Width())
-	l.passMu.Lock() // each pass uses all threads
-	defer l.passMu.Unlock()
-	return concurrent.For(l.threads, len(q.List), func(thread, i int) error {
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		shard := q.List[i]
-		s, err := l.session(f, thread, shard)
-		if err != nil {
-			return err
-		}
-		if err := l.load(ctx, s, shard); err != nil {
-			return err
-		}
-		sums := into.vector()
-		for k, at := range q.Positions {
-			if err := s.sumInto(sums[k*size:], at); err != nil {
-				return err
-			}
-		}
-		into.add(node{Index: shard}, sums)
-		progress.done.Add(1)
-		return nil
-	})
 }
 
 // Held returns how many shards have sessions of their own.

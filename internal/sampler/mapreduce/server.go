@@ -104,6 +104,9 @@ func (s *server) serve(ctx context.Context, q *request) (*reply, error) {
 	if q.Kind == pickRows {
 		return s.pick(ctx, q)
 	}
+	if q.Function.Type == "" && s.common != nil { // without the lock, so that the requests of several peers share a scan
+		return s.common.serve(ctx, q)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f, err := s.open(q.Function)
@@ -124,8 +127,6 @@ func (s *server) serve(ctx context.Context, q *request) (*reply, error) {
 func (s *server) open(f function) (opened io.Closer, err error) {
 	known := slices.IndexFunc(s.opened, func(o openFunction) bool { return o.key.Type == f.Type && o.key.Digest == f.Digest })
 	switch {
-	case f.Type == "" && s.common != nil:
-		return s.common, nil
 	case known >= 0:
 		opened = s.opened[known].Closer
 		s.opened = slices.Delete(s.opened, known, known+1)
