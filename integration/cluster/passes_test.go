@@ -9,6 +9,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 var sharedPass = regexp.MustCompile(`passes over the rows are shared.* run=(\S+) workers=(\d+)`)
@@ -53,6 +56,11 @@ func TestWorkerKilledInEveryJob(t *testing.T) {
 		workers[victim] = worker()
 	}
 	s.check(t, u, submitted())
+	pulled := filepath.Join(t.TempDir(), "pulled")
+	u.must(t, "pull", submitted(), pulled)
+	if run, err := store.ReadRun(pulled); err != nil || !slices.Contains(feature.Needs("hmcecs", run), feature.DataFiles) {
+		t.Errorf("older workers could take the run; error %v", err)
+	}
 	const least = 6 // the survey, the decoding, the validation, the audit, the expansion and the run
 	if said := submit.out.String(); len(disturbed) < least || strings.Contains(said, "on this machine") {
 		t.Errorf("%d jobs and runs made passes; the submitter said:\n%s", len(disturbed), said)

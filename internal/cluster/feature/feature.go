@@ -28,6 +28,9 @@ const JointConditionals = "joint conditionals"
 // DataFiles is the ability to compute rows from the shards.Source of this version. Other workers are sent the rows.
 const DataFiles = "data files 2"
 
+// ReadByWorkers is a key of store.Run.Defaults in the runs that need DataFiles. A fit has no plan that could say so.
+const ReadByWorkers = "read_by_workers"
+
 // ExactRows is the ability to leave the rows that are evaluated exactly out of a subsample. The plan of a run with such
 // rows has a choice of this name.
 const ExactRows = "exact rows"
@@ -76,6 +79,9 @@ func Needs(kernel string, run *store.Run) []string {
 	}
 	if run.Plan != nil && slices.ContainsFunc(run.Plan.Choices, func(c store.PlanChoice) bool { return c.Topic == ExactRows }) {
 		out = append(out, ExactRows)
+	}
+	if run.Defaults[ReadByWorkers] != "" {
+		out = append(out, DataFiles)
 	}
 	for _, s := range run.Schema.Stats {
 		out = append(out, Statistic(s.Name))

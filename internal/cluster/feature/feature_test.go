@@ -55,6 +55,16 @@ func TestJointConditionals(t *testing.T) {
 	}
 }
 
+// TestDataFiles checks that older workers get a streamed run only if they are sent its rows.
+func TestDataFiles(t *testing.T) {
+	for key, want := range map[string]bool{ReadByWorkers: true, "batch": false} {
+		run := &store.Run{Defaults: map[string]string{key: "a reason"}}
+		if got := slices.Contains(Missing(Needs("svi", run), Assumed("")), DataFiles); got != want {
+			t.Errorf("with %s: missing is %v, want %v", key, got, want)
+		}
+	}
+}
+
 // TestNames checks that no name has changed, which would keep runs from the workers of other versions.
 func TestNames(t *testing.T) {
 	if unknown := Missing(append(Assumed(""), Lockstep()...), Own()); len(unknown) > 0 {

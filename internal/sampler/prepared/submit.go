@@ -159,6 +159,9 @@ type partition struct{ width, warm, drawn int }
 func (p *Sampler) submission(run store.Run, wanted string, c partition, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	cfg := p.Config
 	run.Defaults = clusterReasons(run.Defaults, wanted)
+	if p.Model.Rows.Source() != nil {
+		run.Defaults[readByWorkers] = "the data files are in object storage or in a shared folder"
+	}
 	if wanted == engines.Auto {
 		wanted = ""
 	} else {
@@ -206,6 +209,9 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 		Deadline: uint32(opts.Deadline.Milliseconds()), Open: uint32(open), Classes: opts.Classes,
 	}, nil
 }
+
+// readByWorkers is feature.ReadByWorkers, which keeps the run from workers that would misread its files.
+const readByWorkers = "read_by_workers"
 
 // clusterReasons returns a copy of the reasons for a run's defaults, with those that differ on a cluster replaced.
 func clusterReasons(local map[string]string, engine string) map[string]string {
