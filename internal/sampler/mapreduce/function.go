@@ -94,7 +94,7 @@ func (f *Function) NewSession() (*Session, error) {
 // Close frees the session.
 func (s *Session) Close() error { return s.session.Close() }
 
-// Load loads a shard for later calls of Sum. columns holds the elements of Program.Columns for that many rows.
+// Load loads a shard for later calls of sumInto. columns holds the elements of Program.Columns for that many rows.
 func (s *Session) Load(rows int, columns [][]byte) error {
 	p := s.f.program
 	height := p.Height()
@@ -126,15 +126,7 @@ func padded(column []byte, size int) []byte {
 	return out
 }
 
-// Sum returns the sums over the shard's rows at a position.
-func (s *Session) Sum(position []float64) (Sum, error) {
-	p := s.f.program
-	flat := make([]float64, s.f.order.size(p.Width()))
-	err := s.sumInto(flat, engine.Bytes(tensor.ArrayOf(p.Density.Float, []int{len(position)}, position)))
-	return s.f.order.split(flat, p.Width())[0], err
-}
-
-// sumInto is Sum for an encoded position. It writes the value and then the gradient.
+// sumInto sums the shard's rows at an encoded position. It writes the value and then the gradient.
 func (s *Session) sumInto(dst []float64, position []byte) error {
 	if err := errors.Join(s.session.Put(paramValues, position), s.session.Run()); err != nil {
 		return err

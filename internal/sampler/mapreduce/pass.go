@@ -52,14 +52,6 @@ type Sum struct {
 	Gradient []float64 // P; nil for Value
 }
 
-// Add adds t to s. Rounding depends on the order of the additions, so callers must add in shard order.
-func (s *Sum) Add(t *Sum) {
-	s.Value += t.Value
-	for i, x := range t.Gradient {
-		s.Gradient[i] += x
-	}
-}
-
 // Pass sums over all rows of a table, on one machine or on many.
 type Pass interface {
 	// Sums returns the sums over all rows at each position, a vector of length Width. Their bits depend only on the

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -23,7 +23,7 @@ func (b *builder) deriveFacts() (err error) {
 	if b.base, err = b.target(); err != nil {
 		return err
 	}
-	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (*surrogate.Rows, error) { return m.Rows.prepare(m, *c) })
+	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.Rows.prepare(m, *c) })
 	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
 		if b.base, err = b.withFlow(); err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -91,10 +90,10 @@ func (b *builder) fetching() (run *model.Reduced, err error) {
 	if i < 0 {
 		return nil, &plan.InputError{Err: errors.New("the rows don't fit in memory, and model.Subsample is on a different plate: move it to theirs, or remove it")}
 	}
-	rows, err := b.rows()
+	_, err = b.rows()
 	var cut *reduce.Cut
 	if err == nil {
-		cut, _, err = surrogate.CutOf(b.base, rows, "")
+		cut, err = b.base.Cut("")
 	}
 	if err == nil {
 		run, err = b.base.Fetching(cut, min(cut.Rows, chain.ShardRows), plates[i].Rows)

@@ -12,7 +12,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/sampler/totals"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -86,13 +85,13 @@ func (r *Rows) Close() error {
 
 // prepare stores the rows where passes can read them, unless it has done so. It returns nil for a model whose rows are in
 // memory.
-func (r *Rows) prepare(m Model, cfg plan.Config) (_ *surrogate.Rows, err error) {
+func (r *Rows) prepare(m Model, cfg plan.Config) (_ shards.Table, err error) {
 	if r == nil {
 		return nil, nil
 	}
 	workersRead := r.source != nil && cfg.WorkersRead
 	if r.kept != nil && workersRead == (r.Source() != nil) {
-		return &surrogate.Rows{Table: r.passes}, nil
+		return r.passes, nil
 	}
 	if err := cmp.Or(r.Close(), r.open(workersRead)); err != nil {
 		return nil, err
@@ -107,7 +106,7 @@ func (r *Rows) prepare(m Model, cfg plan.Config) (_ *surrogate.Rows, err error) 
 			source.Digests = append(source.Digests, hex.EncodeToString(d[:]))
 		}
 	}
-	return &surrogate.Rows{Table: r.passes}, nil
+	return r.passes, nil
 }
 
 // open sets kept and passes.

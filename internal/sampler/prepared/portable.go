@@ -15,7 +15,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -126,12 +125,7 @@ func (x *Portable) restore(ctx context.Context, call purejob.Call) (*builder, er
 		dominant: x.Dominant,
 	}
 	b.Engine = wasm.Engine{}
-	b.rows = func() (*surrogate.Rows, error) {
-		if call.Rows == nil {
-			return nil, nil
-		}
-		return &surrogate.Rows{Table: call.Rows}, nil
-	}
+	b.rows = func() (shards.Table, error) { return call.Rows, nil }
 	if b.base, err = b.withSufficientStatistics(b.Bundle); err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -97,11 +96,11 @@ func (b *builder) streamedPosterior() (*posterior.Density, error) {
 		return nil, err
 	}
 	whole := b.Model.Whole(b.Bundle)
-	cut, table, err := surrogate.CutOf(whole, rows, "")
+	cut, err := whole.Cut("")
 	if err != nil {
 		return nil, err
 	}
-	return posterior.OfTable(whole, cut, table, b.posteriorOptions())
+	return posterior.OfTable(whole, cut, rows, b.posteriorOptions())
 }
 
 func (p *Sampler) posteriorOptions() posterior.Options {

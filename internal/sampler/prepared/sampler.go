@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
@@ -20,7 +21,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -61,8 +61,8 @@ type builder struct {
 
 	dominant []float64 // the heaviest known mode on unconstrained space, or nil
 
-	inChains  func() (*model.Reduced, error)  // base with its rows arranged, made on first use
-	rows      func() (*surrogate.Rows, error) // out-of-core rows, read on first use; nil if they fit in memory
+	inChains  func() (*model.Reduced, error) // base with its rows arranged, made on first use
+	rows      func() (shards.Table, error)   // out-of-core rows, read on first use; nil if they fit in memory
 	structure *structure.Structure
 	cut       *structure.Cut
 	audit     *audit.Audit // nil if it was not made

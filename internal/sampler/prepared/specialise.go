@@ -30,7 +30,7 @@ func (m Model) specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, erro
 	}
 	data := totals.Data{
 		Columns:      m.Columns,
-		Table:        rows.Table,
+		Table:        rows,
 		Known:        m.Rows.totals,
 		Pass:         mapreduce.Options{Label: "checking the rows", Threads: cfg.Threads()},
 		CheckIndices: m.File.Whole, // the exporter has seen only its example rows

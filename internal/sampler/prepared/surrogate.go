@@ -20,10 +20,10 @@ import (
 
 // separateRows moves the sum over the rows out of the model.
 func (b *builder) separateRows() error {
-	rows, err := b.rows()
+	_, err := b.rows()
 	var cut *reduce.Cut
 	if err == nil {
-		cut, _, err = surrogate.CutOf(b.base, rows, "")
+		cut, err = b.base.Cut("")
 	}
 	if err == nil {
 		b.separated, err = b.base.Outside(cut, min(cut.Rows, chain.ShardRows))
@@ -55,9 +55,9 @@ func (b *builder) expandRows() error {
 		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, sub)
 		x.Subsample, x.Blocks = fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
 	} else if rows != nil {
-		b.expanded, x.Failure = surrogate.OfOutOfCore(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant)
 	} else {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), c.Threads(), known, b.dominant)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), nil, c.Threads(), known, b.dominant)
 	}
 	switch {
 	case x.Failure == nil:

@@ -190,7 +190,7 @@ func TestRefusals(t *testing.T) {
 		"16384 rows (separation)":   levelsModel(rows, 2, func(i int) int { return i % 2 }, func(i int) bool { return i%2 == 0 }),
 	} {
 		_, _, subsampling := subsampled(t, r, nil)
-		_, proposing := Of(t.Context(), wasm.Engine{}, r, 0, nil, nil)
+		_, proposing := Of(t.Context(), wasm.Engine{}, r, nil, 0, nil, nil)
 		for _, err := range []error{subsampling, proposing} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("the errors are %v and %v, want %q", subsampling, proposing, want)
@@ -210,11 +210,11 @@ func TestStoredExpansions(t *testing.T) {
 		if err := json.Unmarshal(must(os.ReadFile("testdata/"+file+".json")), &x); err != nil {
 			t.Fatal(err)
 		}
-		out := must(Of(t.Context(), wasm.Engine{}, r, 0, &x, nil))
+		out := must(Of(t.Context(), wasm.Engine{}, r, nil, 0, &x, nil))
 		at := func(a float64) []float64 { return call(out.Surrogate.Expansion, []float64{a}, out.Columns) }
 		wantNear(t, file, vec.Plus(at(3), -1, at(1)), []float64{want}, 1e-12)
 		x.ExactRows = []int{3}
-		if _, err := Of(t.Context(), wasm.Engine{}, r, 0, &x, nil); err == nil {
+		if _, err := Of(t.Context(), wasm.Engine{}, r, nil, 0, &x, nil); err == nil {
 			t.Errorf("%s: a row beyond the data is accepted", file)
 		}
 	}

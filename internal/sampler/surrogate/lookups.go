@@ -101,5 +101,8 @@ func findLookups(each *tensor.Func, shared int) (lookups []lookup, dense []int) 
 			}
 		}
 	}
-	return lookups, dense
+	allDense := func(l lookup) bool {
+		return !slices.ContainsFunc(l.levels.Bits, func(label uint64) bool { return label > 0 })
+	}
+	return slices.DeleteFunc(lookups, allDense), dense
 }

@@ -12,18 +12,18 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// Of returns a model's bundle with the rows of its largest plate replaced by an expansion. threads is the number of
-// threads for the passes. known is the expansion of a resumed run, or nil. start is the unconstrained position at which
-// the search for the centre begins; nil means the origin.
+// Of returns a model's bundle with the rows of its largest plate replaced by an expansion. table has the rows if they are
+// streamed, and is otherwise nil. threads is the number of threads for the passes. known is the expansion of a resumed run,
+// or nil. start is the unconstrained position at which the search for the centre begins; nil means the origin.
 func Of(
-	ctx context.Context, eng engine.Engine, r *bundle.Reduced, threads int,
+	ctx context.Context, eng engine.Engine, r *bundle.Reduced, table shards.Table, threads int,
 	known *bundle.Expansion, start []float64,
 ) (*bundle.Reduced, error) {
 	c, err := r.Cut("")
 	if err != nil {
 		return nil, err
 	}
-	return expand(ctx, eng, r, c, nil, threads, known, start, delayedAcceptance{})
+	return expand(ctx, eng, r, c, table, threads, known, start, delayedAcceptance{})
 }
 
 // Transitions returns the number of transitions on a bundle's expansion between two passes over the rows. It is higher
@@ -31,24 +31,6 @@ func Of(
 func Transitions(r *bundle.Reduced) int {
 	const most, share = 5, 1000
 	return min(max(1, share/max(1, len(r.Surrogate.At.Centre))), most)
-}
-
-// Rows is the data of an out-of-core model, of which only a part is in memory at a time.
-type Rows struct {
-	Table  shards.Table // the columns that the rows need, in the cut's order
-	Totals []float64    // of bundle.Reduced.CutMany
-}
-
-// OfOutOfCore is Of for an out-of-core model.
-func OfOutOfCore(
-	ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int,
-	known *bundle.Expansion, start []float64,
-) (*bundle.Reduced, error) {
-	c, err := r.CutMany(rows.Totals)
-	if err != nil {
-		return nil, err
-	}
-	return expand(ctx, eng, r, c, rows.Table, threads, known, start, delayedAcceptance{})
 }
 
 // DefaultRows is the smallest default subsample. With second-order control variates it suffices for most regressions.
@@ -62,13 +44,13 @@ type Subsample struct {
 	Proxy  bundle.Proxy
 }
 
-// Subsampled is like Of (or OfOutOfCore, if rows is not nil), and adds the program that estimates the log density from
-// a subsample. It fills in the defaults in s.
+// Subsampled is like Of, and adds the program that estimates the log density from a subsample. It fills in
+// the defaults in s.
 func Subsampled(
-	ctx context.Context, eng engine.Engine, r *bundle.Reduced, rows *Rows, threads int,
+	ctx context.Context, eng engine.Engine, r *bundle.Reduced, table shards.Table, threads int,
 	known *bundle.Expansion, start []float64, s *Subsample,
 ) (*bundle.Reduced, error) {
-	c, table, err := CutOf(r, rows, s.Plate)
+	c, err := r.Cut(s.Plate)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +60,7 @@ func Subsampled(
 	}
 	if own := r.PlateOf(c); s.Plate == "" {
 		s.Plate = own
-	} else if rows != nil && s.Plate != own {
+	} else if table != nil && s.Plate != own {
 		return nil, fmt.Errorf("plate %q: the rows that don't fit in memory are those of %q, so the subsample must be from that plate", s.Plate, own)
 	}
 	var kernel costModel
@@ -94,16 +76,6 @@ func Subsampled(
 		return nil, err
 	}
 	return out, out.Estimate(c, s.Size, s.Proxy)
-}
-
-// CutOf separates the rows of a plate; "" means the largest. table holds the out-of-core rows.
-func CutOf(r *bundle.Reduced, rows *Rows, plate string) (c *reduce.Cut, table shards.Table, err error) {
-	if rows == nil {
-		c, err = r.Cut(plate)
-		return c, nil, err
-	}
-	c, err = r.CutMany(rows.Totals)
-	return c, rows.Table, err
 }
 
 // resolveSize sets the subsample size for a plate with the given number of rows, of which an estimate needs some.

@@ -25,8 +25,8 @@ const (
 	chordSteps = 8
 )
 
-// SubsetShards returns the shards in the subset of a table with count shards.
-func SubsetShards(count int) (list []int) {
+// subsetShards returns the shards in the subset of a table with count shards.
+func subsetShards(count int) (list []int) {
 	stride := max(subsetStride, count/maxSubsetShards)
 	for i := stride / 2; i < count-1; i += stride { // the last shard may be short
 		list = append(list, i)
@@ -42,7 +42,7 @@ func (f *optimizer) warmStart(start []float64) ([]float64, error) {
 		return start, nil
 	}
 	some := *f
-	some.rows.subset = SubsetShards(count)
+	some.rows.subset = subsetShards(count)
 	at, err := some.evaluate(start, secondOrder)
 	if err != nil || !numeric.IsFinite(at.all.Value) {
 		return start, err
