@@ -123,8 +123,16 @@ func (s *sharing) open(threads int) error {
 	}
 	s.sums = own
 	s.rows = mapreduce.Share(own, lostCaller)
+	if j.Config.Rows != nil { // without a lease its shards would never be assigned
+		s.rows.Wanted = s.isLeased
+	}
 	s.work = s.rows
 	return nil
+}
+
+// isLeased reports whether this worker holds a live lease of the run.
+func (s *sharing) isLeased() bool {
+	return slices.ContainsFunc(s.w.held(), func(l *lease) bool { return l.Run == s.run.id && l.ctx.Err() == nil })
 }
 
 // held returns the number of shards in this worker's part and the total.
@@ -183,7 +191,7 @@ func (s *sharing) serve(ctx context.Context) error {
 		passes, took := s.work.Made()
 		made, now := passes+s.answered.Load(), time.Now()
 		held, of := s.held()
-		chains := slices.ContainsFunc(s.w.held(), func(l *lease) bool { return l.Run == s.run.id && l.ctx.Err() == nil })
+		chains := s.isLeased()
 		pause = pollInterval
 		if !chains && held == 0 && made == all {
 			continue // nothing to report
@@ -322,13 +330,11 @@ func (s *sharing) ready(ctx context.Context, parts []mapreduce.Part) bool {
 	for _, p := range parts {
 		all.Go(func() {
 			to := p.Peer.(*peer)
-			reply, err := ask[*transport.Holding](ctx, s.w, &transport.HoldRows{
-				To: to.name, Run: s.run.id, Manifest: s.grant.Manifest, Key: s.grant.Key, Signature: s.grant.Signature, Shards: transport.Spans(p.Shards),
-			})
+			ready, err := to.hold(ctx, p.Shards)
 			if err != nil && ctx.Err() == nil {
 				s.skipPeer(to.name, err)
 			}
-			if err != nil || !reply.Ready {
+			if !ready {
 				missing.Store(true)
 			}
 		})

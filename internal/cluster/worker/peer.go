@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -20,8 +21,43 @@ const maxNumbers = transport.MaxInline / 8
 // callTimeout is how long a peer may be silent. It replies within taskPollTime however slow its part of a pass is.
 const callTimeout = 5 * time.Second
 
-// Call implements mapreduce.Caller.
-func (p *peer) Call(ctx context.Context, input []byte) (output []byte, err error) {
+// reopenTimeout is how long a pass waits for a peer to open a run again.
+const reopenTimeout = time.Minute
+
+// hold asks the peer to open the run and load some shards, and reports whether it has.
+func (p *peer) hold(ctx context.Context, list []int) (bool, error) {
+	g := p.s.grant
+	reply, err := ask[*transport.Holding](ctx, p.s.w, &transport.HoldRows{
+		To: p.name, Run: p.s.run.id, Manifest: g.Manifest, Key: g.Key, Signature: g.Signature, Shards: transport.Spans(list),
+	})
+	return err == nil && reply.Ready, err
+}
+
+// Call implements mapreduce.Caller. Peers release a run that has been idle, as it is before it is extended. They are asked
+// to open it again, since this worker would otherwise drop them all and read every shard itself.
+func (p *peer) Call(ctx context.Context, input []byte) ([]byte, error) {
+	output, err := p.call(ctx, input)
+	if err == nil || transport.KindOf(err) != transport.NotFound {
+		return output, err
+	}
+	limited, cancel := context.WithTimeout(ctx, reopenTimeout)
+	defer cancel()
+	for {
+		ready, err := p.hold(limited, nil)
+		if err != nil {
+			return nil, err
+		}
+		if ready {
+			return p.call(ctx, input)
+		}
+		if err := concurrent.Sleep(limited, initialPollInterval); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// call sends an input and receives the output, in as many messages as they need.
+func (p *peer) call(ctx context.Context, input []byte) (output []byte, err error) {
 	m := transport.CallRows{To: p.name, Run: p.s.run.id, Manifest: p.s.run.digest, Call: p.s.w.command(), Size: uint32(len(input))}
 	for {
 		m.Offset += uint32(len(m.Input))

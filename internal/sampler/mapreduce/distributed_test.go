@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
@@ -134,6 +136,19 @@ func TestPeerKilledInAnyCall(t *testing.T) {
 			return
 		}
 	}
+}
+
+// TestUnwantedPass: a run is cancelled before its shards are assigned.
+func TestUnwantedPass(t *testing.T) {
+	columns, _ := data(5, []float64{0, 0})
+	synctest.Test(t, func(t *testing.T) {
+		team := mapreduce.NewTeam(table(t, columns), 1, nil)
+		cancelled := time.Now().Add(time.Minute)
+		team.Wanted = func() bool { return time.Now().Before(cancelled) }
+		if err := team.Pick(t.Context(), []int{0}, nil); !errors.Is(err, context.Canceled) || team.Wanted() {
+			t.Errorf("%v after the cancellation: got %v", time.Since(cancelled), err)
+		}
+	})
 }
 
 func TestErrorInAPeersShard(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -32,6 +33,9 @@ type Member struct {
 // results that this machine would get alone. If a peer fails, the others divide the shards again.
 type Team struct {
 	shards.Table // this machine's copy
+	// Wanted, unless it is nil, is polled during a pass, which fails once it returns false. Chains have no context to cancel.
+	Wanted func() bool
+
 	passTimer
 	server server
 	lost   func(Caller, error)
@@ -98,13 +102,17 @@ type task struct {
 // most batch shards for each unit of its weight. A failed task must have no effect. Only this machine's errors are returned: an
 // error in the data recurs here once the peers that met it have been dropped.
 func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(context.Context, task) error) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer fail(nil)
+	if t.Wanted != nil {
+		watcher.Go(func() { t.watch(ctx, fail) })
+	}
 	select {
 	case <-t.assigned:
 	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
-	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
 	for len(list) > 0 && ctx.Err() == nil {
 		members, ranges := t.division()
 		left := make([][]int, len(members))
@@ -136,6 +144,18 @@ func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(conte
 		list = slices.Concat(left...)
 	}
 	return context.Cause(ctx)
+}
+
+// wantedPoll is the interval between calls of Team.Wanted.
+const wantedPoll = time.Second
+
+// watch fails a pass once it is no longer wanted.
+func (t *Team) watch(ctx context.Context, fail context.CancelCauseFunc) {
+	for concurrent.Sleep(ctx, wantedPoll) == nil {
+		if !t.Wanted() {
+			fail(context.Canceled)
+		}
+	}
 }
 
 // ask has a member serve a request. A peer is sent the function only if it doesn't have it yet.
