@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -116,8 +117,15 @@ func (w *worker) prepare(ctx context.Context, r *run, g *transport.Grant) error 
 		r.abandoned = ctx.Err() != nil
 		return errors.Join(err, r.close())
 	}
+	if !r.deferred.pending() && r.program.Footprint().Worker >= largeSlot {
+		debug.FreeOSMemory()
+	}
 	return nil
 }
+
+// largeSlot is the size of a slot's sessions, in bytes, from which the compiler's garbage is released before they are
+// opened. They are outside Go's heap, and so can't reuse it.
+const largeSlot = 64 << 20
 
 // compileRun compiles the program of a run whose job has been loaded. After an error the caller closes the run.
 func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
