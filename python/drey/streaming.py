@@ -16,6 +16,9 @@ from drey.origins import Origin
 Export = Callable[[Sequence[Any], Mapping[str, Any], str], tuple[str, Origin]]
 """models.program, given the model's arguments and a directory."""
 
+_Second = tuple[str, list[str], dict[str, str], Callable[[], str]]
+"""The second export, as the arguments of drey_export.rows.generalise after the path."""
+
 
 def generalise(model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], path: str, export: Export) -> None:
     """Makes a model's program file valid for any number of rows."""
@@ -47,13 +50,12 @@ def _more_rows(arrays: Mapping[str, Any], what: str) -> dict[str, Any]:
     return {name: arrays[name][repeated] for name, n in lengths.items() if n == count}
 
 
-def _of_numpyro(
-    model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], export: Export, directory: str
-) -> tuple[str, list[str], dict[str, str]]:
-    """Returns the second program file, the names of the row arguments, and the line of each site."""
+def _of_numpyro(model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], export: Export, directory: str) -> _Second:
+    """Exports a NumPyro model with more rows in its array arguments."""
     import jax
     from numpyro import handlers, infer
 
+    from drey_export import rowlines
     from drey_export.arguments import names_of
     from drey_export.errors import place
     from drey_export.messengers import Places
@@ -74,6 +76,15 @@ def _of_numpyro(
         started = handlers.substitute(handlers.seed(places, rng_seed=0), substitute_fn=infer.init_to_uniform())
         sites.extend(handlers.trace(started).get_trace(*positional, **named))
 
+    def locate() -> str:
+        example = {name: given[name] for name in more}
+        try:
+            with models.tracing():
+                first, second = (jax.make_jaxpr(trace)(columns) for columns in (example, more))
+        except TypeError:  # the model has a loop that works only with 32 bits
+            return ""
+        return str(rowlines.first_difference(first, second, len(next(iter(example.values())))))
+
     try:
         with models.running():
             jax.eval_shape(trace, more)
@@ -81,11 +92,11 @@ def _of_numpyro(
         raise ModelError(f"it needs their values{place(e)}: use jax.numpy, and pass sizes as arguments") from e
     except (TypeError, ValueError, AssertionError) as e:
         raise ModelError(f"it fails with another number of rows{place(e)}: take that from len(y). {e}") from e
-    return export(*arguments(more), directory)[0], list(more), {k: places.of(k) for k in sites}
+    return export(*arguments(more), directory)[0], list(more), {k: places.of(k) for k in sites}, locate
 
 
-def _of_pymc(model: Any, export: Export, directory: str) -> tuple[str, list[str], dict[str, str]]:
-    """Returns the second program file, the names of the pymc.Data with rows, and the line of each site."""
+def _of_pymc(model: Any, export: Export, directory: str) -> _Second:
+    """Exports a PyMC model with more rows in its pymc.Data."""
     from drey.origins.pymc import PyMC
     from drey_export.pymc import _place
 
@@ -93,4 +104,4 @@ def _of_pymc(model: Any, export: Export, directory: str) -> tuple[str, list[str]
     more = _more_rows(origin._data, "the model's pymc.Data")
     with origin._having(more, {}):
         other, _ = export((), {}, directory)
-    return other, list(more), {name: _place(v)[2:-1] for name, v in model.named_vars.items()}
+    return other, list(more), {name: _place(v)[2:-1] for name, v in model.named_vars.items()}, lambda: ""

@@ -6,12 +6,13 @@ rows. The two texts may differ only in numbers that are c·rows, rows + c or the
 
 from __future__ import annotations
 
+import itertools
 import json
 import math
 import re
 import struct
 import zipfile
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 from drey_export.errors import ExportError
@@ -30,20 +31,25 @@ def other_count(rows: int) -> int:
     return 2 * rows + 1
 
 
-def generalise(path: str, other: str, columns: list[str], places: Mapping[str, str]) -> None:
+def generalise(path: str, other: str, columns: list[str], places: Mapping[str, str], locate: Callable[[], str]) -> None:
     """Adds the key "rows" to the manifest of a program file, given the same model with other_count rows.
 
-    columns are the data with one entry per row, and places has FILE:LINE by site.
+    columns are the data with one entry per row, and places has FILE:LINE by site. If the programs can't be resized,
+    locate returns the line at fault, or ''.
     """
     files = _entries(path), _entries(other)
     first, second = (json.loads(entries["manifest.json"]) for entries in files)
     rows = next(c["shape"][0] for c in first["columns"] if c["name"] in columns)
     axes = _row_axes(first, second, rows, places)
-    _check_columns(first, second, columns)
     numbers = {}
-    for name, program in first["programs"].items():
-        if name in _SAMPLING:
-            numbers[name] = _numbers(files[0][program["file"]], files[1].get(program["file"], b""), rows)
+    try:
+        _check_columns(first, second, columns)
+        for name, program in first["programs"].items():
+            if name in _SAMPLING:
+                numbers[name] = _numbers(files[0][program["file"]], files[1].get(program["file"], b""), rows)
+    except ExportError as e:
+        where = locate() or " or ".join(_site(name, places) for name in axes)
+        raise ExportError(f"{where}: {e}" if where else str(e)) from None
     first["rows"] = {"columns": columns, "axes": axes, "numbers": numbers, "places": dict(places)}
     with zipfile.ZipFile(path, "w") as archive:
         for name, content in (files[0] | {"manifest.json": json.dumps(first, indent=1).encode()}).items():
@@ -55,14 +61,20 @@ def _entries(path: str) -> dict[str, bytes]:
         return {name: archive.read(name) for name in archive.namelist()}
 
 
+def _site(name: str, places: Mapping[str, str]) -> str:
+    return f"site {name!r} ({places[name]})" if places.get(name) else f"site {name!r}"
+
+
 def _row_axes(first: Any, second: Any, rows: int, places: Mapping[str, str]) -> dict[str, list[int]]:
     """Returns the axes of each site that index the rows."""
-    if [s["name"] for s in first["sites"]] != [s["name"] for s in second["sites"]]:
-        raise ExportError("the model's sites depend on the number of rows: use arrays instead of a loop over them")
+    for a, b in itertools.zip_longest(first["sites"], second["sites"], fillvalue={"name": ""}):
+        if a["name"] != b["name"]:
+            site = _site(b["name"] or a["name"], places)
+            raise ExportError(f"{site} depends on the number of rows: use arrays instead of a loop over them")
     axes = {}
     for a, b in zip(first["sites"], second["sites"], strict=True):
         name = a["name"]
-        site = f"site {name!r} ({places[name]})" if places.get(name) else f"site {name!r}"
+        site = _site(name, places)
         axes[name] = [i for i, n in enumerate(a["shape"]) if [n] != b["shape"][i : i + 1]]
         if axes[name] and a["kind"] == "latent":
             raise ExportError(f"{site} has a parameter for each row")
@@ -89,7 +101,7 @@ def _numbers(first: bytes, second: bytes, rows: int) -> list[dict[str, Any]]:
             "size or a constant of the model, give it another number of example rows"
         )
     return [
-        {"start": a.start(), "end": a.end(), **_form(_value(a[0]), _value(b[0]), rows)}
+        {"start": a.start(), "end": a.end(), **form(_value(a[0]), _value(b[0]), rows)}
         for a, b in zip(_NUMBER.finditer(first), _NUMBER.finditer(second), strict=True)
         if a[0] != b[0]
     ]
@@ -99,7 +111,7 @@ def _value(text: bytes) -> float:
     return float(struct.unpack(">d", bytes.fromhex(text[2:].decode()))[0] if text.startswith(b"0x") else text)
 
 
-def _form(a: float, b: float, rows: int) -> dict[str, float]:
+def form(a: float, b: float, rows: int) -> dict[str, float]:
     """Returns a number as times·rows + plus, or as its reciprocal, given its values in the two exports."""
     more = other_count(rows)
     for reciprocal in (False, True) if a and b else (False,):

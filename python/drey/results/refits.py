@@ -268,6 +268,10 @@ def _warnings(result: Mapping[str, Any]) -> list[str]:
     out = _fit_warnings(result.get("unconverged_refits", 0), result.get("divergent_refits", 0), result.get("refits", 0))
     if result.get("warning"):
         out.append("Some Pareto k is too high, so the estimate is unreliable: refit=True computes it exactly.")
+    if size := result.get("subsample_size"):
+        errors = {"elpd": result.get("subsampling_se"), "elpd_diff": result.get("subsampling_dse")}
+        added = "".join(f" The subsampling standard error of {name} is {x:.2g}." for name, x in errors.items() if x)
+        out.append(f"The estimate is from a random {size} of the {result['n_data_points']} observations.{added}")
     if failed := result.get("failed_diagnostics"):
         out.append(f"The run may not have converged: {failed}.")
     return out

@@ -67,7 +67,6 @@ def test_pymc(table: Path) -> None:
     ("change", "message"),
     [
         ({"scaled": lambda x: x - np.median(x)}, r"needs their values \(test_streaming.py:\d+\)"),
-        ({"scaled": lambda x: x / len(x) ** 0.5}, "is 4.47214 for 20 rows"),
         ({"scaled": lambda x: x.cumsum()}, r'site "y" \(test_streaming.py:\d+\).*all rows at once'),
         ({"size": SIZE[:2], "g": G[:20] % 2}, rf'row {1 + np.argmax(G == 2)} .* column "g" is out of range for 2'),
     ],
@@ -75,3 +74,22 @@ def test_pymc(table: Path) -> None:
 def test_refusals(table: Path, change: dict[str, Any], message: str) -> None:
     with pytest.raises(drey.Error, match=message):
         drey.sample(logistic, **(EXAMPLE | {"size": SIZE} | change), data=table, **QUICK)
+
+
+@pytest.mark.parametrize(
+    ("scaled", "message"),
+    [
+        (lambda x: x / len(x) ** 0.5, "is 4.47214 for 20 rows"),
+        (lambda x: x * np.linspace(0, 1, len(x)), "outside JAX|operations differ"),
+        (lambda x: x if len(x) < 30 else abs(x), "operations differ"),
+        (lambda x: [numpyro.deterministic(f"x{i}", x[i]) for i in range(len(x) // 20)] and x, "instead of a loop"),
+    ],
+)
+def test_a_refusal_names_the_line(table: Path, scaled: Any, message: str) -> None:
+    with pytest.raises(drey.Error, match=rf"test_streaming.py:{scaled.__code__.co_firstlineno}\b.*({message})"):
+        drey.sample(logistic, **EXAMPLE, size=SIZE, scaled=scaled, data=table, **QUICK)
+
+
+def test_a_subsampled_loo_says_so(table: Path) -> None:
+    result = drey.formula("y ~ x + g", table, memory="1MB", **QUICK | {"draws": 50})
+    assert f"4000 of the {ROWS} observations" in " ".join(result.loo().warnings)
