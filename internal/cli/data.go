@@ -71,6 +71,8 @@ type modelFlags struct {
 	data           dataFile // no path means the model's default data
 	precision      model.Precision
 	precisionGiven bool // the precision was given explicitly
+	isRun          bool // a run directory will store the model
+	onlyPrior      bool // the data need no outcome
 }
 
 // bindModel is bind with a progress message.

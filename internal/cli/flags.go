@@ -434,7 +434,8 @@ func (r *runFlags) ranges() error {
 
 // inputs returns the model's data file and precision. On a TPU the default is mixed.
 func (r *runFlags) inputs() modelFlags {
-	in := modelFlags{r.data, model.Precision(r.config.Precision), r.flags.Changed("precision")}
+	in := modelFlags{data: r.data, precision: model.Precision(r.config.Precision), precisionGiven: r.flags.Changed("precision")}
+	in.isRun = r.command != "check" && !r.each
 	in.data.mayStream = r.allowsStreaming()
 	if !in.precisionGiven && in.precision == model.F64 && engines.EmulatesF64(r.config.Engine) {
 		in.precision = model.Mixed

@@ -67,6 +67,9 @@ func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 			return streamed, nil
 		}
 	}
+	if in.isRun && m.NewOfParts != nil {
+		out.Survey = fitted.SurveyOf(out, data, f.ofParts(in.precision))
+	}
 	return out, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -49,6 +50,8 @@ type Text struct {
 	New    func(p model.Precision, name string, data model.Data) (*model.Model, error)
 	// NewOfParts is as in Model.
 	NewOfParts func(p model.Precision, name string, parts model.Parts) (*model.Model, error)
+	// NewWithoutOutcome is New with placeholders for an absent outcome, or returns nil if it is present. It may be nil.
+	NewWithoutOutcome func(p model.Precision, name string, data model.Data) (*model.Model, error)
 	// PrefersMemory says that streaming may lose results, so only rows that exceed the memory are streamed.
 	PrefersMemory bool
 	// Uses reports whether the model may need a column of the data. If it is nil, all are read.
@@ -149,7 +152,35 @@ var _ modelSource = languageSource{}
 func (w languageSource) bind(in modelFlags) (prepared.Model, error) {
 	in.data.how.Uses = w.text.Uses
 	in.data.mayStream = in.data.mayStream && !w.text.PrefersMemory
+	if in.onlyPrior && w.text.NewWithoutOutcome != nil {
+		w.Model = new(*w.Model)
+		w.New = w.text.newForPrior
+	}
 	return w.complete(func(s goSource) (prepared.Model, error) { return s.bind(in) })
+}
+
+// newForPrior is New for data that may lack the outcome.
+func (t *Text) newForPrior(p model.Precision, name string, data model.Data) (*model.Model, error) {
+	filled, err := t.NewWithoutOutcome(p, name, data)
+	if err != nil {
+		return nil, err
+	} else if filled == nil {
+		return t.New(p, name, data)
+	}
+	rows, _, err := predict.CompleteCases(filled, data)
+	if err != nil {
+		return nil, err
+	}
+	m, err := filled.WithRows(rows, false)
+	if err != nil {
+		return nil, err
+	}
+	m.Terms = filled.Terms
+	m.Notes = []string{"the data have no outcome, so any default priors may differ from those of a fit"}
+	if filled.Dropped != nil {
+		m.Notes = append(m.Notes, filled.Dropped.Note())
+	}
+	return m, nil
 }
 
 func (w languageSource) rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error) {

@@ -101,9 +101,8 @@ func TestLargeRun(t *testing.T) {
 			t.Errorf("the report lacks %q", want)
 		}
 	}
-	w.call(cli.ExitUsage, "effects streamed --of x", "more rows than fit in memory")
-	w.call(cli.ExitDone, "predict streamed --to own.csv", "predictions for 32769 rows")
-	w.checkMedians("own.csv")
+	w.call(cli.ExitDone, "predict streamed --to own.parquet", "predictions for 32769 rows")
+	w.checkMedians("own.parquet")
 
 	w.call(cli.ExitDone, "predict simple --to stored.csv", "100 posterior predictive draws")
 	w.call(cli.ExitDone, "predict full --to blocks.parquet", "predictions for 32769 rows")
@@ -113,7 +112,7 @@ func TestLargeRun(t *testing.T) {
 	for centre, want := range map[string]string{"mean(x)": "all rows at once", "N / 1e4": "the number of rows"} {
 		w.write("m.stan", fmt.Sprintf(program, centre))
 		w.call(cli.ExitDone, "run m.stan --overwrite --kernel surrogate --memory 1MB"+short+"stan")
-		w.call(cli.ExitFailed, "loo stan", want)
+		w.call(cli.ExitDone, "loo stan", "all rows are needed", want)
 	}
 	w.write("m.stan", fmt.Sprintf(program, "1")+"generated quantities { real largest = max(b * x); }")
 	w.call(cli.ExitDone, "run m.stan --overwrite --memory 2MB"+short+"stan")
@@ -121,6 +120,7 @@ func TestLargeRun(t *testing.T) {
 
 	w.write("rows.csv", "y,x,g\n1"+rows.String())
 	w.call(cli.ExitFailed, "loo streamed", "rows.csv was modified")
+	w.call(cli.ExitFailed, "r2 streamed", "rows.csv was modified")
 	w.must(os.Remove("rows.csv"))
 	w.call(cli.ExitDone, "predict streamed --data gaps.csv --to gaps.parquet", "No prediction for 20000 of 32769 rows")
 	w.checkMedians("gaps.parquet")

@@ -230,7 +230,7 @@ func (c *command) predictPrior(ctx context.Context, args []string, f predictFlag
 			return err
 		}
 	}
-	bound, err := c.bindModel(m, modelFlags{data: f.data, precision: c.Precision}, outputFlags{})
+	bound, err := c.bindModel(m, modelFlags{data: f.data, precision: c.Precision, onlyPrior: true}, outputFlags{})
 	if err != nil {
 		return err
 	}

@@ -2,11 +2,15 @@ package cli_test
 
 import (
 	"math"
+	"os"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -49,7 +53,54 @@ func TestDependentRowsAreNotSubsampled(t *testing.T) {
 		d.Level = d.Level.Sub(d.Level.Mean())
 		rating(c, d)
 	}, nil))
-	w.write("d.csv", "level,flow\n0.5,0.3\n2,4\n3,8\n")
+	w.write("d.csv", "level,flow\n"+strings.Repeat("0.5,0.3\n2,4\n3,8\n", 34))
 	w.call(cli.ExitDone, "run centred --data d.csv --draws 50 --seed 1 --quiet --out fit")
 	w.call(cli.ExitFailed, "loo fit --subsample 100", "can't be subsampled", "all rows at once")
+}
+
+func TestPriorOfAFormulaWithoutOutcomes(t *testing.T) {
+	w := newWorkspace(t, cli.ModelOf("rating", "", rating, nil))
+	w.write("new.csv", "x,g\n-1,a\n0,b\n1,a\n")
+	w.write("full.csv", "x,g,y\n-1,a,7\n0,b,3\n1,a,4\n")
+	const predict = "predict m.formula --prior --seed 1 --draws 50 --to t.csv --data "
+	const priors = "; prior Intercept ~ Normal(1, 1); prior x ~ Normal(0, 1)"
+	for _, text := range []string{"log(y) ~ x; family gaussian; prior sigma ~ Exponential(1)", "y ~ x; family poisson"} {
+		w.write("m.formula", text)
+		w.call(cli.ExitUsage, predict+"new.csv", "no column y, to which the default priors of")
+		w.write("m.formula", text+priors)
+		w.call(cli.ExitDone, predict+"full.csv")
+		want := w.numbers("t.csv", "y_q95")
+		if out := w.call(cli.ExitDone, predict+"new.csv"); strings.Contains(out, "observed") {
+			t.Errorf("%s: the summary shows placeholders:\n%s", text, out)
+		}
+		if got := w.numbers("t.csv", "y_q95"); !slices.Equal(got, want) {
+			t.Errorf("%s: y_q95 is %v, and %v with outcomes", text, got, want)
+		}
+	}
+	w.write("m.formula", "y ~ x"+priors)
+	w.call(cli.ExitUsage, predict+"new.csv", "append the family")
+}
+
+func TestPredictionsSkipTheRowsOfAGoRun(t *testing.T) {
+	w := newWorkspace(t, cli.ModelOf("rating", "", func(c *model.Context, d struct {
+		Level tensor.Value `drey:"level,standardise"`
+		Flow  tensor.Value `drey:"flow,log,optional"`
+	}) {
+		b := c.Sample("b", dist.Normal(0, 1))
+		c.Deterministic("average", b.Mul(d.Level.Exp().Mean()))
+		c.Observe("obs", dist.Normal(b.Mul(d.Level), 1), d.Flow)
+	}, nil))
+	w.write("d.csv", "level,flow\n"+strings.Repeat("0.5,0.3\n2,4\n3,8\n", 22_000))
+	w.write("new.csv", "level\n1\n0.5\n")
+	w.call(cli.ExitDone, "run rating --data d.csv --chains 1 --draws 50 --seed 1 --quiet --out fit")
+	var means [][]float64
+	for _, file := range []string{store.SurveyFile, store.DataFile} { // either one is enough
+		w.must(os.Rename("fit/"+file, "aside"))
+		w.call(cli.ExitDone, "predict fit --data new.csv --to t.csv")
+		means = append(means, w.numbers("t.csv", "obs_mean"))
+		w.must(os.Rename("aside", "fit/"+file))
+	}
+	if !slices.Equal(means[0], means[1]) {
+		t.Errorf("the predictions are %v with the rows, and %v with their survey", means[0], means[1])
+	}
 }

@@ -48,6 +48,8 @@ type Result struct {
 	grid
 	scale  string
 	probes []*Result // the same at two points of equal likelihood; nil unless coefficients are aliased
+
+	sampling string // see samplingNote
 }
 
 // Compute returns the marginal effect of a column of a run that was fitted from a formula.
@@ -70,12 +72,16 @@ func formulaOf(run *fitted.Run, command, remedy string) (prepared.Model, error) 
 	if !run.IsFormula() {
 		return prepared.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
 	}
-	if fitted.OutOfCore(run.Info) && command != "predict" {
-		return prepared.Model{}, fitted.Invalidf("%s: %s has more rows than fit in memory: "+
-			"use predict --expected on the rows that you want to compare, or refit with a larger --memory",
-			command, run.Name)
-	}
 	return run.Model()
+}
+
+// samplingNote returns a note if sample has only some of the rows of m, and otherwise "".
+func samplingNote(m, sample prepared.Model) string {
+	rows, all := sample.Columns[0].Shape[0], m.Columns[0].Shape[0]
+	if rows == all {
+		return ""
+	}
+	return fmt.Sprintf("The %d rows do not fit in memory, so a random sample of %d is used. The intervals omit its sampling error.", all, rows)
 }
 
 // compute is Compute on a grid that adjust has changed.
@@ -90,29 +96,35 @@ func compute(ctx context.Context, run *fitted.Run, o Options, adjust func(*grid)
 	if err != nil {
 		return nil, err
 	}
-	g, err := newGrid(m, o)
+	sample, err := run.LoadSample(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+	g, err := newGrid(sample, o)
 	if err == nil {
 		err = adjust(&g)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if survivals, err := survivalsOf(m.Model, o.Times, o.Scale, false); err != nil {
+	if survivals, err := survivalsOf(sample.Model, o.Times, o.Scale, false); err != nil {
 		return nil, err
 	} else if len(survivals) > 0 { // the curve runs over time
 		o.curve, g.curve = o.Curve, nil
 	}
 	ctx, end := run.Busy(ctx, "computing effects")
 	defer end()
-	r := &Result{Prob: o.Prob, grid: g, scale: cmp.Or(o.Scale, ResponseScale)}
+	r := &Result{Prob: o.Prob, grid: g, scale: cmp.Or(o.Scale, ResponseScale), sampling: samplingNote(m, sample)}
 	p, err := predict.Bind(run.Draws, m)
 	if err == nil {
-		r.Averages, err = average(ctx, p, m.Model, g.changes(), o.Method)
+		r.Averages, err = average(ctx, p, sample.Model, g.changes(), o.Method)
 	}
 	if err == nil {
-		err = r.probe(ctx, run, *p, m.Model, o.Method)
+		err = r.probe(ctx, run, *p, sample.Model, o.Method)
 	}
-	if errors.Is(err, ErrChange) {
+	if errors.Is(err, ErrChange) && r.sampling != "" { // it may say that no row has some values
+		return nil, fitted.Invalidf("effects: %w\n%s", err, r.sampling)
+	} else if errors.Is(err, ErrChange) {
 		return nil, fitted.Invalidf("effects: %w", err)
 	} else if err != nil {
 		return nil, fmt.Errorf("effects: %w", err)

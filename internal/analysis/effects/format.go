@@ -77,8 +77,15 @@ func (r *Result) notes(end string) (notes []string) {
 	if r.Grid != nil {
 		add("%s%s", r.Grid.describe(r.links), end)
 	} else {
-		add("Averages over all %d rows.%s", r.Rows, end)
+		which := "all"
+		if r.sampling != "" {
+			which = "a sample of"
+		}
+		add("Averages over %s %d rows.%s", which, r.Rows, end)
 		keep = " --fitted-groups keeps them."
+	}
+	if r.sampling != "" {
+		add("%s", r.sampling)
 	}
 	for _, text := range r.definitions {
 		add("%s", text)

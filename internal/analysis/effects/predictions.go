@@ -46,6 +46,11 @@ func Predict(ctx context.Context, run *fitted.Run, o predict.Options, kind Predi
 	if err != nil {
 		return nil, err
 	}
+	if kind.Times != nil { // they are compared with the observed times
+		if m, err = run.LoadRows(ctx, m); err != nil {
+			return nil, err
+		}
+	}
 	if o.Variant, err = variantOf(run, m, kind); err != nil {
 		return nil, err
 	}

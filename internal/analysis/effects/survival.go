@@ -53,9 +53,6 @@ func survivalsOf(m *model.Model, times []float64, scale string, curve bool) (sur
 			all[site] = &survival{response: r, times: slices.Compact(slices.Sorted(slices.Values(times)))}
 		}
 	}
-	if len(all) > 0 && m.Partly() {
-		return nil, fitted.Invalidf("survival probabilities need the run's rows in memory: fit the model with a larger --memory")
-	}
 	if times != nil && len(all) == 0 {
 		return nil, fitted.Invalidf("--times: the response is not a survival time: it needs family cox, or one such as weibull or lognormal")
 	}

@@ -41,13 +41,17 @@ func R2(ctx context.Context, run *fitted.Run, prob float64) (*estimate.Table, er
 	if survivals, _ := survivalsOf(m.Model, nil, "", false); len(survivals) > 0 { // the defaults can't fail
 		return nil, fitted.Invalidf("r2: family cox has no mean, and so no R²: compare models by cross-validation instead")
 	}
+	sample, err := run.LoadSample(ctx, m)
+	if err != nil {
+		return nil, err
+	}
 	ctx, end := run.Busy(ctx, "computing R²")
 	defer end()
 	p, err := predict.Bind(run.Draws, m)
 	if err != nil {
 		return nil, fmt.Errorf("r2: %w", err)
 	}
-	in, err := newIntervention(m.Model, p.Bundle, nil, true)
+	in, err := newIntervention(sample.Model, p.Bundle, nil, true)
 	if err != nil {
 		return nil, fmt.Errorf("r2: %w", err)
 	}
@@ -70,8 +74,10 @@ func R2(ctx context.Context, run *fitted.Run, prob float64) (*estimate.Table, er
 			rest = rest[1:]
 		}
 	}
-	if note := averages.thinning(); note != "" {
-		t.Notef("%s", note)
+	for _, note := range []string{samplingNote(m, sample), averages.thinning()} {
+		if note != "" {
+			t.Notef("%s", note)
+		}
 	}
 	return t, nil
 }

@@ -232,6 +232,9 @@ func (e *collector) likelihood(ctx context.Context) (err error) {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if fitted.OutOfCore(e.run.Info) && e.run.Delegated(err) {
+			return err
+		}
 		if err != nil {
 			e.run.Notef("Note: the file has no log likelihood: %v", err)
 			return nil

@@ -6,15 +6,13 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // LOO estimates the predictive accuracy for an observed site by PSIS-LOO and WAIC; "" means the only observed site.
-// groups, which may be nil, are those of another run: see loo.Source.Grouped. Streamed rows are subsampled.
+// groups, which may be nil, are those of another run: see loo.Source.Grouped.
 func (r *Run) LOO(ctx context.Context, site string, groups *loo.Groups) (e *loo.Estimate, err error) {
-	if OutOfCore(r.Info) {
-		return r.SubsampledLOO(ctx, site, loo.DefaultSubsample)
-	}
 	err = r.WithLikelihood(ctx, func(ctx context.Context, s *loo.Source) (err error) {
 		if s.Size() > manyObservations {
 			r.Notef("Note: %s has %d observations; --subsample %d is much faster.", r.Name, s.Size(), loo.DefaultSubsample)
@@ -30,17 +28,20 @@ func (r *Run) LOO(ctx context.Context, site string, groups *loo.Groups) (e *loo.
 // manyObservations take PSIS-LOO about half a minute of CPU time with 4,000 draws.
 const manyObservations = 100_000
 
-// SubsampledLOO is LOO from a random subsample of at most size rows.
+// SubsampledLOO is LOO from a random subsample of size rows, if the run has more.
 func (r *Run) SubsampledLOO(ctx context.Context, site string, size int) (*loo.Estimate, error) {
 	if err := cmp.Or(r.Draws.Damage(), r.RequirePosterior()); err != nil {
 		return nil, err
 	}
-	ctx, end := r.Busy(ctx, "computing the log likelihood of "+r.Name)
-	defer end()
 	m, err := r.Traceable()
 	if err != nil {
 		return nil, err
 	}
+	if table, err := m.Shards(); err == nil && shards.Rows(table) <= size {
+		return r.LOO(ctx, site, nil)
+	}
+	ctx, end := r.Busy(ctx, "computing the log likelihood of "+r.Name)
+	defer end()
 	e, err := loo.Subsampled(ctx, m, r.Draws, site, size)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Name, err)

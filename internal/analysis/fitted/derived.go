@@ -113,7 +113,7 @@ func (r *Run) withObserved(s *results.Summary, err error) (*results.Summary, err
 }
 
 func (in *Inputs) observedBySite() (map[string][]float64, error) {
-	if in.Dir != "" {
+	if in.Dir != "" && !OutOfCore(in.Info) {
 		return loo.Observed(in.Dir)
 	}
 	observed := map[string][]float64{}

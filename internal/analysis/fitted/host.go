@@ -30,6 +30,8 @@ type Host struct {
 	Progress func(ctx context.Context, task string) (_ context.Context, end func())
 	// Scratch makes a temporary directory, for front ends that remove those when they are interrupted.
 	Scratch func(pattern string) (dir string, remove func() error, err error)
+	// Memory limits the streamed rows that an analysis loads, in bytes; 0 means the free memory.
+	Memory int64
 	// Estimates holds the contents of store.EstimatesFile for draws in memory. If it is nil, they keep no tables.
 	Estimates *atomic.Pointer[[]byte]
 }

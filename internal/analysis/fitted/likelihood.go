@@ -10,7 +10,7 @@ import (
 
 // Likelihood returns the pointwise log likelihood of the run's model, from its stored program if it has one.
 func (in *Inputs) Likelihood() (*loo.Source, error) {
-	if in.given {
+	if in.given && !OutOfCore(in.Info) {
 		return loo.FromSampled(*in.model, in.Info)
 	}
 	if err := in.RequireSampled(); err != nil {
@@ -31,10 +31,7 @@ func (in *Inputs) Likelihood() (*loo.Source, error) {
 }
 
 func (in *Inputs) modelLikelihood() (*loo.Source, error) {
-	if OutOfCore(in.Info) {
-		return nil, Invalidf("%s has more rows than fit in memory, so its pointwise log likelihood cannot be computed", in.Name)
-	}
-	m, err := in.Model()
+	m, err := in.InMemory(context.Background())
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -23,6 +24,8 @@ type Inputs struct {
 	model *prepared.Model // nil until it is needed
 	table *Table          // likewise
 	given bool            // model came from the caller rather than from Load
+
+	loaded []model.Column // the rows of a streamed run, once LoadRows has read them
 }
 
 // Run is a run with its draws, which are posterior or predictive. It is not safe for concurrent use.

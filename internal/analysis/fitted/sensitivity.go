@@ -13,10 +13,7 @@ func (r *Run) Sensitivity(ctx context.Context, priors []string) ([]loo.Sensitivi
 	if err := r.RequirePosterior(); err != nil {
 		return nil, err
 	}
-	if OutOfCore(r.Info) {
-		return nil, Invalidf("%s has more rows than fit in memory, and sensitivity needs all of them for each draw", r.Name)
-	}
-	m, err := r.Model()
+	m, err := r.InMemory(ctx)
 	if err != nil {
 		return nil, err
 	}

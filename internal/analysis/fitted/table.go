@@ -51,6 +51,8 @@ func (in *Inputs) readTable() (t *Table, err error) {
 		t.Columns, err = datafile.Read(filepath.Join(in.Dir, store.DataFile))
 	case t.Unknown == nil:
 		t.Columns = source.Data()
+	case OutOfCore(in.Info) && in.Delegated(t.Unknown):
+		return nil, t.Unknown
 	case OutOfCore(in.Info): // a program file has only example rows
 	case in.Dir == "" || Keeps(in.Info, store.ProgramFile):
 		var m prepared.Model

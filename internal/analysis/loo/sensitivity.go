@@ -57,7 +57,7 @@ func Sensitivities(ctx context.Context, m prepared.Model, d results.Draws, prior
 	if err != nil {
 		return nil, err
 	}
-	if err := m.CheckAgainst(d.Run(), b, version.Of(wasm.Engine{})); err != nil {
+	if err := CheckModel(m, d.Run(), b, version.Of(wasm.Engine{})); err != nil {
 		return nil, err
 	}
 	f, err := b.PriorAndLikelihood(m.Model, priors)

@@ -65,7 +65,7 @@ func ungrouped(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 		return nil, err
 	}
 	if check {
-		if err := m.CheckAgainst(run, b, version.Of(wasm.Engine{})); err != nil {
+		if err := CheckModel(m, run, b, version.Of(wasm.Engine{})); err != nil {
 			return nil, err
 		}
 	}
@@ -76,6 +76,16 @@ func ungrouped(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 	s := &Source{manifest: &b.Manifest, program: f, columns: m.Columns, data: m.AllColumns, masked: m.File.Whole}
 	s.design = sync.OnceValues(func() (*tensor.Func, error) { return m.ScoreDesign(), nil })
 	return s, nil
+}
+
+// CheckModel is m.CheckAgainst, but skips the data of a model that was built from a survey and no longer streams. Either
+// it has no rows, or they were checked when they were loaded.
+func CheckModel(m prepared.Model, run *store.Run, b *model.Bundle, versions store.Versions) error {
+	if m.Partly() && m.Rows == nil {
+		run = new(*run)
+		run.Files = slices.DeleteFunc(slices.Clone(run.Files), func(f store.Input) bool { return f.Role == "data" })
+	}
+	return m.CheckAgainst(run, b, versions)
 }
 
 // Kept reports whether a run's directory stores the likelihood that FromRun reads.

@@ -24,6 +24,9 @@ import (
 // DefaultSubsample is ten times the default of R's loo, so that an event in 1 % of the rows occurs about 40 times.
 const DefaultSubsample = 4000
 
+// ErrNoSubsample matches the errors of Subsampled for a likelihood that needs all rows.
+var ErrNoSubsample = errors.New("its rows can't be subsampled")
+
 // Subsample describes an Estimate whose pointwise values are those of a random subset of the rows. Its totals are
 // estimates for all rows.
 type Subsample struct {
@@ -38,7 +41,7 @@ type Subsample struct {
 // Subsampled estimates PSIS-LOO and WAIC for an observed site from at most size rows. m is the model that made d.
 func Subsampled(ctx context.Context, m prepared.Model, d results.Draws, site string, size int) (*Estimate, error) {
 	if err := IndependentRows(m, d.Run()); err != nil {
-		return nil, fmt.Errorf("its rows can't be subsampled: %w", err)
+		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, err)
 	}
 	whole, err := FromModel(m, d.Run())
 	if err != nil {
@@ -89,7 +92,7 @@ func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, si
 		return nil, err
 	}
 	if s := whole.describe(at); len(s.Shape) != 1 {
-		return nil, fmt.Errorf("its rows can't be subsampled: %s has several observations in each", s.Name)
+		return nil, fmt.Errorf("%w: %s has several observations in each", ErrNoSubsample, s.Name)
 	}
 	mean, err := whole.posteriorMean(d)
 	if err != nil {

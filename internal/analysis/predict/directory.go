@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
@@ -94,6 +95,9 @@ func inDirectory(ctx context.Context, dir, to string, m prepared.Model, rows *Ne
 
 // PriorIn stores draws of all sites from a model's prior in the directory to. It needs no run.
 func PriorIn(ctx context.Context, to string, m prepared.Model, chains, draws int, seed uint64) (results.Draws, error) {
+	if m.Rows != nil {
+		return nil, fitted.Invalidf("--data has %w: draw from the prior for some of them", fitted.ErrTooManyRows)
+	}
 	p, err := newPrior(m, engines.Auto, chains, draws, seed)
 	if err != nil {
 		return nil, err

@@ -38,9 +38,6 @@ func UseOutline(run *fitted.Run) {
 	}
 }
 
-// isOutline reports whether a model has the levels and transforms of its data, but no access to the rows.
-func isOutline(m prepared.Model) bool { return m.Partly() && m.Rows == nil }
-
 // ReplicateSample returns at least the given number of posterior predictive draws, if the run has as many, for a random
 // sample of one shard of its rows. The Table of the result has those rows. m is the run's model.
 func ReplicateSample(ctx context.Context, run *fitted.Run, m prepared.Model, draws int) (*fitted.Run, error) {

@@ -3,6 +3,7 @@ package predict
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path/filepath"
 	"strings"
 
@@ -55,9 +56,6 @@ const tooManyRows = "predict: %s has more rows than fit in memory: give the rows
 // Draw makes predictive draws from a run.
 func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error) {
 	o.MayStream = o.MayStream && !o.Prior && !o.MostLikely
-	if fitted.OutOfCore(run.Info) && o.Data == nil && !o.MayStream {
-		return nil, fitted.Invalidf(tooManyRows+", or write only a table with --to FILE", run.Name)
-	}
 	require := run.RequirePosterior
 	if o.Prior {
 		require = run.RequireSampled
@@ -75,6 +73,12 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 	p := &Predictions{Role: store.PosteriorPredictive, Fitted: m, Predicted: m, columns: columnsOf(run.Inputs), notef: run.Notef}
 	if p.stream, err = newStream(run, m, o); p.stream != nil || err != nil {
 		return p, err
+	}
+	if o.Data == nil && m.Rows != nil {
+		if err := p.loadRows(ctx, run); err != nil {
+			return nil, err
+		}
+		m = p.Fitted
 	}
 	rows, err := p.rows(o)
 	if err != nil {
@@ -94,6 +98,22 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 		p.Role = store.PriorPredictive
 	}
 	return p, err
+}
+
+// loadRows reads the rows of a streamed run, to predict them at once.
+func (p *Predictions) loadRows(ctx context.Context, run *fitted.Run) error {
+	m, err := run.LoadRows(ctx, p.Fitted)
+	if errors.Is(err, fitted.ErrTooManyRows) {
+		return fitted.Invalidf(tooManyRows+", or write only a table with --to FILE", run.Name)
+	} else if err != nil {
+		return err
+	}
+	if m.Language == model.Stan {
+		run.Notef("The run was streamed, so any generated quantities that are random or read rows are predicted only for --data FILE.")
+	}
+	p.Fitted, p.Predicted = m, m
+	p.columns = func() (datafile.Columns, error) { return m.AllColumns(), nil }
+	return nil
 }
 
 // rows returns the model with the new data and the variant, or nil if there are neither.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -106,12 +107,9 @@ type verified struct {
 	bundle *model.Bundle
 }
 
-// verify compiles m, and checks that it made d. The data are checked too, unless m is an outline.
+// verify compiles m, and checks that it made d.
 func verify(d results.Draws, m prepared.Model, likely bool) (*verified, error) {
-	run := new(*d.Run())
-	if isOutline(m) {
-		run.Files = slices.DeleteFunc(slices.Clone(run.Files), func(f store.Input) bool { return f.Role == "data" })
-	}
+	run := d.Run()
 	eng, err := engines.Open(plan.LocalEngine(run), 0)
 	if err != nil {
 		return nil, err
@@ -122,7 +120,7 @@ func verify(d results.Draws, m prepared.Model, likely bool) (*verified, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := m.CheckAgainst(run, b, version.Of(eng)); err != nil {
+	if err := loo.CheckModel(m, run, b, version.Of(eng)); err != nil {
 		return nil, fmt.Errorf("predictive draws can't be made: %w", err)
 	}
 	return &verified{draws: d, model: m, engine: eng, bundle: b}, nil

@@ -46,7 +46,7 @@ func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err err
 	}
 	s = &stream{options: o}
 	s.open(m)
-	required := o.Data == nil && m.Partly()
+	required := o.Data == nil && m.Rows != nil && s.rows > run.Capacity(m)
 	draws := int64(s.rows) * int64(run.Info.Settings.Chains*run.Draws.Len(store.Sampling))
 	stored := s.rows <= shards.Size || o.PreferStored && draws <= maxStoredDraws
 	if stored && !required {

@@ -106,8 +106,12 @@ func (v *Validation) Run(ctx context.Context, r *fitted.Run, site string, pool P
 	if v.Subsample > 0 {
 		return r.SubsampledLOO(ctx, site, v.Subsample)
 	}
-	if v.Refit && fitted.OutOfCore(r.Info) {
-		return nil, fitted.Invalidf("--refit: %s has more rows than fit in memory: leave it out", r.Name)
+	if fitted.OutOfCore(r.Info) && v.method() == loo.LeaveOneOut && !v.Refit && v.groups == nil {
+		e, err := r.SubsampledLOO(ctx, site, loo.DefaultSubsample)
+		if !errors.Is(err, loo.ErrNoSubsample) {
+			return e, err
+		}
+		r.Notef("Note: all rows are needed: %v.", err)
 	}
 	c := &crossValidation{run: r, pool: pool, site: site, groups: v.groups}
 	if v.method() != loo.LeaveOneOut {

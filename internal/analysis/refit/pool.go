@@ -29,6 +29,9 @@ func Inputs(r *fitted.Run) (m prepared.Model, cfg plan.Config, err error) {
 		return m, cfg, err
 	}
 	if m, err = r.Traceable(); err == nil {
+		m, err = r.LoadRows(context.Background(), m)
+	}
+	if err == nil {
 		cfg, err = configOf(r)
 	}
 	return m, cfg, err

@@ -94,6 +94,11 @@ func lengthOf(x any) int {
 	return 0
 }
 
+// OnePart returns a table in memory as Parts.
+func OnePart(data model.Data, rows int) model.Parts {
+	return wholeTable{data: data.Plain(), rows: rows}
+}
+
 // wholeTable is a table in memory, as a single part.
 type wholeTable struct {
 	data model.Data

@@ -1,6 +1,7 @@
 package prepared
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -28,6 +30,8 @@ type Model struct {
 	Rows       *Rows         // all rows, if the model holds only the first ones; otherwise nil
 	Debugger   Debugger      // nil unless the model's language has one
 	Seed       *uint64       // in a Series, the seed for these data; nil for that of the Series
+	// Survey rebuilds a model that was bound in memory without its rows, for predictions. It may be nil.
+	Survey *dataset.Findings
 	// ChangedFiles names the files of Rows that were modified, added or removed since their run began; "" for none.
 	ChangedFiles string
 	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
@@ -160,7 +164,7 @@ func (m Model) copies(cfg plan.Config) ([]store.Input, []store.Copy, error) {
 		inputs, copies = append(inputs, data), append(copies, written)
 	}
 	var survey plan.Document
-	if findings := m.Findings(); findings != nil {
+	if findings := cmp.Or(m.Findings(), m.Survey); findings != nil {
 		var err error
 		if survey.Text, err = json.Marshal(findings); err != nil {
 			return nil, nil, err

@@ -32,11 +32,13 @@ func (b *builder) observations() (n int) {
 // readData sets the data of the report, and replicates a sample of the rows if they are many. For a streamed run that
 // sample is all the data that the report has.
 func (b *builder) readData(ctx context.Context, m prepared.Model) (err error) {
-	if b.data, err = b.run.Table(); err != nil {
+	streamed := fitted.OutOfCore(b.run.Info)
+	if streamed && !b.run.Has(store.PosteriorPredictive) {
+		b.data = &fitted.Table{Info: b.run.Info}
+	} else if b.data, err = b.run.Table(); err != nil {
 		return err
 	}
 	b.rows = rowCount(b.data)
-	streamed := fitted.OutOfCore(b.run.Info)
 	large := float64(b.observations()*b.summary.Draws*b.run.Info.Settings.Chains) > maxPredicted
 	if m.Model == nil || b.run.Has(store.PosteriorPredictive) || !(streamed || large) {
 		return nil

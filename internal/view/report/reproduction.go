@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // reproduction says how to get the same draws again.
@@ -20,7 +20,7 @@ func (b *builder) reproduction() []Block {
 		}
 	}
 	for _, f := range run.Files {
-		if f.Name == store.DataFile {
+		if f.Role == "data" {
 			rows = append(rows, []string{"SHA-256 of the data", f.SHA256})
 		}
 	}
@@ -34,6 +34,9 @@ func (b *builder) reproduction() []Block {
 		text = "This run depended on timing, so these commands give different draws, which should lead to the same conclusions:"
 	case !run.Program.BuiltIn && run.Program.ImportPath != "":
 		text = fmt.Sprintf("In the folder of the program %s, these commands reproduce the draws and this report:", run.Program.ImportPath)
+	}
+	if fitted.OutOfCore(run) {
+		text = "The rows were streamed. If they fit in memory, the same draws also need the run's --memory. " + text
 	}
 	return []Block{{Text: text}, {Code: b.Rerun + "\ndrey report result"}, all}
 }

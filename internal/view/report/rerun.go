@@ -25,7 +25,7 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 	if fit {
 		defaults = defaults.Fitting()
 	}
-	if i := slices.IndexFunc(run.Files, func(f store.Input) bool { return f.Name == store.DataFile && f.Source != "" }); i >= 0 {
+	if i := slices.IndexFunc(run.Files, func(f store.Input) bool { return f.Role == "data" && f.Source != "" }); i >= 0 {
 		line = append(line, "--data", ShellQuote(run.Files[i].Source))
 	}
 	planned := run.Plan != nil // the same plan will make the same choices again

@@ -26,7 +26,7 @@ const (
 
 // predictiveCheck plots a check of one site. run is replicated data, or a run that has some.
 func predictiveCheck(ctx context.Context, run *fitted.Run, o Options) (p canvas.Figure, err error) {
-	if fitted.OutOfCore(run.Info) {
+	if fitted.OutOfCore(run.Info) && !run.Has(store.PosteriorPredictive) {
 		m, err := run.Traceable()
 		if err == nil {
 			run, err = predict.ReplicateSample(ctx, run, m, MaxReplicates)
@@ -135,6 +135,9 @@ func designOf(run *fitted.Inputs, site string) (d predict.Design, err error) {
 	m, err := run.Traceable()
 	if run.Delegated(err) {
 		return d, err
+	}
+	if err == nil {
+		m, err = run.LoadRows(context.Background(), m)
 	}
 	if err == nil {
 		d, err = predict.DesignOf(m.Model, site)

@@ -43,6 +43,9 @@ func againstColumn(ctx context.Context, run *fitted.Run, o Options) (p canvas.Fi
 	if owner.Info.Schema.Site(o.X) != nil && data.Columns.Get(o.X) == nil {
 		return siteAgainstSite(run, o)
 	}
+	if fitted.OutOfCore(owner.Info) && data.Unknown != nil {
+		return p, data.Unknown
+	}
 	x := rowAxis{XAxis: plot.XAxis{Name: o.X, Dates: data.IsDate(o.X)}}
 	if x.values, err = data.Axis(o.X); err != nil {
 		return p, err

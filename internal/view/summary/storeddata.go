@@ -25,7 +25,7 @@ func StoredData(run *fitted.Inputs) Data {
 		return surveyedData(run)
 	}
 	isModel := func(f store.Input) bool {
-		return f.Name == store.ProgramFile || strings.HasPrefix(f.Name, store.ModelText)
+		return f.Name == store.ProgramFile || (strings.HasPrefix(f.Name, store.ModelText) && f.Name != store.SurveyFile)
 	}
 	if !slices.ContainsFunc(run.Info.Files, isModel) && !loo.Kept(run.Info) {
 		return Data{}
