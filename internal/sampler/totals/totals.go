@@ -7,6 +7,7 @@
 package totals
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -43,6 +44,9 @@ func Streamed(columns []dataset.Column) []dataset.Column {
 // Specialise validates the observations, and returns b with constants for its totals and for the columns that are in
 // memory. The programs keep their parameters. Deterministic sites that still read the rows are removed.
 func (d Data) Specialise(ctx context.Context, b *bundle.Bundle) (*bundle.Bundle, error) {
+	if err := d.rejectImputed(b); err != nil {
+		return nil, err
+	}
 	out := *b
 	invalid, err := d.firstInvalid(b.DataCheck)
 	if err != nil {
@@ -64,6 +68,19 @@ func (d Data) Specialise(ctx context.Context, b *bundle.Bundle) (*bundle.Bundle,
 		return nil, err
 	}
 	return &out, d.dropRowSites(&out)
+}
+
+// rejectImputed returns an error if the missing elements of a streamed column are parameters.
+func (d Data) rejectImputed(b *bundle.Bundle) error {
+	for _, c := range Streamed(d.Columns) {
+		for _, s := range b.Manifest.Sites {
+			if s.IsLatent() && slices.Contains(s.Dims, dataset.MissingRow(c.Name)) {
+				return fmt.Errorf("%s: Impute needs all rows in memory, and column %q is streamed: raise --memory, or use Observe or Fill",
+					cmp.Or(b.Places[s.Name], s.Name), c.Name)
+			}
+		}
+	}
+	return nil
 }
 
 // replace replaces the totals of programs, which may be nil, by constants.

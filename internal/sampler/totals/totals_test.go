@@ -171,6 +171,15 @@ func TestRowsThatInteract(t *testing.T) {
 	}
 }
 
+func TestImputeIsNamed(t *testing.T) {
+	m := must(model.New("m", tensor.F64, func(c *model.Context, d struct{ X model.Partial }) {
+		c.Plate("row", 3).Impute("x", dist.Normal(0, 1), d.X)
+	}, model.Data{"x": []float64{1, math.NaN(), 2}}))
+	if _, _, err := stream(t, m); err == nil || !regexp.MustCompile(`totals_test.go:\d+: Impute needs`).MatchString(err.Error()) {
+		t.Errorf("error %v", err)
+	}
+}
+
 // BenchmarkPass measures a gradient of 65,536 rows whose shards are loaded in each pass.
 func BenchmarkPass(b *testing.B) {
 	r, pass, err := stream(b, logistic(additive, 4*shards.Size, 1000, 1))
