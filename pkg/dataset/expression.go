@@ -100,11 +100,20 @@ func (x Expression) compile(inputs []Column) (func(first int, values []float64) 
 // read fills values with one element of each row from first on.
 func (c *Column) read(values []float64, first, element int) {
 	size, width := c.DType.Size(), tensor.NumElements(c.Shape[1:])
+	if c.DType == tensor.F64 && width == 1 {
+		if x := numbersOf[float64](c.Bytes); x != nil {
+			copy(values, x[first:])
+			return
+		}
+	}
 	for i := range values {
 		word := readElement(c.Bytes[((first+i)*width+element)*size:], size)
-		if c.DType == tensor.F64 {
+		switch c.DType {
+		case tensor.F64:
 			values[i] = math.Float64frombits(word)
-		} else {
+		case tensor.I32:
+			values[i] = float64(int32(word))
+		default:
 			values[i] = tensor.DecodeFloat(c.DType, word)
 		}
 	}

@@ -153,7 +153,7 @@ func (q *Query) measure(parts Parts, i, start int) (*Summary, error) {
 		}
 	}
 	if q.Sample != nil {
-		if q.Sample.draw(s, columns, start); q.Sample.Outcome != "" {
+		if err = q.Sample.draw(s, columns, start); err == nil && q.Sample.Outcome != "" {
 			s.Witnesses, err = q.Sample.witnesses(columns)
 		}
 	}

@@ -19,6 +19,7 @@ const SampleRows = 1 << 16
 type SampleDesign struct {
 	Share   float64              // the least probability
 	ByLevel map[string][]float64 `json:",omitempty"` // for some factors, the least probability of the rows of each level
+	ByRow   *Expression          `json:",omitempty"` // if not nil, the least probability of each row
 	// Outcome names the column for Findings.Outcome; "" for none. All columns must then be finite vectors.
 	Outcome string `json:",omitempty"`
 }
@@ -32,8 +33,8 @@ func uniform(row int) float64 {
 }
 
 // draw adds to s the sample of some rows, the first of which is row start.
-func (d *SampleDesign) draw(s *Summary, columns []Column, start int) {
-	highest := d.Share
+func (d *SampleDesign) draw(s *Summary, columns []Column, start int) error {
+	highest := 0.0
 	shares := make([][]float64, len(columns))
 	for k, c := range columns {
 		if shares[k] = d.ByLevel[c.Name]; shares[k] != nil {
@@ -41,10 +42,10 @@ func (d *SampleDesign) draw(s *Summary, columns []Column, start int) {
 		}
 	}
 	s.Sample = make([][]byte, len(columns))
-	for row := range columns[0].Shape[0] {
-		u, share := uniform(start+row), d.Share
-		if u >= highest {
-			continue
+	offer := func(row int, share float64) {
+		u := uniform(start + row)
+		if u >= share && u >= highest {
+			return
 		}
 		for k, of := range shares {
 			if of != nil {
@@ -58,6 +59,18 @@ func (d *SampleDesign) draw(s *Summary, columns []Column, start int) {
 			}
 		}
 	}
+	if d.ByRow == nil {
+		for row := range columns[0].Shape[0] {
+			offer(row, d.Share)
+		}
+		return nil
+	}
+	return d.ByRow.each(columns, func(first int, values []float64) error {
+		for i, share := range values {
+			offer(first+i, max(d.Share, share))
+		}
+		return nil
+	})
 }
 
 // row returns the bytes of a row.

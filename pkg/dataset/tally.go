@@ -140,8 +140,13 @@ func (r TallyRequest) tally(x any, keep []bool) (*excerpt, error) {
 	if err != nil {
 		return nil, err
 	}
+	// A part without values must not decide the column's type.
+	if a.Text != nil && !slices.ContainsFunc(a.Text, func(text string) bool { return text != "" }) {
+		a.F64, a.Text, a.NotNumber = slices.Repeat([]float64{math.NaN()}, len(a.Text)), nil, nil
+	}
+	hasValues := a.F64 == nil || slices.ContainsFunc(a.F64, func(x float64) bool { return x == x })
 	isPlain := a.Text == nil && a.Called == nil && a.Bool == nil && a.Words[1] == "" && a.Groups == nil && a.Categories == nil && a.Declared == nil
-	isExample := isPlain && !r.Numbers
+	isExample := isPlain && !r.Numbers && hasValues
 	if isExample {
 		row := max(0, slices.Index(keep, true))
 		a.Spelled = nil
@@ -222,7 +227,11 @@ func (e *excerpt) merge(next *excerpt) {
 	e.Missing, e.NotNumber = cmp.Or(e.Missing, next.Missing), cmp.Or(e.NotNumber, next.NotNumber)
 	e.Note, e.About = cmp.Or(e.Note, next.Note), cmp.Or(e.About, next.About)
 	e.Words = [2]string{cmp.Or(e.Words[0], next.Words[0]), cmp.Or(e.Words[1], next.Words[1])}
+	e.Ordinal = e.Ordinal || next.Ordinal
 	e.Declared = cmp.Or(e.Declared, next.Declared)
+	if e.Kind == textElements && e.Declared.Is(DeclaredText) { // only some parts are numeric
+		e.Declared = nil
+	}
 	e.truncate()
 }
 
@@ -251,6 +260,10 @@ func (e *excerpt) array() Array {
 	}
 	if e.NotNumber != "" {
 		a.NotNumber = errors.New(e.NotNumber)
+	}
+	hasBooleans := slices.ContainsFunc(e.Entries, func(x entry) bool { return x.Kind == boolElements })
+	if hasBooleans && e.Kind == floatElements && a.Words[1] == "" { // a part without values has made them numbers
+		a.Words = [2]string{"false", "true"}
 	}
 	var spelled []string
 	for _, x := range e.Entries {

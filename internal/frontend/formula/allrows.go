@@ -276,52 +276,6 @@ func histogram(cells []int, n int) []int {
 	return counts
 }
 
-// extrapolate turns sums over the frame's rows, with a run of equal length for each cell of a term, into estimates for all
-// rows, by post-stratification. A cell that the sample lacks gets the sample's mean.
-func (t *modelFrame) extrapolate(e *codedTerm, sums []float64) {
-	if !t.isSample() {
-		return
-	}
-	counts, sampled := t.cellCounts(e.columns()...), histogram(e.cells(t.rows))
-	width := len(sums) / len(counts)
-	overall := make([]float64, width)
-	for i, sum := range sums {
-		overall[i%width] += sum
-	}
-	for i := range sums {
-		mean := overall[i%width] / float64(t.rows)
-		if n := sampled[i/width]; n > 0 {
-			mean = sums[i] / float64(n)
-		}
-		sums[i] = mean * float64(counts[i/width])
-	}
-}
-
-// rowWeights returns how many rows of the table each row of a sample stands for, or nil if the frame has all rows. Rare
-// levels are oversampled, so the weights are raked to the counts of the levels (iterative proportional fitting).
-func (t *modelFrame) rowWeights() []float64 {
-	if !t.isSample() {
-		return nil
-	}
-	const sweeps = 8
-	weights := slices.Repeat([]float64{float64(t.total()) / float64(t.rows)}, t.rows)
-	for range sweeps {
-		for _, c := range t.columns {
-			if c.counts == nil || occupied(c.counts) > maxVIFColumns {
-				continue
-			}
-			sums := make([]float64, len(c.counts))
-			for i, level := range c.numbers {
-				sums[int(level)] += weights[i]
-			}
-			for i, level := range c.numbers {
-				weights[i] *= float64(c.counts[int(level)]) / sums[int(level)]
-			}
-		}
-	}
-	return weights
-}
-
 // quantiles returns R's quantiles of e in all rows, given its sorted values in the frame.
 func (t *modelFrame) quantiles(e expr, sorted, probabilities []float64) (out []float64) {
 	if !t.needsPass(e) || len(probabilities) == 0 {

@@ -171,21 +171,25 @@ func evalBlock(e expr, rows int, values func(*column) []float64) []float64 {
 type moments struct{ mean, sd float64 }
 
 // momentsOf returns the moments of the values that are not missing.
-func momentsOf(x []float64) moments {
+func momentsOf(x []float64) moments { return weightedMoments(x, func(int) float64 { return 1 }) }
+
+// weightedMoments is momentsOf with a positive weight for each value.
+func weightedMoments(x []float64, weight func(i int) float64) moments {
 	sum, squares, n := 0.0, 0.0, 0.0
 	least, most := math.Inf(1), math.Inf(-1)
-	for _, v := range x {
+	for i, v := range x {
 		if v == v {
-			sum, n, least, most = sum+v, n+1, min(least, v), max(most, v)
+			sum, n = sum+float64(weight(i)*v), n+weight(i)
+			least, most = min(least, v), max(most, v)
 		}
 	}
 	if least == most {
 		return moments{least, 0}
 	}
 	mean := sum / n
-	for _, v := range x {
+	for i, v := range x {
 		if v == v {
-			squares += float64((v - mean) * (v - mean))
+			squares += float64(weight(i) * (v - mean) * (v - mean))
 		}
 	}
 	return moments{mean, math.Sqrt(squares / n)}

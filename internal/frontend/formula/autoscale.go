@@ -43,14 +43,14 @@ func (b *builder) scaleFromWorkingResponse(p *linearPredictor, z []float64, floo
 	if !slices.ContainsFunc(z, func(x float64) bool { return x == x }) {
 		z = b.constantColumn(0)
 	}
-	before := momentsOf(z)
+	before := b.estimate(z)
 	z = slices.Clone(z)
 	for _, n := range p.offsets {
 		for i, offset := range b.compute(b.number(n), n) {
 			z[i] -= offset
 		}
 	}
-	m := momentsOf(z)
+	m := b.estimate(z)
 	return priorScale{centre: m.mean, unit: cmp.Or(max(m.sd, floor), before.sd, 1)}
 }
 
@@ -66,10 +66,10 @@ func (b *builder) autoscale(o *response) priorScale {
 	case o.baseline == breslowSteps: // the baseline hazard is that at the mean of the linear predictor
 		return b.scaleFromWorkingResponse(o.mean, nil, 1)
 	case name == "cox": // the baseline hazard integrates to 1 over the range of the times
-		events := b.uncensoredFraction(o) * slices.Max(y) / momentsOf(y).mean
+		events := b.uncensoredFraction(o) * slices.Max(y) / b.estimate(y).mean
 		return b.scaleFromWorkingResponse(o.mean, b.constantColumn(logarithms(events)[0]), 1)
 	case name == "wiener": // with a diffusion of 1 the drift is in units of 1/√time
-		drift := 1 / math.Sqrt(momentsOf(y).mean)
+		drift := 1 / math.Sqrt(b.estimate(y).mean)
 		if link.apply == nil {
 			return b.scaleFromWorkingResponse(o.mean, nil, drift)
 		}
@@ -115,7 +115,7 @@ func (b *builder) rowMeans(o *response, inside bool) (means []float64, floor flo
 	case f.support.isInteger():
 		return b.rates(o, means, inside)
 	case f.name() == "shifted_lognormal": // the shift may be nearly all of the response
-		shift := max(0, slices.Min(slices.DeleteFunc(slices.Clone(means), math.IsNaN))-momentsOf(means).sd)
+		shift := max(0, slices.Min(slices.DeleteFunc(slices.Clone(means), math.IsNaN))-b.estimate(means).sd)
 		for i := range means {
 			means[i] -= shift
 		}
@@ -127,7 +127,7 @@ func (b *builder) rowMeans(o *response, inside bool) (means []float64, floor flo
 		return b.constantColumn(direction), 0
 	case se != nil && !inside: // a few studies may agree better than their standard errors suggest
 		x := se.arguments(1, "x", "sigma")["x"]
-		return means, momentsOf(b.compute(b.number(x), x)).rms()
+		return means, b.estimate(b.compute(b.number(x), x)).rms()
 	}
 	return means, 0
 }
@@ -148,7 +148,7 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 		return shrinkTowards(y, sizes, events, float64(size*rows), o.family.has("odds")), 0
 	}
 	if inside {
-		return shrunkRates(y, sizes, o.family.has("odds")), 0
+		return b.shrunkRates(y, sizes, o.family.has("odds")), 0
 	}
 	variances := make([]float64, len(y)) // exact for Poisson counts, approximate for binomial ones
 	for i, size := range sizes {
@@ -160,7 +160,7 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 			variances[i] = 1 / (4 * size)
 		}
 	}
-	if v := momentsOf(variances).mean; v > 0 {
+	if v := b.estimate(variances).mean; v > 0 {
 		floor = math.Sqrt(v)
 	}
 	return y, floor
@@ -169,11 +169,13 @@ func (b *builder) rates(o *response, y []float64, inside bool) (means []float64,
 // shrunkRates returns counts divided by their sizes, as posterior means under a conjugate prior that has the pooled
 // rate and is worth one event. Large counts keep their rates, and the zeros of rare events get the pooled rate. With
 // bounded, the sizes are trials and the event is the rarer of success and failure.
-func shrunkRates(counts, sizes []float64, bounded bool) []float64 {
+func (b *builder) shrunkRates(counts, sizes []float64, bounded bool) []float64 {
 	events, total := jeffreys, 0.0
+	expansion := float64(b.total()) / float64(b.rows)
 	for i, y := range counts {
 		if y == y {
-			events, total = events+y, total+sizes[i]
+			rows := expansion * b.weight(i)
+			events, total = events+float64(rows*y), total+float64(rows*sizes[i])
 		}
 	}
 	return shrinkTowards(counts, sizes, events, total, bounded)
@@ -203,8 +205,8 @@ func shrinkTowards(counts, sizes []float64, events, total float64, bounded bool)
 // counts (if whole) or proportions in each row.
 func (b *builder) logRatioScale(p *linearPredictor, category, reference []float64, whole bool) priorScale {
 	if whole {
-		category, reference = shrunkRates(category, b.constantColumn(1), false),
-			shrunkRates(reference, b.constantColumn(1), false)
+		category, reference = b.shrunkRates(category, b.constantColumn(1), false),
+			b.shrunkRates(reference, b.constantColumn(1), false)
 	}
 	ratios := make([]float64, b.rows)
 	for i := range ratios {

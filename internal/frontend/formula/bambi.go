@@ -10,7 +10,7 @@ import (
 
 // bambiScale returns the prior scale of the linear predictor of a response's location.
 func (o *response) bambiScale() priorScale {
-	y, name := o.column.numbers, o.family.name()
+	name := o.family.name()
 	if name == "bernoulli" || name == "binomial" {
 		if o.link == "logit" || o.link == "probit" {
 			return priorScale{unit: 1, logOdds: true, interceptWidth: 1.5}
@@ -22,7 +22,7 @@ func (o *response) bambiScale() priorScale {
 		// the terms are not in the response's units
 	case o.link == "identity":
 		return priorScale{centre: m.mean, unit: m.sd}
-	case o.link == "log" && o.family.support != counts && momentsOf(y).mean > 0:
+	case o.link == "log" && o.family.support != counts && o.column.moments().mean > 0:
 		return priorScale{centre: logarithms(m.mean)[0], unit: 1}
 	}
 	return priorScale{unit: 1}

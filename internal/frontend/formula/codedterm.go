@@ -184,8 +184,8 @@ func (b *builder) withMoments(e *codedTerm) *codedTerm {
 			if e.basis != nil {
 				w *= e.basis.values[i*width+k]
 			}
-			sums[cell*width+k] += w
-			squares[cell*width+k] += float64(w * w)
+			sums[cell*width+k] += float64(b.weight(i) * w)
+			squares[cell*width+k] += float64(b.weight(i) * w * w)
 		}
 	}
 	b.extrapolate(e, sums)

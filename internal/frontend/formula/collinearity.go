@@ -34,6 +34,9 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 				e.scale[i] = moments{e.mean[i], e.sd[i]}.rms()
 			}
 		}
+		if b.isSample() && e.covariates != nil {
+			fillScales(e.scale)
+		}
 		e.inflation = slices.Repeat([]float64{1}, len(e.sd))
 	}
 	compared, columns := comparedTerms(effects)
@@ -56,6 +59,19 @@ func (b *builder) setScales(effects []*codedTerm, constant bool, levels *codedTe
 		factors = factors[len(e.sd):]
 	}
 	return rank < columns
+}
+
+// fillScales replaces scales of 0 by the least other one. A sample may lack the few rows of a cell in which a sparse
+// covariate is not 0, and that cell's prior must still follow the covariate's units.
+func fillScales(scales []float64) {
+	known := slices.DeleteFunc(slices.Clone(scales), func(scale float64) bool { return scale == 0 })
+	if len(known) == 0 {
+		return
+	}
+	least := slices.Min(known)
+	for i := range scales {
+		scales[i] = max(scales[i], least)
+	}
 }
 
 // comparedTerms returns the terms that fit within maxVIFColumns, and the number of their columns.

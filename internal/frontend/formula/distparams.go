@@ -156,12 +156,12 @@ func (b *builder) autoscaleDistParam(o *response, d distParam) (prior expr, cent
 	case slices.Contains(gates, d.name):
 		prior = call("dist.Beta", 1, 1) // as in brms
 		if at := map[string][]float64{"zi": {0}, "hu": {0}, "zoi": {0, 1}}[d.name]; at != nil {
-			events := float64(momentsOf(o.column.indicator(at...)).mean * float64(b.rows))
-			share := (events + 0.5) / float64(b.rows+1) // posterior mean under Jeffreys' prior
+			events := float64(b.estimate(o.column.indicator(at...)).mean * float64(b.total()))
+			share := (events + 0.5) / float64(b.total()+1) // posterior mean under Jeffreys' prior
 			typical = share / (1 - share)
 		}
 	case d.name == "bs": // with a diffusion coefficient of 1 it is in units of √time
-		typical = math.Sqrt(momentsOf(o.column.numbers).mean)
+		typical = math.Sqrt(b.estimate(o.column.numbers).mean)
 		prior = call("dist.Exponential", b.rounded(1/(priorWidth*typical)))
 	case d.support == aboveOne:
 		typical = b.precision(o)
@@ -183,18 +183,23 @@ func (b *builder) autoscaleDistParam(o *response, d distParam) (prior expr, cent
 // family's coefficient of variation is about 1.
 func (b *builder) precision(o *response) float64 {
 	y, name := o.column.numbers, o.family.name()
-	inside := slices.DeleteFunc(slices.Clone(y), func(x float64) bool { return !(x > 0) || x == 1 && o.family.has("odds") })
-	m, floor, estimate := momentsOf(inside), 1.0, 0.0
+	inside := slices.Clone(y)
+	for i, x := range y {
+		if !(x > 0) || (x == 1 && o.family.has("odds")) {
+			inside[i] = math.NaN()
+		}
+	}
+	m, floor, estimate := b.estimate(inside), 1.0, 0.0
 	switch variance := float64(m.sd * m.sd); {
 	case o.additions["rate"] != nil: // the shape is multiplied by the exposure
 		n := o.additions["rate"].soleArgument()
-		floor = 1 / momentsOf(b.compute(b.number(n), n)).mean
+		floor = 1 / b.estimate(b.compute(b.number(n), n)).mean
 	case o.family.support.isInteger():
 	case name == "von_mises":
 		_, length := circularMoments(y)
 		estimate = 1 / (2 * (1 - length))
 	case name == "weibull" || name == "frechet": // the logarithm has a Gumbel distribution
-		estimate = math.Pi / math.Sqrt(6) / momentsOf(mapValues(inside, tensor.Value.Log)).sd
+		estimate = math.Pi / math.Sqrt(6) / b.estimate(mapValues(inside, tensor.Value.Log)).sd
 	case name == "inverse.gaussian":
 		floor, estimate = m.mean, m.mean*m.mean*m.mean/variance
 	case strings.HasSuffix(name, "gamma"):

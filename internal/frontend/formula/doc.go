@@ -14,7 +14,7 @@
 //  4. The linear predictors (predictor.go) and the likelihood (likelihood.go) become a typed tree (expr.go).
 //
 // The frame of a large or streamed table holds only a sample, and asks a survey about the other rows (surveyedframe.go,
-// allrows.go).
+// sample.go, allrows.go).
 //
 // [Formula.New] evaluates that tree for drey run, and [Formula.Source] prints it as Go for drey init, so both build the
 // same model, and give the same draws with the same settings (ADR 0060).

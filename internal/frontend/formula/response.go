@@ -141,11 +141,10 @@ func (o *response) defaultFamily() string {
 func (o *response) spread() moments {
 	y, m := o.column.numbers, o.column.moments()
 	if strings.HasSuffix(o.family.name(), "lognormal") {
-		y = slices.DeleteFunc(slices.Clone(y), func(x float64) bool { return !(x > 0) })
-		if len(y) == 0 {
+		if !slices.ContainsFunc(y, func(x float64) bool { return x > 0 }) {
 			fail(o.node.at, "%s is 0 in all rows: there is nothing to explain", o.node)
 		}
-		m = momentsOf(logarithms(y...))
+		m = o.column.frame.estimate(mapValues(y, tensor.Value.Log))
 	}
 	if !(m.sd > 0) && (o.family.has("sigma") || o.link == "identity") {
 		fail(o.node.at, "%s is %v in all rows: there is nothing to explain", o.node, o.column.numbers[0])

@@ -62,11 +62,11 @@ func (s *smooth) setBases(n *node, named arguments) {
 }
 
 // unit returns the scale of the prior for the wiggliness of a smooth, whose term is e.
-func (s smooth) unit(p *linearPredictor, e *codedTerm) float64 {
+func (s smooth) unit(b *builder, p *linearPredictor, e *codedTerm) float64 {
 	if s.byNumeric == nil {
 		return p.scale.unit
 	}
-	return p.scale.unit / cmp.Or(momentsOf(e.covariates[len(e.covariates)-1].values).rms(), 1)
+	return p.scale.unit / cmp.Or(b.estimate(e.covariates[len(e.covariates)-1].values).rms(), 1)
 }
 
 // smooth interprets a call of s(), t2() or te(). As in mgcv, the by variable is a factor or numeric.
@@ -173,7 +173,7 @@ func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 	}
 	for _, factors := range parts {
 		e := b.smoothTerm(s, n.at, factors...)
-		name, unit := p.prefix+e.name, s.unit(p, e)
+		name, unit := p.prefix+e.name, s.unit(b, p, e)
 		sd := b.declare(parameter{
 			name: "sd_" + name, aliases: []string{"sds"}, prior: halfT(4, b.rounded(priorWidth*unit)),
 			description: "wiggliness of the smooth", support: positive, unit: unit,

@@ -54,7 +54,7 @@ func (b *builder) estimateInformation(p *linearPredictor) {
 		information := make([]float64, n*k)
 		for j, x := range columns[i] {
 			for row, v := range x {
-				information[cells[row]*k+j] += float64(v * v)
+				information[cells[row]*k+j] += float64(b.weight(row) * v * v)
 			}
 		}
 		b.extrapolate(t.codedTerm, information)
@@ -99,7 +99,7 @@ func (b *builder) rowPrecision(p *linearPredictor, columns [][]residuals) float6
 	slope := 1.0 // of the link at the mean, by the delta method
 	if link := linkFunctionOf(b.current.link).apply; link != nil && !logged {
 		const step = 1e-4
-		mean := momentsOf(r).mean
+		mean := b.estimate(r).mean
 		ends := mapValues([]float64{mean * (1 - step), mean}, link)
 		slope = (ends[1] - ends[0]) / (mean * step)
 	}
@@ -116,7 +116,7 @@ func (b *builder) rowPrecision(p *linearPredictor, columns [][]residuals) float6
 			}
 		}
 	}
-	noise := slope * momentsOf(r).sd
+	noise := slope * b.estimate(r).sd
 	const fewestFree = 5 // degrees of freedom, for a variance that is right to a factor of about 4
 	if precision := free / float64(b.rows) / (noise * noise); free >= fewestFree && precision > 0 && !math.IsInf(precision, 0) {
 		return precision

@@ -3,6 +3,7 @@ package formula
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -226,7 +227,7 @@ func TestSurveyPasses(t *testing.T) {
 		{"hit ~ s(x) + scale(gap) + f + (1 | a) + (1 | b)", 2, 0},
 		{"count ~ g * b + x:z + log(y) + offset(log(n)); family poisson", 3, 0},
 		{"y ~ x + I(2 * x)", 4, 1},
-		{"y ~ x + I(x + flag)", 5, 0},
+		{"y ~ x + I(x + flag)", 6, 0},
 	} {
 		table := divided(columns, r)
 		m := must(sampling(c.text, tallSample).NewOfParts(model.F64, "m", table))
@@ -309,5 +310,61 @@ func TestPriorsOfRareValues(t *testing.T) {
 	}
 	if a, b := got.fixedEffects[0].inflation[0], want.fixedEffects[0].inflation[0]; math.Abs(a/b-1) > 0.02 {
 		t.Errorf("collinearity widens the prior by %g, want %g", a, b)
+	}
+}
+
+// TestPriorsOfSparseColumns checks that default priors follow the units of a column that is 0 in all of a uniform sample.
+func TestPriorsOfSparseColumns(t *testing.T) {
+	r := rand.New(rand.NewPCG(testseed.Shift(8), 101))
+	const size = tallRows / 2 // both nonzero rows then have a probability of 1
+	columns := tall(r)
+	uniform := must(sampling("y ~ b", size).buildSurveyed(divided(columns, r), nil, model.F64)).table.positions
+	dose := make([]float64, tallRows)
+	for row, values := 0, []float64{1e-4, 1.2e-4}; len(values) > 0; row++ {
+		if !slices.Contains(uniform, row) {
+			dose[row], values = values[0], values[1:]
+		}
+	}
+	columns["dose"] = dataset.Array{Shape: []int{tallRows}, F64: dose}
+	table := divided(columns, r)
+	for _, text := range []string{"y ~ dose:b", "y ~ poly(dose, 2)", "dose ~ x; family hurdle_lognormal", "I(1e8 * dose) ~ x + offset(z)"} {
+		f := sampling(text, size)
+		width := func(b *builder) float64 {
+			p := b.current.mean
+			return p.scale.unit / slices.Max(p.fixedEffects[0].scale)
+		}
+		got, want := width(must(f.buildSurveyed(table, nil, model.F64))), width(must(f.build(table.whole(), tensor.F64)))
+		if !(math.Abs(got/want-1) < 0.15) { // a cell's sample size varies by 6 %, and the width by half of that
+			t.Errorf("%s: the prior has the scale %g, want %g", text, got, want)
+		}
+	}
+}
+
+// listedParts is a table whose parts have two rows each.
+type listedParts []model.Data
+
+func (p listedParts) Rows() []int { return slices.Repeat([]int{2}, len(p)) }
+
+func (p listedParts) Part(i int, _ []string) (model.Data, error) { return maps.Clone(p[i]), nil }
+
+// TestPartWithoutValues checks that a row group of nulls, read as numbers or as text, doesn't change a column's type.
+func TestPartWithoutValues(t *testing.T) {
+	part := func(v dataset.Array) model.Data {
+		v.Shape = []int{2}
+		return model.Data{"y": []float64{3, 5}, "v": v}
+	}
+	for want, v := range map[string]dataset.Array{
+		"[false true] false": {Bool: []bool{true, false}},
+		"[] false":           {F64: []float64{0, 2.5}},
+		"[low high] true":    {Text: []string{"high", "low"}, Categories: []string{"low", "high"}, Ordinal: true},
+	} {
+		for _, nulls := range []dataset.Array{{F64: []float64{math.NaN(), math.NaN()}}, {Text: []string{"", ""}}} {
+			for _, parts := range []listedParts{{part(nulls), part(v)}, {part(v), part(nulls)}} {
+				c := must(must(Read("y ~ v")).buildSurveyed(parts, nil, model.F64)).column("v")
+				if got := fmt.Sprint(c.levels, c.data.Ordinal); got != want {
+					t.Errorf("the levels, and whether they are ordered: %s, want %s", got, want)
+				}
+			}
+		}
 	}
 }

@@ -22,14 +22,11 @@ type surveyedTable struct {
 	derived   []dataset.Derived
 	sample    []dataset.Column // in f64, in the order of the frame's columns
 	positions []int            // of the sample's rows in the table
+	weights   []float64        // see modelFrame.weight
 
 	pending  []request
 	measured map[string]*dataset.Statistics // by keyOf
 }
-
-// sampledPerLevel is the least expected number of rows that the sample has of a level, or all if it has fewer. A level
-// is then absent with a probability below e⁻¹⁶, so rare ones don't look aliased.
-const sampledPerLevel = 16
 
 // must turns an error of the survey into that of the formula.
 func must[T any](x T, err error) T {
@@ -146,36 +143,6 @@ func (t *modelFrame) findFirstDay(tallies []dataset.Tally) {
 	}
 	for _, c := range dated {
 		c.transform.Shift = []float64{first}
-	}
-}
-
-// drawSample fills the columns with a sample of the rows, and measures them in the same pass.
-func (t *modelFrame) drawSample(all columnUses, size int) {
-	design := dataset.SampleDesign{Share: float64(size) / float64(t.table.total), ByLevel: map[string][]float64{}}
-	var measures []dataset.Measure
-	for i, c := range t.columns {
-		if c.levels == nil || all[i].isResponse {
-			measures = append(measures, t.measureOf(c.expr()))
-		}
-		if all[i].isResponse && design.Outcome == "" {
-			design.Outcome = c.field.Name
-		}
-		if occupied(c.counts) <= maxVIFColumns {
-			for _, n := range c.counts {
-				design.ByLevel[c.field.Name] = append(design.ByLevel[c.field.Name], sampledPerLevel/float64(max(n, 1)))
-			}
-		}
-	}
-	statistics, sample, positions, err := t.table.survey.Sample(t.encoding(), measures, design)
-	for i, s := range must(statistics, err) {
-		t.table.measured[keyOf(measures[i])] = s
-	}
-	t.table.sample, t.table.positions, t.rows = sample, positions, len(positions)
-	for i, c := range t.columns {
-		c.numbers, c.frame = sample[i].Array().Float64s(), t
-		for k := 0; c.levels == nil && k < t.rows; k++ {
-			c.numbers[k] = t.stored32(c.numbers[k])
-		}
 	}
 }
 

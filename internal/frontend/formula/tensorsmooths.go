@@ -129,7 +129,7 @@ func (b *builder) declareTensorSmooth(p *linearPredictor, s smooth, n *node) {
 		basis.expr = method(basis.expr, "Sub", means)
 	}
 	e := b.smoothTerm(s, n.at, basis)
-	name, unit := p.prefix+e.name, s.unit(p, e)
+	name, unit := p.prefix+e.name, s.unit(b, p, e)
 	var sds []expr
 	for _, along := range names {
 		sd := parameter{
