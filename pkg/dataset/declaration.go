@@ -148,3 +148,35 @@ func (d *Declaration) sharedLabelNote(column string, names []string) string {
 	return fmt.Sprintf("values of %s that share the label %q are separate groups, %s%s: if they are one, give them one value in the data",
 		column, shared[0], phrase.Names(sharing[shared[0]]), others)
 }
+
+// JoinDeclarations returns the declaration of a column whose rows come from two files. Levels are matched by name.
+// Either may be nil.
+func JoinDeclarations(a, b *Declaration) *Declaration {
+	switch {
+	case a == nil || a.Is(DeclaredText) && b != nil:
+		return b
+	case !b.Is(a.Type) || slices.Equal(a.Levels, b.Levels) && slices.Equal(a.Values, b.Values):
+		return a
+	}
+	d := &Declaration{Type: a.Type, Levels: slices.Clip(a.Levels), Values: slices.Clip(a.Values), Labels: slices.Clip(a.Labels)}
+	index, agree := make(map[string]int, len(a.Levels)), a.Values != nil && b.Values != nil
+	for i, level := range a.Levels {
+		index[level] = i
+	}
+	for k, level := range b.Levels {
+		if i, ok := index[level]; ok {
+			agree = agree && a.Values[i] == b.Values[k]
+			continue
+		}
+		if d.Levels = append(d.Levels, level); agree {
+			d.Values = append(d.Values, b.Values[k])
+		}
+		if a.Labels != nil && b.Labels != nil {
+			d.Labels = append(d.Labels, b.Labels[k])
+		}
+	}
+	if !agree {
+		d.Values = nil
+	}
+	return d
+}

@@ -74,3 +74,24 @@ func TestWitnesses(t *testing.T) {
 		t.Errorf("the rows with x = %v are kept, want %v", got, want)
 	}
 }
+
+// labelledParts is a table with one row in each part, whose file declares only that row's label.
+type labelledParts []string
+
+func (p labelledParts) Rows() []int { return slices.Repeat([]int{1}, len(p)) }
+
+func (p labelledParts) Part(i int, _ []string) (dataset.Data, error) {
+	declared := &dataset.Declaration{Type: dataset.DeclaredLabelled, Levels: p[i : i+1]}
+	return dataset.Data{"v": dataset.Array{Shape: []int{1}, F64: []float64{float64(i)}, Called: p[i : i+1], Declared: declared}}, nil
+}
+
+func TestLabelsOfAllParts(t *testing.T) {
+	parts := labelledParts{"north", "south"}
+	tallies, err := dataset.NewSurvey(parts).Tally([]dataset.TallyRequest{{Column: "v"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := tallies[0].Array.Declared.Levels; !slices.Equal(got, parts) {
+		t.Errorf("the declared levels are %q, want %q", got, parts)
+	}
+}

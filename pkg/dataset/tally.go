@@ -228,10 +228,7 @@ func (e *excerpt) merge(next *excerpt) {
 	e.Note, e.About = cmp.Or(e.Note, next.Note), cmp.Or(e.About, next.About)
 	e.Words = [2]string{cmp.Or(e.Words[0], next.Words[0]), cmp.Or(e.Words[1], next.Words[1])}
 	e.Ordinal = e.Ordinal || next.Ordinal
-	e.Declared = cmp.Or(e.Declared, next.Declared)
-	if e.Kind == textElements && e.Declared.Is(DeclaredText) { // only some parts are numeric
-		e.Declared = nil
-	}
+	e.Declared = JoinDeclarations(e.Declared, next.Declared)
 	e.truncate()
 }
 
@@ -277,7 +274,7 @@ func (e *excerpt) array() Array {
 		default:
 			a.Text = append(a.Text, cmp.Or(x.Text, e.name(x)))
 		}
-		if e.IsCalled {
+		if e.IsCalled && e.Kind != textElements { // text in any part makes the names the values
 			a.Called = append(a.Called, e.name(x))
 		}
 		if e.IsSpelled {

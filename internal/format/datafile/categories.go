@@ -24,37 +24,6 @@ func (c *Column) Declaration() *dataset.Declaration {
 	return c.Declared
 }
 
-// joinDeclarations returns the declaration of a column whose rows come from two files. Levels are matched by name.
-func joinDeclarations(a, b *dataset.Declaration) *dataset.Declaration {
-	switch {
-	case a == nil || a.Is(dataset.DeclaredText) && b != nil:
-		return b
-	case !b.Is(a.Type) || slices.Equal(a.Levels, b.Levels) && slices.Equal(a.Values, b.Values):
-		return a
-	}
-	d := &dataset.Declaration{Type: a.Type, Levels: slices.Clip(a.Levels), Values: slices.Clip(a.Values), Labels: slices.Clip(a.Labels)}
-	index, agree := make(map[string]int, len(a.Levels)), a.Values != nil && b.Values != nil
-	for i, level := range a.Levels {
-		index[level] = i
-	}
-	for k, level := range b.Levels {
-		if i, ok := index[level]; ok {
-			agree = agree && a.Values[i] == b.Values[k]
-			continue
-		}
-		if d.Levels = append(d.Levels, level); agree {
-			d.Values = append(d.Values, b.Values[k])
-		}
-		if a.Labels != nil && b.Labels != nil {
-			d.Labels = append(d.Labels, b.Labels[k])
-		}
-	}
-	if !agree {
-		d.Values = nil
-	}
-	return d
-}
-
 // declareQuotedNumbers declares as text the columns of a JSON file whose strings would become numbers. Other strings
 // stay undeclared, since JSON has no other way to write dates.
 func declareQuotedNumbers(cols Columns, err error) (Columns, error) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
 // partsOf returns the files in a folder, or those that match a pattern such as part-*.csv, in natural order. For a
@@ -258,7 +259,7 @@ func (c *Column) append(other *Column, floats bool) {
 		c.I64 = append(c.I64, other.I64...)
 	}
 	c.Bool, c.Strings = append(c.Bool, other.Bool...), append(c.Strings, other.Strings...)
-	if c.Declared = joinDeclarations(c.Declared, other.Declared); other.Categories != nil {
+	if c.Declared = dataset.JoinDeclarations(c.Declared, other.Declared); other.Categories != nil {
 		c.addCategories(other.Categories)
 		c.Ordinal = c.Ordinal || other.Ordinal
 	}
