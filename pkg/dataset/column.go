@@ -55,6 +55,9 @@ func (c Column) Below() int {
 	highest := int32(-1)
 	for i := 0; i+4 <= len(c.Bytes); i += 4 {
 		highest = max(highest, int32(binary.LittleEndian.Uint32(c.Bytes[i:])))
+		if len(c.Groups) > 0 && int(highest) == len(c.Groups)-1 { // every trace asks, and no code can be higher
+			break
+		}
 	}
 	return int(highest) + 1
 }

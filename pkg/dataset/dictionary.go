@@ -175,10 +175,17 @@ func encode[K comparable](size int, element func(i int) (key K, hint uint64)) (f
 // golden is 2⁶⁴ divided by the golden ratio, for multiplicative hashing.
 const golden = 0x9e3779b97f4a7c15
 
-// expand returns the bytes of the whole column, given the column that its distinct values were converted to.
+// expand returns the bytes of the whole column, given the column that its distinct values were converted to. It may
+// overwrite the codes.
 func (d dictionary) expand(c Column) []byte {
-	size := c.DType.Size()
-	words, out := c.Array().Bits, make([]byte, 0, size*len(d.codes))
+	size, words := c.DType.Size(), c.Array().Bits
+	if shared := bytesOf(d.codes); shared != nil && c.DType == tensor.I32 {
+		for i, code := range d.codes {
+			d.codes[i] = int32(words[code])
+		}
+		return shared
+	}
+	out := make([]byte, 0, size*len(d.codes))
 	for _, code := range d.codes {
 		out = appendElement(out, size, words[code])
 	}

@@ -9,11 +9,11 @@ import (
 var littleEndian = binary.NativeEndian.Uint16([]byte{1, 0}) == 1
 
 // bytesOf reinterprets numbers as a column's bytes. It returns nil on a big-endian machine.
-func bytesOf[T float64 | int64](x []T) []byte {
+func bytesOf[T float64 | int64 | int32](x []T) []byte {
 	if !littleEndian || len(x) == 0 {
 		return nil
 	}
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(x))), 8*len(x))
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(x))), int(unsafe.Sizeof(x[0]))*len(x))
 }
 
 // numbersOf reinterprets a column's bytes as numbers. It returns nil if they are misaligned or the machine is
