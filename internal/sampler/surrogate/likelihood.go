@@ -21,7 +21,7 @@ const maxEntries = MaxValues * (MaxValues + 1) / 2
 const useDefault = "omit --kernel, so that drey chooses a sampler that reads all rows"
 
 var errTooDense = message.Errorf("the rows couple too many pairs of parameters for a Taylor expansion, "+
-	"as more than %d slopes or crossed factors with thousands of levels do: "+useDefault, MaxValues)
+	"as more than %d slopes and contrasts or crossed factors with thousands of levels do: "+useDefault, MaxValues)
 
 // likelihood evaluates the log likelihood of a table's rows by passes.
 type likelihood struct {
