@@ -153,7 +153,7 @@ func TestPredictManyRows(t *testing.T) {
 	}{
 		{"run walking --data walks.csv --memory 1MB --no-reduce --kernel surrogate --seed 1 --warmup 100 --draws 200 --out run --quiet", cli.ExitDone},
 		{"predict run --data new.csv --to new-predicted.csv", cli.ExitDone},
-		{"sensitivity run", cli.ExitUsage},
+		{"sensitivity run", cli.ExitDone},
 	} {
 		var out bytes.Buffer
 		if status := p.Run(context.Background(), strings.Fields(c.args), cli.Streams{Out: &out, Err: &out}); status != c.status {

@@ -86,3 +86,10 @@ def test_nothing_to_sample():
     mcmc = infer.MCMC(infer.NUTS(model), num_warmup=1, num_samples=3, num_chains=2, progress_bar=False)
     mcmc.run(0)
     assert mcmc.get_samples()["two"].tolist() == [[2.0]] * 6
+
+
+def test_warmup_pads_to_the_threshold_of_the_plan():
+    from drey.numpyro.mcmc import _MAP_TRANSITIONS
+
+    post = drey.sample("eight-schools", chains=1, warmup=400, draws=1, seed=1, progress=False)
+    assert f"the run has fewer than {_MAP_TRANSITIONS} iterations" in post.run["plan"]["summary"]
