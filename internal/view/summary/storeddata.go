@@ -21,8 +21,9 @@ const maxExplainedBytes = 100 << 20
 // without the program that made the run, or cannot be read: a summary does not need them.
 func StoredData(run *fitted.Inputs) Data {
 	info, err := os.Stat(filepath.Join(run.Dir, store.DataFile))
-	if fitted.OutOfCore(run.Info) || (err == nil && info.Size() > maxExplainedBytes) {
-		return surveyedData(run)
+	sample, isComplete := surveyedData(run)
+	if isComplete || fitted.OutOfCore(run.Info) || (err == nil && info.Size() > maxExplainedBytes) {
+		return sample
 	}
 	isModel := func(f store.Input) bool {
 		return f.Name == store.ProgramFile || (strings.HasPrefix(f.Name, store.ModelText) && f.Name != store.SurveyFile)
@@ -40,11 +41,12 @@ func StoredData(run *fitted.Inputs) Data {
 	return Data{Columns: t.Columns, Observed: t.Observed}
 }
 
-// surveyedData returns the rows that a run's survey kept, which show the same separation as all rows.
-func surveyedData(run *fitted.Inputs) Data {
+// surveyedData returns the rows that a run's survey kept, which show the same separation as all rows. They lack factors
+// with many levels, and any observations but the first outcome.
+func surveyedData(run *fitted.Inputs) (_ Data, isComplete bool) {
 	findings, _ := fitted.ReadSurvey(run.Info, run.Dir)
 	if findings == nil {
-		return Data{}
+		return Data{}, false
 	}
 	outcome, columns := findings.Outcome()
 	d := Data{Columns: prepared.Model{Model: &model.Model{Columns: columns}}.DataColumns()}
@@ -53,5 +55,5 @@ func surveyedData(run *fitted.Inputs) Data {
 			d.Observed = []loo.Observation{{Site: store.Site{Name: outcome, Shape: c.Shape}, Values: c.Array().Float64s()}}
 		}
 	}
-	return d
+	return d, d.Observed != nil && len(run.Info.Events) <= 1 && len(columns) == len(findings.Sample.Columns)
 }
