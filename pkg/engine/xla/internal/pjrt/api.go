@@ -20,7 +20,7 @@ func headOf[T any]() head { return head{size: unsafe.Sizeof(*new(T))} }
 
 // handleArgs are the args of functions that take an object, and of those that return another of it: of PJRT_Error_Destroy, Event_Await,
 // Event_Destroy, Buffer_Destroy, Executable_Destroy, LoadedExecutable_Destroy, LoadedExecutable_GetExecutable and Device_GetDescription,
-// and, of no object, of Plugin_Initialize.
+// of those that Plugin.readInPlace calls, and, of no object, of Plugin_Initialize.
 type handleArgs struct {
 	head
 	object uintptr
@@ -235,7 +235,13 @@ type api struct {
 	bufferDestroy                    uintptr
 	_                                [11]uintptr
 	bufferToHostBuffer               uintptr
-	_                                [11]uintptr
+	bufferIsOnCPU                    uintptr
+	bufferReadyEvent                 uintptr
+	_                                [1]uintptr
+	bufferIncreaseExternalReferences uintptr
+	bufferDecreaseExternalReferences uintptr
+	bufferOpaqueDeviceMemoryPointer  uintptr
+	_                                [5]uintptr
 	topologyCreate                   uintptr
 	_                                [6]uintptr
 	compile                          uintptr

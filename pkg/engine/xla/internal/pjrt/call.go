@@ -104,6 +104,11 @@ func (k *Call) toDevice(a *array, data []byte) (uintptr, error) {
 // toHost copies a buffer to dst.
 func (k *Call) toHost(a *array, buffer uintptr, dst []byte) error {
 	p := k.client.plugin
+	if a.isVector() {
+		if done, err := p.readInPlace(buffer, dst); done || err != nil {
+			return err
+		}
+	}
 	var pin runtime.Pinner // the copy may go on after the call: dst can't be on the stack, which moves
 	pin.Pin(unsafe.SliceData(dst))
 	defer pin.Unpin()
