@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -54,12 +55,7 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 	var unread error
 	n := d.Len(store.Sampling)
 	posterior := tails.Posterior{Draws: n * run.Settings.Chains, Strays: p.Config.Traits().Tempers()}
-	posterior.LogDensity = func(x []float64) float64 {
-		if ctx.Err() != nil {
-			return math.NaN()
-		}
-		return density.At(x)
-	}
+	setLogDensity(ctx, &posterior, density)
 	posterior.Draw = func(i int) (x []float64) {
 		if unread == nil && ctx.Err() == nil {
 			if x, unread = positions.At(i/n, i%n); unread == nil {
@@ -90,6 +86,25 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 		check.Parameter = names[found.Site]
 	}
 	return check, cmp.Or(context.Cause(ctx), unread, err)
+}
+
+// setLogDensity gives p a density that is NaN once ctx is cancelled.
+func setLogDensity(ctx context.Context, p *tails.Posterior, density *prepared.LogDensity) {
+	p.LogDensity = func(x []float64) float64 {
+		if ctx.Err() != nil {
+			return math.NaN()
+		}
+		return density.At(x)
+	}
+	if !density.ByPasses {
+		return
+	}
+	p.LogDensities = func(xs [][]float64) []float64 {
+		if ctx.Err() != nil {
+			return slices.Repeat([]float64{math.NaN()}, len(xs))
+		}
+		return density.AtEach(xs)
+	}
 }
 
 // tailsUnavailable says why a run's draws are not positions of a Markov chain, or returns nil.

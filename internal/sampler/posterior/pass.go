@@ -48,20 +48,23 @@ func (p *pass) at(positions [][]float64) (values []float64, gradients [][]float6
 	return values, gradients, nil
 }
 
-// value implements Tall.Value.
-func (p *pass) value(position []float64) (float64, error) {
+// logDensities implements Tall.Values.
+func (p *pass) logDensities(positions [][]float64) (values []float64, _ error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	inputs, sums, err := p.sums(mapreduce.Value, [][]float64{position})
+	inputs, sums, err := p.sums(mapreduce.Value, positions)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
-	noGradient := make([]float64, len(inputs[0]))
-	out, err := p.whole.Call(vec.Vector(position), tensor.ArrayOf(tensor.F64, nil, []float64{sums[0].Value}), vec.Vector(noGradient))
-	if err != nil {
-		return 0, err
+	for i, sum := range sums {
+		noGradient := make([]float64, len(inputs[i]))
+		out, err := p.whole.Call(vec.Vector(positions[i]), tensor.ArrayOf(tensor.F64, nil, []float64{sum.Value}), vec.Vector(noGradient))
+		if err != nil {
+			return nil, err
+		}
+		values = append(values, out[0].Float64s()[0])
 	}
-	return out[0].Float64s()[0], nil
+	return values, nil
 }
 
 // sums returns the cut's values at some positions, and the sums over the rows there. The caller holds mu.

@@ -38,8 +38,8 @@ type Options struct {
 type Tall struct {
 	// Pass evaluates the density on all rows. It is safe for concurrent use.
 	Pass func(positions [][]float64) (values []float64, gradients [][]float64, err error)
-	// Value is Pass for one position, without the gradient.
-	Value func(position []float64) (float64, error)
+	// Values is Pass without the gradients.
+	Values func(positions [][]float64) ([]float64, error)
 	// Corrected returns Subsample plus a linear function of the values that enter the rows, with which it has the mean log
 	// density and gradient of all rows at some positions. That takes one pass. Source: Jordan, Lee & Yang (2019),
 	// "Communication-efficient distributed statistical inference".
@@ -111,7 +111,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 		Weight:    float64(c.Rows) / float64(len(set.Weights)),
 		Tall: &Tall{
 			Pass:      w.pass.at,
-			Value:     w.pass.value,
+			Values:    w.pass.logDensities,
 			Corrected: w.corrected,
 			Thin:      size < min(sampleSize(c), c.Rows),
 			Surplus:   max(1, float64(len(set.Weights))/float64(sampleSize(c))),

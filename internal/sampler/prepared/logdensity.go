@@ -3,6 +3,7 @@ package prepared
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
@@ -14,7 +15,10 @@ import (
 
 // LogDensity evaluates the posterior's log density without its gradient. It is not safe for concurrent use.
 type LogDensity struct {
-	at      func(x []float64) (float64, error)
+	// ByPasses says that AtEach makes one pass over the rows for all its positions.
+	ByPasses bool
+
+	at      func(xs [][]float64) ([]float64, error)
 	close   func() error
 	seconds float64
 	err     error
@@ -39,7 +43,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 		}
 		return compileLogDensity(f, run.Columns)
 	}
-	return &LogDensity{at: d.Tall.Value, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
+	return &LogDensity{ByPasses: true, at: d.Tall.Values, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
 }
 
 // compileLogDensity compiles only the value of an f64 density with a gradient, which is quicker to compile and to run.
@@ -53,12 +57,15 @@ func compileLogDensity(density *tensor.Func, columns []dataset.Column) (*LogDens
 	if err != nil {
 		return nil, err
 	}
-	at := func(x []float64) (float64, error) {
-		out, err := program.Call(tensor.ArrayOf(tensor.F64, []int{len(x)}, x))
-		if err != nil {
-			return 0, err
+	at := func(xs [][]float64) (values []float64, _ error) {
+		for _, x := range xs {
+			out, err := program.Call(tensor.ArrayOf(tensor.F64, []int{len(x)}, x))
+			if err != nil {
+				return nil, err
+			}
+			values = append(values, out[0].Float64s()[0])
 		}
-		return out[0].Float64s()[0], nil
+		return values, nil
 	}
 	d := &LogDensity{at: at, close: program.Close, seconds: math.Inf(1)}
 	if w, ok := workOf(f.Body); ok {
@@ -69,14 +76,17 @@ func compileLogDensity(density *tensor.Func, columns []dataset.Column) (*LogDens
 
 // At returns the log density at an unconstrained position. After an error, which Close returns, the density is 0
 // everywhere.
-func (d *LogDensity) At(x []float64) (value float64) {
+func (d *LogDensity) At(x []float64) float64 { return d.AtEach([][]float64{x})[0] }
+
+// AtEach is At for several positions.
+func (d *LogDensity) AtEach(xs [][]float64) (values []float64) {
 	if d.err == nil {
-		value, d.err = d.at(x)
+		values, d.err = d.at(xs)
 	}
 	if d.err != nil {
-		return math.Inf(-1)
+		return slices.Repeat([]float64{math.Inf(-1)}, len(xs))
 	}
-	return value
+	return values
 }
 
 // Seconds returns a static bound on the CPU time of one evaluation, without that of reading streamed rows. It is +Inf

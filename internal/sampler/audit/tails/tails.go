@@ -60,6 +60,8 @@ type Posterior struct {
 	// Strays says that a few draws may reach a region without giving it its weight, as SMC particles do beyond their
 	// reference. Find then also looks beyond all but the outermost draws.
 	Strays bool
+	// LogDensities is LogDensity at several points. It is nil unless that is cheaper, as a pass over many rows is.
+	LogDensities func(xs [][]float64) []float64
 }
 
 // Site is a range of coordinates that belong to one parameter.
@@ -171,18 +173,24 @@ func (s *search) screen(lines []*line) (flagged []*line) {
 	reach := screeningReach * math.Sqrt(referenceDraws/float64(len(s.reference)))
 	for round, at := range s.screening {
 		var rest []*line
-		for _, l := range lines {
+		for len(lines) > 0 {
 			if s.spent >= max(1, s.budget) {
 				s.coarse = true
 				return flagged
 			}
+			some := lines[:min(len(lines), s.batchSize())]
+			lines = lines[len(some):]
 			if round == 0 {
-				l.fit(s.reference)
+				for _, l := range some {
+					l.fit(s.reference)
+				}
 			}
-			if l.oddsBeyond(s.evaluate, at, reach) >= minMass/2 {
-				flagged = append(flagged, l)
-			} else {
-				rest = append(rest, l)
+			for i, odds := range s.oddsOfBatch(some, at, reach) {
+				if odds >= minMass/2 {
+					flagged = append(flagged, some[i])
+				} else {
+					rest = append(rest, some[i])
+				}
 			}
 		}
 		lines = rest

@@ -184,6 +184,31 @@ func TestScreeningSuffices(t *testing.T) {
 	}
 }
 
+// TestBatches checks that batches change neither the points nor the result.
+func TestBatches(t *testing.T) {
+	var values []float64
+	p := posterior(func(x []float64) float64 {
+		values = append(values, wide(7, 8, 0.3, 100)(x))
+		return values[len(values)-1]
+	}, gaussian, 1, 1000, 1, 20)
+	want, _ := Find(p, ample)
+	single := slices.Sorted(slices.Values(values))
+	values = nil
+	largest := 0
+	p.LogDensities = func(xs [][]float64) (out []float64) {
+		largest = max(largest, len(xs))
+		for _, x := range xs {
+			out = append(out, p.LogDensity(x))
+		}
+		return out
+	}
+	got, err := Find(p, ample)
+	slices.Sort(values)
+	if err != nil || got != want || got.Axis != 7 || largest != maxBatch || !slices.Equal(values, single) {
+		t.Errorf("got %+v, %v from %d points in batches of up to %d; want %+v from %d", got, err, len(values), largest, want, len(single))
+	}
+}
+
 func TestFitNormal(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for n := 4; n < 100; n++ {
