@@ -14,9 +14,9 @@ const (
 	// longLoop is the number of instructions from which a loop is split. Tuned: the mapped sampler of the benchmark model
 	// "crossed" has 1,600, and compiles in 70 % of the time.
 	longLoop = 1500
-	// kernelWork is the least mean number of arithmetic operations per instruction. Tuned: with 32 chains that sampler has
-	// 13,000 and runs as fast when split, whereas four chains of HMCECS have 600 and take twice as long.
-	kernelWork = 4000
+	// kernelWork is the least mean number of arithmetic operations per instruction. Tuned: with 32 chains "bym2" and "slopes"
+	// have about 2,500 and compile in half the time when split, whereas four chains of HMCECS have 600 and take twice as long.
+	kernelWork = 1500
 )
 
 // smallKernels are the options of a program with many kernels. XLA's newer emitters run MLIR and LLVM once for each.
