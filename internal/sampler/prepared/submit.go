@@ -106,11 +106,9 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if p.Config.ShareRows == plan.Yes { // one request serves all chains of a pack
 		width = p.Batch
 	}
-	packs, quick := (cfg.Chains+width-1)/width, blockSeconds/(plan.TypicalSteps*p.GradientSeconds()*float64(width*cfg.Thin))
-	size := func(draws int) int {
-		few := int(min(float64(draws)*float64(packs)/manyBlocks, quick))
-		return min(max(draws/blocksOfRun, few, minBlock), maxBlock)
-	}
+	packs := (cfg.Chains + width - 1) / width
+	drawSeconds := plan.TypicalSteps * p.GradientSeconds() * float64(width*cfg.Thin)
+	size := func(draws int) int { return clusterBlock(draws, packs, drawSeconds, p.Config.ShareRows == plan.Yes) }
 	c := partition{width: width,
 		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
 		drawn: size(cfg.Draws),                  // also for a run without draws, in case it is extended
@@ -123,6 +121,16 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 		j.Files = append(j.Files, job.File(c))
 	}
 	return j, manifest, nil
+}
+
+// clusterBlock returns the draws per chain in a block, given those of its phase and the time of one draw of a pack.
+func clusterBlock(draws, packs int, drawSeconds float64, sharesRows bool) int {
+	few := min(float64(draws)*float64(packs)/manyBlocks, blockSeconds/drawSeconds)
+	size := max(float64(draws/blocksOfRun), few)
+	if sharesRows { // a hundred draws can take an hour, without progress to show or a checkpoint
+		size = min(size, lateMillis/1000/drawSeconds)
+	}
+	return min(max(int(size), minBlock), maxBlock)
 }
 
 // OnCluster returns the configuration with which to plan a cluster run.
