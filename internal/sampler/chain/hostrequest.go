@@ -18,20 +18,22 @@ import (
 // ShardRows is the maximum number of rows that are summed at a time.
 const ShardRows = shards.Size
 
+// NamedColumns returns the columns with the given names, in that order.
+func NamedColumns(columns []dataset.Column, names []string) (out []dataset.Column, _ error) {
+	for _, name := range names {
+		i := slices.IndexFunc(columns, func(c dataset.Column) bool { return c.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("the rows need a column %q, which is missing", name)
+		}
+		out = append(out, columns[i])
+	}
+	return out, nil
+}
+
 // NewPass returns an evaluator of the sum over the rows that a bundle's log density leaves out. The rows come from
 // table, or from columns if that is nil. threads is the number of threads; 0 means one per core.
 func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*mapreduce.Holder, error) {
-	named := func(names []string) (out []dataset.Column, err error) {
-		for _, name := range names {
-			i := slices.IndexFunc(columns, func(c dataset.Column) bool { return c.Name == name })
-			if i < 0 {
-				return nil, fmt.Errorf("the rows need a column %q, which is missing", name)
-			}
-			out = append(out, columns[i])
-		}
-		return out, nil
-	}
-	shared, err := named(s.Shared)
+	shared, err := NamedColumns(columns, s.Shared)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +48,7 @@ func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, t
 		}
 		return mapreduce.Local(eng, program, table, threads)
 	}
-	rows, err := named(s.Columns)
+	rows, err := NamedColumns(columns, s.Columns)
 	if err != nil {
 		return nil, err
 	}

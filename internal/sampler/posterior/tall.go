@@ -5,13 +5,11 @@ package posterior
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/coreset"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
@@ -122,10 +120,9 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 
 // tableOf returns the rows that a model in memory sums outside.
 func tableOf(outside *bundle.Reduced) (shards.Table, error) {
-	var columns []dataset.Column
-	for _, name := range outside.Surrogate.Columns {
-		i := slices.IndexFunc(outside.Columns, func(c dataset.Column) bool { return c.Name == name })
-		columns = append(columns, outside.Columns[i])
+	columns, err := chain.NamedColumns(outside.Columns, outside.Surrogate.Columns)
+	if err != nil {
+		return nil, err
 	}
 	return shards.Of(columns)
 }
