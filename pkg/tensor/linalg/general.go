@@ -34,13 +34,6 @@ func Eigen(a Complex) (values, vectors Complex) {
 // mostShifts limits the QR iterations per eigenvalue. About eight are typical.
 const mostShifts = 200
 
-func rounding(x tensor.Value) float64 {
-	if x.DType() != tensor.F64 {
-		return 0x1p-24
-	}
-	return 0x1p-53
-}
-
 // schur returns the Schur decomposition a = u·t·uᴴ, with u unitary and t upper triangular, by shifted QR iteration:
 // Golub & Van Loan (2013), 7.5. The shift is the last diagonal element, perturbed by a fraction of the residual of its
 // row in a rotating direction, so that real and cyclic matrices do not stall. t is NaN if the iteration does not

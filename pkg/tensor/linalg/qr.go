@@ -1,25 +1,6 @@
 package linalg
 
-import (
-	"slices"
-
-	"github.com/drey-sampler/drey/pkg/tensor"
-)
-
-// transposed swaps the last two axes.
-func transposed(a tensor.Value) tensor.Value { return a.SwapAxes(-1, -2) }
-
-// eye returns a rows × columns identity matrix for each matrix in the batch a.
-func eye(a tensor.Value, rows, columns int) tensor.Value {
-	one := tensor.In(a, tensor.Iota(tensor.I32, 0, rows, columns)).Eq(tensor.Iota(tensor.I32, 1, rows, columns))
-	return one.Convert(a.DType()).BroadcastTo(slices.Concat(a.Shape()[:a.Rank()-2], []int{rows, columns})...)
-}
-
-func mustBeSquare(op string, a tensor.Value) {
-	if a.Rank() < 2 || a.Dim(-1) != a.Dim(-2) {
-		tensor.Fail(op, "%s is no square matrix", a)
-	}
-}
+import "github.com/drey-sampler/drey/pkg/tensor"
 
 // reflected returns (I - v·vᵀ)·a.
 func reflected(v, a tensor.Value) tensor.Value {
@@ -59,37 +40,4 @@ func QR(a tensor.Value, full bool) (q, r tensor.Value) {
 	r = r.Slice(-2, 0, columns)
 	sign := tensor.Select(r.Mul(eye(a, columns, a.Dim(-1))).Sum(-1).Lt(0.0), -1.0, 1.0).Convert(a.DType())
 	return last[0].Mul(sign.ExpandDims(-2)), r.Mul(sign.ExpandDims(-1))
-}
-
-// solver factorises a = q·r, treating a as a constant. It returns a function that multiplies by a⁻¹, and the diagonal
-// of r.
-func solver(a tensor.Value) (solve func(b tensor.Value) tensor.Value, diagonal tensor.Value) {
-	q, r := QR(a.StopGradient(), false)
-	return func(b tensor.Value) tensor.Value { return r.TriangularSolve(transposed(q).MatMul(b), false, false) }, r.Diagonal()
-}
-
-// Solve returns x with a·x = b, for square matrices a and matrices b with the same batch axes. It is NaN or infinite if
-// a is singular.
-func Solve(a, b tensor.Value) tensor.Value {
-	mustBeSquare("Solve", a)
-	solve, _ := solver(a)
-	x := solve(b).StopGradient()
-	for range 2 { // each refinement step makes one more order of derivative exact, without differentiating q and r
-		x = x.Add(solve(b.Sub(a.MatMul(x))))
-	}
-	return x
-}
-
-// Inverse returns a⁻¹.
-func Inverse(a tensor.Value) tensor.Value { return Solve(a, eye(a, a.Dim(-2), a.Dim(-1))) }
-
-// LogDeterminant returns log |det a| and the sign of det a. If a is singular they are -∞ and 0, up to rounding error.
-func LogDeterminant(a tensor.Value) (log, sign tensor.Value) {
-	mustBeSquare("LogDeterminant", a)
-	solve, diagonal := solver(a)
-	e := solve(a.Sub(a.StopGradient())) // zero, but log det(I + e) = tr e - tr e²/2 + … carries the derivatives
-	change := e.Diagonal().Sum(-1).Sub(e.Mul(transposed(e)).Sum(-2, -1).Mul(0.5))
-	r, _ := householder(a.StopGradient())
-	sign = r.Diagonal().Sign().Neg().Prod(-1) // each reflection has the determinant -1
-	return diagonal.Log().Sum(-1).Add(tensor.Select(sign.Eq(0.0), 0.0, change)), sign
 }
