@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -43,7 +44,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"jsonkeys": jsonKeys, "jsonis": jsonIs, "status": status, "await": await, "lines": lines, "beginning": beginning,
-			"repeatrows": repeatRows,
+			"repeatrows": repeatRows, "untimed": untimed,
 		},
 	})
 }
@@ -161,4 +162,10 @@ func repeatRows(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(err)
 	header, rows, _ := strings.Cut(ts.ReadFile(args[0]), "\n")
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(header+"\n"+strings.Repeat(rows, n)), 0o600))
+}
+
+// untimed implements "untimed FILE", which writes the output of drey check to a file, without its measurements.
+func untimed(ts *testscript.TestScript, _ bool, args []string) {
+	text := regexp.MustCompile(`Time of a gradient:\n(  .*\n)+`).ReplaceAllString(ts.ReadFile("stdout"), "")
+	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(text), 0o600))
 }

@@ -11,11 +11,13 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 func (c *command) check() *cobra.Command {
 	in, precision, cfg, graph, pedantic := modelFlags{}, string(c.Precision), check.Config{}, false, false
 	var cmd *cobra.Command
+	var asJSON bool
 	cmd = c.modelCommand("check", "Check a model and its data: shapes, initial values, gradients, plan", func(ctx context.Context, m *Model) error {
 		in.precision, in.precisionGiven = model.Precision(precision), cmd.Flags().Changed("precision")
 		if pedantic {
@@ -27,10 +29,13 @@ func (c *command) check() *cobra.Command {
 				c.note("Warning: " + line + ".")
 			}
 		}
+		if graph && asJSON {
+			return usage("--graph prints Graphviz, not JSON: omit --json")
+		}
 		if graph {
 			return c.drawModel(m, in, "dot", plotFile{})
 		}
-		return c.checkModel(ctx, m, in, cfg)
+		return c.checkModel(ctx, m, in, cfg, asJSON)
 	})
 	in.data.add(cmd.Flags(), "data `file`: csv, xlsx, json, parquet, npy, …")
 	in.data.addMemory(cmd.Flags())
@@ -39,6 +44,7 @@ func (c *command) check() *cobra.Command {
 	cmd.Flags().Uint64Var(&cfg.Seed, "seed", 0, "random seed of the initial values")
 	cmd.Flags().BoolVar(&cfg.AllRows, "no-reduce", false, "check the model without sufficient statistics")
 	cmd.Flags().BoolVar(&graph, "graph", false, "print the model's graph for Graphviz instead")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the verdict, the gradient's time and the plan as JSON")
 	if len(c.Languages) > 0 {
 		cmd.Flags().BoolVar(&pedantic, "warn-pedantic", false, "warn about likely mistakes in a Stan program")
 	}
@@ -69,12 +75,13 @@ func (c *command) density() *cobra.Command {
 // errCheck reports a failed check, whose details have been printed.
 var errCheck = errors.New("a gradient differs from finite differences")
 
-func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg check.Config) error {
+func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg check.Config, asJSON bool) error {
 	model, err := c.bindModel(m, in, outputFlags{})
 	if err != nil {
 		return err
 	}
-	if rows := model.Rows; rows != nil {
+	rows := model.Rows
+	if rows != nil {
 		if model, err = model.First(); err != nil {
 			return err
 		}
@@ -86,26 +93,56 @@ func (c *command) checkModel(ctx context.Context, m *Model, in modelFlags, cfg c
 	if err != nil {
 		return err
 	}
+	if rows != nil {
+		r.Timing.Notes = append(r.Timing.Notes, fmt.Sprintf("the times are for %d of %d rows", model.Columns[0].Shape[0], rows.Len()))
+	}
+	if asJSON {
+		err = jsonLine(c.Out, checkJSON{
+			Model:      r.Model,
+			Dimension:  r.Dimension,
+			LogDensity: r.LogDensity,
+			OK:         r.OK(),
+			Gradient:   r.Timing,
+			Plan:       r.Plan,
+			Notes:      append([]string{}, r.Notes...),
+		})
+	} else {
+		err = say(c.Out, checkText(r, model.Priors))
+	}
+	if err == nil && !r.OK() {
+		return errCheck
+	}
+	return err
+}
+
+// checkJSON is the output of check --json.
+type checkJSON struct {
+	Model      string        `json:"model"`
+	Dimension  int           `json:"dimension"`
+	LogDensity float64       `json:"log_density"`
+	OK         bool          `json:"ok"`
+	Gradient   *check.Timing `json:"gradient"`
+	Plan       *store.Plan   `json:"plan"`
+	Notes      []string      `json:"notes"`
+}
+
+// checkText formats a report. priors may be nil.
+func checkText(r *check.Report, priors func() []string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %d dimensions, log density %.6g at an initial point\n", r.Model, r.Dimension, r.LogDensity)
 	for i := range r.Sites {
 		fmt.Fprintf(&b, "  %s\n", r.Sites[i].String())
 	}
-	if model.Priors != nil {
-		fmt.Fprintf(&b, "Families and priors:\n  %s\n", strings.Join(model.Priors(), "\n  "))
+	if priors != nil {
+		fmt.Fprintf(&b, "Families and priors:\n  %s\n", strings.Join(priors(), "\n  "))
 	}
 	for _, s := range r.Sections {
 		fmt.Fprintln(&b, s)
 	}
+	fmt.Fprintln(&b, r.Timing.Section())
 	fmt.Fprintf(&b, "Plan of a run with the defaults:\n  %s\n", strings.Join(plan.Explain(r.Plan), "\n  "))
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "Note: %s.\n", note)
 	}
-	if err := say(c.Out, b.String()); err != nil {
-		return err
-	}
-	if !r.OK() {
-		return errCheck
-	}
-	return nil
+	return b.String()
 }

@@ -18,7 +18,7 @@ type PlanFacts struct {
 	Parameters int `json:"parameters"`      // on the unconstrained space
 	Local      int `json:"local,omitempty"` // random effects and latent states among them; 0 if there are none, or if unknown
 	Rows       int `json:"rows,omitempty"`  // read by each gradient, if they can be separated from the rest of the model
-	// GradientSeconds is an upper bound from the program's operations, not a measurement. It is 0 if a loop has no known length.
+	// GradientSeconds is an upper bound from the program's operations, not a measurement. Older runs with a solver have 0.
 	GradientSeconds Float `json:"gradient_seconds,omitempty"`
 	DataBytes       int64 `json:"data_bytes,omitempty"` // in memory
 	Parts           int   `json:"parts,omitempty"`      // of the rows, which as many cores can sum at once; 0 if they are not split

@@ -72,7 +72,7 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 			covered += site.UnconstrainedSize
 		}
 	}
-	found, err := tails.Find(posterior, tailBudget(run, posterior.Draws, manifest.Dimension, density.Seconds()))
+	found, err := tails.Find(posterior, tailBudget(run, posterior.Draws, manifest.Dimension, density.Seconds(), p.Facts.Loops))
 	if found.Mass > 0 && covered == manifest.Dimension && storesExactLP(p) {
 		err = reproducesLP(posterior, d)
 	}
@@ -139,11 +139,8 @@ func publicName(site model.SiteInfo) string {
 }
 
 // tailBudget returns the evaluations that the check may spend on a run with the given draws of all chains. seconds bounds one
-// evaluation, and is +Inf if that is unknown.
-func tailBudget(run *store.Run, draws, dimension int, seconds float64) int {
-	if math.IsInf(seconds, 1) {
-		seconds = plan.UnknownSeconds
-	}
+// evaluation.
+func tailBudget(run *store.Run, draws, dimension int, seconds float64, loops plan.Loops) int {
 	seconds += callSeconds + float64(copySeconds*float64(dimension))
 	// The gradients of a Gibbs block, a surrogate or a subsample cost far less than one of the whole density.
 	cost := float64(draws)
@@ -151,7 +148,7 @@ func tailBudget(run *store.Run, draws, dimension int, seconds float64) int {
 		cost = max(cost, float64(evaluationsPerGradient*(run.Counts.Leapfrogs+run.Counts.WarmupLeapfrogs)))
 	}
 	cost += (compileSeconds + float64(secondsPerValue*float64(draws)*float64(dimension))) / seconds
-	return int(min(max(tailShare*cost, fewestTailEvaluations), mostTailSeconds/seconds))
+	return min(int(max(tailShare*cost, fewestTailEvaluations)), loops.Affordable(mostTailSeconds, seconds))
 }
 
 // storesExactLP reports whether the statistic lp is the model's whole log density, in f64 and in its own coordinates.

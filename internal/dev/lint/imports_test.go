@@ -42,6 +42,7 @@ var below = map[string][]string{
 	"pkg/records": {"pkg/store"},
 	"pkg/store":   {"pkg/diag", "pkg/scalar", "internal/text", "internal/settings", "internal/format/arrow", "internal/format/parquet"},
 
+	"internal/meter":   {"pkg/tensor"},
 	"internal/solver":  {"pkg/tensor"},
 	"pkg/tensor/solve": {"internal/solver"},
 
@@ -69,11 +70,11 @@ var below = map[string][]string{
 	"internal/format/arrow":   {},
 	"internal/format/parquet": {},
 
-	"internal/frontend": {"internal/format", "internal/numeric", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
+	"internal/frontend": {"internal/format", "internal/meter", "internal/numeric", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/numeric", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/meter", "internal/numeric", "pkg/model"},
 	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},

@@ -154,6 +154,7 @@ func (m *interpreter) closure(f *syntax.Function) library.Callee {
 	return func(s *values.State, a []*values.Value) *values.Value {
 		space, when, terms := m.state, m.conditions, m.terms
 		m.state, m.conditions, m.terms = s, nil, nil
+		defer m.profiler.pause()()
 		m.opaque++
 		defer func() { m.state, m.conditions, m.terms, m.opaque = space, when, terms, m.opaque-1 }()
 		return m.unlessRejected(values.RequireRectangular(m.callUser(f, a, make([]bool, len(a)), false)))

@@ -39,6 +39,7 @@ func (m *interpreter) bound(e syntax.Expr, shape []int) *values.Value {
 // violation that depends on parameters makes the density 0, because Stan rejects those parameters.
 func (m *interpreter) validate(d *syntax.Declaration) {
 	m.pos = d.Pos
+	defer m.profiler.line(d.Pos)()
 	variable := m.scope.names[d.Name]
 	if variable.value.Size() == 0 {
 		return

@@ -11,7 +11,7 @@ import (
 )
 
 // Debugger describes a program with its data in terms of its own lines: its loops (here), what it prints and rejects
-// (watch.go), and its profile blocks (profile.go).
+// (watch.go), and the cost of its lines and profile blocks (profile.go).
 type Debugger struct{ b *boundProgram }
 
 // New is Function().New that also returns the model's debugger.

@@ -70,6 +70,7 @@ func (m *interpreter) addDummyParameter(b *boundProgram, h handler) {
 
 // parameter declares a parameter and gets its value from the handler.
 func (m *interpreter) parameter(d *syntax.Declaration, h handler) {
+	defer m.profiler.line(d.Pos)()
 	v := &values.Value{Type: d.Type.Type(), Shape: m.shape(d.Type)}
 	if v.Size() == 0 {
 		m.declare(d.Name, values.FromSlice(v.Type, v.Shape, nil), true)

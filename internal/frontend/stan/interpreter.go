@@ -54,8 +54,8 @@ type interpreter struct {
 	loopRuns    []loopRun
 	source      *syntax.Source
 	watcher     *watcher  // nil unless the arguments of print and reject are wanted
-	profiler    *profiler // nil unless profile blocks are counted
-	opaque      int       // the number of enclosing solvers and traced while loops, which watcher and profiler can't see into
+	profiler    *profiler // nil unless instructions are attributed to the source
+	opaque      int       // the number of enclosing solvers and traced while loops, which the watcher can't see into
 
 	// The rest is zero unless the rows are streamed.
 	table   *streamedProgram

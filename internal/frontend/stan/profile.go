@@ -1,132 +1,222 @@
 package stan
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"sort"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
+	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
-// This file says which instructions of the log density belong to each profile block, so that package check can time
-// them. A scan is rearranged after its body is traced, so blocks inside it divide its instructions by estimated cost.
+// This file says which instructions of the log density belong to each line or profile block, so that package check can time
+// them. A scan is rearranged after its body is traced, so the places inside it divide its instructions by estimated cost.
 
-// profiler records which instructions were traced inside each profile block.
+// profiler records the place at which each instruction was traced. Its hooks do nothing if it is nil.
 type profiler struct {
-	blocks map[string][]span // by name
-	scans  []copiedScan
+	blocks  map[string]string // the labels of profile blocks by name; nil if the places are lines
+	labels  []string
+	anchor  tensor.Value // any scalar of the trace
+	spans   []span       // in the order of their IDs
+	paused  int          // the number of enclosing solvers, which trace their functions apart
+	divided map[division]meter.Shares
 }
 
-// span is an open interval of instruction IDs.
-type span struct{ from, to int }
-
-func (s span) has(n *tensor.Node) bool { return s.from < n.ID && n.ID < s.to }
-
-// copiedScan is the body of a scan, with the instructions that it was copied to.
-type copiedScan struct {
-	span
-	body *tensor.Region
+// span describes the instructions from an ID up to the next span.
+type span struct {
+	from   int
+	shares meter.Shares
+	source *tensor.Region // the body that they were copied from, or nil
 }
 
-// mark returns the ID of a new, unused instruction if the program is being profiled.
-func (m *interpreter) mark() int {
-	if m.profiler == nil {
-		return 0
+// begin starts a span, and returns a function that continues the enclosing one.
+func (p *profiler) begin(s span) (end func()) {
+	start := func(s span) {
+		s.from = p.anchor.Add(p.anchor).Node().ID
+		p.spans = append(p.spans, s)
 	}
-	return m.state.Trace.Add(m.state.Trace).Node().ID
+	outer := p.current()
+	start(s)
+	return func() { start(outer) }
+}
+
+func (p *profiler) current() span { return p.spans[len(p.spans)-1] }
+
+func (p *profiler) records() bool { return p != nil && p.paused == 0 }
+
+// line attributes instructions to a line until end is called. Statements that the compiler makes up may have none.
+func (p *profiler) line(pos syntax.Pos) (end func()) {
+	if !p.records() || p.blocks != nil || pos.Line == 0 {
+		return func() {}
+	}
+	label := pos.Place()
+	if !slices.Contains(p.labels, label) {
+		p.labels = append(p.labels, label)
+	}
+	return p.begin(span{shares: meter.Shares{label: 1}})
+}
+
+// copying attributes instructions to the body of a scan or a branch until end is called.
+func (p *profiler) copying(body *tensor.Region) (end func()) {
+	if !p.records() {
+		return func() {}
+	}
+	return p.begin(span{shares: p.current().shares, source: body})
+}
+
+// pause leaves all instructions to the current place until end is called.
+func (p *profiler) pause() (end func()) {
+	if p == nil {
+		return func() {}
+	}
+	p.paused++
+	return func() { p.paused-- }
 }
 
 // block runs a block in a new scope.
 func (m *interpreter) block(s *syntax.Block, then *continuation) outcome {
-	run := func() outcome { return m.run(s.Statements, then) }
-	if s.Profile == "" || m.profiler == nil || m.opaque > 0 {
-		return m.scoped(run)
+	if p := m.profiler; p.records() && p.blocks[s.Profile] != "" {
+		shares := meter.Shares{p.blocks[s.Profile]: 1}
+		maps.Copy(shares, p.current().shares)
+		defer p.begin(span{shares: shares})()
 	}
-	from := m.mark()
-	out := m.scoped(run)
-	m.profiler.blocks[s.Profile] = append(m.profiler.blocks[s.Profile], span{from, m.mark()})
-	return out
+	return m.scoped(func() outcome { return m.run(s.Statements, then) })
 }
 
-// Profiles returns the log density, without Jacobians, as a function of the position, or nil if the program has no
-// profile block. labels has the name and first place of each. shares returns the fraction of an instruction of the
-// function's body that belongs to each block.
-func (d *Debugger) Profiles(manifest *model.Manifest) (f *tensor.Func, labels []string, shares func(*tensor.Node) []float64, err error) {
-	var blocks []*syntax.Block
+// Lines attributes the log density, without Jacobians, to the lines of the innermost statements.
+func (d *Debugger) Lines(manifest *model.Manifest) (*meter.Attribution, error) {
+	return d.b.traceDensity(manifest, &profiler{})
+}
+
+// Profiles attributes it to the profile blocks, labelled by name and first place. It returns nil if there are none.
+func (d *Debugger) Profiles(manifest *model.Manifest) (*meter.Attribution, error) {
+	p := &profiler{blocks: map[string]string{}}
 	anyStatement(d.b.tree, func(s syntax.Statement) bool {
-		b, ok := s.(*syntax.Block)
-		if ok && b.Profile != "" && !slices.ContainsFunc(blocks, func(a *syntax.Block) bool { return a.Profile == b.Profile }) {
-			blocks = append(blocks, b)
+		if b, ok := s.(*syntax.Block); ok && b.Profile != "" && p.blocks[b.Profile] == "" {
+			p.blocks[b.Profile] = fmt.Sprintf("%s (%s)", b.Profile, b.Place())
+			p.labels = append(p.labels, p.blocks[b.Profile])
 		}
 		return false
 	})
-	if blocks == nil {
-		return nil, nil, nil, nil
+	if p.labels == nil {
+		return nil, nil
 	}
-	p := &profiler{blocks: map[string][]span{}}
-	if f, err = d.b.traceDensity(manifest, p); err != nil {
-		return nil, nil, nil, err
-	}
-	var each []func(*tensor.Node, bool) float64
-	for _, b := range blocks {
-		labels, each = append(labels, fmt.Sprintf("%s (%s)", b.Profile, b.Place())), append(each, p.shareOf(p.blocks[b.Profile]))
-	}
-	return f, labels, func(n *tensor.Node) (out []float64) {
-		for _, share := range each {
-			out = append(out, share(n, true))
-		}
-		return out
-	}, nil
+	return d.b.traceDensity(manifest, p)
 }
 
 // traceDensity traces the log density under a profiler.
-func (b *boundProgram) traceDensity(manifest *model.Manifest, p *profiler) (*tensor.Func, error) {
+func (b *boundProgram) traceDensity(manifest *model.Manifest, p *profiler) (*meter.Attribution, error) {
+	p.spans = []span{{}}
+	p.divided = map[division]meter.Shares{}
 	var problem error
 	params := []tensor.Param{{Name: "position", DType: tensor.F64, Shape: []int{manifest.Dimension}}}
 	f, err := tensor.Trace("stan", tensor.F64, params, func(in []tensor.Value) []tensor.Value {
 		h := &sumHandler{positionHandler{dryRunHandler{in[0].Sum()}, in[0], manifest}, tensor.In(in[0], 0.0)}
 		m := b.newInterpreter(&values.State{Float: tensor.F64, Trace: h.any})
 		m.profiler = p
+		p.anchor = h.any
 		problem = m.catch(func() {
 			m.logDensity(b, h)
 			m.emitSites(b, h)
 		})
 		return []tensor.Value{h.sum}
 	})
-	if problem != nil {
-		return nil, problem
+	if err := cmp.Or(problem, err); err != nil {
+		return nil, err
 	}
-	return f, err
+	shares := func(n *tensor.Node) meter.Shares { return p.sharesOf(n, true) }
+	return &meter.Attribution{Density: f, Labels: p.labels, Shares: shares, Origins: p.origins}, nil
 }
 
-// shareOf returns a function for the fraction of an instruction that was traced within the spans. alone says that no
-// enclosing loop vectorises the instruction.
-func (p *profiler) shareOf(spans []span) (share func(n *tensor.Node, alone bool) float64) {
-	known := map[int]float64{} // by scan
-	return func(n *tensor.Node, alone bool) float64 {
-		if slices.ContainsFunc(spans, func(s span) bool { return s.has(n) }) {
-			return 1
-		}
-		i := slices.IndexFunc(p.scans, func(s copiedScan) bool { return s.has(n) })
-		if _, ok := known[i]; ok || i < 0 {
-			return known[i]
-		}
-		body := p.scans[i].body
-		carries := len(body.Params) - 1
-		varying, recurrent := between(body, body.Params, body.Results), between(body, body.Params[:carries], body.Results[:carries])
-		inside, total := 0.0, 0.0
-		for _, n := range body.Nodes {
-			if varying[n] { // the others are hoisted or removed
-				c := estimate(n, alone && recurrent[n])
-				inside, total = inside+float64(c*share(n, alone && recurrent[n])), total+c
-			}
-		}
-		known[i] = inside / max(total, 1)
-		return known[i]
+func (p *profiler) spanOf(n *tensor.Node) span {
+	return p.spans[sort.Search(len(p.spans), func(i int) bool { return p.spans[i].from > n.ID })-1]
+}
+
+// origins implements meter.Attribution.Origins. A copy may stem from any instruction of its kind in its source.
+func (p *profiler) origins(n *tensor.Node) (labels []string) {
+	s := p.spanOf(n)
+	if s.source == nil {
+		return slices.Sorted(maps.Keys(s.shares))
 	}
+	for _, outer := range s.source.Nodes {
+		meter.Walk(outer, func(original *tensor.Node) bool {
+			if original.Op == n.Op && original.Attr.Name == n.Attr.Name {
+				labels = append(labels, p.origins(original)...)
+			}
+			return !meter.IsODESolver(original)
+		})
+	}
+	slices.Sort(labels)
+	return slices.Compact(labels)
+}
+
+// division selects the instructions of a loop's body whose places divide another instruction's time.
+type division struct {
+	body         *tensor.Region
+	carries      int
+	open, closed bool // whether those with, and those without, a While take part
+	alone        bool // no enclosing loop vectorises them
+}
+
+func hasWhile(n *tensor.Node) bool {
+	return n.Op == tensor.OpWhile || slices.ContainsFunc(n.Regions, func(r *tensor.Region) bool { return r.Contains(tensor.OpWhile) })
+}
+
+// sharesOf returns the fraction of an instruction that belongs to each place. See division for alone.
+func (p *profiler) sharesOf(n *tensor.Node, alone bool) meter.Shares {
+	s := p.spanOf(n)
+	d := division{open: hasWhile(n), closed: true, alone: alone}
+	switch {
+	case s.source != nil:
+		d.body, d.carries = s.source, max(0, len(s.source.Params)-1)
+		d.closed = !d.open || n.Op == tensor.OpScan || n.Op == tensor.OpCond // a vectorised solver is timed on its own
+	case n.Op == tensor.OpWhile:
+		d.body, d.carries = n.Regions[1], len(n.In)
+	default:
+		return s.shares
+	}
+	if p.divided[d] == nil {
+		p.divided[d] = p.divide(d)
+	}
+	if len(p.divided[d]) == 0 {
+		return s.shares
+	}
+	return p.divided[d]
+}
+
+// divide returns the places' shares of the estimated cost of the selected instructions.
+func (p *profiler) divide(d division) meter.Shares {
+	inputs := d.body.Params
+	if len(inputs) == 0 { // a branch
+		inputs = d.body.Captures()
+	}
+	varying := between(d.body, inputs, d.body.Results) // the others are hoisted or removed
+	recurrent := between(d.body, d.body.Params[:d.carries], d.body.Results[:d.carries])
+	shares, total := meter.Shares{}, 0.0
+	for _, n := range d.body.Nodes {
+		selected := d.closed
+		if hasWhile(n) {
+			selected = d.open
+		}
+		waits := d.alone && recurrent[n]
+		cost := meter.Estimate(n, waits)
+		if !selected || !varying[n] || cost == 0 {
+			continue
+		}
+		total += cost
+		for label, share := range p.sharesOf(n, waits) {
+			shares[label] += float64(cost * share)
+		}
+	}
+	for label := range shares {
+		shares[label] /= total
+	}
+	return shares
 }
 
 // between returns the instructions of a region that lie on a path from some of its values to others.
@@ -152,52 +242,4 @@ func between(r *tensor.Region, from, to []tensor.Value) map[*tensor.Node]bool {
 		}
 	}
 	return needed
-}
-
-// Rough costs of an operation with its derivative, relative to an addition.
-const (
-	divisionCost       = 4
-	transcendentalCost = 20 // the terms of a polynomial of pkg/tensor/expand, and its range reduction
-	assumedIterations  = 30 // of a solver or a loop of unknown length
-	latency            = 16 // elements that cost no more than one in a recurrence: 4 in a register, for 4 cycles
-)
-
-// estimate returns the cost of an instruction with its regions. See shareOf for alone.
-func estimate(n *tensor.Node, alone bool) float64 {
-	elements := cost.Of(n)
-	switch n.Op {
-	case tensor.OpConst, tensor.OpGet, tensor.OpReshape, tensor.OpBroadcast, tensor.OpSlice, tensor.OpStopGradient:
-		return 0
-	case tensor.OpTake, tensor.OpDynamicSlice: // these don't touch the rest of the array
-		return float64(tensor.NumElements(n.Shape))
-	case tensor.OpDynamicUpdate:
-		return float64(n.In[1].Size())
-	case tensor.OpScatter, tensor.OpScatterAdd:
-		return float64(n.In[2].Size())
-	case tensor.OpScan:
-		return float64(n.Attr.Length) * estimateRegions(n, alone)
-	case tensor.OpWhile:
-		return assumedIterations * estimateRegions(n, alone)
-	case tensor.OpCond, tensor.OpCall:
-		return estimateRegions(n, alone)
-	}
-	if alone {
-		elements = max(elements, latency)
-	}
-	switch {
-	case n.Op >= tensor.OpExp && n.Op <= tensor.OpSoftplus, n.Op == tensor.OpPow, n.Op == tensor.OpAtan2, n.Op == tensor.OpLogAddExp:
-		return transcendentalCost * elements
-	case n.Op == tensor.OpDiv, n.Op == tensor.OpSqrt, n.Op == tensor.OpRsqrt:
-		return divisionCost * elements
-	}
-	return elements
-}
-
-func estimateRegions(n *tensor.Node, alone bool) (sum float64) {
-	for _, r := range n.Regions {
-		for _, inner := range r.Nodes {
-			sum += estimate(inner, alone)
-		}
-	}
-	return sum
 }

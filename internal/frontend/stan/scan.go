@@ -230,11 +230,9 @@ func (l *scan) trace(vars []*carried, steps int) {
 		})
 		return results
 	})
-	from := m.mark()
+	copied := m.profiler.copying(body)
 	last, outputs := loops.Run(body, state, steps)
-	if m.profiler != nil && m.opaque == 0 {
-		m.profiler.scans = append(m.profiler.scans, copiedScan{span{from, m.mark()}, body})
-	}
+	copied()
 	for _, c := range vars {
 		var end, output tensor.Value
 		if c.state != nil {

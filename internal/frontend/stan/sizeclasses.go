@@ -90,7 +90,7 @@ func (l *scan) forEachClass(running *values.Value, body func() outcome) {
 	run := func(member *values.Value) {
 		m.ifConvert(member, m.withActive(member, true, body), func() outcome { return outcome{} })
 	}
-	if l.classes > maxSelectedClasses && !m.state.Placeholder.IsValid() && m.watcher == nil && m.profiler == nil {
+	if l.classes > maxSelectedClasses && !m.state.Placeholder.IsValid() && m.watcher == nil {
 		m.switchOn(members, run)
 		return
 	}

@@ -54,6 +54,9 @@ func (m *interpreter) finish(f *continuation) outcome {
 }
 
 func (m *interpreter) statement(s syntax.Statement, then *continuation) outcome {
+	if m.profiler != nil {
+		defer m.profiler.line(s.Position())()
+	}
 	switch s := s.(type) {
 	case *syntax.Declaration:
 		m.declaration(s)

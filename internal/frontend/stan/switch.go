@@ -28,7 +28,9 @@ func (m *interpreter) switchOn(conditions []*values.Value, run func(holds *value
 		for range terms {
 			otherwise = append(otherwise, tensor.In(s.Trace, 0.0))
 		}
+		copied := m.profiler.copying(region)
 		results := branchTo(tensor.In(s.Trace, s.Tensor(holds)).Ne(0.0), region, otherwise, s.Lanes.Steps())
+		copied()
 		for i, v := range vars {
 			after[v] = mappedValue(v.value, func(tensor.Value) tensor.Value { return results[i] })
 		}

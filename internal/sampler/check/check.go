@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/freemem"
+	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
@@ -31,8 +32,9 @@ type Report struct {
 	Dimension  int     // of unconstrained space
 	LogDensity float64 // at the initial point
 	Sites      []Site
-	Notes      []string    // how a run deviates from the model as written, and what predict cannot do
-	Sections   []Section   // from the model's Debugger
+	Notes      []string  // how a run deviates from the model as written, and what predict cannot do
+	Sections   []Section // from the model's Debugger
+	Timing     *Timing
 	Plan       *store.Plan // of a run with the defaults
 }
 
@@ -161,6 +163,10 @@ func (k *checker) run(seed uint64) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.Timing, err = k.timing(); err != nil {
+		return nil, err
+	}
+	k.seconds = r.Timing.Seconds
 	r.Sections, err = k.sections(seed, true)
 	for _, s := range r.Sections { // the notes repeat what the model printed of its data
 		r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool { return slices.Contains(s.Lines, note) })
@@ -197,6 +203,7 @@ type checker struct {
 	position []float64
 	value    float64
 	gradient []float64
+	seconds  float64 // of a gradient, once it is measured
 }
 
 // at evaluates the density.
@@ -320,34 +327,17 @@ func (k *checker) compare(c *Site, offset, n int) error {
 		}
 		c.Error = math.Max(c.Error, deviation)
 		if !(deviation <= allowed) {
-			c.Solved = deviation <= solverError && hasAdaptiveSolver(k.bundle.LogDensity.Body)
+			c.Solved = deviation <= solverError && meter.IsAdaptive(k.bundle.LogDensity.Body)
 			c.OK = c.OK && c.Solved
 		}
 	}
 	return nil
 }
 
-// hasAdaptiveSolver reports whether a program iterates until a tolerance is met, as adaptive ODE solvers do.
-func hasAdaptiveSolver(r *tensor.Region) bool {
-	for _, n := range r.Nodes {
-		if n.Op == tensor.OpWhile {
-			for _, r := range n.Regions { // the solvers of package ode compare error estimates
-				if slices.ContainsFunc(r.Nodes, func(c *tensor.Node) bool { return c.Op.IsCompare() && c.In[0].DType().IsFloat() }) {
-					return true
-				}
-			}
-		}
-		if slices.ContainsFunc(n.Regions, hasAdaptiveSolver) {
-			return true
-		}
-	}
-	return false
-}
-
-// deviation compares one derivative with central differences at three step sizes. It returns the smallest deviation,
+// deviation compares one derivative with central differences at up to four step sizes. It returns the smallest deviation,
 // relative to max(1, |derivative|), and the deviation that rounding allows. A step of the cube root of the unit
 // roundoff balances rounding and truncation error for derivatives of order 1; smaller steps help where curvature is
-// high.
+// high, and a larger one where a sum of many rows has more rounding error.
 func (k *checker) deviation(i int) (least, allowed float64, err error) {
 	epsilon, tolerance := 0x1p-52, 1e-4
 	if k.narrow {
@@ -357,7 +347,7 @@ func (k *checker) deviation(i int) (least, allowed float64, err error) {
 	scale := math.Max(1, math.Abs(g))
 	x := append([]float64(nil), k.position...)
 	least = math.Inf(1)
-	for _, shrink := range []float64{1, 8, 64} {
+	for _, shrink := range []float64{1, 8, 64, 1.0 / 64} {
 		h := math.Cbrt(epsilon) * math.Max(1, math.Abs(k.position[i])) / shrink
 		x[i] = k.position[i] + h
 		up, _, err := k.at(x)
@@ -372,6 +362,9 @@ func (k *checker) deviation(i int) (least, allowed float64, err error) {
 		rounding := 8 * epsilon * math.Max(math.Abs(up), math.Abs(down)) / h / scale
 		if d := math.Abs((up-down)/(2*h)-g) / scale; d-rounding < least-allowed {
 			least, allowed = d, rounding
+		}
+		if least <= tolerance {
+			break
 		}
 	}
 	return least, tolerance + allowed, nil

@@ -118,3 +118,12 @@ func TestCheckOfAllRows(t *testing.T) {
 		}
 	}
 }
+
+// TestRoundingIsNoMismatch gives a density the rounding error of a sum near 10⁸, which only a long step overcomes.
+func TestRoundingIsNoMismatch(t *testing.T) {
+	m := stanModel(t, "parameters { vector[8] x; real y; } model { real big = 1e8 + y; target += (big + sum(x)) - abs(big); }")
+	r, err := check.Model(t.Context(), m, check.Config{})
+	if err != nil || !r.OK() {
+		t.Errorf("%+v, %v", r, err)
+	}
+}

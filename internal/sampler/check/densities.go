@@ -14,6 +14,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
@@ -76,7 +77,7 @@ func WriteDensities(ctx context.Context, w io.Writer, m prepared.Model, cfg plan
 	if err != nil {
 		return err
 	}
-	solver := hasAdaptiveSolver(p.Bundle.LogDensity.Body)
+	solver := meter.IsAdaptive(p.Bundle.LogDensity.Body)
 	var out []evaluation
 	for _, x := range k.around(starts, solver) {
 		value, gradient, err := k.at(x)

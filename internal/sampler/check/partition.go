@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
-// This file cuts a log density at the edges of its profile blocks, into parts that can run on their own.
+// This file cuts a log density at the edges of its lines, sites or profile blocks, into parts that can run on their own.
 
-// part holds the instructions that have the same share in each block.
+// part holds the instructions that have the same share in each place.
 type part struct {
-	shares  []float64
+	shares  meter.Shares
 	nodes   map[*tensor.Node]bool // with the constants that they use
 	inputs  []tensor.Value        // from other parts, and data
 	outputs []tensor.Value        // that other parts read
@@ -29,8 +30,9 @@ type partition struct {
 // maxLiteral is the size up to which a part computes its own constants. Larger ones are inputs, like a model's data.
 const maxLiteral = 64
 
-// newPartition cuts f, a function of the position. Instructions that its result doesn't need are left out.
-func newPartition(f *tensor.Func, shares func(*tensor.Node) []float64) *partition {
+// newPartition cuts a log density. Instructions that its result doesn't need are left out.
+func newPartition(a *meter.Attribution) *partition {
+	f := a.Density
 	position, byShares := &part{}, map[string]*part{}
 	c := &partition{f: f, owner: map[*tensor.Node]*part{f.Body.Params[0].Node(): position}}
 	needed := c.markNeeded()
@@ -38,9 +40,10 @@ func newPartition(f *tensor.Func, shares func(*tensor.Node) []float64) *partitio
 		if !needed[n] || !slices.ContainsFunc(n.Inputs(), c.varies) {
 			continue
 		}
-		s := shares(n)
-		if slices.Max(s) == 0 && (n.Op == tensor.OpReduceSum || n.Op == tensor.OpReshape) && c.owner[n.In[0].Node()] != position {
-			s = c.owner[n.In[0].Node()].shares // a block's terms are summed after it has ended
+		s := a.Shares(n)
+		sumsTerms := len(s) == 0 && (n.Op == tensor.OpReduceSum || n.Op == tensor.OpReshape) // after their place has ended
+		if sumsTerms || n.Op == tensor.OpGet {
+			s = c.owner[n.In[0].Node()].shares
 		}
 		key := fmt.Sprint(s)
 		if byShares[key] == nil {
@@ -87,7 +90,7 @@ func (c *partition) add(p *part, n *tensor.Node) {
 		in := v.Node()
 		switch _, seen := p.nodes[in]; {
 		case seen:
-		case in.Op == tensor.OpBroadcast, in.Op == tensor.OpIota, !c.varies(v) && in.Op != tensor.OpGet && v.Size() <= maxLiteral:
+		case in.Op == tensor.OpBroadcast, in.Op == tensor.OpIota, !c.varies(v) && in.Op != tensor.OpGet && in.Op != tensor.OpParam && v.Size() <= maxLiteral:
 			c.add(p, in)
 		default:
 			p.nodes[in], p.inputs = false, append(p.inputs, v)
@@ -103,7 +106,27 @@ func (c *partition) inputs() (all []tensor.Value) {
 	return all
 }
 
-// recorder returns a function of the position that computes inputs().
+// inputElements returns the size of inputs().
+func (c *partition) inputElements() (size int) {
+	for _, v := range c.inputs() {
+		size += v.Size()
+	}
+	return size
+}
+
+// estimates returns the relative cost of each part, from its operations.
+func (c *partition) estimates() (costs []float64) {
+	byPart := map[*part]float64{}
+	for _, n := range c.f.Body.Nodes {
+		byPart[c.owner[n]] += meter.Estimate(n, false)
+	}
+	for _, p := range c.parts {
+		costs = append(costs, byPart[p])
+	}
+	return costs
+}
+
+// recorder returns a function with the density's parameters that computes inputs().
 func (c *partition) recorder() (*tensor.Func, error) {
 	return tensor.Trace("profile", c.f.Float, c.f.In, func(in []tensor.Value) []tensor.Value {
 		return tensor.CopyRegion(&tensor.Region{Params: c.f.Body.Params, Nodes: c.f.Body.Nodes, Results: c.inputs()}, tensor.Env{}, in, nil)
@@ -130,7 +153,7 @@ func (c *partition) objective(p *part) (f *tensor.Func, wrt []int, err error) {
 			if v.Rank() > 0 {
 				v = v.Square().Sum()
 			}
-			sum = sum.Add(v)
+			sum = sum.Add(v.Convert(c.f.Float))
 		}
 		return []tensor.Value{sum}
 	})

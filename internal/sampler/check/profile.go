@@ -9,67 +9,51 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
-// This file times profile blocks. The compiler fuses operations across statements, so a block has no start and end in
-// the sampler's gradient. Instead its forward and reverse pass are compiled on their own, and run on the values that
-// reach the block at the initial point.
+// This file times the parts of a log density. The compiler fuses operations across statements, so a line or a profile block
+// has no start and end in the sampler's gradient. Instead its forward and reverse pass are compiled on their own, and run on
+// the values that reach it at the initial point.
 
 // Programs are timed in turn, and each keeps its best time, which other processes disturb least.
 const (
-	timingRounds = 50
+	timingRounds = 10
 	timingBatch  = 200 * time.Microsecond // long for the clock, short for the scheduler
-	timingBudget = time.Second            // after which two rounds suffice
+	timingBudget = 200 * time.Millisecond // after which two rounds suffice
 )
 
 var timePrograms = (*checker).time // tests replace it
 
 // profiles returns a line for each profile block with its share of the gradient's time, and one for the total.
 func (k *checker) profiles() ([]string, error) {
-	f, labels, shares, err := k.model.Debugger.Profiles(&k.bundle.Manifest)
-	if f == nil || err != nil {
+	a, err := k.model.Debugger.Profiles(&k.bundle.Manifest)
+	if a == nil || err != nil {
 		return nil, err
 	}
-	c := newPartition(f, shares)
-	programs, err := k.partPrograms(c)
+	c := newPartition(a)
+	seconds, err := k.timeParts(c, false)
 	if err != nil {
 		return nil, err
 	}
-	whole := boundFunc{k.plan.Run.LogDensity, [][]byte{k.bytes(k.position)}}
-	for _, column := range k.plan.Run.Columns {
-		whole.in = append(whole.in, column.Bytes)
-	}
-	seconds, err := timePrograms(k, append(programs, whole))
-	if err != nil {
-		return nil, err
-	}
-	return profileLines(labels, c.parts, seconds), nil
-}
-
-// profileLines formats the seconds of each part, which those of the whole gradient follow.
-func profileLines(labels []string, parts []*part, seconds []float64) (lines []string) {
-	total := 0.0
-	for i := range parts {
-		total += seconds[i]
-	}
-	for b, label := range labels {
-		sum, estimated := 0.0, ""
-		for i, p := range parts {
-			if sum += float64(p.shares[b] * seconds[i]); p.shares[b] > 0 && p.shares[b] < 1 {
-				estimated = ", estimated from the time of its loop"
-			}
-		}
-		text := fmt.Sprintf("%.0f%%, %s%s", 100*sum/total, formatSeconds(sum), estimated)
-		if sum == 0 {
-			text = "not timed: it adds nothing to the gradient, or is inside a solver or a loop of unknown length"
+	var lines []string
+	total := sum(seconds)
+	for _, label := range a.Labels {
+		own, shared := costOf(label, c.parts, seconds)
+		text := fmt.Sprintf("%.0f%%, %s", 100*(own+shared)/total, formatSeconds(own+shared))
+		if shared > 0 {
+			text += ", estimated from the time of its loop"
+		} else if own == 0 {
+			text = "not timed: it adds nothing to the gradient, or is inside a solver"
 		}
 		lines = append(lines, label+": "+text)
 	}
-	return append(lines, fmt.Sprintf("the gradient takes %s in parts, and %s as a run compiles it", formatSeconds(total), formatSeconds(seconds[len(parts)])))
+	return append(lines, fmt.Sprintf("the gradient takes %s in parts, and %s as a run compiles it", formatSeconds(total), formatSeconds(k.seconds))), nil
 }
 
 func formatSeconds(s float64) string {
@@ -84,12 +68,23 @@ func formatSeconds(s float64) string {
 
 // boundFunc is a program with its arguments.
 type boundFunc struct {
-	f  *tensor.Func
-	in [][]byte
+	f       *tensor.Func
+	in      [][]byte
+	columns []model.Column // its last arguments
 }
 
-// partPrograms returns the gradient of each part, at the initial point.
-func (k *checker) partPrograms(c *partition) (programs []boundFunc, err error) {
+// evaluate runs a function with the parameters of a meter.Attribution's density at the initial point.
+func (k *checker) evaluate(f *tensor.Func) ([]*tensor.Array, error) {
+	e, err := chain.NewEvaluator(k.engine, f, k.model.Columns[:len(f.In)-1]...)
+	if err != nil {
+		return nil, err
+	}
+	defer e.Close()
+	return e.At(k.position)
+}
+
+// timeParts returns the seconds of each part at the initial point.
+func (k *checker) timeParts(c *partition, forwardOnly bool) ([]float64, error) {
 	if len(c.parts) == 0 {
 		return nil, nil
 	}
@@ -97,10 +92,11 @@ func (k *checker) partPrograms(c *partition) (programs []boundFunc, err error) {
 	if err != nil {
 		return nil, err
 	}
-	recorded, err := chain.Evaluate(k.engine, recorder, [][]byte{engine.Bytes(tensor.ArrayOf(tensor.F64, c.f.In[0].Shape, k.position))})
+	recorded, err := k.evaluate(recorder)
 	if err != nil {
 		return nil, err
 	}
+	var programs []boundFunc
 	for _, p := range c.parts {
 		in := recorded[:len(p.inputs)]
 		recorded = recorded[len(in):]
@@ -111,16 +107,18 @@ func (k *checker) partPrograms(c *partition) (programs []boundFunc, err error) {
 		if len(k.plan.Run.Sums) > 0 {
 			f, wrt, in = withStatistics(f, wrt, in)
 		}
-		var g boundFunc
-		if g.f, err = grad.ValueAndGrad(f, wrt...); err != nil {
-			return nil, err
+		g := boundFunc{f: f}
+		if !forwardOnly && len(wrt) > 0 {
+			if g.f, err = grad.ValueAndGrad(f, wrt...); err != nil {
+				return nil, err
+			}
 		}
 		for _, a := range in {
 			g.in = append(g.in, engine.Bytes(a))
 		}
 		programs = append(programs, g)
 	}
-	return programs, nil
+	return timePrograms(k, programs)
 }
 
 // withStatistics returns an objective, its variables and its arguments with sufficient statistics, or else as they are.
@@ -153,7 +151,7 @@ func withStatistics(f *tensor.Func, wrt []int, in []*tensor.Array) (*tensor.Func
 func (k *checker) time(programs []boundFunc) (seconds []float64, err error) {
 	var loaded []*chain.Evaluator
 	for _, p := range programs {
-		e, err := chain.NewEvaluator(k.engine, p.f)
+		e, err := chain.NewEvaluator(k.engine, p.f, p.columns...)
 		if err != nil {
 			return nil, err
 		}
@@ -168,8 +166,8 @@ func (k *checker) time(programs []boundFunc) (seconds []float64, err error) {
 	seconds, runs := slices.Repeat([]float64{math.Inf(1)}, len(loaded)), slices.Repeat([]int{1}, len(loaded))
 	for round, began := 0, time.Now(); round < 2 || round < timingRounds && time.Since(began) < timingBudget; round++ {
 		for i, e := range loaded {
-			took, err := e.Time(runs[i])
-			for ; took < timingBatch && err == nil; took, err = e.Time(runs[i]) {
+			took, err := timeRuns(e, runs[i])
+			for ; took < timingBatch && err == nil; took, err = timeRuns(e, runs[i]) {
 				runs[i] *= 2
 			}
 			if err = errors.Join(err, context.Cause(k.ctx)); err != nil {
@@ -179,4 +177,15 @@ func (k *checker) time(programs []boundFunc) (seconds []float64, err error) {
 		}
 	}
 	return seconds, nil
+}
+
+// timeRuns returns the elapsed time of some runs, or the process's CPU time if that is less. On a busy machine, every run of
+// a slow gradient waits for other processes.
+func timeRuns(e *chain.Evaluator, runs int) (time.Duration, error) {
+	before := watchdog.CPUTime()
+	elapsed, err := e.Time(runs)
+	if busy := watchdog.CPUTime() - before; busy > 0 {
+		return min(elapsed, busy), err
+	}
+	return elapsed, err
 }

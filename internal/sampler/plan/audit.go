@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"math"
 
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -25,14 +24,13 @@ func (p *Plan) requestAudit() {
 // AuditBudget returns the budget on a density with the given GradientSeconds. A longer run than the default has no larger one.
 func (p *Plan) AuditBudget(gradientSeconds float64) audit.Budget {
 	optional := min(max(int(optionalSeconds/p.hostSeconds(gradientSeconds)), leastOptional), mostOptional)
-	if math.IsInf(gradientSeconds, 1) { // far from the mode, a solver can take a thousand times as long
-		optional = 0
-		gradientSeconds = UnknownSeconds
-	}
 	stage := min(p.attemptBudget(DefaultConfig().transitions(), gradientSeconds), smallFit)
 	if !p.TriesMap {
-		affordable := int(maxAuditSeconds / p.hostSeconds(gradientSeconds))
+		affordable := p.Facts.Loops.Affordable(maxAuditSeconds, p.hostSeconds(gradientSeconds))
 		stage = min(stage, p.attemptBudget(p.given.transitions(), gradientSeconds), affordable)
+	}
+	if p.Facts.Loops.Adaptive { // far from the mode, a solver can take a thousand times as long
+		optional = 0
 	}
 	return audit.Budget{Stage: stage, Optional: min(stage, optional)}
 }

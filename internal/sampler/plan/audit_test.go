@@ -88,3 +88,23 @@ func TestSurrogateNeedsOneMode(t *testing.T) {
 		}
 	}
 }
+
+// TestSolverKeepsItsBudgets: however slow a solver is at the initial point, only a short run has fewer gradients to search with.
+func TestSolverKeepsItsBudgets(t *testing.T) {
+	for _, c := range []struct {
+		run  edit
+		full bool
+	}{
+		{all(), true},
+		{set("chains", 1), true},
+		{set("kernel", "nuts"), true},
+		{all(set("warmup", 10), set("draws", 10)), false},
+	} {
+		truth, cfg := world(all(regression, rows(10), solver, c.run))
+		p, _, err := decide(cfg, truth)
+		stage := p.AuditBudget(truth.GradientSeconds).Stage
+		if (stage == smallFit) != c.full || (p.TriesMap && p.MapBudget < smallFit) {
+			t.Errorf("%s: %d gradients for the audit, and %d for a map", describe(p, err), stage, p.MapBudget)
+		}
+	}
+}

@@ -11,12 +11,21 @@ const (
 	PlainSeconds, OverheadSeconds = 2e-9, 0.01e-6
 )
 
-// gradientSeconds is Facts.GradientSeconds, but finite.
-func (p *Plan) gradientSeconds() float64 {
-	if math.IsInf(p.Facts.GradientSeconds, 1) {
-		return UnknownSeconds
+// Loops describes a gradient's loops of unknown length. It is zero if there are none.
+type Loops struct {
+	// Iterations is their work at an initial point, as a multiple of one iteration of each.
+	Iterations float64
+	// Adaptive says that one runs until a tolerance is met. Its work in the posterior may then be far less than was counted,
+	// so the count takes no gradients from a check or a map.
+	Adaptive bool
+}
+
+// Affordable returns how many evaluations of the given seconds a check may make within a limit in seconds.
+func (l Loops) Affordable(limit, seconds float64) int {
+	if l.Adaptive {
+		return math.MaxInt32
 	}
-	return p.Facts.GradientSeconds
+	return int(min(limit/seconds, math.MaxInt32))
 }
 
 // stepSeconds returns the time of a leapfrog step, given that of a gradient.
@@ -27,7 +36,7 @@ func (p *Plan) stepSeconds(gradient float64) float64 {
 // nutsSeconds returns the CPU time of a default run under NUTS, given its steps per transition. The run's own length would
 // give an extended run another kernel than a longer one, and each chain of a CmdStan client another than drey run.
 func (p *Plan) nutsSeconds(steps float64) float64 {
-	return DefaultConfig().transitions() * steps * p.stepSeconds(p.gradientSeconds())
+	return DefaultConfig().transitions() * steps * p.stepSeconds(p.Facts.GradientSeconds)
 }
 
 // attemptBudget returns the most gradients that work on the host may take before a run of so many transitions, such as a
@@ -35,6 +44,9 @@ func (p *Plan) nutsSeconds(steps float64) float64 {
 func (p *Plan) attemptBudget(transitions, gradientSeconds float64) int {
 	steps := min(math.Round(nutsStepsFactor*math.Cbrt(float64(p.Facts.Dimension))), nutsMaxSteps)
 	negligible := min(negligibleSeconds/p.hostSeconds(gradientSeconds), smallFit)
+	if p.Facts.Loops.Adaptive { // only a run that is shorter than a small fit lowers the budget
+		negligible = max(negligible, min(transitions*steps, smallFit))
+	}
 	return int(min(max(attemptShare*transitions*steps, negligible), math.MaxInt32))
 }
 
@@ -47,6 +59,6 @@ func (p *Plan) hostSeconds(gradientSeconds float64) float64 {
 // estimates of MapFit.Seconds and MapFit.Stiffness. A stiff posterior raises the budget, since NUTS takes longer on it.
 func (p *Plan) AffordsBlockMap(seconds, stiffness float64) error {
 	gradients := max(float64(p.MapBudget), attemptShare*DefaultConfig().transitions()*stiffness)
-	return unless(!p.auto() || blockGradients*seconds < gradients*p.gradientSeconds(),
+	return unless(!p.auto() || blockGradients*seconds < gradients*p.Facts.GradientSeconds,
 		"its pilot would take more than a tenth of the time of NUTS")
 }

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 
@@ -45,10 +44,8 @@ func (p *Plan) Record() *store.Plan {
 	if f.Structure != nil {
 		r.Facts.Local = f.Structure.Local
 	}
-	if !math.IsInf(f.GradientSeconds, 1) {
-		rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.2g", f.GradientSeconds), 64)
-		r.Facts.GradientSeconds = store.Float(rounded)
-	}
+	rounded, _ := strconv.ParseFloat(fmt.Sprintf("%.2g", f.GradientSeconds), 64)
+	r.Facts.GradientSeconds = store.Float(rounded)
 	return r
 }
 

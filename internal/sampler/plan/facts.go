@@ -7,9 +7,10 @@ import "github.com/drey-sampler/drey/internal/settings"
 type Facts struct {
 	Dimension   int // of the unconstrained space
 	LongestAxis int // of a latent site
-	// GradientSeconds is an upper bound on the time of a gradient on wasm, from the operations of its program. It is
-	// infinite if a loop has no known length.
+	// GradientSeconds is an upper bound on the time of a gradient on wasm, from the operations of its program. With
+	// loops of unknown length, it holds at an initial point.
 	GradientSeconds float64
+	Loops           Loops
 
 	Rows                 int   // length of the longest array that a gradient reads
 	DataBytes            int64 // that it reads from memory

@@ -3,7 +3,6 @@ package plan
 import (
 	"errors"
 	"fmt"
-	"math"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -126,7 +125,7 @@ func (p *Plan) sharingPossible() error {
 // sharingPays reports whether a gradient is slow enough to split. On XLA it stays one program.
 func (p *Plan) sharingPays() bool {
 	f := &p.Facts
-	return !f.CustomGradient && !f.Accelerator && !math.IsInf(f.GradientSeconds, 1) && f.GradientSeconds >= minSharedSeconds
+	return !f.CustomGradient && !f.Accelerator && !f.Loops.Adaptive && f.GradientSeconds >= minSharedSeconds
 }
 
 // chooseReference chooses the distribution that SMC particles start from.

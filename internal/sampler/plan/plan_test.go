@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"reflect"
 	"strings"
 	"testing"
@@ -29,7 +28,7 @@ func outOfCore(f *Facts, _ *Config) {
 }
 func summed(f *Facts, _ *Config)      { f.SufficientStatistics = true }
 func inseparable(f *Facts, _ *Config) { f.Separation = &Separation{Obstacle: errors.New("rows meet")} }
-func solver(f *Facts, _ *Config)      { f.GradientSeconds = math.Inf(1) }
+func solver(f *Facts, _ *Config)      { f.GradientSeconds, f.Loops.Adaptive = 0.1, true }
 
 // The structure of a model, and what the fit of a map would find.
 func parameters(local, global int) edit {

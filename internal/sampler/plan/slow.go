@@ -12,5 +12,5 @@ const (
 
 // IsSlow reports whether the audit, the fit of a map and the checks are worth jobs on a cluster. No result depends on it.
 func (p *Plan) IsSlow() bool {
-	return hostGradients*p.hostSeconds(p.gradientSeconds()) >= jobSeconds
+	return hostGradients*p.hostSeconds(p.Facts.GradientSeconds) >= jobSeconds
 }

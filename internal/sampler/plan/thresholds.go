@@ -66,10 +66,6 @@ const (
 	// A gradient takes about boundShare of its bound. A fit adds fitSeconds, and fitElementSeconds per parameter.
 	// Estimates, with no case on either side.
 	boundShare, fitSeconds, fitElementSeconds = 0.25, 15e-6, 5e-8
-
-	// UnknownSeconds is assumed for a gradient whose loops have no known length, such as that of an ODE solver.
-	// An estimate, with no case on either side.
-	UnknownSeconds = 1e-4
 )
 
 // What the audit may cost. Resource bounds.

@@ -65,7 +65,7 @@ func (p *Plan) mapVerdict() error {
 		if !p.mapWorthTrying() {
 			return errors.New("NUTS ends sooner than the fit of a transport map would")
 		}
-		p.MapBudget = p.attemptBudget(p.given.transitions(), p.gradientSeconds())
+		p.MapBudget = p.attemptBudget(p.given.transitions(), p.Facts.GradientSeconds)
 	}
 	p.TriesMap = true
 	if f.Audit == nil {
@@ -120,12 +120,12 @@ func (x *MapFit) gradientsPerESS() float64 {
 
 // mapCost returns the time of an effective draw under a map, in leapfrog steps without it.
 func (p *Plan) mapCost(fit *MapFit) float64 {
-	return fit.gradientsPerESS() * (1 + fit.Seconds/p.stepSeconds(p.gradientSeconds()))
+	return fit.gradientsPerESS() * (1 + fit.Seconds/p.stepSeconds(p.Facts.GradientSeconds))
 }
 
 // deviceLoopCost returns the time of a map's sequential loops on a GPU or TPU, in leapfrog steps without the map.
 func (p *Plan) deviceLoopCost(fit *MapFit) float64 {
-	arithmetic := float64(p.MapChains()) * p.stepSeconds(p.gradientSeconds()) / deviceSpeedup
+	arithmetic := float64(p.MapChains()) * p.stepSeconds(p.Facts.GradientSeconds) / deviceSpeedup
 	return deviceLoopSeconds * float64(fit.LoopSteps) / (DeviceStepSeconds + arithmetic)
 }
 

@@ -34,9 +34,6 @@ var (
 // quickestChains returns the number of chains from least on, with a core each, whose run ends soonest. If the draws of a chain
 // are limited, it also takes enough chains to converge.
 func (p *Plan) quickestChains(w workload, least, cores int) int {
-	if math.IsInf(p.Facts.GradientSeconds, 1) { // a solver is slow
-		return max(least, cores)
-	}
 	enough := math.Ceil(p.expectedDraws() / float64(max(1, p.given.Draws)))
 	best := max(least, int(min(enough, float64(cores))))
 	for n := best + 1; n <= cores; n++ {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"math"
 	"runtime"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // This file runs the audit of the posterior that the plan requests.
@@ -88,7 +88,7 @@ func (b *builder) runAudit() error {
 		Threads: b.hostThreads(),
 	}
 	if d.Subsample != nil {
-		seconds := gradientBound(d.Subsample)
+		seconds := gradientBound(d.Subsample, b.facts.Loops)
 		if d.Tall != nil { // the rows that a map needs must not make the search coarser
 			seconds /= d.Tall.Surplus
 		}
@@ -189,7 +189,7 @@ func (b *builder) hostThreads() int {
 // and so does the watchdog's timeout. NUTS then runs, and names the loop if it meets it too.
 func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 	timeout, err := watchdog.Timeout()
-	if err != nil || !math.IsInf(b.facts.GradientSeconds, 1) {
+	if err != nil || !b.Bundle.LogDensity.Body.Contains(tensor.OpWhile) {
 		return nil, err
 	}
 	w := watchdog.New(watchdog.Config{

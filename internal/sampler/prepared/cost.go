@@ -1,9 +1,9 @@
 package prepared
 
 import (
-	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -13,51 +13,73 @@ import (
 // expandSeconds is plan.PlainSeconds for the operations that pkg/tensor/expand turns into polynomials: exp, log, lgamma.
 const expandSeconds = 40e-9
 
-// gradientBound returns plan.Facts.GradientSeconds of a model.
-func gradientBound(run *model.Reduced) float64 {
-	if w, ok := workOf(run.LogDensity.Body); ok {
-		return w.all
-	}
-	return math.Inf(1)
+// gradientBound returns plan.Facts.GradientSeconds of a form of the model.
+func gradientBound(run *model.Reduced, loops plan.Loops) float64 {
+	return workOf(run.LogDensity.Body).seconds(loops)
 }
 
 // work holds upper bounds on the time of one run of a program on wasm, in seconds.
 type work struct {
-	all     float64
-	algebra float64 // the part spent on matrices too small for XLA to be faster on a CPU
+	fixed     float64 // outside loops of unknown length
+	algebra   float64 // the part of fixed that is spent on matrices too small for XLA to be faster on a CPU
+	iteration float64 // of one iteration of each such loop
+}
+
+// seconds returns the whole time. The programs that derive from a model share its loops, and so its count.
+func (w work) seconds(loops plan.Loops) float64 {
+	return w.fixed + float64(loops.Iterations*w.iteration)
 }
 
 // smallMatrix is the largest matrix order for which XLA factorises no faster than wasm.
 const smallMatrix = 256
 
-// workOf statically bounds the time of one run of a program on wasm. ok is false if a loop has an unknown trip count.
-func workOf(r *tensor.Region) (w work, ok bool) {
+// workOf statically bounds the time of one run of a program on wasm.
+func workOf(r *tensor.Region) (w work) {
 	for _, n := range r.Nodes {
+		if n.Op == tensor.OpWhile {
+			w.iteration += iterationSeconds(n)
+			continue
+		}
 		each := 1.0
-		switch {
-		case n.Op == tensor.OpWhile:
-			return work{}, false
-		case n.Op == tensor.OpScan:
+		seconds := secondsOf(n.Op, cost.Of(n))
+		if n.Op == tensor.OpScan {
 			each = float64(n.Attr.Length)
-		case isAlgebra(n.Op):
-			seconds := float64(plan.PlainSeconds * cost.Of(n))
-			if w.all += seconds; n.In[0].Shape()[len(n.In[0].Shape())-1] <= smallMatrix {
-				w.algebra += seconds
-			}
-		case n.Op >= tensor.OpExp && n.Op <= tensor.OpSoftplus || n.Op == tensor.OpPow || n.Op == tensor.OpAtan2 || n.Op == tensor.OpLogAddExp:
-			w.all += float64(expandSeconds * cost.Of(n))
-		default:
-			w.all += float64(plan.PlainSeconds * cost.Of(n))
+		} else {
+			w.fixed += seconds
+		}
+		if isAlgebra(n.Op) && n.In[0].Shape()[len(n.In[0].Shape())-1] <= smallMatrix {
+			w.algebra += seconds
 		}
 		for _, region := range n.Regions {
-			inner, ok := workOf(region)
-			if !ok {
-				return work{}, false
-			}
-			w.all, w.algebra = w.all+float64(each*inner.all), w.algebra+float64(each*inner.algebra)
+			inner := workOf(region)
+			w.fixed += float64(each * inner.fixed)
+			w.algebra += float64(each * inner.algebra)
+			w.iteration += float64(each * inner.iteration)
 		}
 	}
-	return w, true
+	return w
+}
+
+// iterationSeconds returns the time of an instruction if each While in it makes one iteration.
+func iterationSeconds(n *tensor.Node) float64 {
+	seconds := secondsOf(n.Op, meter.Elements(n))
+	for _, r := range n.Regions {
+		for _, inner := range r.Nodes {
+			seconds += iterationSeconds(inner)
+		}
+	}
+	if n.Op == tensor.OpScan {
+		return float64(float64(n.Attr.Length) * seconds)
+	}
+	return seconds
+}
+
+// secondsOf bounds the time of an operation on a number of elements.
+func secondsOf(op tensor.Op, elements float64) float64 {
+	if meter.IsTranscendental(op) {
+		return float64(expandSeconds * elements)
+	}
+	return float64(plan.PlainSeconds * elements)
 }
 
 // isFineGrained reports whether a program has a long loop or very many instructions, and no large matrix operation. On

@@ -3,6 +3,7 @@ package prepared
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -13,9 +14,10 @@ type Debugger interface {
 	Loops() []string
 	// Files returns the names of the source files, indexed as in cost.SourceLimit. The main file's is "".
 	Files() []string
-	// Profiles returns the log density as a function of the position, f64[dimension], or nil if the model has no profile
-	// block. shares returns the fraction of an instruction of its body that belongs to each of the labelled blocks.
-	Profiles(m *model.Manifest) (f *tensor.Func, labels []string, shares func(*tensor.Node) []float64, err error)
+	// Lines attributes the log density to the lines of the source.
+	Lines(m *model.Manifest) (*meter.Attribution, error)
+	// Profiles attributes it to the profile blocks. It returns nil if there are none.
+	Profiles(m *model.Manifest) (*meter.Attribution, error)
 	// Rejects reports whether the model has a reject statement.
 	Rejects() bool
 	// Watch returns a function of the position, f64[dimension], or nil if the model neither prints nor rejects. read

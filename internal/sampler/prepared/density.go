@@ -10,6 +10,7 @@ func Unplanned(cfg plan.Config, m Model) (*Sampler, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.Facts.Loops = p.countLoops()
 	p.Run, err = (&builder{Sampler: p}).withSufficientStatistics(p.Bundle)
 	if m.Rows == nil {
 		p.setPosterior(p.separatePosterior)

@@ -50,13 +50,13 @@ func (p *Sampler) choose() error {
 	} else {
 		c.xlaOverhead = plan.DeviceStepSeconds / float64(p.Config.Chains)
 	}
-	if most, ok := workOf(p.Run.LogDensity.Body); ok {
-		if c.wasm = most.all / float64(threads); c.hopeless() {
-			return nil // stay quiet: a notice on every short run would be noise
-		}
-		if platform == "cpu" {
-			c.minRatio = max(c.minRatio, most.algebra/most.all)
-		}
+	most := workOf(p.Run.LogDensity.Body)
+	bound := most.seconds(p.Facts.Loops)
+	if c.wasm = bound / float64(threads); c.hopeless() {
+		return nil // stay quiet: a notice on every short run would be noise
+	}
+	if platform == "cpu" {
+		c.minRatio = max(c.minRatio, most.algebra/bound)
 	}
 	var err error
 	if c.wasm, err = chain.GradientSeconds(p.Engine, p.Run.Bundle, p.Run.Columns, max(1, p.Chain.Batch), threads, math.Inf(1)); err != nil {

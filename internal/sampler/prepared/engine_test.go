@@ -64,9 +64,9 @@ func TestWork(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, ok := workOf(g.Body)
+		w := workOf(g.Body)
 		algebra = w.algebra
-		return w.all, ok
+		return w.fixed, w.iteration == 0
 	}
 	product, _ := bound(func(v []tensor.Value) tensor.Value {
 		return tensor.DotGeneral(v[0], v[1], nil, []int{1}, nil, []int{0})

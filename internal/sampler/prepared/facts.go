@@ -19,6 +19,7 @@ import (
 // deriveFacts sets base, and the facts that cost little.
 func (b *builder) deriveFacts() (err error) {
 	c, m, f := &b.given, b.Model, &b.facts
+	f.Loops = b.countLoops()
 	f.NoPriorDraws = b.findReference()
 	if b.base, err = b.target(); err != nil {
 		return err
@@ -31,7 +32,7 @@ func (b *builder) deriveFacts() (err error) {
 		}
 		b.inChains = func() (*model.Reduced, error) { return b.base, nil }
 	}
-	f.Dimension, f.GradientSeconds = b.Bundle.Manifest.Dimension, gradientBound(b.base)
+	f.Dimension, f.GradientSeconds = b.Bundle.Manifest.Dimension, gradientBound(b.base, f.Loops)
 	for _, s := range b.Bundle.Manifest.Sites {
 		if s.IsLatent() && len(s.Shape) > 0 {
 			f.LongestAxis = max(f.LongestAxis, slices.Max(s.Shape))

@@ -34,20 +34,20 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 		return nil, err
 	}
 	if d.Tall == nil {
-		return compileLogDensity(d.Run.LogDensity, d.Run.Columns)
+		return p.compileLogDensity(d.Run.LogDensity, d.Run.Columns)
 	}
 	if run := p.unmapped; p.Model.Rows != nil && run.Surrogate != nil && run.Surrogate.Expansion != nil {
 		f, err := posterior.PromoteFunc(run.LogDensity, len(run.Columns))
 		if err != nil {
 			return nil, err
 		}
-		return compileLogDensity(f, run.Columns)
+		return p.compileLogDensity(f, run.Columns)
 	}
-	return &LogDensity{ByPasses: true, at: d.Tall.Values, close: d.Close, seconds: d.Weight * gradientBound(d.Model)}, nil
+	return &LogDensity{ByPasses: true, at: d.Tall.Values, close: d.Close, seconds: d.Weight * gradientBound(d.Model, p.Facts.Loops)}, nil
 }
 
 // compileLogDensity compiles only the value of an f64 density with a gradient, which is quicker to compile and to run.
-func compileLogDensity(density *tensor.Func, columns []dataset.Column) (*LogDensity, error) {
+func (p *Sampler) compileLogDensity(density *tensor.Func, columns []dataset.Column) (*LogDensity, error) {
 	f, err := tensor.TraceLike(density, func(in []tensor.Value) []tensor.Value { return density.ApplyWith(nil, in...)[:1] })
 	if err != nil {
 		return nil, err
@@ -67,11 +67,7 @@ func compileLogDensity(density *tensor.Func, columns []dataset.Column) (*LogDens
 		}
 		return values, nil
 	}
-	d := &LogDensity{at: at, close: program.Close, seconds: math.Inf(1)}
-	if w, ok := workOf(f.Body); ok {
-		d.seconds = w.all
-	}
-	return d, nil
+	return &LogDensity{at: at, close: program.Close, seconds: workOf(f.Body).seconds(p.Facts.Loops)}, nil
 }
 
 // At returns the log density at an unconstrained position. After an error, which Close returns, the density is 0
@@ -89,8 +85,7 @@ func (d *LogDensity) AtEach(xs [][]float64) (values []float64) {
 	return values
 }
 
-// Seconds returns a static bound on the CPU time of one evaluation, without that of reading streamed rows. It is +Inf
-// if a loop has an unknown trip count, as in an ODE solver.
+// Seconds returns a static bound on the CPU time of one evaluation, without that of reading streamed rows.
 func (d *LogDensity) Seconds() float64 { return d.seconds }
 
 // Close frees the program, and returns the first error of its evaluations.

@@ -118,17 +118,13 @@ func (p *Sampler) ruleBlock(draws int) int {
 // GradientSeconds returns a rough upper bound on the time of a gradient, including its share of a pass over shared
 // rows.
 func (p *Sampler) GradientSeconds() float64 {
-	w, ok := workOf(p.Run.LogDensity.Body)
-	if !ok {
-		return plan.UnknownSeconds
-	}
+	seconds := gradientBound(p.Run, p.Facts.Loops)
 	if s := p.Run.Surrogate; s != nil && s.Whole != nil && s.Sum != nil {
 		height := s.Sum.In[len(s.Sum.In)-1].Shape[0]
-		if rows, ok := workOf(s.Sum.Body); ok {
-			w.all += 2 * rows.all * float64(s.Rows) / float64(height) / float64(p.Config.Threads())
-		}
+		rows := workOf(s.Sum.Body).seconds(p.Facts.Loops)
+		seconds += 2 * rows * float64(s.Rows) / float64(height) / float64(p.Config.Threads())
 	}
-	return w.all
+	return seconds
 }
 
 // blockDraws returns the block size for a phase with the given number of draws. It is between 1 and most, and if

@@ -88,7 +88,8 @@ func (p *Sampler) search(d *modesearch.Density) []bundle.Mode {
 	if r := p.Bundle.Manifest.Reference; r != nil {
 		s.Centre, s.Scale = r.Mean, r.SD
 	}
-	s.Evaluations = int(max(minSearchGradients, min(searchPerWarmup*float64(p.Config.Warmup), searchSeconds/p.GradientSeconds())))
+	affordable := p.Facts.Loops.Affordable(searchSeconds, p.GradientSeconds())
+	s.Evaluations = max(minSearchGradients, min(searchPerWarmup*p.Config.Warmup, affordable))
 	return modesearch.Search(d, s)
 }
 

@@ -145,7 +145,7 @@ func TestPosterior(t *testing.T) {
 				for _, form := range []*model.Reduced{d.Run, d.Subsample} {
 					requireRelative(t, "Constrain", resultsAtProbe(form.Constrain, form.Columns), sites, roundingError)
 				}
-				if some, all := gradientBound(d.Subsample), gradientBound(d.Run); some > all/5 {
+				if some, all := gradientBound(d.Subsample, plan.Loops{}), gradientBound(d.Run, plan.Loops{}); some > all/5 {
 					t.Errorf("a tenth of the rows is bounded by %v s, and all by %v s", some, all)
 				}
 				requireLogDensity(t, p, want[0], tolerance)

@@ -24,10 +24,8 @@ func (b *builder) mapSeconds(m *transportmap.Map) float64 {
 	if !b.Attempt.IsBlockMap() {
 		return plan.PlainSeconds * float64(m.Numbers())
 	}
-	if w, bounded := workOf(m.Pullback().Body); bounded {
-		return w.all - w.algebra + w.algebra/algebraSpeed
-	}
-	return plan.UnknownSeconds
+	w := workOf(m.Pullback().Body)
+	return w.seconds(b.facts.Loops) - w.algebra + w.algebra/algebraSpeed
 }
 
 // attempt is the result of an attempt.

@@ -216,3 +216,11 @@ func (m *monitor) suspect(loops []engine.RunningLoop, least time.Duration) *Erro
 	}
 	return &Error{Loop: m.name(m.open...), Elapsed: culprit.Elapsed} // vectorising a loop over chains hides its place
 }
+
+// CPUTime returns the user and system time of the process, or 0 where that is unknown.
+func CPUTime() time.Duration {
+	if cpuTime == nil {
+		return 0
+	}
+	return cpuTime()
+}
