@@ -76,15 +76,38 @@ func (m Meter) control(n *tensor.Node, env tensor.Env, in, counters []tensor.Val
 	return run(0, state)
 }
 
-// IsAdaptive reports whether a program iterates until a tolerance is met, as adaptive ODE solvers do: whether a While
-// compares floats.
+// IsAdaptive reports whether a program iterates until a tolerance is met, as adaptive ODE solvers do.
 func IsAdaptive(r *tensor.Region) bool {
-	comparesFloats := func(r *tensor.Region) bool {
-		return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool { return n.Op.IsCompare() && n.In[0].DType().IsFloat() })
-	}
 	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
-		return (n.Op == tensor.OpWhile && slices.ContainsFunc(n.Regions, comparesFloats)) || slices.ContainsFunc(n.Regions, IsAdaptive)
+		return (n.Op == tensor.OpWhile && endsByFloats(n)) || slices.ContainsFunc(n.Regions, IsAdaptive)
 	})
+}
+
+// endsByFloats reports whether the condition of a While depends on a comparison of floats that the loop makes.
+func endsByFloats(loop *tensor.Node) (found bool) {
+	unvisited := map[*tensor.Node][]tensor.Value{} // with the values that each is computed from
+	for _, r := range loop.Regions {
+		for k, p := range r.Params {
+			unvisited[p.Node()] = loop.Regions[1].Results[k : k+1]
+		}
+		for _, n := range r.Nodes {
+			unvisited[n] = n.Inputs()
+		}
+	}
+	for queue := slices.Clone(loop.Regions[0].Results); len(queue) > 0 && !found; queue = queue[1:] {
+		n := queue[0].Node()
+		inputs, inLoop := unvisited[n]
+		if !inLoop {
+			continue
+		}
+		delete(unvisited, n)
+		queue = append(queue, inputs...)
+		Walk(n, func(inner *tensor.Node) bool {
+			found = found || (inner.Op.IsCompare() && inner.In[0].DType().IsFloat())
+			return !found
+		})
+	}
+	return found
 }
 
 // StepsResult is the index of the accepted steps among the results of an ODE solver.

@@ -71,3 +71,25 @@ func TestCountsIterations(t *testing.T) {
 		}
 	}
 }
+
+// TestIsAdaptive checks that a comparison of floats counts only if it decides when the loop ends.
+func TestIsAdaptive(t *testing.T) {
+	type state struct{ Count, X tensor.Value }
+	for _, decides := range []bool{false, true} {
+		step := func(s state) state {
+			small := s.X.Lt(1e-6)
+			next := state{Count: s.Count.Add(1), X: tensor.Select(small, s.X, s.X.Mul(0.5))}
+			if decides {
+				next.Count = tensor.Select(small, next.Count, s.Count)
+			}
+			return next
+		}
+		f, err := tensor.Trace("f", tensor.F64, []tensor.Param{{DType: tensor.F64}}, func(in []tensor.Value) []tensor.Value {
+			start := state{Count: in[0].Lt(0).Convert(tensor.I32), X: in[0]}
+			return []tensor.Value{tensor.While(start, func(s state) tensor.Value { return s.Count.Lt(9) }, step).X}
+		})
+		if err != nil || meter.IsAdaptive(f.Body) != decides {
+			t.Errorf("want adaptive: %v; error: %v", decides, err)
+		}
+	}
+}
