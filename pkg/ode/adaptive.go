@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // Names of the adaptive methods' calls in programs, by which solver failures are detected.
@@ -29,35 +28,6 @@ const (
 	least   = 0.2
 	largest = 10.0
 )
-
-// pair is an embedded pair: a step with an error estimate.
-type pair interface {
-	// step attempts a step of length h from y at t.
-	step(f *system, t, h, y tensor.Value, uses []tensor.Value) attempt
-	order() float64 // of the estimate
-}
-
-// attempt is the result of a step.
-type attempt struct {
-	y, err tensor.Value
-	// An explicit method adds the difference between two stages at the same time: of y, and of h·dy/dt.
-	stateGap, slopeGap tensor.Value
-}
-
-// phase is a pair with the derivative of its step.
-type phase struct {
-	pair
-	back *tensor.Func // (t, h, y, uses…, cotangent) → y after the step, cotangents of y and of the floats of uses
-}
-
-// system is a Derivative as a program: (t, y, captured values…) → dy/dt.
-type system struct {
-	*tensor.Func
-}
-
-func (f *system) at(t, y tensor.Value, uses []tensor.Value) tensor.Value {
-	return f.ApplyWith(nil, slices.Concat([]tensor.Value{t, y}, uses)...)[0]
-}
 
 // adaptive integrates with adaptive step size control. Steps are shortened to end at each output time.
 type adaptive struct {
@@ -88,11 +58,18 @@ func number[T int | float64](method, what string, x, standard T) T {
 	return x
 }
 
+// keepsStages reports whether a step's stages are kept, to predict the next step's and for the reverse pass.
+func (a *adaptive) keepsStages() bool { return a.by == radau{} }
+
 func (a *adaptive) solve(p *problem) tensor.Value {
 	a.m = p.times.Dim(0)
 	a.most = min(a.most, math.MaxInt32)
 	a.perOutput = min(cmp.Or(a.perOutput, a.most), a.most)
-	a.rows = min(a.most+1, baseTape+tapePerOutput*a.m)
+	a.rows = baseTape + tapePerOutput*a.m
+	if a.keepsStages() {
+		a.rows /= stages // the same memory, for steps that are several times as long
+	}
+	a.rows = min(a.rows, a.most+1)
 	r := tensor.RegionOf(p.start, []tensor.Param{{DType: p.start.DType()}, {DType: p.start.DType(), Shape: p.start.Shape()}},
 		func(v []tensor.Value) []tensor.Value { return []tensor.Value{p.derivative(v[0], v[1])} })
 	uses := r.Captures()
@@ -109,42 +86,23 @@ func (a *adaptive) program(r *tensor.Region, uses []tensor.Value, y tensor.Value
 	for _, v := range uses {
 		params = append(params, tensor.Param{DType: v.DType(), Shape: v.Shape()})
 	}
-	a.f = &system{must(tensor.Trace("derivative", float, params, func(in []tensor.Value) []tensor.Value {
+	a.f = &system{Func: must(tensor.Trace("derivative", float, params, func(in []tensor.Value) []tensor.Value {
 		env := tensor.Env{}
 		for i, v := range uses {
 			env[v] = in[2+i]
 		}
 		return tensor.CopyRegion(r, env, in[:2], nil)
 	}))}
-	first, err := a.phaseOf(a.by)
+	first, err := a.by.phase(a)
 	if err != nil {
 		panic(err) // recovered by the enclosing trace
 	}
 	a.phases = []phase{first}
 	if a.maySwitch(y.Size()) {
-		if stiff, err := a.phaseOf(&rodas{}); err == nil { // it needs second derivatives, which some functions lack
+		if stiff, err := (rodas{}).phase(a); err == nil { // it needs second derivatives, which some functions lack
 			a.phases = append(a.phases, stiff)
 		}
 	}
-}
-
-// phaseOf traces and differentiates one step of a pair.
-func (a *adaptive) phaseOf(by pair) (phase, error) {
-	params := slices.Insert(slices.Clone(a.f.In), 1, tensor.Param{DType: a.f.Float})
-	once, err := tensor.Trace("step", a.f.Float, params, func(in []tensor.Value) []tensor.Value {
-		return []tensor.Value{by.step(a.f, in[0], in[1], in[2], in[3:]).y}
-	})
-	if err != nil {
-		return phase{}, err
-	}
-	var wrt []int
-	for i := 2; i < len(params); i++ {
-		if params[i].DType.IsFloat() {
-			wrt = append(wrt, i)
-		}
-	}
-	back, err := grad.VJP(once, wrt...)
-	return phase{by, back}, err
 }
 
 func must(f *tensor.Func, err error) *tensor.Func {
@@ -166,6 +124,7 @@ type stepper struct {
 	Accepted        tensor.Value // the length of the last accepted step; at first, one that changes y by 1 % at most
 	Expected        tensor.Value // bound on the error of the next attempt, unless rounding dominates
 	Rounding        tensor.Value // bool: rounding dominates the error of small values, so shorter steps don't help
+	Increments      tensor.Value // as in attempt, of the last accepted step; only if keepsStages
 }
 
 // path is the state of the forward pass.
@@ -190,12 +149,16 @@ func (a *adaptive) start(c control, args []tensor.Value) stepper {
 	y, t0 := args[0], args[1]
 	zero := tensor.In(y, int32(0))
 	length := a.first(c, t0, y, args[3:])
-	return stepper{
+	s := stepper{
 		Time: t0, Length: length, Y: y,
 		Tried: zero, Taken: zero, SinceOutput: zero, Stalled: zero, Next: zero,
 		Stiff: zero, Switched: tensor.In(y, never),
 		Accepted: length.Mul(0.01), Expected: tensor.In(y, math.Inf(1)), Rounding: tensor.In(y, false),
 	}
+	if a.keepsStages() {
+		s.Increments = tensor.In(y, tensor.Zeros(y.DType(), y.Size(), stages))
+	}
+	return s
 }
 
 // integrate takes steps until the last output time, a failure, or the given count of accepted steps.
@@ -206,13 +169,16 @@ func (a *adaptive) integrate(c control, from stepper, args []tensor.Value, until
 		Times: tensor.Zeros(float, a.rows), Lengths: tensor.Zeros(float, a.rows),
 		Ys: states(a.rows), Ends: tensor.Zeros(tensor.I32, a.rows),
 	}
+	if a.keepsStages() {
+		empty.Ys = tensor.Zeros(float, a.rows, from.Y.Size(), stages)
+	}
 	p := path{At: from, Out: states(a.m), Used: tensor.Lift(int32(0)), Tape: empty}
-	for i, by := range a.phases {
+	for i := range a.phases {
 		more := func(p path) tensor.Value {
 			current := p.At.Switched.Eq(never).Or(i > 0)
 			return p.At.Next.Lt(a.m).And(p.At.Taken.Lt(until)).And(c.allows(p.At)).And(current)
 		}
-		p = tensor.While(p, more, func(p path) path { return a.advance(c, by.pair, p, args[2], args[3:]) })
+		p = tensor.While(p, more, func(p path) path { return a.advance(c, i, p, args[2], args[3:]) })
 	}
 	return p
 }
@@ -237,20 +203,20 @@ func (a *adaptive) forward(args []tensor.Value) []tensor.Value {
 	})
 }
 
-// advance attempts a step. The next attempt overwrites what a rejected step has written.
-func (a *adaptive) advance(c control, by pair, p path, times tensor.Value, uses []tensor.Value) path {
-	s := p.At
+// advance attempts a step of the given phase. The next attempt overwrites what a rejected step has written.
+func (a *adaptive) advance(c control, phase int, p path, times tensor.Value, uses []tensor.Value) path {
+	s, by := p.At, a.phases[phase]
 	rest := times.Row(s.Next).Sub(s.Time)
 	still := rest.Gt(0).And(rest.IsFinite()).Not() // a repeated output time; a decreasing or non-finite one gives NaN
 	ends := s.Length.Ge(rest).Or(still)
 	h := tensor.Select(ends, rest, s.Length)
-	step := by.step(a.f, s.Time, h, s.Y, uses)
+	step := by.try(c, s, h, uses)
 	y := tensor.Select(still, tensor.Select(rest.Eq(0), s.Y, math.NaN()), step.y)
 	tolerance := c.stepTolerance(s, y)
 	size := tensor.Select(still, 0.0, c.norm(step.err, tolerance))
 	good := size.Le(1)
 	arrives := good.And(ends)
-	factor := tensor.Select(size.Gt(0), size.Pow(-1/by.order()).Mul(safety).Clamp(least, largest), largest)
+	factor := tensor.Select(size.Gt(0), size.Pow(-1/by.order).Mul(safety).Clamp(least, largest), largest)
 	factor = tensor.Select(size.IsFinite(), factor, least)
 	length := h.Mul(factor)
 	time := tensor.Select(good, tensor.Select(ends, times.Row(s.Next), s.Time.Add(h)), s.Time)
@@ -269,14 +235,19 @@ func (a *adaptive) advance(c control, by pair, p path, times tensor.Value, uses 
 		Expected:    tensor.Select(good, math.Inf(1), size.Mul(factor).Mul(factor).Mul(factor)), // a loose bound: the error scales with h⁵
 		Rounding:    s.Rounding.Or(size.Gt(s.Expected.Max(1)).And(h.Le(s.Accepted))),            // the bound doesn't hold for far too long a step
 	}
-	if len(a.phases) > 1 && by == a.by {
+	if phase < len(a.phases)-1 {
 		next = a.detectStiffness(c, next, step, tolerance)
+	}
+	states := s.Y
+	if a.keepsStages() {
+		next.Increments = tensor.Select(good.And(still.Not()), step.increments, s.Increments)
+		states = s.Y.Reshape(-1, 1).Add(step.increments)
 	}
 	row := a.row(s.Taken)
 	recorded := tape{
 		Times:   p.Tape.Times.SetRow(row, s.Time),
 		Lengths: p.Tape.Lengths.SetRow(row, h),
-		Ys:      p.Tape.Ys.SetRow(row, s.Y),
+		Ys:      p.Tape.Ys.SetRow(row, states),
 		Ends:    p.Tape.Ends.SetRow(row, tensor.Select(ends, s.Next, int32(-1))),
 	}
 	return path{At: next, Out: p.Out.SetRow(s.Next, y), Used: tensor.Select(arrives, next.Taken, p.Used), Tape: recorded}
@@ -289,8 +260,9 @@ func (a *adaptive) first(c control, t0, y tensor.Value, uses []tensor.Value) ten
 	h0 := tensor.Select(d0.Lt(1e-5).Or(d1.Lt(1e-5)), 1e-6, d0.Div(d1).Mul(0.01))
 	f1 := a.f.at(t0.Add(h0), y.Add(h0.Mul(f0)), uses)
 	d2 := c.norm(f1.Sub(f0), tolerance).Div(h0)
+	order := a.phases[0].order
 	steepest := d1.Max(d2)
-	h1 := tensor.Select(steepest.Le(1e-15), h0.Mul(1e-3).Max(1e-6), steepest.Pow(-1/a.by.order()).Mul(math.Pow(0.01, 1/a.by.order())))
+	h1 := tensor.Select(steepest.Le(1e-15), h0.Mul(1e-3).Max(1e-6), steepest.Pow(-1/order).Mul(math.Pow(0.01, 1/order)))
 	h := h0.Mul(100).Min(h1)
 	return tensor.Select(h.Gt(0), h, 1e-6) // the trial step may have left the domain of f
 }

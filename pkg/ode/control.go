@@ -61,10 +61,6 @@ func (c control) norm(v, tolerance tensor.Value) tensor.Value {
 
 // stepTolerance returns the error that each element may have in a step from s to y.
 func (c control) stepTolerance(s stepper, y tensor.Value) tensor.Value {
-	tiny := 1e-200
-	if y.DType() == tensor.F32 {
-		tiny = 1e-30
-	}
 	magnitude := s.Y.Abs().Max(y.Abs())
 	tolerance := c.tolerance(magnitude)
 	affordable := s.Tried.Lt(c.most.Div(4)).And(s.SinceOutput.Lt(c.perOutput.Div(4))) // small values get a quarter of the steps
@@ -73,5 +69,13 @@ func (c control) stepTolerance(s stepper, y tensor.Value) tensor.Value {
 		tracksSmall = tracksSmall.Or(y.Abs().Gt(s.Y.Abs()).And(s.Y.Ne(0.0)))
 	}
 	tracksSmall = tracksSmall.And(affordable.And(s.Rounding.Not()))
-	return tensor.Select(tracksSmall, tolerance.Min(magnitude.Mul(smallest).Add(tiny)), tolerance)
+	return tensor.Select(tracksSmall, tolerance.Min(magnitude.Mul(smallest).Add(tiny(y.DType()))), tolerance)
+}
+
+// tiny returns a floor for relative tolerances that is safely above underflow.
+func tiny(float tensor.DType) float64 {
+	if float == tensor.F32 {
+		return 1e-30
+	}
+	return 1e-200
 }

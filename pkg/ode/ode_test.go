@@ -16,6 +16,7 @@ var methods = map[string]ode.Method{
 	"RungeKutta4":   ode.RungeKutta4{Steps: 200},
 	"DormandPrince": ode.DormandPrince{RelTol: 1e-10, AbsTol: 1e-10},
 	"Rosenbrock":    ode.Rosenbrock{RelTol: 1e-9, AbsTol: 1e-9, MaxSteps: 5000},
+	"Radau":         ode.Stan{Function: "ode_bdf"},
 }
 
 // of runs a function of parameters p and returns what it gives and, of the sum of its squares, the gradient.

@@ -22,7 +22,7 @@ type dormandPrince struct {
 	findsJumps bool // the error estimate is at least jumpError
 }
 
-func (dormandPrince) order() float64 { return 5 }
+func (m dormandPrince) phase(a *adaptive) (phase, error) { return directPhase(a.f, m.step, 5) }
 
 // The coefficients of Dormand & Prince (1980), table 2: RK5(4)7M.
 var (

@@ -16,13 +16,13 @@ const (
 	// solve, as from one dose to the next.
 	baseTape, tapePerOutput = 1000, 8
 	// checkpoints is enough to bisect 2³¹ steps until they fit on the tape.
-	checkpoints = 24
+	checkpoints = 26
 )
 
 // tape holds the latest accepted steps, in ring buffers.
 type tape struct {
 	Times, Lengths tensor.Value
-	Ys             tensor.Value // y before each step
+	Ys             tensor.Value // y before each step, or at its stages if keepsStages
 	Ends           tensor.Value // i32, which of the output times a step ends at, or -1
 }
 
@@ -119,8 +119,8 @@ func (a *adaptive) unwindPhase(by phase, from adjoint, oldest tensor.Value, step
 			k := a.row(s.Left.Sub(1))
 			at := steps.Ends.Row(k)
 			y := s.Y.Add(tensor.Select(at.Ge(0), ct.Row(at.Max(0)), 0.0))
-			in := slices.Concat([]tensor.Value{steps.Times.Row(k), steps.Lengths.Row(k), steps.Ys.Row(k)}, uses, []tensor.Value{y})
-			got, moved := by.back.ApplyWith(nil, in...)[1:], steps.Lengths.Row(k).Gt(0)
+			got := by.back(steps.Times.Row(k), steps.Lengths.Row(k), steps.Ys.Row(k), uses, y)
+			moved := steps.Lengths.Row(k).Gt(0)
 			next := adjoint{Left: s.Left.Sub(1), Y: tensor.Select(moved, got[0], y)}
 			for i, v := range got[1:] {
 				next.Uses = append(next.Uses, s.Uses[i].Add(tensor.Select(moved, v, 0.0)))

@@ -7,8 +7,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Stan solves an equation with the defaults and limits of one of Stan's functions. It uses Rosenbrock's method for the
-// stiff solvers. The others begin with DormandPrince's, and switch if the equation proves stiff.
+// Stan solves an equation with the defaults and limits of one of Stan's functions. The stiff solvers use the Radau IIA
+// method of order 9. The others begin with DormandPrince's, and switch to Rosenbrock's if the equation proves stiff.
 // As in Stan, a failure leaves no output: all are NaN.
 type Stan struct {
 	Function       string  // such as "ode_rk45", "ode_bdf_tol" or "dae"
@@ -22,8 +22,7 @@ type stanLibrary struct {
 	steps     int
 	maxNorm   bool
 	// allowance multiplies a limit below the default, because the steps here are not the library's: rejected ones count,
-	// and the order can be lower (Rosenbrock's falls on very stiff equations). TestSolversAgainstStan has cases with the fewest steps
-	// that Stan needs.
+	// and Adams methods reach a higher order. TestSolversAgainstStan has cases with the fewest steps that Stan needs.
 	allowance int
 }
 
@@ -43,7 +42,7 @@ func (m Stan) solve(p *problem) tensor.Value {
 		library = odeint
 	case "ode_adams":
 	case "ode_bdf", "ode_adjoint_tol_ctl", "dae":
-		a.by = &rodas{}
+		a.by = radau{}
 		a.small = false
 		a.switches = false
 		a.growing = true

@@ -41,6 +41,7 @@ func TestTighten(t *testing.T) {
 		ode.RungeKutta4{}: 1,
 		ode.DormandPrince{RelTol: 1e-3, MaxSteps: 20}: 1,
 		ode.Rosenbrock{}: 1e-20,
+		ode.Stan{Function: "ode_bdf", RelTol: 1e-3}: 1,
 	} {
 		errorOf := func(f *tensor.Func) float64 {
 			out, err := eval.Run(f, []*tensor.Array{tensor.ArrayOf(tensor.F64, nil, []float64{3})})
