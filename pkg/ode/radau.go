@@ -48,6 +48,7 @@ func (r *collocation) scaledJacobian(t, h, states tensor.Value, uses []tensor.Va
 	return tensor.Select(jacobian.IsFinite(), jacobian, 0.0).Mul(h) // the slope of √y at 0 must not end the solve
 }
 
+// try attempts a step of length h. If the iteration fails, the error exceeds the tolerance.
 func (r *collocation) try(c control, s stepper, h tensor.Value, uses []tensor.Value) attempt {
 	y, shape := s.Y.Reshape(-1, 1), s.Y.Shape()
 	guess := extrapolate(y, s.Increments, h.Div(s.Accepted))
