@@ -253,6 +253,9 @@ func (a *adaptive) advance(c control, phase int, p path, times tensor.Value, use
 	return path{At: next, Out: p.Out.SetRow(s.Next, y), Used: tensor.Select(arrives, next.Taken, p.Used), Tape: recorded}
 }
 
+// rootOfHundredth holds 0.01^(1/order) for each method's order, because the bits of math.Pow depend on the CPU.
+var rootOfHundredth = map[float64]float64{4: 0.3162277660168379, 5: 0.3981071705534972, 6: 0.46415888336127786}
+
 // first returns the length of the first step (Hairer, Nørsett & Wanner 1993, section II.4, "starting step size").
 func (a *adaptive) first(c control, t0, y tensor.Value, uses []tensor.Value) tensor.Value {
 	f0, tolerance := a.f.at(t0, y, uses), c.tolerance(y.Abs())
@@ -262,7 +265,7 @@ func (a *adaptive) first(c control, t0, y tensor.Value, uses []tensor.Value) ten
 	d2 := c.norm(f1.Sub(f0), tolerance).Div(h0)
 	order := a.phases[0].order
 	steepest := d1.Max(d2)
-	h1 := tensor.Select(steepest.Le(1e-15), h0.Mul(1e-3).Max(1e-6), steepest.Pow(-1/order).Mul(math.Pow(0.01, 1/order)))
+	h1 := tensor.Select(steepest.Le(1e-15), h0.Mul(1e-3).Max(1e-6), steepest.Pow(-1/order).Mul(rootOfHundredth[order]))
 	h := h0.Mul(100).Min(h1)
 	return tensor.Select(h.Gt(0), h, 1e-6) // the trial step may have left the domain of f
 }

@@ -15,7 +15,7 @@ var machineDependent = regexp.MustCompile(`^math\.(Exp.*|Log(|2|10|1p)|Pow|Cbrt|
 var checkedCalls = []string{
 	// Constants, which have the same bits on amd64 and arm64.
 	"math.Log(math.Pi)", "math.Log(2 * math.Pi)", "math.Log(4 * math.Pi * math.Pi / circlePoints)",
-	"math.Exp(-rate * polyaGammaSplit)", "math.Pow(0.01, 1 / a.by.order())",
+	"math.Exp(-rate * polyaGammaSplit)",
 	// Integer powers, which take only multiplications.
 	"math.Pow(each.n, float64(places))", "math.Exp2(float64(dtype.Bits()))",
 	// Four times the root of an integer is rounded, and is never near a tie.
