@@ -43,7 +43,7 @@ func (g *graph) read(n *tensor.Node) {
 	case tensor.OpScan:
 		out = g.scan(n)
 	case tensor.OpCall:
-		out = g.inline(n.Regions[0], g.getAll(n.In))
+		out = g.call(n)
 	default:
 		out = []*node{g.make(n.Op, n.Attr, n.DType, n.Shape, g.getAll(n.In)...)}
 	}

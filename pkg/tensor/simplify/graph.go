@@ -13,6 +13,7 @@ type graph struct {
 	slab    []node  // preallocated nodes
 	places  []*node // preallocated operands
 	table   map[key]*node
+	calls   map[callKey]inlinedCall
 	root    *region
 	cur     *region             // the region that is being read, home of instructions with regions
 	env     []*node             // by the ID of the original node
@@ -71,7 +72,7 @@ type key struct {
 
 func newGraph() *graph {
 	r := &region{}
-	return &graph{root: r, cur: r, scalars: map[scalarKey]*node{}}
+	return &graph{root: r, cur: r, scalars: map[scalarKey]*node{}, calls: map[callKey]inlinedCall{}}
 }
 
 // nodesAtOnce is the number of nodes in a slab. There are thousands, all freed when the program is emitted.

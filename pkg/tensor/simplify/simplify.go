@@ -60,7 +60,7 @@ func (g *graph) run(f *tensor.Func, from int) (out *tensor.Func, kept []int) {
 	g.root.params = params
 	g.root.results = g.inline(f.Body, params)
 	// Free the tables, and the original unless the caller keeps it, before the copy is made.
-	g.env, g.table, f = nil, nil, &tensor.Func{Name: f.Name, Float: f.Float, In: f.In, Out: f.Out}
+	g.env, g.table, g.calls, f = nil, nil, nil, &tensor.Func{Name: f.Name, Float: f.Float, In: f.In, Out: f.Out}
 	g.markLive()
 	g.place()
 	for i := from; i < len(params); i++ {
