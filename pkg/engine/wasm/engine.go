@@ -27,7 +27,7 @@ import (
 )
 
 // Generator names the version of the code generator: the same program, input and Generator give the same bits.
-const Generator = "drey-wasm-4"
+const Generator = "drey-wasm-5"
 
 // Engine compiles programs to WebAssembly. The zero value is ready to use.
 type Engine struct {

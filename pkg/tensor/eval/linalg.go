@@ -1,11 +1,42 @@
 package eval
 
 import (
+	"math"
+
 	"github.com/drey-sampler/drey/pkg/lanes"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// cholesky factors each matrix of the last two axes as package lanes does. Elements above the diagonal are +0.
+// NegligibleRoot returns the ε for which a Cholesky factorisation reads A[i][j] as +0 if its size is below
+// (ε·√A[i][i])·(ε·√A[j][j]). Such a correlation is ε times the factorisation's own backward error, in any units. Kernel
+// matrices of distant points have many, and x86 CPUs are slow on their subnormal products. ε is the unit roundoff, or 0
+// for a small matrix, where the test would be a large part of the work.
+func NegligibleRoot(d tensor.DType, rows int) float64 {
+	const fewestRows = 32
+	switch {
+	case rows < fewestRows:
+		return 0
+	case d == tensor.F32:
+		return 0x1p-24
+	}
+	return 0x1p-53
+}
+
+// clearNegligible applies NegligibleRoot to the lower triangle of a matrix of n rows.
+func clearNegligible[F float32 | float64](a []F, n int, root F) {
+	r := make([]F, n)
+	for i := range n {
+		r[i] = F(math.Sqrt(float64(a[i*n+i]))) * root
+		for j, x := range a[i*n:][:i] {
+			if max(x, -x) < F(r[i]*r[j]) {
+				a[i*n+j] = 0
+			}
+		}
+	}
+}
+
+// cholesky factors each matrix of the last two axes as package lanes does, without its negligible elements.
+// Elements above the diagonal are +0.
 func cholesky(out *tensor.Array, in []*tensor.Array) {
 	if out.DType == tensor.F32 {
 		factor[float32](out, in[0])
@@ -22,6 +53,7 @@ func factor[F float32 | float64](out, in *tensor.Array) {
 		for i := range a {
 			a[i] = F(f.decode(in.Bits[m+i]))
 		}
+		clearNegligible(a, n, F(NegligibleRoot(out.DType, n)))
 		for j := range n {
 			lanes.Column(l, a, n, j)
 		}

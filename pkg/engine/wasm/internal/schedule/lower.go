@@ -104,6 +104,8 @@ func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		}
 	case tensor.OpTake:
 		return clampIndices(n, in)
+	case tensor.OpCholesky:
+		return []tensor.Value{withoutNegligible(in[0]).Cholesky()}, true
 	case tensor.OpTriangularSolve:
 		if isWideSystem(n) {
 			return []tensor.Value{solveByRows(n.Attr, in[0], in[1])}, true
