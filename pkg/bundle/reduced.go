@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/solver"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
@@ -146,7 +147,8 @@ func (r *Reduced) sums(mixed bool) (*tensor.Func, error) {
 
 func hasCall(r *tensor.Region) bool {
 	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
-		return n.Op == tensor.OpCall && n.Attr.Custom != nil || slices.ContainsFunc(n.Regions, hasCall)
+		custom := n.Op == tensor.OpCall && n.Attr.Custom != nil && !solver.IsShortcut(n)
+		return custom || slices.ContainsFunc(n.Regions, hasCall)
 	})
 }
 

@@ -459,7 +459,8 @@ func rewritten(f *tensor.Func) (_ *tensor.Func, err error) {
 // ownGradient reports whether a program calls functions with custom derivatives.
 func ownGradient(r *tensor.Region) bool {
 	return slices.ContainsFunc(r.Nodes, func(n *tensor.Node) bool {
-		return (n.Op == tensor.OpCall && !solver.IsSwitch(n)) || slices.ContainsFunc(n.Regions, ownGradient)
+		own := n.Op == tensor.OpCall && !solver.IsSwitch(n) && !solver.IsShortcut(n)
+		return own || slices.ContainsFunc(n.Regions, ownGradient)
 	})
 }
 

@@ -1,4 +1,4 @@
-"""QR, singular value and symmetric eigenvalue decompositions in StableHLO's operations, where JAX would call LAPACK.
+"""LU, QR, singular value and symmetric eigenvalue decompositions in StableHLO, where JAX would call LAPACK.
 
 They replace JAX's primitives when a program is lowered, so the derivatives remain JAX's own. Sections refer to
 Golub & Van Loan, Matrix Computations, 4th edition.
@@ -15,6 +15,13 @@ import jax.numpy as jnp
 from drey_export import jacobi
 
 
+def lu(a: Any) -> tuple[Any, Any, Any]:
+    """Implements the primitive lu, which returns the factors, LAPACK's interchanges and the order of the rows."""
+    m, n = a.shape[-2:]
+    factors, rows = _composite("drey.lu", _eliminate, a) if m == n else _batched(_eliminate, a)
+    return factors, jnp.vectorize(_interchanges, signature="(m)->(m)")(rows)[..., : min(m, n)], rows
+
+
 def qr(a: Any, *, full_matrices: bool, pivoting: bool = False, **_: Any) -> tuple[Any, ...]:
     """Implements the primitive qr, with LAPACK's signs and choice of pivots."""
     scale = _scale(a)
@@ -25,7 +32,7 @@ def qr(a: Any, *, full_matrices: bool, pivoting: bool = False, **_: Any) -> tupl
 def eigh(a: Any, *, lower: bool, subset_by_index: tuple[int, int] | None = None, **_: Any) -> tuple[Any, Any]:
     """Implements the primitive eigh, which returns the eigenvectors first."""
     triangle = jnp.tril(a if lower else a.mT)  # LAPACK reads only one
-    values, vectors = _batched(jacobi.eigh, triangle + jnp.tril(triangle, -1).mT)
+    values, vectors = _composite("drey.eigh", jacobi.diagonalise, triangle + jnp.tril(triangle, -1).mT)
     chosen = slice(*(subset_by_index or (None,)))
     return vectors[..., chosen], values[..., chosen]
 
@@ -55,6 +62,35 @@ def _batched(f: Callable[[Any], tuple[Any, ...]], a: Any) -> tuple[Any, ...]:
     for _ in range(a.ndim - 2):
         f = jax.vmap(f)
     return f(a)
+
+
+def _composite(name: str, f: Callable[[Any], tuple[Any, ...]], a: Any) -> Any:
+    """Is _batched under a name, for which drey substitutes its own, faster algorithm."""
+    return jax.lax.composite(lambda x: _batched(f, x), name=name, version=1)(a)
+
+
+def _eliminate(a: Any) -> Any:
+    """Returns L and U in one matrix, and the order of the rows, by partial pivoting. Section 3.4.4."""
+    rows, columns = (jnp.arange(size, dtype=jnp.int32) for size in a.shape)
+
+    def step(state: tuple[Any, Any], k: Any) -> tuple[tuple[Any, Any], None]:
+        best = jax.lax.argmax(jnp.where(rows >= k, jnp.abs(state[0][:, k]), -1), 0, jnp.int32)
+        swap = jnp.where(rows == k, best, jnp.where(rows == best, k, rows))
+        a, order = (jnp.take(x, swap, 0, mode="clip") for x in state)
+        multipliers = (a[:, k] / jnp.where(a[k, k] == 0, 1, a[k, k]))[:, None]
+        eliminated = jnp.where(columns == k, multipliers, a - multipliers * a[k])
+        return (jnp.where((rows[:, None] > k) & (columns >= k), eliminated, a), order), None
+
+    return jax.lax.scan(step, (a, rows), rows[: len(columns)])[0] if a.size else (a, rows)
+
+
+def _interchanges(order: Any) -> Any:
+    """Returns the row that step k exchanges with row k, so that the rows end in the given order."""
+
+    def step(places: Any, k: Any) -> tuple[Any, Any]:  # places[i] is where the row that ends at i is now
+        return jnp.where(places == k, places[k], places), places[k]
+
+    return jax.lax.scan(step, order, jnp.arange(len(order), dtype=order.dtype))[1] if order.size else order
 
 
 def _householder(a: Any, full: bool, pivoting: bool = False) -> tuple[Any, ...]:

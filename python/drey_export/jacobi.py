@@ -11,7 +11,6 @@ from typing import Any
 
 import jax
 import jax.numpy as jnp
-import numpy as np
 
 # Convergence is quadratic, and takes about 10 sweeps.
 MAX_SWEEPS = 60
@@ -20,8 +19,7 @@ MAX_SWEEPS = 60
 _REPEATED = 0.75
 
 
-@jax.custom_jvp
-def eigh(a: Any) -> tuple[Any, Any]:
+def diagonalise(a: Any) -> tuple[Any, Any]:
     """Returns the ascending eigenvalues of a symmetric matrix, and its eigenvectors as columns, or NaN."""
     n = a.shape[0]
     if n == 0:
@@ -51,6 +49,13 @@ def eigh(a: Any) -> tuple[Any, Any]:
     return jnp.take(values, order, mode="clip"), jnp.take(rows[:n, :n], order, axis=0, mode="clip").T
 
 
+@jax.custom_jvp
+def eigh(a: Any) -> tuple[Any, Any]:
+    """JAX's eigh, with a derivative that is finite where eigenvalues repeat."""
+    values, vectors = jnp.linalg.eigh(a, symmetrize_input=False)
+    return values, vectors
+
+
 @eigh.defjvp
 def _eigh_jvp(primals: Sequence[Any], tangents: Sequence[Any]) -> tuple[Any, Any]:
     """First-order perturbation, without rotations among repeated eigenvalues, which would be infinite.
@@ -69,10 +74,10 @@ def _eigh_jvp(primals: Sequence[Any], tangents: Sequence[Any]) -> tuple[Any, Any
 def _round(a: Any, rows: Any) -> tuple[Any, Any]:
     """Annihilates a[i, i + half] for all i, then moves the indices on as in a round-robin tournament."""
     half = len(a) // 2
-    eye = np.eye(half, dtype=a.dtype)
+    eye = jnp.eye(half, dtype=a.dtype)  # a NumPy array would become an operand of the composite drey.eigh
     top, bottom, off = ((block * eye).sum(0) for block in (a[:half, :half], a[half:, half:], a[:half, half:]))
     rotated = rotation(top, bottom, off)
-    a = rotated(rotated(a).T) * (1 - np.block([[0 * eye, eye], [eye, 0 * eye]]))
+    a = rotated(rotated(a).T) * (1 - jnp.block([[0 * eye, eye], [eye, 0 * eye]]))
     return advanced(advanced(a).T), advanced(rotated(rows))
 
 

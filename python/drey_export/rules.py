@@ -32,7 +32,7 @@ def lower(traced: Any, platform: str, rules: dict[Any, Any]) -> Any:
 def of(jaxpr: Any) -> dict[Any, Any]:
     """Returns drey's rules for a program."""
     rules = {getattr(jax.lax, f"{name}_p"): _single(getattr(chlo, name)) for name in SPECIAL}
-    for name in ("qr", "eigh", "svd"):
+    for name in ("lu", "qr", "eigh", "svd"):
         rules[getattr(jax.lax.linalg, f"{name}_p")] = mlir.lower_fun(getattr(factorisations, name))
     for eqn in equations(jaxpr):
         if eqn.primitive.name == "pure_callback":  # JAX does not export the primitive

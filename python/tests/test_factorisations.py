@@ -1,5 +1,7 @@
 """The decompositions that replace LAPACK's, against NumPy and SciPy."""
 
+import re
+
 import jax
 import jax.numpy as jnp
 import numpy as np
@@ -39,6 +41,20 @@ def test_qr_and_svd(m, n, full):
     assert np.allclose(u[..., :k] * s[:, None] @ vt[:, :k], a, rtol=0, atol=1e-13)
     for x in (q, u, vt.swapaxes(1, 2)):
         assert np.allclose(x.swapaxes(1, 2) @ x, np.eye(x.shape[-1]), atol=1e-13)
+
+
+@pytest.mark.parametrize("m, n", [(0, 0), (1, 2), (6, 6), (5, 3)])
+def test_lu(m, n):
+    a = np.random.default_rng(0).normal(size=(3, m, n))
+    a[2, :, :1] = 0
+    for got, want in zip(jax.jit(factorisations.lu, compiler_options=QUICK)(a), jax.lax.linalg.lu(a), strict=True):
+        np.testing.assert_allclose(got, want, rtol=0, atol=1e-13)
+
+
+def test_composites_have_one_operand():
+    """With more, drey would run their slow decompositions."""
+    both = jax.jit(lambda a: (factorisations.lu(a), factorisations.eigh(a, lower=True)))
+    assert re.findall(r'composite "drey\.(\w+)" %\w+ \{', both.lower(np.eye(4)).as_text()) == ["lu", "eigh"]
 
 
 @pytest.mark.parametrize("m, n", [(1, 2), (9, 6)])

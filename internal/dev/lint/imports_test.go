@@ -26,7 +26,7 @@ var below = map[string][]string{
 	"pkg/ode":     {"pkg/tensor/solve"},
 	"pkg/dist":    {"pkg/tensor", "pkg/rng"},
 	"pkg/dataset": {"pkg/tensor", "internal/text"},
-	"pkg/bundle":  {"pkg/dist", "pkg/dataset"},
+	"pkg/bundle":  {"pkg/dist", "pkg/dataset", "internal/solver"},
 	"pkg/model":   {"pkg/bundle", "internal/solver"},
 	"pkg/gp":      {"pkg/model"},
 	"pkg/gmrf":    {"pkg/model", "internal/sampler/sparse"},

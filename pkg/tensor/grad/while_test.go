@@ -6,7 +6,6 @@ import (
 
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
@@ -96,15 +95,14 @@ func TestWhileCheckpoints(t *testing.T) {
 	}
 }
 
+// RoundTrip prints and parses a program. The external tests set it, since package stablehlo depends on this one.
+var RoundTrip func(*tensor.Func) (*tensor.Func, error)
+
 // TestWhileGradientInLanes runs loops of different lengths at once, after a round trip through StableHLO.
 func TestWhileGradientInLanes(t *testing.T) {
 	g := withGradient(t, driftWhile(t, minCheckpoints))
 	lengths := []float64{0, 1, 16, 17, 257, 700, 1111, 1500, 2176, 2177, 2500, 3000}
-	text, err := stablehlo.Print(g)
-	if err != nil {
-		t.Fatal(err)
-	}
-	read, err := stablehlo.Parse(text)
+	read, err := RoundTrip(g)
 	batched, err := vmap.Of(must(t, read, err), len(lengths), []bool{false, true})
 	args := []*tensor.Array{driftArgs(0)[0], tensor.ArrayOf(tensor.I32, []int{len(lengths)}, lengths)}
 	got, bodies := countBodies(t, must(t, batched, err), args)

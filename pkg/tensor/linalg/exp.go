@@ -48,16 +48,19 @@ func frechet(in []tensor.Value) []tensor.Value {
 
 // scaleAndSquare returns the exponential of the matrix in[0].
 func scaleAndSquare(in []tensor.Value) []tensor.Value {
-	type state struct{ Power, Scale, Count tensor.Value } // Power is exp(Scale·a)
+	type state struct{ Power, Count tensor.Value }
 	a := in[0]
 	norm := a.StopGradient().Abs().Sum(1).MaxOver(0)
-	scale := powerOfTwoBelow(norm.Mul(2 / padeNorm).Max(1.0)).Reciprocal()
-	scale = tensor.Select(norm.Le(float64(largestNorm)), scale, math.NaN())
-	start := state{Power: pade(a.Mul(scale)), Scale: scale, Count: tensor.In(a, int32(0))}
+	inRange := norm.Le(float64(largestNorm))
+	divisor := powerOfTwoBelow(norm.Mul(2 / padeNorm).Max(1.0))
+	// The loop compares integers, so that it is not mistaken for a solver with a tolerance.
+	squarings := tensor.Select(inRange, divisor, 1.0).Convert(tensor.I32).Sub(1).Popcount()
+	scale := tensor.Select(inRange, divisor.Reciprocal(), math.NaN())
+	start := state{Power: pade(a.Mul(scale)), Count: tensor.In(a, int32(0))}
 	end := tensor.While(start, func(s state) tensor.Value {
-		return s.Scale.Lt(1.0).And(s.Count.Lt(mostSquarings))
+		return s.Count.Lt(squarings).And(s.Count.Lt(mostSquarings))
 	}, func(s state) state {
-		return state{Power: product(s.Power, s.Power), Scale: s.Scale.Mul(2.0), Count: s.Count.Add(1)}
+		return state{Power: product(s.Power, s.Power), Count: s.Count.Add(1)}
 	})
 	return []tensor.Value{end.Power}
 }

@@ -98,16 +98,19 @@ func wilkinsonShift(above, off, below tensor.Value) tensor.Value {
 }
 
 // sweep makes one implicit QR step on the unreduced block that ends at the row last, with the recurrence and the names
-// of dsteqr. The rotations before that block are the identity.
+// of dsteqr. The rotations outside that block are the identity.
 func (t tridiagonal) sweep(last tensor.Value) tridiagonal {
 	type state struct {
-		T             tridiagonal
-		I, C, S, G, P tensor.Value
+		T              tridiagonal
+		Cosines, Sines tensor.Value
+		I, C, S, G, P  tensor.Value
 	}
 	first := t.blockStart(last)
 	shifted := t.Diagonal.Row(first).Sub(wilkinsonShift(t.corner(last)))
 	zero := tensor.ZerosLike(shifted)
 	start := state{T: t, I: tensor.In(last, int32(0)), C: zero.Add(1.0), S: zero.Add(1.0), G: shifted, P: zero}
+	start.Sines = zero.BroadcastTo(t.Off.Dim(0) - 1)
+	start.Cosines = start.Sines.Add(1.0)
 	end := tensor.While(start, func(x state) tensor.Value { return x.I.Lt(last) }, func(x state) state {
 		inside := x.I.Ge(first)
 		above, off, below := x.T.corner(x.I.Add(1))
@@ -121,18 +124,21 @@ func (t tridiagonal) sweep(last tensor.Value) tridiagonal {
 			T: tridiagonal{
 				Diagonal: x.T.Diagonal.SetRow(x.I, g.Add(p)),
 				Off:      x.T.Off.SetRow(x.I, before),
-				Basis:    rotateRows(x.T.Basis, x.I, c, s),
+				Basis:    x.T.Basis,
 			},
-			I: x.I.Add(1),
-			C: c,
-			S: tensor.Select(inside, s, 1.0),
-			G: tensor.Select(inside, c.Mul(r).Sub(b), shifted),
-			P: p,
+			Cosines: x.Cosines.SetRow(x.I, c),
+			Sines:   x.Sines.SetRow(x.I, s),
+			I:       x.I.Add(1),
+			C:       c,
+			S:       tensor.Select(inside, s, 1.0),
+			G:       tensor.Select(inside, c.Mul(r).Sub(b), shifted),
+			P:       p,
 		}
 	})
 	t = end.T
 	t.Diagonal = t.Diagonal.SetRow(last, t.Diagonal.Row(last).Sub(end.P))
 	t.Off = t.Off.SetRow(last, end.G)
+	t.Basis = rotateRows(t.Basis, end.Cosines, end.Sines)
 	return t
 }
 
@@ -145,10 +151,13 @@ func givens(x, y tensor.Value) (cos, sin, length tensor.Value) {
 	return x.Div(root), y.Div(root), root.Mul(size)
 }
 
-// rotateRows rotates the rows i and i+1 of a.
-func rotateRows(a, i, cos, sin tensor.Value) tensor.Value {
-	x, y := a.Row(i), a.Row(i.Add(1))
-	top := x.Mul(cos).Add(y.Mul(sin))
-	bottom := y.Mul(cos).Sub(x.Mul(sin))
-	return a.SetRow(i, top).SetRow(i.Add(1), bottom)
+// rotateRows applies rotation i to the rows i and i+1 of a, for i = 0, …, n-2 in turn. Updating a in place would
+// copy it for each rotation in package eval, which decomposes a model's data.
+func rotateRows(a, cosines, sines tensor.Value) tensor.Value {
+	type step struct{ Row, Cos, Sin tensor.Value }
+	steps := step{Row: a.Slice(0, 1, a.Dim(0)), Cos: cosines, Sin: sines}
+	last, rows := tensor.Scan(a.At(0), steps, func(x tensor.Value, s step) (next, finished tensor.Value) {
+		return s.Row.Mul(s.Cos).Sub(x.Mul(s.Sin)), x.Mul(s.Cos).Add(s.Row.Mul(s.Sin))
+	})
+	return tensor.Concat(0, rows, last.ExpandDims(0))
 }

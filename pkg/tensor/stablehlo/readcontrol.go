@@ -66,7 +66,8 @@ func readComposite(r *reader, o *operation, in []tensor.Value, s *scope) []tenso
 	attrs, _ := o.attrs["composite_attributes"].(dict)
 	c := &operation{name: name, line: o.line, attrs: attrs, out: o.out}
 	op, ours := compositeOps[name]
-	if ours || name == "drey.scan" || name == "drey.call" {
+	factorise := factorisations[name]
+	if ours || factorise != nil || name == "drey.scan" || name == "drey.call" {
 		if v := r.version(o.attrs["version"]); v > version {
 			o.fail("%s of version %d, and this drey reads up to %d: use a newer one", name, v, version)
 		}
@@ -76,6 +77,8 @@ func readComposite(r *reader, o *operation, in []tensor.Value, s *scope) []tenso
 		return r.scan(c, in)
 	case name == "drey.call":
 		return r.ownCall(c, o.attrs["decomposition"], in)
+	case factorise != nil && len(in) == 1 && in[0].DType().IsFloat(): // JAX may add constants as operands
+		return factorise(r.in(in[0]))
 	case ours:
 		return []tensor.Value{r.compositeOp(c, op, in)}
 	}

@@ -4,7 +4,21 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/linalg"
 )
+
+// factorisations are the composites of square matrices that the Python exporter writes. Their decompositions are slower
+// algorithms, for other readers and earlier releases.
+var factorisations = map[string]func(a tensor.Value) []tensor.Value{
+	"drey.lu": func(a tensor.Value) []tensor.Value {
+		f := linalg.FactorLU(a)
+		return []tensor.Value{f.Factors, f.Rows}
+	},
+	"drey.eigh": func(a tensor.Value) []tensor.Value {
+		values, vectors := linalg.SymmetricEigen(a)
+		return []tensor.Value{values, vectors}
+	},
+}
 
 // readDotGeneral takes the axes of the generic form or of the pretty one. Operands of another dtype than the result's are
 // converted to it.

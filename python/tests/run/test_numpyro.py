@@ -173,7 +173,8 @@ def test_decompositions():
         a = base + p["x"] * np.eye(4, 3)
         values, vectors = jnp.linalg.eigh(a.T @ a)
         u, s, vt = jnp.linalg.svd(a, full_matrices=False)
-        return {"q": jnp.linalg.qr(a)[0], "root": vectors * values**0.5 @ vectors.T, "polar": u @ vt}
+        adjugate = jnp.linalg.det(b := jnp.hstack([a, a[:, :1] ** 2])) * jnp.linalg.inv(b)
+        return {"q": jnp.linalg.qr(a)[0], "root": vectors * values**0.5 @ vectors.T, "polar": u @ vt, "adj": adjugate}
 
     def density(p):
         d = decomposed(p)
@@ -185,5 +186,7 @@ def test_decompositions():
     assert post._drawn["sample_stats"].arrays["step_size"].min() > 0.3  # a wrong gradient would need short steps
     a = base + post["x"][0, 0] * np.eye(4, 3)
     u, s, vt = np.linalg.svd(a, full_matrices=False)
+    b = np.hstack([a, a[:, :1] ** 2])
+    assert np.allclose(post["adj"][0, 0], np.linalg.det(b) * np.linalg.inv(b), atol=1e-12)
     for name, want in {"q": np.linalg.qr(a)[0], "root": vt.T * s @ vt, "polar": u @ vt}.items():
         assert np.allclose(post[name][0, 0], want, atol=1e-12)
