@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/solver"
+	"github.com/drey-sampler/drey/internal/subjects"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
@@ -20,7 +21,7 @@ type Reduced struct {
 	Columns []dataset.Column
 	Read    []dataset.Column // the columns that the log density reads
 	Sums    []reduce.Sum     // how the rows were reduced
-	Parts   int              // of the rows, which several cores can sum at once; 0 unless they are arranged
+	Parts   int              // of the rows or subjects, which several cores can compute at once; 0 unless they are divided
 	added   []dataset.Column // the columns after the model's
 }
 
@@ -74,15 +75,41 @@ func (r *Reduced) Arrange() (*Reduced, error) {
 	if a == nil || err != nil {
 		return r, err
 	}
+	return r.replaced(r.LogDensity, a.Func, a.Data, a.Parts)
+}
+
+// DivideSubjects returns r with independent subjects, such as patients with an ODE each, divided into parts for several
+// cores, or r itself if there are none. Results are unchanged up to rounding. It comes after Arrange.
+func (r *Reduced) DivideSubjects() (*Reduced, error) {
+	if len(r.LogDensity.In) != 1+len(r.Columns) {
+		return r, nil
+	}
+	d, err := subjects.Divide(r.LogDensity, r.array)
+	if d == nil || err != nil {
+		return r, err
+	}
+	if r, err = r.replaced(r.LogDensity, d.Func, d.Data, d.Parts); err != nil {
+		return nil, err
+	}
+	if d, err = subjects.Divide(r.Constrain, r.array); d == nil || err != nil { // stored solutions cost a forward pass for each draw
+		return r, err
+	}
+	return r.replaced(r.Constrain, d.Func, d.Data, r.Parts)
+}
+
+// replaced returns r with f instead of the program old. f takes more data, and the other programs are widened to match.
+func (r *Reduced) replaced(old, f *tensor.Func, data []*tensor.Array, parts int) (_ *Reduced, err error) {
 	out, b := *r, *r.Bundle
-	out.Bundle, out.added, out.Parts = &b, slices.Clip(r.added), a.Parts
-	out.add(a.Func, a.Data)
-	for _, f := range []**tensor.Func{&b.Constrain, &b.Init, &b.SiteLogDensity} {
-		if *f, err = out.wider(*f, len(r.added)); err != nil {
+	out.Bundle, out.added, out.Parts = &b, slices.Clip(r.added), max(r.Parts, parts)
+	out.add(f, data)
+	for _, program := range []**tensor.Func{&b.LogDensity, &b.Constrain, &b.Init, &b.SiteLogDensity} {
+		if *program == old {
+			*program = simplify.Run(f)
+		} else if *program, err = out.wider(*program, len(r.added)); err != nil {
 			return nil, err
 		}
 	}
-	b.Manifest.Columns, b.LogDensity = ColumnInfos(out.Columns), simplify.Run(a.Func)
+	b.Manifest.Columns = ColumnInfos(out.Columns)
 	out.read(b.LogDensity, 1)
 	return &out, nil
 }

@@ -26,7 +26,7 @@ var below = map[string][]string{
 	"pkg/ode":     {"pkg/tensor/solve"},
 	"pkg/dist":    {"pkg/tensor", "pkg/rng"},
 	"pkg/dataset": {"pkg/tensor", "internal/text"},
-	"pkg/bundle":  {"pkg/dist", "pkg/dataset", "internal/solver"},
+	"pkg/bundle":  {"pkg/dist", "pkg/dataset", "internal/solver", "internal/subjects"},
 	"pkg/model":   {"pkg/bundle", "internal/solver"},
 	"pkg/gp":      {"pkg/model"},
 	"pkg/gmrf":    {"pkg/model", "internal/sampler/sparse"},
@@ -46,8 +46,12 @@ var below = map[string][]string{
 	"internal/solver":  {"pkg/tensor"},
 	"pkg/tensor/solve": {"internal/solver"},
 
+	// Independent subjects.
+	"internal/workload": {"pkg/tensor"},
+	"internal/subjects": {"internal/workload"},
+
 	"pkg/engine/native":                 {"pkg/lanes"},
-	"pkg/engine/wasm/internal/schedule": {"pkg/tensor"},
+	"pkg/engine/wasm/internal/schedule": {"internal/workload"},
 	"pkg/engine/wasm/internal/avx":      {"pkg/engine/wasm/internal/schedule", "pkg/engine/native"},
 	"pkg/engine/wasm/internal/cores":    {},
 	"pkg/engine/wasm/internal/module":   {"pkg/engine/wasm/internal/avx", "pkg/engine/wasm/internal/cores"},
@@ -181,7 +185,7 @@ var foreign = map[string][]string{
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
-var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/solver", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
+var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/solver", "internal/subjects", "internal/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}

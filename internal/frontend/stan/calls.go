@@ -22,7 +22,9 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 		return m.laplace(e)
 	}
 	if e.PassesFunction() {
-		args := m.values(e.Args[1:])
+		args := m.raggedValues(e.Args[1:])
+		lengths := library.PadTimes(m.state, e.Name, args)
+		rectangular(args)
 		if e.Name == "map_rect" {
 			if out := m.mapRectAsLoop(e, args); out != nil {
 				return out
@@ -31,7 +33,7 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 		for _, c := range m.conditions {
 			args = library.IdleUnless(m.state, c.holds, e.Name, args)
 		}
-		return library.CallHigherOrder(m.state, e.Name, m.callee(e), args, m.solverRules)
+		return library.CallHigherOrder(m.state, e.Name, m.callee(e), args, m.solverRules).WithLengths(lengths)
 	}
 	if library.SliceFunctions[e.Name] != nil && e.UserFunc == nil && e.Args[0].Type().PartTypes() == nil {
 		return m.slice(e)

@@ -2,6 +2,7 @@ package prepared
 
 import (
 	"math"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -9,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/ode"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -51,5 +53,30 @@ func TestArrangedRows(t *testing.T) {
 		if one[i] != four[i] || !(math.Abs(one[i]-want) <= 1e-11*math.Max(1, math.Abs(want))) {
 			t.Fatalf("element %d is %v on one thread and %v on four, want %v", i, one[i], four[i], want)
 		}
+	}
+}
+
+// TestDividedSubjects checks what the plan says about a scan over subjects that each solve an ODE.
+func TestDividedSubjects(t *testing.T) {
+	const subjects = 101
+	m, err := model.NewIn(model.F64, "m", func(k *model.Context, d struct{ Y tensor.Value }) {
+		rates := k.Sample("rate", dist.Expand(dist.LogNormal(0, 1), subjects))
+		_, ends := tensor.ScanN(nil, []tensor.Value{rates}, subjects, false, func(_, rate []tensor.Value) (_, _ []tensor.Value) {
+			decay := func(_, y tensor.Value) tensor.Value { return y.Tanh().Mul(rate[0]).Neg() }
+			return nil, []tensor.Value{ode.Solve(decay, rate[0].BroadcastTo(8), 0.0, []float64{1, 2}, ode.DormandPrince{}).Sum()}
+		})
+		k.Plate("subject", subjects).Observe("y", dist.Normal(ends[0], 1), d.Y)
+	}, model.Data{"y": make([]float64, subjects)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := plan.DefaultConfig()
+	cfg.Engine, cfg.Kernel = "wasm", "nuts"
+	if p, err := New(cfg, Model{Model: m}); err != nil || p.Facts.Parts != 16 {
+		t.Fatalf("the plan does not have 16 parts; error %v", err)
+	}
+	cfg.ShareRows = plan.Yes
+	if _, err := New(cfg, Model{Model: m}); err == nil || !strings.Contains(err.Error(), "already run in 16 parts") {
+		t.Errorf("shared rows: %v", err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -68,14 +69,19 @@ func (b *builder) likelihood() (*model.Reduced, error) {
 	return b.base, nil
 }
 
-// arrangeRows sorts and splits the rows that the chains read themselves. Gibbs blocks are left alone, because their own
+// arrangeRows sorts and splits the rows and subjects that the chains compute. Gibbs blocks are left alone, because their own
 // sufficient statistics need each sum in one piece.
 func (b *builder) arrangeRows() (run *model.Reduced, err error) {
 	if !b.given.Reduce || b.Model.Rows != nil || b.usesGibbs() {
 		return b.base, nil
 	}
 	if err := chain.Guard(func() (err error) {
-		run, err = b.base.Arrange()
+		if run, err = b.base.Arrange(); err != nil || b.wholeBatches {
+			return err
+		}
+		rows := run
+		run, err = rows.DivideSubjects()
+		b.divided = run != rows
 		return err
 	}); err != nil {
 		return nil, message.Errorf("%w; --no-reduce leaves the rows as they are", err)
@@ -100,4 +106,10 @@ func (b *builder) applyMap() (err error) {
 	}
 	b.Starts = slices.Repeat([]chain.Start{{Init: b.Run.Init, Given: b.Starts[0].Given}}, len(b.Starts))
 	return nil
+}
+
+// mayUseDevice reports whether engines.Auto may yet choose a GPU or TPU.
+func (b *builder) mayUseDevice() bool {
+	platform, installed := accelerator()
+	return b.given.Engine == engines.Auto && installed && platform != "cpu"
 }

@@ -34,7 +34,7 @@ func (p *Sampler) choose() error {
 	if (p.UsesMap && platform == "cpu") || p.HasSequentialMap() {
 		return nil
 	}
-	if platform == "cpu" && p.arranged && p.Form == plan.InChains && p.Config.Chains <= fewChains {
+	if platform == "cpu" && p.arranged && p.Form == plan.InChains && (p.divided || p.Config.Chains <= fewChains) {
 		return nil
 	}
 	threads := min(p.Config.Threads(), p.Config.Chains)

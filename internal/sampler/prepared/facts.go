@@ -24,6 +24,7 @@ func (b *builder) deriveFacts() (err error) {
 	if b.base, err = b.target(); err != nil {
 		return err
 	}
+	b.wholeBatches = b.onXLA() || c.Lanes || b.mayUseDevice()
 	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.Rows.prepare(m, *c) })
 	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see

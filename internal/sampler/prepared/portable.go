@@ -137,6 +137,7 @@ func (x *Portable) restore(ctx context.Context, call purejob.Call) (*builder, er
 	if b.threads, err = call.Threads(sessionsPerThread * session); err != nil {
 		return nil, err
 	}
+	b.wholeBatches = x.Facts.XLA
 	b.inChains = sync.OnceValues(b.arrangeRows)
 	if x.Unplanned {
 		b.setPosterior(b.separatePosterior)

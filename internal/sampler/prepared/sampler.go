@@ -46,6 +46,7 @@ type Sampler struct {
 	given      plan.Config       // before defaults were resolved
 	unmapped   *model.Reduced    // Run without its transport map
 	arranged   bool              // Run has sorted and split rows
+	divided    bool              // Run has subjects in parts
 	modes      []bundle.Mode     // what findModes found
 	jumpStarts [][]float64       // see store.Run.JumpStarts
 	modeSearch *store.ModeSearch // what the audit found
@@ -61,15 +62,17 @@ type builder struct {
 
 	dominant []float64 // the heaviest known mode on unconstrained space, or nil
 
-	inChains  func() (*model.Reduced, error) // base with its rows arranged, made on first use
-	rows      func() (shards.Table, error)   // out-of-core rows, read on first use; nil if they fit in memory
-	structure *structure.Structure
-	cut       *structure.Cut
-	audit     *audit.Audit // nil if it was not made
-	maps      map[plan.Attempt]*transportmap.Map
-	fromMode  modeStart
-	separated *model.Reduced
-	expanded  *model.Reduced
+	// wholeBatches keeps subjects undivided, for XLA, which would run their parts one after the other.
+	wholeBatches bool
+	inChains     func() (*model.Reduced, error) // base with its rows arranged, made on first use
+	rows         func() (shards.Table, error)   // out-of-core rows, read on first use; nil if they fit in memory
+	structure    *structure.Structure
+	cut          *structure.Cut
+	audit        *audit.Audit // nil if it was not made
+	maps         map[plan.Attempt]*transportmap.Map
+	fromMode     modeStart
+	separated    *model.Reduced
+	expanded     *model.Reduced
 
 	jobs        purejob.Runner          // nil if this process makes all measurements
 	speculation *speculation            // nil unless one is under way

@@ -25,6 +25,11 @@ func (b *builder) separateRows() error {
 	if err == nil {
 		cut, err = b.base.Cut("")
 	}
+	if errors.As(err, new(*reduce.Obstacle)) {
+		if run, failure := b.inChains(); failure == nil && b.divided {
+			err = fmt.Errorf("its subjects already run in %d parts on the idle cores of each chain's machine", run.Parts)
+		}
+	}
 	if err == nil {
 		b.separated, err = b.base.Outside(cut, min(cut.Rows, chain.ShardRows))
 	}

@@ -31,7 +31,7 @@ const Generator = "drey-wasm-5"
 
 // Engine compiles programs to WebAssembly. The zero value is ready to use.
 type Engine struct {
-	// Threads, if above 1, lets a session run long independent passes over rows concurrently while fewer than Threads
+	// Threads, if above 1, lets a session run independent passes over rows, and iterations, concurrently while fewer than Threads
 	// goroutines of the process are busy with such programs. Run then allocates a little. Results do not depend on it.
 	Threads int
 }
@@ -50,9 +50,20 @@ func (e Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, 
 	if err := engine.CheckOptions(f, opt); err != nil {
 		return nil, err
 	}
-	x, m, err := generate(f, opt, e.Threads)
+	x, err := compile(f, planOptions(opt, e.Threads), opt.Seldom)
 	if err != nil {
 		return nil, err
+	}
+	return x, nil
+}
+
+func compile(f *tensor.Func, o schedule.Options, seldom bool) (*Executable, error) {
+	x, m, err := generate(f, o, seldom)
+	if err != nil {
+		return nil, err
+	}
+	if err := x.compileMaps(m.Maps, seldom); err != nil {
+		return nil, errors.Join(err, x.Close())
 	}
 	giveWay()
 	for _, c := range x.loops {
@@ -105,23 +116,25 @@ type Executable struct {
 	budget     int                 // module.Module.Budget
 	loops      []*avx.Code
 	groups     map[int][]module.Function // module.Module.Groups
+	maps       map[int]*module.Map       // by call
+	bodies     map[*tensor.Func]mapBody  // of those
 	threads    int
 }
 
 // generate returns the layout and the code of f. A mistake of the generator comes back as an error that names the
 // program, not as a panic of the process that compiles it.
-func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m *module.Module, err error) {
+func generate(f *tensor.Func, o schedule.Options, seldom bool) (x *Executable, m *module.Module, err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			x, m, err = nil, nil, fmt.Errorf("wasm: %s: the code generator failed: %v; please report the program", f.Name, r)
 		}
 	}()
-	p, err := planOf(f, opt, threads)
+	p, err := schedule.New(f, o)
 	if err != nil {
 		return nil, nil, err
 	}
-	x = &Executable{f: f, in: p.In, out: p.Out, pauses: p.Heavy > 0, threads: threads} // so that Write can free the plan
-	m = module.Write(p, kernels(), !opt.Seldom)
+	x = &Executable{f: f, in: p.In, out: p.Out, pauses: p.Heavy > 0, threads: o.Threads} // so that Write can free the plan
+	m = module.Write(p, kernels(), !seldom)
 	if onlyMachineCode && m.Lacks != nil {
 		return nil, nil, m.Lacks
 	}
@@ -136,13 +149,13 @@ func generate(f *tensor.Func, opt engine.Options, threads int) (x *Executable, m
 	return x, m, err
 }
 
-// planOf decides all that the code of f has to follow.
-func planOf(f *tensor.Func, opt engine.Options, threads int) (*schedule.Plan, error) {
+// planOptions returns what the plan of a program depends on, beside the program.
+func planOptions(opt engine.Options, threads int) schedule.Options {
 	o := schedule.Options{Donated: map[int]int{}, Vector: module.HasVector, MachineCode: assembles(), Threads: threads, Limits: limits}
 	for _, d := range opt.Donate {
 		o.Donated[d.In] = d.Out
 	}
-	return schedule.New(f, o)
+	return o
 }
 
 // NewSession instantiates the module.
@@ -183,6 +196,9 @@ func (x *Executable) Close() error {
 	for _, c := range x.loops {
 		err = errors.Join(err, c.Close())
 	}
+	for _, body := range x.bodies {
+		err = errors.Join(err, body.Close())
+	}
 	return err
 }
 
@@ -194,7 +210,8 @@ type session struct {
 	held   any // see withMemory
 	ctx    *callContext
 	run    api.Function
-	groups map[int][]cores.Part // by the call that runs them
+	groups map[int][]cores.Part     // by the call that runs them
+	maps   map[*tensor.Func]*mapRun // by body, from their first run on
 	stack  []uint64
 	fuel   float64 // work that takes about callTime
 	poller poller
@@ -299,11 +316,12 @@ func (s *session) result(i int) []byte {
 }
 
 func (s *session) Close() error {
+	err := s.closeMaps()
 	if s.mod == nil {
 		s.free()
-		return nil
+		return err
 	}
-	return s.mod.Close(context.Background())
+	return errors.Join(err, s.mod.Close(context.Background()))
 }
 
 // put copies a parameter to its place.

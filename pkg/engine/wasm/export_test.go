@@ -10,6 +10,10 @@ import (
 
 func init() { onlyMachineCode = true }
 
+func planOf(f *tensor.Func, opt engine.Options, threads int) (*schedule.Plan, error) {
+	return schedule.New(f, planOptions(opt, threads))
+}
+
 // LowerLimits makes pipelines of short rows that suspend themselves after every block, and calls of machine code for small matrices, arranges
 // blocks of any length, splits loops of a few instructions and lets no loop keep integers in registers, so that small programs cover all that.
 func LowerLimits() (restore func()) {
@@ -126,3 +130,12 @@ func Parts(f *tensor.Func) (parts []int, err error) {
 
 // Concurrent reports whether a session's program has a call that may use several threads.
 func Concurrent(s engine.Session) bool { return s.(*session).x.concurrent }
+
+// MapBodies returns the number of programs that are compiled for the maps of f.
+func MapBodies(f *tensor.Func) (int, error) {
+	x, err := compile(f, planOptions(engine.Options{}, 1), true)
+	if err != nil {
+		return 0, err
+	}
+	return len(x.bodies), x.Close()
+}

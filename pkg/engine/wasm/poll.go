@@ -34,11 +34,20 @@ func (s *session) SetPoll(poll func(*engine.Progress) error) {
 }
 
 // SessionBytes implements engine.Sized. The upper half of a session's address space is never touched.
-func (x *Executable) SessionBytes() int64 { return int64(x.bytes) / 2 }
+func (x *Executable) SessionBytes() int64 {
+	bytes := int64(x.bytes) / 2
+	for _, body := range x.bodies {
+		bytes += int64(body.sessions) * body.SessionBytes()
+	}
+	return bytes
+}
 
 // serve makes one of the module's calls.
 func (s *session) serve(call int, at [3]int) error {
 	if s.x.calls[call] == nil {
+		if m := s.x.maps[call]; m != nil {
+			return s.runMap(m)
+		}
 		return s.runParts(s.groups[call])
 	}
 	if p := s.x.safepoints[call]; p != nil {
@@ -81,6 +90,11 @@ func (s *session) serveSlow(call module.Call, at [3]int, loops []module.OpenLoop
 // yield lets other goroutines and the garbage collector run, and polls.
 func (s *session) yield(loops []module.OpenLoop) error {
 	giveWay()
+	return s.report(loops, nil)
+}
+
+// report polls. inner lists the loops of a map's iteration, which runs within the others.
+func (s *session) report(loops []module.OpenLoop, inner []engine.RunningLoop) error {
 	p := &s.poller
 	if p.poll == nil {
 		return nil
@@ -102,5 +116,6 @@ func (s *session) yield(loops []module.OpenLoop) error {
 			Bound: l.Bound, Iterations: int64(count >> 1), Elapsed: p.progress.Elapsed - p.began[l.Counter],
 		})
 	}
+	p.progress.Loops = append(p.progress.Loops, inner...)
 	return p.poll(&p.progress)
 }

@@ -265,6 +265,9 @@ func (c *cut) obstacle(v tensor.Value) error {
 }
 
 func (c *cut) dependent(n *tensor.Node) error {
+	if n.Op == tensor.OpTranspose { // as after a loop over subjects, which says nothing about their dependence
+		return &Obstacle{"the rows are not along the first axis of every array", -1, c.rows}
+	}
 	return &Obstacle{fmt.Sprintf("rows depend on each other (%s)", n.Op), -1, c.rows}
 }
 

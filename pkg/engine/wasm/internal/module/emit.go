@@ -23,6 +23,7 @@ type emitter struct {
 	routines   map[int][]byte
 	functions  []*asm             // the code of parts without machine code
 	groups     map[int][]Function // those functions, by the call that runs them
+	maps       map[int]*Map       // by the call that runs them
 	concurrent bool               // some call may use several threads
 	safepoints safepoints
 }
@@ -45,7 +46,7 @@ func newFrame(c Control) frame {
 
 func newEmitter(p *schedule.Plan, k *native.Kernels) *emitter {
 	return &emitter{writer: newWriter(p.Top), frame: newFrame(Control{ResumeAt, FuelAt}), p: p, kernels: k,
-		routines: map[int][]byte{}, runs: map[int]*Runs{}, groups: map[int][]Function{}}
+		routines: map[int][]byte{}, runs: map[int]*Runs{}, groups: map[int][]Function{}, maps: map[int]*Map{}}
 }
 
 // prologue begins a function: it takes the number of the suspended pipeline from memory.
@@ -110,6 +111,8 @@ func (e *emitter) item(it *schedule.Item) {
 		e.while(it)
 	case schedule.Cond:
 		e.cond(it)
+	case schedule.Map:
+		e.callMap(it.Nodes[0], it.Program)
 	case schedule.Pipeline:
 		if it.Parts != nil {
 			e.parts(it)

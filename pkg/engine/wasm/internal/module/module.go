@@ -25,7 +25,8 @@ type Module struct {
 	Steps      int           // comparisons that ordering the code took
 	// Groups has the functions that the host runs for a call, by its number. Such calls are nil in Calls.
 	Groups map[int][]Function
-	bodies [][]byte // of the program and of those functions
+	Maps   map[int]*Map // likewise
+	bodies [][]byte     // of the program and of those functions
 }
 
 // Write writes the code of a plan, which calls k for large matrices unless k is nil. Code that is to run often is put in order.
@@ -40,7 +41,7 @@ func Write(p *schedule.Plan, k *native.Kernels, often bool) *Module {
 			a.code, steps = code, steps+n
 		}
 	}
-	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps, Groups: e.groups}
+	m := &Module{Runs: e.runs, Calls: e.natives, Loops: e.codes, Concurrent: e.concurrent, Steps: steps, Groups: e.groups, Maps: e.maps}
 	m.Safepoints, m.Budget = make([]*Safepoint, len(m.Calls)), e.safepoints.budget
 	for call, s := range e.safepoints.byCall {
 		m.Safepoints[call] = s

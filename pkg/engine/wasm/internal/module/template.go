@@ -11,6 +11,9 @@ import (
 // template writes an instruction that is not part of a fused loop.
 func (e *emitter) template(n *tensor.Node) {
 	switch n.Op {
+	case tensor.OpBroadcast: // of zero
+		at, size := e.address(n.Results()[0]), tensor.NumElements(n.Shape)*n.DType.Size()
+		e.callNative(func(mem []byte, _ [3]int) { clear(mem[at:][:size]) }, [3]local{e.a.base, e.a.base, e.a.base})
 	case tensor.OpConcat:
 		e.concat(n)
 	case tensor.OpPad:

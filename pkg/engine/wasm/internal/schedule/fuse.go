@@ -40,10 +40,14 @@ func (s *scheduler) place(n *tensor.Node) {
 			it.Regions = append(it.Regions, s.p.schedule(r))
 		}
 		s.appendItem(it, n)
+	case n.Op == tensor.OpScan:
+		s.appendItem(&Item{Kind: Map, Nodes: []*tensor.Node{n}}, n)
 	case IsView(n.Op) && !s.p.solid[v] && !IsScalar(v):
 		s.avail[v] = s.availOfView(v)
 	case IsScalar(v) && isScalarOp(n.Op):
 		s.placeScalar(n, v)
+	case s.p.isCleared(n):
+		s.appendItem(&Item{Kind: Template, Nodes: []*tensor.Node{n}}, n)
 	case isLoopOp(n.Op) || IsView(n.Op):
 		s.placeLoop(n, v, n.Shape, n.In)
 	case isFusedReduction(n):
@@ -51,6 +55,16 @@ func (s *scheduler) place(n *tensor.Node) {
 	default:
 		s.appendItem(&Item{Kind: Template, Nodes: []*tensor.Node{n}}, n)
 	}
+}
+
+// isCleared reports whether n is a large matrix of zeros, such as an empty tape. The host clears it as one block, which
+// is faster than a loop over its rows if they are short.
+func (p *Plan) isCleared(n *tensor.Node) bool {
+	if n.Op != tensor.OpBroadcast || len(n.Shape) < 2 || tensor.NumElements(n.Shape) < p.Options.Limits.Large {
+		return false
+	}
+	x := n.In[0].Node()
+	return x.Op == tensor.OpConst && slices.Equal(x.Attr.Array.Bits, []uint64{0})
 }
 
 // isScalarOp reports whether a one-element result is computed in a local, outside loops and templates.

@@ -90,7 +90,7 @@ func (l *liveness) collect(rp *Region) {
 				l.ids[n.Regions[0].Params[i]] = id
 				l.ids[n.Regions[1].Params[i]] = id
 			}
-		case Cond:
+		case Cond, Map:
 			for _, g := range it.Nodes[0].Results() {
 				l.number(g)
 			}
@@ -196,6 +196,8 @@ func (l *liveness) itemReads(it *Item) []read {
 		return out
 	case While, Cond:
 		return l.resultReads(n.In)
+	case Map:
+		return l.resultReads(MapOperands(n))
 	}
 	var out []read
 	offsets := inPlaceOffsets(n)
@@ -282,6 +284,9 @@ func (l *liveness) region(rp *Region) {
 			l.while(it)
 		case Cond:
 			l.cond(it)
+		case Map:
+			l.addReads(l.itemReads(it)) // first, so that no result overwrites an operand
+			l.define(l.idsOf(it.Nodes[0].Results())...)
 		default:
 			l.item(it)
 		}

@@ -11,10 +11,13 @@ import (
 
 // prepare brings f into the form the code generator takes. It simplifies before the expansions, on the program as it is
 // meant, and after them, on what they have in common.
-func prepare(f *tensor.Func) (*tensor.Func, error) {
+func prepare(f *tensor.Func, o Options) (*tensor.Func, error) {
+	if o.Lowered {
+		return f, nil
+	}
 	f = simplify.Exact(f)
 	g, err := tensor.TraceLike(f, func(args []tensor.Value) []tensor.Value {
-		l := &lowering{make(tensor.Env, f.IDs()), map[*tensor.Node]bool{}, scalarised{}}
+		l := &lowering{env: make(tensor.Env, f.IDs()), tiny: map[*tensor.Node]bool{}, scalars: scalarised{}, limits: o.Limits}
 		markTiny(f.Body, false, l.tiny)
 		return tensor.CopyRegion(f.Body, l.env, args, l.rule)
 	})
@@ -31,11 +34,16 @@ type lowering struct {
 	env     tensor.Env
 	tiny    map[*tensor.Node]bool // the instructions to compute as scalars
 	scalars scalarised
+	limits  Limits
+	inMap   bool
 }
 
 func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 	switch n.Op {
 	case tensor.OpScan:
+		if !l.inMap && isMap(n, l.limits) {
+			return l.lowerMap(n, in), true
+		}
 		return l.scan(n, in), true
 	case tensor.OpCall:
 		return tensor.CopyRegion(n.Regions[0], l.env, in, l.rule), true

@@ -19,6 +19,7 @@ const (
 	While
 	Cond
 	Pipeline // loops and templates over the same rows, run block by block
+	Map      // independent iterations, which the host runs: see maps.go
 )
 
 // Item is a step of a region. Items run in order; scalars that become available after item i run right after it.
@@ -29,6 +30,8 @@ type Item struct {
 	Lanes   int   // of a loop: elements that an instruction computes, 2 of 64 bits, 4 of 32 bits, or 1
 	Regions []*Region
 	After   []*tensor.Node // scalar instructions, in dependency order
+
+	Program *MapProgram // of a map
 
 	Stages []*Item // of a pipeline
 	Parts  []*Item // independent pipelines that may run concurrently; Stages has those of all
@@ -64,7 +67,7 @@ type Plan struct {
 	solid  map[tensor.Value]bool // views that are copied into memory of their own
 	backed map[tensor.Value]bool // scalars that have a place in memory because their region can be suspended
 	short  map[tensor.Value]bool // arrays of which memory has a block of rows
-	unused map[tensor.Value]bool // parameters that nothing reads
+	unused map[tensor.Value]bool // parameters that nothing reads, and results that stay with a pair of maps
 	words  map[*tensor.Node]bool // whether integers and truth values belong to F32s
 	looked int                   // instructions examined in the search for stages of pipelines
 	live   *liveness
@@ -77,6 +80,7 @@ type Options struct {
 	Vector      func(op tensor.Op, d tensor.DType) bool // whether there is an instruction for vectors with elements of d
 	MachineCode bool                                    // long loops can become machine code
 	Threads     int                                     // that may be busy with independent pipelines; one if 0
+	Lowered     bool                                    // the Func comes from a MapProgram
 	Limits      Limits
 }
 
@@ -94,6 +98,8 @@ type Limits struct {
 	Matrix int
 	// Part is the work of a pipeline that is worth waking another thread for: some 100 µs.
 	Part int
+	// Overhead is the least ratio of a map's work to that of its calls and of copying what it captures.
+	Overhead int
 	// Large is the number of rows from which indices are clamped when they are put, and the items that a pipeline
 	// displaces may form pipelines too.
 	Large int
@@ -113,7 +119,7 @@ type Limits struct {
 
 // Usual are the limits of all programs but those of tests.
 var Usual = Limits{Rows: 64, Heavy: 300_000, Long: 6000, Brief: 250, Chain: 60, Block: 250, Body: 100, Matrix: 20,
-	Part: 500_000, Large: 4096, Cached: 1 << 15, Packed: 2048, Search: 1 << 19, Pending: 512, Code: 4 << 20, Straight: 4096}
+	Part: 500_000, Overhead: 8, Large: 4096, Cached: 1 << 15, Packed: 2048, Search: 1 << 19, Pending: 512, Code: 4 << 20, Straight: 4096}
 
 // Slot is where a parameter or result lies in memory.
 type Slot struct {
@@ -128,7 +134,7 @@ const firstAddress = 64
 
 // New returns the plan of f.
 func New(f *tensor.Func, o Options) (*Plan, error) {
-	f, err := prepare(f)
+	f, err := prepare(f, o)
 	if err != nil {
 		return nil, err
 	}
@@ -145,18 +151,16 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 	}
 	body := p.Func.Body
 	p.markUsed(body)
-	p.unused = map[tensor.Value]bool{}
-	for i, v := range body.Params {
-		if _, donated := o.Donated[i]; !donated && !p.used.of(v.Node()) {
-			p.unused[v] = true
-		}
-	}
+	p.markUnusedParams()
 	for n := -1; n < len(p.solid); { // what becomes solid changes the views built on it, which may have to follow
 		n = len(p.solid)
 		p.chooseSolid(body)
 		clear(p.views)
 	}
 	p.Root = p.schedule(body)
+	if err := p.planMaps(p.Root); err != nil {
+		return nil, err
+	}
 	if o.MachineCode {
 		p.split(p.Root)
 	}
@@ -173,6 +177,15 @@ func New(f *tensor.Func, o Options) (*Plan, error) {
 	p.Top = p.places.top
 	p.slots(f, below)
 	return p, nil
+}
+
+func (p *Plan) markUnusedParams() {
+	p.unused = map[tensor.Value]bool{}
+	for i, v := range p.Func.Body.Params {
+		if _, donated := p.Options.Donated[i]; !donated && !p.used.of(v.Node()) {
+			p.unused[v] = true
+		}
+	}
 }
 
 // slots notes where parameters and results lie; f has the parameters as they come.
@@ -260,6 +273,9 @@ func (p *Plan) chooseSolid(r *tensor.Region) {
 			continue
 		}
 		switch n.Op {
+		case tensor.OpScan:
+			p.solidUnlessBlock(MapOperands(n))
+			continue // its body has a plan of its own
 		case tensor.OpWhile:
 			p.solidUnlessBlock(n.In)
 		case tensor.OpDynamicSlice, tensor.OpSlice:

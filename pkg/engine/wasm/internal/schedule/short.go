@@ -38,6 +38,12 @@ func (p *Plan) keepWhole(r *tensor.Region, within map[*Item]*Item) {
 		if !p.used.of(n) || IsView(n.Op) && !p.solid[n.Results()[0]] && !IsScalar(n.Results()[0]) {
 			continue // who reads a view is asked
 		}
+		if n.Op == tensor.OpScan {
+			for _, x := range MapOperands(n) {
+				p.whole(x, func(*Item) bool { return false })
+			}
+			continue
+		}
 		for i, x := range n.In {
 			p.whole(x, func(made *Item) bool {
 				it := p.where.of(n)
