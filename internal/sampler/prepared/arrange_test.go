@@ -56,7 +56,7 @@ func TestArrangedRows(t *testing.T) {
 	}
 }
 
-// TestDividedSubjects checks what the plan says about a scan over subjects that each solve an ODE.
+// TestDividedSubjects checks the reason not to share the rows of a scan over subjects that each solve an ODE.
 func TestDividedSubjects(t *testing.T) {
 	const subjects = 101
 	m, err := model.NewIn(model.F64, "m", func(k *model.Context, d struct{ Y tensor.Value }) {
@@ -72,11 +72,17 @@ func TestDividedSubjects(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel = "wasm", "nuts"
-	if p, err := New(cfg, Model{Model: m}); err != nil || p.Facts.Parts != 16 {
-		t.Fatalf("the plan does not have 16 parts; error %v", err)
+	p, err := compile(cfg, Model{Model: m})
+	if err != nil {
+		t.Fatal(err)
 	}
-	cfg.ShareRows = plan.Yes
-	if _, err := New(cfg, Model{Model: m}); err == nil || !strings.Contains(err.Error(), "already run in 16 parts") {
-		t.Errorf("shared rows: %v", err)
+	b := &builder{Sampler: p} // New would also search for modes, which takes seconds
+	for _, step := range []func() error{b.deriveFacts, b.separateRows} {
+		if err := step(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := b.facts.Separation.Obstacle; err == nil || !strings.Contains(err.Error(), "already run in 16 parts") {
+		t.Errorf("the obstacle is %v", err)
 	}
 }
