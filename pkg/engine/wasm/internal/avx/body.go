@@ -23,6 +23,7 @@ type body struct {
 
 	count    int // elements in the vector: four, or what is left of a row
 	unit     int // which of the vectors that are written in turn
+	vector   int // which of an unrolled row
 	now      int // position of the instruction that is being written
 	uses     map[tensor.Value][]int
 	values   [2]map[tensor.Value]*inVector // by unit
@@ -301,6 +302,9 @@ func (b *body) take(n *tensor.Node) native.Reg {
 		}
 		return native.At(o.Base, o.Disp).By(native.AX, 1)
 	}
+	if inner(index.Acc) == 0 && inner(*from) == 8 { // one index selects a whole row
+		return b.reg(element(0))
+	}
 	if index != b.quads || !from.Still() {
 		return b.gather(element)
 	}
@@ -361,8 +365,16 @@ func (b *body) fold(f *schedule.Fold, x native.Operand) {
 		b.failed = true
 		return
 	}
+	if f == b.columnSums() {
+		b.V(native.AddPD, sumRegs[b.vector], sumRegs[b.vector], x)
+		return
+	}
 	at := b.place(f.Acc, 0)
-	b.StoreFirst(at, b.combine(f.Node.Op, at, x), b.count)
+	sum := at
+	if b.count < 4 { // a load that is wider than the previous row's store would stall
+		sum = native.Register(b.gather(func(k int) native.Operand { return b.place(f.Acc, k) }))
+	}
+	b.StoreFirst(at, b.combine(f.Node.Op, sum, x), b.count)
 }
 
 // combine returns a register with what a reduction makes of what it has and the next elements.

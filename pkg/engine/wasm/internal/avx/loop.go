@@ -134,7 +134,7 @@ func (s *Loop) write(m *machine, count int) {
 		return
 	}
 	b.loadSums()
-	b.level(0, dims, counters)
+	b.withColumnSums(func() { b.level(0, dims, counters) })
 	b.storeSums()
 }
 
@@ -186,13 +186,13 @@ func (b *body) point() {
 
 // place returns where the element is that an access has for lane k of the current vector.
 func (b *body) place(a schedule.Access, k int) native.Operand {
-	k += 4 * b.unit
+	k += 4 * (b.vector + b.unit)
 	p := b.pointers[keyOf(a)]
 	if p == nil {
 		return native.At(native.Memory, a.Addr)
 	}
 	o := native.At(p.reg, a.Addr+k*inner(a))
-	if inner(a) != 0 && p.walks == 0 {
+	if inner(a) != 0 && p.walks == 0 && !b.hasShortRows() {
 		o = o.By(native.CX, inner(a))
 	}
 	return o
@@ -204,6 +204,10 @@ const inTurn = 20
 // row writes the loop over n elements, four at a time, and returns how many vectors the pointers went on.
 func (b *body) row(n int) int {
 	b.Zero(native.CX)
+	if b.hasShortRows() {
+		b.eachVector(func(count int) { b.vectors(1, count) })
+		return 0
+	}
 	vectors, done := n/4, 0
 	if len(b.l.Nodes) >= inTurn && vectors > 1 {
 		done = vectors &^ 1

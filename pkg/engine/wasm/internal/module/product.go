@@ -1,31 +1,35 @@
 package module
 
 import (
+	"slices"
+
 	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm/internal/schedule"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// longestProduct is the most terms of a product's sums that machine code takes: it copies as many rows of the second matrix, which then stay in the cache.
-const longestProduct = 4096
-
 // A product is blocked if its first factor exceeds half of a second-level cache, and the copies are used often enough.
 const blockedSide, blockedElements = 96, 1 << 16
 
-// callProduct writes a call of machine code that multiplies two matrices, and reports whether that is worth it. Layers of networks take a third of the time so.
+// callProduct writes a call of machine code that multiplies two matrices, or a batch of them, and reports whether that is
+// worth it. Layers of networks take a third of the time so.
 func (e *emitter) callProduct(n *tensor.Node) bool {
-	d, least := n.Attr.Dot, e.p.Options.Limits.Matrix
-	if e.kernels == nil || n.DType != tensor.F64 || len(d.BatchA) > 0 || len(d.ContractA) != 1 || n.In[0].Rank() != 2 || n.In[1].Rank() != 2 {
+	d := n.Attr.Dot
+	rank := len(d.BatchA) + 2
+	if e.kernels == nil || n.DType != tensor.F64 || rank > 3 || len(d.ContractA) != 1 || n.In[0].Rank() != rank || n.In[1].Rank() != rank {
 		return false
 	}
-	rows, inner, columns := n.Shape[0], n.In[0].Dim(d.ContractA[0]), n.Shape[1]
-	if 2*min(rows, columns) < least || rows*inner*columns < least*least*least || inner > longestProduct {
+	batch := tensor.NumElements(n.Shape[:rank-2])
+	rows, inner, columns := n.Shape[rank-2], n.In[0].Dim(d.ContractA[0]), n.Shape[rank-1]
+	if !schedule.IsLargeProduct(batch, rows, inner, columns, e.p.Options.Limits.Matrix) {
 		return false
 	}
 	a, b, out := e.accessOf(n.In[0]), e.accessOf(n.In[1]), e.resultAccess(n)
+	nextA, rowA, termA := factorStrides(a, d.BatchA, d.ContractA[0])
+	nextB, columnB, termB := factorStrides(b, d.BatchB, d.ContractB[0])
 	p := native.Product{
-		A:    native.Matrix{Down: a.Strides[1-d.ContractA[0]] / 8, Across: a.Strides[d.ContractA[0]] / 8},
-		B:    native.Matrix{Down: b.Strides[d.ContractB[0]] / 8, Across: b.Strides[1-d.ContractB[0]] / 8},
+		A:    native.Matrix{Down: rowA, Across: termA},
+		B:    native.Matrix{Down: termB, Across: columnB},
 		Out:  native.Matrix{Down: columns, Across: 1},
 		Rows: rows, Inner: inner, Columns: columns, Lanes: d.Order == tensor.SumLanes,
 		Blocked: min(rows, inner, columns) >= blockedSide && rows*inner >= blockedElements,
@@ -35,9 +39,29 @@ func (e *emitter) callProduct(n *tensor.Node) bool {
 	e.callLong(func(mem []byte, at [3]int) {
 		p := p
 		p.Out.At, p.A.At, p.B.At = (at[0]+out.Addr)/8, (at[1]+a.Addr)/8, (at[2]+b.Addr)/8
-		multiply(float64s(mem, 0, len(mem)/8), p)
-	}, [3]local{out.Dyn, a.Dyn, b.Dyn}, float64(rows)*float64(inner)*float64(columns))
+		for range batch {
+			multiply(float64s(mem, 0, len(mem)/8), p)
+			p.Out.At += rows * columns
+			p.A.At += nextA
+			p.B.At += nextB
+		}
+	}, [3]local{out.Dyn, a.Dyn, b.Dyn}, float64(batch)*float64(rows)*float64(inner)*float64(columns))
 	return true
+}
+
+// factorStrides returns the strides, in elements, of a factor's batch axis (0 without one), free axis and contracted axis.
+func factorStrides(x schedule.Access, batchAxes []int, contractedAxis int) (batch, free, contracted int) {
+	for axis, bytes := range x.Strides {
+		switch {
+		case axis == contractedAxis:
+			contracted = bytes / 8
+		case slices.Contains(batchAxes, axis):
+			batch = bytes / 8
+		default:
+			free = bytes / 8
+		}
+	}
+	return batch, free, contracted
 }
 
 // callSubstitution writes calls of machine code that solves triangular systems with several right-hand sides, and reports

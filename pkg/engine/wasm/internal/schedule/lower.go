@@ -126,6 +126,9 @@ func lowerNode(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
 		if isNarrow(n) {
 			return []tensor.Value{byColumns(in[0], in[1])}, true
 		}
+		if product, ok := asMatrices(n, in[0], in[1]); ok {
+			return []tensor.Value{product}, true
+		}
 	}
 	return nil, false
 }
