@@ -13,6 +13,6 @@ import "embed"
 //go:embed sampler/*/*[^t].go sampler/*/*[^s]t.go sampler/*/*[^e]st.go sampler/*/*[^t]est.go sampler/engines/probe/*[^t].go
 //go:embed sampler/structure/coordinates/*[^t].go sampler/structure/coordinates/*[^s]t.go
 //go:embed format/shards/*[^t].go local/*[^t].go local/*[^s]t.go numeric/*[^t].go numeric/*.s settings/*[^t].go
-//go:embed settings/*[^s]t.go meter/*[^t].go solver/*[^t].go solver/*[^s]t.go
+//go:embed settings/*[^s]t.go meter/*[^t].go sliding/*[^t].go solver/*[^t].go solver/*[^s]t.go
 //go:embed subjects/*[^t].go subjects/*[^s]t.go workload/*[^t].go
 var Sources embed.FS

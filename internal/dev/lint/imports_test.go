@@ -42,6 +42,9 @@ var below = map[string][]string{
 	"pkg/records": {"pkg/store"},
 	"pkg/store":   {"pkg/diag", "pkg/scalar", "internal/text", "internal/settings", "internal/format/arrow", "internal/format/parquet"},
 
+	"internal/sliding":     {"pkg/tensor"},
+	"pkg/tensor/stablehlo": {"internal/sliding"},
+
 	"internal/meter":   {"pkg/tensor"},
 	"internal/solver":  {"pkg/tensor"},
 	"pkg/tensor/solve": {"internal/solver"},
@@ -74,7 +77,7 @@ var below = map[string][]string{
 	"internal/format/arrow":   {},
 	"internal/format/parquet": {},
 
-	"internal/frontend": {"internal/format", "internal/meter", "internal/numeric", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
+	"internal/frontend": {"internal/format", "internal/meter", "internal/numeric", "internal/sliding", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
@@ -185,7 +188,7 @@ var foreign = map[string][]string{
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
-var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/solver", "internal/subjects", "internal/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
+var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/sliding", "internal/solver", "internal/subjects", "internal/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}

@@ -45,6 +45,9 @@ func (m *interpreter) call(e *syntax.Call) *values.Value {
 	if e.UserFunc != nil {
 		return m.callWithReferences(e.UserFunc, e.Args, suffix == "" || unnormalised(suffix))
 	}
+	if dot := m.slidingExpr(e); dot != nil {
+		return dot
+	}
 	args := m.raggedValues(e.Args)
 	if f := library.Find(e.Name); f != nil {
 		return m.function(f, args)

@@ -21,6 +21,8 @@ type accessRecord struct {
 	replaced   bool // some assignment is to the whole variable
 	anywhere   bool // some index depends on parameters
 	wholeReads int
+	// seriesStride is the distance between the elements of a renewal equation's series, or 0: see renewal.go.
+	seriesStride int
 }
 
 // accessSite is one access in all steps.
@@ -28,7 +30,19 @@ type accessSite struct {
 	*values.Selection
 	kind   access
 	active []bool
-	copies int // lanes of the access per step; more than 1 for a read in an inner loop
+	copies int  // lanes of the access per step; more than 1 for a read in an inner loop
+	series bool // each step's two offsets are the start and the length of a range with the record's seriesStride
+}
+
+// addSeries records the first read of each element of a series. Later reads don't matter, because the window will be fixed.
+// It reports false if the variable already has a series along another axis.
+func (r *accessRecord) addSeries(firstReads *values.Selection, stride int) bool {
+	if r.seriesStride != 0 && r.seriesStride != stride {
+		return false
+	}
+	r.seriesStride, r.sumOnly = stride, false
+	r.sites = append(r.sites, accessSite{Selection: firstReads, kind: reading, copies: 1, series: true})
+	return true
 }
 
 // record notes an access to v, if a scan is being analysed.
@@ -49,7 +63,8 @@ func (m *interpreter) record(v *variable, p *values.Selection, kind access) {
 	if !p.PerLane {
 		here = r.lanes
 	}
-	site, recent := accessSite{p, kind, here.Active, here.Len() / r.lanes.Len()}, r.sites[max(len(r.sites)-recentSites, 0):]
+	site := accessSite{Selection: p, kind: kind, active: here.Active, copies: here.Len() / r.lanes.Len()}
+	recent := r.sites[max(len(r.sites)-recentSites, 0):]
 	if !slices.ContainsFunc(recent, func(s accessSite) bool { return s.covers(site, m.state.Memo) }) {
 		r.sites = append(r.sites, site)
 	}
@@ -60,7 +75,7 @@ const recentSites = 16
 
 // covers reports whether a later access adds nothing to the dataflow, because it repeats s in some of its steps.
 func (s accessSite) covers(later accessSite, memo *values.Memo) bool {
-	if s.kind == reading && later.kind != reading || s.PerLane != later.PerLane || s.copies != later.copies {
+	if s.series || (s.kind == reading && later.kind != reading) || s.PerLane != later.PerLane || s.copies != later.copies {
 		return false
 	}
 	return values.Memoize(memo, "covers", func() bool {
@@ -75,9 +90,9 @@ func (s accessSite) covers(later accessSite, memo *values.Memo) bool {
 
 // inputs returns all that the analysis of the record depends on, for values.Memoize.
 func (r *accessRecord) inputs() []any {
-	all := []any{r.lanes, r.size, r.sumOnly, r.needsAll()}
+	all := []any{r.lanes, r.size, r.sumOnly, r.needsAll(), r.seriesStride}
 	for _, s := range r.sites {
-		all = append(all, s.Selection, int(s.kind), s.active, s.copies)
+		all = append(all, s.Selection, int(s.kind), s.active, s.copies, s.series)
 	}
 	return all
 }
@@ -152,6 +167,12 @@ func (r *accessRecord) analyse() *dataflow {
 func (r *accessRecord) visit(lane int, f func(element int, kind access)) {
 	for i := range r.sites {
 		site := &r.sites[i]
+		if site.series {
+			for k := range site.Lane(lane)[1] {
+				f(site.Lane(lane)[0]+k*r.seriesStride, reading)
+			}
+			continue
+		}
 		for l := lane * site.copies; l < (lane+1)*site.copies; l++ {
 			if site.active != nil && !site.active[l] {
 				continue

@@ -12,6 +12,8 @@
 //   - lowered to a scan, whose body is traced once, and which may contain other scans (scan.go, buckets.go);
 //   - unrolled, if it is short or nothing else works (unroll.go).
 //
+// Dot products of slices that shift with the loop variable become convolutions (sliding.go, renewal.go).
+//
 // If the rows of a table are streamed, its columns are traced too (streamed.go), and a loop over them is traced for one
 // row (rowloops.go).
 //

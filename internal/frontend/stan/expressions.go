@@ -78,6 +78,9 @@ func (m *interpreter) promoted(list []syntax.Expr, t syntax.Type) []*values.Valu
 // binary evaluates a binary operator. && and || short-circuit, since their right operand may otherwise be invalid, as
 // in n > 1 && x[n-1] > 0.
 func (m *interpreter) binary(e *syntax.Binary) *values.Value {
+	if dot := m.slidingExpr(e); dot != nil {
+		return dot
+	}
 	x := m.evalRagged(e.X)
 	if e.Op != "&&" && e.Op != "||" {
 		return m.operator(e.Op, x, m.evalRagged(e.Y))

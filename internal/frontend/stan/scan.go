@@ -221,10 +221,15 @@ func (l *scan) trace(vars []*carried, steps int) {
 			inputs[i] = traced(c.input).Reshape(steps, -1)
 		}
 	}
+	if slices.ContainsFunc(vars, func(c *carried) bool { return c.seriesStride != 0 }) { // a renewalState
+		for _, d := range []tensor.DType{tensor.I32, m.state.Float} {
+			state, params = append(state, tensor.In(m.state.Trace, tensor.Zeros(d))), append(params, tensor.Param{DType: d})
+		}
+	}
 	var terms *stepTerms
 	body := tensor.RegionOf(m.state.Trace, append(params, tensor.Param{DType: tensor.I32}), func(p []tensor.Value) (results []tensor.Value) {
 		first := len(m.terms)
-		l.step(p[len(state)], func() { l.enter(vars, p, inputs) }, func() {
+		l.step(p[len(state)], func() { l.enter(vars, p[:len(state)], inputs) }, func() {
 			results = l.leave(vars)
 			terms, results = m.takeStepTerms(first, results)
 		})
@@ -258,6 +263,12 @@ func (l *scan) enter(vars []*carried, carry, inputs []tensor.Value) {
 			c.inner.window = c.window
 		}
 	}
+	if len(carry) > 0 {
+		renewal := &renewalState{step: carry[0], sum: carry[1]}
+		for _, c := range vars {
+			c.inner.renewal = renewal
+		}
+	}
 }
 
 // leave returns the next carry, followed by the outputs of the step.
@@ -271,6 +282,10 @@ func (l *scan) leave(vars []*carried) []tensor.Value {
 		if c.hasOutput() {
 			outputs = append(outputs, output)
 		}
+	}
+	if len(vars) > 0 && vars[0].inner.renewal != nil {
+		renewal := vars[0].inner.renewal
+		carry = append(carry, renewal.step.Add(1), renewal.sum)
 	}
 	return append(carry, outputs...)
 }

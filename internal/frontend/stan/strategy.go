@@ -60,6 +60,9 @@ var forceUnroll, forceScan, withoutMemo bool
 
 // forLoop runs a for loop: vectorized if possible, else as a scan, else unrolled. then is the code that follows it.
 func (m *interpreter) forLoop(s *syntax.For, then *continuation) outcome {
+	if m.slidingLoop(s) {
+		return outcome{}
+	}
 	it := m.iterations(s)
 	if it.tracedBounds != nil {
 		return m.forAsWhile(s, it.tracedBounds, then)

@@ -19,11 +19,12 @@ type variable struct {
 	lengths    *values.Value // set if it is ragged
 	raggedAxis int           // the dimension that has those lengths
 	reference  *reference    // set for an argument that has no elements of its own; value then only says if it is known
-	// The next four are for a variable that stands for an outer one inside a scan.
-	dims   []int         // of the outer variable
-	record *accessRecord // set while the scan is analysed
-	window *window       // set if value holds only some elements, or is updated in place
-	isSum  bool          // the steps only add to it
+	// The next five are for a variable that stands for an outer one inside a scan.
+	dims    []int         // of the outer variable
+	record  *accessRecord // set while the scan is analysed
+	window  *window       // set if value holds only some elements, or is updated in place
+	isSum   bool          // the steps only add to it
+	renewal *renewalState // set if the scan has one
 
 	isVar    bool   // see autodiffLevel
 	set      string // a set, such as simplex, that it is known to lie in

@@ -1,6 +1,7 @@
 package stan
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
@@ -26,6 +27,8 @@ type window struct {
 	// elements has the element in each slot, or values.None: per run of the loop if the window is fixed, and otherwise
 	// per step. It is nil if each element is its own slot.
 	elements []int
+	// seriesStride, if not 0, says that elements which lie that far apart have consecutive slots: see renewal.go.
+	seriesStride int
 
 	carried, fresh, results []int // the slots that come from the previous step, come from before the loop, and are stored
 	mixed                   bool  // some slot is carried in some steps and fresh in others
@@ -45,6 +48,11 @@ func newWindow(r *accessRecord) *window {
 	w := &window{lanes: r.lanes, size: r.size}
 	if r.needsAll() {
 		w.fixed, w.dependent, w.slots = true, true, r.size
+		return w
+	}
+	if r.seriesStride != 0 {
+		w.dependent, w.seriesStride = true, r.seriesStride
+		w.fix(r.analyse())
 		return w
 	}
 	if r.size <= smallWindow && !r.sumOnly && w.fixSmall(r) {
@@ -67,7 +75,7 @@ func nones(n int) []int { return slices.Repeat([]int{values.None}, n) }
 // fix gives each element one slot for a whole run of the loop.
 func (w *window) fix(d *dataflow) {
 	runs, steps := w.lanes.Parent.Len(), w.lanes.Steps()
-	if w.fixed, w.slots = true, w.size; w.size > max(smallWindow, 2*d.perRun) {
+	if w.fixed, w.slots = true, w.size; w.size > max(smallWindow, 2*d.perRun) || w.seriesStride != 0 {
 		w.slots = max(d.perRun, 1)
 		w.elements = nones(runs * w.slots)
 	}
@@ -80,13 +88,13 @@ func (w *window) fix(d *dataflow) {
 				used = append(used, int(u.element))
 			}
 		}
-		if slices.Sort(used); w.elements != nil {
+		if slices.SortFunc(used, w.compare); w.elements != nil {
 			copy(w.elements[run*w.slots:], used)
 		}
 		for _, u := range uses {
 			slot := int(u.element)
 			if w.elements != nil {
-				slot, _ = slices.BinarySearch(used, slot)
+				slot, _ = slices.BinarySearchFunc(used, slot, w.compare)
 			}
 			if u.previous < 0 && u.exposed {
 				w.initial[run*w.slots+slot] = int(u.element)
@@ -97,6 +105,27 @@ func (w *window) fix(d *dataflow) {
 		}
 	}
 }
+
+// compare orders the elements of a fixed window.
+func (w *window) compare(a, b int) int {
+	if w.seriesStride > 1 {
+		return cmp.Or(a%w.seriesStride-b%w.seriesStride, a-b)
+	}
+	return a - b
+}
+
+// slotOfSeries returns the first of the consecutive slots that hold a series in a run of the loop.
+func (w *window) slotOfSeries(run, first, length int) int {
+	layout := w.elements[run*w.slots:][:w.slots]
+	slot := slices.Index(layout, first)
+	if slot < 0 || slot+length > w.slots || layout[slot+length-1] != first+(length-1)*w.seriesStride {
+		panic(&values.VectorizeError{Reason: undeterminedElements})
+	}
+	return slot
+}
+
+// undeterminedElements is the reason for giving up if a step uses an element that its analysis did not record.
+const undeterminedElements = "the elements that its iterations use could not be determined"
 
 // fixSmall is a quicker analyse and fix for the state of a typical recursion, whose elements fit in a bit set. It
 // reports false, and does nothing, if the steps are independent.
@@ -269,7 +298,7 @@ func (w *window) slotsOf(p *values.Selection, here *values.Lanes) []int {
 			if i := int(slotOf[element]); i < len(layout) && layout[i] == element {
 				out[l*p.Count+k] = i
 			} else {
-				panic(&values.VectorizeError{Reason: "the elements that its iterations use could not be determined"})
+				panic(&values.VectorizeError{Reason: undeterminedElements})
 			}
 		}
 	}

@@ -1,9 +1,11 @@
 package stablehlo
 
 import (
+	"math"
 	"slices"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/sliding"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -44,7 +46,7 @@ func (p *parser) convolutionAxes() [][]string {
 	return out
 }
 
-// readConvolution multiplies the windows of the operand, which are copied beside one another, with the kernel.
+// readConvolution arranges the axes as [batch, features, places…] and [outputs, features of a group, window…], and convolves.
 func readConvolution(r *reader, o *operation, in []tensor.Value) tensor.Value {
 	names, ok := o.attrs["dim_numbers"].([][]string)
 	if !ok {
@@ -59,8 +61,24 @@ func readConvolution(r *reader, o *operation, in []tensor.Value) tensor.Value {
 	if kernel.Rank() != rank || n%batches != 0 || features != inputs*groups || outputs%(groups*batches) != 0 || groups > 1 && batches > 1 {
 		o.fail("of %s and %s in %d groups of features and %d of the batch", in[0], in[1], groups, batches)
 	}
+	var sum tensor.Value
+	if windows := o.convolutionWindows(kernel.Shape()[2:]); batches == 1 && isLongFilter(x, kernel, windows) {
+		sum = r.filter(o, x, kernel, windows[0])
+	} else {
+		sum = r.convolvePatches(o, x, kernel, windows, groups, batches)
+	}
+	perm := make([]int, rank)
+	for i, axis := range back {
+		perm[axis] = i
+	}
+	return sum.Transpose(perm...)
+}
+
+// convolvePatches multiplies the windows of the operand, which are copied beside one another, with the kernel.
+func (r *reader) convolvePatches(o *operation, x, kernel tensor.Value, windows []window, groups, batches int) tensor.Value {
+	rank, n, outputs, inputs := x.Rank(), x.Dim(0), kernel.Dim(0), kernel.Dim(1)
 	zero := r.in(tensor.Lift(tensor.NewArray(x.DType(), nil)))
-	y := r.patches(o, x, zero, 2, o.convolutionWindows(kernel.Shape()[2:]))
+	y := r.patches(o, x, zero, 2, windows)
 	places := y.Shape()[2:rank]
 	p, q := tensor.NumElements(places), tensor.NumElements(kernel.Shape()[2:])
 	all := groups * batches
@@ -73,12 +91,36 @@ func readConvolution(r *reader, o *operation, in []tensor.Value) tensor.Value {
 	k := kernel.Reshape(all, outputs/all, inputs, q)
 	sum := squeezedDot(y, k, &tensor.DotDims{BatchA: []int{0}, ContractA: []int{2, 4}, BatchB: []int{0}, ContractB: []int{2, 3}})
 	// Its axes are the group, the batch, the place and the output.
-	sum = sum.Transpose(1, 0, 3, 2).Reshape(append([]int{n / batches, outputs}, places...)...)
-	perm := make([]int, rank)
-	for i, axis := range back {
-		perm[axis] = i
+	return sum.Transpose(1, 0, 3, 2).Reshape(append([]int{n / batches, outputs}, places...)...)
+}
+
+// isLongFilter reports whether a convolution slides long kernels along single series, one element at a time. With many
+// kernels for each series, as in a neural network, the windows are worth copying.
+func isLongFilter(x, kernel tensor.Value, windows []window) bool {
+	if len(windows) != 1 || !x.DType().IsFloat() || x.Size() == 0 || kernel.Size() == 0 {
+		return false
 	}
-	return sum.Transpose(perm...)
+	w := windows[0]
+	dense := w.stride == 1 && w.dilation == 1 && w.spread == 1
+	single := kernel.Dim(1) == 1 && kernel.Dim(0) < sliding.MinSize*x.Dim(1)
+	return dense && single && min(w.size, w.steps(x.Dim(2))) >= sliding.MinSize
+}
+
+// filter is convolvePatches where isLongFilter holds. A result with an infinite factor is NaN.
+func (r *reader) filter(o *operation, x, kernel tensor.Value, w window) tensor.Value {
+	n, features, length := x.Dim(0), x.Dim(1), x.Dim(2)
+	outputs, count := kernel.Dim(0), w.steps(length)
+	checkSize(o.line, []int{n, outputs, length + max(w.low, -w.low) + max(w.high, -w.high)})
+	if w.reverse {
+		kernel = kernel.Reverse(2)
+	}
+	x = r.in(x).ExpandDims(2).BroadcastTo(n, features, outputs/features, length).Reshape(n, outputs, length)
+	kernel = r.in(kernel).Reshape(1, outputs, w.size).BroadcastTo(n, outputs, w.size)
+	finite, counts := sliding.Finite(x)
+	start := r.in(tensor.Iota(tensor.I32, 0, count)).Sub(w.low)
+	valid := counts.Take(start, 2).Eq(counts.Take(start.Add(w.size), 2)) // the indices clamp
+	// Padding counts as zeros, so a weight that is not finite rightly reaches all results.
+	return tensor.Select(valid, sliding.Correlate(finite, kernel, -w.low, count), math.NaN())
 }
 
 // arranged returns the axes named first and second, and then the spatial ones in order.
