@@ -62,8 +62,8 @@ func readConvolution(r *reader, o *operation, in []tensor.Value) tensor.Value {
 		o.fail("of %s and %s in %d groups of features and %d of the batch", in[0], in[1], groups, batches)
 	}
 	var sum tensor.Value
-	if windows := o.convolutionWindows(kernel.Shape()[2:]); batches == 1 && isLongFilter(x, kernel, windows) {
-		sum = r.filter(o, x, kernel, windows[0])
+	if windows := o.convolutionWindows(kernel.Shape()[2:]); r.isLongFilter(x, kernel, windows, groups*batches) {
+		sum = r.filter(o, x, kernel, windows[0], groups, batches)
 	} else {
 		sum = r.convolvePatches(o, x, kernel, windows, groups, batches)
 	}
@@ -94,33 +94,50 @@ func (r *reader) convolvePatches(o *operation, x, kernel tensor.Value, windows [
 	return sum.Transpose(1, 0, 3, 2).Reshape(append([]int{n / batches, outputs}, places...)...)
 }
 
-// isLongFilter reports whether a convolution slides long kernels along single series, one element at a time. With many
-// kernels for each series, as in a neural network, the windows are worth copying.
-func isLongFilter(x, kernel tensor.Value, windows []window) bool {
-	if len(windows) != 1 || !x.DType().IsFloat() || x.Size() == 0 || kernel.Size() == 0 {
+// maxFilters is the number of kernels for each series beyond which its windows are worth copying, as in a neural network:
+// gathering a term costs about as much as that many terms of a Toeplitz product.
+const maxFilters = 4
+
+// isLongFilter reports whether a convolution slides a few long kernels along one axis, an element at a time. It excepts a
+// single group of data, whose windows are a design matrix that may be reduced to sufficient statistics.
+func (r *reader) isLongFilter(x, kernel tensor.Value, windows []window, groups int) bool {
+	if len(windows) != 1 || !x.DType().IsFloat() || x.Size() == 0 || kernel.Size() == 0 || kernel.Dim(0) > maxFilters*groups {
 		return false
 	}
 	w := windows[0]
 	dense := w.stride == 1 && w.dilation == 1 && w.spread == 1
-	single := kernel.Dim(1) == 1 && kernel.Dim(0) < sliding.MinSize*x.Dim(1)
-	return dense && single && min(w.size, w.steps(x.Dim(2))) >= sliding.MinSize
+	long := dense && min(w.size, w.steps(x.Dim(2))) >= sliding.MinSize
+	return long && (groups > 1 || r.dependsOnPosition(x, map[tensor.Value]bool{}))
+}
+
+// dependsOnPosition reports whether x is computed from the first parameter, which in a log density is the position.
+func (r *reader) dependsOnPosition(x tensor.Value, seen map[tensor.Value]bool) bool {
+	if seen[x] {
+		return false
+	}
+	seen[x] = true
+	return x == r.anchor || slices.ContainsFunc(x.Node().Inputs(), func(in tensor.Value) bool { return r.dependsOnPosition(in, seen) })
 }
 
 // filter is convolvePatches where isLongFilter holds. A result with an infinite factor is NaN.
-func (r *reader) filter(o *operation, x, kernel tensor.Value, w window) tensor.Value {
-	n, features, length := x.Dim(0), x.Dim(1), x.Dim(2)
-	outputs, count := kernel.Dim(0), w.steps(length)
-	checkSize(o.line, []int{n, outputs, length + max(w.low, -w.low) + max(w.high, -w.high)})
+func (r *reader) filter(o *operation, x, kernel tensor.Value, w window, groups, batches int) tensor.Value {
+	n, length, outputs, inputs := x.Dim(0)/batches, x.Dim(2), kernel.Dim(0), kernel.Dim(1)
+	all, count := groups*batches, w.steps(length)
+	checkSize(o.line, []int{n, outputs, inputs, length + max(w.low, -w.low) + max(w.high, -w.high)})
 	if w.reverse {
 		kernel = kernel.Reverse(2)
 	}
-	x = r.in(x).ExpandDims(2).BroadcastTo(n, features, outputs/features, length).Reshape(n, outputs, length)
-	kernel = r.in(kernel).Reshape(1, outputs, w.size).BroadcastTo(n, outputs, w.size)
+	// Both get the axes batch, group, output of the group, feature of the group, and place.
+	x = r.in(x).Reshape(batches, n, -1).SwapAxes(0, 1).Reshape(n, all, 1, inputs, length)
+	x = x.BroadcastTo(n, all, outputs/all, inputs, length)
+	kernel = r.in(kernel).Reshape(all, outputs/all, inputs, w.size).BroadcastTo(n, all, outputs/all, inputs, w.size)
+
+	// Padding counts as zeros, so a weight that is not finite rightly reaches all results.
 	finite, counts := sliding.Finite(x)
 	start := r.in(tensor.Iota(tensor.I32, 0, count)).Sub(w.low)
-	valid := counts.Take(start, 2).Eq(counts.Take(start.Add(w.size), 2)) // the indices clamp
-	// Padding counts as zeros, so a weight that is not finite rightly reaches all results.
-	return tensor.Select(valid, sliding.Correlate(finite, kernel, -w.low, count), math.NaN())
+	valid := counts.Take(start, -1).Eq(counts.Take(start.Add(w.size), -1)) // the indices clamp
+	sums := tensor.Select(valid, sliding.Correlate(finite, kernel, -w.low, count), math.NaN())
+	return sums.Sum(-2).Reshape(n, outputs, count)
 }
 
 // arranged returns the axes named first and second, and then the spatial ones in order.

@@ -13,36 +13,42 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
-// filterCase is a convolution of each feature with its own kernels.
+// filterCase is a convolution along one axis. rows and inputs are those of one group.
 type filterCase struct {
 	window
-	batch, features, outputs, length int
+	featureGroups, batchGroups    int
+	rows, inputs, outputs, length int
 }
 
 func (c filterCase) text() string {
 	return fmt.Sprintf(`module @m { func.func @main(%%x: %[1]s, %%w: %[2]s) -> %[3]s {
   %%y = stablehlo.convolution(%%x, %%w) dim_numbers = [b, f, 0]x[o, i, 0]->[b, f, 0], window = {pad = [[%[4]d, %[5]d]], reverse = [%[6]t]}
-    {feature_group_count = %[7]d : i64} : (%[1]s, %[2]s) -> %[3]s
+    {feature_group_count = %[7]d : i64, batch_group_count = %[8]d : i64} : (%[1]s, %[2]s) -> %[3]s
   return %%y : %[3]s } }`,
-		fmt.Sprintf("tensor<%dx%dx%dxf64>", c.batch, c.features, c.length),
-		fmt.Sprintf("tensor<%dx1x%dxf64>", c.outputs, c.size),
-		fmt.Sprintf("tensor<%dx%dx%dxf64>", c.batch, c.outputs, c.steps(c.length)),
-		c.low, c.high, c.reverse, c.features)
+		fmt.Sprintf("tensor<%dx%dx%dxf64>", c.rows*c.batchGroups, c.inputs*c.featureGroups, c.length),
+		fmt.Sprintf("tensor<%dx%dx%dxf64>", c.outputs, c.inputs, c.size),
+		fmt.Sprintf("tensor<%dx%dx%dxf64>", c.rows, c.outputs, c.steps(c.length)),
+		c.low, c.high, c.reverse, c.featureGroups, c.batchGroups)
 }
 
 // byLoops returns the result, and the adjoints of x and w for the cotangent dy.
 func (c filterCase) byLoops(x, w, dy []float64) [][]float64 {
 	y, dx, dw := make([]float64, len(dy)), make([]float64, len(x)), make([]float64, len(w))
 	for at := range y {
-		row, t := at/c.steps(c.length), at%c.steps(c.length)
-		for k := max(0, c.low-t); k < min(c.size, c.length+c.low-t); k++ {
-			i, j := row/(c.outputs/c.features)*c.length+t+k-c.low, row%c.outputs*c.size+k
-			if c.reverse {
-				j += c.size - 1 - 2*k
+		count := c.steps(c.length)
+		row, output, t := at/count/c.outputs, at/count%c.outputs, at%count
+		group := output / (c.outputs / c.featureGroups / c.batchGroups)
+		series := ((group%c.batchGroups*c.rows+row)*c.featureGroups + group%c.featureGroups) * c.inputs
+		for input := range c.inputs {
+			for k := max(0, c.low-t); k < min(c.size, c.length+c.low-t); k++ {
+				i, j := (series+input)*c.length+t+k-c.low, (output*c.inputs+input)*c.size+k
+				if c.reverse {
+					j += c.size - 1 - 2*k
+				}
+				y[at] += x[i] * w[j]
+				dx[i] += dy[at] * w[j]
+				dw[j] += dy[at] * x[i]
 			}
-			y[at] += x[i] * w[j]
-			dx[i] += dy[at] * w[j]
-			dw[j] += dy[at] * x[i]
 		}
 	}
 	return [][]float64{y, dx, dw}
@@ -53,8 +59,12 @@ func TestFilters(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 80 {
 		size := []int{1, 2, 15, 16, 17, 18, 33, 90}[r.IntN(8)]
-		c := filterCase{batch: 1 + r.IntN(2), features: 1 + r.IntN(3), length: []int{1, 2, 16, 31, 50, 300}[r.IntN(6)]}
-		c.outputs = c.features * (1 + r.IntN(2))
+		c := filterCase{rows: 1 + r.IntN(2), inputs: 1 + r.IntN(2), length: []int{1, 2, 16, 31, 50, 300}[r.IntN(6)]}
+		c.featureGroups, c.batchGroups = 1+r.IntN(3), 1
+		if r.IntN(2) == 0 {
+			c.featureGroups, c.batchGroups = c.batchGroups, c.featureGroups
+		}
+		c.outputs = c.featureGroups * c.batchGroups * (1 + r.IntN(2))
 		c.window = window{size: size, low: r.IntN(size+8) - 3, high: r.IntN(size+8) - 3, reverse: r.IntN(2) == 0, stride: 1, dilation: 1, spread: 1}
 		f, err := Parse(c.text())
 		if err != nil {
