@@ -23,9 +23,14 @@ type Covariance struct {
 
 const levelSeparator = "\x00"
 
+// factoredAtOnce is the most levels that ParseCovariance factors, which takes cubic time. Data often use a small part of
+// a published tree or a pedigree. A resource bound: some tens of milliseconds.
+const factoredAtOnce = 400
+
 // ParseCovariance reads the contents of a matrix file, as R's write.csv and write.table or pandas's to_csv write it. The
 // levels' names are in the header, the first column or both. The matrix must be symmetric and positive definite. Errors
-// name the line.
+// name the line. Of a large matrix, it checks the variances and the first few hundred levels; a model checks the levels
+// that it uses.
 func ParseCovariance(text string) (*Covariance, error) {
 	matrix, err := delimited.ReadSymmetric(text)
 	if err != nil {
@@ -34,6 +39,10 @@ func ParseCovariance(text string) (*Covariance, error) {
 	a := &Covariance{matrix: matrix, byName: map[string]int{}, byValue: map[float64]int{}}
 	for i, name := range matrix.Names {
 		a.byName[name] = i
+		if variance := a.Variance(name); variance <= 0 {
+			return nil, delimited.AtLine(matrix.Lines[i], "the matrix is not positive definite: the variance of %q is %v; "+
+				"give covariances, not distances", name, variance)
+		}
 		if x, ok := exactValue(name); ok {
 			if _, twice := a.byValue[x]; twice {
 				i = -1
@@ -42,7 +51,7 @@ func ParseCovariance(text string) (*Covariance, error) {
 		}
 	}
 	a.factor = memo.Func(func(levels string) ([]float64, error) { return a.cholesky(strings.Split(levels, levelSeparator)) })
-	if _, err := a.factorOf(matrix.Names); err != nil {
+	if _, err := a.factorOf(matrix.Names[:min(len(matrix.Names), factoredAtOnce)]); err != nil {
 		return nil, err
 	}
 	return a, nil
@@ -115,10 +124,6 @@ func (a *Covariance) cholesky(levels []string) ([]float64, error) {
 	}
 	for j, level := range levels {
 		variance, line := l[j*n+j], a.matrix.Lines[rows[j]]
-		if variance <= 0 {
-			return nil, delimited.AtLine(line, "the matrix is not positive definite: the variance of %q is %v; "+
-				"give covariances, not distances", level, variance)
-		}
 		if pivot := lanes.Column(l, l, n, j); !(pivot*pivot > leastPivot*variance) {
 			return nil, delimited.AtLine(line, "the matrix is not positive definite: the levels before %q leave it no variance of its own; "+
 				"merge identical levels, write more digits, or add a small number to the diagonal", level)

@@ -3,6 +3,7 @@ package formula
 import (
 	"math"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -91,6 +92,38 @@ func TestRelatedErrors(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", text, err, want)
 		}
+	}
+}
+
+// TestRelatedLargeMatrix checks that levels beyond those that are factored when the file is read are still checked.
+func TestRelatedLargeMatrix(t *testing.T) {
+	const n = 450
+	var file strings.Builder
+	for i := range n {
+		row := slices.Repeat([]string{"0"}, n)
+		row[i] = "1"
+		if i >= n-2 { // the last two levels are identical
+			copy(row[n-2:], []string{"1", "1"})
+		}
+		file.WriteString("g" + strconv.Itoa(i) + "," + strings.Join(row, ",") + "\n")
+	}
+	f, err := Read("y ~ (1 | gr(id, cov = B))\nmatrix \"B.csv\" " + strconv.Quote(file.String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	compile := func(levels ...string) error {
+		m, err := f.New(model.F64, "m", model.Data{"y": []float64{1, 2, 4}, "id": levels})
+		if err == nil {
+			_, err = model.Compile(m, model.Options{})
+		}
+		return err
+	}
+	if err := compile("g0", "g449", "g449"); err != nil {
+		t.Error(err)
+	}
+	const want = "line 450: the matrix is not positive definite"
+	if err := compile("g0", "g448", "g449"); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("error %v, want %q", err, want)
 	}
 }
 

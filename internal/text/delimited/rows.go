@@ -71,7 +71,11 @@ func Split(lines []string, first int) ([]Row, error) {
 
 // WithoutEmptyColumns removes the columns that are empty in all rows, in place.
 func WithoutEmptyColumns(rows []Row) []Row {
-	used := map[int]bool{}
+	width := 0
+	for _, r := range rows {
+		width = max(width, len(r.Cells))
+	}
+	used := make([]bool, width)
 	for _, r := range rows {
 		for column, cell := range r.Cells {
 			if cell != "" {

@@ -42,13 +42,17 @@ func ReadSymmetric(text string) (Symmetric, error) {
 		}
 		index[name] = i
 	}
+	order := make([]int, n)
+	for j, name := range columns {
+		order[j] = index[name]
+	}
 	for i, r := range m.Body {
 		for j, cell := range r.Cells {
 			x, ok := Number(cell)
 			if !ok {
 				return s, AtLine(r.Line, "the entry for %q and %q is %q: write a number in every cell", names[i], columns[j], cell)
 			}
-			s.Entries[i*n+index[columns[j]]] = x
+			s.Entries[i*n+order[j]] = x
 		}
 	}
 	return s, s.symmetrise()
