@@ -2,6 +2,8 @@ package bench
 
 import (
 	"encoding/binary"
+	"errors"
+	"math"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -15,11 +17,13 @@ import (
 type Gradient struct {
 	loop  *chain.Evaluator
 	start []byte // position
+	nudge float64
 }
 
 // Inputs of the loop before the data columns.
 const (
 	inTurns = iota
+	inNudge
 	inPosition
 	inColumns
 )
@@ -45,29 +49,50 @@ func NewGradient(eng engine.Engine, r *model.Reduced) (*Gradient, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Gradient{loop, engine.Bytes(start[0])}, nil
+	return &Gradient{loop, engine.Bytes(start[0]), nudge}, nil
 }
 
-// traceLoop traces (turns i32[], position f[D], columns…) → position f[D].
+// traceLoop traces (turns i32[], nudge f[], position f[D], columns…) → position f[D].
 func traceLoop(b *model.Bundle) (*tensor.Func, error) {
 	density := b.LogDensity
 	target := model.Target{LogDensity: density}
-	in := append([]tensor.Param{{Name: "turns", DType: tensor.I32}}, density.In...)
+	in := append([]tensor.Param{{Name: "turns", DType: tensor.I32}, {Name: "nudge", DType: density.Float}}, density.In...)
 	return tensor.Trace("gradient_loop", density.Float, in, func(v []tensor.Value) []tensor.Value {
 		env := b.Manifest.DataEnv(v[inColumns:])
 		end := tensor.While(turn{v[inTurns], v[inPosition]},
 			func(t turn) tensor.Value { return t.Left.Gt(0) },
 			func(t turn) turn {
 				value, gradient := target.At(env, t.Position)
-				return turn{t.Left.Sub(1), t.Position.Add(gradient.Add(value).Mul(nudge))}
+				return turn{t.Left.Sub(1), t.Position.Add(gradient.Add(value).Mul(v[inNudge]))}
 			})
 		return []tensor.Value{end.Position}
 	})
 }
 
+// StayAt fixes each coordinate of an f64 model. The nudge would move a position at which the log density is huge.
+func (g *Gradient) StayAt(coordinate func(i int) float64) {
+	g.nudge = 0
+	for i := range len(g.start) / 8 {
+		binary.LittleEndian.PutUint64(g.start[8*i:], math.Float64bits(coordinate(i)))
+	}
+}
+
+// CheckFinite returns an error unless the last Run's evaluations were finite. A solver that fails is misleadingly fast.
+func (g *Gradient) CheckFinite() error {
+	for _, x := range g.loop.Results()[0].Float64s() {
+		if math.IsNaN(x) || math.IsInf(x, 0) {
+			return errors.New("the log density or its gradient is not finite at the timed point")
+		}
+	}
+	return nil
+}
+
 // Run makes n evaluations.
 func (g *Gradient) Run(n int) error {
 	if err := g.loop.Put(inTurns, binary.LittleEndian.AppendUint32(nil, uint32(n))); err != nil {
+		return err
+	}
+	if err := g.loop.PutFloats(inNudge, []float64{g.nudge}); err != nil {
 		return err
 	}
 	if err := g.loop.Put(inPosition, g.start); err != nil {

@@ -6,11 +6,11 @@ import signal
 import sys
 from pathlib import Path
 
-from bench.runner import cluster, executable, outcomes, page, peers, records
+from bench.runner import cluster, executable, gradient_tools, outcomes, page, peers, records
 from bench.runner.cases import Case
 from bench.runner.records import BenchError
 from bench.runner.session import Session, Store
-from bench.runner.suites import large, libraries, posteriordb, progress, regret, scaling, slow, tall, xla
+from bench.runner.suites import gradients, large, libraries, posteriordb, progress, regret, scaling, slow, tall, xla
 from bench.runner.tool import Tool
 from bench.structured.posteriors import OUT
 
@@ -33,6 +33,9 @@ SUITES = {
     "coordinator": scaling.COORDINATOR,
     "libraries": libraries.SUITE,
     "tall": tall.SUITE,
+    "gradients": gradients.OPERATIONS,
+    "hard-gradients": gradients.HARD_GRADIENTS,
+    "hard": gradients.HARD_RUNS,
     "xla-step": xla.STEP,
     "xla": xla.DEFAULT,
 }
@@ -71,7 +74,7 @@ def arguments() -> argparse.Namespace:
 
 def selected_tools(args: argparse.Namespace) -> dict[str, Tool]:
     tools = {"drey": executable.tool(args.drey), **peers.PEERS, **libraries.tools(args.drey), **tall.tools(args.drey)}
-    tools |= xla.tools(args.drey)
+    tools |= xla.tools(args.drey) | gradient_tools.tools(args.drey.with_name("gradient"))
     tools |= {"cluster": cluster.emulated(args.drey, args.slow_worker), "coordinator": cluster.coordinator(args.drey)}
     if args.earlier:
         path = Path(args.earlier)

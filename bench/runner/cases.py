@@ -46,18 +46,23 @@ class Model:
         return diagnostics.varying({name: sites[name] for name in [s for s in self.sites if s in sites] or sites})
 
 
+def fetched(repository: str, commit: str) -> Path:
+    """Returns a checkout of a commit, which is fetched once."""
+    clone = OUT / f"{Path(repository).name}-{commit[:8]}"
+    if not any(clone.glob("[!.]*")):
+        clone.mkdir(parents=True, exist_ok=True)
+        for words in (["init"], ["fetch", "--depth=1", repository, commit], ["checkout", "FETCH_HEAD"]):
+            subprocess.run(["git", *words, "--quiet"], cwd=clone, check=True)
+    return clone
+
+
 def database() -> Path:
     """Returns the database of the clone that $POSTERIORDB names, or else fetches one, once."""
     if named := os.environ.get("POSTERIORDB"):
         if not (found := Path(named, "posterior_database").resolve()).is_dir():
             raise BenchError(f"POSTERIORDB: {named} has no folder posterior_database; name a clone of {POSTERIORDB}")
         return found
-    clone = OUT / f"posteriordb-{POSTERIORDB_COMMIT[:8]}"
-    if not (clone / "posterior_database").exists():
-        clone.mkdir(parents=True, exist_ok=True)
-        for words in (["init"], ["fetch", "--depth=1", POSTERIORDB, POSTERIORDB_COMMIT], ["checkout", "FETCH_HEAD"]):
-            subprocess.run(["git", *words, "--quiet"], cwd=clone, check=True)
-    return clone / "posterior_database"
+    return fetched(POSTERIORDB, POSTERIORDB_COMMIT) / "posterior_database"
 
 
 def posteriordb_data(name: str) -> Path:

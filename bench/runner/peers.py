@@ -59,7 +59,7 @@ def compiled(source: Path) -> Path:
         binary.unlink(missing_ok=True)
         shutil.copy(source, copy)
         make = ["make", "-s", "-C", str(CMDSTAN), "STANCFLAGS=--O1", "CPPFLAGS_OPTIM=-DSTAN_NO_RANGE_CHECKS"]
-        make.append(str(binary))
+        make += ["PRECOMPILED_HEADERS=true", str(binary)]
         subprocess.run(["micromamba", "run", "-p", CLIENTS / "r", *make], check=True, stdout=sys.stderr)
     return binary
 

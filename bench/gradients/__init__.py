@@ -1,0 +1,1 @@
+"""The models of the suites that time gradients."""
