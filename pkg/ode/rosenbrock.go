@@ -56,16 +56,17 @@ func (rodas) step(f *system, t, h, y tensor.Value, uses []tensor.Value) attempt 
 	jacobian := f.jacobian(t, y, uses)
 	inTime := must(grad.JVP(f.Func, 0))
 	slope := inTime.ApplyWith(nil, slices.Concat([]tensor.Value{t, y}, uses, []tensor.Value{tensor.In(t, 1.0)})...)[1]
-	system := identity(y, n).Div(h.Mul(rodasGamma)).Sub(jacobian)
+	diagonal := identity(y, n).Div(h.Mul(rodasGamma))
+	system := diagonal.Sub(jacobian)
 	inverse := linalg.Inverse(system.StopGradient()) // six products with it cost less than twelve triangular solves
 	var u []tensor.Value
-	next := y
+	var next, right tensor.Value
 	for i := range rodasStages {
 		next = y
 		if i > 0 {
 			next = y.Add(combination(rodasStages[i], u))
 		}
-		right := f.at(t.Add(h.Mul(rodasTimes[i])), next, uses)
+		right = f.at(t.Add(h.Mul(rodasTimes[i])), next, uses)
 		if i > 0 {
 			right = right.Add(combination(rodasMixed[i], u).Div(h))
 		}
@@ -74,7 +75,11 @@ func (rodas) step(f *system, t, h, y tensor.Value, uses []tensor.Value) attempt 
 		}
 		u = append(u, solveByInverse(system, inverse, right.Reshape(n)).Reshape(y.Shape()...))
 	}
-	return attempt{y: next.Add(u[5]), err: u[5]}
+	// The estimate u[5] is damped by the Jacobian at the start. That would hide any error if the stiffness ends within the step.
+	last := f.jacobian(t.Add(h), next, uses)
+	last = tensor.Select(last.IsFinite(), last, jacobian)
+	atEnd := linalg.Solve(diagonal.Sub(last), right.Reshape(n)).Reshape(y.Shape()...)
+	return attempt{y: next.Add(u[5]), err: u[5].Abs().Max(atEnd.Abs())}
 }
 
 // solveByInverse returns a⁻¹·b for a vector b. It attributes the derivative to a, which takes n² operations, where that of the
