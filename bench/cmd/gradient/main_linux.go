@@ -105,7 +105,10 @@ func load(programFile, dataFile string) (*model.Reduced, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Arrange()
+	if r, err = r.Arrange(); err != nil {
+		return nil, err
+	}
+	return r.DivideSubjects()
 }
 
 func measure(g *bench.Gradient, turns int) (timing, error) {
