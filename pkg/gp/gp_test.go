@@ -264,3 +264,14 @@ func TestMistakes(t *testing.T) {
 }
 
 var _ dist.Continued = MarginalDist{}
+
+// TestUnderflowingSpectrum has the scales (2π)^¼·√ℓ at frequency 0, and 0 at frequency 100.
+func TestUnderflowingSpectrum(t *testing.T) {
+	slope := numbers(t, 4, func(x tensor.Value) []tensor.Value {
+		_, gradient := grad.Of(func(length tensor.Value) tensor.Value {
+			return SquaredExponential(length).weightScales(tensor.In(x, [][]float64{{0}, {100}})).Sum()
+		}, x)
+		return []tensor.Value{gradient}
+	})[0]
+	compare(t, "the slope", slope, []float64{math.Pow(2*math.Pi, 0.25) / 4}, 1e-14)
+}

@@ -59,7 +59,14 @@ func HilbertSpace(c *model.Context, name string, k Kernel, x any, domain Domain)
 	basis, frequencies := domain.basis(rows)
 	m := basis.Dim(1)
 	weights := c.Sample(name+"_weights", dist.ToEvent(dist.Expand(dist.Normal(0, 1), m), 1))
-	return basis.MatMul(weights.Mul(k.density(frequencies).Sqrt()))
+	return basis.MatMul(weights.Mul(k.weightScales(frequencies)))
+}
+
+// weightScales returns the root of the spectral density. That underflows at long length scales, where the root's infinite
+// slope must not reach the gradient.
+func (k Kernel) weightScales(frequencies tensor.Value) tensor.Value {
+	variances := k.density(frequencies)
+	return tensor.Select(variances.Eq(0.0), 0.0, variances).Sqrt()
 }
 
 // basis returns the eigenfunctions of the Laplace operator on the domain at rows x, [n, m], and the square roots of its eigenvalues, [m, d].

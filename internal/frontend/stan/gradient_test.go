@@ -51,3 +51,21 @@ parameters { real twice; } model { target += twice(basis(twice)); }`, nil)
 		t.Errorf("got %v and %v, want 3 and 6", value, gradient)
 	}
 }
+
+// TestRootsOfZero checks Stan's convention that a root has no derivative at 0.
+func TestRootsOfZero(t *testing.T) {
+	const text = `transformed data { vector[2] dose = [0, 2]'; }
+parameters { real<lower=0> a; real<lower=0, upper=1> hill; } model { target += %s; }`
+	for got, want := range map[string]string{
+		"sqrt(hill * exp(-1e5 * a * dose))": "sqrt(hill)", // as in brms's approximate Gaussian processes
+		"sqrt(log1p(a * dose))":             "sqrt(log1p(a * 2))",
+		"(a * dose) .^ 0.5":                 "sqrt(a * 2)",
+		"pow(exp(-1e5 * a * dose), 0.3)":    "1",
+		"pow(log1p(dose / a), hill)":        "pow(log1p(2 / a), hill)",
+		"sqrt(fmax(0, -a))":                 "0",
+	} {
+		t.Run(got, func(t *testing.T) {
+			compare(t, densityOf(t, fmt.Sprintf(text, got), nil), densityOf(t, fmt.Sprintf(text, want), nil))
+		})
+	}
+}

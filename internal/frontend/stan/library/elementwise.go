@@ -41,7 +41,7 @@ var elementwise = []builtin{
 	{"expm1", unarySignature, unaryFunc(tensor.Value.Expm1)},
 	{"log1p", unarySignature, unaryFunc(tensor.Value.Log1p)},
 	{"log1m", unarySignature, unaryFunc(log1m)},
-	{"sqrt", unarySignature, unaryFunc(tensor.Value.Sqrt)},
+	{"sqrt", unarySignature, unaryFunc(values.Sqrt)},
 	{"cbrt", unarySignature, roundedIfExact(unaryFunc(func(x tensor.Value) tensor.Value { return x.Sign().Mul(x.Abs().Pow(1.0 / 3)) }), func(x, root float64) bool { return root*root*root == x })},
 	{"square", unarySignature, unaryFunc(tensor.Value.Square)},
 	{"inv", unarySignature, unaryFunc(tensor.Value.Reciprocal)},

@@ -180,7 +180,7 @@ func (s *State) Power(x, y *Value) *Value {
 			case 3:
 				return v[0].Square().Mul(v[0])
 			case 0.5:
-				return v[0].Sqrt()
+				return Sqrt(v[0])
 			case -1:
 				return v[0].Reciprocal()
 			case -0.5:
@@ -189,9 +189,19 @@ func (s *State) Power(x, y *Value) *Value {
 				return v[0].Square().Reciprocal()
 			}
 		}
-		return v[0].Pow(v[1])
+		if x.Known() || (y.Known() && !slices.ContainsFunc(y.Numbers, func(p float64) bool { return p > 0 && p < 1 })) {
+			return v[0].Pow(v[1])
+		}
+		return constantAtZero(v[0]).Pow(v[1])
 	})
 }
+
+// Sqrt returns √x, with Stan's derivative of 0 at 0.
+func Sqrt(x tensor.Value) tensor.Value { return constantAtZero(x).Sqrt() }
+
+// constantAtZero returns x without a derivative where it is 0. Otherwise the infinite slope of a root would make the
+// gradient NaN at a dose of 0, or where a spectral density underflows.
+func constantAtZero(x tensor.Value) tensor.Value { return tensor.Select(x.Eq(0.0), 0.0, x) }
 
 // Unary returns -x, +x or !x.
 func (s *State) Unary(op string, x *Value) *Value {

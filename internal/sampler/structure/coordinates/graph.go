@@ -129,6 +129,9 @@ func (g *graph) apply(op tensor.Op, dtype tensor.DType, origin int32, in ...id) 
 		}
 		constant = constant && g.scalars[x].op == tensor.OpConst
 	}
+	if op == tensor.OpEq && g.equals(in[1], 0) && g.scalars[in[0]].image.nonZero() { // as in Stan's square root of a variance
+		return g.constant(dtype, 0)
+	}
 	if op.IsBinary() && dtype.IsFloat() {
 		if x := g.identity(op, in[0], in[1]); x != unknown {
 			return x

@@ -74,6 +74,9 @@ var invertible = []struct {
 		return p.z.Add(x.MatMul(p.mu.BroadcastTo(100))).Cumsum(0)
 	}},
 	{"AR(1)", 1, 2, func(p parameters) tensor.Value { return scan(p.mu, p.z, p.ar1) }},
+	{"root guarded at 0", 1, 2, func(p parameters) tensor.Value {
+		return p.z.Mul(tensor.Select(p.sigma.Eq(0.0), 0.0, p.sigma).Sqrt()).Cumsum(0)
+	}},
 	{"stationary AR(1)", 2, 2, func(p parameters) tensor.Value {
 		first := p.z.At(0).Mul(p.sigma).Div(p.phi.Square().Neg().Add(1.0).Sqrt())
 		return scan(first, p.z.Slice(0, 1, p.z.Size()), p.ar1)
