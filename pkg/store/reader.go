@@ -21,7 +21,7 @@ const (
 	maxMappedBytes = 256 << 20
 
 	// Mapping a segment again costs little next to reading a draw of wideRow bytes, so runs with such draws keep less.
-	wideRow         = 256 << 10
+	wideRow         = 64 << 10
 	wideMappedBytes = 32 << 20
 )
 

@@ -132,8 +132,9 @@ func (s *Session) sumInto(dst []float64, position []byte) error {
 		return err
 	}
 	float := s.f.program.Density.Float
-	for i, b := range s.raw[:s.f.order+1] {
-		if err := s.session.Get(i, b); err != nil {
+	for i, buffer := range s.raw[:s.f.order+1] {
+		b, err := engine.Look(s.session, i, buffer)
+		if err != nil {
 			return err
 		}
 		n := len(b) / float.Size()
