@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"testing"
+
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // TestWhileGradient checks loops whose lengths depend on parameters against closed forms.
@@ -67,5 +69,19 @@ parameters { real<lower=0> a; real<lower=0, upper=1> hill; } model { target += %
 		t.Run(got, func(t *testing.T) {
 			compare(t, densityOf(t, fmt.Sprintf(text, got), nil), densityOf(t, fmt.Sprintf(text, want), nil))
 		})
+	}
+}
+
+// TestSolveKeepsSufficientStatistics checks that the derivative rule of a solve doesn't prevent the reduction of rows.
+func TestSolveKeepsSufficientStatistics(t *testing.T) {
+	p := orPanic(Read(`data { vector[1000] y; } parameters { matrix[2, 2] A; vector[2] b; }
+model { y ~ normal(sum(A \ b), 1); }`, nil))
+	y := make([]float64, 1000)
+	for i := range y {
+		y[i] = math.Sin(float64(i))
+	}
+	m := orPanic(p.Function().New(model.F64, "m", model.Data{"y": y}))
+	if r := orPanic(m.Reduce(orPanic(model.Compile(m, model.Options{})))); len(r.Sums) == 0 {
+		t.Error("the gradient reads all rows")
 	}
 }
