@@ -115,7 +115,7 @@ func (p *prover) of(v tensor.Value) symbol {
 }
 
 func (p *prover) intern(key ...any) symbol {
-	text := fmt.Sprint(key)
+	text := fmt.Sprintln(key...)
 	if _, ok := p.table[text]; !ok {
 		p.table[text] = symbol{id: len(p.table) + 1}
 	}
