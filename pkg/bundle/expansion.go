@@ -143,7 +143,7 @@ func (r *Reduced) addColumn(a *tensor.Array) string {
 
 func (r *Reduced) addNamedColumn(name string, a *tensor.Array) string {
 	c := dataset.ColumnOf(name, a)
-	r.added = append(r.added[:len(r.added):len(r.added)], c)
+	r.added = append(r.added[:len(r.added):len(r.added)], c.Param())
 	r.Columns = append(r.Columns[:len(r.Columns):len(r.Columns)], c)
 	return c.Name
 }

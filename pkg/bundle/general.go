@@ -58,7 +58,7 @@ func (b *Bundle) General(columns []dataset.Column) (*General, error) {
 		return nil, err
 	}
 	column := dataset.Column{Name: generalColumn, DType: tensor.F64, Shape: numbers.Out[0].Shape}
-	g.added, g.Columns = []dataset.Column{column}, append(slices.Clip(columns), column)
+	g.added, g.Columns = []tensor.Param{column.Param()}, append(slices.Clip(columns), column)
 	at := 0
 	var programs [2]*tensor.Func
 	for i, part := range []generalPart{density, constrain} {
@@ -139,8 +139,7 @@ func (g *General) For(columns []dataset.Column) (*Reduced, error) {
 		return nil, err
 	}
 	r := *g.Reduced
-	r.added = []dataset.Column{dataset.ColumnOf(g.added[0].Name, out[0])}
-	r.Columns = slices.Concat(columns, r.added)
+	r.Columns = append(slices.Clip(columns), dataset.ColumnOf(generalColumn, out[0]))
 	r.read(r.LogDensity, 1)
 	return &r, nil
 }

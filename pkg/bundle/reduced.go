@@ -22,7 +22,7 @@ type Reduced struct {
 	Read    []dataset.Column // the columns that the log density reads
 	Sums    []reduce.Sum     // how the rows were reduced
 	Parts   int              // of the rows or subjects, which several cores can compute at once; 0 unless they are divided
-	added   []dataset.Column // the columns after the model's
+	added   []tensor.Param   // of the columns after the model's
 }
 
 // reducedPrefix begins the names of the columns that Reduce adds.
@@ -134,7 +134,7 @@ func (r *Reduced) add(f *tensor.Func, data []*tensor.Array) {
 	for i, a := range data {
 		c := dataset.ColumnOf(fmt.Sprint(reducedPrefix, len(r.added)), a)
 		f.In[len(f.In)-len(data)+i].Name = DataPrefix + c.Name
-		r.added = append(r.added, c)
+		r.added = append(r.added, c.Param())
 		r.Columns = append(r.Columns[:len(r.Columns):len(r.Columns)], c)
 	}
 }
@@ -230,8 +230,7 @@ func (r *Reduced) wider(f *tensor.Func, known int) (*tensor.Func, error) {
 		return f, nil
 	}
 	params := slices.Clone(f.In)
-	for _, c := range r.added[known:] {
-		p := c.Param()
+	for _, p := range r.added[known:] {
 		p.Name = DataPrefix + p.Name
 		params = append(params, p)
 	}

@@ -101,6 +101,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err != nil {
 		return nil, err
 	}
+	w.arranged = run.Columns
 	w.cut = nil // it has a copy of rows that are in memory
 	return &Density{
 		Model:     w.bundle.Whole(w.columnsWith(0, none)),

@@ -3,6 +3,7 @@ package posterior
 // This file traces the density of a coreset, and corrects it by passes.
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,6 +30,7 @@ type weighted struct {
 	columns                 []dataset.Column // the weights, the cut's shared data and the rows
 	sum                     *tensor.Func     // (values f[P], columns…) → the weighted log likelihood
 	bundle                  *bundle.Bundle   // which takes the result of columnsWith
+	arranged                []dataset.Column // of the model without a correction
 }
 
 // takePrograms sets the programs that read no rows.
@@ -129,7 +131,23 @@ func (w *weighted) with(constant float64, slopes []float64) (*bundle.Reduced, er
 	if err != nil {
 		return nil, err
 	}
-	return run.Arrange()
+	if run, err = run.Arrange(); err != nil {
+		return nil, err
+	}
+	shareBytes(run.Columns, w.arranged)
+	shareBytes(run.Read, w.arranged)
+	return run, nil
+}
+
+// shareBytes lets columns use the memory of equal ones. Every correction would otherwise keep its own copy of the sorted rows.
+func shareBytes(columns, known []dataset.Column) {
+	for i, c := range columns {
+		for _, k := range known {
+			if k.Name == c.Name && bytes.Equal(k.Bytes, c.Bytes) {
+				columns[i].Bytes = k.Bytes
+			}
+		}
+	}
 }
 
 // ErrNotFinite says that a correction was asked for where some rows have no finite density or gradient.
