@@ -6,7 +6,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 import numpy as np
-from bench.structured.posteriors import StanData, write_stan_data
+from bench.structured.posteriors import write_stan_data
+from bench.structured.simulate import StanData
 from numpy.random import RandomState
 
 HERE = Path(__file__).parent
