@@ -74,10 +74,22 @@ def posteriordb_arguments(data: str, model: str) -> list[str]:
     return [str(database() / "models" / "stan" / f"{model}.stan"), "--data", str(posteriordb_data(data))]
 
 
-def posteriordb(name: str) -> Model:
+def model_words(program: Path) -> set[str]:
     """Generated quantities are not measured, because drey leaves the random ones to drey predict."""
+    code = re.sub(r"//[^\n]*|/\*.*?\*/", "", program.read_text(), flags=re.S)
+    return set(re.findall(r"\w+", code.partition("generated quantities")[0]))
+
+
+class StanModel(Model):
+    """A Stan program whose parameters and transformed parameters are all measured."""
+
+    def measured(self, sites: Sites) -> list[Array]:
+        words = model_words(Path(self.arguments()[0]))
+        return diagnostics.varying({name: sites[name] for name in sites if name in words})
+
+
+def posteriordb(name: str) -> Model:
     entry = json.loads((database() / "posteriors" / f"{name}.json").read_text())
-    program = (database() / "models" / "stan" / f"{entry['model_name']}.stan").read_text()
-    code = re.sub(r"//[^\n]*|/\*.*?\*/", "", program, flags=re.S).partition("generated quantities")[0]
-    sites = tuple(site for site in entry.get("dimensions") or () if site in re.findall(r"\w+", code))
+    words = model_words(database() / "models" / "stan" / f"{entry['model_name']}.stan")
+    sites = tuple(site for site in entry.get("dimensions") or () if site in words)
     return Model(name, partial(posteriordb_arguments, entry["data_name"], entry["model_name"]), sites)

@@ -3,13 +3,24 @@
 import re
 from pathlib import Path
 
-from bench.runner import records, tables, tall_tables, xla_tables
+from bench.runner import gradient_tables, records, tables, tall_tables, xla_tables
 from bench.runner.records import BenchError, Record
 
 ROOT = Path(__file__).resolve().parents[2]
 PUBLISHED = ROOT / "bench" / "records.jsonl"
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "README.md")
-SUITES = ("large", "scaling", "posteriordb", "held-out-peers", "xla-step", "xla", "tall")
+SUITES = (
+    "large",
+    "scaling",
+    "posteriordb",
+    "held-out-peers",
+    "xla-step",
+    "xla",
+    "tall",
+    "gradients",
+    "hard-gradients",
+    "hard",
+)
 MARKED = re.compile(r"^(<!-- table: (\S+) -->\n).*?^(<!-- end of table -->)$", re.M | re.S)
 
 
@@ -39,6 +50,9 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
         "scaling": tables.scaling(suites["scaling"]),
         "posteriordb": tables.posteriordb(suites["posteriordb"]),
         "losses": tables.losses(suites["posteriordb"]),
+        "gradients": gradient_tables.gradients(suites["gradients"]),
+        "hard-gradients": gradient_tables.gradients(suites["hard-gradients"]),
+        "hard": gradient_tables.convergence(suites["hard"]),
         "xla-step": xla_tables.step(suites["xla-step"]),
         "xla": xla_tables.default(suites["xla"]),
     }

@@ -47,7 +47,7 @@ def operations() -> list[cases.Model]:
 
 
 def hard() -> list[cases.Model]:
-    models = [cases.Model(name, partial(published.arguments, name)) for name in published.MODELS]
+    models = [cases.StanModel(name, partial(published.arguments, name)) for name in published.MODELS]
     return [*map(cases.posteriordb, HARD), *models]
 
 
