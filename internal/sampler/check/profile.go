@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -42,7 +43,7 @@ func (k *checker) profiles() ([]string, error) {
 		return nil, err
 	}
 	var lines []string
-	total := sum(seconds)
+	total := numeric.Sum(seconds)
 	for _, label := range a.Labels {
 		own, shared := costOf(label, c.parts, seconds)
 		text := fmt.Sprintf("%.0f%%, %s", 100*(own+shared)/total, formatSeconds(own+shared))

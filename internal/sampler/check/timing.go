@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/meter"
+	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -106,7 +107,7 @@ func (k *checker) divide(t *Timing) (err error) {
 		return err
 	}
 	t.Costliest = costliest(a.Labels, c.parts, seconds, true)
-	t.PartsSeconds = sum(seconds)
+	t.PartsSeconds = numeric.Sum(seconds)
 	if forwardOnly {
 		t.Notes = append(t.Notes, "the parts were timed without their derivatives")
 	}
@@ -116,7 +117,7 @@ func (k *checker) divide(t *Timing) (err error) {
 // costliest returns the places with the largest shares, given the cost of each part.
 func costliest(labels []string, parts []*part, costs []float64, timed bool) []Place {
 	places := []Place{}
-	total := sum(costs)
+	total := numeric.Sum(costs)
 	for _, label := range labels {
 		own, shared := costOf(label, parts, costs)
 		if own+shared > 0 {
@@ -137,11 +138,4 @@ func costOf(label string, parts []*part, costs []float64) (own, shared float64) 
 		}
 	}
 	return own, shared
-}
-
-func sum(xs []float64) (total float64) {
-	for _, x := range xs {
-		total += x
-	}
-	return total
 }
