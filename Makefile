@@ -264,7 +264,7 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043
+RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043 52346d15
 RELEASED = $(RELEASE:%=bin/releases/%/drey)
 
 bin/releases/%/drey:
