@@ -173,3 +173,14 @@ func (m *machine) blockStart(r native.Reg, stride int, short bool) {
 func (m *machine) constant(bits uint64) native.Operand {
 	return native.At(native.Memory, m.memory.Quad(bits))
 }
+
+// loadFirst loads the first n of four doubles, and sets the other lanes to 0. What follows an array in memory can be integers,
+// whose bits are subnormal doubles. Intel's processors take over a hundred cycles to multiply one, even in a lane that is dropped.
+func (m *machine) loadFirst(r native.Reg, from native.Operand, n int) {
+	if n == 4 {
+		m.Load(r, from)
+		return
+	}
+	m.V(native.XorPD, r, r, native.Register(r))
+	m.V(native.BlendPD, r, r, from, 1<<n-1)
+}

@@ -62,7 +62,7 @@ func (s *Dot) tile(m *machine, rows, out native.Reg, count int) {
 		m.V(native.XorPD, i, i, native.Register(i))
 	}
 	products := func(keep int) {
-		m.Load(y, native.At(native.Memory, s.B).By(native.CX, 8))
+		m.loadFirst(y, native.At(native.Memory, s.B).By(native.CX, 8), keep)
 		if fetches {
 			for line := range 4 {
 				m.Fetch(native.At(ahead, 64*line))
