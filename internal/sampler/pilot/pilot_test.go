@@ -111,3 +111,26 @@ func TestWalls(t *testing.T) {
 		}
 	}
 }
+
+// TestCorrelationSeesSlowDrift adds independent noise to a slow AR(1) process of equal variance. The lag-one autocorrelation
+// is then 0.48, but the integrated autocorrelation time is 20, which an AR(1) chain has at 0.9.
+func TestCorrelationSeesSlowDrift(t *testing.T) {
+	const slow = 0.95
+	random := vec.Random{Stream: rng.NewStream(testseed.Shift(1), 0, 0, rng.PurposeInit, 0)}
+	r := &Report{Rounds: 400}
+	for chain := range Width {
+		drift := random.Normals(1)[0]
+		from := []float64{drift + random.Normals(1)[0]}
+		for range r.Rounds {
+			z := random.Normals(2)
+			drift = slow*drift + math.Sqrt(1-slow*slow)*z[0]
+			to := State{Q: []float64{drift + z[1]}}
+			r.add(chain, from, transition{to: to})
+			from = to.Q
+		}
+	}
+	// The logarithm of the estimated time has a standard error of 0.25, so four of them give 0.76 to 0.96.
+	if got := r.Correlation(1, 1); got < 0.75 || got > 0.97 {
+		t.Errorf("the autocorrelation is %v, and at lag one %v", got, r.lagOneCorrelation(0, 1))
+	}
+}

@@ -17,6 +17,9 @@ const (
 	roughShare = 0.02
 	// Below maxRHat the chains agree. Each has then made more than two effective draws, and forgotten its start.
 	maxRHat = 1.3
+	// Chains that have needed slowRounds to agree also have their mixing estimated from their means. Quicker ones gain
+	// nothing by that: four posteriors of posteriordb that converge were thinned more, and took up to twice as long.
+	slowRounds = 16
 )
 
 // Report describes some rounds of Sample. Its zero value has none.
@@ -100,18 +103,23 @@ func (r *Report) Moments(j int) (mean, variance float64) {
 	return r.origin[j] + mean, r.squares[j]/r.draws() - vec.Square(mean)
 }
 
-// RHat returns the largest ratio of a coordinate's standard deviation to that within the chains. It is infinite if no
-// chain has moved.
+// varianceRatio returns the ratio of a coordinate's variance to that within the chains. It is infinite if no chain has moved.
+func (r *Report) varianceRatio(j int) float64 {
+	within := r.squares[j]
+	for _, sums := range r.sums {
+		within -= vec.Square(sums[j]) / float64(r.Rounds)
+	}
+	if !(within > 0) {
+		return math.Inf(1)
+	}
+	_, variance := r.Moments(j)
+	return variance * r.draws() / within
+}
+
+// RHat returns the largest ratio of a coordinate's standard deviation to that within the chains.
 func (r *Report) RHat() (rHat float64) {
-	for j, squares := range r.squares {
-		for _, sums := range r.sums {
-			squares -= vec.Square(sums[j]) / float64(r.Rounds)
-		}
-		if !(squares > 0) {
-			return math.Inf(1)
-		}
-		_, variance := r.Moments(j)
-		rHat = max(rHat, math.Sqrt(variance*r.draws()/squares))
+	for j := range r.squares {
+		rHat = max(rHat, math.Sqrt(r.varianceRatio(j)))
 	}
 	return rHat
 }
@@ -119,20 +127,40 @@ func (r *Report) RHat() (rHat float64) {
 // Agree reports whether the chains have mixed.
 func (r *Report) Agree() bool { return r.Rounds > 1 && r.RHat() < maxRHat }
 
-// Correlation returns the largest lag-one autocorrelation, less the √(2 log n) standard errors by which the largest of n
-// estimates exceeds the truth. For the global parameters, which come first, n is the argument estimates.
+// Correlation returns the lag-one autocorrelation of an AR(1) chain that mixes as slowly as the slowest coordinate. The largest
+// of n estimates exceeds the truth by about √(2 log n) standard errors, which are subtracted. The global parameters come
+// first and are counted apart; for their lag-one estimates, n is the argument estimates.
 func (r *Report) Correlation(globals, estimates int) (largest float64) {
-	for j, jumps := range r.jumps {
-		n := len(r.jumps)
+	for j := range r.jumps {
+		lagOnes, means := len(r.jumps), len(r.jumps)
 		if j < globals {
-			n = estimates
+			lagOnes, means = estimates, globals
 		}
-		_, variance := r.Moments(j)
-		estimate := 1 - jumps/(2*r.draws()*variance)
-		chance := math.Sqrt(2 * numeric.Log(float64(n)) * max(0, 1-vec.Square(estimate)) / r.draws())
-		if estimate-chance > largest {
-			largest = estimate - chance
+		estimate := r.lagOneCorrelation(j, lagOnes)
+		if r.Rounds >= slowRounds {
+			estimate = max(estimate, r.correlationFromMeans(j, means))
+		}
+		if estimate > largest {
+			largest = estimate
 		}
 	}
 	return largest
+}
+
+// lagOneCorrelation returns the lag-one autocorrelation of coordinate j, as one of n estimates.
+func (r *Report) lagOneCorrelation(j, n int) float64 {
+	_, variance := r.Moments(j)
+	estimate := 1 - r.jumps[j]/(2*r.draws()*variance)
+	return estimate - math.Sqrt(2*numeric.Log(float64(n))*max(0, 1-vec.Square(estimate))/r.draws())
+}
+
+// correlationFromMeans returns the AR(1) coefficient that explains how far apart the chains' means of coordinate j lie, as
+// one of n estimates. It is noisier than the lag-one autocorrelation, but that misses a slow drift beneath quick jumps, as
+// along a curved ridge. The ratio B/W of Gelman & Rubin (1992) estimates the integrated autocorrelation time, and its
+// logarithm has about the variance of an F statistic's.
+func (r *Report) correlationFromMeans(j, n int) float64 {
+	between, within := float64(Width-1), float64(Width*(r.Rounds-1)) // degrees of freedom
+	chance := math.Sqrt(2 * numeric.Log(float64(n)) * (2/between + 2/within))
+	time := float64((r.varianceRatio(j) - 1) * within / between * numeric.Exp(-chance))
+	return 1 - 2/(time+1)
 }

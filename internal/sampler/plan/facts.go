@@ -93,7 +93,7 @@ const (
 type MapFit struct {
 	Outcome Outcome
 	Reason  error // why the map can't be used; nil if it can
-	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation its largest lag-one autocorrelation.
+	// StepSize and Steps per draw are those of the map's pilot chain, and Correlation is transportmap.Result's.
 	StepSize, Steps, Correlation float64
 	Seconds                      float64 // a bound on what the map adds to a leapfrog step
 	LoopSteps                    int     // the iterations of sequential loops that it adds, as in a sparse triangular solve

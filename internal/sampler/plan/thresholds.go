@@ -124,8 +124,13 @@ const (
 
 	// Chains are thinned until the autocorrelation of their draws is below maxCorrelation, but by at most maxThin. A
 	// transition costs about as much as storing and summarising its draw. Tuned for four chains.
-	// No case on either side. With two, brms's tests of an ARMA and an ordinal model need more: see Plan.thinning.
-	maxCorrelation, maxThin = 0.35, 4
+	// Lower: at a maxThin of 4, brms's ordinal model with disc ~ 1 had a smaller ESS than in Stan. No other case.
+	maxCorrelation, maxThin = 0.35, 8
+
+	// Two or three chains are thinned further, to approach the ESS of four, but by at most maxFurtherThin. Tuned.
+	// Lower: without it, brms's tests of an ARMA and an ordinal model warn.
+	// Higher: no case; draws are then nearly independent already.
+	maxFurtherThin = 4
 )
 
 // Which other kernel runs, and with how many chains.

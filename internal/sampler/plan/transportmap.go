@@ -182,7 +182,7 @@ func (p *Plan) thinning(fit *MapFit) int {
 	correlation := fit.Correlation
 	for thin := 1; thin < maxThin; thin++ {
 		fallsShort := chains > 1 && chains*essPerDraw(correlation) < wanted
-		affordable := float64(thin)*seconds < affordableSeconds
+		affordable := thin < maxFurtherThin && float64(thin)*seconds < affordableSeconds
 		if correlation <= maxCorrelation && !(fallsShort && affordable) {
 			return thin
 		}

@@ -18,7 +18,7 @@ type Result struct {
 	Map *Map
 	// StepSize suits kernels.Split with a unit metric, and Steps is then the mean number of leapfrog steps per draw.
 	StepSize, Steps float64
-	// Correlation is the pilot chains' lag-one autocorrelation in their slowest coordinate.
+	// Correlation is the lag-one autocorrelation of an AR(1) chain that mixes as slowly as the pilot's slowest coordinate.
 	Correlation float64
 	// Rough says that trajectories still had large energy errors after the last refit, so that another map may be safer.
 	Rough bool
