@@ -39,6 +39,7 @@ var routes = []route{
 	{name: "smooth", bind: withPart(smoothPart), sample: inProcess, taken: hasSite("part_weights")},
 	{name: "rows", bind: withManyRows, sample: inProcess, taken: readsManyRows},
 	{name: "short", settings: shortRun, sample: inProcess, taken: isShort, fewDraws: true},
+	{name: "chains-2", settings: twoChains, sample: inProcess, taken: hasChains(2), compilesOnce: true},
 	{name: "mixed", precision: model.Mixed, sample: inProcess, taken: isMixed},
 	{name: "chains-16", settings: inLockstep(16), sample: inProcess, taken: hasKernel(chain.Lockstep, 16)},
 	{name: "chains-128", settings: inLockstep(128), sample: inProcess, taken: hasKernel(chain.Lockstep, 128)},
@@ -70,10 +71,16 @@ func plainNUTS() plan.Config {
 	return cfg
 }
 
-// shortRun returns --chains 2 --warmup 200 --draws 250.
-func shortRun() plan.Config {
+// twoChains returns --chains 2.
+func twoChains() plan.Config {
 	cfg := plan.DefaultConfig()
 	cfg.Chains, cfg.ChainsGiven = 2, true
+	return cfg
+}
+
+// shortRun returns --chains 2 --warmup 200 --draws 250.
+func shortRun() plan.Config {
+	cfg := twoChains()
 	cfg.Warmup, cfg.WarmupGiven = 200, true
 	cfg.Draws, cfg.DrawsGiven = 250, true
 	return cfg
