@@ -55,6 +55,7 @@ func TestParseGraph(t *testing.T) {
 func TestParseGraphErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"\n \n":                          "the file is empty",
+		"\v\n\u00a0\n":                   "the file is empty",
 		"from,to\n":                      "no two areas are neighbours",
 		"1\n1 0\n":                       "no two areas are neighbours",
 		"from,to\na,b\nb,b\n":            `line 3: area "b" is its own neighbour`,
@@ -86,6 +87,7 @@ func FuzzParseGraph(f *testing.F) {
 	for _, files := range graphFiles {
 		f.Add(files[0])
 	}
+	f.Add("\v")
 	f.Fuzz(func(t *testing.T, text string) {
 		g, err := ParseGraph(text)
 		if err != nil {

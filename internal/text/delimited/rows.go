@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/drey-sampler/drey/internal/text/charset"
 )
@@ -16,9 +17,11 @@ import (
 func Lines(text string) (lines []string, first int) {
 	lines = strings.Split(string(charset.Newlines(charset.Decode([]byte(text)))), "\n")
 	return lines, slices.IndexFunc(lines, func(line string) bool {
-		return strings.Trim(line, " \t\r,;") != "" && line[0] != '#' && !strings.HasPrefix(line, "sep=")
+		return strings.ContainsFunc(line, isContent) && line[0] != '#' && !strings.HasPrefix(line, "sep=")
 	})
 }
+
+func isContent(r rune) bool { return !unicode.IsSpace(r) && r != ',' && r != ';' }
 
 // AtLine returns an error that begins with a line number.
 func AtLine(line int, format string, args ...any) error {
