@@ -187,6 +187,9 @@ func readStatic(name string, x any) (int, error) {
 	if r.size() != 1 { // R writes a single number as an array of one
 		return 0, fmt.Errorf("data %q has shape %v, want one integer", name, r.shape)
 	}
+	if r.texts != nil {
+		return 0, fmt.Errorf("data %q is the text %q, want one integer", name, r.texts[0])
+	}
 	bits, problem := encoder{name: name, dtype: tensor.I32}.element(r, 0)
 	if problem != "" {
 		return 0, fmt.Errorf("data %q: %s %s", name, r.where(name, 0), problem)

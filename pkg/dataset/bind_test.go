@@ -147,6 +147,7 @@ func TestBindErrors(t *testing.T) {
 		{"number for row", func(d model.Data) { d["y"] = []any{[]any{2.0}, 1.0} }, []string{"y[1,0]", "a number where a row"}},
 		{"text", func(d model.Data) { d["y"] = []string{"1"} }, []string{"y[0]", `"1"`, "is not a number"}},
 		{"empty", func(d model.Data) { d["y"] = []float64{} }, []string{`data "y" is empty`}},
+		{"static is text", func(d model.Data) { d["J"] = "three" }, []string{`data "J" is the text "three", want one integer`}},
 		{"static not scalar", func(d model.Data) { d["J"] = []int{3, 3} }, []string{`data "J" has shape [2], want one integer`}},
 		{"static not integer", func(d model.Data) { d["J"] = 3.5 }, []string{"J = 3.5 is not an integer"}},
 		{"place", func(d model.Data) {

@@ -16,6 +16,7 @@ func FuzzBind(f *testing.F) {
 		`{"J": -1, "county": [], "floor": [[1], 2], "log_uranium": "x"}`,
 		`{"J": {}, "county": {"a": 1}, "floor": [9007199254740993], "log_uranium": [[[]]]}`,
 		`{"J": 3, "county": [2147483648], "floor": [-1e300], "log_uranium": [1e308, [1]]}`,
+		`{"J": ""}`,
 	} {
 		f.Add(seed)
 	}
