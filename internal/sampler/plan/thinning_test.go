@@ -16,6 +16,7 @@ func TestThinning(t *testing.T) {
 		{chains: 2, rows: 2000, correlation: 0, want: 1},
 		{chains: 2, rows: 2000, correlation: 0.6, want: 4},
 		{chains: 2, rows: 2000, correlation: 0.82, want: 6},
+		{chains: 2, rows: 2000, correlation: 0.9, want: 8},
 		{chains: 4, rows: 2000, correlation: 1, want: 8},
 		{chains: 8, rows: 2000, correlation: 0.5, want: 2},
 		{chains: 2, rows: 50_000, correlation: 0.3, want: 1},
