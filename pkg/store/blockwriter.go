@@ -219,7 +219,7 @@ func (b *BlockWriter) Write(blocks []Block) error {
 	if b.closed {
 		return fmt.Errorf("%s was closed: open it again", b.w.dir)
 	}
-	index, records, err := encodeIndex(b.w.run.ID, b.next, blocks)
+	index, records, err := encodeIndex(b.w.runID, b.next, blocks)
 	if err != nil {
 		return err
 	}
@@ -252,8 +252,8 @@ func (b *BlockWriter) check(k *Block) error {
 	switch {
 	case int(k.Pack) >= len(b.packs):
 		return bad("the run has %d packs", len(b.packs))
-	case k.Chain < 0 || k.Chains < 1 || k.Chains > b.w.run.Settings.Chains-k.Chain:
-		return bad("chains %d to %d of %d", k.Chain, k.Chain+k.Chains-1, b.w.run.Settings.Chains)
+	case k.Chain < 0 || k.Chains < 1 || k.Chains > b.w.numChains-k.Chain:
+		return bad("chains %d to %d of %d", k.Chain, k.Chain+k.Chains-1, b.w.numChains)
 	case k.Draws < 0 || k.First < 0 || k.Phase != Sampling && k.Phase != Warmup:
 		return bad("%d draws from draw %d of phase %d", k.Draws, k.First, k.Phase)
 	case k.Columns == nil:
@@ -400,7 +400,7 @@ func (b *BlockWriter) saveLedger() error {
 			l.Heads[i] = Head{r.index + 1, r.digest}
 		}
 	}
-	text, err := l.encode(b.w.run.ID)
+	text, err := l.encode(b.w.runID)
 	if err != nil {
 		return err
 	}

@@ -40,3 +40,24 @@ func TestConcurrentChains(t *testing.T) {
 		}
 	}
 }
+
+// TestBlocksDuringUpdate stores blocks while an Update is in progress. They must not see its unfinished description.
+func TestBlocksDuringUpdate(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "run")
+	b, err := CreateBlocks(dir, blockRun(), nil, blockPacks, false, Options{FS: noSync{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var stored error
+	err = b.Update(func(r *Run) {
+		r.ID = ""
+		r.Settings.Chains = 0
+		stored = errors.Join(sinkRun(b, 0), b.dropStates(1))
+	})
+	if err := errors.Join(stored, err, b.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := digests(t, dir), plainDigests(t); got != want {
+		t.Errorf("the run has\n%s\nwant\n%s", got, want)
+	}
+}

@@ -151,7 +151,7 @@ func (b *BlockWriter) shorten(n, least int) error {
 	if err != nil {
 		return err
 	}
-	records, err := parseIndex(old, b.w.run.ID, n)
+	records, err := parseIndex(old, b.w.runID, n)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -164,7 +164,7 @@ func (b *BlockWriter) shorten(n, least int) error {
 	if bytes < least || bytes == 0 {
 		return nil
 	}
-	text, err := indexFrame.begin(b.w.run.ID)
+	text, err := indexFrame.begin(b.w.runID)
 	if err != nil {
 		return err
 	}

@@ -49,10 +49,14 @@ type Writer struct {
 	opts Options
 	lock *lock
 
+	// These derive from the parts of run that Update can't change, and are read without mu.
+	runID     string
+	numChains int
+	schema    *arrow.Schema
+	cols      []column
+
 	mu      sync.Mutex // guards what follows
 	run     Run
-	schema  *arrow.Schema
-	cols    []column
 	chains  []buffer
 	row     [][]byte // Append's scratch row; it owns the memory of the statistics columns
 	held    int      // rows in the buffers
@@ -123,7 +127,10 @@ func newWriter(dir string, run Run, opts Options) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &Writer{dir: dir, fsys: opts.FS, opts: opts, run: run, schema: schema, cols: run.Schema.columns()}
+	w := &Writer{
+		dir: dir, fsys: opts.FS, opts: opts, run: run,
+		runID: run.ID, numChains: run.Settings.Chains, schema: schema, cols: run.Schema.columns(),
+	}
 	w.chains = make([]buffer, run.Settings.Chains)
 	w.row = make([][]byte, len(w.cols))
 	for i, st := range run.Schema.StatSites() {
