@@ -75,6 +75,7 @@ func TestPullOutlastsCoordinator(t *testing.T) {
 		c.Fetching = func(f client.Fetching) { told = append(told, f) }
 		dir := t.TempDir()
 		must(t, c.Pull(t.Context(), "r", nil, dir))
+		synctest.Wait() // until the leader has counted its last request
 		if took := time.Since(begun); took > 55*time.Second || asked != 9 {
 			t.Errorf("it took %v, and %d requests", took, asked)
 		}

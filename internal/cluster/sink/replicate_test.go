@@ -358,6 +358,7 @@ func TestAllIsHere(t *testing.T) {
 		defer g.keep(g.open("a"))()
 		time.Sleep(10 * time.Second)
 		said := func() bool {
+			synctest.Wait() // the coordinators may be writing to the log
 			return strings.Contains(g.log.String(), `msg="all draws replicated" coordinator=a runs=1`)
 		}
 		if said() {
