@@ -143,13 +143,13 @@ func TestAbsentTasks(t *testing.T) {
 			r := &Run{Model: prepared.Model{Notice: func(line string) { notes <- line }}}
 			r.Alone = func(context.Context, plan.Config, prepared.Model, bool) error {
 				time.Sleep(2 * assemblyTime)
-				close(notes)
 				return nil
 			}
 			launch(t.Context(), t.TempDir(), 1+c.followers, func(ctx context.Context, l *Leader) error {
 				l.Task.Size = c.size
 				return l.aloneUntilJoined(ctx, r, l.began, false)
 			})
+			close(notes)
 			if got := <-notes; !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 				t.Errorf("%+v: the note is %q", c, got)
 			}
