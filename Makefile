@@ -214,7 +214,7 @@ race: ## the short tests under the race detector
 
 # Most of the time goes to compiling with instrumentation, so only the packages that have one of these tests are built.
 RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
-RACE_CLUSTER  = Cluster|Drain|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs
+RACE_CLUSTER  = Cluster|Drain|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs|Figures
 RACE_TESTS    = Test($(RACE_FITS)|$(RACE_CLUSTER))
 RACE_FOLDERS  = ./internal/sampler ./internal/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
 RACE_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(RACE_TESTS)\b' $(RACE_FOLDERS))))
@@ -264,7 +264,7 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043 52346d15
+RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043 52346d15 d2fca30d
 RELEASED = $(RELEASE:%=bin/releases/%/drey)
 
 bin/releases/%/drey:

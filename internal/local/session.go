@@ -162,6 +162,12 @@ func (r *session) stopped(ctx context.Context, err error) (store.State, error) {
 	return store.Done, nil
 }
 
+// hasLiveDiagnostics reports whether the sink keeps running diagnostics. It then reads each block's draws after their
+// commit, so the worker must not reuse their memory.
+func (r *session) hasLiveDiagnostics() bool {
+	return r.plan.Config.LiveDiagnostics && r.drawBytes/8*r.plan.Config.Chains <= maxLiveElements
+}
+
 // coordinate runs the coordinator until ctx ends.
 func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	log := slog.New(slog.DiscardHandler) // fatal errors are reported through Faulty
@@ -169,7 +175,7 @@ func (r *session) coordinate(ctx context.Context, leads chan<- struct{}) error {
 	s, err := sink.New(sink.Config{
 		Path:   func(transport.RunID) string { return r.plan.Config.Dir },
 		Open:   func(transport.RunID, *transport.Manifest) (sink.Blocks, error) { return r.blocks, nil },
-		Linger: linger, Busy: r.monitor.busy, Figures: r.plan.Config.LiveDiagnostics && r.drawBytes/8*r.plan.Config.Chains <= maxLiveElements,
+		Linger: linger, Busy: r.monitor.busy, Figures: r.hasLiveDiagnostics(),
 		Draws: r.draws, Faulty: faulty, Log: log,
 	})
 	if err != nil {
@@ -402,7 +408,7 @@ func (r *session) worker() worker.Config {
 	return worker.Config{
 		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, prepared.MaxPacks), Uncommitted: r.pending(&state.Spec),
 		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
-		Own: true, Stored: r.objects != nil, Notice: p.Config.Notice, Admit: r.admit,
+		Own: true, Stored: r.objects != nil && !r.hasLiveDiagnostics(), Notice: p.Config.Notice, Admit: r.admit,
 		Log: slog.New(slog.DiscardHandler),
 	}
 }
