@@ -17,11 +17,7 @@ import (
 )
 
 // untimed returns the wasm engine without a time limit for loops, which CmdStan does not have either.
-func untimed() engine.Engine {
-	w := new(watchdog.Watchdog)
-	w.Hold()
-	return w.Engine(wasm.Engine{})
-}
+func untimed() engine.Engine { return watchdog.Untimed(wasm.Engine{}) }
 
 // runner runs a program repeatedly on one thread.
 type runner struct{ session *compiled.Session }

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -70,8 +71,9 @@ func TestStepCounts(t *testing.T) {
 }
 
 // TestPlanCountsLoops checks that the planner's estimate follows the iterations at the user's initial point, whatever the
-// seed, and that the count of an endless loop ends.
+// seed, and that the count of an endless loop ends by itself, however slow the machine is.
 func TestPlanCountsLoops(t *testing.T) {
+	t.Setenv(watchdog.TimeoutVariable, "1ms")
 	m := stanModel(t, `parameters { real n; } model { vector[100] x = linspaced_vector(100, 0, 1) * n; real i = 0;
 		while (i < n) { x = sin(x); i += 1; } target += x; }`)
 	seconds := func(n float64, seed uint64) float64 {

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -52,7 +53,8 @@ func (p *Sampler) loopSeconds() (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	e, err := chain.NewEvaluator(wasm.Engine{}, f, p.Model.Columns...)
+	// The meter ends the loops. A time limit would make the plan, and so the draws, depend on the machine's speed.
+	e, err := chain.NewEvaluator(watchdog.Untimed(wasm.Engine{}), f, p.Model.Columns...)
 	if err != nil {
 		return 0, err
 	}

@@ -15,6 +15,13 @@ import (
 // Engine returns e with all its sessions watched.
 func (w *Watchdog) Engine(e engine.Engine) engine.Engine { return watchedEngine{e, w} }
 
+// Untimed returns e without a time limit for loops.
+func Untimed(e engine.Engine) engine.Engine {
+	w := new(Watchdog)
+	w.Hold()
+	return w.Engine(e)
+}
+
 // Compile compiles f. Unless e is watched already, the timeout applies to those of its loops that have a place in a
 // source file.
 func Compile(e engine.Engine, f *tensor.Func, opt engine.Options) (engine.Executable, error) {
