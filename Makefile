@@ -112,8 +112,10 @@ test-arm64-quick: ## two transport maps, the lockstep warmup and a smooth have a
 	go run ./internal/dev/gotest $(TIMEOUT) -run 'TestSameBits/^(map-funnel|map-blocks|lockstep|smooth)$$' ./integration/arm64 -cross
 
 # GOARCH is set for go test alone: gotest, and the programs that tests build and start, run without the emulator.
+# The tests get a cache of their own, because an arm64 program can't load the XLA plugin in the host's.
+EMULATE = env -u GOARCH "GOCACHE=$(shell go env GOCACHE)" "XDG_CACHE_HOME=$(CURDIR)/bin/arm64-cache" qemu-aarch64
 test-arm64: ## the short tests of the sampler and the front ends on arm64; needs qemu-user
-	DREY_SUITE=quick go run -exec 'env GOARCH=arm64' ./internal/dev/gotest -timeout 3h -short -exec 'env -u GOARCH qemu-aarch64' \
+	DREY_SUITE=quick go run -exec 'env GOARCH=arm64' ./internal/dev/gotest -timeout 3h -short -exec '$(EMULATE)' \
 		./internal/sampler/... ./internal/frontend/...
 
 test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a cluster on Windows, or under Wine 9 or later
