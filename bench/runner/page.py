@@ -24,16 +24,22 @@ SUITES = (
 MARKED = re.compile(r"^(<!-- table: (\S+) -->\n).*?^(<!-- end of table -->)$", re.M | re.S)
 
 
-def machine_and_versions(shown: list[Record]) -> str:
-    machines, versions = {record.machine for record in shown}, {(record.tool, record.version) for record in shown}
-    if len(machines) != 1:
-        raise BenchError(f"the page needs records from one machine, and has those of {len(machines)}")
+def machines(suites: dict[str, list[Record]]) -> str:
+    """Lists each machine with its suites. records.current has checked that a suite has only one."""
+    names: dict[str, list[str]] = {}
+    for suite, shown in suites.items():
+        names.setdefault(shown[0].machine, []).append(f"`{suite}`")
+    return "\n".join(f"- {machine}: {', '.join(measured)}." for machine, measured in names.items())
+
+
+def tool_versions(shown: list[Record]) -> str:
+    versions = {(record.tool, record.version) for record in shown}
     executables = {(record.suite, record.version) for record in shown if record.tool == "drey"}
     if len(executables) > len(dict(executables)):
         raise BenchError("a timed suite has different executables of drey; run it with one")
     peers = ", ".join(f"{tool} {version}" for tool, version in sorted(versions) if tool != "drey")
     digests = ", ".join(f"{version} for `{suite}`" for suite, version in sorted(executables))
-    return f"Machine: {machines.pop()}. Peers: {peers}.\nDigests of drey's executable: {digests}."
+    return f"Peers: {peers}.\nDigests of drey's executable: {digests}."
 
 
 def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
@@ -41,7 +47,7 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
     held_out = suites["held-out-peers"]
     timed = suites["large"] + suites["posteriordb"] + held_out  # scaling has only counts
     blocks = {
-        "machine": machine_and_versions(timed),
+        "machine": f"Each suite ran on one machine:\n\n{machines(suites)}\n\n{tool_versions(timed)}",
         "headline": tables.headline(suites["posteriordb"]),
         "held-out-headline": tables.held_out_headline(held_out),
         "held-out": tables.held_out(held_out),

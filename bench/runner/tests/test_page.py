@@ -50,10 +50,10 @@ class Records(unittest.TestCase):
         self.assertEqual(records.current([old, peer, new], "suite"), [peer, new])
         with self.assertRaisesRegex(BenchError, "from here and there"):
             records.current([old, replace(peer, machine="there")], "suite")
-        with self.assertRaisesRegex(BenchError, "one machine"):
-            page.machine_and_versions([old, replace(peer, machine="there")])
+        suites = {"a": [old], "b": [replace(peer, machine="there")], "c": [new]}
+        self.assertEqual(page.machines(suites), "- here: `a`, `c`.\n- there: `b`.")
         with self.assertRaisesRegex(BenchError, "different executables"):
-            page.machine_and_versions([old, new])
+            page.tool_versions([old, new])
 
 
 class Tables(unittest.TestCase):
