@@ -77,7 +77,10 @@ def posteriordb_arguments(data: str, model: str) -> list[str]:
 def model_words(program: Path) -> set[str]:
     """Generated quantities are not measured, because drey leaves the random ones to drey predict."""
     code = re.sub(r"//[^\n]*|/\*.*?\*/", "", program.read_text(), flags=re.S)
-    return set(re.findall(r"\w+", code.partition("generated quantities")[0]))
+    model, _, generated = code.partition("generated quantities")
+    # A generated quantity may have the name of an earlier local variable, but never that of a parameter.
+    declared = re.findall(r"(?:\b(?:int|real)(?:\s*<[^;>]*>)?|\])\s+(\w+)\s*[=;]", generated)
+    return set(re.findall(r"\w+", model)) - set(declared)
 
 
 class StanModel(Model):

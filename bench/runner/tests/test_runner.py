@@ -11,7 +11,7 @@ from pathlib import Path
 
 import numpy as np
 from bench.runner import diagnostics, peers, process, records
-from bench.runner.cases import Model
+from bench.runner.cases import Model, model_words
 from bench.runner.session import Session, Store
 from bench.runner.tool import Sample, Tool
 from bench.structured import simulate
@@ -44,6 +44,14 @@ class Diagnostics(unittest.TestCase):
     def test_selection_has_all_global_and_200_local_parameters(self):
         sites = [np.full((1, 2, *shape), i) for i, shape in enumerate([(3000,), (), (50,), (200,), (40, 15)])]
         self.assertEqual(np.bincount(diagnostics.select(sites)[0, 0]).tolist(), [67, 1, 50, 67, 66])
+
+    def test_generated_quantities_are_not_measured(self):
+        with tempfile.TemporaryDirectory() as folder:
+            program = Path(folder, "model.stan")
+            program.write_text("""parameters { real theta; }
+                model { for (n in 1:2) { real v = n; real z = v; theta ~ normal(z, 1); } }
+                generated quantities { int<lower=0> n = 1 > theta; vector[2] v; array[2] real z; real y = theta; }""")
+            self.assertEqual(model_words(program) & {"theta", "n", "v", "z", "y"}, {"theta"})
 
     def test_constants_are_not_measured(self):
         x = np.random.RandomState(1).normal(size=(2, 10))
