@@ -139,11 +139,11 @@ func allocated(t *testing.T, w *chain.Worker, packs [][]*chain.Chain) (found str
 			found = fmt.Sprintf("%v allocations in a slice of warmup", n)
 		}
 	}
-	if n := testing.AllocsPerRun(10, round); n != 0 {
-		found = fmt.Sprintf("%v allocations in a slice of sampling", n)
-	}
-	if sink.draws < 40_000+2*1024 {
-		t.Errorf("only %d draws: the buffers were never full", sink.draws)
+	// A slice is a duration, so a slow machine needs more of them to fill the buffers.
+	for full := sink.draws + len(packs)*1024; sink.draws < full; {
+		if n := testing.AllocsPerRun(10, round); n != 0 {
+			found = fmt.Sprintf("%v allocations in a slice of sampling", n)
+		}
 	}
 	return found
 }
