@@ -212,7 +212,7 @@ check-page: ## lint and type-check the dashboard's JavaScript, and verify its co
 	cmp bin/page/node_modules/uplot/dist/uPlot.iife.min.js internal/dashboard/files/uplot/uPlot.iife.min.js
 
 race: ## the short tests under the race detector: about 45 minutes
-	CGO_ENABLED=1 go run ./internal/dev/gotest $(TIMEOUT) -short -race ./...
+	CGO_ENABLED=1 go run ./internal/dev/gotest -timeout 2h -short -race ./...
 
 # Most of the time goes to compiling with instrumentation, so only the packages that have one of these tests are built.
 RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
