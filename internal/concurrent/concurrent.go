@@ -55,6 +55,10 @@ func For(workers, n int, f func(worker, i int) error) (first error) {
 
 // Sleep waits for d, or returns ctx's cause if it ends first.
 func Sleep(ctx context.Context, d time.Duration) error {
+	// A timer that has already expired can crash Go 1.26's race detector in a synctest bubble (go.dev/issue/78156).
+	if d <= 0 {
+		return context.Cause(ctx)
+	}
 	select {
 	case <-time.After(d):
 		return nil

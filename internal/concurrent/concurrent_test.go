@@ -52,7 +52,9 @@ func TestSleep(t *testing.T) {
 	}
 	cause := errors.New("stopped")
 	cancel(cause)
-	if err := Sleep(ctx, time.Hour); err != cause {
-		t.Errorf("error %v, want %v", err, cause)
+	for _, d := range []time.Duration{-1, 0, time.Hour} {
+		if err := Sleep(ctx, d); err != cause {
+			t.Errorf("%v: error %v, want %v", d, err, cause)
+		}
 	}
 }
