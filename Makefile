@@ -211,7 +211,7 @@ check-page: ## lint and type-check the dashboard's JavaScript, and verify its co
 	bin/page/node_modules/.bin/tsc -p internal/dashboard && .ci/linted '*.js' '*.mjs' | xargs -r bin/page/node_modules/.bin/oxlint --deny-warnings
 	cmp bin/page/node_modules/uplot/dist/uPlot.iife.min.js internal/dashboard/files/uplot/uPlot.iife.min.js
 
-race: ## the short tests under the race detector: about 45 minutes
+race: ## the short tests under the race detector: 45 minutes to two hours
 	CGO_ENABLED=1 go run ./internal/dev/gotest -timeout 2h -short -race ./...
 
 # Most of the time goes to compiling with instrumentation, so only the packages that have one of these tests are built.
