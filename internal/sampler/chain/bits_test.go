@@ -145,6 +145,9 @@ func allocated(t *testing.T, w *chain.Worker, packs [][]*chain.Chain) (found str
 			found = fmt.Sprintf("%v allocations in a slice of sampling", n)
 		}
 	}
+	if sink.draws < 40_000+2*1024 {
+		t.Errorf("only %d draws: the buffers were never full", sink.draws)
+	}
 	return found
 }
 
