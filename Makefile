@@ -266,7 +266,7 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043 52346d15 d2fca30d
+RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043 52346d15 d2fca30d d46bf96f
 RELEASED = $(RELEASE:%=bin/releases/%/drey)
 
 bin/releases/%/drey:
