@@ -62,18 +62,14 @@ func runSchedules(t *testing.T, coordinators int, n uint64) {
 	}
 }
 
-// randomSchedule returns one to five faults. Two thirds of a group's schedules lose coordinators' disks. In those the
-// bus keeps its storage, because a new object is only there and on the leader's disk.
+// randomSchedule returns one to five faults. Two thirds of a group's schedules lose coordinators' disks.
 func randomSchedule(seed uint64, coordinators, steps int) schedule {
 	random := rand.New(rand.NewPCG(seed, 1))
-	kinds := []kind{crash, pause, cutOutbound, cutInbound, cutBoth}
+	kinds := []kind{powerCut, busLoss, crash, pause, cutOutbound, cutInbound, cutBoth}
 	changes := []kind{replace, restore, interruptJoin, interruptJoin, retire}
 	losesDisks := coordinators > 1 && random.IntN(3) > 0
 	if coordinators > 1 {
 		kinds = append(kinds, crash, cutPeer, cutPeer)
-	}
-	if !losesDisks {
-		kinds = append(kinds, powerCut, busLoss)
 	}
 	faults := make([]fault, 1+random.IntN(5))
 	for i := range faults {
@@ -166,15 +162,15 @@ func TestInputsDamagedDuringOutage(t *testing.T) {
 	}
 }
 
-// TestOnlyBackupIsAway wipes the bus and crashes the leader before the others have backed up a new run's inputs. The
-// run must wait for that coordinator instead of failing.
-func TestOnlyBackupIsAway(t *testing.T) {
+// TestBusAndLeaderLostAtEveryStep wipes the bus and loses the leader for good before each operation in turn. The others
+// must have every object that the ledger refers to.
+func TestBusAndLeaderLostAtEveryStep(t *testing.T) {
 	r := newRun(t, 3)
-	for step := 11; step <= 13; step++ {
-		simulate(t, r, schedule{coordinators: groupSize, faults: []fault{
-			{step: step, kind: busLoss},
-			{step: step, kind: crash, lasts: 2 * time.Minute},
-		}})
+	for step := 1; ; step += require.Size(13, 2) {
+		faults := []fault{{step: step, kind: busLoss}, {step: step, kind: retire}}
+		if len(simulate(t, r, schedule{coordinators: groupSize, inline: 1, faults: faults}).struck) == 0 {
+			break
+		}
 	}
 }
 

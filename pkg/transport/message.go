@@ -86,6 +86,7 @@ var messageTypes = map[Type]func() Message{
 	80: func() Message { return new(OpenPage) }, 81: func() Message { return new(LookPage) }, 82: func() Message { return new(PageLink) },
 	83: func() Message { return new(JobResult) },
 	84: func() Message { return new(CallRows) }, 85: func() Message { return new(CallResult) },
+	86: func() Message { return new(BackUp) }, 87: func() Message { return new(Restore) },
 }
 
 // typeNumbers is the inverse of messageTypes.
@@ -116,7 +117,7 @@ func limit(m Message) int {
 // others may end in fields of a later version, which are skipped.
 func strict(m Message) bool {
 	switch m.(type) {
-	case *Manifest, *Content, *Block, *Moments, *Decision, *CatchupReply, *Copy, *Fetched, *Commit, *Join,
+	case *Manifest, *Content, *Block, *Moments, *Decision, *CatchupReply, *Copy, *BackUp, *Restore, *Fetched, *Commit, *Join,
 		*SumRows, *CallRows, *MoveReplicas, *RunTasks,
 		*Submit, *Stop, *Extend, *Resume, *Remove, *DrainWorker, *Pull, *PutData, *DropData:
 		return true

@@ -3,6 +3,7 @@ package sink
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -18,16 +19,24 @@ const (
 	maxCopies     = 2 * sendersPerPeer * 8 // concurrent copy requests
 )
 
+// Backups is a coordinator's part in replicating the objects that the ledger refers to, such as programs and data.
+type Backups interface {
+	// ServeBackup performs another coordinator's transport.BackUp or transport.Restore.
+	ServeBackup(ctx context.Context, request transport.Sealed) error
+	// BackedUp reports whether this coordinator has the replicated objects that a run still needs.
+	BackedUp(ctx context.Context, run transport.RunID) bool
+}
+
 // Replicate keeps this coordinator's copy of the group's blocks up to date, as leader or follower, until ctx or the
 // transport ends. It stores the blocks that the leader sends, fetches those it is missing, and serves those that others
 // are missing.
-func (s *Sink) Replicate(ctx context.Context, l View) error {
+func (s *Sink) Replicate(ctx context.Context, l View, backups Backups) error {
 	sub, err := s.cfg.Group.Transport.Subscribe(ctx, transport.Filter{Channel: transport.Copies, Party: s.cfg.Group.Name})
 	if err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancel(ctx)
-	k := &member{sink: s, view: l, requests: make(chan *request), seen: map[transport.RunID][]store.Head{}}
+	k := &member{sink: s, view: l, backups: backups, requests: make(chan *request), seen: map[transport.RunID][]store.Head{}}
 	var parts sync.WaitGroup
 	parts.Go(func() { k.store(ctx) })
 	parts.Go(func() { k.syncLoop(ctx) })
@@ -41,6 +50,7 @@ func (s *Sink) Replicate(ctx context.Context, l View) error {
 type member struct {
 	sink     *Sink
 	view     View
+	backups  Backups
 	requests chan *request
 	cache    cachedReader
 	seen     map[transport.RunID][]store.Head // ledger heads at the previous check; used only by syncLoop
@@ -91,6 +101,8 @@ func (k *member) reply(ctx context.Context, q transport.Received, m transport.Se
 		reply, err = k.copy(ctx, m)
 	case *transport.Fetch:
 		reply, err = k.serveFetch(ctx, m)
+	case *transport.BackUp, *transport.Restore:
+		reply, err = &transport.Done{}, k.backups.ServeBackup(ctx, m)
 	case *transport.Handed:
 		reply, err = k.exportStatus(m)
 	case *transport.Reads:
@@ -242,8 +254,9 @@ func (k *member) syncLoop(ctx context.Context) {
 				whole = k.syncRun(ctx, run) && whole
 			}
 		}
+		lacksObjects := func(run transport.RunID) bool { return !k.backups.BackedUp(ctx, run) }
 		// A non-voter's ledger may be far behind, and a pass fetches the blocks that the previous one saw.
-		if !said && whole && len(runs) > 0 && passesAsVoter >= 2 {
+		if !said && whole && len(runs) > 0 && passesAsVoter >= 2 && !slices.ContainsFunc(runs, lacksObjects) {
 			said = true
 			k.sink.cfg.Log.Info("all draws replicated", "runs", len(runs))
 		}

@@ -100,7 +100,8 @@ func (d *decided) end() {
 
 // trio is three coordinators in virtual time.
 type trio struct {
-	t *testing.T
+	backups backups
+	t       *testing.T
 	*decided
 	dir    string
 	bus    *memory.Bus
@@ -189,7 +190,7 @@ func (g *trio) run(part func(ctx context.Context) error) func() {
 
 // keep has a coordinator replicate the group's blocks; the returned function stops it.
 func (g *trio) keep(s *sink.Sink) func() {
-	end := g.run(func(ctx context.Context) error { return s.Replicate(ctx, g) })
+	end := g.run(func(ctx context.Context) error { return s.Replicate(ctx, g, &g.backups) })
 	return func() {
 		end()
 		if err := s.Close(); err != nil {
@@ -337,7 +338,8 @@ func TestForgedCopy(t *testing.T) {
 	})
 }
 
-// TestAllIsHere checks that a coordinator that lost its disk reports having all draws only once it does.
+// TestAllIsHere checks that a coordinator that lost its disk reports having all draws only once it has them and
+// their runs' objects.
 func TestAllIsHere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 40)
@@ -364,8 +366,14 @@ func TestAllIsHere(t *testing.T) {
 		if said() {
 			t.Fatalf("nobody is there to have given it the draws:\n%s", g.log.String())
 		}
+		g.backups.incomplete.Store(true)
 		defer g.keep(g.open("c"))()
 		time.Sleep(time.Minute)
+		if said() {
+			t.Fatalf("it still lacks the run's objects:\n%s", g.log.String())
+		}
+		g.backups.incomplete.Store(false)
+		time.Sleep(10 * time.Second)
 		if !said() {
 			t.Errorf("it does not say that it has all draws:\n%s", g.log.String())
 		}
@@ -400,3 +408,11 @@ func TestNewVoterLacksBlock(t *testing.T) {
 		}
 	})
 }
+
+// backups stands for a coordinator's objects, which the sink only asks about.
+type backups struct {
+	sink.Backups
+	incomplete atomic.Bool
+}
+
+func (b *backups) BackedUp(context.Context, transport.RunID) bool { return !b.incomplete.Load() }

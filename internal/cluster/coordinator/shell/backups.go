@@ -15,9 +15,9 @@ import (
 )
 
 // The bus is disposable. Workers resend or recompute what is not committed, and the objects that the ledger refers to
-// are also on the coordinators' disks: inputs, large reports and large metrics. The leader writes its copy before it
-// proposes the command that names the object. The others take theirs from the bus soon after, and whichever has a
-// copy puts it back when the bus lacks it.
+// are also on the coordinators' disks: inputs, large reports and large metrics. A majority has a copy before the
+// leader proposes the command that names the object (see backupGroup). The others take theirs soon after, and whichever
+// has a copy puts it back when the bus lacks it.
 
 // Backups is a coordinator's durable store of objects. It is a *backup.Store, which documents the methods.
 type Backups interface {
@@ -75,8 +75,56 @@ func inputsWithin(s *submission, budget uint64) (out []sizedObject) {
 func (s *Shell) backUpInputs(ctx context.Context, sub *submission) error {
 	inputs := inputsWithin(sub, promptBackup)
 	return concurrent.For(maxRoundTrips, len(inputs), func(_, i int) error {
-		return s.cfg.Backups.Copy(ctx, s.cfg.Transport.Objects(transport.Inputs), inputs[i].Object)
+		return s.backups.replicate(ctx, inputs[i])
 	})
+}
+
+// objectsOf returns the objects of a run that are backed up, with its inputs within a budget of bytes. After an error it
+// returns those that it has found.
+func (b *catalog) objectsOf(ctx context.Context, run coordinator.RunID, budget uint64) ([]sizedObject, error) {
+	s, err := b.submission(ctx, transport.RunID(run))
+	if err != nil {
+		return nil, err
+	}
+	out := inputsWithin(s, budget)
+	add := func(bucket transport.Bucket, p *transport.Payload) {
+		if p.IsObject() {
+			out = append(out, sizedObject{bucket, transport.Object{Digest: p.Digest, Size: p.Size}})
+		}
+	}
+	decisions, err := b.warmupDecisions(transport.RunID(run))
+	for _, d := range decisions {
+		add(transport.Outcome, &d.Metric)
+	}
+	var reports [][]byte
+	b.view(func(m *coordinator.Machine) { reports = m.Reports(run) })
+	for _, report := range reports {
+		if report == nil {
+			continue
+		}
+		if len(report) == digestBytes {
+			add(transport.Outcome, &transport.Payload{Digest: transport.Digest(report), Size: transport.MaxMessage})
+		}
+		if m, unread := decodeReport(ctx, b.outcome, report); unread == nil {
+			add(bucketOf(&m.Content), &m.Content)
+		} else {
+			err = unread
+		}
+	}
+	return out, err
+}
+
+// BackedUp implements sink.Backups.
+func (s *Shell) BackedUp(ctx context.Context, run transport.RunID) bool {
+	var p coordinator.Progress
+	var found bool
+	s.view(func(m *coordinator.Machine) { p, found = m.Progress(coordinator.RunID(run)) })
+	if s.cfg.Backups == nil || !found || p.Status != coordinator.Running {
+		return true
+	}
+	objects, err := s.objectsOf(ctx, coordinator.RunID(run), promptBackup)
+	lacks := func(x sizedObject) bool { return !s.cfg.Backups.Touch(x.Digest) }
+	return err == nil && !slices.ContainsFunc(objects, lacks)
 }
 
 // unreadable holds the backed-up inputs that workers have failed to read, until the reconciler puts them back. Its keys
@@ -100,12 +148,12 @@ func (d *leaseService) repairs(ctx context.Context, m *transport.Release) bool {
 	if err != nil { // the manifest has no backup either
 		return false
 	}
-	var onPeer []sizedObject // the leader that accepted the run has these, and restores them when it is back
-	if d.members != nil {
-		onPeer = inputsWithin(s, promptBackup)
+	replicated := inputsWithin(s, promptBackup)
+	onPeer := func(x sizedObject) bool { // one that is away restores it when it is back
+		return slices.Contains(replicated, x) && !isLost(d.backups.restoreFromPeers(ctx, x.bucket, x.Digest))
 	}
 	for _, x := range inputsWithin(s, maxBackup) {
-		if strings.Contains(m.Reason, x.Digest.String()) && (d.backups.Touch(x.Digest) || slices.Contains(onPeer, x)) {
+		if strings.Contains(m.Reason, x.Digest.String()) && (d.backups.disk.Touch(x.Digest) || onPeer(x)) {
 			d.unreadable.add(x.Digest)
 			d.stalls.failed(run, errors.New(m.Reason))
 			return true
@@ -118,8 +166,7 @@ func (d *leaseService) repairs(ctx context.Context, m *transport.Release) bool {
 type reconciler struct {
 	catalog    *catalog
 	unreadable *unreadable
-	disk       Backups
-	bus        transport.Transport
+	backups    *backupGroup
 	log        *slog.Logger
 	reasons    LogThrottle
 
@@ -136,8 +183,8 @@ type idleRun struct {
 
 // reconcileBackups runs a reconciler until ctx ends.
 func (s *Shell) reconcileBackups(ctx context.Context) {
-	r := &reconciler{catalog: s.catalog, unreadable: &s.unreadable, disk: s.cfg.Backups, bus: s.cfg.Transport, log: s.cfg.Log, current: time.Now()}
-	for r.disk != (noBackups{}) && concurrent.Sleep(ctx, backupInterval) == nil {
+	r := &reconciler{catalog: s.catalog, unreadable: &s.unreadable, backups: s.backups, log: s.cfg.Log, current: time.Now()}
+	for s.cfg.Backups != nil && concurrent.Sleep(ctx, backupInterval) == nil {
 		if err := r.pass(ctx); err != nil && ctx.Err() == nil && r.reasons.Allow(err.Error()) {
 			r.log.Warn("failed to back up or restore objects; will retry", "reason", err.Error())
 		}
@@ -160,13 +207,13 @@ func (r *reconciler) pass(ctx context.Context) (last error) {
 	r.countIdle(progress)
 	checked := map[transport.Digest]bool{}
 	for run, p := range progress {
-		objects, err := r.objectsOf(ctx, run)
+		objects, err := r.catalog.objectsOf(ctx, run, maxBackup)
 		if err != nil && transport.KindOf(err) != transport.NotFound {
 			r.current, last = began, err
 		}
 		for _, x := range objects {
 			switch passes := r.idle[run].passes; {
-			case !r.disk.Touch(x.Digest) && p.Status == coordinator.Running:
+			case !r.backups.disk.Touch(x.Digest) && p.Status == coordinator.Running:
 				err = r.copy(ctx, x)
 			case r.unreadable.take(x.Digest):
 				err = r.put(ctx, run, x, true)
@@ -182,7 +229,7 @@ func (r *reconciler) pass(ctx context.Context) (last error) {
 		}
 	}
 	if before := began.Add(-releasedTTL); r.current.Before(before) {
-		if err := r.disk.Prune(before); err != nil {
+		if err := r.backups.disk.Prune(before); err != nil {
 			return err
 		}
 	}
@@ -205,52 +252,19 @@ func (r *reconciler) countIdle(progress map[coordinator.RunID]coordinator.Progre
 	}
 }
 
-// objectsOf returns the objects of a run that are backed up. After an error it returns those that it has found.
-func (r *reconciler) objectsOf(ctx context.Context, run coordinator.RunID) ([]sizedObject, error) {
-	s, err := r.catalog.submission(ctx, transport.RunID(run))
-	if err != nil {
-		return nil, err
-	}
-	out := inputsWithin(s, maxBackup)
-	add := func(b transport.Bucket, p *transport.Payload) {
-		if p.IsObject() {
-			out = append(out, sizedObject{b, transport.Object{Digest: p.Digest, Size: p.Size}})
-		}
-	}
-	decisions, err := r.catalog.warmupDecisions(transport.RunID(run))
-	for _, d := range decisions {
-		add(transport.Outcome, &d.Metric)
-	}
-	var reports [][]byte
-	r.catalog.view(func(m *coordinator.Machine) { reports = m.Reports(run) })
-	for _, report := range reports {
-		if report == nil {
-			continue
-		}
-		if len(report) == digestBytes {
-			add(transport.Outcome, &transport.Payload{Digest: transport.Digest(report), Size: transport.MaxMessage})
-		}
-		if m, unread := decodeReport(ctx, r.disk.Over(r.bus.Objects(transport.Outcome)), report); unread == nil {
-			add(bucketOf(&m.Content), &m.Content)
-		} else {
-			err = unread
-		}
-	}
-	return out, err
-}
-
-// copy backs up an object, unless the bus lacks it too. Another coordinator may then restore it.
+// copy backs up an object, unless neither the bus nor another coordinator can supply it now.
 func (r *reconciler) copy(ctx context.Context, x sizedObject) error {
-	if bucket := r.bus.Objects(x.bucket); !transport.Lacks(ctx, bucket, x.Object) {
-		return r.disk.Copy(ctx, bucket, x.Object)
+	g := r.backups
+	if transport.Lacks(ctx, g.bus.Objects(x.bucket), x.Object) && g.restoreFromPeers(ctx, x.bucket, x.Digest) != nil {
+		return nil
 	}
-	return nil
+	return g.disk.Copy(ctx, g.objects(x.bucket), x.Object)
 }
 
 // restore puts an object of an idle run back if the bus lacks it. Damage shows only in the bytes, which Put compares, so
 // it also puts small objects after 2, 4, 8, … idle passes.
 func (r *reconciler) restore(ctx context.Context, run coordinator.RunID, x sizedObject, passes uint) error {
-	lost := transport.Lacks(ctx, r.bus.Objects(x.bucket), x.Object)
+	lost := transport.Lacks(ctx, r.backups.bus.Objects(x.bucket), x.Object)
 	if compare := passes > 1 && passes&(passes-1) == 0 && x.Size <= promptBackup; !lost && !compare {
 		return nil
 	}
@@ -259,11 +273,10 @@ func (r *reconciler) restore(ctx context.Context, run coordinator.RunID, x sized
 
 // put puts the backup of an object on the bus, and logs that if the object is known to be lost.
 func (r *reconciler) put(ctx context.Context, run coordinator.RunID, x sizedObject, lost bool) error {
-	data, ok := r.disk.Read(x.Digest)
-	if !ok {
+	err := r.backups.restore(ctx, x.bucket, x.Digest)
+	if isLost(err) { // another coordinator may have it
 		return nil
 	}
-	_, err := r.bus.Objects(x.bucket).Put(ctx, data)
 	if err == nil && lost {
 		r.log.Info("object restored from its backup", "run", string(run), "object", x.Digest.String())
 	}

@@ -34,7 +34,7 @@ func TestFollowerBackups(t *testing.T) {
 		m, program := new(coordinator.Machine), transport.Object{Digest: name, Size: 7}
 		runs := &catalog{view: func(f func(*coordinator.Machine)) { f(m) }, decisions: map[transport.RunID][]*transport.Decision{}}
 		runs.manifests = map[transport.RunID]*submission{"r": {submit: &transport.Submit{}, manifest: &transport.Manifest{Program: program}}}
-		r := &reconciler{catalog: runs, unreadable: &unreadable{}, disk: disk, bus: bus, log: slog.New(slog.DiscardHandler), current: time.Now()}
+		r := &reconciler{catalog: runs, unreadable: &unreadable{}, backups: &backupGroup{disk: disk, bus: bus}, log: slog.New(slog.DiscardHandler), current: time.Now()}
 		began := time.Now()
 		passes := func(n int, led bool) {
 			for range n {

@@ -31,11 +31,11 @@ type catalog struct {
 	fetched   map[transport.RunID][]transport.Digest    // objects stored in the Outcome bucket for clients
 }
 
-func newBook(cfg *Config) *catalog {
+func newCatalog(cfg *Config, backups *backupGroup) *catalog {
 	return &catalog{
-		view: cfg.Machine.View, inputs: cfg.Backups.Over(cfg.Transport.Objects(transport.Inputs)), verify: cfg.Verify, manifests: map[transport.RunID]*submission{},
+		view: cfg.Machine.View, inputs: backups.objects(transport.Inputs), verify: cfg.Verify, manifests: map[transport.RunID]*submission{},
 		decisions: map[transport.RunID][]*transport.Decision{}, fetched: map[transport.RunID][]transport.Digest{},
-		outcome: cfg.Backups.Over(cfg.Transport.Objects(transport.Outcome)), readModes: cfg.ReadModes, log: cfg.Log,
+		outcome: backups.objects(transport.Outcome), readModes: cfg.ReadModes, log: cfg.Log,
 	}
 }
 

@@ -30,7 +30,7 @@ type leaseService struct {
 	policy     *quotaPolicy
 	placement  *placement
 	stalls     *stalls
-	backups    Backups // Config.Backups
+	backups    *backupGroup
 	unreadable *unreadable
 	reserved   reservations
 	members    Membership   // nil for a standalone coordinator

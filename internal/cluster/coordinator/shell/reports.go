@@ -31,8 +31,8 @@ type report struct {
 type reportBuffer struct {
 	view      func(func(*coordinator.Machine))
 	bus       transport.Transport
-	backups   Backups // Config.Backups
-	maxInline int     // Config.MaxInline
+	backups   *backupGroup
+	maxInline int // Config.MaxInline
 	log       *slog.Logger
 
 	mu      sync.Mutex // guards the fields below
@@ -161,9 +161,9 @@ func (r *reportBuffer) encode(ctx context.Context, e *transport.LedgerEntry) ([]
 	m.Worker, m.Lease.Epoch = "_", 0
 	var err error
 	if c := &m.Content; c.IsObject() {
-		err = r.backups.Copy(ctx, r.bus.Objects(transport.Results), transport.Object{Digest: c.Digest, Size: c.Size})
+		err = r.backups.replicate(ctx, sizedObject{transport.Results, transport.Object{Digest: c.Digest, Size: c.Size}})
 	} else if len(c.Inline) > cmp.Or(r.maxInline, maxInlineReport) {
-		_, err = r.objects(transport.Outcome).Put(ctx, c.Inline)
+		_, err = r.backups.objects(transport.Outcome).Put(ctx, c.Inline)
 		c.Inline = nil
 	}
 	if err != nil && transport.KindOf(err) != transport.Unavailable { // the bus has lost the content, and its worker will resend both
@@ -177,13 +177,8 @@ func (r *reportBuffer) encode(ctx context.Context, e *transport.LedgerEntry) ([]
 	if err != nil || len(text) <= coordinator.MaxReport {
 		return text, err
 	}
-	digest, err := r.objects(transport.Outcome).Put(ctx, text)
+	digest, err := r.backups.objects(transport.Outcome).Put(ctx, text)
 	return digest[:], err
-}
-
-// objects returns a bucket whose objects are backed up.
-func (r *reportBuffer) objects(b transport.Bucket) transport.Objects {
-	return r.backups.Over(r.bus.Objects(b))
 }
 
 // decodeReport decodes a report from the state machine, without its content.
@@ -199,11 +194,11 @@ func decodeReport(ctx context.Context, outcome transport.Objects, report []byte)
 
 // load decodes a report and fetches its content.
 func (r *reportBuffer) load(ctx context.Context, report []byte) (*transport.Moments, []byte, error) {
-	moments, err := decodeReport(ctx, r.objects(transport.Outcome), report)
+	moments, err := decodeReport(ctx, r.backups.objects(transport.Outcome), report)
 	if err != nil || moments.Content.Size == 0 {
 		return moments, nil, err
 	}
-	content, err := moments.Content.Unpack(ctx, r.objects(bucketOf(&moments.Content)), transport.MaxContent)
+	content, err := moments.Content.Unpack(ctx, r.backups.objects(bucketOf(&moments.Content)), transport.MaxContent)
 	return moments, content, err
 }
 

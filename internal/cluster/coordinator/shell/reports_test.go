@@ -26,7 +26,7 @@ func TestSmallReport(t *testing.T) {
 	}
 	m := &transport.Moments{Content: content}
 	m.Lease.Run = "run"
-	r := &reportBuffer{backups: noBackups{}, held: map[blockKey]*report{{run: "run"}: {moments: m}}}
+	r := &reportBuffer{held: map[blockKey]*report{{run: "run"}: {moments: m}}}
 	entered, err := r.encode(t.Context(), &transport.LedgerEntry{Lease: m.Lease})
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func TestLargeReport(t *testing.T) {
 		}
 		m := &transport.Moments{Content: content}
 		m.Lease.Run = "run"
-		r := &reportBuffer{backups: noBackups{}, bus: leader, held: map[blockKey]*report{{run: "run"}: {moments: m}}}
+		r := &reportBuffer{backups: &backupGroup{disk: noBackups{}, bus: leader}, bus: leader, held: map[blockKey]*report{{run: "run"}: {moments: m}}}
 		entered, err := r.encode(t.Context(), &transport.LedgerEntry{Lease: m.Lease})
 		if err != nil {
 			t.Fatal(err)

@@ -88,7 +88,8 @@ type Config struct {
 type Shell struct {
 	cfg Config
 
-	*catalog   // outlives a term, as do the next four fields
+	*catalog   // outlives a term, as do the next five fields
+	backups    *backupGroup
 	workers    *registry
 	unreadable unreadable
 	stalls     stalls
@@ -104,14 +105,17 @@ func New(cfg Config) (*Shell, error) {
 	if cfg.Machine == nil || cfg.Transport == nil || cfg.Sink == nil || cfg.Log == nil {
 		return nil, errors.New("shell: no machine, transport, sink or log")
 	}
+	backups := &backupGroup{disk: cfg.Backups, bus: cfg.Transport, name: cfg.Name}
 	if cfg.Backups == nil {
-		cfg.Backups = noBackups{}
+		backups.disk = noBackups{}
+	} else if cfg.Sink.Grouped() {
+		backups.members = Parties(cfg.Membership)
 	}
 	if cfg.Restricted == nil {
 		cfg.Restricted = func(transport.PartyID) bool { return false }
 	}
 	workers := &registry{view: cfg.Machine.View, version: cfg.Version, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
-	return &Shell{cfg: cfg, catalog: newBook(&cfg), workers: workers}, nil
+	return &Shell{cfg: cfg, catalog: newCatalog(&cfg, backups), backups: backups, workers: workers}, nil
 }
 
 // Intervals and timeouts.
@@ -149,7 +153,7 @@ func (s *Shell) Follow(ctx context.Context, r Replica) error {
 	var keeping sync.WaitGroup
 	if s.cfg.Sink.Grouped() {
 		keeping.Go(func() {
-			_ = s.supervise(ctx, "copies", func(ctx context.Context) error { return s.cfg.Sink.Replicate(ctx, s) })
+			_ = s.supervise(ctx, "copies", func(ctx context.Context) error { return s.cfg.Sink.Replicate(ctx, s, s) })
 		})
 	}
 	keeping.Go(func() { s.reconcileBackups(ctx) })
@@ -219,19 +223,19 @@ type leaderTerm struct {
 // newTerm creates the services for a term.
 func (s *Shell) newTerm(number uint64) *leaderTerm {
 	bus, keeps, log := s.cfg.Transport, s.cfg.Sink, s.cfg.Log
-	outcome := s.cfg.Backups.Over(bus.Objects(transport.Outcome))
+	outcome := s.backups.objects(transport.Outcome)
 	t := &proposer{Machine: s.cfg.Machine, term: number, began: time.Now()}
 	out := &outbox{name: s.cfg.Name, bus: bus, log: log, sequence: &s.sequence, ready: make(chan struct{}, 1)}
 	passing := &tempObjects{states: map[coordinator.Tenure][]transport.Digest{}}
 	people := &quotaPolicy{view: t.View, catalog: s.catalog, limits: s.cfg.Limits}
 	places := &placement{view: t.View, workers: s.workers, coming: s.cfg.Coming, began: t.began, runs: map[coordinator.RunID]*history{}}
-	reports := &reportBuffer{view: t.View, bus: bus, backups: s.cfg.Backups, maxInline: s.cfg.MaxInline, log: log, held: map[blockKey]*report{}}
+	reports := &reportBuffer{view: t.View, bus: bus, backups: s.backups, maxInline: s.cfg.MaxInline, log: log, held: map[blockKey]*report{}}
 	r := &leaderTerm{
 		Shell: s, proposer: t, out: out, temp: passing, reports: reports,
 		leases: &leaseService{
 			proposer: t, catalog: s.catalog, workers: s.workers, temp: passing, sink: keeps, bus: bus, out: out,
 			version: s.cfg.Version, faulty: s.cfg.Faulty, renewals: make(chan *renewal),
-			policy: people, placement: places, members: s.cfg.Membership, stalls: &s.stalls, backups: s.cfg.Backups, unreadable: &s.unreadable,
+			policy: people, placement: places, members: s.cfg.Membership, stalls: &s.stalls, backups: s.backups, unreadable: &s.unreadable,
 		},
 		decider: &decisionService{
 			proposer: t, catalog: s.catalog, reports: reports, temp: passing, sink: keeps, outcome: outcome, out: out,
