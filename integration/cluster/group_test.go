@@ -5,6 +5,7 @@ package cluster
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -17,6 +18,7 @@ type group struct {
 	dir     string
 	free    []string // addresses: of clients, then of peers
 	members map[string]*process
+	older   map[string]string // the executables of the coordinators that run an earlier release
 	user
 }
 
@@ -27,6 +29,17 @@ func openGroup(t *testing.T) *group {
 		t.Skip("skipped: processes of a cluster take seconds")
 	}
 	t.Parallel()
+	g := newGroup(t)
+	for i := range 3 {
+		g.start(t, fmt.Sprintf("c%d", i))
+	}
+	g.leader(t)
+	return g
+}
+
+// newGroup returns a group whose coordinators have not started.
+func newGroup(t *testing.T) *group {
+	t.Helper()
 	g := &group{dir: t.TempDir(), free: addresses(t, 6), members: map[string]*process{}}
 	user{}.must(t, "certs", g.certs())
 	var urls []string
@@ -34,10 +47,6 @@ func openGroup(t *testing.T) *group {
 		urls = append(urls, "nats://"+g.free[i])
 	}
 	g.user = user{strings.Join(urls, ","), filepath.Join(g.certs(), "client")}
-	for i := range 3 {
-		g.start(t, fmt.Sprintf("c%d", i))
-	}
-	g.leader(t)
 	return g
 }
 
@@ -58,8 +67,15 @@ func (g *group) startAt(t *testing.T, id, clients, others string) {
 			peers = append(peers, name+"="+g.free[3+i])
 		}
 	}
-	g.members[id] = start(t, "coordinator", "--id", id, "--dir", g.disk(id), "--listen", clients, "--peers", strings.Join(peers, ","),
-		"--certs", filepath.Join(g.certs(), "coordinator"), "--observe", "127.0.0.1:0")
+	args := []string{
+		"coordinator", "--id", id, "--dir", g.disk(id), "--listen", clients, "--peers", strings.Join(peers, ","),
+		"--certs", filepath.Join(g.certs(), "coordinator"), "--observe", "127.0.0.1:0",
+	}
+	if path, ok := g.older[id]; ok {
+		g.members[id] = begin(t, exec.Command(path, args...))
+	} else {
+		g.members[id] = start(t, args...)
+	}
 }
 
 // lose kills a coordinator and removes its disk.

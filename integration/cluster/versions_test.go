@@ -155,3 +155,49 @@ func moveBetweenVersions(t *testing.T, commit string, paths map[string]string) {
 		})
 	}
 }
+
+// TestVersionsGroup upgrades three coordinators one at a time, and finishes a run with each mixture.
+func TestVersionsGroup(t *testing.T) { forReleases(t, upgradeGroup) }
+
+func upgradeGroup(t *testing.T, _ string, paths map[string]string) {
+	g := newGroup(t)
+	g.older = map[string]string{"c0": paths["old"], "c1": paths["old"], "c2": paths["old"]}
+	for id := range g.older {
+		g.start(t, id)
+	}
+	begin(t, exec.Command(paths["old"], "worker", "--nats", g.cluster, "--certs", filepath.Join(g.certs(), "worker"), "--slots", "2"))
+	finish := func(mixture string) {
+		t.Helper()
+		for _, p := range g.members {
+			p.says(t, "msg=ready")
+		}
+		if refusal, err := g.finishes(t, paths["old"], "eight-schools"); err != nil || refusal != "" {
+			t.Fatalf("%s: %v %s", mixture, err, refusal)
+		}
+	}
+	stop := func(id string) {
+		g.members[id].kill()
+		delete(g.members, id)
+	}
+	upgrade := func(id string) {
+		stop(id)
+		delete(g.older, id)
+		g.start(t, id)
+	}
+	finish("all old")
+	upgrade("c0")
+	finish("one new")
+
+	// c1 misses a run, so that only c0 can be elected when c1 takes the place of c2.
+	stop("c1")
+	finish("one new, one old and one down")
+	stop("c2")
+	g.start(t, "c1")
+	g.members["c0"].says(t, "elected leader")
+	finish("a new leader and an old follower")
+	delete(g.older, "c2")
+	g.start(t, "c2")
+	finish("two new")
+	upgrade("c1")
+	finish("all new")
+}
