@@ -95,7 +95,8 @@ type Acquire struct {
 	Number      uint64
 	Want        uint32
 	// Slots is the number of packs the worker runs concurrently. Beyond that it gets only unleased packs of runs it
-	// already works on, and time-slices them. 0 means no such restriction.
+	// already works on, and time-slices them. 0 means no such restriction. Only earlier versions' logs have another value:
+	// a leader proposes Acquire while a follower may be of 683cf81, which can't decode this field.
 	Slots uint64
 }
 

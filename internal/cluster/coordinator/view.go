@@ -204,10 +204,6 @@ func (m *Machine) Standing(t Tenure) (Standing, bool) {
 	return s, true
 }
 
-// Interchangeable reports whether any worker may take any number of packs: there is only one run, and it has no
-// straggler timeout.
-func (m *Machine) Interchangeable() bool { return len(m.runs) == 1 && m.runs[0].spec.LateMillis == 0 }
-
 // Idle reports whether x would grant no new lease, and if so returns the leases that the worker holds. Such a request
 // need not be proposed, which saves a log write. Idle still returns false occasionally, because only a logged request
 // keeps an idle worker from being forgotten.

@@ -154,13 +154,7 @@ func (d *leaseService) acquire(ctx context.Context, cmd *coordinator.Acquire) (g
 		return d.assign(ctx, cmd)
 	}
 	idle := false
-	slots := d.workers.slots(cmd.Worker)
-	d.proposer.View(func(m *coordinator.Machine) {
-		if !m.Interchangeable() {
-			cmd.Slots = slots
-		}
-		grants, idle = m.Idle(cmd)
-	})
+	d.proposer.View(func(m *coordinator.Machine) { grants, idle = m.Idle(cmd) })
 	if idle {
 		return grants, nil
 	}
