@@ -176,6 +176,7 @@ var foreign = map[string][]string{
 	"internal/format/datafile":             {"github.com/klauspost/compress", "github.com/mikelolasagasti/xz", "golang.org/x/text"},
 	"internal/format/parquet":              {"github.com/andybalholm/brotli", "github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
 	"internal/cluster/coordinator/replica": {"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
+	"internal/cluster/coordinator/shell":   {"golang.org/x/sync"},
 	"internal/cluster/image":               {"github.com/klauspost/compress", "golang.org/x/crypto/x509roots/fallback"},
 	"internal/cluster/publish":             {"github.com/google/go-containerregistry"},
 	"integration/kubernetes/registry":      {"github.com/google/go-containerregistry"},
