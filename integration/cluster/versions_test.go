@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -136,6 +137,8 @@ func moveBetweenVersions(t *testing.T, commit string, paths map[string]string) {
 		t.Log("moves are tested from 6c5d99cf on")
 		return
 	}
+	// Versions that sample with the same sources have one replay class, so a run needs no migration between them.
+	differ := sourceDigest(t, paths["old"]) != sourceDigest(t, paths["new"])
 	for from, to := range map[string]string{"new": "old", "old": "new"} {
 		t.Run(from+" to "+to, func(t *testing.T) {
 			u := coordinatorOf(t, paths[to])
@@ -149,11 +152,23 @@ func moveBetweenVersions(t *testing.T, commit string, paths map[string]string) {
 			first.signal(t, syscall.SIGKILL)
 			begin(t, exec.Command(paths[to], "worker", "--nats", u.cluster, "--slots", "1"))
 			u.must(t, "watch", run)
-			if !strings.Contains(u.must(t, "logs", run), "to workers of another version") { // in either version's wording
-				t.Error("the run has not moved")
+			migrated := strings.Contains(u.must(t, "logs", run), "to workers of another version") // in either version's wording
+			if migrated != differ {
+				t.Errorf("the run has migrated: %v, but the versions' sources differ: %v", migrated, differ)
 			}
 		})
 	}
+}
+
+// sourceDigest returns the digest of the sources that determine the draws of the drey at a path.
+func sourceDigest(t *testing.T, path string) string {
+	t.Helper()
+	out, err := exec.Command(path, "version").Output()
+	digest := regexp.MustCompile(`\(devel \w+\)`).Find(out)
+	if err != nil || digest == nil {
+		t.Fatalf("%s version: %v: no digest in %q", path, err, out)
+	}
+	return string(digest)
 }
 
 // TestVersionsGroup upgrades three coordinators one at a time, and finishes a run with each mixture.
