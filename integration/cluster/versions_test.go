@@ -163,12 +163,12 @@ func moveBetweenVersions(t *testing.T, commit string, paths map[string]string) {
 // sourceDigest returns the digest of the sources that determine the draws of the drey at a path.
 func sourceDigest(t *testing.T, path string) string {
 	t.Helper()
-	out, err := exec.Command(path, "version").Output()
-	digest := regexp.MustCompile(`\(devel \w+\)`).Find(out)
-	if err != nil || digest == nil {
-		t.Fatalf("%s version: %v: no digest in %q", path, err, out)
+	out, said, err := user{}.runs(t, path, "version")
+	digest := regexp.MustCompile(`\(devel \w+\)`).FindString(out)
+	if err != nil || digest == "" {
+		t.Fatalf("%s version: %v: no digest in %q\n%s", path, err, out, said)
 	}
-	return string(digest)
+	return digest
 }
 
 // TestVersionsGroup upgrades three coordinators one at a time, and finishes a run with each mixture.
