@@ -6,13 +6,20 @@ from statistics import median
 from bench.runner.markdown import figure, table
 from bench.runner.outcomes import by_case, grouped, matches
 from bench.runner.records import Record
-from bench.runner.tables import MATCH_COLUMNS, match_row
+from bench.runner.tables import MATCH_COLUMNS, match_row, time_and_ess
 
 SUFFIX = "-gradient"  # of the names of the tools that time gradients
 
 
 def milliseconds(runs: list[Record], clock: str = "seconds") -> float:
     return float(median([1000 * run.result[clock] for run in runs if "problem" not in run.result] or [math.nan]))
+
+
+def speed_up(runs: list[Record], peer: str) -> float:
+    """Divides the time of the peer's gradient by that of drey's on one core."""
+    ours = [run for run in runs if run.tool == "drey" + SUFFIX and run.settings["cores"] == 1]
+    theirs = [run for run in runs if run.tool == peer + SUFFIX]
+    return milliseconds(theirs) / milliseconds(ours)
 
 
 def row(case: str, ours: float, against: str, theirs: float) -> list[str]:
@@ -34,4 +41,11 @@ def gradients(records: list[Record]) -> str:
 
 
 def convergence(records: list[Record]) -> str:
-    return table(MATCH_COLUMNS, (match_row(case, match) for case, match in matches(records).items()))
+    """Returns a table of the cases that a peer sampled too, and one of the others."""
+    found = matches(records).items()
+    compared = [match_row(case, match) for case, match in found if match.theirs]
+    alone = [[case, *time_and_ess(match.ours)] for case, match in found if not match.theirs]
+    parts = [table(MATCH_COLUMNS, compared)] if compared else []
+    if alone:
+        parts += ["No peer sampled these:", table(MATCH_COLUMNS[:3], alone)]
+    return "\n\n".join(parts)

@@ -3,12 +3,13 @@
 import re
 from pathlib import Path
 
-from bench.runner import gradient_tables, records, tables, tall_tables, xla_tables
+from bench.runner import gradient_tables, headline, records, tables, tall_tables, xla_tables
 from bench.runner.records import BenchError, Record
 
 ROOT = Path(__file__).resolve().parents[2]
 PUBLISHED = ROOT / "bench" / "records.jsonl"
-PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "README.md")
+# Each page, and the path by which it links to the sections of docs/benchmarks.md.
+PAGES = {ROOT / "docs" / "benchmarks.md": "", ROOT / "README.md": "docs/benchmarks.md"}
 SUITES = (
     "large",
     "scaling",
@@ -42,14 +43,16 @@ def tool_versions(shown: list[Record]) -> str:
     return f"Peers: {peers}.\nDigests of drey's executable: {digests}."
 
 
+def filled(text: str, blocks: dict[str, str]) -> str:
+    return MARKED.sub(lambda m: f"{m[1]}\n{blocks[m[2]]}\n\n{m[3]}", text)
+
+
 def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
     """Returns the text of each page with the tables of these records."""
     held_out = suites["held-out-peers"]
     timed = suites["large"] + suites["posteriordb"] + held_out  # scaling has only counts
     blocks = {
         "machine": f"Each suite ran on one machine:\n\n{machines(suites)}\n\n{tool_versions(timed)}",
-        "headline": tables.headline(suites["posteriordb"]),
-        "held-out-headline": tables.held_out_headline(held_out),
         "held-out": tables.held_out(held_out),
         "large": tables.large(suites["large"]),
         "tall": tall_tables.table(suites["tall"]),
@@ -62,7 +65,10 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
         "xla-step": xla_tables.step(suites["xla-step"]),
         "xla": xla_tables.default(suites["xla"]),
     }
-    return {page: MARKED.sub(lambda m: f"{m[1]}\n{blocks[m[2]]}\n\n{m[3]}", page.read_text()) for page in PAGES}
+    return {
+        page: filled(page.read_text(), blocks | {"headline": headline.figures(suites, link)})
+        for page, link in PAGES.items()
+    }
 
 
 def selected(path: Path) -> dict[str, list[Record]]:

@@ -1,7 +1,7 @@
-"""The tables of docs/benchmarks.md and of the README. They need only the records and Python's standard library."""
+"""The tables of docs/benchmarks.md. They need only the records and Python's standard library."""
 
 import math
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from statistics import median
 
 from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
@@ -36,6 +36,13 @@ def complete(records: list[Record]) -> dict[str, Match]:
     return {case: match for case, match in matches(records).items() if match.ours and match.theirs}
 
 
+def count_converged(found: Collection[Match]) -> tuple[int, int]:
+    """Returns the number of cases on which drey converged, and that on which a peer did."""
+    ours = sum(bool(match.ours and match.ours.run) for match in found)
+    theirs = sum(bool(match.theirs and match.theirs.run) for match in found)
+    return ours, theirs
+
+
 def least_speed_up(match: Match) -> float:
     """Returns the speed-up, or a lower bound on that in CPU time if only drey converged. It is 0 if drey did not."""
     if not (match.ours and match.ours.run and match.theirs):
@@ -51,17 +58,6 @@ def held_out(records: list[Record]) -> str:
             row[-1] = "> " + figure(bound, "×")
         rows.append(row)
     return table([column.removeprefix("best ") for column in MATCH_COLUMNS], rows)
-
-
-def held_out_headline(records: list[Record]) -> str:
-    """Takes the median over all models, since leaving out those that the peer did not finish would drop the slowest."""
-    found = complete(records).values()
-    speed_up = figure(median(map(least_speed_up, found)), "×")
-    ours, theirs = (sum(bool(side and side.run) for side in sides) for sides in zip(*found, strict=True))
-    return (
-        f"On {len(found)} slower models that drey was not tuned on, the median speed-up in CPU time over stanli's "
-        f"sampling is at least **{speed_up}**.\nWithin the time limit, drey converged on {ours} and stanli on {theirs}."
-    )
 
 
 def whole_process(match: Match) -> float:
@@ -135,10 +131,11 @@ def scaling_row(case: str, runs: list[Record]) -> list[str]:
     row = [case, figure(before) if before > 0 else "unconverged"]
     for result in (lockstep_run(runs, cores) for cores in CORES):
         if result and result.get("stopped"):
-            errors = f"{result['mean_error']:.2f} / {result['sd_ratio']:.2f}" + "†" * bool(result["warnings"])
-            row += [figure(lockstep_gradients(result)), figure(before / lockstep_gradients(result), "×"), errors]
+            gradients = lockstep_gradients(result)
+            speed_up = figure(before / gradients, "×") + " †" * bool(result["warnings"])
+            row += [figure(gradients), speed_up, f"{result['mean_error']:.2f}", f"{result['sd_ratio']:.2f}"]
         else:
-            row += ["unconverged" if result else NOT_MEASURED, "", ""]
+            row += ["unconverged" if result else NOT_MEASURED, "", "", ""]
     return row
 
 
@@ -146,24 +143,7 @@ def scaling(records: list[Record]) -> str:
     rows = []
     for tuned, label in ((False, "held out"), (True, "tuned")):
         rows += [scaling_row(case, runs) for case, runs in by_case(records).items() if (case in HELD_OUT) != tuned]
-        means = (["", mean_ratio(scaling_ratios(records, cores, tuned)), ""] for cores in CORES)
+        means = (["", mean_ratio(scaling_ratios(records, cores, tuned)), "", ""] for cores in CORES)
         rows.append([f"**{label}: geometric mean**", "", *(cell for cells in means for cell in cells)])
-    header = (cell for cores in CORES for cell in (f"{cores} cores", "speed-up", "errors"))
+    header = (cell for cores in CORES for cell in (f"{cores} cores", "speed-up", "error of mean", "sd ratio"))
     return table(["posterior", "four chains", *header], rows)
-
-
-def headline_row(label: str, ratios: list[float]) -> list[object]:
-    known = [ratio for ratio in ratios if 0 < ratio < math.inf] or [math.nan]
-    spread = f"{figure(min(known))} to {figure(max(known))}" if len(known) > 1 else "–"
-    return [label, figure(median(known), "×"), spread, f"{sum(r > 0 for r in known)} of {len(ratios)}"]
-
-
-def headline(records: list[Record]) -> str:
-    """Summarises posteriordb, whose cases others chose. A ratio needs both sides to have converged."""
-    small = complete(records).values()
-    ratios = {
-        "posteriordb, against stanli's sampling alone": [match.speed_up for match in small],
-        "posteriordb, against stanli's whole process": list(map(whole_process, small)),
-    }
-    header = ["comparison", "median speed-up", "range", "posteriors where both converged"]
-    return table(header, (headline_row(*item) for item in ratios.items()))

@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable
 from statistics import median
 
-from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
+from bench.runner.markdown import figure, mean_ratio, table
 from bench.runner.outcomes import by_case, configuration, grouped, middle
 from bench.runner.records import Record, converged
 
@@ -19,12 +19,10 @@ def step(records: list[Record]) -> str:
     rows = []
     for case, runs in by_case(r for r in records if "problem" not in r.result).items():
         backends = grouped(runs, lambda run: run.settings.get("backend", "drey"))
-        row = [case, figure(microseconds(backends.get("drey", [])))]
-        for theirs in backends.get("plugin", []), backends.get("jaxlib", []):
-            both = f"{figure(microseconds(theirs))} ({figure(microseconds(theirs, 'lane_steps'))})"
-            row.append(both if theirs else NOT_MEASURED)
-        rows.append(row)
-    return table(["model", "drey, µs", "NumPyro on the same plugin", "NumPyro on jaxlib"], rows)
+        ours = figure(microseconds(backends.pop("drey", [])))
+        for backend, theirs in (backends or {"–": []}).items():
+            rows.append([case, ours, backend, *(figure(microseconds(theirs, s)) for s in ("steps", "lane_steps"))])
+    return table(["model", "drey, µs", "NumPyro's backend", "its µs", "with waiting counted as steps"], rows)
 
 
 def rate(run: Record) -> float:

@@ -19,8 +19,8 @@ from bench.scaling.hierarchical import LARGE, MODELS, SEED
 
 ROOT = Path(__file__).resolve().parents[2]
 PUBLISHED = ROOT / "bench" / "scaling" / "records.jsonl"
-PAGE = ROOT / "docs" / "benchmarks.md"
-MARKED = re.compile(r"(<!-- critical path -->\n).*?(<!-- end of critical path -->)", re.S)
+PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "README.md")
+MARKED = re.compile(r"(<!-- critical path: (\w+) -->\n).*?(<!-- end of critical path -->)", re.S)
 SUITE = "critical-path"
 
 # The flags of bench/cmd/criticalpath, and those of drey run.
@@ -29,6 +29,12 @@ SETUPS = {
     "wide": (["-workers=4", "-cores=32", "-cluster"], ["--chains=128", "--stop-ess=400"]),  # auto, for a slow model
     "auto": (["-cores=8"], ["--chains=auto"]),
     "default": (["-cores=8"], []),
+}
+SETUP_NAMES = {
+    "cluster": "4 × 32 cores, `--chains auto`",
+    "wide": "4 × 32 cores, 128 chains",
+    "auto": "8 cores, `--chains auto`",
+    "default": "8 cores, default",
 }
 GRADIENTS, SECONDS, SLOW_SECONDS = range(3)  # the measures of a path
 STAGES = {
@@ -39,7 +45,8 @@ STAGES = {
     "checks and summary": ("checks", "summary"),
 }
 
-Runs = dict[str, dict[str, list[Result]]]  # by model and setup, one for each seed
+Setups = dict[str, list[Result]]  # the runs of one model by setup, one for each seed
+Runs = dict[str, Setups]  # by model
 
 
 def converged(run: Result) -> bool:
@@ -60,7 +67,7 @@ def length(runs: list[Result], measure: int, without: tuple[str, ...] = ()) -> f
     return float(median(run["Path"][measure] - in_stages(run, without, measure) for run in runs))
 
 
-def ratio(setups: dict[str, list[Result]], measure: int, without: tuple[str, ...] = ()) -> float:
+def ratio(setups: Setups, measure: int, without: tuple[str, ...] = ()) -> float:
     """Divides the cluster's path by the shortest on 8 cores. Setups that always converged have precedence."""
     laptop = [setups["auto"], setups["default"]]
     laptop = [runs for runs in laptop if all(map(converged, runs))] or laptop
@@ -68,41 +75,39 @@ def ratio(setups: dict[str, list[Result]], measure: int, without: tuple[str, ...
     return length(cluster, measure, without) / min(length(runs, measure, without) for runs in laptop)
 
 
-def headline(runs: Runs) -> Iterator[tuple[str, str]]:
-    if models := [setups for name, setups in runs.items() if name != LARGE]:
-        for setup, name in (("wide", "128 chains"), ("cluster", "`--chains auto`")):
-            cluster = [run for setups in models for run in setups[setup]]
-            gradients = [run["Path"][GRADIENTS] for run in cluster]
-            yield f"4 × 32 cores, {name}: runs that converged", share(cluster)
-            yield "their least ESS, in the bulk or the tails", figure(min(run["ESS"] for run in cluster))
-            yield "sequential gradients of the worst", figure(max(gradients))
-            yield "their geometric mean", figure(geometric_mean(gradients))
-        for name, measure, without in (
-            ("seconds of `--chains auto`, over those of the best on 8 cores", SECONDS, ()),
-            ("the same without the coordinator and storage", SECONDS, ("storage",)),
-            ("the same with them, for 128 chains if a gradient takes 5 ms", SLOW_SECONDS, ()),
-        ):
-            ratios = [ratio(setups, measure, without) for setups in models]
-            yield name, f"{min(ratios):.2f} to {max(ratios):.2f}"
-        narrow = [run["Path"][GRADIENTS] for setups in models for run in setups["auto"]]
-        yield "8 cores, `--chains auto`: sequential gradients, geometric mean", figure(geometric_mean(narrow))
-    if LARGE in runs:
-        large = runs[LARGE]["cluster"]
-        seconds = median(in_stages(run, ("audit", "fit", "lockstep driver")) for run in large)
-        yield "1,810 parameters: seconds of the audit, the fit and the warmup's arithmetic", figure(seconds)
+def spread(models: list[Setups], measure: int, without: tuple[str, ...] = ()) -> str:
+    ratios = [ratio(setups, measure, without) for setups in models]
+    return f"{min(ratios):.2f} to {max(ratios):.2f}"
 
 
-def comparison(name: str, setups: dict[str, list[Result]]) -> list[str]:
-    cluster = setups["cluster"]
-    return [
-        name,
-        ", ".join(sorted({f"{run['Chains']} × `{run['Kernel']}`" for run in cluster})),
-        " / ".join(share(setups[setup]) for setup in SETUPS),
-        " / ".join(figure(length(setups[setup], GRADIENTS)) for setup in SETUPS),
-        " / ".join(figure(length(setups[setup], SECONDS)) for setup in SETUPS),
-        f"{ratio(setups, SECONDS):.2f}",
-        f"{ratio(setups, SLOW_SECONDS):.2f}",
-    ]
+def of_usual_size(runs: Runs) -> list[Setups]:
+    """Returns the models that count in means and ranges."""
+    return [setups for name, setups in runs.items() if name != LARGE]
+
+
+def headline(runs: Runs) -> str:
+    models = of_usual_size(runs)
+    if not models:
+        return ""
+    return (
+        "**A cluster pays only once a gradient takes milliseconds.** On models that take about a second on 8 cores, "
+        f"128 cores take {spread(models, SECONDS)} times as long.\n"
+        f"If a gradient took 5 ms, they would take {spread(models, SLOW_SECONDS)} times as long."
+    )
+
+
+def overview(models: list[Setups], setup: str) -> list[str]:
+    runs = [run for setups in models for run in setups[setup]]
+    gradients = [run["Path"][GRADIENTS] for run in runs]
+    least_ess = min(run["ESS"] for run in runs)
+    return [SETUP_NAMES[setup], share(runs), *map(figure, (least_ess, geometric_mean(gradients), max(gradients)))]
+
+
+def comparison(name: str, setups: Setups) -> list[str]:
+    """Marks the time of a setup with † unless all its runs converged."""
+    chosen = ", ".join(sorted({f"{run['Chains']} × `{run['Kernel']}`" for run in setups["cluster"]}))
+    seconds = [figure(length(setups[s], SECONDS)) + ("" if all(map(converged, setups[s])) else " †") for s in SETUPS]
+    return [name, chosen, *seconds, f"{ratio(setups, SECONDS):.2f}", f"{ratio(setups, SLOW_SECONDS):.2f}"]
 
 
 def breakdown(name: str, cluster: list[Result]) -> list[str]:
@@ -111,17 +116,30 @@ def breakdown(name: str, cluster: list[Result]) -> list[str]:
     return [name, *(f"{s:.2f}" for s in seconds), f"{submitter:,}"]
 
 
-def tables(shown: list[Record]) -> str:
+def by_model(shown: list[Record]) -> Runs:
     runs: Runs = {}
     for record in shown:
         runs.setdefault(record.case, {}).setdefault(record.settings["setup"], []).append(record.result)
+    return runs
+
+
+def tables(shown: list[Record]) -> str:
+    runs = by_model(shown)
     if not runs:
         return "`make bench-scaling` prints the tables."
-    columns = ["model", "chosen on the cluster", "converged", "sequential gradients", "seconds", "ratio", "at 5 ms"]
+    parts = []
+    if models := of_usual_size(runs):
+        columns = ["setup", "converged", "least ESS", "sequential gradients, geometric mean", "the most"]
+        without_storage = spread(models, SECONDS, ("storage",))
+        parts += [
+            headline(runs),
+            f"Without the coordinator and storage, the first range would be {without_storage}.",
+            table(columns, [overview(models, setup) for setup in SETUPS]),
+        ]
+    columns = ["model", "chosen on the cluster", *SETUP_NAMES.values(), "ratio", "ratio at 5 ms"]
     stages = [breakdown(name, setups["cluster"]) for name, setups in runs.items()]
-    parts = [
-        table(["critical path", "emulated"], headline(runs)),
-        "Medians, as `--chains auto` / 128 chains on the cluster / `--chains auto` / default on 8 cores:",
+    parts += [
+        "The median seconds of each model, and the cluster's time over that of the best on 8 cores:",
         table(columns, [comparison(name, setups) for name, setups in runs.items()]),
         "The seconds of `--chains auto` on the cluster, by stage:",
         table(["model", *STAGES, "the submitter's gradients"], stages),
@@ -130,8 +148,10 @@ def tables(shown: list[Record]) -> str:
     return "\n\n".join(parts)
 
 
-def page(shown: list[Record]) -> str:
-    return MARKED.sub(lambda m: f"{m[1]}\n{tables(shown)}\n\n{m[2]}", PAGE.read_text())
+def pages(shown: list[Record]) -> dict[Path, str]:
+    """Returns the text of each page with the figures of these records."""
+    blocks = {"headline": headline(by_model(shown)), "tables": tables(shown)}
+    return {page: MARKED.sub(lambda m: f"{m[1]}\n{blocks[m[2]]}\n\n{m[3]}", page.read_text()) for page in PAGES}
 
 
 def sample(tool: Path, case: str, setup: str, seed: int) -> Result:
@@ -167,14 +187,15 @@ def main() -> None:
     add("--seeds", type=int, default=3, help="their number (default: %(default)s)")
     add("--tool", type=Path, default=ROOT / "bin" / "criticalpath", help="(default: bin/criticalpath)")
     add("--records", type=Path, default=ROOT / "bench" / "out" / "critical-path.jsonl")
-    add("--publish", action="store_true", help="write the records and their tables into the manual")
+    add("--publish", action="store_true", help="write the records and their tables into the manual and the README")
     args = parser.parse_args()
     if args.seeds < 1:
         parser.error("--seeds must be at least 1")
     shown = list(measure_all(args))
     print(tables(shown))
     if args.publish:
-        PAGE.write_text(page(shown))
+        for page, text in pages(shown).items():
+            page.write_text(text)
         PUBLISHED.write_text("".join(record.line() for record in shown))
 
 

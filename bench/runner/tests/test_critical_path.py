@@ -12,10 +12,16 @@ def run(seconds, warnings=()):
 
 
 class CriticalPath(unittest.TestCase):
-    def test_page_shows_the_published_records(self):
-        text = critical_path.PAGE.read_text()
-        self.assertRegex(text, critical_path.MARKED)
-        self.assertEqual(text, critical_path.page(records.load(critical_path.PUBLISHED)))
+    def test_pages_show_the_published_records(self):
+        for path, text in critical_path.pages(records.load(critical_path.PUBLISHED)).items():
+            self.assertRegex(text, critical_path.MARKED)
+            self.assertEqual(path.read_text(), text, f"{path}: run make bench-scaling FLAGS=--publish")
+
+    def test_an_unconverged_setup_is_marked(self):
+        chosen = {"Chains": 8, "Kernel": "split", "Path": [0, 2, 2]}
+        setups = {setup: [run(2) | chosen] for setup in critical_path.SETUPS}
+        setups["wide"].append(run(2, warnings=["ess"]) | chosen)
+        self.assertEqual(critical_path.comparison("a", setups)[2:6], ["2.0", "2.0 †", "2.0", "2.0"])
 
     def test_baseline_is_the_best_that_converged(self):
         setups = {"cluster": [run(2), run(3), run(9)], "auto": [run(2)], "default": [run(6)]}

@@ -5,7 +5,7 @@ import unittest
 from dataclasses import replace
 from pathlib import Path
 
-from bench.runner import comparisons, outcomes, page, records, tables
+from bench.runner import comparisons, gradient_tables, headline, outcomes, page, records, tables
 from bench.runner.records import BenchError, Record
 
 
@@ -84,17 +84,35 @@ class Tables(unittest.TestCase):
         self.assertIn("| CPU time | 2 | 1.0× | 2.0× | 3.0× |", tables.posteriordb(self.RUNS))
         self.assertEqual([line[2] for line in tables.losses(self.RUNS).splitlines()[4:]], ["d", "b"])
         self.assertIn("loses on 2 posteriors", tables.losses(self.RUNS))
-        headline = tables.headline(self.RUNS)
-        self.assertIn("| 1.6× | 0.25 to 3.0 | 2 of 4 |", headline)
-        self.assertIn("whole process | 2.2× | 0.38 to 4.0 | 2 of 4 |", headline)
+        self.assertEqual(headline.convergence(self.RUNS), ("converged on **3 of 4**", "stanli, which converged on 3"))
+        self.assertIn("**1.6×** (0.25 to 3.0); slower on 1 of 2", headline.against_sampling(self.RUNS)[0])
+        self.assertIn("**2.2×** (0.38 to 4.0)", headline.against_process(self.RUNS)[0])
+
+    def test_the_headline_counts_slower_gradients(self):
+        runs = []
+        for case, ours, theirs in ("a", 1, 4), ("b", 2, 1), ("c", 1, 2):
+            runs += [run(case, "drey-gradient", ours, cores=1), run(case, "CmdStan-gradient", theirs)]
+        runs.append(run("b", "drey-gradient", 0.1, cores=2))
+        self.assertEqual(headline.gradients(runs)[0], "faster on **2 of 3**; median speed-up **2.0×** (0.50 to 4.0)")
+
+    def test_the_headline_refuses_an_unconverged_tall_run(self):
+        with self.assertRaisesRegex(BenchError, "needs a converged run"):
+            headline.tall([run("cluster-subsampled-100000000", "bucket", 500, r_hat=1.2)])
+
+    def test_cases_without_a_peer_have_a_table_of_their_own(self):
+        compared, alone = gradient_tables.convergence(self.RUNS).split("No peer sampled these:")
+        self.assertNotIn("| e |", compared)
+        self.assertEqual(alone.strip().splitlines()[2:], ["| e | 1.0 | 1,000 |"])
 
     def test_held_out_median_counts_unconverged_runs(self) -> None:
         runs = [run("a", "drey", 1), run("a", "stanli", 8)]
         runs += [run("b", "drey", 2), run("b", "stanli", 10, r_hat=2)]
         runs += [run("c", "drey", 1, r_hat=2), run("c", "stanli", 50)]
         self.assertIn("| > 5.0× |", tables.held_out(runs))
-        self.assertIn("at least **5.0×**", tables.held_out_headline(runs))
-        self.assertIn("drey converged on 2 and stanli on 1", tables.held_out_headline(runs[:4]))
+        self.assertIn("at least **5.0×**", headline.held_out(runs)[0])
+        ours, theirs = headline.held_out(runs[:4])
+        self.assertIn("converged on 2 of 2", ours)
+        self.assertIn("converged on 1", theirs)
 
     def test_the_median_seed_counts(self):
         seeds = [run("a", "drey", 1, seed=1), run("a", "drey", 2, r_hat=2, seed=2), run("a", "drey", 5, seed=3)]
