@@ -5,11 +5,101 @@ package objectstore
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strconv"
 )
+
+// SharedFolder confines access to the files below a directory, whatever links are made in it, and whenever.
+type SharedFolder struct {
+	Path string
+	// Marker, unless it is "", names a file that the directory must hold. It is looked for at each access, since the directory
+	// itself may have been replaced by a link.
+	Marker string
+}
+
+// ErrOutside means that a path, or a link on it, leads out of a SharedFolder.
+var ErrOutside = errors.New("outside the shared folder")
+
+// open returns the folder's root, and the name in it of the file at an absolute path.
+func (f *SharedFolder) open(path string) (_ *os.Root, name string, err error) {
+	if f == nil {
+		return nil, "", fmt.Errorf("%s is in no shared folder", path)
+	}
+	root, err := os.OpenRoot(f.Path)
+	if err != nil {
+		return nil, "", unavailable(err)
+	}
+	if err = f.checkMarker(root); err == nil {
+		name, err = f.nameOf(path)
+	}
+	if err != nil {
+		return nil, "", errors.Join(err, root.Close())
+	}
+	return root, name, nil
+}
+
+func (f *SharedFolder) checkMarker(root *os.Root) error {
+	if f.Marker == "" {
+		return nil
+	}
+	if _, err := root.Lstat(f.Marker); err != nil {
+		return unavailable(fmt.Errorf("%s: %w", f.Path, err))
+	}
+	return nil
+}
+
+// unavailable is the error for a folder that this machine lacks. It hides fs.ErrNotExist, which would mean that a file is gone.
+func unavailable(err error) error { return fmt.Errorf("the shared folder is not available: %v", err) }
+
+// nameOf returns a file's path relative to the folder. It resolves links only because os.Root refuses absolute ones, even if
+// they stay inside. The guard is os.Root, since a link may be made at any moment.
+func (f *SharedFolder) nameOf(path string) (string, error) {
+	dir, err := filepath.EvalSymlinks(f.Path)
+	if err != nil {
+		return "", err
+	}
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return "", err
+	}
+	name, err := filepath.Rel(dir, target)
+	if err != nil || !filepath.IsLocal(name) {
+		return "", fmt.Errorf("%s is %w %s", path, ErrOutside, f.Path)
+	}
+	return name, nil
+}
+
+// Open opens the file at an absolute path, if that leads to one inside the folder.
+func (f *SharedFolder) Open(path string) (*os.File, error) {
+	root, name, err := f.open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return root.Open(name)
+}
+
+// Stat is os.Stat for such a file.
+func (f *SharedFolder) Stat(path string) (fs.FileInfo, error) {
+	root, name, err := f.open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return root.Stat(name)
+}
+
+// In returns an object that is read through a folder. A local file can't be read without one.
+func (o Object) In(f *SharedFolder) Object {
+	if !IsURL(o.URL) {
+		o.folder = f
+	}
+	return o
+}
 
 // OfFile returns the current version of a local file.
 func OfFile(path string) (Object, error) {
@@ -27,14 +117,18 @@ func fileVersion(path string, info fs.FileInfo) Object {
 
 // Current returns the version that an object has now.
 func (o Object) Current(ctx context.Context) (Object, error) {
-	if !IsURL(o.URL) {
-		return OfFile(o.URL)
+	if IsURL(o.URL) {
+		return Stat(ctx, o.URL)
 	}
-	return Stat(ctx, o.URL)
+	info, err := o.folder.Stat(o.URL)
+	if err != nil {
+		return Object{}, err
+	}
+	return fileVersion(o.URL, info).In(o.folder), nil
 }
 
 func (o Object) readFile(offset, length int64, w io.Writer) (err error) {
-	f, err := os.Open(o.URL)
+	f, err := o.folder.Open(o.URL)
 	if err != nil {
 		return err
 	}
@@ -43,7 +137,7 @@ func (o Object) readFile(offset, length int64, w io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	if fileVersion(o.URL, info) != o {
+	if fileVersion(o.URL, info).In(o.folder) != o {
 		return &Error{URL: o.URL, Err: ErrChanged}
 	}
 	_, err = io.CopyN(w, io.NewSectionReader(f, offset, length), length)

@@ -18,6 +18,8 @@ type Object struct {
 	URL  string `json:"url"`
 	Size int64  `json:"size"`
 	ETag string `json:"etag"` // changes with the content; without quotes
+
+	folder *SharedFolder // through which a local file is opened; see Object.In
 }
 
 // ErrChanged means that an object was replaced after it was listed.

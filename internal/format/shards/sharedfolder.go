@@ -4,6 +4,7 @@ package shards
 // disk, so it shows that the folder is shared by creating an empty marker in it, whose name is the digest of the list of files.
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -20,7 +21,7 @@ import (
 // some file is outside it.
 func Share(files *datafile.Objects, folder string) (*Source, error) {
 	s := &Source{Objects: files, Folder: folder}
-	if s.checkInside() != nil {
+	if s.checkInside(&objectstore.SharedFolder{Path: folder}) != nil {
 		return nil, nil
 	}
 	if _, err := os.Stat(s.marker()); err == nil { // it may be another user's
@@ -37,36 +38,51 @@ func (s *Source) marker() string {
 	return filepath.Join(s.Folder, fmt.Sprintf(".drey-shared-%x", h.Sum(nil)))
 }
 
+// folder returns the shared folder, or nil if the source names none.
+func (s *Source) folder() *objectstore.SharedFolder {
+	if !filepath.IsAbs(s.Folder) {
+		return nil
+	}
+	return &objectstore.SharedFolder{Path: s.Folder, Marker: filepath.Base(s.marker())}
+}
+
+// files returns the source's files, of which the local ones are confined to the shared folder.
+func (s *Source) files() []objectstore.Object {
+	folder, files := s.folder(), slices.Clone(s.Objects.Files)
+	for i := range files {
+		files[i] = files[i].In(folder)
+	}
+	return files
+}
+
+// OpenFiles opens the table of the source's files as they are, without its encoding, for as long as ctx lasts.
+func (s *Source) OpenFiles(ctx context.Context) (*datafile.Table, error) {
+	objects := *s.Objects
+	objects.Files = s.files()
+	return objects.Open(ctx)
+}
+
 // checkShared returns an error if the source has local files that did not pass through Share.
 func (s *Source) checkShared() error {
 	if !slices.ContainsFunc(s.Objects.Files, func(o objectstore.Object) bool { return !objectstore.IsURL(o.URL) }) {
 		return nil
 	}
-	if !filepath.IsAbs(s.Folder) {
+	folder := s.folder()
+	if folder == nil {
 		return errors.New("the run names local files, but no shared folder")
 	}
-	if _, err := os.Stat(s.marker()); err != nil {
-		return err
-	}
-	return s.checkInside()
+	return s.checkInside(folder)
 }
 
-// checkInside returns an error unless all files are in the folder, with symbolic links resolved.
-func (s *Source) checkInside() error {
-	root, err := filepath.EvalSymlinks(s.Folder)
-	if err != nil {
-		return err
-	}
+// checkInside returns an error unless all files are in a folder now. It only gives an early answer: each read checks again.
+func (s *Source) checkInside(folder *objectstore.SharedFolder) error {
 	for _, f := range s.Objects.Files {
-		path, err := filepath.EvalSymlinks(f.URL)
+		_, err := folder.Stat(f.URL)
 		if errors.Is(err, fs.ErrNotExist) {
 			return replaced(f)
 		}
 		if err != nil {
 			return err
-		}
-		if within, err := filepath.Rel(root, path); err != nil || !filepath.IsLocal(within) {
-			return fmt.Errorf("%s is outside the shared folder %s", f.URL, s.Folder)
 		}
 	}
 	return nil

@@ -93,3 +93,46 @@ func TestBadFileIsNamed(t *testing.T) {
 		})
 	}
 }
+
+// TestLinkAfterCheck replaces a part of a file's path by a link to a twin, once a worker has accepted the source.
+func TestLinkAfterCheck(t *testing.T) {
+	for name, c := range map[string]struct {
+		link   string // relative to the shared folder
+		inside bool   // the twin is in that folder
+	}{
+		"file":        {link: "b.csv"},
+		"folder":      {link: "."},
+		"link inside": {link: "b.csv", inside: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := sharedSource(t)
+				check(t, s.Check(t.Context()))
+				table, err := s.Open("")
+				check(t, err)
+				files, err := s.OpenFiles(t.Context())
+				check(t, err)
+
+				link, twin := filepath.Join(s.Folder, c.link), filepath.Join(t.TempDir(), "twin")
+				if c.inside {
+					twin = filepath.Join(s.Folder, "twin")
+				}
+				check(t, os.Rename(link, twin)) // it keeps its size and its time
+				if c.link == "." {
+					check(t, os.Remove(filepath.Join(twin, filepath.Base(s.marker()))))
+				}
+				if err := os.Symlink(twin, link); err != nil {
+					t.Skipf("skipped: no symbolic links: %v", err)
+				}
+
+				_, encoded := table.Read(t.Context(), 0)
+				_, surveyed := files.Part(1, []string{"x"})
+				for _, err := range []error{encoded, surveyed, s.Check(t.Context())} {
+					if (err == nil) != c.inside || (err != nil && !strings.Contains(err.Error(), "shared folder")) {
+						t.Errorf("got %v", err)
+					}
+				}
+			})
+		})
+	}
+}

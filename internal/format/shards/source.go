@@ -83,12 +83,15 @@ func (s *Source) Check(ctx context.Context) error {
 	if err := s.checkShared(); err != nil {
 		return err
 	}
-	return unchanged(ctx, s.Objects.Files[0])
+	return unchanged(ctx, s.files()[0])
 }
 
 // unchanged returns an error unless an object is still there in the same version.
 func unchanged(ctx context.Context, o objectstore.Object) error {
 	now, err := o.Current(ctx)
+	if errors.Is(err, objectstore.ErrOutside) {
+		return fmt.Errorf("%w: %w", ErrOtherRows, err)
+	}
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && now != o) {
 		return replaced(o)
 	}
@@ -129,7 +132,7 @@ func (r *sourceReader) Read(ctx context.Context, i int) (s *Shard, err error) {
 			return s, nil
 		}
 		// Readers of files do not all keep the cause, so the storage is asked.
-		storage := objectstore.Each(ctx, r.source.Objects.Files, unchanged)
+		storage := objectstore.Each(ctx, r.source.files(), unchanged)
 		if errors.Is(storage, ErrOtherRows) {
 			return nil, storage
 		}
@@ -156,7 +159,7 @@ func (r *sourceReader) read(ctx context.Context, i int) (*Shard, error) {
 	}
 	defer context.AfterFunc(ctx, r.cancel)()
 	if r.table == nil {
-		files, err := r.source.Objects.Open(r.reads)
+		files, err := r.source.OpenFiles(r.reads)
 		if err != nil {
 			return nil, err
 		}

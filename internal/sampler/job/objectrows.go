@@ -58,7 +58,7 @@ func OpenSource(ctx context.Context, source *shards.Source) (t shards.Table, rel
 func openUnencoded(ctx context.Context, source *shards.Source) (shards.Table, func() error, error) {
 	reads, cancel := context.WithCancel(context.Background())
 	defer context.AfterFunc(ctx, cancel)()
-	files, err := source.Objects.Open(reads)
+	files, err := source.OpenFiles(reads)
 	if err != nil {
 		cancel()
 		return nil, nil, err

@@ -7,9 +7,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -99,14 +101,15 @@ func (f *folder) rows(info []bundle.ColumnInfo) (shards.Table, error) {
 	if err := f.check(); err != nil {
 		return nil, err
 	}
+	dir := &objectstore.SharedFolder{Path: f.Path}
 	if len(f.Bundles) > 0 {
-		if _, err := os.Stat(filepath.Join(f.Path, f.Bundles[0])); err != nil {
+		if _, err := dir.Stat(filepath.Join(f.Path, f.Bundles[0])); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrFolder, err)
 		}
 	}
 	return lazyTable(info, len(f.Bundles), func(_ context.Context, i int) ([]byte, error) {
 		path := filepath.Join(f.Path, f.Bundles[i])
-		data, err := os.ReadFile(path)
+		data, err := readBundle(dir, path)
 		if err != nil {
 			return nil, err
 		}
@@ -115,4 +118,14 @@ func (f *folder) rows(info []bundle.ColumnInfo) (shards.Table, error) {
 		}
 		return data, nil
 	})
+}
+
+// readBundle reads a file of a folder of rows. It follows no link out of that.
+func readBundle(dir *objectstore.SharedFolder, path string) ([]byte, error) {
+	file, err := dir.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(file)
 }
