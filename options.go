@@ -229,7 +229,7 @@ func Exclude(sites ...string) Option { return func(s *settings) { s.config.Exclu
 func NewGroups() Option { return func(s *settings) { s.newGroups = true } }
 
 // MaxTime stops the run after this time, including compilation and warmup. The result has the draws that all chains
-// have by then. By default there is no limit.
+// have by then. Planning, such as the fit of a transport map, always finishes and does not count. By default there is no limit.
 func MaxTime(d time.Duration) Option { return func(s *settings) { s.config.MaxTime = d } }
 
 // Out keeps the draws in a run directory, which must be empty; Overwrite replaces a run in it.

@@ -44,7 +44,7 @@ func TestDocumented(t *testing.T) {
 			cfg.Needs = sampling.Precision{RHat: math.Inf(1)}
 		}
 		cfg.Bundle = func(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
-			return surrogate.Subsampled(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, &surrogate.Subsample{Plate: "N", Size: 100, Blocks: 10, Proxy: proxy})
+			return surrogate.Subsampled(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, &surrogate.Subsample{Plate: "N", Size: 100, Blocks: 10, Proxy: proxy}, nil)
 		}
 		run, err := sampling.Sample(m, cfg, []sampling.Quantity{{Name: "x", Site: "x"}})
 		if err != nil {

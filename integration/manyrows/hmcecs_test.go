@@ -16,7 +16,7 @@ import (
 
 // subsampled has the rows estimated from 100 of them.
 func subsampled(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
-	return surrogate.Subsampled(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, &surrogate.Subsample{Plate: "row", Size: 100, Blocks: 20, Proxy: model.Taylor2})
+	return surrogate.Subsampled(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, &surrogate.Subsample{Plate: "row", Size: 100, Blocks: 20, Proxy: model.Taylor2}, nil)
 }
 
 // distorted is subsampled with a mistake in the proxy: the slope of the sum over all rows is not that of the rows.

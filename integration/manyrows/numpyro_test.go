@@ -46,7 +46,7 @@ func TestNumPyro(t *testing.T) {
 			cfg.Chain.Kernel, cfg.Chain.Warmup, cfg.Chain.Kernels.Blocks = chain.HMCECS, 500, reference.Blocks
 			cfg.Bundle = func(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
 				s := &surrogate.Subsample{Plate: "row", Size: reference.Subsample, Blocks: reference.Blocks, Proxy: proxy}
-				return surrogate.Subsampled(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, s)
+				return surrogate.Subsampled(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, s, nil)
 			}
 			run, err := sampling.Sample(m, cfg, q)
 			if err != nil {

@@ -72,7 +72,7 @@ func (c Case) reference(t *testing.T) *sampling.Run {
 
 // expanded has an expansion in the place of the rows.
 func expanded(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
-	return surrogate.Of(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil)
+	return surrogate.Of(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, nil)
 }
 
 // against compares the means of a run with those of another.

@@ -48,7 +48,7 @@ func countsByGroup(c *model.Context, d numbers) {
 }
 
 func expanded(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
-	return surrogate.Of(context.Background(), wasm.Engine{}, m.Whole(b), nil, 1, nil, nil)
+	return surrogate.Of(context.Background(), wasm.Engine{}, m.Whole(b), nil, 1, nil, nil, nil)
 }
 
 // TestSurrogate is TestCalibration for the kernel whose programs depend on the data. To make them takes longer than to run them: so there are fewer

@@ -325,7 +325,7 @@ func (r *session) follow(ctx context.Context, ends transport.Subscription) (stor
 	cfg.InLoop = func(err error) { inLoop.Store(&err) }
 	work.Go(func() { broken <- worker.Run(life, r.connect(), cfg) })
 	work.Go(func() { over <- next[*transport.RunEnd](life, ends) })
-	late, end := timer(r.plan.TimeLeft())
+	late, end := timer(r.plan.Config.MaxTime)
 	defer end()
 	state, err := store.Interrupted, error(nil)
 	select {

@@ -17,7 +17,6 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -62,13 +61,11 @@ type connectingRunner struct {
 	jobs    jobRunner
 }
 
-func (r connectingRunner) Run(ctx context.Context, s purejob.Spec, result any) (worked time.Duration, err error) {
-	err = r.cluster.Connect(ctx, func(conn *client.Client) (err error) {
+func (r connectingRunner) Run(ctx context.Context, s purejob.Spec, result any) error {
+	return r.cluster.Connect(ctx, func(conn *client.Client) error {
 		r.jobs.conn = conn
-		worked, err = r.jobs.Run(ctx, s, result)
-		return err
+		return r.jobs.Run(ctx, s, result)
 	})
-	return worked, err
 }
 
 // jobRunner implements purejob.Runner. It is not safe for concurrent use.
@@ -87,36 +84,36 @@ type jobRunner struct {
 }
 
 // Run implements purejob.Runner.
-func (j *jobRunner) Run(ctx context.Context, s purejob.Spec, result any) (time.Duration, error) {
-	worked, err := j.run(ctx, s, result)
+func (j *jobRunner) Run(ctx context.Context, s purejob.Spec, result any) error {
+	err := j.run(ctx, s, result)
 	switch {
 	case ctx.Err() != nil:
-		return worked, context.Cause(ctx)
-	case err == nil, errors.Is(err, purejob.ErrDeclined), errors.Is(err, purejob.ErrStopped), errors.Is(err, purejob.ErrTimeLimit):
-		return worked, err
+		return context.Cause(ctx)
+	case err == nil, errors.Is(err, purejob.ErrDeclined), errors.Is(err, purejob.ErrStopped):
+		return err
 	}
 	if j.notice != nil {
 		j.notice(fmt.Sprintf("%s on this machine, since the cluster did not: %v", s.Kind.Phase(), err))
 	}
-	return worked, purejob.ErrDeclined
+	return purejob.ErrDeclined
 }
 
-func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked time.Duration, err error) {
+func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (err error) {
 	j.awaitsWorkers = j.awaitsWorkers || s.Rows != nil // or all rows would pass through this machine
 	workers, able := j.workers(ctx)
 	if !able {
-		return 0, purejob.ErrDeclined
+		return purejob.ErrDeclined
 	}
 	encoded, err := purejob.Encode(s.Args)
 	if err == nil && s.Rows != nil {
 		encoded.Rows, err = json.Marshal(s.Rows)
 	}
 	if err != nil {
-		return 0, err
+		return err
 	}
 	args, err := purejob.Put(ctx, j.conn.Put(), encoded)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watcher sync.WaitGroup
@@ -125,8 +122,8 @@ func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked
 	var companion transport.RunID
 	var companionWorks atomic.Bool
 	if s.Companion != "" && idleWorkers(workers) > 1 {
-		if companion, err = j.submit(ctx, purejob.NewManifest(s.Companion, args, ""), workers, 0); err != nil {
-			return 0, err
+		if companion, err = j.submit(ctx, purejob.NewManifest(s.Companion, args, ""), workers); err != nil {
+			return err
 		}
 		defer func() { j.dispose(ctx, companion, j.hasEnded(ctx, companion)) }()
 		watcher.Go(func() { // a user who stops either job means both
@@ -136,15 +133,15 @@ func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (worked
 			}
 		})
 	}
-	id, err := j.submit(ctx, purejob.NewManifest(s.Kind, args, companion), workers, s.Limit)
+	id, err := j.submit(ctx, purejob.NewManifest(s.Kind, args, companion), workers)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer func() { j.dispose(ctx, id, err == nil) }()
-	if worked, err = j.await(ctx, id, s, &companionWorks); err != nil {
-		return worked, err
+	if err := j.await(ctx, id, s, &companionWorks); err != nil {
+		return err
 	}
-	return worked, j.conn.JobResult(ctx, id, result)
+	return j.conn.JobResult(ctx, id, result)
 }
 
 // workers returns the live workers, and whether the cluster takes jobs. Another version might give other bits.
@@ -179,7 +176,7 @@ func idleWorkers(workers []transport.WorkerSummary) (n int) {
 }
 
 // submit completes a job's manifest and submits it.
-func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers []transport.WorkerSummary, limit time.Duration) (_ transport.RunID, err error) {
+func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers []transport.WorkerSummary) (_ transport.RunID, err error) {
 	about := store.Run{
 		Format:      store.FormatVersion,
 		Model:       j.model,
@@ -198,18 +195,18 @@ func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers [
 			m.Classes = append(m.Classes, w.Class)
 		}
 	}
-	return j.conn.Submit(ctx, m, j.name, plan.Millis(limit))
+	return j.conn.Submit(ctx, m, j.name, 0)
 }
 
-// await waits until a job has ended, and returns its working time. It fails unless there is a result.
-func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec, companionWorks *atomic.Bool) (worked time.Duration, err error) {
+// await waits until a job has ended. It fails unless there is a result.
+func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec, companionWorks *atomic.Bool) error {
 	ctx, withdraw := context.WithCancelCause(ctx)
 	defer withdraw(nil)
 	defer mapreduce.Relay(ctx, "")
 	began := time.Now()
 	var excused time.Duration // spent waiting for workers to start, or for the companion to free the quota
 	last, err := j.conn.Watch(ctx, id, func(status *transport.RunStatus) {
-		worked = duration(status.Warmup + status.Sampling)
+		worked := duration(status.Warmup + status.Sampling)
 		mapreduce.Relay(ctx, fmt.Sprintf("job %s: %s", id, cmp.Or(status.Notice, s.Kind.Phase())))
 		j.show(s.Kind, status, time.Since(began))
 		unleased := duration(status.Seconds) - worked
@@ -227,19 +224,17 @@ func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spe
 	}
 	switch {
 	case ctx.Err() != nil:
-		return worked, context.Cause(ctx)
+		return context.Cause(ctx)
 	case err != nil && transport.KindOf(err) == transport.NotFound: // it was removed
-		return worked, stopped(id)
+		return stopped(id)
 	case err != nil:
-		return worked, err
+		return err
 	case last.State == transport.Failed:
-		return worked, errors.New(last.Error)
-	case last.State == transport.Stopped && s.Limit > 0 && worked >= s.Limit.Truncate(time.Millisecond):
-		return worked, purejob.ErrTimeLimit
+		return errors.New(last.Error)
 	case last.State == transport.Stopped:
-		return worked, stopped(id)
+		return stopped(id)
 	}
-	return worked, nil
+	return nil
 }
 
 // duration converts a time of a status, which the coordinator counts in milliseconds.

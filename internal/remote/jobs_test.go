@@ -258,7 +258,6 @@ func TestJobLifecycle(t *testing.T) {
 	ctx := context.Background()
 	for name, test := range map[string]struct {
 		event func(underWay)
-		limit time.Duration
 		want  error
 		by    string // the worker and its threads
 	}{
@@ -268,10 +267,9 @@ func TestJobLifecycle(t *testing.T) {
 			j.depose()
 			j.lead()
 		}, by: "large 4"},
-		"stop":       {event: func(j underWay) { _ = j.conn.Stop(ctx, j.id, "", true) }, limit: time.Hour, want: purejob.ErrStopped},
-		"remove":     {event: func(j underWay) { _ = j.conn.Remove(ctx, j.id, true) }, want: purejob.ErrStopped},
-		"interrupt":  {event: func(j underWay) { j.interrupt(errInterrupt) }, want: errInterrupt},
-		"time limit": {limit: 20 * time.Second, want: purejob.ErrTimeLimit},
+		"stop":      {event: func(j underWay) { _ = j.conn.Stop(ctx, j.id, "", true) }, want: purejob.ErrStopped},
+		"remove":    {event: func(j underWay) { _ = j.conn.Remove(ctx, j.id, true) }, want: purejob.ErrStopped},
+		"interrupt": {event: func(j underWay) { j.interrupt(errInterrupt) }, want: errInterrupt},
 		"all workers lost": {event: func(j underWay) {
 			_ = j.conn.Drain(ctx, "small")
 			_ = j.conn.Drain(ctx, "large")
@@ -295,7 +293,7 @@ func TestJobLifecycle(t *testing.T) {
 					}
 				})
 				var by string
-				_, err := j.runner().Run(running, purejob.Spec{Kind: purejob.Fit, Args: new(0), Limit: test.limit}, &by)
+				err := j.runner().Run(running, purejob.Spec{Kind: purejob.Fit, Args: new(0)}, &by)
 				if !errors.Is(err, test.want) || by != test.by {
 					t.Errorf("result %q and error %v, want %q and %v", by, err, test.by, test.want)
 				}
@@ -331,7 +329,7 @@ func TestWhichClustersTakeJobs(t *testing.T) {
 		jobs, compute := c.runner(), slowJob("w", make(chan string, 2))
 		expect := func(what string, want error) {
 			t.Helper()
-			if _, err := jobs.Run(t.Context(), purejob.Spec{Kind: purejob.Audit, Args: new(0)}, new(string)); !errors.Is(err, want) {
+			if err := jobs.Run(t.Context(), purejob.Spec{Kind: purejob.Audit, Args: new(0)}, new(string)); !errors.Is(err, want) {
 				t.Errorf("%s: %v, want %v", what, err, want)
 			}
 		}
@@ -372,7 +370,7 @@ func TestQuotaOfOneCore(t *testing.T) {
 			c.addWorker(name, build.Drey(), 1, slowJob(name, finished))
 		}
 		began := time.Now()
-		_, err := c.runner().Run(t.Context(), purejob.Spec{Kind: purejob.Fit, Companion: purejob.BlockMap, Args: new(0)}, new(string))
+		err := c.runner().Run(t.Context(), purejob.Spec{Kind: purejob.Fit, Companion: purejob.BlockMap, Args: new(0)}, new(string))
 		if took := time.Since(began); err != nil || len(finished) != 2 || took < 2*time.Minute {
 			t.Errorf("%d jobs of a minute ended in %v of virtual time: %v", len(finished), took, err)
 		}

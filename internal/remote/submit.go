@@ -69,7 +69,7 @@ func Submit(ctx context.Context, conn *client.Client, s Submission) (transport.R
 	if note := p.IdleNote(); note != "" && s.Model.Notice != nil {
 		s.Model.Notice(note)
 	}
-	id, err := submitJob(ctx, conn, j, manifest, s.Name, p.TimeLeft())
+	id, err := submitJob(ctx, conn, j, manifest, s.Name, cfg.MaxTime)
 	return id, p, err
 }
 

@@ -43,7 +43,7 @@ type Run struct {
 	StopRHat, StopESS float64
 
 	// MaxTime stops the run after this much work, including compilation and warmup, with the draws that all chains have
-	// by then; 0 means no limit. Resuming it gives the same draws as an uninterrupted run.
+	// by then; 0 means no limit. Planning does not count. Resuming it gives the same draws as an uninterrupted run.
 	MaxTime time.Duration
 
 	Dir       string // the run directory; "" keeps the draws in memory

@@ -11,6 +11,8 @@ type Plan struct {
 	WithoutEffect []PlanAlternative `json:"without_effect,omitempty"`
 	// MapUntried says that no transport map was tried, and that nothing known rules one out.
 	MapUntried bool `json:"map_untried,omitempty"`
+	// Drawback says why the kernel that was given does not suit the model; "" if nothing is known against it.
+	Drawback string `json:"drawback,omitempty"`
 }
 
 // PlanFacts are the properties of a model and its data that a plan was made from.

@@ -42,7 +42,7 @@ func (r *Run) check(ctx context.Context, c Checker, p *prepared.Sampler) {
 		return
 	}
 	var checks store.Run
-	switch _, err := r.Origin.Jobs.Run(ctx, purejob.Spec{Kind: purejob.Checks, Args: args, Rows: p.Model.Rows.Source()}, &checks); {
+	switch err := r.Origin.Jobs.Run(ctx, purejob.Spec{Kind: purejob.Checks, Args: args, Rows: p.Model.Rows.Source()}, &checks); {
 	case err == nil:
 		r.Draws.Run().SetChecks(&checks)
 	case errors.Is(err, purejob.ErrDeclined):

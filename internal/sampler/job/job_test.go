@@ -90,7 +90,7 @@ func surrogateBundle(t *testing.T) *model.Reduced {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := surrogate.Of(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil)
+	r, err := surrogate.Of(context.Background(), wasm.Engine{}, m.Whole(b), nil, 0, nil, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,7 @@ func Reduce[R any](ctx context.Context, t shards.Table, o Options, m Reducer[R])
 		}
 		args := &passArgs{Function: *f, Options: Options{Label: o.Label, Shards: o.Shards}}
 		var result passResult[R]
-		_, err = remote.Jobs.Run(ctx, purejob.Spec{Kind: purejob.Pass, Args: args, Rows: remote.Source}, &result)
+		err = remote.Jobs.Run(ctx, purejob.Spec{Kind: purejob.Pass, Args: args, Rows: remote.Source}, &result)
 		if !errors.Is(err, purejob.ErrDeclined) {
 			return result.Value, cmp.Or(err, result.Err)
 		}

@@ -36,6 +36,7 @@ func (p *Plan) Record() *store.Plan {
 		Choices:       []store.PlanChoice{p.likelihood, p.mapping, p.core, choice("metric", adapt.MetricKind(c.Metric).Name()), warmup, choice("thin", strconv.Itoa(c.Thin))},
 		WithoutEffect: p.ignored, Summary: p.summary(),
 		MapUntried: p.mapUntried(),
+		Drawback:   p.Drawback(),
 	}
 	r.Choices = append(r.Choices, p.exactRowsChoices()...)
 	if c.AutoChains {

@@ -129,6 +129,7 @@ type Separation struct {
 // Expansion is the outcome of an attempt to replace the rows by a Taylor expansion, or by a subsample.
 type Expansion struct {
 	Failure     error
+	Drawback    error  // why the kernel can't pay; the plan then takes it only on request
 	HasTaylor   bool   // false for a subsample without a proxy
 	Transitions int    // on the surrogate, that cost about as much as one pass over the rows
 	Rows        int    // of the subsampled plate; 0 if there is none

@@ -88,7 +88,7 @@ func (p *Plan) suitsSurrogate() (string, error) {
 	case f.Expansion == nil:
 		return "", p.measure(ExpandRows, "the rows are not expanded yet")
 	}
-	return fmt.Sprintf("each step of nuts would read %d rows", f.Separation.Rows), f.Expansion.Failure
+	return fmt.Sprintf("each step of nuts would read %d rows", f.Separation.Rows), first(f.Expansion.Failure, f.Expansion.Drawback)
 }
 
 // poolsWarmup returns why laps and chees would gain nothing. They gain only through pooled warmup.

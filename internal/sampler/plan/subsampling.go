@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"strconv"
 
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -28,6 +29,15 @@ func (p *Plan) hasExpansionMetric() bool {
 func (p *Plan) MetricFromExpansion() bool {
 	const fixed = string(adapt.MetricUnit)
 	return p.hasExpansionMetric() && p.Config.Metric == fixed && p.given.Metric != fixed
+}
+
+// Drawback returns a sentence that says why the kernel can't pay, or "". Only a kernel that was given can have one.
+func (p *Plan) Drawback() string {
+	why := p.expansion().Drawback
+	if why == nil {
+		return ""
+	}
+	return fmt.Sprintf("The kernel %s does not suit this model: %v.", p.Config.Kernel, why)
 }
 
 // exactRowsTopic is also feature.ExactRows, which the workers of such a run need.

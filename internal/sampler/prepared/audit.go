@@ -138,9 +138,6 @@ func (b *builder) recordAudit(step func() error) {
 	}
 	if err != nil && b.given.Context.Err() != nil {
 		b.modeSearch.NotMade = "the search was interrupted"
-		if e := watchdog.ErrorIn(err); e != nil && e.Loop != "" {
-			b.openLoop = e
-		}
 	}
 	b.facts.Audit = b.auditFact()
 }
@@ -186,9 +183,9 @@ func (b *builder) hostThreads() int {
 }
 
 // watched returns the engine for a model with loops of unknown length, and otherwise nil. An interrupt ends such a loop,
-// and so does the watchdog's timeout. NUTS then runs, and names the loop if it meets it too.
+// and so does loopTimeout. NUTS then runs, and names the loop if it meets it too.
 func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
-	timeout, err := watchdog.Timeout()
+	timeout, err := b.loopTimeout()
 	if err != nil || !b.Bundle.LogDensity.Body.Contains(tensor.OpWhile) {
 		return nil, err
 	}

@@ -55,7 +55,7 @@ func (b *builder) delegate() error {
 		b.jobs = nil
 		return nil
 	}
-	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Rows: b.Model.Rows.Source(), Limit: b.TimeLeft()}
+	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Rows: b.Model.Rows.Source()}
 	mayTryMap := b.facts.Structure == nil && (b.given.Kernel == plan.KernelAuto || b.given.Traits().FitsMap)
 	if b.TriesMap || mayTryMap {
 		spec.Kind = purejob.Fit
@@ -64,14 +64,11 @@ func (b *builder) delegate() error {
 		spec.Companion = purejob.BlockMap
 	}
 	var found findings
-	worked, err := b.jobs.Run(b.given.Context, spec, &found)
-	b.spent += worked
+	err := b.jobs.Run(b.given.Context, spec, &found)
 	switch {
 	case errors.Is(err, purejob.ErrDeclined):
 		b.jobs = nil
 		return nil
-	case errors.Is(err, purejob.ErrTimeLimit):
-		return b.outOfTime()
 	case err != nil:
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 // loopback computes jobs in this process, from their encoded form.
 type loopback struct{ jobs int }
 
-func (l *loopback) Run(ctx context.Context, s purejob.Spec, result any) (time.Duration, error) {
+func (l *loopback) Run(ctx context.Context, s purejob.Spec, result any) error {
 	l.jobs++
 	value, err := Measure(ctx, purejob.Call{
 		Kind:    s.Kind,
@@ -29,9 +29,9 @@ func (l *loopback) Run(ctx context.Context, s purejob.Spec, result any) (time.Du
 		Threads: func(int64) (int, error) { return 1, nil },
 	})
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return 0, testmodels.Must(purejob.Encode(value)).Decode(result)
+	return testmodels.Must(purejob.Encode(value)).Decode(result)
 }
 
 // outcome returns all that the measurements give to a run.
@@ -108,21 +108,30 @@ func TestThreadsFitBesideTheAudit(t *testing.T) {
 	}
 }
 
-// TestTimeLimitEndsTheAudit lets the limit pass, in virtual time, as the audit begins. A named kernel does not depend on the
-// audit, so that run can be resumed.
-func TestTimeLimitEndsTheAudit(t *testing.T) {
+// TestPlanningOutlastsTheTimeLimit lets the limit pass, in virtual time, as the audit begins.
+func TestPlanningOutlastsTheTimeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cfg := plan.DefaultConfig()
-		cfg.MaxTime = time.Second
-		cfg.OnModeSearch = func() { time.Sleep(2 * time.Second) }
+		cfg.Seed = new(testseed.Shift(1))
+		cfg.OnModeSearch = func() { time.Sleep(time.Minute) }
 		cfg.OnMapFit = cfg.OnModeSearch
-		_, err := New(cfg, wideModel())
-		if err == nil || errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "stopped after 1s while") {
-			t.Errorf("the default kernel: %v", err)
+		m := modelOf(lightMode)
+		want := outcome(mustPlan(t, cfg, m))
+		for limit, wantNotes := range map[time.Duration]int{time.Second: 1, time.Hour: 0} {
+			notes := 0
+			m.Notice = func(line string) { notes += strings.Count(line, "longer than the time limit") }
+			cfg.MaxTime = limit
+			p := mustPlan(t, cfg, m)
+			if outcome(p) != want || notes != wantNotes {
+				t.Errorf("within %v: %d notes, and\n%s\nwithout a limit:\n%s", limit, notes, outcome(p), want)
+			}
 		}
-		cfg.Kernel = "nuts"
-		if p := mustPlan(t, cfg, wideModel()); p.modeSearch.NotMade != "the search was interrupted" {
-			t.Errorf("a named kernel: %+v", p.modeSearch)
+
+		ctx, interrupt := context.WithCancel(t.Context())
+		cfg.Context, cfg.MaxTime = ctx, time.Second
+		time.AfterFunc(2*time.Second, interrupt)
+		if _, err := New(cfg, m); !errors.Is(err, context.Canceled) {
+			t.Errorf("interrupted after the limit: %v", err)
 		}
 	})
 }

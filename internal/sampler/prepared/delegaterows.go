@@ -27,7 +27,7 @@ func (b *builder) delegateExpansion() error {
 	}
 	args.Dominant = b.dominant
 	var result expansionResult
-	_, err := b.jobs.Run(b.given.Context, purejob.Spec{Kind: purejob.Expand, Args: args, Rows: b.Model.Rows.Source()}, &result)
+	err := b.jobs.Run(b.given.Context, purejob.Spec{Kind: purejob.Expand, Args: args, Rows: b.Model.Rows.Source()}, &result)
 	if errors.Is(err, purejob.ErrDeclined) {
 		b.jobs = nil
 		return nil

@@ -86,7 +86,6 @@ func (b *builder) portable() *Portable {
 	}
 	x.Config.Began = time.Time{}
 	x.Config.Workers = b.given.Threads() // the plan must not see the worker's
-	x.Config.MaxTime = 0                 // the coordinator keeps the time
 	for _, c := range b.Model.Columns {
 		x.Columns = append(x.Columns, model.Column{Name: c.Name, DType: c.DType, Shape: c.Shape, Bytes: c.Bytes, Groups: c.Groups, Reach: c.Below()})
 	}

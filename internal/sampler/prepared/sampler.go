@@ -50,7 +50,6 @@ type Sampler struct {
 	modes      []bundle.Mode     // what findModes found
 	jumpStarts [][]float64       // see store.Run.JumpStarts
 	modeSearch *store.ModeSearch // what the audit found
-	spent      time.Duration     // on the audit and the fit of a map, if the run has a time limit
 	threads    int               // that a worker has given to a job; otherwise 0
 }
 
@@ -74,11 +73,9 @@ type builder struct {
 	separated    *model.Reduced
 	expanded     *model.Reduced
 
-	jobs        purejob.Runner          // nil if this process makes all measurements
-	speculation *speculation            // nil unless one is under way
-	expire      context.CancelCauseFunc // cancels given.Context; nil without a time limit
-	openLoop    error                   // names the loop in which the audit was interrupted, if any
-	unplanned   bool                    // see Unplanned
+	jobs        purejob.Runner // nil if this process makes all measurements
+	speculation *speculation   // nil unless one is under way
+	unplanned   bool           // see Unplanned
 }
 
 // New traces the model, checks data and configuration against it, and executes its plan.
@@ -95,19 +92,25 @@ func NewWith(jobs purejob.Runner, cfg plan.Config, m Model) (_ *Sampler, err err
 		return nil, err
 	}
 	b := &builder{Sampler: p, maps: map[plan.Attempt]*transportmap.Map{}, jobs: jobs}
-	if cfg.MaxTime > 0 {
-		b.given.Context, b.expire = context.WithCancelCause(b.given.Context)
-	}
 	defer func() { err = cmp.Or(err, b.close()) }()
-	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, p.configureChains} {
-		if err := step(); err != nil {
-			return nil, err
-		}
+	if err := b.execute(); err != nil {
+		return nil, err
 	}
 	m.releaseGarbage()
 	p.Began, p.Trace = cmp.Or(cfg.Began, traced), store.Float(time.Since(traced).Seconds())
 	p.announce()
 	return p, nil
+}
+
+// execute makes the plan, and builds its programs.
+func (b *builder) execute() error {
+	defer b.noteOvertime()()
+	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, b.configureChains} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // close frees what the measurements have opened.
@@ -125,7 +128,7 @@ const PlanLabel = "plan: "
 func (p *Sampler) announce() {
 	m, c := p.Model, &p.Config
 	if m.Notice != nil {
-		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows(), p.subsamplingHint()) {
+		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows(), p.kernelAdvice()) {
 			m.Notice(line)
 		}
 	}
@@ -200,18 +203,11 @@ func (b *builder) measure() error {
 		plan.SeparateRows:     b.separateRows,
 		plan.ExpandRows:       b.expandRows,
 	}
-	if usesAudit(b.Next) {
-		defer b.startClock()()
-	}
 	err := chain.Guard(measurements[b.Next])
-	switch cause := context.Cause(b.given.Context); {
-	case cause == purejob.ErrTimeLimit && (b.spoiltByInterrupt() || b.openLoop != nil):
-		return b.outOfTime()
-	case cause == nil || !b.spoiltByInterrupt():
-		return err
-	default:
+	if cause := context.Cause(b.given.Context); cause != nil && b.spoiltByInterrupt() {
 		return fmt.Errorf("interrupted: %w", cause)
 	}
+	return err
 }
 
 // spoiltByInterrupt reports whether an interrupt would make the result of the pending measurement a false fact. A search for

@@ -52,17 +52,18 @@ func (b *builder) expandRows() error {
 		return b.kernelError(err)
 	}
 	x, c := &plan.Expansion{}, &b.Config
+	warn := func(drawback error) { x.Drawback = drawback }
 	if b.facts.Expansion = x; c.Traits().Likelihood == settings.SubsampledLikelihood {
 		sub := &surrogate.Subsample{Blocks: c.Blocks, Proxy: model.Proxy(c.Proxy)}
 		if sub.Plate, sub.Size, err = b.subsample(); err != nil {
 			return &plan.InputError{Err: message.Errorf("--kernel %s: %w", c.Kernel, err)}
 		}
-		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, sub)
+		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, sub, warn)
 		x.Subsample, x.Blocks = fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
 	} else if rows != nil {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, warn)
 	} else {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), nil, c.Threads(), known, b.dominant)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), nil, c.Threads(), known, b.dominant, warn)
 	}
 	switch {
 	case x.Failure == nil:
@@ -112,8 +113,12 @@ func (b *builder) useExpansionMetric() (err error) {
 	return err
 }
 
-// subsamplingHint returns a line that suggests hmcecs, if that would be much faster than the plan's kernel.
-func (p *Sampler) subsamplingHint() []string {
+// kernelAdvice returns a warning if the user's kernel can't pay, or a line that suggests hmcecs if that would be much faster
+// than the plan's.
+func (p *Sampler) kernelAdvice() []string {
+	if drawback := p.Drawback(); drawback != "" {
+		return []string{drawback}
+	}
 	if !p.SubsamplingPays() {
 		return nil
 	}

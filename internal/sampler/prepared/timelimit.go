@@ -1,51 +1,41 @@
 package prepared
 
-// This file applies a run's time limit to the audit and the fit of a map.
+// This file says what a run's time limit means for its planning. The limit never ends that: there would be no run to store,
+// so a script that is started again would never advance. To sample without the missing measurements would let the clock
+// choose the draws. The chains then get the whole limit.
 
 import (
-	"errors"
+	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
-	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 )
 
-// quickGrace is the least time for the measurements of a quick model, far more than they need. Its run is then stored under
-// any limit, and can be resumed.
-const quickGrace = 5 * time.Second
-
-// TimeLeft returns Config.MaxTime without the whole seconds that the audit and the fit took; 0 if there is no limit.
-func (p *Sampler) TimeLeft() time.Duration {
-	if p.Config.MaxTime == 0 {
-		return 0
-	}
-	return max(p.Config.MaxTime-p.spent.Truncate(time.Second), time.Millisecond)
-}
-
-// startClock counts working time until stop is called, and cancels the builder's context when the limit is reached.
-func (b *builder) startClock() (stop func()) {
-	if b.expire == nil {
+// noteOvertime tells the user if the time limit passes before stop is called.
+func (b *builder) noteOvertime() (stop func()) {
+	limit, notice := b.given.MaxTime, b.Model.Notice
+	if limit == 0 || notice == nil {
 		return func() {}
 	}
-	limit := b.given.MaxTime
-	if !b.IsSlow() {
-		limit = max(limit, quickGrace)
-	}
-	began := time.Now()
-	timer := time.AfterFunc(limit-b.spent, func() { b.expire(purejob.ErrTimeLimit) })
+	noted := make(chan struct{})
+	timer := time.AfterFunc(limit, func() {
+		defer close(noted)
+		notice(fmt.Sprintf("planning takes longer than the time limit of %v: it will finish first, and the chains then get that time", limit))
+	})
 	return func() {
-		timer.Stop()
-		b.spent += time.Since(began)
+		if !timer.Stop() {
+			<-noted
+		}
 	}
 }
 
-// outOfTime returns the error of a run that has reached its limit without a plan. Sampling without the missing measurements
-// would let the clock choose the draws.
-func (b *builder) outOfTime() error {
-	kind := purejob.Audit
-	if b.TriesMap {
-		kind = purejob.Fit
+// loopTimeout returns the time after which an open loop ends a measurement, or 0 if none does. Chains could not finish a
+// gradient that takes longer than their time limit either.
+func (b *builder) loopTimeout() (time.Duration, error) {
+	timeout, err := watchdog.Timeout()
+	limit := b.given.MaxTime
+	if timeout == 0 || (limit > 0 && limit < timeout) {
+		return limit, err
 	}
-	err := message.Errorf("stopped after %v while %s, so there is no run to resume: raise --max-time", b.given.MaxTime, kind.Phase())
-	return errors.Join(err, b.openLoop)
+	return timeout, err
 }

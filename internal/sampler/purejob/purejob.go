@@ -2,14 +2,13 @@
 // the fit of a transport map.
 //
 // To the coordinator, a job is a run of one chain with one block, whose end state is the result (manifest.go). It is
-// therefore signed, owned, leased, repeated, replicated, limited and stopped as any run is. Its arguments and its result
+// therefore signed, owned, leased, repeated, replicated and stopped as any run is. Its arguments and its result
 // are plain Go values (encode.go). See ADR 0093.
 package purejob
 
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -54,23 +53,19 @@ type Spec struct {
 	// Companion, unless it is "", is a function of the same arguments that computes a part of this one. It becomes a second
 	// job if another worker is idle.
 	Companion Kind
-	// Limit is the working time after which the job is stopped; 0 for none.
-	Limit time.Duration
 }
 
 // A Runner has workers compute jobs.
 type Runner interface {
-	// Run decodes a job's result into a pointer, and returns the job's working time. The error is one of those below, or
-	// the cause of ctx.
-	Run(ctx context.Context, s Spec, result any) (time.Duration, error)
+	// Run decodes a job's result into a pointer. The error is one of those below, or the cause of ctx.
+	Run(ctx context.Context, s Spec, result any) error
 }
 
 // The ways in which a job ends without a result.
 var (
 	// ErrDeclined leaves the work to the caller, who gets the same result.
-	ErrDeclined  = errors.New("the cluster did not compute the job")
-	ErrStopped   = errors.New("stopped on the cluster")
-	ErrTimeLimit = errors.New("the time limit was reached")
+	ErrDeclined = errors.New("the cluster did not compute the job")
+	ErrStopped  = errors.New("stopped on the cluster")
 )
 
 // Call is a job on its worker.

@@ -65,7 +65,7 @@ func cheapest(kernel costModel, options []strata) strata {
 
 func (s strata) rows() int { return s.exact + s.rest.Rows }
 
-// isSmall reports whether the table is too small for speed to matter, so that no kernel is refused.
+// isSmall reports whether the table is too small for speed to matter, so that no kernel has a drawback.
 func (s strata) isSmall() bool { return s.rows() <= shards.Size }
 
 // stepCost is the cost of a gradient without a subsample.
@@ -93,8 +93,8 @@ func (s strata) proposalVariance() float64 {
 type costModel interface {
 	// cost is proportional to the time of an effective draw.
 	cost(strata) float64
-	// refusal explains why the kernel is of no use, or is nil.
-	refusal(strata) error
+	// drawback explains why the kernel can't pay with any of some divisions, or is nil.
+	drawback(options []strata) error
 }
 
 // slowdown is the factor by which an error of the log likelihood with a given variance lengthens a run. For independent
@@ -108,8 +108,14 @@ func (delayedAcceptance) cost(s strata) float64 {
 	return (float64(s.rows()) + float64(stepsPerPass*s.stepCost())) * slowdown(s.proposalVariance())
 }
 
-func (k delayedAcceptance) refusal(s strata) error {
-	if s.isSmall() || (s.separated == 0 && k.cost(s) <= maxPassesPerDraw*float64(s.rows())) {
+func (k delayedAcceptance) drawback(options []strata) error {
+	s := cheapest(k, options)
+	switch {
+	case s.isSmall():
+		return nil
+	case s.separated > 0:
+		return s.separationError()
+	case k.cost(s) <= maxPassesPerDraw*float64(s.rows()):
 		return nil
 	}
 	return message.Errorf("its proposals would be too slow or too seldom accepted: %w: "+useDefault, s.cause())
@@ -132,17 +138,27 @@ func (k subsampling) cost(s strata) float64 {
 	return k.stepCost(s) * slowdown(s.unitVariance()/k.sizeFor(s))
 }
 
-func (k subsampling) refusal(s strata) error {
-	share := k.stepCost(s) / float64(s.rows())
+// drawback judges the best size, since one that the user gave can't do better.
+func (subsampling) drawback(options []strata) error {
+	best := subsampling{}
+	s := cheapest(best, options)
+	share := best.stepCost(s) / float64(s.rows())
 	switch {
-	case s.isSmall() || k.size > 0:
-	case s.separated > 0 || share > 1:
+	case s.isSmall():
+	case s.separated > 0:
+		return s.separationError()
+	case share > 1:
 		return message.Errorf("subsampling would be no faster than reading all %d rows: %w: "+useDefault, s.rows(), s.cause())
 	case share > 1.0/minSpeedup:
 		return message.Errorf("subsampling would gain little, since a gradient would cost %.0f %% of a pass over all %d rows: %w: "+
 			useDefault, 100*share, s.rows(), s.cause())
 	}
 	return nil
+}
+
+// separationError is the drawback of a division that leaves separated rows in the expansion.
+func (s strata) separationError() error {
+	return message.Errorf("its intervals may be far too narrow: %w: "+useDefault, s.cause())
 }
 
 // cause returns the main reason why a division is costly.

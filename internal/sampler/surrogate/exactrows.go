@@ -31,8 +31,8 @@ func expansionOf(x []float64, rows quadratic) *bundle.Expansion {
 	return &bundle.Expansion{Centre: x, Value: rows.Value, Gradient: rows.Gradient, Positions: rows.Hessian.Positions, Entries: rows.Hessian.Entries}
 }
 
-// stratify returns the expansion about a maximum, with the exact rows that make a kernel fastest.
-func (f *optimizer) stratify(at *iterate, each *tensor.Func, kernel costModel) (_ *bundle.Expansion, err error) {
+// stratify returns the expansion about a maximum, with the exact rows that make a kernel fastest. warn is as for Of.
+func (f *optimizer) stratify(at *iterate, each *tensor.Func, kernel costModel, warn func(error)) (_ *bundle.Expansion, err error) {
 	pass, err := f.probes(at)
 	if err != nil {
 		return nil, err
@@ -47,20 +47,21 @@ func (f *optimizer) stratify(at *iterate, each *tensor.Func, kernel costModel) (
 	}
 	options := strataOf(all.Grades, f.rows.maxExactRows(), len(at.rows.Hessian.Entries))
 	best := cheapest(kernel, options)
-	if err := kernel.refusal(best); err != nil {
-		return nil, err
-	}
 	x := expansionOf(at.x, at.rows)
 	if best.exact > 0 {
 		pass.Collect = best.grade
 		x, err = f.withExactRows(at, pass, worst)
 		if errors.Is(err, errUnbounded) {
-			best = options[len(options)-1]
-			x, err = expansionOf(at.x, at.rows), kernel.refusal(best)
+			options = options[len(options)-1:]
+			best = options[0]
+			x, err = expansionOf(at.x, at.rows), nil
 		}
 		if err != nil {
 			return nil, err
 		}
+	}
+	if drawback := kernel.drawback(options); drawback != nil && warn != nil {
+		warn(drawback)
 	}
 	x.Subsample = best.neededRows()
 	return x, nil

@@ -127,7 +127,7 @@ func levelsModel(rows, groups int, group func(row int) int, eventless func(row i
 
 func subsampled(t *testing.T, r *model.Reduced, known *model.Expansion) (*model.Reduced, *Subsample, error) {
 	s := &Subsample{Blocks: 20, Proxy: bundle.Taylor2}
-	out, err := Subsampled(t.Context(), wasm.Engine{}, r, nil, 0, known, nil, s)
+	out, err := Subsampled(t.Context(), wasm.Engine{}, r, nil, 0, known, nil, s, nil)
 	return out, s, err
 }
 
@@ -183,18 +183,25 @@ func TestManyLevels(t *testing.T) {
 	wantNear(t, "the density near the centre", call(out.LogDensity, at, out.Columns), call(r.LogDensity, at, r.Columns), 1e-3)
 }
 
-func TestRefusals(t *testing.T) {
+// TestDrawbacks: a kernel that can't pay says why, and still gets its expansion.
+func TestDrawbacks(t *testing.T) {
 	const rows = 2 * shards.Size
 	for want, r := range map[string]*model.Reduced{
 		"many levels have few rows": levelsModel(rows, rows/8, func(i int) int { return i / 8 }, never),
 		"16384 rows (separation)":   levelsModel(rows, 2, func(i int) int { return i % 2 }, func(i int) bool { return i%2 == 0 }),
+		"":                          levelsModel(rows, 2, func(i int) int { return i % 2 }, never),
 	} {
-		_, _, subsampling := subsampled(t, r, nil)
-		_, proposing := Of(t.Context(), wasm.Engine{}, r, nil, 0, nil, nil)
-		for _, err := range []error{subsampling, proposing} {
-			if err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("the errors are %v and %v, want %q", subsampling, proposing, want)
-			}
+		var warnings []string
+		warn := func(err error) { warnings = append(warnings, err.Error()) }
+		must(Of(t.Context(), wasm.Engine{}, r, nil, 0, nil, nil, warn))
+		for _, size := range []int{0, rows / 2} {
+			must(Subsampled(t.Context(), wasm.Engine{}, r, nil, 0, nil, nil, &Subsample{Size: size, Blocks: 20, Proxy: bundle.Taylor2}, warn))
+		}
+		if want == "" && warnings != nil {
+			t.Errorf("a model that suits both kernels: %q", warnings)
+		}
+		if want != "" && strings.Count(strings.Join(warnings, "\n"), want) != 3 {
+			t.Errorf("the warnings are %q, want %q three times", warnings, want)
 		}
 	}
 }
@@ -210,11 +217,11 @@ func TestStoredExpansions(t *testing.T) {
 		if err := json.Unmarshal(must(os.ReadFile("testdata/"+file+".json")), &x); err != nil {
 			t.Fatal(err)
 		}
-		out := must(Of(t.Context(), wasm.Engine{}, r, nil, 0, &x, nil))
+		out := must(Of(t.Context(), wasm.Engine{}, r, nil, 0, &x, nil, nil))
 		at := func(a float64) []float64 { return call(out.Surrogate.Expansion, []float64{a}, out.Columns) }
 		wantNear(t, file, vec.Plus(at(3), -1, at(1)), []float64{want}, 1e-12)
 		x.ExactRows = []int{3}
-		if _, err := Of(t.Context(), wasm.Engine{}, r, nil, 0, &x, nil); err == nil {
+		if _, err := Of(t.Context(), wasm.Engine{}, r, nil, 0, &x, nil, nil); err == nil {
 			t.Errorf("%s: a row beyond the data is accepted", file)
 		}
 	}

@@ -14,7 +14,10 @@ import (
 
 // fit finds the expansion of a cut's rows about the maximum that it reaches from an unconstrained position, or from the
 // origin for nil.
-func fit(r *bundle.Reduced, c *reduce.Cut, rows likelihood, shared []dataset.Column, start []float64, kernel costModel) (*bundle.Expansion, error) {
+func fit(
+	r *bundle.Reduced, c *reduce.Cut, rows likelihood, shared []dataset.Column, start []float64,
+	kernel costModel, warn func(error),
+) (*bundle.Expansion, error) {
 	each, err := c.Each(min(c.Rows, blockRows))
 	if err != nil {
 		return nil, err
@@ -45,7 +48,7 @@ func fit(r *bundle.Reduced, c *reduce.Cut, rows likelihood, shared []dataset.Col
 	if kernel == nil {
 		return expansionOf(at.x, at.rows), nil
 	}
-	return f.stratify(at, each, kernel)
+	return f.stratify(at, each, kernel, warn)
 }
 
 // valuesAt returns the rows' values at each unconstrained position that is not nil.

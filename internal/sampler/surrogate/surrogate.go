@@ -14,16 +14,17 @@ import (
 
 // Of returns a model's bundle with the rows of its largest plate replaced by an expansion. table has the rows if they are
 // streamed, and is otherwise nil. threads is the number of threads for the passes. known is the expansion of a resumed run,
-// or nil. start is the unconstrained position at which the search for the centre begins; nil means the origin.
+// or nil. start is the unconstrained position at which the search for the centre begins; nil means the origin. warn, if
+// not nil, is told why the kernel can't pay on a new expansion.
 func Of(
 	ctx context.Context, eng engine.Engine, r *bundle.Reduced, table shards.Table, threads int,
-	known *bundle.Expansion, start []float64,
+	known *bundle.Expansion, start []float64, warn func(error),
 ) (*bundle.Reduced, error) {
 	c, err := r.Cut("")
 	if err != nil {
 		return nil, err
 	}
-	return expand(ctx, eng, r, c, table, threads, known, start, delayedAcceptance{})
+	return expand(ctx, eng, r, c, table, threads, known, start, delayedAcceptance{}, warn)
 }
 
 // Transitions returns the number of transitions on a bundle's expansion between two passes over the rows. It is higher
@@ -48,7 +49,7 @@ type Subsample struct {
 // the defaults in s.
 func Subsampled(
 	ctx context.Context, eng engine.Engine, r *bundle.Reduced, table shards.Table, threads int,
-	known *bundle.Expansion, start []float64, s *Subsample,
+	known *bundle.Expansion, start []float64, s *Subsample, warn func(error),
 ) (*bundle.Reduced, error) {
 	c, err := r.Cut(s.Plate)
 	if err != nil {
@@ -67,7 +68,7 @@ func Subsampled(
 	if s.Proxy == bundle.Taylor2 {
 		kernel = subsampling{size: given.Size}
 	}
-	out, err := expand(ctx, eng, r, c, table, threads, known, start, kernel)
+	out, err := expand(ctx, eng, r, c, table, threads, known, start, kernel, warn)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +104,7 @@ func (s *Subsample) resolveSize(rows, needed int) error {
 // expansion takes no pass.
 func expand(
 	ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce.Cut, table shards.Table, threads int,
-	known *bundle.Expansion, start []float64, kernel costModel,
+	known *bundle.Expansion, start []float64, kernel costModel, warn func(error),
 ) (*bundle.Reduced, error) {
 	return r.Expand(c, min(c.Rows, chain.ShardRows), func(s *bundle.Surrogate, columns []dataset.Column) (*bundle.Expansion, error) {
 		if known != nil {
@@ -120,6 +121,6 @@ func expand(
 				return nil, err
 			}
 		}
-		return fit(r, c, rows, named(columns, s.Shared), start, kernel)
+		return fit(r, c, rows, named(columns, s.Shared), start, kernel, warn)
 	})
 }

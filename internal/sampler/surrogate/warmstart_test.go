@@ -63,7 +63,7 @@ func expansion[D any](t *testing.T, fn func(*model.Context, D), data model.Data,
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := Of(t.Context(), wasm.Engine{}, m.Whole(b), nil, 0, nil, start)
+	out, err := Of(t.Context(), wasm.Engine{}, m.Whole(b), nil, 0, nil, start, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

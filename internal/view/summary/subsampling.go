@@ -93,3 +93,12 @@ func surrogateWarning(s *results.Summary) string {
 	}
 	return ""
 }
+
+// drawbackWarning repeats the plan's warning about the kernel. The draws may not show it: chains that never enter the region
+// where the expansion fails have good diagnostics.
+func drawbackWarning(s *results.Summary) string {
+	if s.Run.Plan == nil {
+		return ""
+	}
+	return s.Run.Plan.Drawback
+}

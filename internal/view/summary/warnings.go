@@ -104,6 +104,7 @@ func samplerWarnings(s *results.Summary) []message.Warning {
 	all := []message.Warning{
 		warn(message.Divergences, diverged), warn(message.StepHalving, halvingWarning(s)), warn(message.LowAcceptance, lowAcceptanceWarning(s)),
 		warn(message.TreeDepth, saturated), warn(message.RHat, singleChainWarning(s)),
+		warn(message.Subsampling, drawbackWarning(s)),
 		warn(message.Subsampling, surrogateWarning(s)), warn(message.Subsampling, subsamplingWarning(s)),
 		warn(message.Tempering, arrivalsWarning(s)), warn(message.Tempering, laggingWarning(s)), mixed,
 	}
