@@ -149,6 +149,8 @@ nav:
       - design.md
       - Decisions: adr/README.md
       - internals/code-tour.md
+      - internals/default-sampler.md
+      - internals/many-chains.md
       - internals/engine.md
       - internals/wasm.md
       - internals/xla.md
