@@ -157,6 +157,7 @@ nav:
       - internals/structure.md
       - internals/wire.md
       - internals/failures.md
+      - internals/platform-tests.md
       - internals/adding-a-distribution.md
       - internals/adding-a-kernel.md
       - internals/numpyro-names.md
