@@ -5,7 +5,7 @@
 export CGO_ENABLED ?= 0
 
 # Compiling and tracing allocate much and keep little, so collecting garbage less often saves CPU time.
-run build test test-short test-long lint cross test-arm64 test-arm64-quick accuracy sbc traps soak: export GOGC ?= 400
+run build same-draws test test-short test-long lint cross test-arm64 test-arm64-quick accuracy sbc traps soak: export GOGC ?= 400
 
 # With an empty build cache, compiling and linking are nearly half of make test. Leaving out DWARF and the compiler's
 # concurrent back end (go runs packages in parallel anyway) saves a fifth of that and does not change the machine code.
@@ -275,6 +275,12 @@ bin/releases/%/drey:
 
 test-versions: $(RELEASED) ## every combination of client, coordinator and worker from this version and each released commit, or RELEASE
 	go run ./internal/dev/gotest -count=1 -v -timeout 1h -run '^TestVersions' ./integration/cluster $(RELEASED:%=-release $(CURDIR)/%)
+
+.PHONY: same-draws
+REF_DREY = bin/releases/$(or $(shell git rev-parse -q --verify --short=8 '$(REF)^{commit}'),$(error REF must name a commit, as in REF=main))/drey
+same-draws: ## compare draws and warnings with those of a commit, bit for bit: make same-draws REF=main; RUNS selects some
+	@$(MAKE) -s build $(REF_DREY)
+	go run ./integration/samedraws $(REF_DREY) bin/$(DREY) $(RUNS)
 
 soak: ## SCHEDULES (10,000) simulated fault schedules, then a cluster for SOAK whose workers are killed every 20 s
 	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run '^TestSchedules$$' ./integration/simulation -schedules $(or $(SCHEDULES),10000)

@@ -2,21 +2,20 @@ package main
 
 import (
 	"flag"
-	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/integration/internal/executable"
+	"github.com/drey-sampler/drey/integration/internal/fixedruns"
 	"github.com/drey-sampler/drey/internal/dev/arm64build"
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 var cross = flag.Bool("cross", false, "compile the sampler for linux/arm64, and compare its draws")
 
-// TestSameBits runs this command, built for linux/arm64, under qemu-user, and compares what it prints with what it prints
-// here: the draws have the same bits on both machines, and the warnings the same text.
+// TestSameBits runs this command, built for linux/arm64, under qemu-user, and compares its runs with those of a native
+// build: the draws have the same bits on both machines, and the warnings the same text.
 func TestSameBits(t *testing.T) {
 	if !*cross {
 		t.Skip("skipped: make cross runs it, since it compiles drey for arm64")
@@ -29,25 +28,28 @@ func TestSameBits(t *testing.T) {
 	if out, err := arm64build.Command("build", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	for _, r := range runs {
-		t.Run(r.name, func(t *testing.T) {
+	native, err := executable.Build(t.TempDir(), "integration/arm64")
+	if err != nil {
+		t.Fatal(err)
+	}
+	inputs := t.TempDir()
+	if err := fixedruns.WriteInputs(inputs, "../.."); err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range fixedruns.All {
+		t.Run(r.Name, func(t *testing.T) {
 			t.Parallel()
-			dir := filepath.Join(t.TempDir(), "run")
-			here, err := r.sample(dir)
+			here, err := r.Report(func(args ...string) *exec.Cmd { return exec.Command(native, args...) }, inputs)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if r.mapArray != "" {
-				stored, err := os.ReadFile(filepath.Join(dir, store.TransportFile))
-				if err != nil || !strings.Contains(string(stored), `"map:`+r.mapArray+`"`) {
-					t.Errorf("the run has no map with the array %s (%v): this kind of map needs another model", r.mapArray, err)
-				}
-			}
-			there, err := exec.Command(emulator, program, r.name, filepath.Join(t.TempDir(), "run")).CombinedOutput()
+			there, err := r.Report(func(args ...string) *exec.Cmd {
+				return exec.Command(emulator, append([]string{program}, args...)...)
+			}, inputs)
 			if err != nil {
-				t.Fatalf("%s: %v\n%s", emulator, err, there)
+				t.Fatal(err)
 			}
-			if here != string(there) {
+			if here != there {
 				t.Errorf("this machine gives\n%s\nand linux/arm64\n%s", here, there)
 			}
 		})
