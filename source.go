@@ -9,7 +9,8 @@ import (
 
 // source has no test, so that editing one doesn't rebuild this package and all that import it. A pattern can't exclude
 // a suffix, so the Go files are matched by the last letter in which their names differ from _test.go. A pattern must
-// match some file: delete one that no longer does. TestSourceIsComplete prints any that is missing.
+// match some file: delete one that no longer does. TestSourceIsComplete prints any that is missing, and the command in
+// version.go rewrites those of the sources under internal.
 //
 //go:embed *[^t].go *[^s]t.go *[^e]st.go
 //go:embed pkg/*[^t].go
@@ -17,17 +18,16 @@ import (
 //go:embed pkg/*/*/*[^t].go pkg/*/*/*[^s]t.go pkg/*/*/*[^e]st.go
 //go:embed pkg/*/*/*/*[^t].go
 //go:embed pkg/*/*/*/*/*[^t].go pkg/*/*/*/*/*[^s]t.go pkg/*/*/*/*/*[^t]est.go
-//go:embed internal/*[^t].go
-//go:embed internal/*/*[^t].go internal/*/*[^s]t.go internal/*/*[^e]st.go
-//go:embed internal/*/*/*[^t].go internal/*/*/*[^s]t.go internal/*/*/*[^e]st.go internal/*/*/*[^t]est.go internal/*/*/*[^_]test.go
-//go:embed internal/*/*/*/*[^t].go internal/*/*/*/*[^s]t.go internal/*/*/*/*[^e]st.go internal/*/*/*/*[^_]test.go
+//go:embed internal/*/*.s internal/*/*[^e]st.go internal/*/*[^s]t.go internal/*/*[^t].go
+//go:embed internal/*/*/*[^e]st.go internal/*/*/*[^s]t.go internal/*/*/*[^t].go internal/*/*/*[^t]est.go
+//go:embed internal/*/*/*/*[^e]st.go internal/*/*/*/*[^s]t.go internal/*/*/*/*[^t].go
 //go:embed deploy/manifests/*[^t].go
 //go:embed deploy/release/*[^t].go
 //go:embed cmd/drey/*[^t].go
 //go:embed examples/*/*[^t].go
 //go:embed bench/recipe/*[^t].go
 //go:embed docs/*[^t].go
-//go:embed pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s internal/numeric/*.s
+//go:embed pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
 //go:embed internal/cli/skeleton internal/dashboard/files internal/version/build/stamp.txt internal/cluster/image/notices.txt
 //go:embed go.mod go.sum LICENSE deploy/manifests/*.yaml deploy/Dockerfile docs/workflow/diagnostics.md
 //go:embed examples/[^t]*/*.json examples/t[^e]*/*.json

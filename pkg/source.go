@@ -11,19 +11,44 @@ import (
 )
 
 // sources determine the programs of a model and its sampler. The patterns avoid names that end in st.go, so that editing
-// a test doesn't rebuild this package.
+// a test doesn't rebuild this package. The command in the root's version.go rewrites them.
 //
-//go:embed adapt/*[^t].go adapt/*[^s]t.go bundle/*[^t].go bundle/*[^s]t.go bundle/manifest.go dataset/*[^t].go dist/*[^t].go
-//go:embed dist/*[^s]t.go dist/dist.go gmrf/*[^t].go gmrf/*[^s]t.go gmrf/forecast.go gp/*[^t].go gp/*[^s]t.go kernels/*[^t].go
-//go:embed kernels/*[^s]t.go lbfgs/*[^t].go model/*[^t].go model/*[^s]t.go network/*[^t].go ode/*[^t].go regress/*[^t].go
-//go:embed rng/*[^t].go scalar/*[^t].go svi/*[^t].go svi/*[^s]t.go tensor/*[^t].go tensor/*[^s]t.go tensor/algebra/*[^t].go
-//go:embed tensor/cost/*[^t].go tensor/cost/cost.go tensor/enumerate/*[^t].go tensor/enumerate/*[^s]t.go tensor/eval/*[^t].go
-//go:embed tensor/eval/*[^s]t.go tensor/expand/*[^t].go tensor/expand/*[^s]t.go tensor/grad/*[^t].go tensor/linalg/*[^t].go
-//go:embed tensor/loops/*[^t].go tensor/loops/*[^s]t.go tensor/lower/*[^t].go tensor/markov/*[^t].go tensor/markov/abreast.go
-//go:embed tensor/mixed/*[^t].go tensor/reduce/*[^t].go tensor/reduce/*[^s]t.go tensor/simplify/*[^t].go
-//go:embed tensor/simplify/*[^s]t.go tensor/solve/*[^t].go tensor/solve/*[^s]t.go tensor/special/*[^t].go
-//go:embed tensor/stablehlo/*[^t].go tensor/stablehlo/*[^s]t.go tensor/tile/*[^t].go tensor/vmap/*[^t].go
-//go:embed diag/*[^t].go diag/*[^s]t.go diag/*[^e]st.go diag/*.s lanes/*[^t].go
+//go:embed adapt/*[^s]t.go adapt/*[^t].go
+//go:embed bundle/*[^s]t.go bundle/*[^t].go bundle/*[^t]est.go
+//go:embed dataset/*[^t].go
+//go:embed diag/*.s diag/*[^e]st.go diag/*[^s]t.go diag/*[^t].go
+//go:embed dist/*[^e]st.go dist/*[^s]t.go dist/*[^t].go
+//go:embed gmrf/*[^e]st.go gmrf/*[^s]t.go gmrf/*[^t].go
+//go:embed gp/*[^s]t.go gp/*[^t].go
+//go:embed kernels/*[^s]t.go kernels/*[^t].go
+//go:embed lanes/*[^t].go
+//go:embed lbfgs/*[^t].go
+//go:embed model/*[^s]t.go model/*[^t].go
+//go:embed network/*[^t].go
+//go:embed ode/*[^t].go
+//go:embed regress/*[^t].go
+//go:embed rng/*[^t].go
+//go:embed scalar/*[^t].go
+//go:embed svi/*[^s]t.go svi/*[^t].go
+//go:embed tensor/*[^s]t.go tensor/*[^t].go
+//go:embed tensor/algebra/*[^t].go
+//go:embed tensor/cost/*[^e]st.go tensor/cost/*[^t].go
+//go:embed tensor/enumerate/*[^s]t.go tensor/enumerate/*[^t].go
+//go:embed tensor/eval/*[^s]t.go tensor/eval/*[^t].go
+//go:embed tensor/expand/*[^s]t.go tensor/expand/*[^t].go
+//go:embed tensor/grad/*[^t].go
+//go:embed tensor/linalg/*[^t].go
+//go:embed tensor/loops/*[^s]t.go tensor/loops/*[^t].go
+//go:embed tensor/lower/*[^t].go
+//go:embed tensor/markov/*[^e]st.go tensor/markov/*[^t].go
+//go:embed tensor/mixed/*[^t].go
+//go:embed tensor/reduce/*[^s]t.go tensor/reduce/*[^t].go
+//go:embed tensor/simplify/*[^s]t.go tensor/simplify/*[^t].go
+//go:embed tensor/solve/*[^s]t.go tensor/solve/*[^t].go
+//go:embed tensor/special/*[^t].go
+//go:embed tensor/stablehlo/*[^s]t.go tensor/stablehlo/*[^t].go
+//go:embed tensor/tile/*[^t].go
+//go:embed tensor/vmap/*[^t].go
 var sources embed.FS
 
 // Digest returns 16 hex digits that identify the sources in this folder on which programs depend.

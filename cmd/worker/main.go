@@ -4,6 +4,7 @@ package main
 import (
 	"os"
 
+	_ "github.com/drey-sampler/drey" // the version's digest
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/daemon"
 	_ "github.com/drey-sampler/drey/internal/format/objectstore/cloud" // s3:// and gs://

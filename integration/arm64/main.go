@@ -5,6 +5,7 @@ package main
 import (
 	"os"
 
+	_ "github.com/drey-sampler/drey" // the version's digest
 	eightschools "github.com/drey-sampler/drey/examples/eight-schools"
 	"github.com/drey-sampler/drey/examples/radon"
 	randomwalk "github.com/drey-sampler/drey/examples/random-walk"

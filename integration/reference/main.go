@@ -10,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	_ "github.com/drey-sampler/drey" // the version's digest
 )
 
 // folder holds the generated pages, relative to the repository's root.

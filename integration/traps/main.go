@@ -15,6 +15,7 @@ import (
 	"runtime"
 	"time"
 
+	_ "github.com/drey-sampler/drey" // the version's digest
 	"github.com/drey-sampler/drey/integration/internal/survey"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 )

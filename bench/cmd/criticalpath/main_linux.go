@@ -19,6 +19,7 @@ import (
 	"runtime/pprof"
 	"slices"
 
+	_ "github.com/drey-sampler/drey" // the version's digest
 	"github.com/drey-sampler/drey/bench/taskgraph"
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/cli/languages"

@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	_ "github.com/drey-sampler/drey" // the version's digest
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/daemon"
 	"github.com/drey-sampler/drey/internal/daemon/config"

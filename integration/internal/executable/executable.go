@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"sync"
 
+	_ "github.com/drey-sampler/drey" // gives a test the executable's version
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 

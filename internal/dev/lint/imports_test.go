@@ -71,9 +71,8 @@ var below = map[string][]string{
 	"internal/heap":             {},
 	"internal/memo":             {},
 	"internal/version":          {"internal/version/build", "pkg/engine", "pkg/store"},
-	"internal/version/build":    {"pkg", "internal"},
+	"internal/version/build":    {},
 	"internal/version/checksum": {},
-	"internal":                  {},
 	"pkg/transport":             {"internal/concurrent", "internal/settings", "pkg/fields", "pkg/scalar"},
 
 	"internal/format":         {"internal/cachedir", "internal/concurrent", "internal/freemem", "pkg/dataset", "pkg/store"},
@@ -136,7 +135,7 @@ var below = map[string][]string{
 	"internal/daemon/config": {"internal/cluster"},
 	"internal/cli":           {"internal/view", "internal/multinode", "internal/heap"},
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
-	".":                      {"internal/cli"},
+	".":                      {"internal/cli", "pkg"},
 
 	"examples": {"pkg/gmrf", "pkg/gp", "pkg/network", "pkg/ode", ".", "bench/recipe"},
 	"docs":     {"internal/text"}, // the pages that drey help shows
@@ -322,12 +321,11 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// rowOf returns the key of a package's row in below, "" if it has none. The row of internal covers no subfolder, so
-// that each new one must be given a layer.
+// rowOf returns the key of a package's row in below, "" if it has none.
 func rowOf(path string) string {
 	best := ""
 	for key := range below {
-		if within(path, key) && len(key) > len(best) && (key != "internal" || path == key) {
+		if within(path, key) && len(key) > len(best) {
 			best = key
 		}
 	}

@@ -6,10 +6,6 @@ import (
 	"fmt"
 	"runtime/debug"
 	"sync"
-
-	"github.com/drey-sampler/drey/internal"
-	"github.com/drey-sampler/drey/internal/version/checksum"
-	"github.com/drey-sampler/drey/pkg"
 )
 
 // ModulePath is the path of drey's Go module.
@@ -42,4 +38,9 @@ func Drey() string {
 	return fmt.Sprintf("(devel %s)", digest())
 }
 
-var digest = sync.OnceValue(func() string { return checksum.Of(pkg.Digest(), internal.Sources) })
+// digest has this value only in tests of packages below the root, whose runs meet no other build.
+var digest = func() string { return "unknown" }
+
+// SetDigest supplies the digest of the sources that determine the draws. The root package calls it when it is initialised,
+// so every program that makes or serves runs must import that package.
+func SetDigest(compute func() string) { digest = sync.OnceValue(compute) }

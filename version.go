@@ -1,0 +1,70 @@
+package drey
+
+import (
+	"embed"
+
+	"github.com/drey-sampler/drey/internal/version/build"
+	"github.com/drey-sampler/drey/internal/version/checksum"
+	"github.com/drey-sampler/drey/pkg"
+)
+
+// samplerSources holds the sources under internal that determine the draws: the front ends, the sampler and what they
+// compute with. They are embedded here, above all of them, so that an edit rebuilds only the packages that import the
+// edited one. This command rewrites the patterns:
+//
+//	go test ./internal/dev/lint -run TestEmbedPatterns -update
+//
+//go:embed internal/format/shards/*[^t].go
+//go:embed internal/frontend/dreyfile/*[^t].go internal/frontend/dreyfile/*[^t]est.go
+//go:embed internal/frontend/formula/*[^s]t.go internal/frontend/formula/*[^t].go
+//go:embed internal/frontend/stan/*[^s]t.go internal/frontend/stan/*[^t].go
+//go:embed internal/frontend/stan/library/*[^t].go
+//go:embed internal/frontend/stan/syntax/*[^e]st.go internal/frontend/stan/syntax/*[^s]t.go internal/frontend/stan/syntax/*[^t].go
+//go:embed internal/frontend/stan/typecheck/*[^t].go
+//go:embed internal/frontend/stan/values/*[^t].go
+//go:embed internal/local/*[^s]t.go internal/local/*[^t].go
+//go:embed internal/meter/*[^t].go
+//go:embed internal/numeric/*.s internal/numeric/*[^t].go
+//go:embed internal/sampler/audit/*[^s]t.go internal/sampler/audit/*[^t].go
+//go:embed internal/sampler/blockmap/*[^s]t.go internal/sampler/blockmap/*[^t].go
+//go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
+//go:embed internal/sampler/check/*[^t].go
+//go:embed internal/sampler/compiled/*[^t].go
+//go:embed internal/sampler/coreset/*[^s]t.go internal/sampler/coreset/*[^t].go
+//go:embed internal/sampler/dense/*[^t].go
+//go:embed internal/sampler/engines/*[^t].go
+//go:embed internal/sampler/engines/probe/*[^t].go
+//go:embed internal/sampler/fisher/*[^t].go
+//go:embed internal/sampler/job/*[^t].go
+//go:embed internal/sampler/laplace/*[^s]t.go internal/sampler/laplace/*[^t].go
+//go:embed internal/sampler/lockstep/*[^s]t.go internal/sampler/lockstep/*[^t].go
+//go:embed internal/sampler/mapreduce/*[^t].go
+//go:embed internal/sampler/marginal/*[^e]st.go internal/sampler/marginal/*[^s]t.go internal/sampler/marginal/*[^t].go
+//go:embed internal/sampler/modemass/*[^t].go
+//go:embed internal/sampler/modesearch/*[^t].go
+//go:embed internal/sampler/mvnormal/*[^t].go
+//go:embed internal/sampler/pilot/*[^s]t.go internal/sampler/pilot/*[^t].go
+//go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
+//go:embed internal/sampler/posterior/*[^t].go
+//go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
+//go:embed internal/sampler/purejob/*[^t].go internal/sampler/purejob/*[^t]est.go
+//go:embed internal/sampler/sparse/*[^s]t.go internal/sampler/sparse/*[^t].go
+//go:embed internal/sampler/structure/*[^s]t.go internal/sampler/structure/*[^t].go
+//go:embed internal/sampler/structure/coordinates/*[^s]t.go internal/sampler/structure/coordinates/*[^t].go
+//go:embed internal/sampler/surrogate/*[^e]st.go internal/sampler/surrogate/*[^s]t.go internal/sampler/surrogate/*[^t].go
+//go:embed internal/sampler/totals/*[^t].go
+//go:embed internal/sampler/transportmap/*[^s]t.go internal/sampler/transportmap/*[^t].go
+//go:embed internal/sampler/vec/*[^t].go
+//go:embed internal/sampler/warmstart/*[^s]t.go
+//go:embed internal/sampler/watchdog/*[^t].go
+//go:embed internal/sampler/wide/*[^s]t.go internal/sampler/wide/*[^t].go
+//go:embed internal/settings/*[^s]t.go internal/settings/*[^t].go
+//go:embed internal/sliding/*[^t].go
+//go:embed internal/solver/*[^s]t.go internal/solver/*[^t].go
+//go:embed internal/subjects/*[^s]t.go internal/subjects/*[^t].go
+//go:embed internal/workload/*[^t].go
+var samplerSources embed.FS
+
+func init() {
+	build.SetDigest(func() string { return checksum.Of(pkg.Digest(), samplerSources) })
+}
