@@ -79,8 +79,8 @@ ci: ## what CI runs, after installing what its tests use: at most an hour
 bin/ci:
 	go build -o $@ ./internal/dev/ci
 
-test-release: ## what CI runs and all the slower tests; fails if any test is skipped
-	.ci/run release
+test-release: ## CI's steps and all slower ones, unless they have passed with today's inputs; FOR=2h runs the stalest, ONLY=cluster a group
+	.ci/run release $(ONLY:%=-group %) $(FOR:%=-for %)
 
 test-long: ## the long statistical and fault-injection cases that make test leaves out or reduces
 	DREY_SUITE=long go run ./internal/dev/gotest $(TIMEOUT)
@@ -258,15 +258,16 @@ formulas: ## default priors of 100 random formulas against maximum likelihood, a
 	go run ./internal/dev/gotest $(TIMEOUT) ./internal/frontend/formula -run TestInvariance -formulas 100
 
 evidence: ## the log evidence of tempering and smc against exact values, 20 seeds each: about 10 minutes
-	go test -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
+	go run ./internal/dev/gotest -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
 
 samplers: ## a million draws at each reference parameter of each distribution, about 20 minutes
-	go test -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
+	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
 
 integration: ## everything under integration/
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/...
 
-RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 e248cbb8 31285662 7143cf07 c9040043 52346d15 d2fca30d d46bf96f
+# The released commits, as in docs/internals/releases.md.
+RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 852b757d
 RELEASED = $(RELEASE:%=bin/releases/%/drey)
 
 bin/releases/%/drey:

@@ -17,6 +17,30 @@ jobs:
   vulncheck:
     uses: ./.github/workflows/vulncheck.yml
 
+  # The groups of .ci/release.txt. The job test runs CI's steps.
+  slow:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [clients, python, cluster, platforms, code, statistics, references]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the tests of upgrades build earlier commits
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
+      - uses: astral-sh/setup-uv@v7
+      - uses: mamba-org/setup-micromamba@v3
+      # As root, which installing packages and starting Slurm need.
+      - run: sudo --preserve-env env "PATH=$PATH" make test-release ONLY=${{ matrix.group }}
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
@@ -47,7 +71,7 @@ jobs:
 
   # The only job that may write, so it builds nothing.
   draft:
-    needs: [test, vulncheck, build]
+    needs: [test, vulncheck, slow, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

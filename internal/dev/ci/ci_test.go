@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"runtime"
 	"strings"
@@ -25,26 +23,24 @@ func needShell(t *testing.T) {
 func TestVerdicts(t *testing.T) {
 	needShell(t)
 	for _, c := range []struct {
-		name     string
-		steps    []string
-		complete bool
-		err      string
-		prints   string // a regular expression
+		name   string
+		steps  []string
+		err    string
+		prints string // a regular expression
 	}{
-		{"no steps", nil, false, "no steps", `^$`},
-		{"one step", []string{"printf hello"}, true, "", `hello\n(?s:.*)\nok +[\d.]+ +printf hello\n`},
-		{"a failure stops nothing", []string{"exit 3", "true"}, false, "1 of 2 steps failed", `\nFAILED .* exit 3\nok .* true\n`},
-		{"a shared step fails", []string{"true &", "false &"}, false, "1 of 2 steps failed", `\nok .* true\nFAILED .* false\n`},
-		{"a skip is listed", []string{records("a", "skip")}, false, "", `\nskipped +[\d.]+ +0 +0 +1 (?s:.*)never run: a: no GPU\n$`},
-		{"a skip fails a release", []string{records("a", "skip"), records("b", "pass")}, true, "never run: 1;", `never run: a: no GPU\n$`},
-		{"a later step runs it", []string{records("a", "skip"), records("a", "pass")}, true, "", `in total\n$`},
-		{"an earlier step ran it", []string{records("a", "pass"), records("a", "skip")}, true, "", `in total\n$`},
-		{"a script skips", []string{"echo skipped: no R >&2"}, true, "never run", `never run: .*: skipped: no R\n$`},
-		{"damaged outcomes", []string{`echo x >"$DREY_OUTCOMES"`}, false, "1 of 1 steps failed", `\nFAILED`},
+		{"no steps", nil, "no steps", `^$`},
+		{"one step", []string{"printf hello"}, "", `hello\n(?s:.*)\nok +[\d.]+ +printf hello\n`},
+		{"a failure stops nothing", []string{"exit 3", "true"}, "1 of 2 steps failed", `\nFAILED .* exit 3\nok .* true\n`},
+		{"a shared step fails", []string{"true &", "false &"}, "1 of 2 steps failed", `\nok .* true\nFAILED .* false\n`},
+		{"a skip is listed", []string{records("a", "skip")}, "", `\nskipped +[\d.]+ +0 +0 +1 (?s:.*)never run: a: no GPU\n$`},
+		{"a later step runs it", []string{records("a", "skip"), records("a", "pass")}, "", `in total\n$`},
+		{"an earlier step ran it", []string{records("a", "pass"), records("a", "skip")}, "", `in total\n$`},
+		{"a script skips", []string{"echo skipped: no R >&2"}, "", `never run: .*: skipped: no R\n$`},
+		{"damaged outcomes", []string{`echo x >"$DREY_OUTCOMES"`}, "1 of 1 steps failed", `\nFAILED`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var out strings.Builder
-			err := run(&out, c.steps, c.complete, "")
+			err := command(&out, c.steps)
 			if (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("error %v, want %q", err, c.err)
 			}
@@ -65,32 +61,7 @@ func TestOverlap(t *testing.T) {
 			`sleep 0.1; [ -e %[2]s ] && touch %[1]s.done &`, mine, other)
 	}
 	var out strings.Builder
-	if err := run(&out, []string{meet("a", "b"), meet("b", "a"), "ls a.done b.done"}, true, ""); err != nil {
+	if err := command(&out, []string{meet("a", "b"), meet("b", "a"), "ls a.done b.done"}); err != nil {
 		t.Errorf("%v\n%s", err, out.String())
-	}
-}
-
-// TestInterruptedRunContinues checks that only steps that passed are kept, with the outcomes of their tests, and only until
-// a run reaches its end.
-func TestInterruptedRunContinues(t *testing.T) {
-	needShell(t)
-	t.Chdir(t.TempDir())
-	const kept = progress("kept/commit")
-	steps := []string{"printf a >>ran; " + records("x", "skip") + " &", "printf b >>ran; grep -q c ran", "printf c >>ran", "printf d >>ran"}
-	runSteps(io.Discard, t.TempDir(), steps[:3], kept)
-	if err := os.Truncate(kept.file(steps[2]), 5); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []struct{ ran, prints string }{
-		{"abcbcd", `\nskipped earlier .*\n(ok +\d.*\n){3}.*since the interruption\nnever run: x`},
-		{"abcbcdabcd", `\nskipped +\d.*\n(ok +\d.*\n){3}.*in total\nnever run: x`},
-	} {
-		var out strings.Builder
-		if err := run(&out, steps, true, kept); err == nil || !regexp.MustCompile(want.prints).MatchString(out.String()) {
-			t.Errorf("error %v after\n%s\nwant one after a match of %s", err, out.String(), want.prints)
-		}
-		if ran, err := os.ReadFile("ran"); string(ran) != want.ran {
-			t.Errorf("ran %s (%v), want %s", ran, err, want.ran)
-		}
 	}
 }

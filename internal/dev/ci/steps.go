@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,59 +21,65 @@ const cores = 2
 
 // result is what a step did.
 type result struct {
-	command string
-	err     error
-	elapsed time.Duration
-	tests   []outcome.Test
-	earlier bool // it passed before an interruption
+	Command string
+	Failed  bool
+	Elapsed time.Duration
+	Tests   []outcome.Test
 }
 
-// runSteps starts the steps in order, each as soon as it has its cores, and waits for all. Their outcomes pass through
-// files in dir. The steps that kept has are not repeated.
-func runSteps(w io.Writer, dir string, steps []string, kept progress) []result {
+// schedule calls run for the steps in order, each as soon as it has its cores, and waits for all. It leaves out a step if
+// mayStart is false by then. say prints a line of the step's output.
+func schedule(w io.Writer, steps []step, mayStart func(step) bool, run func(i int, say func(string))) {
 	var (
 		mu      sync.Mutex // guards w
 		running sync.WaitGroup
 	)
-	results, busy := make([]result, len(steps)), make(chan struct{}, cores)
-	for i, step := range steps {
-		command, shared := strings.CutSuffix(strings.TrimSpace(step), "&")
-		command = strings.TrimSpace(command)
-		if r, ok := kept.load(command); ok {
-			results[i] = r
+	busy := make(chan struct{}, cores)
+	for i, s := range steps {
+		if !mayStart(s) { // waiting for its cores would hold up the shorter steps behind it
 			continue
 		}
 		needed, prefix := cores, ""
-		if shared {
+		if s.shared {
 			needed, prefix = 1, fmt.Sprintf("[%d] ", i+1)
 		}
 		for range needed {
 			busy <- struct{}{}
+		}
+		free := func() {
+			for range needed {
+				<-busy
+			}
+		}
+		if !mayStart(s) {
+			free()
+			continue
 		}
 		say := func(line string) {
 			mu.Lock()
 			defer mu.Unlock()
 			fmt.Fprintln(w, prefix+line)
 		}
-		say(fmt.Sprintf("ci: step %d of %d: %s", i+1, len(steps), command))
+		say(fmt.Sprintf("ci: step %d of %d: %s", i+1, len(steps), s.command))
 		running.Go(func() {
-			results[i] = runStep(command, filepath.Join(dir, strconv.Itoa(i)), say)
-			if err := kept.save(results[i]); err != nil {
-				say("ci: an interrupted run would repeat this step: " + err.Error())
-			}
-			for range needed {
-				<-busy
-			}
+			defer free()
+			run(i, say)
 		})
 	}
 	running.Wait()
-	return results
 }
 
-// runStep runs a command, and passes each line that it prints to say. Go and Python tests record their outcomes in the
-// file at path. Scripts report what they leave out with a line that starts with "skipped: ".
-func runStep(command, path string, say func(string)) result {
-	r, start := result{command: command}, time.Now()
+// runStep runs a command, and passes each line that it prints to say. Go and Python tests record their outcomes in a
+// temporary file. Scripts report what they leave out with a line that starts with "skipped: ".
+func runStep(command string, say func(string)) result {
+	r, start := result{Command: command}, time.Now()
+	dir, err := os.MkdirTemp("", "drey-ci-")
+	if err != nil {
+		say("ci: " + err.Error())
+		return result{Command: command, Failed: true}
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	path := filepath.Join(dir, "outcomes")
 	reader, writer := io.Pipe()
 	cmd := exec.Command("sh", "-c", command)
 	cmd.Env = append(os.Environ(), outcome.Variable+"="+path)
@@ -93,10 +98,12 @@ func runStep(command, path string, say func(string)) result {
 		line = strings.TrimSuffix(line, "\n")
 		say(line)
 		if strings.HasPrefix(line, "skipped: ") {
-			r.tests = append(r.tests, outcome.Test{Name: command, Result: outcome.Skip, Reason: line})
+			r.Tests = append(r.Tests, outcome.Test{Name: command, Result: outcome.Skip, Reason: line})
 		}
 	}
 	recorded, err := outcome.Read(path)
-	r.tests, r.err, r.elapsed = append(r.tests, recorded...), errors.Join(<-done, err), time.Since(start)
+	r.Tests = append(r.Tests, recorded...)
+	r.Failed = errors.Join(<-done, err) != nil
+	r.Elapsed = time.Since(start)
 	return r
 }

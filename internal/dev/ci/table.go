@@ -10,51 +10,99 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/outcome"
 )
 
+const columns = "result\tminutes\tpassed\tfailed\tskipped"
+
 // printTable prints a row for each step. Steps overlap, so the total time is less than the sum of theirs.
 func printTable(w io.Writer, results []result, total time.Duration) {
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nresult\tminutes\tpassed\tfailed\tskipped\tstep")
-	label := "in total"
+	fmt.Fprintf(table, "\n%s\tstep\n", columns)
 	for _, r := range results {
-		count := map[outcome.Result]int{}
-		for _, t := range r.tests {
-			count[t.Result]++
-		}
-		verdict := "ok"
-		if r.err != nil {
-			verdict = "FAILED"
-		} else if count[outcome.Skip] > 0 && count[outcome.Pass] == 0 {
-			verdict = "skipped"
-		}
-		if r.earlier {
-			verdict, label = verdict+" earlier", "since the interruption"
-		}
-		counts := "\t\t" // such as a linter's
-		if len(r.tests) > 0 {
-			counts = fmt.Sprintf("%d\t%d\t%d", count[outcome.Pass], count[outcome.Fail], count[outcome.Skip])
-		}
-		fmt.Fprintf(table, "%s\t%.1f\t%s\t%s\n", verdict, r.elapsed.Minutes(), counts, r.command)
+		fmt.Fprintf(table, "%s\t%s\t%s\n", r.verdict(), r.figures(), r.Command)
 	}
-	fmt.Fprintf(table, "\t%.1f\t\t\t\t%s\n", total.Minutes(), label)
+	fmt.Fprintf(table, "\t%.1f\t\t\t\tin total\n", total.Minutes())
 	_ = table.Flush()
 }
 
-// neverRun returns the tests that were skipped and that no other step ran, each with its reason.
-func neverRun(results []result) []string {
+// printStatuses is printTable for the release test, with the commit and the time of each step's last run.
+func printStatuses(w io.Writer, all []status, total time.Duration) {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "\n%s\tcommit\tended (UTC)\tstep\n", columns)
+	for _, s := range all {
+		if s.last.Ended.IsZero() {
+			fmt.Fprintf(table, "not run\t\t\t\t\t\t\t%s\n", s.command)
+			continue
+		}
+		verdict := s.last.verdict()
+		if !s.current {
+			verdict = "stale, was " + verdict
+		}
+		ended := s.last.Ended.UTC().Format("2006-01-02 15:04")
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", verdict, s.last.figures(), s.last.Commit, ended, s.command)
+	}
+	fmt.Fprintf(table, "\t%.1f\t\t\t\t\t\tin this call\n", total.Minutes())
+	_ = table.Flush()
+}
+
+func (r result) count(want outcome.Result) (n int) {
+	for _, t := range r.Tests {
+		if t.Result == want {
+			n++
+		}
+	}
+	return n
+}
+
+func (r result) verdict() string {
+	switch {
+	case r.Failed:
+		return "FAILED"
+	case r.count(outcome.Skip) > 0 && r.count(outcome.Pass) == 0:
+		return "skipped"
+	}
+	return "ok"
+}
+
+// figures returns the cells of the columns from minutes to skipped.
+func (r result) figures() string {
+	counts := "\t\t" // such as a linter's
+	if len(r.Tests) > 0 {
+		counts = fmt.Sprintf("%d\t%d\t%d", r.count(outcome.Pass), r.count(outcome.Fail), r.count(outcome.Skip))
+	}
+	return fmt.Sprintf("%.1f\t%s", r.Elapsed.Minutes(), counts)
+}
+
+// testsRun returns the names of the tests that some step did not skip.
+func testsRun(results []result) map[string]bool {
 	ran := map[string]bool{}
 	for _, r := range results {
-		for _, t := range r.tests {
+		for _, t := range r.Tests {
 			ran[t.Name] = ran[t.Name] || t.Result != outcome.Skip
 		}
 	}
-	var lines []string
-	for _, r := range results {
-		for _, t := range r.tests {
-			if !ran[t.Name] {
-				lines = append(lines, t.Name+": "+t.Reason)
-			}
+	return ran
+}
+
+// missing returns the step's tests that are not among those that ran, each with the reason for its skip.
+func (r result) missing(ran map[string]bool) (lines []string) {
+	for _, t := range r.Tests {
+		if !ran[t.Name] {
+			lines = append(lines, t.Name+": "+t.Reason)
 		}
 	}
+	return lines
+}
+
+// printNeverRun lists the tests that were skipped and that no other step ran, and returns their number.
+func printNeverRun(w io.Writer, results []result) int {
+	ran := testsRun(results)
+	var lines []string
+	for _, r := range results {
+		lines = append(lines, r.missing(ran)...)
+	}
 	slices.Sort(lines)
-	return slices.Compact(lines)
+	lines = slices.Compact(lines)
+	for _, line := range lines {
+		fmt.Fprintln(w, "never run:", line)
+	}
+	return len(lines)
 }
