@@ -20,17 +20,12 @@ SUITES = {
     "posteriordb": posteriordb.SUITE,
     "regret": regret.SUITE,
     "slow": progress.SLOW,
-    "slow-x10": progress.SLOW_X10,
     "slow-held-out": progress.SLOW_HELD_OUT,
     "slow-peers": slow.PEERS,
     "held-out-peers": slow.HELD_OUT_PEERS,
     "slow-tails": slow.TAILS,
     "held-out": progress.HELD_OUT,
-    "structured": progress.STRUCTURED,
-    "sequential": scaling.SEQUENTIAL,
     "emulated": scaling.EMULATED,
-    "auto": scaling.AUTO,
-    "coordinator": scaling.COORDINATOR,
     "libraries": libraries.SUITE,
     "tall": tall.SUITE,
     "gradients": gradients.OPERATIONS,
@@ -75,7 +70,7 @@ def arguments() -> argparse.Namespace:
 def selected_tools(args: argparse.Namespace) -> dict[str, Tool]:
     tools = {"drey": executable.tool(args.drey), **peers.PEERS, **libraries.tools(args.drey), **tall.tools(args.drey)}
     tools |= xla.tools(args.drey) | gradient_tools.tools(args.drey.with_name("gradient"))
-    tools |= {"cluster": cluster.emulated(args.drey, args.slow_worker), "coordinator": cluster.coordinator(args.drey)}
+    tools |= {"cluster": cluster.emulated(args.drey, args.slow_worker)}
     if args.earlier:
         path = Path(args.earlier)
         tools["earlier"] = executable.tool(path.resolve() if path.is_file() else executable.built(args.earlier))

@@ -21,7 +21,6 @@ MAX_PROCESSES = 8
 MIN_SLOTS = 4  # per process
 START_TIMEOUT = 120  # seconds
 RUN_TIMEOUT = 1800
-QUIET_SECONDS = 5
 
 
 class Cluster(NamedTuple):
@@ -101,34 +100,3 @@ def emulated(drey: Path, slow_worker: Path) -> Tool:
         return executable.finished(drey, job, output, times | {"load": os.getloadavg()[0]})
 
     return Tool(lambda: executable.digest(drey), sample)
-
-
-def cores_used(pid: int) -> float:
-    before = cpu_seconds(pid)
-    time.sleep(QUIET_SECONDS)
-    return (cpu_seconds(pid) - before) / QUIET_SECONDS
-
-
-def coordinator_cost(drey: Path, job: Job) -> Sample:
-    """Returns the CPU seconds of a real worker, and of the coordinator until it is quiet again, net of idling."""
-    with started(drey, [drey, "worker"], 2, job.scratch) as cluster:
-
-        def done() -> bool:
-            (run,) = listing(drey, "ls", cluster.url)
-            if run["state"] == "failed":
-                raise RuntimeError(f"the run failed: {run}")
-            return bool(run["state"] == "done")
-
-        idle = cores_used(cluster.coordinator)
-        coordinator, workers, begin = cpu_seconds(cluster.coordinator), cpu_seconds(*cluster.workers), time.monotonic()
-        subprocess.check_output([str(drey), "submit", *executable.model_arguments(job), "--cluster", cluster.url])
-        wait_until(done, "the run", RUN_TIMEOUT, 2)
-        workers = cpu_seconds(*cluster.workers) - workers
-        # The coordinator goes on compacting and summarising a run that is done.
-        wait_until(lambda: cores_used(cluster.coordinator) < idle + 0.02, "a quiet coordinator", RUN_TIMEOUT, 0)
-        coordinator = cpu_seconds(cluster.coordinator) - coordinator - idle * (time.monotonic() - begin)
-        return Sample({"seconds": coordinator, "worker_seconds": workers}, None)
-
-
-def coordinator(drey: Path) -> Tool:
-    return Tool(lambda: executable.digest(drey), lambda job: coordinator_cost(drey, job))

@@ -5,8 +5,8 @@ from collections.abc import Callable, Iterable
 
 from bench.runner.markdown import NOT_MEASURED, figure, mean_ratio, table
 from bench.runner.outcomes import by_case, grouped, matches, middle
-from bench.runner.records import TARGET_ESS, Record, Result, Settings
-from bench.runner.tables import CORES, MATCH_COLUMNS, four_chain_gradients, lockstep_gradients, lockstep_run, match_row
+from bench.runner.records import TARGET_ESS, Record, Result
+from bench.runner.tables import MATCH_COLUMNS, lockstep_gradients, match_row
 
 MAX_R_HAT_FOR_ESS = 1.05  # beyond it, an ESS is unreliable
 
@@ -82,29 +82,6 @@ def tails(records: list[Record]) -> str:
     return table(["posterior", "quantiles of NUTS", "the default's draws beyond them", "largest error, in SE"], rows)
 
 
-def sequential(records: list[Record]) -> str:
-    rows, ratios = [], []
-    for case, runs in by_case(records).items():
-        before = four_chain_gradients(run for run in runs if run.tool == "earlier" and "warmup_gradients" in run.result)
-        after = [lockstep_gradients(lockstep_run(runs, cores) or {}) for cores in CORES]
-        ratios.append([before / gradients for gradients in after])
-        rows.append([case, *map(figure, [before, *after]), *(figure(ratio, "×") for ratio in ratios[-1])])
-    means = (mean_ratio([row[i] for row in ratios]) for i in range(len(CORES)))
-    rows.append(["geometric mean", "", *("" for _ in CORES), *means])
-    return table(["posterior", "earlier", *(f"{n} cores" for n in CORES), *(f"speed-up on {n}" for n in CORES)], rows)
-
-
-def auto(records: list[Record]) -> str:
-    sides: list[tuple[str, Settings]] = [("drey", {"chains": "auto"}), ("drey", {}), ("earlier", {})]
-    rows, ratios = [], []
-    for case, runs in by_case(records).items():
-        results = [typical((r for r in runs if (r.tool, r.settings) == side), seconds) for side in sides]
-        ratios.append(seconds(results[1]) / seconds(results[0]))
-        rows.append([case, *(cell(result, seconds(result)) for result in results), figure(ratios[-1], "×")])
-    rows.append(["geometric mean", "", "", "", mean_ratio(ratios)])
-    return table(["posterior", "`--chains auto`, CPU s", "defaults", "earlier", "speed-up over the defaults"], rows)
-
-
 def emulated(records: list[Record]) -> str:
     rows = []
     for (case, slots), runs in sorted(grouped(records, lambda run: (run.case, run.settings["slots"])).items()):
@@ -113,15 +90,6 @@ def emulated(records: list[Record]) -> str:
         rows.append([case, slots, result.get("chains", ""), cell(result, result.get("wall_seconds", 0))])
         rows[-1] += [figure(gradients), figure(seconds(result)), figure(result.get("load", 0))]
     return table(["posterior", "slots", "chains", "wall s", "sequential gradients", "cluster's CPU s", "load"], rows)
-
-
-def coordinator(records: list[Record]) -> str:
-    rows = []
-    for kernel, runs in grouped(records, lambda run: run.settings["kernel"]).items():
-        result = typical(runs, seconds)
-        worker = result.get("worker_seconds", math.nan)
-        rows.append([kernel, cell(result, seconds(result)), figure(worker), figure(seconds(result) / worker)])
-    return table(["kernel", "coordinator, CPU s", "worker", "ratio"], rows)
 
 
 def libraries(records: list[Record]) -> str:

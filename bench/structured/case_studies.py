@@ -1,4 +1,4 @@
-"""29 models from public reports of slow fits, each also at ten times its rows. case_studies.R makes their files."""
+"""29 models from public reports of slow fits. case_studies.R makes their files."""
 
 import os
 import subprocess
@@ -30,15 +30,10 @@ UNSEEN = (
 class CaseStudy:
     """A Stan program that is in stan/, or else one that brms generates."""
 
-    model: str
-    scale: int  # multiplies the rows
-
-    @property
-    def name(self) -> str:
-        return self.model if self.scale == 1 else f"{self.model}-x{self.scale}"
+    name: str
 
     def drey_arguments(self) -> list[str]:
-        data, program = DATA / f"{self.name}.json", HERE / "stan" / f"{self.model}.stan"
+        data, program = DATA / f"{self.name}.json", HERE / "stan" / f"{self.name}.stan"
         if not data.exists():
             self.generate()
         return [str(program if program.exists() else data.with_suffix(".stan")), "--data", str(data)]
@@ -48,11 +43,8 @@ class CaseStudy:
         environment = os.environ | {"LD_PRELOAD": str(CLIENTS / "tbb" / "lib" / "libtbb.so.2")}
         DATA.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=DATA) as scratch:
-            command += [self.model, str(self.scale), f"{scratch}/{self.name}"]
+            command += [self.name, "1", f"{scratch}/{self.name}"]
             subprocess.run(command, env=environment, check=True, stdout=sys.stderr)
             # The data move last, because they mark the files as complete.
             for file in sorted(Path(scratch).iterdir(), key=lambda file: file.suffix == ".json"):
                 file.replace(DATA / file.name)
-
-
-CASE_STUDIES = [CaseStudy(model, scale) for scale in (1, 10) for model in UNMAPPED + MAPPED]

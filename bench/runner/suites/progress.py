@@ -4,9 +4,8 @@ from bench.runner import comparisons
 from bench.runner.cases import Model
 from bench.runner.session import Session
 from bench.runner.suites.suite import Suite
-from bench.structured.case_studies import CASE_STUDIES, UNSEEN, CaseStudy
+from bench.structured.case_studies import MAPPED, UNMAPPED, UNSEEN, CaseStudy
 from bench.structured.holdout import HOLDOUT
-from bench.structured.posteriors import MILLION, SUITE
 
 
 def measure(session: Session) -> None:
@@ -14,12 +13,11 @@ def measure(session: Session) -> None:
         session.run(tool, {})
 
 
-def slow_models(studies: list[CaseStudy]) -> Suite:
-    models = [Model(study.name, study.drey_arguments) for study in studies]
-    return Suite(lambda: models, measure, comparisons.progress, limit=600 * studies[0].scale)
+def slow_models(names: tuple[str, ...]) -> Suite:
+    models = [Model(name, CaseStudy(name).drey_arguments) for name in names]
+    return Suite(lambda: models, measure, comparisons.progress, limit=600)
 
 
-SLOW, SLOW_X10 = (slow_models([study for study in CASE_STUDIES if study.scale == scale]) for scale in (1, 10))
-SLOW_HELD_OUT = slow_models([CaseStudy(model, 1) for model in UNSEEN])
+SLOW = slow_models(UNMAPPED + MAPPED)
+SLOW_HELD_OUT = slow_models(UNSEEN)
 HELD_OUT = Suite(lambda: HOLDOUT, measure, comparisons.progress, limit=600)
-STRUCTURED = Suite(lambda: [*SUITE, MILLION], measure, comparisons.progress, limit=3600)

@@ -1,4 +1,4 @@
-"""How soon one slow model converges with more cores: in gradients, on an emulated cluster, and in CPU time."""
+"""How soon one slow model converges with more cores: in gradients, and on an emulated cluster."""
 
 import json
 import tempfile
@@ -57,33 +57,11 @@ def count_gradients(session: Session) -> None:
         session.run("drey", lockstep(cores), diagnose=partial(errors, session))
 
 
-def against_earlier(session: Session) -> None:
-    """Only saved warmup draws tell the longest chain's gradients, but with those 6c5d99cf tries no transport map."""
-    if session.converge("earlier", {}).get("kernel") == "nuts":
-        session.converge("earlier", {"save-warmup": True})
-    for cores in tables.CORES:
-        session.run("drey", lockstep(cores), diagnose=lambda _: {})
-
-
 def emulate(session: Session) -> None:
     """The plan knows only the real cost of a gradient, so it could choose a transport map, whose fit is not slowed."""
     for slots in (*tables.CORES, 1024):
         session.run("cluster", {"kernel": "lockstep", "chains": "auto", "slots": slots}, diagnose=lambda _: {})
 
 
-def on_this_machine(session: Session) -> None:
-    session.run("drey", {"chains": "auto"})
-    for tool in ("drey", "earlier"):
-        session.run(tool, {})
-
-
-def load_coordinator(session: Session) -> None:
-    for kernel in ("nuts", "auto"):
-        session.run("coordinator", {"chains": 256, "draws": 100, "kernel": kernel})
-
-
 SUITE = Suite(posteriors, count_gradients, tables.scaling, limit=120)
-SEQUENTIAL = Suite(posteriors, against_earlier, comparisons.sequential, limit=120)
 EMULATED = Suite(posteriors, emulate, comparisons.emulated, limit=120)
-AUTO = Suite(posteriors, on_this_machine, comparisons.auto, limit=120)
-COORDINATOR = Suite(lambda: [Model("radon", lambda: ["radon"])], load_coordinator, comparisons.coordinator, limit=120)

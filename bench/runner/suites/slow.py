@@ -60,9 +60,9 @@ def compare_tails(session: Session) -> None:
         session.run("drey", {"draws": LONG_DRAWS}, diagnose=partial(tail_errors, reference))
 
 
-PEERS = Suite(lambda: [Parameters(model, 1) for model in UNMAPPED], race, comparisons.peers, limit=3600)
+PEERS = Suite(lambda: [Parameters(model) for model in UNMAPPED], race, comparisons.peers, limit=3600)
 UNTUNED = [model for model in UNSEEN if model != "arabidopsis"]  # which has since influenced the fit of the map
-HELD_OUT_PEERS = Suite(lambda: [Parameters(model, 1) for model in UNTUNED], race, comparisons.peers, limit=600)
+HELD_OUT_PEERS = Suite(lambda: [Parameters(model) for model in UNTUNED], race, comparisons.peers, limit=600)
 TAILS = Suite(
-    lambda: [Parameters(model, 1, "lower=0|_corr") for model in UNMAPPED], compare_tails, comparisons.tails, limit=3600
+    lambda: [Parameters(model, "lower=0|_corr") for model in UNMAPPED], compare_tails, comparisons.tails, limit=3600
 )

@@ -46,7 +46,7 @@ func TestUnwantedText(t *testing.T) {
 
 // targets are the Make targets that people and CI rely on.
 var targets = strings.Fields(`help run build test test-short race lint generate verify-generate golden fuzz sbc accuracy
-	integration bench bench-suite bench-compare cover examples test-xla`)
+	same-draws bench bench-suite bench-compare test-xla`)
 
 func TestMakefile(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "Makefile"))
