@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/report"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -18,7 +19,7 @@ func (c *command) rerunCommand(run store.Run, draws int, dir string) string {
 	}
 	line := []string{c.call(), verb}
 	if kind, kept, ok := c.storedFormat(&run); ok {
-		if line = append(line, report.ShellQuote(kept.Source)); kind.flags != nil {
+		if line = append(line, phrase.ShellQuote(kept.Source)); kind.flags != nil {
 			line = append(line, kind.flags(filepath.Join(dir, kept.Name))...)
 		}
 	} else if run.Program.BuiltIn {

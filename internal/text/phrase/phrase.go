@@ -68,3 +68,13 @@ func Count[T ~int | ~int64 | ~uint32](n T, what string) string {
 	}
 	return fmt.Sprintf("%d %ss", n, what)
 }
+
+// ShellQuote quotes a word if a shell would interpret it.
+func ShellQuote(word string) string {
+	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
+		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./,=+:@%", r)
+	}) {
+		return word
+	}
+	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+}

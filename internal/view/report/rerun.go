@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -26,14 +27,14 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 		defaults = defaults.Fitting()
 	}
 	if i := slices.IndexFunc(run.Files, func(f store.Input) bool { return f.Role == "data" && f.Source != "" }); i >= 0 {
-		line = append(line, "--data", ShellQuote(run.Files[i].Source))
+		line = append(line, "--data", phrase.ShellQuote(run.Files[i].Source))
 	}
 	planned := run.Plan != nil // the same plan will make the same choices again
 	for _, f := range run.Files {
 		if flag := map[string]string{store.InitFile: "--init", store.InverseMassMatrixFile: "--inverse-mass-matrix", store.TransportFile: "--transport"}[f.Name]; flag != "" && f.Role != plan.MapRole && !(planned && run.Defaults[f.Role] != "") {
-			line = append(line, flag, ShellQuote(cmp.Or(f.Source, f.Name)))
+			line = append(line, flag, phrase.ShellQuote(cmp.Or(f.Source, f.Name)))
 		} else if f.Role == plan.MapRole && f.Source != "" {
-			line = append(line, "--saved-map", ShellQuote(f.Source))
+			line = append(line, "--saved-map", phrase.ShellQuote(f.Source))
 		}
 	}
 	line = append(line, "--seed", fmt.Sprint(run.Seed))
@@ -52,9 +53,9 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 		case *bool:
 			line = append(line, fmt.Sprintf("--%s", d.Flag))
 		case *[]string:
-			line = append(line, "--"+d.Flag, ShellQuote(strings.Join(*value, ",")))
+			line = append(line, "--"+d.Flag, phrase.ShellQuote(strings.Join(*value, ",")))
 		default:
-			line = append(line, "--"+d.Flag, ShellQuote(texts[d.Name]))
+			line = append(line, "--"+d.Flag, phrase.ShellQuote(texts[d.Name]))
 		}
 	}
 	if !fit && slices.Contains(line, "--warmup") {
@@ -118,14 +119,4 @@ func neededToRerun(d *settings.Definition, s *settings.Settings, differs bool) b
 		return s.Adapt != plan.DefaultAdapt(*s)
 	}
 	return differs
-}
-
-// ShellQuote quotes a word if a shell would interpret it.
-func ShellQuote(word string) string {
-	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
-		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./,=+:@%", r)
-	}) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
