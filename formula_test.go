@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"math"
 	"os"
+	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
@@ -141,5 +143,27 @@ func TestTermsInNewRows(t *testing.T) {
 		if got, want := predicted.Draws("y").Chains(k)[0][0], fitted.Draws("y").Chains(i)[0][0]; !(math.Abs(got-want) < 1e-5) {
 			t.Errorf("row %d is predicted as %v, and as %v among the fitted rows", i, got, want)
 		}
+	}
+}
+
+// TestFormulaOfTable: the library reads a Delta table's current files, and its summary counts them.
+func TestFormulaOfTable(t *testing.T) {
+	dir := t.TempDir()
+	err := os.CopyFS(dir, fstest.MapFS{
+		"_delta_log/00000000000000000000.json": {Data: []byte(`{"add": {"path": "1.csv"}} {"add": {"path": "2.csv"}}`)},
+
+		"1.csv":   {Data: []byte("y,x\n2.1,1\n3.9,2\n6.2,3\n")},
+		"2.csv":   {Data: []byte("y,x\n7.7,4\n10.3,5\n")},
+		"old.csv": {Data: []byte("y,x\n-9.5,1\n")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	post, err := drey.Formula(t.Context(), "y ~ x", nil, drey.DataFile(dir), drey.Seed(1), drey.Warmup(100), drey.Draws(20))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := post.Summary().String(); !strings.Contains(text, "\nData: 5 rows in 2 files.\n") {
+		t.Error(text)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -65,6 +66,7 @@ func (p *ProgramFile) prepare(data Data, options []Option) (*settings, prepared.
 		return s, out, err
 	}
 	out.DataSource, out.Replaced = s.source(), true
+	out.Table = shards.SizeOf(data)
 	out.Model, err = p.file.Model.WithData(data)
 	return s, out, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -144,7 +145,9 @@ func (s *settings) bind(bind binder, given Data) (prepared.Model, error) {
 	if err != nil {
 		return prepared.Model{}, err
 	}
-	return bind(data)
+	m, err := bind(data)
+	m.Table = shards.SizeOf(data)
+	return m, err
 }
 
 func (s *settings) bindAndSample(ctx context.Context, bind binder, given Data) (*Posterior, error) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"math"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -82,4 +83,18 @@ func meansIn(text string) (means []float64) {
 
 func near(got, want []float64) bool {
 	return slices.EqualFunc(got, want, func(x, y float64) bool { return math.Abs(x-y) < 1e-9 })
+}
+
+// TestStreamedTable: a streamed run resumes with the rows that it was fitted to, though a new run refuses them.
+func TestStreamedTable(t *testing.T) {
+	t.Parallel()
+	all := unpack(t, "tables")
+	dir := filepath.Join(all, "streamed")
+	reference := filepath.Join(dir, "data-files.json")
+	moved := strings.ReplaceAll(read(t, reference), "UNPACKED", filepath.ToSlash(all))
+	if err := os.WriteFile(reference, []byte(moved), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	must(t, "drey", "extend", dir, "--draws", "5")
+	stays(t, dir, read(t, dir+".draws.csv"), 15)
 }

@@ -49,10 +49,10 @@ func matchingFiles(flags *runFlags) ([]string, error) {
 		return nil, usage("%s: --each needs files, in quotes: --data 'shops/*.csv'", flags.command)
 	}
 	files, err := datafile.Glob(flags.data.path)
-	if errors.As(err, new(*objectstore.Error)) {
+	if err != nil {
 		return nil, usage("%s: --data %w", flags.command, err)
 	}
-	if err != nil || len(files) == 0 {
+	if len(files) == 0 {
 		return nil, usage("%s: --data %s: no file matches", flags.command, flags.data.path)
 	}
 	return files, nil

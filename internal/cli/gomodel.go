@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -53,6 +54,7 @@ func (f goSource) bind(in modelFlags) (prepared.Model, error) {
 			return out, asUsage(err)
 		}
 	}
+	out.Table = shards.SizeOf(data)
 	if out.Model, err = m.New(in.precision, m.Name, data); err != nil {
 		if schema := new(model.SchemaError); errors.As(err, &schema) {
 			return out, err // a bug in the model, whatever the data

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -57,6 +58,7 @@ func (f *programFile) bind(in modelFlags) (prepared.Model, error) {
 	if err != nil {
 		return out, usage("--data: %w", err)
 	}
+	out.Table = shards.SizeOf(data)
 	out.Model, err = f.Model.WithData(data)
 	return out, asUsage(err)
 }

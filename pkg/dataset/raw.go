@@ -71,6 +71,8 @@ type Array struct {
 	// List returns the variables of the R list that holds the column's data frame, which are the data of a Stan
 	// program. It is nil if there is no such list.
 	List func() Data
+	// Files is the number of files that the column's table was read from, for a run's summary; 0 if it is in no such table.
+	Files int
 	// Bytewise sorts labels by their bytes, V10 before V2, for runs stored before natural sorting was introduced.
 	Bytewise bool
 	// Spelled returns each number as written in the file. Categorical fields call it to distinguish 1.1 from 1.10. It

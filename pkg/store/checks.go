@@ -77,6 +77,12 @@ type SolverCheck struct {
 	Parameter string `json:"parameter,omitempty"` // the element or site that changes by Shift
 }
 
+// TableSize is the size of a table of data as it was read, before a model dropped any rows.
+type TableSize struct {
+	Rows  int `json:"rows"`
+	Files int `json:"files"`
+}
+
 // DroppedRows says how many rows of the data a model left out because they have missing values.
 type DroppedRows struct {
 	Count   int      `json:"count"`

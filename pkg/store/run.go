@@ -93,6 +93,8 @@ type Run struct {
 	StopRule *StopRule `json:"stop_rule,omitempty"`
 	// StoppedAfter is the time limit, if it interrupted the run.
 	StoppedAfter string `json:"stopped_after,omitempty"`
+	// Table is nil unless the data were a table in files, and in runs from before it was recorded.
+	Table *TableSize `json:"table,omitempty"`
 	// DroppedRows is nil where the model uses all rows of its data.
 	DroppedRows *DroppedRows `json:"dropped_rows,omitempty"`
 	// EmptyCells has a note for each term of a formula with a level, or a combination of levels, that no row has,

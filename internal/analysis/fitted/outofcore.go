@@ -30,6 +30,8 @@ type dataReference struct {
 	Order   string `json:"order,omitempty"` // the rule for the levels of groups; "" in the oldest runs, which sorted them bytewise
 	// WholeColumns is false in earlier runs, which inferred the types of each part from its own rows.
 	WholeColumns bool `json:"whole_columns,omitempty"`
+	// Checked is false in earlier runs, which may have been fitted to replaced rows: see datafile.Options.Unchecked.
+	Checked bool `json:"checked,omitempty"`
 	// Files serve only to name a change, which the digest of the rows detects. Earlier runs have none.
 	Files []objectstore.Object `json:"files,omitempty"`
 }
@@ -43,7 +45,7 @@ const (
 // BindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
 // the free memory.
 func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64, passes Passes) (prepared.Model, error) {
-	ref := dataReference{Path: path, Sheet: how.Sheet, Decimal: how.Decimal, Order: declaredOrder, WholeColumns: true}
+	ref := dataReference{Path: path, Sheet: how.Sheet, Decimal: how.Decimal, Order: declaredOrder, WholeColumns: true, Checked: true}
 	return ref.bind(build, memory, passes)
 }
 
@@ -66,7 +68,7 @@ func ReopenOutOfCore(build PartsModel, dir string) (prepared.Model, error) {
 }
 
 func (ref dataReference) bind(build PartsModel, memory int64, passes Passes) (prepared.Model, error) {
-	how := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal, ByPart: !ref.WholeColumns}
+	how := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal, ByPart: !ref.WholeColumns, Unchecked: !ref.Checked}
 	table, err := how.Open(ref.Path)
 	if errors.Is(err, datafile.ErrWhole) {
 		err = fmt.Errorf("%s: does not fit in memory, and its format cannot be read in parts: convert it to Parquet", ref.Path)
@@ -120,6 +122,10 @@ func (ref dataReference) bind(build PartsModel, memory int64, passes Passes) (pr
 		out.Rows.SetSource(files)
 	}
 	out.ChangedFiles = changed
+	out.Table = &store.TableSize{Files: table.Files()}
+	for _, rows := range table.Rows() {
+		out.Table.Rows += rows
+	}
 	return out, err
 }
 

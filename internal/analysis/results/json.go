@@ -37,7 +37,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if s.Superchains > 0 {
 		superchains = s.Superchains
 	}
-	var priorCheck, solverCheck, dropped, emptyCells, weights, plan, allClear any
+	var priorCheck, solverCheck, table, dropped, emptyCells, weights, plan, allClear any
 	if len(s.AllClear) > 0 {
 		allClear = s.AllClear
 	}
@@ -49,6 +49,9 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	}
 	if c := s.SolverCheck(); c != nil {
 		solverCheck = c
+	}
+	if run.Schema.SampleStats && run.Table != nil {
+		table = run.Table
 	}
 	if run.Schema.SampleStats && run.DroppedRows != nil {
 		dropped = run.DroppedRows
@@ -79,7 +82,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()}, {"lockstep", s.lockstepObject()},
 		{"kernel", run.Settings.Kernel}, {"thin", run.Settings.Thin}, {"plan", plan}, {"solver_check", solverCheck},
-		{"checks", s.checksObject()}, {"all_clear", allClear},
+		{"checks", s.checksObject()}, {"all_clear", allClear}, {"table", table},
 	} {
 		if f.value == nil { // does not apply to this run
 			continue

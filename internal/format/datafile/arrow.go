@@ -81,7 +81,7 @@ func newArrowTable(schema *arrow.Schema) *arrowTable {
 			continue
 		}
 		seen[f.Name] = true
-		c := Column{Name: f.Name}
+		c := Column{Name: f.Name, isArray: t.copied}
 		dims, err := c.arrowType(&f.Type, nil)
 		if c.noteTimes(&f.Type); err != nil {
 			c.unusable(fmt.Errorf("column %s: %w", f.Name, err))
@@ -142,11 +142,14 @@ func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
 // noteTimes adds a note on the unit of durations or on a time zone. Timestamps are not converted from UTC: time zone
 // databases differ between machines, and the data must be the same on all.
 func (c *Column) noteTimes(t *arrow.Type) {
+	elem := t
+	for elem != nil && slices.Contains([]arrow.Kind{arrow.List, arrow.LargeList, arrow.FixedList}, elem.Kind) {
+		elem = elem.Elem()
+	}
 	switch {
-	case t == nil:
-	case t.Kind == arrow.Duration:
-		c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", c.Name,
-			map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[t.Second])
+	case elem == nil:
+	case elem.Kind == arrow.Duration:
+		c.setTimeUnit(map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[elem.Second])
 	case t.Zone != "" && !slices.Contains([]string{"UTC", "Etc/UTC", "+00:00", "Z"}, t.Zone):
 		c.Note = fmt.Sprintf("column %s of the data: times are in UTC, not in %s", c.Name, t.Zone)
 	}

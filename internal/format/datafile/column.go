@@ -40,6 +40,9 @@ type Column struct {
 
 	File string // the path it was read from, for messages
 	Line int    // where the column begins, from 1; 0 in binary files
+	// Files is the number of files from which Read took the column's table. It is 0 for a named array that is in no table.
+	Files   int
+	isArray bool // its format holds named arrays, which are no table even if their lengths agree
 
 	gaps       []int // indices of missing elements, while a binary file is being read
 	hasMissing bool  // "" and NaN mark missing values
@@ -50,6 +53,7 @@ type Column struct {
 	decimal  string             // the decimal mark that the user gave
 
 	unit      string             // that was removed from its numbers
+	timeUnit  string             // of durations, in the plural
 	examples  []example          // of the cells of all parts, if the column is one of them: see Table.examplesOf
 	fullPlace func(i int) string // like place, with the file's name; nil unless that varies
 	tally     tally              // of the spellings of Words

@@ -4,100 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
-	"github.com/drey-sampler/drey/internal/desktop"
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
-
-// partsOf returns the files in a folder, or those that match a pattern such as part-*.csv, in natural order. For a
-// single file it returns nil.
-func partsOf(path string) ([]string, error) {
-	info, err := os.Stat(path)
-	var parts []string
-	switch {
-	case err == nil && info.IsDir():
-		if parts, err = filesIn(path); err != nil {
-			return nil, err
-		}
-		if len(parts) == 0 {
-			return nil, fmt.Errorf("%s: the folder has no files", path)
-		}
-	case err == nil || !strings.ContainsAny(path, "*?["):
-		return nil, nil
-	default:
-		if parts, err = Glob(path); err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		if len(parts) == 0 {
-			return nil, fmt.Errorf("%s: no such files", path)
-		}
-	}
-	return Options{}.inOrder(parts)
-}
-
-// inOrder returns the files that are parts of the table, in natural order.
-func (o Options) inOrder(parts []string) ([]string, error) {
-	slices.SortFunc(parts, func(a, b string) int { return strings.Compare(sortKey(a), sortKey(b)) })
-	return o.liveFiles(parts)
-}
-
-func strayFolder(path, name string) error {
-	return fmt.Errorf("%s: holds the folder %s: a folder of data has nothing but the parts of one table, or folders such as year=2024 with them", path, name)
-}
-
-// filesIn returns the files in a folder and in its partition subfolders.
-func filesIn(path string) (files []string, err error) {
-	entries, err := os.ReadDir(path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: can't be read: %w", path, err)
-	}
-	for _, e := range entries {
-		inside := filepath.Join(path, e.Name())
-		_, _, part := partition(e.Name())
-		switch {
-		case hidden(e.Name()):
-		case !e.IsDir():
-			files = append(files, inside)
-		case !part:
-			return nil, strayFolder(path, e.Name())
-		default:
-			more, err := filesIn(inside)
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, more...)
-		}
-	}
-	return files, nil
-}
-
-// hidden reports whether name is that of a metadata file of the operating system or of Spark.
-func hidden(name string) bool {
-	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") || desktop.IsMetadata(name)
-}
-
-// sortKey pads the numbers in a name to 20 digits, so that part-10 sorts after part-2.
-func sortKey(name string) string {
-	var b strings.Builder
-	for name != "" {
-		rest := strings.TrimLeft(name, "0123456789")
-		if digits := name[:len(name)-len(rest)]; digits != "" {
-			b.WriteString(strings.Repeat("0", max(0, 20-len(digits))) + digits)
-		}
-		text := rest
-		if i := strings.IndexAny(rest, "0123456789"); i >= 0 {
-			text = rest[:i]
-		}
-		b.WriteString(text)
-		name = rest[len(text):]
-	}
-	return b.String()
-}
 
 // readParts reads a table that is split over several files. Parquet files are read one column at a time, so that only
 // that column is in memory twice.
@@ -127,7 +38,15 @@ func (o Options) readParts(path string, paths []string) (Columns, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, concatColumn(name, paths, parts))
+		var units timeUnits
+		for i := range parts {
+			units.add(paths[i], parts[i].Get(name), files[i].rows)
+		}
+		joined := concatColumn(name, paths, parts)
+		if units.err != nil && !o.Unchecked {
+			joined.unusable(units.err)
+		}
+		out = append(out, joined)
 	}
 	return append(out, skipped...), nil
 }

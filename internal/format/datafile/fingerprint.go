@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/format/lakehouse"
 )
 
 // Fingerprint identifies the data at a path by their bytes, without parsing them. A copy elsewhere has the same Sum.
@@ -66,7 +67,7 @@ func versionsAt(path string) (files, versions []string, remote bool, err error) 
 	if path == "-" {
 		return nil, nil, false, ErrPipe
 	}
-	o, files, err := Options{}.filesAt(path)
+	o, files, err := Options{Unchecked: true}.filesAt(path) // the files of earlier releases, for the same Sum
 	if err != nil {
 		return nil, nil, false, err
 	}
@@ -109,7 +110,7 @@ func columnsInPath(file string, isPart bool) (names []string) {
 		names = append(names, name)
 	}
 	for dir := filepath.Dir(file); isPart; dir = filepath.Dir(dir) {
-		if _, _, ok := partition(filepath.Base(dir)); !ok {
+		if !lakehouse.IsPartition(dir) {
 			break
 		}
 		names = append(names, filepath.Base(dir))

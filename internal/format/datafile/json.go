@@ -31,7 +31,7 @@ func parseJSON(path string, data []byte) (Columns, error) {
 			return nil, p.fail(`the rows have no column names: write objects, [{"y": 1}, {"y": 2}], as pandas' to_json(orient="records") does`)
 		}
 	}
-	return declareQuotedNumbers(p.object())
+	return asArrays(declareQuotedNumbers(p.object()))
 }
 
 // parseJSONLines reads one record per line.

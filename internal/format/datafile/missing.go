@@ -61,7 +61,8 @@ func (c *Column) head() Column {
 		known = &Column{Bool: []bool{}}
 	}
 	return Column{Name: c.Name, F64: known.F64[:0:0], I64: known.I64[:0:0], Bool: known.Bool[:0:0],
-		Strings: known.Strings[:0:0], Err: known.Err, hasMissing: known.allMissing(), unit: known.unit, tally: c.known().tally}
+		Strings: known.Strings[:0:0], Err: known.Err, hasMissing: known.allMissing(), unit: known.unit, tally: c.known().tally,
+		timeUnit: known.timeUnit}
 }
 
 // allMissing reports whether every element is missing, so that the column may have any type.

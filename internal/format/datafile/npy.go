@@ -24,7 +24,7 @@ func parseNPY(path string, data []byte) (Columns, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	c.Name = name
-	return Columns{c}, nil
+	return asArrays(Columns{c}, nil)
 }
 
 // parseNPZ reads the arrays of a zip archive, named after its entries.
@@ -55,7 +55,7 @@ func parseNPZ(path string, data []byte) (Columns, error) {
 		c.Name = name
 		cols = append(cols, c)
 	}
-	return cols, nil
+	return asArrays(cols, nil)
 }
 
 func npzEntry(f *zip.File) (Column, error) {

@@ -5,7 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
+
+	"github.com/drey-sampler/drey/internal/format/lakehouse"
 )
 
 // noPartition is Hive's folder value for null.
@@ -25,7 +26,7 @@ func partitionsOf(files []string) partitions {
 	values := map[string][]*string{} // by name, for each file
 	for i, file := range files {
 		for dir := filepath.Dir(file); ; dir = filepath.Dir(dir) {
-			name, value, ok := partition(filepath.Base(dir))
+			name, value, ok := lakehouse.Partition(filepath.Base(dir))
 			if !ok {
 				break
 			}
@@ -41,28 +42,6 @@ func partitionsOf(files []string) partitions {
 		out.columns = append(out.columns, partitionColumn(name, values[name], files))
 	}
 	return out
-}
-
-// partition parses a folder name of the form name=value.
-func partition(folder string) (name, value string, ok bool) {
-	name, value, ok = strings.Cut(folder, "=")
-	return unescape(name), unescape(value), ok && name != "" && value != ""
-}
-
-// unescape decodes the percent-encoding of a folder name.
-func unescape(s string) string {
-	var b strings.Builder
-	for i := 0; i < len(s); i++ {
-		if s[i] == '%' && i+2 < len(s) {
-			if code, err := strconv.ParseUint(s[i+1:i+3], 16, 8); err == nil {
-				b.WriteByte(byte(code))
-				i += 2
-				continue
-			}
-		}
-		b.WriteByte(s[i])
-	}
-	return b.String()
 }
 
 // partitionColumn converts partition values to a column, inferring its type as for a text table.

@@ -1,34 +1,35 @@
 package datafile
 
 import (
-	"context"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/desktop"
-	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/format/lakehouse"
 )
 
-// Glob returns the files or objects that match a pattern, in lexical order. Wildcards skip hidden files.
+// Glob returns what matches a pattern, in lexical order, without the files that a table format has replaced. Wildcards
+// skip hidden files.
 func Glob(pattern string) ([]string, error) {
-	var o Options
-	if objectstore.IsURL(pattern) {
-		o.listing = &listing{context.Background(), map[string]objectstore.Object{}}
+	s := storageOf(pattern)
+	matches, err := s.glob(pattern)
+	if err != nil {
+		return nil, err
 	}
-	return o.glob(pattern)
+	files := slices.DeleteFunc(slices.Clone(matches), isFolder)
+	current, err := lakehouse.Current(s, lakehouse.Selection{Path: pattern, Kind: lakehouse.Pattern, Files: files})
+	if err != nil {
+		return nil, err
+	}
+	folders := slices.DeleteFunc(matches, func(match string) bool { return !isFolder(match) })
+	return slices.Sorted(slices.Values(append(current, folders...))), nil
 }
 
-func (o Options) glob(pattern string) (matches []string, err error) {
-	if o.listing == nil {
-		matches, err = filepath.Glob(pattern)
-	} else {
-		var objects []objectstore.Object
-		objects, err = objectstore.Glob(o.listing.ctx, pattern)
-		matches = slices.Sorted(slices.Values(o.listing.add(objects...)))
-	}
-	return slices.DeleteFunc(matches, func(match string) bool { return hiddenFrom(pattern, match) }), err
+// withoutHidden removes the matches of a pattern that are hidden from it.
+func withoutHidden(pattern string, matches []string) []string {
+	return slices.DeleteFunc(matches, func(match string) bool { return hiddenFrom(pattern, match) })
 }
 
 // hiddenFrom reports whether a pattern's match is to be skipped. As in a shell, only a dot matches the leading dot of a

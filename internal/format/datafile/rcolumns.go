@@ -186,7 +186,7 @@ func (o *rObject) vector(name string) (c Column) {
 		missing.clearNumbers(o.numbers)
 		c = numberColumn(name, o.numbers)
 		if c.labelNumbers(o.numbers, zipped(codes.numbers, labels)); o.is("difftime") {
-			c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", name, o.attribute("units").text())
+			c.setTimeUnit(o.attribute("units").text())
 		}
 	}
 	return c

@@ -51,7 +51,7 @@ func parseDump(path string, data []byte) (cols Columns, err error) {
 		}
 		index[c.Name], cols = len(cols), append(cols, c)
 	}
-	return cols, nil
+	return asArrays(cols, nil)
 }
 
 func (p *dumpParser) fail(format string, args ...any) {

@@ -48,6 +48,9 @@ type Options struct {
 	// ByPart makes a Table infer the numbers of each part from its own rows, and spell Booleans as the last row does. It
 	// is for the runs of earlier releases.
 	ByPart bool
+	// Unchecked reads the files that a table format has replaced, as far as earlier releases did, and joins durations
+	// whatever their units. It is for the runs of those releases.
+	Unchecked bool
 	// Uses reports whether the model may use a column; nil means all. Where the format allows, the others are not read:
 	// they have only a name and an Err.
 	Uses func(column string) bool
@@ -64,15 +67,42 @@ const (
 // Read is like the function Read, with options.
 func (o Options) Read(path string) (Columns, error) {
 	if path == "-" {
-		return o.readPipe("standard input", os.Stdin)
+		cols, err := o.readPipe("standard input", os.Stdin)
+		return cols.fromFiles(1), err
 	}
 	o, parts, err := o.locate(path)
 	if err != nil {
 		return nil, err
 	}
 	if parts != nil {
-		return o.readParts(path, parts)
+		cols, err := o.readParts(path, parts)
+		return cols.fromFiles(len(parts)), err
 	}
+	cols, err := o.readSingle(path)
+	return cols.fromFiles(1), err
+}
+
+// fromFiles sets Files, if the columns are a table.
+func (cs Columns) fromFiles(n int) Columns {
+	if slices.ContainsFunc(cs, func(c Column) bool { return c.known().isArray }) {
+		return cs
+	}
+	for i := range cs {
+		cs[i].Files, cs[i].known().Files = n, n
+	}
+	return cs
+}
+
+// asArrays marks a parser's columns as named arrays.
+func asArrays(cols Columns, err error) (Columns, error) {
+	for i := range cols {
+		cols[i].known().isArray = true
+	}
+	return cols, err
+}
+
+// readSingle reads the only file of a table.
+func (o Options) readSingle(path string) (Columns, error) {
 	footers, err := o.footers([]string{path})
 	if err != nil {
 		return nil, err

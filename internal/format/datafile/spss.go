@@ -202,7 +202,7 @@ func (f *spssFile) numbers(name string, v *spssVariable, slots []byte, text *tex
 	}
 	c := numberColumn(name, x)
 	if c.labelNumbers(x, labels); slices.Contains(spssDurations, v.format) {
-		c.Note = fmt.Sprintf("column %s of the data: durations are numbers of seconds", name)
+		c.setTimeUnit("seconds")
 	}
 	return c
 }

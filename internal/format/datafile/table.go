@@ -76,7 +76,7 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 		folders = partitionsOf(paths)
 	}
 	if o.listing != nil {
-		t.objects = &Objects{Split: split, Sheet: o.Sheet, Decimal: o.Decimal, WholeColumns: !o.ByPart}
+		t.objects = &Objects{Split: split, Sheet: o.Sheet, Decimal: o.Decimal, WholeColumns: !o.ByPart, Checked: !o.Unchecked}
 		for _, path := range paths {
 			t.objects.Files = append(t.objects.Files, o.listing.objects[path])
 		}
@@ -97,6 +97,9 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 		t.files = append(t.files, f)
 	}
 	t.unifySchemas()
+	if !o.Unchecked {
+		t.checkTimeUnits()
+	}
 	return t, nil
 }
 
@@ -287,6 +290,9 @@ func (t *Table) fail(name string, err error) {
 
 // Names returns the names of the columns.
 func (t *Table) Names() []string { return t.names }
+
+// Files returns the number of files.
+func (t *Table) Files() int { return len(t.files) }
 
 // Rows returns the number of rows in each part.
 func (t *Table) Rows() []int {

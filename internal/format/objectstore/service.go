@@ -3,7 +3,6 @@ package objectstore
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -97,25 +96,6 @@ func List(ctx context.Context, prefix string) (all []Object, err error) {
 	return slices.DeleteFunc(all, func(o Object) bool {
 		folder := strings.HasSuffix(o.URL, "/") || strings.HasSuffix(o.URL, "_$folder$") // the second is Hadoop's
 		return folder || desktop.IsMetadata(path.Base(o.URL))
-	}), err
-}
-
-// Glob returns the objects that match a pattern of path.Match.
-func Glob(ctx context.Context, pattern string) ([]Object, error) {
-	if _, err := Parse(pattern); err != nil {
-		return nil, err
-	}
-	if _, err := path.Match(pattern, ""); err != nil {
-		return nil, fmt.Errorf("%s: %w", pattern, err)
-	}
-	prefix := pattern
-	if i := strings.IndexAny(pattern, `*?[\`); i >= 0 {
-		prefix = pattern[:i]
-	}
-	all, err := List(ctx, prefix)
-	return slices.DeleteFunc(all, func(o Object) bool {
-		matches, _ := path.Match(pattern, o.URL) // the pattern is valid
-		return !matches
 	}), err
 }
 

@@ -3,6 +3,7 @@ package shards
 import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // DataOf converts the columns of a file to a model's data. An unusable column becomes its error, which matters only if
@@ -36,7 +37,7 @@ func arrayOf(c *datafile.Column) dataset.Array {
 	a := dataset.Array{
 		Shape: c.Shape, F64: c.F64, I64: c.I64, Bool: c.Bool, Text: c.Strings, Called: c.Called, Words: c.Words,
 		Groups: c.Groups, Categories: c.Categories, Ordinal: c.Ordinal, Spelled: c.Spelled, Declared: c.Declaration(),
-		Place: c.Places(), Note: c.Note, About: c.About,
+		Place: c.Places(), Note: c.Note, About: c.About, Files: c.Files,
 	}
 	if list := c.List; list != nil {
 		a.List = func() dataset.Data { return DataOf(list()) }
@@ -60,4 +61,27 @@ func (p fileParts) Part(i int, names []string) (dataset.Data, error) {
 		return nil, err
 	}
 	return DataOf(columns), nil
+}
+
+// SizeOf returns the size of the table that data were read from, or nil if they are no table or come from no file.
+func SizeOf(data dataset.Data) *store.TableSize {
+	var size *store.TableSize
+	for _, x := range data {
+		a, _ := x.(dataset.Array)
+		if gaps, ok := x.(*dataset.MissingError); ok {
+			a = gaps.Known
+		}
+		if a.Files == 0 { // unusable, or added by a program
+			continue
+		}
+		if len(a.Shape) == 0 {
+			return nil
+		}
+		own := store.TableSize{Rows: a.Shape[0], Files: a.Files}
+		if size != nil && *size != own {
+			return nil
+		}
+		size = &own
+	}
+	return size
 }

@@ -60,7 +60,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
 		Digest: p.Bundle.Digest, Settings: recorded,
 		Defaults: maps.Clone(p.Reasons), Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
-		Events: p.Model.Events, ReferenceLevels: p.Model.References,
+		Events: p.Model.Events, ReferenceLevels: p.Model.References, Table: p.Model.Table,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
 		Weights:    p.Model.storedWeights(),
 		Normalised: p.Config.KeepsConstants() && p.Model.DropsConstants(), Plan: p.Record(), ModeSearch: p.modeSearch,

@@ -30,6 +30,8 @@ type Model struct {
 	Rows       *Rows         // all rows, if the model holds only the first ones; otherwise nil
 	Debugger   Debugger      // nil unless the model's language has one
 	Seed       *uint64       // in a Series, the seed for these data; nil for that of the Series
+	// Table is the size of the table that the data were read from; nil for other data.
+	Table *store.TableSize
 	// Survey rebuilds a model that was bound in memory without its rows, for predictions. It may be nil.
 	Survey *dataset.Findings
 	// ChangedFiles names the files of Rows that were modified, added or removed since their run began; "" for none.

@@ -44,6 +44,9 @@ func Table(w io.Writer, s *results.Summary, v View) error {
 		}
 	}
 	below = append(below, "")
+	if size := s.Run.Table; size != nil && s.Run.Schema.SampleStats {
+		below = append(below, fmt.Sprintf("Data: %s in %s.", Count(size.Rows, "row"), Count(size.Files, "file")))
+	}
 	if line := Coding(s.Run); line != "" {
 		below = append(below, screen.Wrap(line, columns)...)
 	}

@@ -1,0 +1,51 @@
+package datafile
+
+// Durations are read as numbers of their file's unit, so the files of a table must agree on it. pandas 2 writes
+// nanoseconds, and pandas 3 and polars microseconds.
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// setTimeUnit records that the column holds durations.
+func (c *Column) setTimeUnit(unit string) {
+	c.Note = fmt.Sprintf("column %s of the data: durations are numbers of %s", c.Name, unit)
+	c.timeUnit = cmp.Or(map[string]string{"secs": "seconds", "mins": "minutes"}[unit], unit) // R abbreviates these
+}
+
+// timeUnits compares the units of a column's durations in the files of a table.
+type timeUnits struct {
+	unit, path string // of the first file with durations
+	err        error  // names the first file that differs
+}
+
+// add takes the column of the next file, which may be nil.
+func (u *timeUnits) add(path string, c *Column, rows int) {
+	if c == nil || rows == 0 || u.err != nil {
+		return
+	}
+	switch unit := c.known().timeUnit; {
+	case unit == "" || unit == u.unit:
+	case u.unit == "":
+		u.unit, u.path = unit, path
+	default:
+		u.err = fmt.Errorf("%s: column %s has durations in %s, but in %s in %s: write all files with one unit", path, c.Name, unit, u.unit, u.path)
+	}
+}
+
+// checkTimeUnits makes the columns unusable whose units differ between files.
+func (t *Table) checkTimeUnits() {
+	for _, name := range t.names {
+		var units timeUnits
+		for _, f := range t.files {
+			if len(f.rows) > 0 {
+				units.add(f.path, f.heads.Get(name), slices.Max(f.rows))
+			}
+		}
+		if units.err != nil {
+			t.fail(name, units.err)
+		}
+	}
+}

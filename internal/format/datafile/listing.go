@@ -1,0 +1,204 @@
+package datafile
+
+// Data in object storage are listed once, and every read asks for the listed version. A file that is replaced meanwhile
+// is therefore an error, never a mixture of old and new rows.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/drey-sampler/drey/internal/format/lakehouse"
+	"github.com/drey-sampler/drey/internal/format/objectstore"
+)
+
+// listing holds the objects that a URL names, and those that were seen while looking for them.
+type listing struct {
+	ctx context.Context // of all reads
+
+	mu      sync.Mutex // guards the following fields until locate returns; they are constant afterwards
+	objects map[string]objectstore.Object
+	listed  []listedPrefix
+}
+
+// listedPrefix is the result of a request to list.
+type listedPrefix struct {
+	prefix string
+	urls   []string // sorted
+}
+
+func newListing(ctx context.Context) *listing {
+	return &listing{ctx: ctx, objects: map[string]objectstore.Object{}}
+}
+
+func (l *listing) add(objects ...objectstore.Object) (urls []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, o := range objects {
+		l.objects[o.URL], urls = o, append(urls, o.URL)
+	}
+	return urls
+}
+
+// below returns the sorted URLs that begin with prefix. It makes no request if an earlier one covered them, so looking for
+// a table's metadata in each of a thousand partitions costs nothing.
+func (l *listing) below(prefix string) ([]string, error) {
+	if urls, ok := l.recall(prefix); ok {
+		return urls, nil
+	}
+	objects, err := objectstore.List(l.ctx, prefix)
+	if err != nil {
+		return nil, err
+	}
+	urls := l.add(objects...)
+	slices.Sort(urls)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.listed = append(l.listed, listedPrefix{prefix: prefix, urls: urls})
+	return slices.Clone(urls), nil
+}
+
+func (l *listing) recall(prefix string) (urls []string, ok bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	i := slices.IndexFunc(l.listed, func(p listedPrefix) bool { return strings.HasPrefix(prefix, p.prefix) })
+	if i < 0 {
+		return nil, false
+	}
+	all := l.listed[i].urls
+	for k, _ := slices.BinarySearch(all, prefix); k < len(all) && strings.HasPrefix(all[k], prefix); k++ {
+		urls = append(urls, all[k])
+	}
+	return urls, true
+}
+
+func (l *listing) selection(url string) (lakehouse.Selection, error) {
+	single := lakehouse.Selection{Path: url, Kind: lakehouse.File, Files: []string{url}}
+	one, statErr := objectstore.Stat(l.ctx, url)
+	if statErr == nil && one.Size > 0 { // some servers answer for a folder as for an empty object
+		l.add(one)
+		return single, nil
+	}
+	// Credentials that may list only some prefixes are refused instead of being told that there is no such object.
+	if statErr != nil && !errors.Is(statErr, fs.ErrNotExist) && !errors.Is(statErr, fs.ErrPermission) {
+		return single, statErr
+	}
+	if lakehouse.IsPattern(url) {
+		matches, err := l.filesMatching(url)
+		if err != nil || len(matches) > 0 {
+			return lakehouse.Selection{Path: url, Kind: lakehouse.Pattern, Files: matches}, err
+		}
+	}
+	inside, err := l.inFolder(url) // its name may have brackets
+	folder := lakehouse.Selection{Path: url, Kind: lakehouse.Folder, Files: inside}
+	switch {
+	case len(inside) > 0:
+		return folder, nil
+	case statErr == nil && err == nil:
+		l.add(one)
+		return single, nil
+	case err == nil && lakehouse.IsPattern(url):
+		return lakehouse.Selection{Path: url, Kind: lakehouse.Pattern}, noFiles(url, "no such files")
+	case errors.Is(statErr, fs.ErrPermission) && (err == nil || errors.Is(err, fs.ErrPermission)):
+		return folder, statErr
+	case err != nil:
+		return folder, err
+	}
+	return folder, noFiles(url, "no such file")
+}
+
+// candidates returns the URLs that begin like a pattern of path.Match.
+func (l *listing) candidates(pattern string) ([]string, error) {
+	if _, err := objectstore.Parse(pattern); err != nil {
+		return nil, err
+	}
+	if _, err := path.Match(pattern, ""); err != nil {
+		return nil, fmt.Errorf("%s: %w", pattern, err)
+	}
+	if i := strings.IndexAny(pattern, `*?[\`); i >= 0 {
+		return l.below(pattern[:i])
+	}
+	return l.below(pattern)
+}
+
+func (l *listing) glob(pattern string) ([]string, error) {
+	urls, err := l.candidates(pattern)
+	return matching(pattern, urls), err
+}
+
+// matching removes the URLs that a valid pattern does not select.
+func matching(pattern string, urls []string) []string {
+	return withoutHidden(pattern, slices.DeleteFunc(urls, func(url string) bool {
+		matches, _ := path.Match(pattern, url)
+		return !matches
+	}))
+}
+
+// filesMatching returns the objects that match a pattern, and those in the partition folders that do.
+func (l *listing) filesMatching(pattern string) ([]string, error) {
+	pattern = strings.TrimSuffix(pattern, "/")
+	urls, err := l.candidates(pattern)
+	if err != nil {
+		return nil, err
+	}
+	depth := strings.Count(pattern, "/") + 1
+	var folders []string
+	for _, url := range urls {
+		names := strings.Split(url, "/")
+		if len(names) > depth && lakehouse.IsPartition(names[depth-1]) {
+			folders = append(folders, strings.Join(names[:depth], "/"))
+		}
+	}
+	files := matching(pattern, urls)
+	for _, folder := range matching(pattern, slices.Compact(folders)) {
+		inside, err := l.inFolder(folder)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, inside...)
+	}
+	return files, nil
+}
+
+// inFolder is filesIn for a URL.
+func (l *listing) inFolder(url string) (files []string, err error) {
+	prefix := objectstore.Join(url, "")
+	all, err := l.below(prefix)
+	for _, file := range all {
+		names := strings.Split(strings.TrimPrefix(file, prefix), "/")
+		if slices.ContainsFunc(names, hidden) {
+			continue
+		}
+		for _, folder := range names[:len(names)-1] {
+			if !lakehouse.IsPartition(folder) {
+				return nil, strayFolder(url, folder)
+			}
+		}
+		files = append(files, file)
+	}
+	return files, err
+}
+
+// Names implements lakehouse.Storage.
+func (l *listing) Names(dir, prefix string) (names []string, err error) {
+	urls, err := l.below(objectstore.Join(dir, prefix))
+	for _, url := range urls {
+		if name := strings.TrimPrefix(url, objectstore.Join(dir, "")); !strings.Contains(name, "/") {
+			names = append(names, name)
+		}
+	}
+	return names, err
+}
+
+// ReadFile implements lakehouse.Storage.
+func (l *listing) ReadFile(url string) ([]byte, error) {
+	l.mu.Lock()
+	object := l.objects[url]
+	l.mu.Unlock()
+	return object.ReadAll(l.ctx)
+}

@@ -1,0 +1,7 @@
+// Package lakehouse recognises the files of Delta Lake, Apache Iceberg and Apache Hudi tables. These formats keep deleted
+// and updated rows on disk, in files that only their metadata tell from the current ones, so reading every Parquet file
+// in a folder would bring those rows back.
+//
+// [Current] filters the files of a Delta table by its log. Any other such table, and a Delta table that needs more
+// than that, is refused with a command that exports its current rows.
+package lakehouse
