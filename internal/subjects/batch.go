@@ -231,17 +231,16 @@ const vectorWidth = 4
 // chooseParts completes the partition with as many parts as pay, and reports false if not even two do.
 func (b *batch) chooseParts() bool {
 	var divided, repeated, runs float64
-	for _, m := range b.members {
-		workload.Walk(m, func(n *tensor.Node, executions, each float64) {
-			r := b.rules[n]
-			if r == nil || !slices.ContainsFunc(r.in, layout.isDivided) {
-				repeated += float64(executions * each)
-				return
-			}
-			divided += float64(executions * each)
-			runs += executions * each / float64(slices.Max(r.in))
-		})
-	}
+	workload.Threads.Walk(b.members, func(i workload.Instruction) {
+		work := float64(i.Executions * i.Price)
+		r := b.rules[i.Node]
+		if r == nil || !slices.ContainsFunc(r.in, layout.isDivided) {
+			repeated += work
+			return
+		}
+		divided += work
+		runs += work / float64(slices.Max(r.in))
+	})
 	stride := divided / runs // the harmonic mean
 	aligned := func(width int) int {
 		if stride >= b.limits.elements { // vectors run within each subject

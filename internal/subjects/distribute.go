@@ -50,8 +50,8 @@ func (p *program) distribute(n *tensor.Node) *distribution {
 	for _, v := range d.passed {
 		passed += v.Size()
 	}
-	work := float64(float64(d.length) * workOf(d.independent))
-	least := max(2*p.limits.work, workload.Of(n)/2, p.limits.traffic*float64(d.length*(passed+callTraffic)))
+	work := float64(float64(d.length) * workload.Threads.Of(d.independent...))
+	least := max(2*p.limits.work, workload.Threads.Of(n)/2, p.limits.traffic*float64(d.length*(passed+callTraffic)))
 	if work < least || passed == 0 || passed*d.length > maxStacked {
 		return nil
 	}

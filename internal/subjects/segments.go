@@ -28,7 +28,7 @@ func (p *program) segment(n *tensor.Node) dividedLoop {
 	if n.Op != tensor.OpScan {
 		return nil
 	}
-	work, traffic := workload.Of(n), 0
+	work, traffic := workload.Threads.Of(n), 0
 	for _, v := range slices.Concat(n.In, n.Results()) {
 		traffic += v.Size()
 	}

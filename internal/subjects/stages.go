@@ -3,6 +3,7 @@ package subjects
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -27,7 +28,7 @@ func (p *program) schedule() []round {
 		traffic, before := p.traffic(rounds), len(p.batchOf)
 		for _, r := range rounds {
 			for _, s := range r.stages {
-				if workOf(s.nodes) >= max(p.limits.work, p.limits.traffic*float64(traffic[s])) {
+				if workload.Threads.Of(s.nodes...) >= max(p.limits.work, p.limits.traffic*float64(traffic[s])) {
 					continue
 				}
 				dropped := s.nodes

@@ -51,7 +51,7 @@ func Divide(f *tensor.Func, data func(param int) *tensor.Array) (*Result, error)
 
 func divide(f *tensor.Func, data func(param int) *tensor.Array, l limits) (*Result, error) {
 	hasLoop := f.Body.Contains(tensor.OpWhile) || f.Body.Contains(tensor.OpScan)
-	if !hasLoop || workOf(f.Body.Nodes) < 2*l.work {
+	if !hasLoop || workload.Threads.Of(f.Body.Nodes...) < 2*l.work {
 		return nil, nil
 	}
 	p := newProgram(simplify.Run(f), data, l)
@@ -67,9 +67,9 @@ func divide(f *tensor.Func, data func(param int) *tensor.Array, l limits) (*Resu
 		} else {
 			continue
 		}
-		parallel += workload.Of(n)
+		parallel += workload.Threads.Of(n)
 	}
-	if parts == 0 || parallel < l.share*workOf(p.f.Body.Nodes) {
+	if parts == 0 || parallel < l.share*workload.Threads.Of(p.f.Body.Nodes...) {
 		return nil, nil
 	}
 	g, err := tensor.TraceLike(p.f, w.rewrite)
@@ -98,11 +98,4 @@ func (p *program) divideLoop(n *tensor.Node) dividedLoop {
 		return d
 	}
 	return p.segment(n)
-}
-
-func workOf(nodes []*tensor.Node) (work float64) {
-	for _, n := range nodes {
-		work += workload.Of(n)
-	}
-	return work
 }

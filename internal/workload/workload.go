@@ -1,102 +1,103 @@
-// Package workload estimates from a program's text how much it computes, to decide what is worth several threads. The
-// estimates depend on neither the machine nor the position, so decisions that change the order of sums may use them.
+// Package workload estimates from a program's text how much it computes. The estimates depend on neither the machine nor
+// the position, so decisions that change the draws may use them. They share one walk, and differ in their [Assumptions].
 package workload
 
 import (
-	"math"
-	"slices"
-
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
-// assumedIterations stands in for an unknown number of iterations. A short ODE solve takes about as many steps.
-const assumedIterations = 32
-
-// functionOperations is about the number of operations to which exp, log and their relatives expand.
-const functionOperations = 20
-
-// Of estimates the operations on single elements of an instruction, including those in its regions.
-func Of(n *tensor.Node) (work float64) {
-	Walk(n, func(_ *tensor.Node, executions, each float64) { work += float64(executions * each) })
-	return work
+// Assumptions are what an estimate needs beyond the program's text.
+type Assumptions struct {
+	// The price of one element of an instruction is that in byOp, or else transcendental or plain.
+	plain, transcendental float64
+	byOp                  map[tensor.Op]float64
+	// inPlace says that indexing and updates cost nothing for the elements that they leave in place, such as the other
+	// rows of a solver's tape.
+	inPlace bool
+	// minElements is the number of elements below which arithmetic becomes no cheaper.
+	minElements float64
+	// iterations returns the number of iterations of a While.
+	iterations func(loop *tensor.Node) float64
 }
 
-// Walk visits the instructions of n that compute something, with estimates of how often each is executed and of its
-// operations in one execution.
-func Walk(n *tensor.Node, visit func(n *tensor.Node, executions, each float64)) { walk(n, 1, visit) }
-
-func walk(n *tensor.Node, executions float64, visit func(*tensor.Node, float64, float64)) {
-	if each := operations(n); each > 0 {
-		visit(n, executions, each)
-	}
-	for _, r := range n.Regions {
-		inner := executions * iterations(n)
-		for _, m := range r.Nodes {
-			walk(m, inner, visit)
-		}
-	}
+// An Instruction is a node with its place in a program.
+type Instruction struct {
+	*tensor.Node
+	Executions float64 // in one run of the outermost instruction
+	Price      float64 // of one execution, without its regions
+	InWhile    bool    // at any depth
 }
 
-func iterations(n *tensor.Node) float64 {
-	switch n.Op {
-	case tensor.OpScan:
-		return float64(n.Attr.Length)
-	case tensor.OpWhile:
-		bound := cost.BoundOf(n)
-		if bound.Limit > 0 && bound.Counted {
-			return float64(bound.Limit)
-		}
-		if limit := max(float64(bound.Limit), batchedLimit(n)); limit > 0 {
-			return min(math.Sqrt(limit), assumedIterations) // the geometric mean of the fewest and the most
-		}
-		return assumedIterations
-	}
-	return 1
+// Of returns the cost of some instructions, including those in their regions.
+func (a *Assumptions) Of(nodes ...*tensor.Node) float64 {
+	return a.Sum(nodes, func(Instruction) bool { return true })
 }
 
-// batchedLimit returns the limit on a counter in a loop that vmap has batched, or 0. Such a loop computes its condition in
-// its body, and carries it first.
-func batchedLimit(loop *tensor.Node) float64 {
-	body := loop.Regions[1]
-	var limit func(test *tensor.Node) float64
-	limit = func(test *tensor.Node) float64 {
-		switch test.Op {
-		case tensor.OpAnd:
-			return max(limit(test.In[0].Node()), limit(test.In[1].Node()))
-		case tensor.OpBroadcast:
-			return limit(test.In[0].Node())
-		case tensor.OpLt:
-			counter := test.In[0]
-			if c, ok := tensor.Static(test.In[1]); ok && counter.Rank() == 0 && slices.Contains(body.Results, counter) {
-				return c[0]
-			}
-		}
-		return 0
-	}
-	if len(body.Results) == 0 || loop.Regions[0].Results[0].Node().Op != tensor.OpReduceAny {
-		return 0
-	}
-	return limit(body.Results[0].Node())
+// Sum is Of for the instructions that counts accepts.
+func (a *Assumptions) Sum(nodes []*tensor.Node, counts func(Instruction) bool) float64 {
+	return a.sum(nodes, 1, false, counts)
 }
 
-// operations is cost.Of for an engine in which views are free, and updates are made in place.
-func operations(n *tensor.Node) float64 {
-	switch n.Op {
-	case tensor.OpBroadcast, tensor.OpReshape, tensor.OpTranspose, tensor.OpSlice, tensor.OpDynamicSlice, tensor.OpIota:
-		return 0
-	case tensor.OpTake:
-		return float64(tensor.NumElements(n.Shape))
-	case tensor.OpDynamicUpdate:
-		return float64(n.In[1].Size())
-	case tensor.OpScatter, tensor.OpScatterAdd:
-		return float64(n.In[2].Size())
+// Walk visits the instructions that have a price, at any depth and in the order of the program.
+func (a *Assumptions) Walk(nodes []*tensor.Node, visit func(Instruction)) {
+	a.Sum(nodes, func(i Instruction) bool {
+		visit(i)
+		return true
+	})
+}
+
+func (a *Assumptions) sum(nodes []*tensor.Node, executions float64, inWhile bool, counts func(Instruction) bool) (total float64) {
+	for _, n := range nodes {
+		price := a.Price(n)
+		if price > 0 && counts(Instruction{Node: n, Executions: executions, Price: price, InWhile: inWhile}) {
+			total += price
+		}
+		repeats := 1.0 // both branches of a Cond count
+		switch n.Op {
+		case tensor.OpScan:
+			repeats = float64(n.Attr.Length)
+		case tensor.OpWhile:
+			repeats = a.iterations(n)
+		}
+		for _, r := range n.Regions {
+			total += float64(repeats * a.sum(r.Nodes, executions*repeats, inWhile || n.Op == tensor.OpWhile, counts))
+		}
 	}
-	if n.Op.HasRegions() {
-		return 0
+	return total
+}
+
+// Price returns the cost of one execution of an instruction, without its regions.
+func (a *Assumptions) Price(n *tensor.Node) float64 {
+	each, listed := a.byOp[n.Op]
+	switch {
+	case listed:
+	case isTranscendental(n.Op):
+		each = a.transcendental
+	default:
+		each = a.plain
 	}
-	if (n.Op >= tensor.OpExp && n.Op <= tensor.OpSoftplus) || n.Op == tensor.OpPow || n.Op == tensor.OpLogAddExp {
-		return float64(functionOperations * cost.Of(n))
+	return float64(each * a.elements(n))
+}
+
+func (a *Assumptions) elements(n *tensor.Node) float64 {
+	if a.inPlace {
+		switch n.Op {
+		case tensor.OpTake, tensor.OpDynamicSlice:
+			return float64(tensor.NumElements(n.Shape))
+		case tensor.OpDynamicUpdate:
+			return float64(n.In[1].Size())
+		case tensor.OpScatter, tensor.OpScatterAdd:
+			return float64(n.In[2].Size())
+		}
 	}
-	return cost.Of(n)
+	if elements := cost.Of(n); elements > 0 {
+		return max(elements, a.minElements)
+	}
+	return 0
+}
+
+// isTranscendental reports whether pkg/tensor/expand turns an operation into a polynomial, as it does exp, log and lgamma.
+func isTranscendental(op tensor.Op) bool {
+	return (op >= tensor.OpExp && op <= tensor.OpSoftplus) || op == tensor.OpPow || op == tensor.OpAtan2 || op == tensor.OpLogAddExp
 }

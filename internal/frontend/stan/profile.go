@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/internal/meter"
+	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -204,7 +205,11 @@ func (p *profiler) divide(d division) meter.Shares {
 			selected = d.open
 		}
 		waits := d.alone && recurrent[n]
-		cost := meter.Estimate(n, waits)
+		assumptions := workload.Profile
+		if waits {
+			assumptions = workload.Recurrence
+		}
+		cost := assumptions.Of(n)
 		if !selected || !varying[n] || cost == 0 {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/meter"
+	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
@@ -118,7 +119,7 @@ func (c *partition) inputElements() (size int) {
 func (c *partition) estimates() (costs []float64) {
 	byPart := map[*part]float64{}
 	for _, n := range c.f.Body.Nodes {
-		byPart[c.owner[n]] += meter.Estimate(n, false)
+		byPart[c.owner[n]] += workload.Profile.Of(n)
 	}
 	for _, p := range c.parts {
 		costs = append(costs, byPart[p])

@@ -1,6 +1,10 @@
 package plan
 
-import "math"
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/internal/workload"
+)
 
 // This file is the static cost model. Its times are upper bounds on wasm, several times the measured values
 // (BenchmarkGradient in bench), to allow for slower CPUs and for programs that exceed the caches.
@@ -8,7 +12,7 @@ import "math"
 const (
 	// PlainSeconds is the time of an elementary operation, and OverheadSeconds that of a leapfrog step apart from the
 	// gradient, per parameter.
-	PlainSeconds, OverheadSeconds = 2e-9, 0.01e-6
+	PlainSeconds, OverheadSeconds = workload.PlainSeconds, 0.01e-6
 )
 
 // Loops describes a gradient's loops of unknown length. It is zero if there are none.

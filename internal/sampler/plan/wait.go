@@ -19,21 +19,21 @@ const (
 	leastDraws = 16
 )
 
-// A workload describes the parts of a kernel's work that depend on the number of chains.
-type workload struct {
+// A kernelWork describes the parts of a kernel's work that depend on the number of chains.
+type kernelWork struct {
 	steps           float64 // the gradients of a draw
 	warmupGradients float64 // that the chains divide
 	warmupSeconds   float64 // of serial arithmetic, for each parameter of each chain
 }
 
 var (
-	underMap      = workload{steps: 5}
-	afterLockstep = workload{steps: 10, warmupGradients: 16_000, warmupSeconds: 20e-6}
+	underMap      = kernelWork{steps: 5}
+	afterLockstep = kernelWork{steps: 10, warmupGradients: 16_000, warmupSeconds: 20e-6}
 )
 
 // quickestChains returns the number of chains from least on, with a core each, whose run ends soonest. If the draws of a chain
 // are limited, it also takes enough chains to converge.
-func (p *Plan) quickestChains(w workload, least, cores int) int {
+func (p *Plan) quickestChains(w kernelWork, least, cores int) int {
 	enough := math.Ceil(p.expectedDraws() / float64(max(1, p.given.Draws)))
 	best := max(least, int(min(enough, float64(cores))))
 	for n := best + 1; n <= cores; n++ {
@@ -49,9 +49,9 @@ func (p *Plan) expectedDraws() float64 {
 	return max(drawsPerESS*p.given.StopESS, leastDraws*MaxAutoChains)
 }
 
-// wait estimates the seconds of a workload. It takes the upper bound on a gradient's time, because too few chains lose
+// wait estimates the seconds of a kernel. It takes the upper bound on a gradient's time, because too few chains lose
 // without limit if the posterior is hard.
-func (p *Plan) wait(w workload, chains int) float64 {
+func (p *Plan) wait(w kernelWork, chains int) float64 {
 	n, dimension := float64(chains), float64(p.Facts.Dimension)
 	draws := p.expectedDraws()
 	if chains < settings.ManyChains { // their stop rule demands no least work

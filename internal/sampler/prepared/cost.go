@@ -3,15 +3,12 @@ package prepared
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
-
-// expandSeconds is plan.PlainSeconds for the operations that pkg/tensor/expand turns into polynomials: exp, log, lgamma.
-const expandSeconds = 40e-9
 
 // gradientBound returns plan.Facts.GradientSeconds of a form of the model.
 func gradientBound(run *model.Reduced, loops plan.Loops) float64 {
@@ -34,52 +31,15 @@ func (w work) seconds(loops plan.Loops) float64 {
 const smallMatrix = 256
 
 // workOf statically bounds the time of one run of a program on wasm.
-func workOf(r *tensor.Region) (w work) {
-	for _, n := range r.Nodes {
-		if n.Op == tensor.OpWhile {
-			w.iteration += iterationSeconds(n)
-			continue
-		}
-		each := 1.0
-		seconds := secondsOf(n.Op, cost.Of(n))
-		if n.Op == tensor.OpScan {
-			each = float64(n.Attr.Length)
-		} else {
-			w.fixed += seconds
-		}
-		if isAlgebra(n.Op) && n.In[0].Shape()[len(n.In[0].Shape())-1] <= smallMatrix {
-			w.algebra += seconds
-		}
-		for _, region := range n.Regions {
-			inner := workOf(region)
-			w.fixed += float64(each * inner.fixed)
-			w.algebra += float64(each * inner.algebra)
-			w.iteration += float64(each * inner.iteration)
-		}
+func workOf(r *tensor.Region) work {
+	isSmallAlgebra := func(i workload.Instruction) bool {
+		return isAlgebra(i.Op) && i.In[0].Shape()[i.In[0].Rank()-1] <= smallMatrix
 	}
-	return w
-}
-
-// iterationSeconds returns the time of an instruction if each While in it makes one iteration.
-func iterationSeconds(n *tensor.Node) float64 {
-	seconds := secondsOf(n.Op, meter.Elements(n))
-	for _, r := range n.Regions {
-		for _, inner := range r.Nodes {
-			seconds += iterationSeconds(inner)
-		}
+	return work{
+		fixed:     workload.FixedSeconds.Of(r.Nodes...),
+		algebra:   workload.FixedSeconds.Sum(r.Nodes, isSmallAlgebra),
+		iteration: workload.IterationSeconds.Sum(r.Nodes, func(i workload.Instruction) bool { return i.InWhile }),
 	}
-	if n.Op == tensor.OpScan {
-		return float64(float64(n.Attr.Length) * seconds)
-	}
-	return seconds
-}
-
-// secondsOf bounds the time of an operation on a number of elements.
-func secondsOf(op tensor.Op, elements float64) float64 {
-	if meter.IsTranscendental(op) {
-		return float64(expandSeconds * elements)
-	}
-	return float64(plan.PlainSeconds * elements)
 }
 
 // isFineGrained reports whether a program has a long loop or very many instructions, and no large matrix operation. On

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/version"
+	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
@@ -86,7 +87,7 @@ func TestWork(t *testing.T) {
 			t.Errorf("a factor of %d rows: %g s, of it linear algebra %g, want %g", n, all, algebra, want)
 		}
 	}
-	if exp, _ := bound(func(v []tensor.Value) tensor.Value { return v[1].Exp() }); exp != 50*expandSeconds {
+	if exp, _ := bound(func(v []tensor.Value) tensor.Value { return v[1].Exp() }); exp != 50*workload.TranscendentalSeconds {
 		t.Errorf("50 exponentials: %g s", exp)
 	}
 	turns := func(n int) float64 {
@@ -101,7 +102,7 @@ func TestWork(t *testing.T) {
 		}
 		return s
 	}
-	if s := turns(7) - turns(1); math.Abs(s-6*50*expandSeconds) > 1e-12 {
+	if s := turns(7) - turns(1); math.Abs(s-6*50*workload.TranscendentalSeconds) > 1e-12 {
 		t.Errorf("six turns more take %g s", s)
 	}
 	if _, ok := bound(func(v []tensor.Value) tensor.Value {

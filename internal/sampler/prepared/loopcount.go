@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -117,7 +118,7 @@ func meteredGradient(init, density *tensor.Func, columns int) (*tensor.Func, err
 func priceLoops(r *tensor.Region, inLoop bool, prices map[*tensor.Region]float64) {
 	for _, n := range r.Nodes {
 		if inLoop {
-			prices[r] += secondsOf(n.Op, meter.Elements(n))
+			prices[r] += workload.IterationSeconds.Price(n)
 		}
 		for _, inner := range n.Regions {
 			priceLoops(inner, inLoop || n.Op == tensor.OpWhile, prices)

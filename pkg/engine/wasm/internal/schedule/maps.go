@@ -27,7 +27,7 @@ func isMap(n *tensor.Node, limits Limits) bool {
 		captured += v.Size()
 	}
 	overhead := captured + n.Attr.Length*callWork
-	return captured <= maxCaptured && workload.Of(n) >= float64(max(limits.Part, limits.Overhead*overhead))
+	return captured <= maxCaptured && workload.Threads.Of(n) >= float64(max(limits.Part, limits.Overhead*overhead))
 }
 
 // lowerMap lowers the body of a map, and keeps the Scan. Maps within it become loops.
