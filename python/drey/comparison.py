@@ -67,6 +67,8 @@ _ABSOLUTE, _RELATIVE = 1e-3, 1e-5
 _OF_DERIVATIVE = 1e-3
 # The relative difference allowed where the library contradicts its own gradient, because it has lost its digits.
 _UNRELIABLE = 0.05
+# The relative difference that counts if the careful evaluation fails: 10,000 roundings of float32.
+_UNEXPLAINED = 1e-3
 # A point this far below the best one has no posterior mass, so it may underflow in one library and not in the other.
 _NEGLIGIBLE = 30.0
 _UNDERFLOW = math.log(np.finfo(float).tiny)
@@ -106,7 +108,13 @@ class Comparison:
             if self._agrees(point, value, gradient):
                 self.confirmed |= point.is_usable()
                 continue
-            careful = self._reference.careful(point.position, point.params)
+            try:
+                careful = self._reference.careful(point.position, point.params)
+            except Exception:  # whatever the library raises: a difference that was seen must not end as a warning
+                both_finite = np.isfinite([point.log_density, value]).all()
+                if self._reference.single and both_finite and not _close(point.log_density, value, _UNEXPLAINED):
+                    return i
+                raise
             if self._differs(point, *careful):
                 return i
             self.confirmed |= point.is_usable() and _close(point.log_density, careful[0], _UNRELIABLE)

@@ -16,6 +16,7 @@ import numpy as np
 from jax.extend.core import Literal
 
 from drey_export import rules
+from drey_export.limits import Limits
 
 # A decimal of at most this many digits survives a round trip through float32 (FLT_DIG), so it is what was written.
 _DIGITS = 6
@@ -35,6 +36,8 @@ class Originals:
         self._found: dict[tuple[Any, bytes], Any] = {}  # None where several round to the same value
         self.ambiguous = False
         """Whether float32 can't tell apart two constants that are clearly different."""
+        self.limits = Limits()
+        """The constants that are other numbers with x64 on, and not the same ones with more digits."""
 
     def collect(self, function: Callable[..., Any], *arguments: Any) -> None:
         """Adds the constants of a function, which is traced in the current mode as far as it runs."""
@@ -46,6 +49,7 @@ class Originals:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             closed = jax.make_jaxpr(attempt)(*arguments)
+            self.limits.collect(closed.jaxpr)
             for value in [*closed.consts, *_inner_constants(closed.jaxpr)]:
                 if getattr(value, "dtype", None) == np.float64 or isinstance(value, float):
                     self._add(np.array(value, np.float64))

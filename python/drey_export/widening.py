@@ -7,6 +7,8 @@ their source information. An operation stays in float32 if widening would change
 - random number generators, and whatever reads or makes the bits of a float;
 - comparisons and rounding of values that no parameter enters, such as x <= 0.3 or floor(10 * x). An exception is
   arithmetic on the model's NumPy arguments, which NumPy does in 64 bits when NumPyro runs the model.
+
+The limits of float32 that clip a sampled value become those of float64: see drey_export.limits.
 """
 
 from __future__ import annotations
@@ -99,7 +101,7 @@ class Widening:
         """Returns a closed jaxpr in double precision. Its last arguments are the given columns."""
         sampled = [Source.SAMPLED] * (len(closed.in_avals) - len(given))
         with x64():
-            return self.called(closed, [*sampled, *(self._columns[name] for name in given)])[0]
+            return self.called(self._pin(closed), [*sampled, *(self._columns[name] for name in given)])[0]
 
     def called(self, program: Any, sources: Sequence[Source]) -> tuple[Any, list[Source]]:
         """Returns a jaxpr, closed or not, in double precision, and the sources of its results."""
@@ -108,19 +110,37 @@ class Widening:
             self._done[key] = (program, *self._widened(program, sources))
         return self._done[key][1:]
 
-    def pinned(self, program: Any) -> Any:
-        """Returns a jaxpr that stays as it is when x64 is on. JAX 0.6 would give its Python numbers 64 bits."""
-        if id(program) not in self._pinned:
-            jaxpr = getattr(program, "jaxpr", program)
-            eqns = [
-                eqn.replace(invars=list(map(_typed, eqn.invars)), params=_with_jaxprs(eqn.params, self.pinned))
-                for eqn in jaxpr.eqns
-            ]
-            new = jaxpr.replace(eqns=eqns, outvars=list(map(_typed, jaxpr.outvars)), debug_info=jaxpr.debug_info)
-            if hasattr(program, "consts"):
-                new = ClosedJaxpr(new, list(map(_array, program.consts, jaxpr.constvars)))
-            self._pinned[id(program)] = program, new
-        return self._pinned[id(program)][1]
+    def _pin(self, program: Any) -> Any:
+        """Returns a jaxpr whose dtypes stay as they are when x64 is on: it has no Python numbers and no weak types.
+
+        JAX 0.6 would give the numbers 64 bits. So do the lowering rules that JAX writes in Python, such as sinpi's,
+        to the constants that they make for a weakly typed float32.
+        """
+        if id(program) in self._pinned:
+            return self._pinned[id(program)][1]
+        jaxpr = getattr(program, "jaxpr", program)
+        variables: dict[Any, Any] = {}
+
+        def strong(atoms: Sequence[Any]) -> list[Any]:
+            return [_typed(v) if isinstance(v, Literal) else variables.setdefault(v, _strong(v)) for v in atoms]
+
+        def pinned(eqn: Any) -> Any:
+            params = _with_jaxprs(eqn.params, self._pin)
+            if "weak_type" in params:
+                params["weak_type"] = False
+            return eqn.replace(invars=strong(eqn.invars), outvars=strong(eqn.outvars), params=params)
+
+        new = jaxpr.replace(
+            constvars=strong(jaxpr.constvars),
+            invars=strong(jaxpr.invars),
+            outvars=strong(jaxpr.outvars),
+            eqns=list(map(pinned, jaxpr.eqns)),
+            debug_info=jaxpr.debug_info,
+        )
+        if hasattr(program, "consts"):
+            new = ClosedJaxpr(new, list(map(_array, program.consts, jaxpr.constvars)))
+        self._pinned[id(program)] = program, new
+        return new
 
     def _widened(self, program: Any, sources: Sequence[Source]) -> tuple[Any, list[Source]]:
         jaxpr = getattr(program, "jaxpr", program)
@@ -143,7 +163,6 @@ class Widening:
         return closed, [body.source(v) for v in jaxpr.outvars]
 
     def _constant(self, value: Any, var: Any) -> tuple[Any, Source]:
-        value = _array(value, var)
         if not _is_single(var):
             return value, Source.NONE
         original = self._originals.of(value)
@@ -174,10 +193,19 @@ class _Body:
         if not isinstance(atom, Literal):
             return self.wide.get(atom, atom)
         if not _is_single(atom):
-            return _typed(atom)
+            return atom
         value = np.asarray(atom.val, _dtype(atom))
         original = None if partner == Source.SINGLE else self._originals.of(value)
         return _literal(atom, value if original is None else original, wide(value.dtype))
+
+    def _operand(self, atom: Any, eqn: Any, source: Source) -> Any:
+        """Returns the wide version of an operand. A limit that clips data is part of the model, and stays."""
+        if not (isinstance(atom, Literal) and _dtype(atom) == np.float32 and np.ndim(atom.val) == 0):
+            return self.read(atom, source)
+        has_array = any(getattr(v.aval, "shape", ()) for v in eqn.invars)  # captured integers have no source
+        meets_data_only = Source.SAMPLED not in source and (source != Source.NONE or has_array)
+        limit = None if meets_data_only else self._originals.limits.of(float(atom.val), eqn)
+        return self.read(atom, source) if limit is None else _literal(atom, limit, np.dtype("float64"))
 
     def add(self, eqn: Any) -> None:
         """Adds the equations that replace one of the original jaxpr."""
@@ -208,11 +236,10 @@ class _Body:
             if not isinstance(v, Literal) and v in self.wide and v not in self._narrow:
                 self._narrow.add(self._convert(eqn, self.wide[v], v))
         self._narrow.update(eqn.outvars)
-        params = _with_jaxprs(eqn.params, self._widening.pinned)
-        self.eqns.append(eqn.replace(invars=list(map(_typed, eqn.invars)), params=params))
+        self.eqns.append(eqn)
 
     def _add_wide(self, eqn: Any, source: Source, results: list[Any]) -> None:
-        operands = [self.read(v, source) for v in eqn.invars]
+        operands = [self._operand(v, eqn, source) for v in eqn.invars]
         params = {key: wide(x) if isinstance(x, np.dtype) else x for key, x in eqn.params.items()}
         params = _with_jaxprs(params, functools.partial(self._called, eqn))
         self.wide.update({v: new for v, new in zip(eqn.outvars, results, strict=True) if _is_single(v)})
@@ -237,7 +264,7 @@ class _Body:
     def _convert(self, near: Any, old: Any, new: Any) -> Any:
         """Defines the variable new as old in another dtype, at the source line of an equation, and returns it."""
         model = _conversion()
-        params = model.params | {"new_dtype": _dtype(new), "weak_type": new.aval.weak_type}
+        params = model.params | {"new_dtype": _dtype(new), "weak_type": False}
         self.eqns.append(model.replace(invars=[old], outvars=[new], params=params, source_info=near.source_info))
         return new
 
@@ -297,20 +324,28 @@ def _retyped(var: Any, dtype: Any) -> Any:
     return new
 
 
+def _strong(var: Any) -> Any:
+    if not getattr(var.aval, "weak_type", False):
+        return var
+    new = copy.copy(var)
+    new.aval = var.aval.update(weak_type=False)
+    return new
+
+
 def _array(constant: Any, var: Any) -> Any:
     """Returns a constant in its variable's dtype: JAX 0.6 keeps the 64 bits of a NumPy array until it is used."""
     return np.asarray(constant, _dtype(var)) if isinstance(_dtype(var), np.dtype) else constant
 
 
-def _typed(atom: Any) -> Any:
-    return _literal(atom, atom.val, _dtype(atom)) if isinstance(atom, Literal) else atom
+def _typed(literal: Any) -> Any:
+    return _literal(literal, literal.val, _dtype(literal))
 
 
 def _literal(like: Any, value: Any, dtype: Any) -> Any:
     """Returns a literal whose value has its dtype, which a Python number would lose when x64 is on."""
     if not isinstance(dtype, np.dtype) or dtype == jax.dtypes.float0:
         return like
-    return Literal(np.asarray(value).astype(dtype)[()], like.aval.update(dtype=dtype))
+    return Literal(np.asarray(value).astype(dtype)[()], like.aval.update(dtype=dtype, weak_type=False))
 
 
 def _live(eqns: Sequence[Any], results: Sequence[Any]) -> list[Any]:

@@ -6,6 +6,7 @@ DREY_RANDOM_MODELS=200 compares that many random NumPyro models instead of a few
 import os
 import re
 import shutil
+import warnings
 
 import numpy as np
 import pytest
@@ -312,6 +313,33 @@ def test_a_model_that_changes_between_calls():
     density = drey.LogDensity(lambda values: -((values["x"] - rng.normal()) ** 2), {"x": ()})
     with pytest.raises(drey.ModelError, match="differs from JAX's.*differs for 'x'.*changes between calls"):
         drey.sample(density, **SHORT)
+
+
+@pytest.mark.parametrize("careful_fails", [False, True])
+def test_random_numbers_beside_a_beta_prior(careful_fails, monkeypatch):
+    """The careful evaluation has JAX's own betaln. Even without it, a large difference must not end as a warning."""
+    rng = np.random.default_rng(0)
+
+    def model():
+        p = numpyro.sample("p", dist.Beta(1, 1))
+        numpyro.sample("y", dist.Normal(p + rng.normal(), 1), obs=0.5)
+
+    if careful_fails:
+        monkeypatch.setattr(reference.OfNumPyro, "careful", property(lambda _: 1 / 0))
+    with pytest.raises(drey.ModelError, match="not the same" if careful_fails else "log density of 'y'"):
+        drey.sample(model, **SHORT)
+
+
+def test_a_sparse_dirichlet():
+    """Half of the draws lie below the exact median, which for the last element is beyond float32's 1 - eps."""
+    beta = pytest.importorskip("scipy.stats").beta
+    concentration = np.array([100, 0.1, 0.05], np.float32)
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "in float32")  # NumPyro's own density is wrong at some of these draws
+        post = drey.sample(lambda: numpyro.sample("p", dist.Dirichlet(concentration)), seed=1, progress=False)
+    below = post["p"] < beta.median(concentration, concentration.sum() - concentration)
+    ess = min(row["ess_bulk"] for row in post.summary().values())
+    assert ess > 200 and np.abs(below.mean((0, 1)) - 0.5).max() < 5 * 0.5 / np.sqrt(ess)
 
 
 def test_pymc_gradient_of_an_unselected_branch(monkeypatch):
