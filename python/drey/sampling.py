@@ -76,6 +76,8 @@ def fit(
     guide is "normal" (the default), "multivariate", "iaf", "laplace", "pathfinder" or another word of drey fit --guide; the class of one
     of NumPyro's autoguides; or, for a NumPyro model, a guide function or an instance of an autoguide. Without steps the fit
     ends when the loss has settled. A sentence says whether the draws can be trusted.
+
+    Every numpyro.param of the model and the guide is fitted, trees of arrays too, and the result's params has their values.
     """
     named = {"guide": guide, "steps": steps, "draws": draws, "seed": seed, "dir": dir, "progress": progress}
     return _make("fit", model, args, {k: v for k, v in named.items() if v is not None} | more)

@@ -11,9 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import blackbox, flags, guides, models, notes, process, stan, streaming
+from drey import blackbox, flags, guides, models, notes, process, stan, streaming, warnings
 from drey import progress as displays
-from drey.errors import Error, InputError, OptionError
+from drey.errors import Error, InputError, ModelError, OptionError
 from drey.origins import Origin
 
 if TYPE_CHECKING:
@@ -78,14 +78,23 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
         args, data = models.as_arrays(args, data) or (args, data)
         rest |= files
     labels = {name: rest.pop(name) for name in models.LABELS if name in rest}
-    fit_params = command.endswith("fit") and rest.get("params") != "fixed" and rest.get("guide") not in ("pathfinder", "coupling")
+    wants_params = command.endswith("fit") and rest.get("params") != "fixed"
+    fit_params = wants_params and rest.get("guide") not in ("pathfinder", "coupling")
+    sites = {"drawn": models.drawn(rest), "fit_params": fit_params, "guide": guide}
+    if guide is not None:
+        sites["max_guide_params"] = guides.most_stored(rest)
     whole = models.whole_plates(model) if rest.get("kernel") == "hmcecs" else None
 
     def export(args: Sequence[Any], data: Mapping[str, Any], directory: str) -> tuple[str, Origin]:
-        return models.program(whole or model, args, data, labels, directory, drawn=models.drawn(rest), fit_params=fit_params, guide=guide)
+        return models.program(whole or model, args, data, labels, directory, **sites)
 
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
         path, origin = export(args, data, inputs)
+        if wants_params and not fit_params and (names := origin.fixed_params()):
+            raise ModelError(
+                f'guide="{rest["guide"]}" can\'t fit the parameter {names[0]!r}: use another guide, '
+                'or params="fixed" to leave all parameters at their initial values'
+            )
         if streams:
             streaming.generalise(whole or model, args, data, path, export)
     if whole:

@@ -15,13 +15,13 @@ from numpyro.distributions import biject_to, constraints
 from numpyro.infer.autoguide import AutoGuide
 from numpyro.infer.util import log_density
 
-from drey_export import constraint
+from drey_export import constraint, params
 from drey_export.errors import ExportError, place, words_of
 from drey_export.lowering import spec
 from drey_export.messengers import Places, distribution, is_factor
 
 MAX_STORED = 1000
-"""A guide's parameters are stored with every draw, unless they have more elements than this in all."""
+"""The most elements that a guide's parameters may have in all to be stored, by default. Every draw repeats them."""
 
 _SEED = spec((2,), "uint32")
 
@@ -29,7 +29,7 @@ _SEED = spec((2,), "uint32")
 class Guide:
     """A guide that has run once with the model's arguments.
 
-    stored has the sites of the parameters that become point estimates in the position, so that a run records them.
+    params has the parameters to fit, and values their initial values as the guide declares them.
     """
 
     def __init__(self, fn: Any, args: Sequence[Any], kwargs: Mapping[str, Any]) -> None:
@@ -40,24 +40,24 @@ class Guide:
         except Exception as e:  # whatever a guide raises
             raise ExportError(f"the guide does not run with the model's arguments{place(e)}: {words_of(e)}") from e
         self._places.check_params()
-        self._params = {name: site for name, site in self._trace.items() if site["type"] == "param"}
-        if not self._params:
+        sites = {name: site for name, site in self._trace.items() if site["type"] == "param"}
+        self.values = {name: site["value"] for name, site in sites.items()}
+        self.params = {}
+        for name, site in sites.items():
+            if params.size(site["value"]):
+                with self._places.about(name):
+                    self.params[name] = params.Fitted(name, {**site, "value": jax.tree.map(_real, site["value"])})
+        if not self.params:
             raise ExportError("the guide has no parameters to fit: declare one with numpyro.param")
-        size = sum(np.size(x) for site in self._params.values() for x in jax.tree.leaves(site["value"]))
-        self.stored = self._params if size <= MAX_STORED else {}
 
     def add_to(self, programs: Any, model: Any) -> None:
         """Adds the guide's programs to those of a model that is being exported, a drey_export.model._Model."""
         self._check(model)
         dtype, points = model.layout.float, model.points.origins
         first = {name: np.zeros_like(origin) for name, origin in points.items()}  # these count from their origins
-        for name, site in self._params.items():
-            if name not in points:
-                first[name] = _bijector(site).inv(site["value"])
+        first |= {name: param.origin for name, param in self.params.items() if name not in points}
         with jax.ensure_compile_time_eval():
             start, unravel = ravel_pytree(jax.tree.map(lambda x: jnp.asarray(x, dtype), first))
-        if not np.isfinite(start).all():
-            raise ExportError("the first value of a numpyro.param of the guide is not within its constraint")
 
         def draw(params: Any, seed: Any, data: Any) -> dict[str, Any]:
             position, density = self._draw(model, unravel(params), seed, data)
@@ -70,19 +70,19 @@ class Guide:
 
             return {"gradient": jax.grad(objective)(params)}
 
-        params = spec(start.shape, dtype)
+        vector = spec(start.shape, dtype)
         programs.add("guide_start", lambda seed, data: {"params": start}, [_SEED])
-        programs.add("guide_draw", draw, [params, _SEED])
-        programs.add("guide_gradient", gradient, [params, _SEED, model.layout.spec()])
+        programs.add("guide_draw", draw, [vector, _SEED])
+        programs.add("guide_gradient", gradient, [vector, _SEED, model.layout.spec()])
 
     def _draw(self, model: Any, free: Mapping[str, Any], seed: Any, data: Any) -> tuple[Any, Any]:
         """Returns a draw's position, and the guide's log density there on unconstrained space."""
         args, kwargs = model.arguments.call(data)
         origins = model.points.origins
         points = {name: model.points.value(name, free[name] + origin) for name, origin in origins.items()}
-        params = {name: _bijector(site)(free[name]) for name, site in self._params.items() if name not in points}
+        own = {name: p.value(p.bijector(free[name])) for name, p in self.params.items() if name not in points}
         seeded = handlers.seed(self._fn, rng_seed=jax.random.wrap_key_data(seed, impl="threefry2x32"))
-        density, drawn = log_density(seeded, args, kwargs, params | points)
+        density, drawn = log_density(seeded, args, kwargs, own | model.points.given(points))
         values = {name: drawn[name]["value"] for name in model.latent if name not in points}
         given = handlers.substitute(model.model, data=model.discrete | values | points)
         sites = handlers.trace(given).get_trace(*args, **kwargs)
@@ -106,8 +106,10 @@ class Guide:
                 raise ExportError(f"the latent site {name!r} is not in the guide: sample it there too")
 
 
-def _bijector(param: Mapping[str, Any]) -> Any:
-    return biject_to(param["kwargs"].get("constraint", constraints.real))
+def _real(leaf: Any) -> Any:
+    """Returns integers as floats: a guide has no params but those to fit."""
+    is_integer = type(leaf) is int or jnp.issubdtype(getattr(leaf, "dtype", float), jnp.integer)
+    return np.asarray(leaf, float) if is_integer else leaf
 
 
 def _check_site(name: str, site: Mapping[str, Any], model: Any) -> None:

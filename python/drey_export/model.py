@@ -12,11 +12,11 @@ from numpyro.infer import init_to_uniform
 from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy, unconstrain_fn
 
 from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole, widening
-from drey_export import array_cache, numpyro_fingerprint, reuse
+from drey_export import array_cache, numpyro_fingerprint, params, reuse
 from drey_export.arguments import Arguments
 from drey_export.conditional import Conditional
 from drey_export.errors import ExportError, place, tracing, words_of
-from drey_export.guide import Guide
+from drey_export.guide import MAX_STORED, Guide
 from drey_export.lowering import needed_by, spec
 from drey_export.messengers import Comparable, DefaultKey, Places, Staged, SteadyCarry, Unvalidated, distribution, is_factor
 from drey_export.outline import outline
@@ -40,6 +40,7 @@ def numpyro_model(
     fit_params=False,
     guide=None,
     gibbs=None,
+    max_guide_params=MAX_STORED,
 ):
     """Writes model(*args, **kwargs) as the program file `path`.
 
@@ -53,8 +54,9 @@ def numpyro_model(
     The model is traced in JAX's current mode, so it has the dtypes and random numbers that it has in NumPyro. precision is that of the
     file: 'f64', or 'f32', which needs jax_enable_x64 to be off. forward_mode_differentiation is as in numpyro.infer.NUTS: for
     models with loops of unknown length; None finds out. Raises ExportError for what can't be exported. Returns the values that sites of
-    numpyro.param have, which are no part of what is sampled. With fit_params the file is for `drey fit`, which then finds the values of
-    those that are arrays. guide is a NumPyro guide for `drey fit --guide own`; with fit_params a fit stores its parameters too.
+    numpyro.param have, which are no part of what is sampled. With fit_params the file is for `drey fit`, which then finds their values;
+    a tree of arrays is stored as one vector. guide is a NumPyro guide for `drey fit --guide own`; with fit_params a fit stores its
+    parameters too, if they have at most max_guide_params elements in all.
     gibbs is the pair (gibbs_fn, gibbs_sites) of NumPyro's HMCGibbs, for `drey run --gibbs 'own: SITES'`.
     """
     kwargs = dict(kwargs or {})
@@ -80,12 +82,12 @@ def numpyro_model(
         earlier.write(path)
         return fixed
     guide = None if guide is None else Guide(guide, args, kwargs)
-    params = {**trace, **{k: s for k, s in guide.stored.items() if k in fixed or k not in trace}} if guide else trace
-    points = Points(handlers.substitute(model, data=fixed), params if fit_params else {})
-    for site, origin in points.origins.items():
-        if not np.isfinite(origin).all():
-            with places.about(site):
-                raise ExportError(f"the first value of numpyro.param({site!r}) is not within its constraint: give it one that is")
+    fitted, unstored = _fitted(trace, places, guide, max_guide_params) if fit_params else ({}, [])
+    if fit_params:
+        _check_mutable(model, args, kwargs, trace, fitted, places)
+    if guide:
+        fixed |= {k: guide.values[k] for k in fitted if k not in fixed}
+    points = Points(handlers.substitute(model, data=fixed), fitted)
     if points.origins:
         places = Places(points)
         trace = outline(places, args, kwargs) or _trace(places, args, kwargs)
@@ -99,7 +101,7 @@ def numpyro_model(
         return f"the density of {found[0]!r}, {places.of(found[0])}" if found else ""
 
     with widening.x64(precision == "f64"):
-        notes += indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
+        notes += unstored + indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
         index_guards.install(programs)
         lowered, refused = programs.lower(optional=("site_log_density", "predictive", "prior", "data_check", "start"), elsewhere=elsewhere)
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
@@ -119,6 +121,48 @@ def numpyro_model(
     finished.write(path)
     cache.keep(finished)
     return fixed
+
+
+def _fitted(trace, places, guide, max_guide_params):
+    """The params that a fit stores, by name, and what a run says of those of the guide that it only optimises."""
+    fitted = {}
+    for name, site in trace.items():
+        if site["type"] == "param" and params.size(site["value"]):
+            with places.about(name):
+                try:
+                    fitted[name] = params.Fitted(name, site)
+                except ExportError as e:
+                    raise ExportError(f"{e}; {params.KEEP_FIXED}") from None
+    if guide is None:
+        return fitted, []
+    fitted |= {k: param for k, param in guide.params.items() if k in fitted}  # as in SVI, the guide's initial value counts
+    own = {k: param for k, param in guide.params.items() if k not in trace}
+    size = sum(param.first.size for param in own.values())
+    if size <= max_guide_params:
+        return fitted | own, []
+    note = (
+        f"the guide's parameters are fitted but not stored, because every draw would repeat their {size:,} elements: "
+        f"to get them, ask drey.fit for fewer draws, or export with max_guide_params={size}"
+    )
+    return fitted, [note]
+
+
+def _check_mutable(model, args, kwargs, trace, fitted, places):
+    """Refuses state that a run of the model changes: NumPyro's SVI carries it from step to step, and a fit can't."""
+    before = {k: s["value"] for k, s in trace.items() if s["type"] == "mutable"}
+    if not before:
+        return
+    values = {k: s["value"] for k, s in trace.items() if s["type"] == "param"}
+    values |= jax.tree.map(lambda x: x, before)  # new containers, which the model changes in place
+    after = _trace(Places(Points(handlers.substitute(model, data=values), fitted)), args, kwargs)
+    for name in before:
+        old, new = jax.tree.leaves(before[name]), jax.tree.leaves(after[name]["value"])
+        if len(old) != len(new) or not all(x is y or np.all(x == y) for x, y in zip(old, new)):
+            with places.about(name):
+                raise ExportError(
+                    f"the model changes its mutable state {name!r}, which a fit can't update: remove it, as by LayerNorm in the place "
+                    f"of BatchNorm; {params.KEEP_FIXED}"
+                )
 
 
 def _divided(export, trace, places, drawn):

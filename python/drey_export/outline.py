@@ -82,7 +82,12 @@ def _evaluated(closed, values, drawn):
         return evaluated
 
     computed = jax.jit(program)(np.uint32(0))
-    return {name: jax.tree.unflatten(jax.tree.structure(values[name]), map(np.asarray, leaves)) for name, leaves in computed.items()}
+    return {name: jax.tree.unflatten(jax.tree.structure(values[name]), map(_on_host, leaves)) for name, leaves in computed.items()}
+
+
+def _on_host(x):
+    """A NumPy array, except for a key, which NumPy can't hold."""
+    return x if jax.dtypes.issubdtype(x.dtype, jax.dtypes.prng_key) else np.asarray(x)
 
 
 def _shaped(site):

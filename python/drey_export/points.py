@@ -1,10 +1,8 @@
 """Sites of numpyro.param as latent ones without a density, of which a fit finds one value."""
 
-import jax
 import jax.numpy as jnp
-import numpy as np
 from numpyro import handlers, sample
-from numpyro.distributions import ImproperUniform, biject_to, constraints
+from numpyro.distributions import ImproperUniform
 from numpyro.primitives import Messenger
 
 
@@ -22,39 +20,33 @@ class Param(ImproperUniform):
 
 
 class Points(Messenger):
-    """The model with a latent site in the place of each param of a trace that is a number, or one array of numbers with a fraction.
+    """The model with a latent site in the place of each of some params, which are params.Fitted by name.
 
     origins has their first values on unconstrained space.
     """
 
-    def __init__(self, fn, trace):
+    def __init__(self, fn, params):
         super().__init__(fn)
-        self._params, self.origins = {}, {}
-        for name, s in trace.items():
-            if s["type"] == "param" and _continuous(s["value"]):
-                support, first = s["kwargs"].get("constraint", constraints.real), np.asarray(s["value"], jnp.result_type(float))
-                self._params[name], self.origins[name] = (support, first), np.asarray(biject_to(support).inv(first))
+        self._params = params
+        self.origins = {name: param.origin for name, param in params.items()}
 
     def __call__(self, *args, **kwargs):
-        values = {name: sample(name, Param(*param)) for name, param in self._params.items()}
+        values = {name: param.value(sample(name, Param(param.support, param.first))) for name, param in self._params.items()}
         given = handlers.substitute(self.fn, data=values)
         return handlers.block(given, hide_fn=lambda site: site["type"] == "param" and site["name"] in values)(*args, **kwargs)
 
     def value(self, name, unconstrained):
-        """The value of a point."""
-        return biject_to(self._params[name][0])(unconstrained)
+        """The value of a point's site."""
+        return self._params[name].bijector(unconstrained)
+
+    def given(self, values):
+        """What the model gets for values of the points' sites."""
+        return {name: self._params[name].value(x) for name, x in values.items()}
 
     def log_jacobian(self, unconstrained):
         """What NumPyro's potential energy has for the maps to their supports: a point has no such term."""
         total = 0.0
-        for name, (support, _) in self._params.items():
-            to = biject_to(support)
+        for name, param in self._params.items():
+            to = param.bijector
             total += jnp.sum(to.log_abs_det_jacobian(unconstrained[name], to(unconstrained[name])))
         return total
-
-
-def _continuous(x):
-    """Whether a first value is that of something to fit. People write 0 for 0.0."""
-    if not isinstance(x, (int, float, np.generic, np.ndarray, jax.Array)):
-        return False
-    return np.size(x) > 0 and jnp.issubdtype(jnp.result_type(x), jnp.floating if np.ndim(x) else jnp.number)

@@ -21,6 +21,7 @@ from numpyro.infer import util
 from drey_export import constraint, enumeration, index_guards, jaxpr_hash, lowering, rules, widening
 from drey_export.density import declared
 from drey_export.messengers import Comparable, DefaultKey, Places, SteadyCarry
+from drey_export.params import unflattened
 
 Values = Mapping[str, Any]
 Evaluator = Callable[[Any, Values], tuple[float, Any]]
@@ -167,11 +168,16 @@ class OfNumPyro(_InJax):
         self._places = Places(SteadyCarry(model))
         self._arguments, self._fixed, self._enumerated = arguments, fixed, bool(manifest.get("summed_out"))
 
+    def _with_fixed(self, values: Values) -> dict[str, Any]:
+        """Returns values of sites as the model takes them, and the initial ones of the params that they lack."""
+        trees = {name: unflattened(x, self._fixed[name]) for name, x in values.items() if name in self._fixed}
+        return {**self._fixed, **values, **trees}
+
     def _given(self, position: Any, params: Values) -> tuple[Any, dict[str, Any]]:
         """Returns the model given its parameters and sampled discrete sites, and the other unconstrained values."""
         parts = split(position, self._sites)
         counts = {k: jnp.round(x).astype(int) for k, x in parts.items() if self._sites[k].get("drawn")}
-        model = handlers.substitute(Comparable(DefaultKey(self._places)), data={**self._fixed, **params})
+        model = handlers.substitute(Comparable(DefaultKey(self._places)), data=self._with_fixed(params))
         model = handlers.condition(model, data=counts) if counts else model
         return model, {k: x for k, x in parts.items() if k not in counts and k not in params}
 
@@ -184,7 +190,7 @@ class OfNumPyro(_InJax):
         return -util.potential_energy(model, args, kwargs, reals, enum=self._enumerated)
 
     def _unconstrained(self, values: Values, names: Sequence[str]) -> dict[str, Any]:
-        known = {**self._fixed, **values}
+        known = self._with_fixed(values)
 
         def value(site: Mapping[str, Any]) -> Any:
             return known[site["name"]] if site["name"] in known else _anywhere(site)

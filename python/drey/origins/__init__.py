@@ -29,6 +29,14 @@ class Origin:
         """Returns the model's log density in its own library, laid out as in a program file's manifest; None for a black box."""
         return None
 
+    def param(self, name: str, stored: Any) -> Any:
+        """Returns a fitted parameter as the model declares it, given the array of its site."""
+        return stored
+
+    def fixed_params(self) -> list[str]:
+        """Returns the names of the values that stay as they are unless a fit optimises them."""
+        return []
+
     def write_for_calibration(self, path: str, name: str) -> bool:
         """Writes a program file whose observations can be replaced, if those of the run's own file can't."""
         return False

@@ -29,6 +29,18 @@ class NumPyro(Origin):
 
         return cast("Reference", OfNumPyro(self._model, (self._args, self._kwargs), self._fixed, manifest))
 
+    def param(self, name: str, stored: Any) -> Any:
+        """Returns a fitted parameter as the model declares it: a tree of arrays is stored as one vector."""
+        from drey_export import params
+
+        return params.unflattened(stored, self._fixed[name])
+
+    def fixed_params(self) -> list[str]:
+        """Returns the names of the sites of numpyro.param and numpyro.mutable that have elements."""
+        from drey_export import params
+
+        return [name for name, value in self._fixed.items() if params.size(value)]
+
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
         import jax
@@ -40,15 +52,16 @@ class NumPyro(Origin):
         from numpyro.infer import Predictive
 
         posterior = drawn["posterior"].arrays
+        if lacking := [name for name in drawn.points() if name not in posterior and name in self._declared()]:
+            raise InputError(f"the fit did not store the parameter {lacking[0]!r}: fit again without save= and exclude=")
         with models.running():
-            model = handlers.substitute(Unconditioned(self._model), data=self._fixed)
+            model = handlers.substitute(Unconditioned(self._model), data={**self._fixed, **drawn.params()})
             (args, kwargs), sites = _sites(model, *self._arguments(data))
             latent = [name for name, site in sites.items() if site["type"] == "sample" and name in posterior]
             new = [name for name in latent if np.shape(sites[name]["value"]) != posterior[name].shape[2:]]
             if new and not new_groups:
                 raise InputError(f"{', '.join(new)}: {WITHOUT_VALUES}")
-            fitted = [name for name in self._fixed if name in posterior]
-            known = {name: posterior[name] for name in (*latent, *fitted) if name not in new}
+            known = {name: posterior[name] for name in latent if name not in new}
             wanted = [name for name in sites if name not in latent]
             shape = next(iter(posterior.values())).shape[:2]
 
@@ -64,6 +77,15 @@ class NumPyro(Origin):
                     raise InputError(f"data: {bad}: predict only for groups that the model has")
             found = widening.call(predicted, inputs)
             return _group({name: np.asarray(found[name]).reshape(*shape, *found[name].shape[2:]) for name in wanted}, drawn)
+
+    def _declared(self) -> set[str]:
+        """Returns the names of the model's own sites, which those of a guide's parameters are not."""
+        from numpyro import handlers
+        from numpyro.infer import init_to_uniform
+
+        model = handlers.substitute(handlers.seed(self._model, rng_seed=0), substitute_fn=init_to_uniform())
+        with models.running():
+            return set(handlers.trace(model).get_trace(*self._args, **self._kwargs))
 
     def _arguments(self, data: Any) -> Arguments:
         """Returns the model's arguments: the data, None for what was observed, and for all else what the run had."""

@@ -99,6 +99,16 @@ class Groups:
         """Returns all draws that are not made of others."""
         return joined(self["prior"], self["prior_predictive"]) if self._before else self[self.main]
 
+    def points(self) -> list[str]:
+        """Returns the names of the sites of numpyro.param that a fit has optimised."""
+        return [site["name"] for site in self._program.get("sites", ()) if site.get("point")]
+
+    def params(self) -> dict[str, Any]:
+        """Returns the values of those of them that were stored, which are the same in every draw."""
+        stored = self[self.main].arrays
+        values = {name: stored[name][0, 0].copy() for name in self.points() if name in stored}
+        return values if self._origin is None else {name: self._origin.param(name, x) for name, x in values.items()}
+
     def for_arviz(self, name: str) -> Group:
         """Returns a group with the short chains of chains="auto" joined into long ones, which ArviZ's R-hat needs."""
         group = self[name]

@@ -68,7 +68,7 @@ class _InMemory(Groups):
     """Groups of which all are there; the first is the main one."""
 
     def __init__(self, groups: Mapping[str, Group]) -> None:
-        self._made = dict(groups)
+        self._made, self._program, self._origin = dict(groups), {}, None
         self.main = next(iter(groups))
         self.AT_ONCE = tuple(groups)
         self._before = self.main == "prior"

@@ -53,6 +53,14 @@ class Posterior(_Analyses, _Refits, Mapping[str, "npt.NDArray[Any]"]):
         with open(os.path.join(self.directory, "run.json"), encoding="utf-8") as file:
             return dict(json.load(file))
 
+    @property
+    def params(self) -> dict[str, Any]:
+        """The fitted values of the sites of numpyro.param, as in the result of NumPyro's SVI.run.
+
+        A tree of arrays has its structure where the result has its model, and is one vector after drey.open.
+        """
+        return self._drawn.params()
+
     @briefly
     def summary(self, prob: float = 0.9) -> Summary:
         """Returns a table of the parameters: means, credible intervals of probability prob, effective sample sizes, R-hat."""
