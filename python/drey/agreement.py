@@ -46,7 +46,10 @@ class Check:
         latent = [site for site in manifest["sites"] if site["kind"] == "latent"]
         self._latent = [site["name"] for site in latent if math.prod(site["shape"])]
         self._empty = {site["name"]: np.empty(site["shape"]) for site in latent if site["name"] not in self._latent}
+        self._free = {site["name"] for site in latent if math.prod(site["unconstrained_shape"])}
         self._has_failed = False  # whether the library can't evaluate the model, which a warning has said
+        self.interrupted = False
+        """Whether Ctrl-C ended the check after the run, which a warning has said."""
 
     def before(self, defer: bool = False) -> None:
         """Raises ModelError if they differ near the run's initial points.
@@ -79,6 +82,7 @@ class Check:
         except warnings.DreyWarning:  # which the caller has made an error
             raise
         except (Exception, KeyboardInterrupt) as e:  # nothing that goes wrong here may cost the draws
+            self.interrupted = isinstance(e, KeyboardInterrupt)
             self._warn(" near the posterior draws", e)
             return
         if problem:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from drey import flags, notes, process, task
 from drey import progress as displays
-from drey.errors import OptionError, briefly
+from drey.errors import Error, OptionError, briefly
 
 if TYPE_CHECKING:
     from drey.origins import Origin
@@ -37,7 +37,7 @@ def _submit(todo: task.Task) -> Run:
     if todo.options.get("each"):
         raise OptionError("there is no option 'each': call drey.submit for each data set, or use drey.sample_each")
     outcome = process.run(todo.arguments())
-    if outcome.status not in (0, process.INTERRUPTED):
+    if outcome.status != 0 and not outcome.was_interrupted():
         raise todo.error(outcome)
     todo.display.clear()
     run = Run(outcome.check().strip(), todo.options.get("cluster"), todo.options.get("certs"))
@@ -51,9 +51,16 @@ def sample_there(todo: task.Task) -> Posterior:
     """Makes a run on a cluster and fetches it. Ctrl-C ends it there too, with the draws that all chains have."""
     todo.command = "submit"
     run = _submit(todo)
-    if not run._follow(todo.display):
+    if run._follow(todo.display):
+        return run._fetch(todo.directory, todo.display, todo.diagnosed)
+    todo.interrupted = True
+    try:
         run.stop()
-    return run._fetch(todo.directory, todo.display, todo.diagnosed)
+        with task.place(todo.directory) as path:
+            process.call(*run._command("pull"), path)
+            return todo.result(path, task.kept(path))
+    except Error as e:  # the run had no draws, or the cluster is out of reach
+        raise KeyboardInterrupt from e
 
 
 class _Enough(Exception):
@@ -112,7 +119,7 @@ class Run:
         """Shows the run until it ends, or reports that Ctrl-C came before. A run that failed is an error."""
         outcome = process.run(self._command("watch", "--json"), lambda event: display.show(event["text"], event["share"]), "stdout")
         display.close()
-        if outcome.interrupted or outcome.status == process.INTERRUPTED:
+        if outcome.was_interrupted():
             return False
         outcome.check()
         return True

@@ -125,7 +125,7 @@ def _run(todo: task.Task, folder: str, table: str) -> dict[str, list[str]]:
 
     pattern = os.path.join(folder, "*")
     outcome = process.run(todo.arguments("--each", "--quiet", f"--data={pattern}", f"--out={table}"), receive)
-    if outcome.interrupted or outcome.status == process.INTERRUPTED:
+    if outcome.was_interrupted():
         raise KeyboardInterrupt
     if not os.path.exists(table):  # the status is also non-zero if only some fits failed
         raise todo.error(outcome)

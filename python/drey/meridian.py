@@ -5,12 +5,13 @@ from __future__ import annotations
 import functools
 import math
 import numbers
+import tempfile
 import threading
 from collections.abc import Mapping, Sequence
 from types import SimpleNamespace
 from typing import Any
 
-from drey import flags, sampling
+from drey import flags, sampling, task
 from drey.errors import InputError, ModelError, briefly
 from drey.models import LogDensity
 
@@ -91,7 +92,13 @@ def _nuts(options: Mapping[str, Any], *, joint_dist: Any, n_chains: int, n_draws
     import numpy as np
 
     target = _Target(joint_dist)
-    post = sampling.sample(target.log_density(), chains=n_chains, draws=n_draws, **options)
+    keywords = {name: x for name, x in options.items() if x is not None} | {"chains": n_chains, "draws": n_draws}
+    with tempfile.TemporaryDirectory(prefix="drey-") as inputs:
+        todo = task.prepare("run", target.log_density(), (), keywords, inputs)
+        todo.caller_raises = True
+        post = sampling.run(todo)
+    if todo.interrupted:
+        raise KeyboardInterrupt
     statistics = post._drawn["sample_stats"].arrays
     if statistics["lp"].shape[1] < n_draws:
         if post.run["state"] != "done":

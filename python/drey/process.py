@@ -61,9 +61,13 @@ class Outcome:
         error.kind = said[0].get("kind") if said else None
         return error
 
+    def was_interrupted(self) -> bool:
+        """Reports whether Ctrl-C reached this process or the program, which may have had no handler yet, or have finished."""
+        return self.interrupted or self.status in (INTERRUPTED, -signal.SIGINT)
+
     def check(self, scratch: str | None = None) -> str:
         """Returns the output, or raises what went wrong."""
-        if self.interrupted or self.status == INTERRUPTED:
+        if self.was_interrupted():
             raise KeyboardInterrupt
         if self.status != 0:
             raise self.error(scratch)

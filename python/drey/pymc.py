@@ -73,7 +73,7 @@ def sample(
     iterations; without chains there are 4. Keywords that only configure PyMC's own samplers, such as cores and
     nuts_sampler, have no effect. All others are options of drey.sample, such as cluster, dir, kernel and max_time.
 
-    Ctrl-C, or a notebook's stop button, ends the run and returns the draws so far.
+    Ctrl-C, or a notebook's stop button, ends the run and returns the draws so far, with an InterruptedWarning.
     """
     from drey.origins.pymc import PyMC
     from drey.results import inference_data

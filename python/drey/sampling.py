@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Literal
 from drey import notes, process, task
 from drey import progress as displays
 from drey.cluster import sample_there
-from drey.errors import Error, briefly
+from drey.errors import briefly
 
 if TYPE_CHECKING:
     from drey.results import Posterior
@@ -50,7 +50,7 @@ def sample(
     chains="auto" uses all cores, or all slots of the cluster, and stops once the run has converged with an ESS of 400 (or stop_ess).
     draws is then the most that a chain makes.
 
-    Ctrl-C, or a notebook's stop button, ends the run and returns what was drawn.
+    Ctrl-C, or a notebook's stop button, ends the run and returns what was drawn, with an InterruptedWarning.
     """
     named = {"chains": chains, "warmup": warmup, "draws": draws, "seed": seed, "dir": dir, "cluster": cluster, "progress": progress}
     keywords = {k: v for k, v in named.items() if v is not None} | more
@@ -101,6 +101,7 @@ def run(todo: task.Task) -> Posterior:
             result = sample_there(todo) if there else _sample_here(todo)
     if check is not None:
         check.after(result, todo.directory)
+        todo.interrupted |= check.interrupted
     return result
 
 
@@ -131,26 +132,16 @@ def _sample_here(todo: task.Task, meanwhile: Callable[[], None] = lambda: None) 
             environment = stack.enter_context(todo.evaluator.serving(lambda text: notes.of_event({"text": text}, todo.display))) if todo.evaluator else None
             outcome = process.run(arguments, lambda event: _tell(todo.display, event), environment=environment, meanwhile=meanwhile)
         todo.display.close()
-        if outcome.status == process.INTERRUPTED:
-            summary = _kept(path)
+        todo.interrupted = outcome.was_interrupted()
+        if todo.interrupted and outcome.status != 0:
+            summary = task.kept(path)
             to_go_on = f"; to go on: drey resume {path}" if todo.directory and not todo.evaluator else ""
             todo.display.note(f"interrupted: the result has {summary['draws']} draws of each chain{to_go_on}")
         elif outcome.status != 0:
             raise todo.error(outcome)
         else:
             summary = json.loads(outcome.output)
-        return task.posterior(path, todo.directory is None, todo.display, todo.origin, summary, todo.diagnosed)
-
-
-def _kept(path: str) -> Any:
-    """Returns the summary of a run that was interrupted. Without draws the interrupt is all there is."""
-    try:
-        summary = json.loads(process.call("summary", "--json", "--", path))
-    except Error:  # nothing was stored yet
-        raise KeyboardInterrupt from None
-    if summary["draws"] == 0:
-        raise KeyboardInterrupt
-    return summary
+        return todo.result(path, summary)
 
 
 def _tell(display: displays.Display, event: process.Event) -> None:

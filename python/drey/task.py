@@ -31,6 +31,8 @@ class Task:
         self.origin: Origin | None = None  # of a model in Python
         self.evaluator: blackbox.Evaluator | None = None  # of a black box
         self.diagnosed = True  # whether the summary's warnings are issued
+        self.interrupted = False  # whether Ctrl-C came, and the run kept its draws instead of raising
+        self.caller_raises = False  # whether the caller then raises KeyboardInterrupt, in the place of any warning
         self.display = display or displays.display(given.get("progress", True))
 
     def check(self) -> Check | None:
@@ -44,6 +46,14 @@ class Task:
     def arguments(self, *more: str) -> list[str]:
         """Returns the program's arguments."""
         return [*self.command.split(), *more, *flags.arguments(self.options, self.inputs, self.command), "--", self.model]
+
+    def result(self, path: str, summary: Mapping[str, Any]) -> Posterior:
+        """Returns the posterior that the run has left in a directory."""
+        if self.interrupted and not self.caller_raises:
+            text = f"the run was interrupted, and the result has only the draws so far: {summary['draws']} of each chain"
+            warnings.warn(warnings.InterruptedWarning, text)
+        diagnosed = self.diagnosed and not (self.interrupted and self.caller_raises)
+        return posterior(path, self.directory is None, self.display, self.origin, summary, diagnosed)
 
     def error(self, outcome: process.Outcome) -> Exception:
         """Returns why the program ended: if it was for an option that it hasn't, in Python's words."""
@@ -157,6 +167,17 @@ def posterior(
     return out
 
 
+def kept(path: str) -> Any:
+    """Returns the summary of a run that was interrupted. Without draws the interrupt is all there is."""
+    try:
+        summary = json.loads(process.call("summary", "--json", "--", path))
+    except Error:  # nothing was stored yet
+        raise KeyboardInterrupt from None
+    if summary["draws"] == 0:
+        raise KeyboardInterrupt
+    return summary
+
+
 def prior(todo: Task) -> Posterior:
     """Returns draws from the prior of a model that has no run."""
     from drey import results
@@ -169,6 +190,8 @@ def prior(todo: Task) -> Posterior:
     path = tempfile.mkdtemp(prefix="drey-")
     try:
         outcome = process.run(todo.arguments("--prior", f"--out={os.path.join(path, 'prior')}"))
+        if outcome.was_interrupted():
+            raise KeyboardInterrupt
         if outcome.status != 0:
             raise todo.error(outcome)
         out = results.open(os.path.join(path, "prior"))

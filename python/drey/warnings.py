@@ -11,8 +11,8 @@ import warnings
 
 __all__ = [
     "CollinearityWarning", "DataSetWarning", "DivergencesWarning", "DreyWarning", "EBFMIWarning", "ESSWarning",
-    "FallbackWarning", "IgnoredOptionWarning", "LOOWarning", "LogEvidenceWarning", "LowAcceptanceWarning",
-    "MultimodalityWarning", "NonFiniteDrawsWarning", "NoteWarning", "PoorAdaptationWarning",
+    "FallbackWarning", "IgnoredOptionWarning", "InterruptedWarning", "LOOWarning", "LogEvidenceWarning",
+    "LowAcceptanceWarning", "MultimodalityWarning", "NonFiniteDrawsWarning", "NoteWarning", "PoorAdaptationWarning",
     "PriorDataConflictWarning", "RHatWarning", "SamplingWeightsWarning", "SeparationWarning", "SolverToleranceWarning",
     "StepHalvingWarning", "StuckChainsWarning", "SubsamplingWarning", "TemperingWarning", "TreeDepthWarning",
     "UncheckedModelWarning", "UnexploredTailsWarning", "VariationalAccuracyWarning", "VariationalConvergenceWarning",
@@ -180,6 +180,12 @@ class UncheckedModelWarning(NoteWarning):
     """The export of a Python model could not be compared with the library's own log density."""
 
     kind = "unchecked_model"
+
+
+class InterruptedWarning(DreyWarning):
+    """Ctrl-C ended the run, and the result has only the draws so far."""
+
+    kind = "interrupted"
 
 
 class DataSetWarning(DreyWarning):

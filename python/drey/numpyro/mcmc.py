@@ -92,6 +92,8 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
 
         init_params are unconstrained, with a leading axis if there are several chains. If post_warmup_state is set,
         the chains continue from it instead, with its tuning and without warmup.
+
+        Ctrl-C raises KeyboardInterrupt. If there are draws by then, get_samples and posterior have them.
         """
         self._sample(rng_key, (args, kwargs), extra_fields, init_params, warmup_only=False)
 
@@ -159,9 +161,12 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
             todo = task.Task("run", path, options, inputs, progress.display(False) if warmup_only else display)
             todo.origin = origin
             todo.diagnosed = not warmup_only  # its draws after warmup are discarded
+            todo.caller_raises = True
             self.posterior = sampling.run(todo)
             display.close()
         self._collect(target, fields, "warmup_" if warmup_only else "", seed)
+        if todo.interrupted:
+            raise KeyboardInterrupt
 
     def _run_options(self, target: targets.Target, z: Any, seed: int, warmup_only: bool) -> dict[str, Any]:
         """Returns the options of a run with warmup, apart from those that the user gave by name."""

@@ -93,7 +93,8 @@ def test_stop(cluster, monkeypatch):
 
 def test_interrupted_sample_ends_the_run(cluster, monkeypatch):
     monkeypatch.setattr(progress, "display", lambda wanted: Pressing())
-    assert 0 < drey.sample("eight-schools", cluster=cluster, draws=50_000_000)["mu"].shape[1] < 50_000_000
+    with pytest.warns(drey.warnings.InterruptedWarning):
+        assert 0 < drey.sample("eight-schools", cluster=cluster, draws=50_000_000)["mu"].shape[1] < 50_000_000
 
 
 class Pressing(progress.Silent):
