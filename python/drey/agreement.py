@@ -100,7 +100,7 @@ class Check:
         missing = [name for name in self._latent if name not in stored]
         if not missing:
             return draws
-        known = draws[:1] if "unconstrain" in self._manifest["programs"] else []
+        known = self._as_init(draws[:1]) if "unconstrain" in self._manifest["programs"] else []
         with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
             options = {**_PILOT, **self._program, "init": known or None, "out": os.path.join(scratch, "pilot")}
             try:
@@ -116,12 +116,16 @@ class Check:
         self._warn(" near the posterior draws", reason)
         return draws  # the other sites then have their initial values
 
+    def _as_init(self, draws: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        """Returns draws without the sites that take no initial value, such as a simplex of one element."""
+        return [{name: x for name, x in draw.items() if name in self._free} for draw in draws]
+
     def _at_draws(self, draws: list[dict[str, Any]]) -> Iterator[Request]:
         """Yields requests for draws: the executable finds their positions if it can, and else the library does."""
         if not self._latent:
             yield {}
         if draws and "unconstrain" in self._manifest["programs"]:
-            yield {"init": draws, "chains": len(draws)}
+            yield {"init": self._as_init(draws), "chains": len(draws)}
         if draws and len(draws[0]) == len(self._latent):
             found = [self._reference.position({**self._empty, **draw}) for draw in draws]
             if positions := [x.tolist() for x in found if np.isfinite(x).all()]:  # a draw on a bound has none

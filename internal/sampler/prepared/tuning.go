@@ -31,6 +31,10 @@ type Tuning struct {
 	InverseMass []float64       `json:"inverse_mass"`        // D variances or D² elements, in the coordinates of Map if there is one
 	Map         json.RawMessage `json:"map,omitempty"`       // see transportmap.Map.Encode
 	Positions   [][]float64     `json:"positions,omitempty"` // by chain, in the coordinates of Map
+
+	// LastValues has the constrained elements of every latent site at the checkpoints, by site and chain. It is nil if
+	// the run stores all of these sites, because its draws then say where the chains are.
+	LastValues map[string][][]float64 `json:"last_values,omitempty"`
 }
 
 // Tuning returns the tuning of a stored run. packs has the encoded transport.Content after each pack's last block, and
@@ -47,6 +51,9 @@ func (p *Sampler) Tuning(packs [][]byte, decision []byte) (*Tuning, error) {
 	for _, c := range chains {
 		t.StepSizes = append(t.StepSizes, c.StepSize)
 		t.Positions = append(t.Positions, c.Position)
+	}
+	if t.LastValues, err = p.lastValues(t.Positions); err != nil {
+		return nil, err
 	}
 	slices.SortStableFunc(chains, func(a, b chain.Adapted) int { return cmp.Compare(a.StepSize, b.StepSize) })
 	median := chains[(len(chains)-1)/2]
@@ -67,6 +74,33 @@ func (p *Sampler) Tuning(packs [][]byte, decision []byte) (*Tuning, error) {
 		t.Positions = nil
 	}
 	return t, err
+}
+
+// lastValues returns Tuning.LastValues for positions in the coordinates of Run.
+func (p *Sampler) lastValues(positions [][]float64) (map[string][][]float64, error) {
+	b := p.Run.Bundle
+	isUnstored := func(s bundle.SiteInfo) bool { return s.IsLatent() && !p.Config.Keeps(s.Name) }
+	if !slices.ContainsFunc(b.Manifest.Sites, isUnstored) {
+		return nil, nil
+	}
+	constrain, err := chain.NewEvaluator(p.Engine, b.Constrain, p.Run.Columns...)
+	if err != nil {
+		return nil, err
+	}
+	defer constrain.Close()
+	values := map[string][][]float64{}
+	for _, x := range positions {
+		results, err := constrain.At(x)
+		if err != nil {
+			return nil, err
+		}
+		for i, out := range b.Constrain.Out {
+			if b.Manifest.Site(out.Name).IsLatent() {
+				values[out.Name] = append(values[out.Name], results[i].Float64s())
+			}
+		}
+	}
+	return values, nil
 }
 
 // readAdapted reads the checkpoints of all chains.

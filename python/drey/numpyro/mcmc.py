@@ -16,8 +16,8 @@ import numpyro.infer
 
 from drey import flags, models, progress, sampling, task, warnings
 from drey.errors import Error, InputError, ModelError, OptionError, briefly
-from drey.numpyro import kernels, targets, tuning
-from drey.numpyro.states import after, array
+from drey.numpyro import exclusions, kernels, targets, tuning
+from drey.numpyro.states import NoState, after, array
 
 if TYPE_CHECKING:
     from drey.results import Posterior
@@ -131,7 +131,11 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
 
     def __getstate__(self) -> dict[str, Any]:
         """Leaves out the run, whose directory may be temporary."""
-        return {**vars(self), "_last_state": self.last_state, "_make_last_state": None, "posterior": None}
+        try:
+            state = self.last_state
+        except NoState:  # the draws are still worth keeping
+            state = None
+        return {**vars(self), "_last_state": state, "_make_last_state": None, "posterior": None}
 
     def _sample(
         self, rng_key: Any, arguments: tuple[Any, Any], fields: Sequence[str], init_params: Any, warmup_only: bool
@@ -158,6 +162,7 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
                 options = self._run_options(target, z, seed, warmup_only) | given
                 if self._warmup_state is not None:
                     options |= self._continuation(target, z, options)
+                options |= exclusions.options(target, fields, options, self.postprocess_fn is not None)
             todo = task.Task("run", path, options, inputs, progress.display(False) if warmup_only else display)
             todo.origin = origin
             todo.diagnosed = not warmup_only  # its draws after warmup are discarded

@@ -10,7 +10,12 @@ import numpy as np
 from numpyro.infer.hmc import HMCState
 from numpyro.infer.hmc_util import HMCAdaptState
 
+from drey.errors import Error
 from drey.numpyro import kernels, metric, targets, tuning
+
+
+class NoState(Error):
+    """The last values of a site are neither in the draws nor in a checkpoint."""
 
 
 class GibbsState(HMCState):  # type: ignore[misc]
@@ -41,6 +46,8 @@ def after(
 
     draws have the shape chains × draws × …, and ends has the last values of fields.
     """
+    if not set(target.latent) <= set(draws):
+        draws = _from_checkpoints(target, draws, tuned)
     chains, length = next(iter(draws.values())).shape[:2]
     flat = target.unconstrained({name: x.reshape(chains * length, *x.shape[2:]) for name, x in draws.items()})
     points = jax.tree.map(lambda x: x.reshape(chains, length, *x.shape[1:]), flat)
@@ -55,3 +62,19 @@ def after(
     known["rng_key"] = jax.random.split(jax.random.fold_in(jax.random.key(seed % 2**31), seed >> 32), chains)
     known = jax.tree.map(lambda x: x[0], known) if chains == 1 else known
     return (HMCState if kernel is sampler else GibbsState)(*map(known.get, HMCState._fields))
+
+
+def _from_checkpoints(target: targets.Target, stored: Mapping[str, Any], tuned: tuning.Tuning) -> dict[str, Any]:
+    """Returns one draw of each chain with all latent sites, for a run that did not store some."""
+    last = tuned.parsed().get("last_values")
+    if last is None:
+        lacking = next(name for name in target.latent if name not in stored)
+        reason = f" ({tuned.unavailable})" if tuned.unavailable else ""
+        raise NoState(f"last_state: neither the draws nor a checkpoint has {lacking!r}{reason}: store that site")
+    chains = len(next(iter(last.values())))
+    draws = {}
+    for name, site in target.latent.items():
+        shape, dtype = (chains, 1, *site["shape"]), int if site.get("drawn") else float
+        # A site without freedom, such as a simplex of one element, is in no checkpoint, and any value serves.
+        draws[name] = np.reshape(last[name], shape).astype(dtype) if name in last else np.ones(shape, dtype)
+    return draws

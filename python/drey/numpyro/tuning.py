@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from drey.results import Posterior
 
 # The kernels that need only a position, a step size and a mass matrix or map.
-_CONTINUABLE = ("nuts", "split", "surrogate", "hmc", "hmcecs", "mixedhmc", "barker", "mala")
+CONTINUABLE = ("nuts", "split", "surrogate", "hmc", "hmcecs", "mixedhmc", "barker", "mala")
 
 # The kernels that stand for NumPyro's NUTS and can continue. NUTS continues the others, which warm up many chains.
 _DEFAULTS = ("nuts", "split", "surrogate")
@@ -103,7 +103,7 @@ def continuation(state: Any, z: Any, target: targets.Target, options: Mapping[st
     kernel = options["kernel"]
     if kernel in (None, "auto"):
         kernel = tuning.kernel if tuning and tuning.kernel in _DEFAULTS else "nuts"
-    if kernel not in _CONTINUABLE or options.get("transport") or options.get("gibbs") != target.gibbs_option():
+    if kernel not in CONTINUABLE or options.get("transport") or options.get("gibbs") != target.gibbs_option():
         raise NotTuned("this sampler adapts more than a step size and a mass matrix")
     if tuning and tuning.unavailable:
         raise NotTuned(tuning.unavailable)
