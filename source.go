@@ -9,8 +9,8 @@ import (
 
 // source has no test, so that editing one doesn't rebuild this package and all that import it. A pattern can't exclude
 // a suffix, so the Go files are matched by the last letter in which their names differ from _test.go. A pattern must
-// match some file: delete one that no longer does. TestSourceIsComplete prints any that is missing, and the command in
-// version.go rewrites those of the sources under internal.
+// match some file: delete one that no longer does. TestSourceIsComplete in integration/library prints any that is missing,
+// and the command in version.go rewrites those of the sources under internal.
 //
 //go:embed *[^t].go *[^s]t.go *[^e]st.go
 //go:embed pkg/*[^t].go

@@ -43,7 +43,7 @@ func written(write func(io.Writer) error) string {
 	return must(&b, write(&b)).String()
 }
 
-func same(t *testing.T, what, got, want string) {
+func sameText(t *testing.T, what, got, want string) {
 	t.Helper()
 	if got != want || got == "" {
 		t.Errorf("%s: the library has\n%.1500s\nand the command\n%.1500s", what, got, want)
@@ -84,10 +84,10 @@ func compareEffects(t *testing.T, posteriors []*drey.Posterior) {
 	object, text := command(t, line+" --json --to effects.svg"), command(t, line+" --to effects.csv")
 	for _, p := range posteriors {
 		e := must(p.Effects(t.Context(), "date", drey.EffectOptions{By: "shop", Prob: 0.8}))
-		same(t, "JSON", string(must(json.Marshal(e)))+"\n", object)
-		same(t, "text", e.String(), text)
-		same(t, "CSV", written(e.WriteCSV), read("effects.csv"))
-		same(t, "plot", written(e.Plot().WriteSVG), read("effects.svg"))
+		sameText(t, "JSON", string(must(json.Marshal(e)))+"\n", object)
+		sameText(t, "text", e.String(), text)
+		sameText(t, "CSV", written(e.WriteCSV), read("effects.csv"))
+		sameText(t, "plot", written(e.Plot().WriteSVG), read("effects.svg"))
 		c := e.Slopes[2].Change
 		if want := fmt.Sprintf(`"by":"c","step":1,"change":{"mean":%v,"low":%v,"high":%v}`, c.Mean, c.Low, c.High); !strings.Contains(object, want) {
 			t.Errorf("the command does not have %s", want)
@@ -104,15 +104,15 @@ func compareEstimates(t *testing.T, posteriors []*drey.Posterior) {
 		"effects run --of shop --marginal-means --measure ratio": must(p.Contrasts(ctx, "shop", ratios)),
 		"effects run --of date --slope":                          must(p.Slopes(ctx, "date", drey.ContrastOptions{})),
 	} {
-		same(t, line, string(must(json.Marshal(q)))+"\n", command(t, line+" --json --to q.svg"))
-		same(t, line, q.String(), command(t, line+" --to q.csv"))
-		same(t, line, written(q.WriteCSV), read("q.csv"))
-		same(t, line, written(q.Plot().WriteSVG), read("q.svg"))
+		sameText(t, line, string(must(json.Marshal(q)))+"\n", command(t, line+" --json --to q.svg"))
+		sameText(t, line, q.String(), command(t, line+" --to q.csv"))
+		sameText(t, line, written(q.WriteCSV), read("q.csv"))
+		sameText(t, line, written(q.Plot().WriteSVG), read("q.svg"))
 	}
 	command(t, "predict run --expected --population --out expected --to expected.csv")
 	o := drey.PredictionOptions{Expected: true, Population: true}
-	same(t, "table", written(must(p.PredictionTableWith(ctx, o)).WriteCSV), read("expected.csv"))
-	same(t, "draws", written(must(must(p.PredictWith(ctx, o)).PredictionTable(ctx)).WriteCSV), read("expected.csv"))
+	sameText(t, "table", written(must(p.PredictionTableWith(ctx, o)).WriteCSV), read("expected.csv"))
+	sameText(t, "draws", written(must(must(p.PredictWith(ctx, o)).PredictionTable(ctx)).WriteCSV), read("expected.csv"))
 }
 
 func comparePredictions(t *testing.T, posteriors []*drey.Posterior) {
@@ -123,18 +123,18 @@ func comparePredictions(t *testing.T, posteriors []*drey.Posterior) {
 	before := written(must(posteriors[0].PredictionTable(ctx)).WriteCSV) // the directory has no predictions yet
 	command(t, "predict run --to own.csv")
 	command(t, "predict run --ahead 3 --to ahead.csv")
-	same(t, "table", before, read("own.csv"))
+	sameText(t, "table", before, read("own.csv"))
 	for _, p := range posteriors {
-		same(t, "table", written(must(p.PredictionTable(ctx)).WriteCSV), read("own.csv"))
+		sameText(t, "table", written(must(p.PredictionTable(ctx)).WriteCSV), read("own.csv"))
 		ahead := must(p.Forecast(ctx, 3))
-		same(t, "forecast", written(must(ahead.PredictionTable(ctx)).WriteCSV), read("ahead.csv"))
+		sameText(t, "forecast", written(must(ahead.PredictionTable(ctx)).WriteCSV), read("ahead.csv"))
 		plot := must(ahead.Plot(ctx, drey.PlotOptions{Kind: drey.ForecastPlot}))
-		same(t, "forecast plot", written(plot.WriteSVG), command(t, "plot run --kind forecast"))
+		sameText(t, "forecast plot", written(plot.WriteSVG), command(t, "plot run --kind forecast"))
 		if !strings.Contains(written(plot.WriteSVG), ">2026-03-10<") {
 			t.Error("the axis of the forecast does not have the dates of the history")
 		}
 		for flags, o := range plots {
-			same(t, flags, written(must(p.Plot(ctx, o)).WriteSVG), command(t, "plot run "+flags))
+			sameText(t, flags, written(must(p.Plot(ctx, o)).WriteSVG), command(t, "plot run "+flags))
 		}
 	}
 }
@@ -147,7 +147,7 @@ func compareExports(t *testing.T, posteriors []*drey.Posterior) {
 		t.Error("the netCDF files differ")
 	}
 	must(0, memory.Export(ctx, "draws.csv", drey.ExportOptions{Stats: true}))
-	same(t, "CSV", read("draws.csv"), command(t, "export run --format csv --stats"))
+	sameText(t, "CSV", read("draws.csv"), command(t, "export run --format csv --stats"))
 	want := must(opened.InferenceData(ctx))
 	got := must(memory.InferenceData(ctx, must(memory.Predict(ctx)), must(memory.Forecast(ctx, 3))))
 	for _, group := range strings.Fields("posterior sample_stats log_likelihood posterior_predictive predictions " +
@@ -155,7 +155,7 @@ func compareExports(t *testing.T, posteriors []*drey.Posterior) {
 		if len(want[group].Variables) == 0 {
 			t.Errorf("there is no group %s", group)
 		}
-		same(t, group, fmt.Sprint(got[group]), fmt.Sprint(want[group]))
+		sameText(t, group, fmt.Sprint(got[group]), fmt.Sprint(want[group]))
 	}
 }
 
@@ -169,7 +169,7 @@ func compareReports(t *testing.T, posteriors []*drey.Posterior) {
 	for _, p := range posteriors {
 		o := drey.ReportOptions{Include: []*drey.Posterior{must(p.Forecast(t.Context(), 3))}}
 		must(0, p.Report(t.Context(), "library.html", o))
-		same(t, "report", results("library.html"), results("command.html"))
+		sameText(t, "report", results("library.html"), results("command.html"))
 	}
 	if text := results("command.html"); !strings.Contains(text, "<h3>Forecast") || !strings.Contains(text, "<h2>Posterior predictive checks") ||
 		!strings.Contains(text, "Contrasts (ratio) by shop") {

@@ -1,2 +1,2 @@
-// Package library tests that the methods of drey.Posterior give the same results as the commands.
+// Package library tests the root package as its users call it, and that it gives the same results as the commands.
 package library

@@ -1,10 +1,6 @@
-package drey_test
+package library
 
 import (
-	"context"
-	"fmt"
-	"log"
-	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,65 +9,6 @@ import (
 	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 )
-
-// shopRows is a made-up table of two shops over 12 days.
-func shopRows() string {
-	text := "date,shop,sales\n"
-	for i := range 24 {
-		text += fmt.Sprintf("2026-03-%02d,%c,%.2f\n", 1+i/2, 'a'+i%2, float64(10+i/2+5*(i%2))+math.Sin(float64(i*i)))
-	}
-	return text
-}
-
-func shopData() drey.Data {
-	data, err := drey.ParseData("shops.csv", []byte(shopRows()))
-	if err != nil {
-		log.Fatal(err)
-	}
-	return data
-}
-
-// The data grow by 1 a day, and shop b sells 5 more than shop a.
-func ExamplePosterior_Effects() {
-	ctx := context.Background()
-	post, err := drey.Formula(ctx, "sales ~ date + shop", shopData(), drey.Chains(1), drey.Seed(testseed.Shift(1)))
-	if err != nil {
-		log.Fatal(err)
-	}
-	byShop, err := post.Effects(ctx, "shop", drey.EffectOptions{})
-	if err != nil {
-		log.Fatal(err)
-	}
-	byDate, err := post.Effects(ctx, "date", drey.EffectOptions{})
-	if err != nil {
-		log.Fatal(err)
-	}
-	b := byShop.Values[1]
-	fmt.Printf("shop %s: %+.0f, each day: %+.0f\n", b.Value, b.Change.Mean, byDate.Slopes[0].Change.Mean)
-	// Output: shop b: +5, each day: +1
-}
-
-func ExamplePosterior_Forecast() {
-	ctx := context.Background()
-	post, err := drey.Formula(ctx, "sales ~ date + shop", shopData(), drey.Chains(1), drey.Seed(testseed.Shift(1)))
-	if err != nil {
-		log.Fatal(err)
-	}
-	ahead, err := post.Forecast(ctx, 1)
-	if err != nil {
-		log.Fatal(err)
-	}
-	table, err := ahead.PredictionTable(ctx)
-	if err != nil {
-		log.Fatal(err)
-	}
-	for row := range table.Rows {
-		fmt.Printf("%s %s %.0f\n", table.Column("date").Text[row], table.Column("shop").Text[row], table.Column("sales_mean").Values[row])
-	}
-	// Output:
-	// 2026-03-13 a 22
-	// 2026-03-13 b 27
-}
 
 // TestAnalysesOfGoModel: a hand-written model has tables, checks and groups too, and bad requests are errors.
 func TestAnalysesOfGoModel(t *testing.T) {

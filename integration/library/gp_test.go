@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func TestPredictFunctions(t *testing.T) {
 			Covariance [][]float64
 		}
 	}
-	text, err := os.ReadFile("pkg/gp/testdata/reference.json")
+	text, err := os.ReadFile("../../pkg/gp/testdata/reference.json")
 	if err == nil {
 		err = json.Unmarshal(text, &want)
 	}

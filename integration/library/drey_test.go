@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"context"
@@ -14,7 +14,22 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
+
+type Schools struct {
+	Y     tensor.Value `drey:"y,optional"`
+	Sigma tensor.Value `drey:"sigma"`
+}
+
+func EightSchools(c *model.Context, d Schools) {
+	mu := c.Sample("mu", dist.Normal(0, 5))
+	tau := c.Sample("tau", dist.HalfCauchy(5))
+	school := c.Plate("school", d.Sigma.Dim(0))
+	z := school.Sample("z", dist.Normal(0, 1))
+	theta := school.Deterministic("theta", mu.Add(tau.Mul(z)))
+	school.Observe("obs", dist.Normal(theta, d.Sigma), d.Y)
+}
 
 func schoolsData() drey.Data {
 	return drey.Data{"y": []float64{28, 8, -3, 7, -1, 1, 18, 12}, "sigma": []int{15, 10, 16, 11, 9, 11, 10, 18}}

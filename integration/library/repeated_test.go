@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"math"
@@ -14,7 +14,7 @@ import (
 )
 
 // trialData has 120 patients at four visits with dropout and gaps, and the estimates of nlme::gls.
-const trialData = "internal/frontend/formula/testdata/unstr/"
+const trialData = "../../internal/frontend/formula/testdata/unstr/"
 
 // TestUnstructuredOfGLS compares unstr() with gls(correlation = corSymm(), weights = varIdent()), and checks that its
 // observations are the patients.

@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"encoding/json"
@@ -41,6 +41,7 @@ func TestSourceHasNoTests(t *testing.T) {
 func TestSourceIsComplete(t *testing.T) {
 	const module = "github.com/drey-sampler/drey"
 	list := exec.Command("go", "list", "-deps", "-json=ImportPath,GoFiles,CgoFiles,IgnoredGoFiles,SFiles,CFiles,HFiles,IgnoredOtherFiles,EmbedFiles", ".", "./pkg/...", "./cmd/drey")
+	list.Dir = "../.."
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {

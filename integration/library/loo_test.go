@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"context"

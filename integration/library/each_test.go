@@ -1,11 +1,9 @@
-package drey_test
+package library
 
 import (
 	"context"
 	"encoding/csv"
 	"errors"
-	"fmt"
-	"log"
 	"math"
 	"slices"
 	"strings"
@@ -13,20 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
-	"github.com/drey-sampler/drey/pkg/dist"
-	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
-
-type Measurements struct {
-	Y tensor.Value `drey:"y"`
-}
-
-// NormalMean is conjugate: with n observations the posterior of mu is Normal(sum(y)/(n+1), 1/sqrt(n+1)).
-func NormalMean(c *model.Context, d Measurements) {
-	mu := c.Sample("mu", dist.Normal(0, 1))
-	c.Plate("row", d.Y.Dim(0)).Observe("obs", dist.Normal(mu, 1), d.Y)
-}
 
 const normalMeanStan = `
 data { int N; vector[N] y; }
@@ -35,50 +20,6 @@ model {
   mu ~ normal(0, 1);
   y ~ normal(mu, 1);
 }`
-
-func ExampleStan() {
-	data := drey.Data{"N": 3, "y": []float64{1.5, 0.5, 2}}
-	post, err := drey.Stan(context.Background(), normalMeanStan, data, drey.Seed(testseed.Shift(1)))
-	if err != nil {
-		log.Fatal(err)
-	}
-	mu := post.Summary().Parameter("mu")
-	fmt.Printf("mu = %.1f ± %.1f\n", mu.Mean, mu.SD)
-	// Output: mu = 1.0 ± 0.5
-}
-
-func ExampleSampleEach() {
-	each, err := drey.SampleEach(context.Background(), NormalMean, map[string]drey.Data{
-		"north": {"y": []float64{1.5, 0.5, 2}},
-		"south": {"y": []float64{8, 7, 9}},
-	}, drey.Seed(testseed.Shift(1)))
-	if err != nil {
-		log.Fatal(err)
-	}
-	for _, fit := range each.Fits {
-		conflict := len(fit.Summary.PriorCheck.Conflicts) > 0
-		fmt.Printf("%s: mu = %.1f, prior-data conflict: %t\n", fit.Name, fit.Summary.Parameter("mu").Mean, conflict)
-	}
-	// Output:
-	// north: mu = 1.0, prior-data conflict: false
-	// south: mu = 6.0, prior-data conflict: true
-}
-
-func ExamplePosterior_Sensitivity() {
-	ctx := context.Background()
-	post, err := drey.Sample(ctx, NormalMean, drey.Data{"y": []float64{8, 7, 9}}, drey.Seed(testseed.Shift(1)))
-	if err != nil {
-		log.Fatal(err)
-	}
-	sensitivity, err := post.Sensitivity(ctx)
-	if err != nil {
-		log.Fatal(err)
-	}
-	for _, p := range sensitivity.Parameters {
-		fmt.Printf("%s: %s\n", p.Name, p.Diagnosis)
-	}
-	// Output: mu: prior and data may disagree
-}
 
 // A Stan run that is reopened from its directory has its model, and the sensitivities that it had.
 func TestStanReopened(t *testing.T) {

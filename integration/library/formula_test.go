@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"context"
@@ -23,7 +23,7 @@ func TestFormulasOfBambi(t *testing.T) {
 			Posterior map[string][][4]float64 // mean and standard deviation, each with its error
 		}
 	}
-	text, err := os.ReadFile("internal/frontend/formula/testdata/bambi.json")
+	text, err := os.ReadFile("../../internal/frontend/formula/testdata/bambi.json")
 	if err == nil {
 		err = json.Unmarshal(text, &r)
 	}

@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 // TestProgramFile samples a program file from code: with its own data, with the same ones given, and with others.
 func TestProgramFile(t *testing.T) {
-	p, err := drey.Load("integration/imported/testdata/eight_schools.drey")
+	p, err := drey.Load("../imported/testdata/eight_schools.drey")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func TestProgramFileErrors(t *testing.T) {
 	if _, err := drey.Load("nowhere.drey"); err == nil || !strings.Contains(err.Error(), "nowhere.drey: no such file") {
 		t.Errorf("a file that is not there: %v", err)
 	}
-	p, err := drey.Load("integration/imported/testdata/eight_schools.drey")
+	p, err := drey.Load("../imported/testdata/eight_schools.drey")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"math"
@@ -16,7 +16,7 @@ import (
 )
 
 // kfoldData has 200 rows in 20 groups, a multilevel model of them, and brms's K-fold estimates.
-const kfoldData = "internal/analysis/loo/testdata/kfold/"
+const kfoldData = "../../internal/analysis/loo/testdata/kfold/"
 
 // succeeded returns a function that returns a value, and ends the test if it comes with an error.
 func succeeded[T any](v T, err error) func(testing.TB) T {

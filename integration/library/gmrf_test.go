@@ -1,4 +1,4 @@
-package drey_test
+package library
 
 import (
 	"encoding/json"
@@ -26,7 +26,7 @@ func TestFieldPredictions(t *testing.T) {
 			Change   float64 // the standard deviation of the difference between the first two rows
 		}
 	}
-	text, err := os.ReadFile("pkg/gmrf/testdata/reference.json")
+	text, err := os.ReadFile("../../pkg/gmrf/testdata/reference.json")
 	if err == nil {
 		err = json.Unmarshal(text, &r)
 	}
