@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -142,4 +143,13 @@ func (a amount) value(mark byte) (float64, error) {
 		number += "e-3"
 	}
 	return strconv.ParseFloat(number, 64)
+}
+
+// rounding returns half a unit in the number's last decimal place.
+func (a amount) rounding(mark byte) float64 {
+	decimals := 0
+	if i := strings.LastIndexByte(a.digits, mark); i >= 0 {
+		decimals = len(a.digits) - i - 1
+	}
+	return 0.5 * math.Pow10(-decimals)
 }

@@ -40,13 +40,3 @@ func (o Options) parseZip(file string, data []byte) (Columns, error) {
 	}
 	return k.parse(file, content)
 }
-
-// unzip returns the content of an archive entry.
-func unzip(path string, f *zip.File) ([]byte, error) {
-	r, err := f.Open()
-	if err != nil {
-		return nil, fmt.Errorf("%s: %s can't be unpacked: %w", path, f.Name, err)
-	}
-	defer r.Close()
-	return decompress(path, "zip", r, int64(f.CompressedSize64))
-}

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // parseArrow reads an Arrow IPC file or stream, including the output of Encode.
@@ -17,7 +16,7 @@ func parseArrow(path string, data []byte) (Columns, error) {
 	room := &budget{path: path, free: freeMemory()}
 	r, err := arrow.Open(data, room.take)
 	if over := (overrun{}); errors.As(err, &over) {
-		return nil, over.error
+		return nil, over.Err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: not an Arrow file: %w", path, err)
@@ -30,7 +29,7 @@ func parseArrow(path string, data []byte) (Columns, error) {
 			break
 		}
 		if over := (overrun{}); errors.As(err, &over) {
-			return nil, over.error
+			return nil, over.Err
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: damaged Arrow file: %w", path, err)
@@ -43,15 +42,6 @@ func parseArrow(path string, data []byte) (Columns, error) {
 	}
 	cols.errorsIn(path)
 	return cols, nil
-}
-
-// errorsIn prefixes the columns' errors with the file's path.
-func (cs Columns) errorsIn(path string) {
-	for i := range cs {
-		if cs[i].Err != nil {
-			cs[i].Err = fmt.Errorf("%s: %w", path, cs[i].Err)
-		}
-	}
 }
 
 // arrowTable collects Arrow record batches into columns.
@@ -82,8 +72,8 @@ func newArrowTable(schema *arrow.Schema) *arrowTable {
 		}
 		seen[f.Name] = true
 		c := Column{Name: f.Name, isArray: t.copied}
-		dims, err := c.arrowType(&f.Type, nil)
-		if c.noteTimes(&f.Type); err != nil {
+		dims, err := arrowType(&c, &f.Type, nil)
+		if noteTimes(&c, &f.Type); err != nil {
 			c.unusable(fmt.Errorf("column %s: %w", f.Name, err))
 		}
 		t.fields, t.cols, t.dims = append(t.fields, i), append(t.cols, c), append(t.dims, dims)
@@ -97,16 +87,16 @@ func pandasIndex(name string) bool {
 }
 
 // arrowType allocates the slice for elements of type t, and appends the lengths of its list dimensions to dims.
-func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
+func arrowType(c *Column, t *arrow.Type, dims []int) ([]int, error) {
 	switch t.Kind {
 	case arrow.FixedList, arrow.List, arrow.LargeList:
 		if t.Indices != nil {
 			break
 		}
 		if t.Kind == arrow.FixedList {
-			return c.arrowType(t.Elem(), append(dims, t.Size))
+			return arrowType(c, t.Elem(), append(dims, t.Size))
 		}
-		return c.arrowType(t.Elem(), append(dims, -1))
+		return arrowType(c, t.Elem(), append(dims, -1))
 	case arrow.Null:
 		if len(dims) > 0 {
 			break
@@ -141,7 +131,7 @@ func (c *Column) arrowType(t *arrow.Type, dims []int) ([]int, error) {
 
 // noteTimes adds a note on the unit of durations or on a time zone. Timestamps are not converted from UTC: time zone
 // databases differ between machines, and the data must be the same on all.
-func (c *Column) noteTimes(t *arrow.Type) {
+func noteTimes(c *Column, t *arrow.Type) {
 	elem := t
 	for elem != nil && slices.Contains([]arrow.Kind{arrow.List, arrow.LargeList, arrow.FixedList}, elem.Kind) {
 		elem = elem.Elem()
@@ -167,11 +157,11 @@ func (t *arrowTable) add(b *arrow.Batch) {
 			}
 		}
 		row := func(at, per int) int { return t.before + t.rows + at/max(1, per) + 1 }
-		if err := t.cols[k].appendArrow(&b.Columns[i], span{0, b.Rows}, t.dims[k], 1, row); err != nil {
+		if err := appendArrow(&t.cols[k], &b.Columns[i], span{0, b.Rows}, t.dims[k], 1, row); err != nil {
 			t.cols[k].unusable(fmt.Errorf("column %s: %w", t.cols[k].Name, err))
 			continue
 		}
-		t.cols[k].addDictionary(&t.schema.Fields[i], &b.Columns[i])
+		addDictionary(&t.cols[k], &t.schema.Fields[i], &b.Columns[i])
 	}
 	t.rows += b.Rows
 }
@@ -184,7 +174,7 @@ type span struct{ from, end int }
 
 // appendArrow appends a span of an array. dims are the lengths of its nested lists, per is the number of its elements
 // in a table row, and row maps an element to its row number.
-func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row func(at, per int) int) error {
+func appendArrow(c *Column, a *arrow.Array, of span, dims []int, per int, row func(at, per int) int) error {
 	for i := of.from; a.Nulls > 0 && i < of.end; i++ {
 		if !a.IsNull(i) {
 			continue
@@ -195,7 +185,7 @@ func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row f
 		c.gaps = append(c.gaps, c.Len()+i-of.from)
 	}
 	if len(dims) == 0 {
-		return c.appendLeaf(a, of, func(i int) int { return row(i-of.from, per) })
+		return appendLeaf(c, a, of, func(i int) int { return row(i-of.from, per) })
 	}
 	below := span{}
 	for i := of.from; i < of.end; i++ {
@@ -215,10 +205,10 @@ func (c *Column) appendArrow(a *arrow.Array, of span, dims []int, per int, row f
 		}
 		below.end = end
 	}
-	return c.appendArrow(&a.Children[0], below, dims[1:], per*dims[0], row)
+	return appendArrow(c, &a.Children[0], below, dims[1:], per*dims[0], row)
 }
 
-func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
+func appendLeaf(c *Column, a *arrow.Array, of span, row func(int) int) error {
 	if n := min(of.end-of.from, len(a.Values)); n > 0 && c.F64 != nil {
 		c.F64 = slices.Grow(c.F64, n)
 	} else if n > 0 && c.I64 != nil {
@@ -231,7 +221,7 @@ func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
 		}
 		in, at, err := a.Entry(i)
 		if err == nil {
-			err = c.appendValue(in, at)
+			err = appendValue(c, in, at)
 		}
 		if err != nil {
 			return fmt.Errorf("row %d %w", row(i), err)
@@ -241,7 +231,7 @@ func (c *Column) appendLeaf(a *arrow.Array, of span, row func(int) int) error {
 }
 
 // appendValue appends a non-null element. Its error is phrased to follow "row N".
-func (c *Column) appendValue(a *arrow.Array, i int) error {
+func appendValue(c *Column, a *arrow.Array, i int) error {
 	switch t := a.Type; t.Kind {
 	case arrow.Text, arrow.LargeText, arrow.TextView:
 		s, err := a.Text(i)
@@ -309,24 +299,4 @@ func (t *arrowTable) columns() (Columns, error) {
 		}
 	}
 	return t.cols, nil
-}
-
-// sizeIs reports whether an array of the given shape has n elements.
-func sizeIs(shape []int, n int) bool {
-	size := 1
-	for _, d := range shape {
-		if d < 0 || d > 0 && size > (1<<50)/d {
-			return false
-		}
-		size *= d
-	}
-	return size == n
-}
-
-// rowPlace returns a function that names the elements of a column in messages. Rows count from before+1.
-func rowPlace(name string, shape []int, before int) func(int) string {
-	per := tensor.NumElements(shape[1:])
-	return func(i int) string {
-		return fmt.Sprintf("column %s, row %d%s", name, before+i/per+1, Index(shape[1:], i%per))
-	}
 }

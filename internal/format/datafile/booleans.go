@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -75,64 +76,6 @@ func (c *Column) toBool(yes, no string) bool {
 	return true
 }
 
-// inferBool converts a text column to booleans if no part has any other words in it.
-func (t *Table) inferBool(c *Column, text bool) error {
-	for _, pair := range [][2]string{{"true", "false"}, {"yes", "no"}} {
-		if yes := pair[0] == "yes"; !yes && !text {
-			continue
-		}
-		texts := *c
-		if !c.toBool(pair[0], pair[1]) {
-			continue
-		}
-		words, err := t.booleanWords(c.Name, pair)
-		if err != nil {
-			return err
-		}
-		if words == nil {
-			*c = texts
-			continue
-		}
-		if c.Words = *words; pair[0] == "yes" {
-			c.noteYes()
-		}
-		return nil
-	}
-	return nil
-}
-
-// booleanWords returns a column's spelling of a pair of words, or nil if some part contains another word.
-func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	key := truthKey{name, pair[0]}
-	if words, known := t.truths[key]; known {
-		return words, nil
-	}
-	words, counts := [2]string{pair[1], pair[0]}, tally{}
-	for _, p := range t.parts {
-		cols, err := t.files[p.file].read(p.part, []string{name})
-		if err != nil {
-			return nil, err
-		}
-		if err := cols.Damage(); err != nil {
-			return nil, err
-		}
-		c := cols.Get(name).known()
-		if len(c.Strings) > 0 && !c.toBool(pair[0], pair[1]) {
-			t.truths[key] = nil
-			return nil, nil
-		}
-		counts.add(c.tally)
-		for k, word := range c.lastWords {
-			if c.tally[word] > 0 {
-				words[k] = word
-			}
-		}
-	}
-	if !t.byPart {
-		words = counts.commonest(words)
-	}
-	t.truths[key] = &words
-	return &words, nil
+func (c *Column) noteYes() {
+	c.Note = fmt.Sprintf("column %s of the data: yes is taken for 1, no for 0", c.Name)
 }

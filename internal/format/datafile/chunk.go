@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -245,15 +244,6 @@ func isCode(s string) bool {
 	return len(s) > 1 && s[0] == '0' && s[1]-'0' <= 9 && strings.Trim(s, "0123456789") == ""
 }
 
-// isMissing reports whether s is a missing value as R, pandas, Excel or SQL write it.
-func isMissing(s string) bool {
-	switch s {
-	case "", "NA", "N/A", "#N/A", "null", "NULL":
-		return true
-	}
-	return false
-}
-
 func (p *chunk) missing(k, line int, cell string) {
 	if p.kinds[k] == textUnread {
 		return
@@ -314,14 +304,6 @@ func (p *chunk) number(k int, s string) error {
 	}
 	c.f64 = append(c.f64, x)
 	return err
-}
-
-func appendFloats(out []float64, ints []int64) []float64 {
-	out = slices.Grow(out, len(ints))
-	for _, i := range ints {
-		out = append(out, float64(i))
-	}
-	return out
 }
 
 func (c *cells) text(s string) {

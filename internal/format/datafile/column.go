@@ -3,6 +3,7 @@ package datafile
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -245,4 +246,12 @@ func boolByte(b bool) byte {
 		return 1
 	}
 	return 0
+}
+
+func appendFloats(out []float64, ints []int64) []float64 {
+	out = slices.Grow(out, len(ints))
+	for _, i := range ints {
+		out = append(out, float64(i))
+	}
+	return out
 }

@@ -57,7 +57,7 @@ func Encode(w io.Writer, cols Columns) error {
 			f.Meta = append(f.Meta, [2]string{declaredKey, string(text)})
 		}
 		f.Meta = append(f.Meta, [2]string{shapeKey, string(shape)})
-		values := c.arrow()
+		values := arrowArray(c)
 		f.Name, f.Type = c.Name, arrow.LargeListOf(*values.Type)
 		ends := binary.LittleEndian.AppendUint64(make([]byte, 8, 16), uint64(c.Len()))
 		batch.Columns[i] = arrow.Array{Type: &f.Type, Len: 1, Offsets: ends, Children: []arrow.Array{values}}
@@ -90,8 +90,8 @@ func decodeDeclaration(text string) (*dataset.Declaration, error) {
 	return d, nil
 }
 
-// arrow returns the elements as an Arrow array.
-func (c *Column) arrow() arrow.Array {
+// arrowArray returns the elements as an Arrow array.
+func arrowArray(c *Column) arrow.Array {
 	a := arrow.Array{Len: c.Len()}
 	switch {
 	case c.I64 != nil:

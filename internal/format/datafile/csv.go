@@ -5,16 +5,15 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
 // parseCSV reads a header line and rows of equal length.
-func (o Options) parseCSV(path string, data []byte) (Columns, error) {
+func parseCSV(path string, data []byte, decimal string) (Columns, error) {
 	data = belowTitle(charset.Newlines(charset.Decode(data)))
-	how, err := o.dialectOf(path, data)
+	how, err := dialectOf(path, data, decimal)
 	if err != nil {
 		return nil, err
 	}
@@ -182,14 +181,6 @@ func (t *textTable) settleOverflows() {
 	}
 }
 
-// parseFloat is strconv.ParseFloat without Go's own syntax, so that the label 11_2 and the code 0x1F are not numbers.
-func parseFloat(s string) (float64, error) {
-	if strings.ContainsAny(s, "_xX") {
-		return 0, strconv.ErrSyntax
-	}
-	return strconv.ParseFloat(s, 64)
-}
-
 // columns returns the columns that were read. reopen, if not nil, returns the same rows again, for Column.Spelled.
 func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
 	out := make(Columns, 0, len(t.cols))
@@ -232,4 +223,21 @@ func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
 		out = append(out, Column{Shape: []int{0}, F64: []float64{}, Err: fmt.Errorf("%s: a column has no name", t.path)})
 	}
 	return out
+}
+
+// speller returns the Spelled function of column k, which calls open and reads the text again.
+func (t *textTable) speller(k int, open func() (nextRow, chunkSource)) func() ([]string, error) {
+	return func() ([]string, error) {
+		again := *t
+		again.open, again.cols, again.gaps = open, make(Columns, len(t.cols)), make([]gap, len(t.gaps))
+		again.kinds = slices.Repeat([]textKind{textUnread}, len(t.kinds))
+		again.kinds[k] = textWords
+		if err := again.scan(); err != nil {
+			return nil, err
+		}
+		if again.rows != t.rows {
+			return nil, fmt.Errorf("%s: the file changed while it was read", t.path)
+		}
+		return unsignZeros(again.cols[k].Strings), nil
+	}
 }

@@ -2,12 +2,9 @@ package datafile
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 )
-
-var errTruncated = errors.New("it is truncated")
 
 // cursor reads the fields of a binary file in order. After the first error it returns zeros.
 type cursor struct {

@@ -23,7 +23,7 @@ var separators = []rune{',', ';', '\t', '|'}
 
 // dialectOf infers a file's dialect: the separator from the header and the widths of all rows, and the decimal mark
 // from all cells. An ambiguity is an error that names the line.
-func (o Options) dialectOf(path string, data []byte) (dialect, error) {
+func dialectOf(path string, data []byte, decimal string) (dialect, error) {
 	found := headerSeparators(data)
 	if len(found) > 1 || len(found) == 1 && found[0] == '|' {
 		found = bestSeparators(data, found)
@@ -33,7 +33,7 @@ func (o Options) dialectOf(path string, data []byte) (dialect, error) {
 		}
 	}
 	d := dialect{separator: ','}
-	switch o.Decimal {
+	switch decimal {
 	case Comma:
 		d.comma, d.thousands = true, '.'
 	case Point:
@@ -45,16 +45,16 @@ func (o Options) dialectOf(path string, data []byte) (dialect, error) {
 	case spaceSeparated(data):
 		d.separator, data = ' ', collapseSpaces(data)
 	default:
-		if d.single = true; o.Decimal == Comma {
+		if d.single = true; decimal == Comma {
 			d.separator = ';'
 		}
-		if o.Decimal != "" {
+		if decimal != "" {
 			return d, nil
 		}
 		return d, checkSingleColumn(path, data)
 	}
 	d.rowNames = hasRowNames(data, d.separator)
-	if d.separator == ',' || o.Decimal != "" {
+	if d.separator == ',' || decimal != "" {
 		return d, nil
 	}
 	var err error

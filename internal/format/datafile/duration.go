@@ -6,7 +6,6 @@ package datafile
 import (
 	"cmp"
 	"fmt"
-	"slices"
 )
 
 // setTimeUnit records that the column holds durations.
@@ -32,20 +31,5 @@ func (u *timeUnits) add(path string, c *Column, rows int) {
 		u.unit, u.path = unit, path
 	default:
 		u.err = fmt.Errorf("%s: column %s has durations in %s, but in %s in %s: write all files with one unit", path, c.Name, unit, u.unit, u.path)
-	}
-}
-
-// checkTimeUnits makes the columns unusable whose units differ between files.
-func (t *Table) checkTimeUnits() {
-	for _, name := range t.names {
-		var units timeUnits
-		for _, f := range t.files {
-			if len(f.rows) > 0 {
-				units.add(f.path, f.heads.Get(name), slices.Max(f.rows))
-			}
-		}
-		if units.err != nil {
-			t.fail(name, units.err)
-		}
 	}
 }

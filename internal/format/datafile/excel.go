@@ -59,7 +59,8 @@ func (r excelRow) displayed() []string {
 	return cells
 }
 
-func (o Options) parseExcel(file string, data []byte) (Columns, error) {
+// parseExcel reads the table of an .xlsx file: in the named sheet, or in the only one that has a table if sheet is "".
+func parseExcel(file string, data []byte, sheet string) (Columns, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return nil, notA(file, "an .xlsx file", data)
@@ -72,15 +73,15 @@ func (o Options) parseExcel(file string, data []byte) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.sheetTable(file, names, func(i int) ([]excelRow, error) { return x.sheet(places[i]) })
+	return sheetTable(file, sheet, names, func(i int) ([]excelRow, error) { return x.sheet(places[i]) })
 }
 
 // sheetTable returns the table of a workbook, given the names of its sheets and a function that reads one.
-func (o Options) sheetTable(file string, names []string, read func(i int) ([]excelRow, error)) (Columns, error) {
-	if o.Sheet != "" && !slices.Contains(names, o.Sheet) {
-		return nil, fmt.Errorf("%s: has no sheet %s (sheets: %s)", file, quote(o.Sheet), phrase.Some(names, 12))
+func sheetTable(file, sheet string, names []string, read func(i int) ([]excelRow, error)) (Columns, error) {
+	if sheet != "" && !slices.Contains(names, sheet) {
+		return nil, fmt.Errorf("%s: has no sheet %s (sheets: %s)", file, quote(sheet), phrase.Some(names, 12))
 	}
-	rows, about, err := chooseSheet(file, o.Sheet, names, read)
+	rows, about, err := chooseSheet(file, sheet, names, read)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func excelTable(file string, rows []excelRow) (Columns, error) {
 		return excelRows(file, rows)
 	}
 	last := rows[len(rows)-1]
-	return withoutTotal(lastRow{rows[0].cells, last.cells, last.line}, func(all bool) (Columns, error) {
+	return withoutTotal(lastRow{names: rows[0].cells, cells: last.cells, line: last.line}, func(all bool) (Columns, error) {
 		if !all {
 			return excelRows(file, rows[:len(rows)-1])
 		}

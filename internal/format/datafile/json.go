@@ -11,9 +11,6 @@ import (
 	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
-// maxAxes limits the nesting depth of arrays.
-const maxAxes = 32
-
 // parseJSON reads an object of columns, or records as pandas and many others write them: an array of objects, or one
 // object per line. It has its own scanner because encoding/json rejects NaN, reports no lines, and boxes every number
 // of what may be a matrix with a million rows.
@@ -105,7 +102,7 @@ func (p *jsonParser) object() (Columns, error) {
 		return nil, p.fail("%s after the end of the object", p.found())
 	}
 	p.checkSeries()
-	p.cols.declareCategories(p.categories)
+	declareCategories(p.cols, p.categories)
 	return p.cols, nil
 }
 

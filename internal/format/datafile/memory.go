@@ -1,10 +1,8 @@
 package datafile
 
 import (
-	"bytes"
-	"compress/gzip"
 	"fmt"
-	"io"
+	"math"
 
 	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -49,32 +47,6 @@ const maxExpansion = 200
 
 var freeGrowth int64 = 1 << 30 // tests lower it
 
-// gunzip returns the content of a .gz file.
-func gunzip(path string, data []byte) ([]byte, error) {
-	z, err := gzip.NewReader(bytes.NewReader(data))
-	if err != nil {
-		return nil, fmt.Errorf("%s: not a gzip file: %w", path, err)
-	}
-	return decompress(path, "gzip", z, int64(len(data)))
-}
-
-// decompress reads r, which expands packed bytes, within the limits on memory and expansion.
-func decompress(path, kind string, r io.Reader, packed int64) ([]byte, error) {
-	free := freeMemory()
-	growth := max(freeGrowth, maxExpansion*packed)
-	most := min(free/copies, growth)
-	out, err := io.ReadAll(io.LimitReader(r, most+1))
-	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%s: damaged %s file: %w", path, kind, err)
-	case int64(len(out)) <= most:
-		return out, nil
-	case most == growth:
-		return nil, fmt.Errorf("%s: grows to more than %d times its size, which suggests a corrupt or malicious file: if it is intact, unpack it first", path, maxExpansion)
-	}
-	return nil, tooLarge(path, "more than "+phrase.Bytes(most), free)
-}
-
 // budget limits the total size of a file's decompressed buffers.
 type budget struct {
 	path string
@@ -86,12 +58,15 @@ type budget struct {
 func (b *budget) take(size int64) error {
 	b.size += size
 	if err := within(b.path, b.size, b.free); err != nil {
-		return overrun{err}
+		return overrun{Err: err}
 	}
 	return nil
 }
 
-type overrun struct{ error }
+// overrun is the error of a limit, as opposed to one of a damaged file.
+type overrun struct{ Err error }
+
+func (o overrun) Error() string { return o.Err.Error() }
 
 // allowance limits what the short forms of a file, such as repeated cells, may expand to. The limits are those of
 // decompress.
@@ -116,4 +91,15 @@ func (a *allowance) take(size int) error {
 	}
 	a.size += int64(size)
 	return nil
+}
+
+// valueBytes is the size in memory of a number, or of a factor's code.
+const valueBytes = 8
+
+// addSizes returns a + b, or the largest size if a corrupt footer makes it overflow.
+func addSizes(a, b int64) int64 {
+	if b < 0 || b > math.MaxInt64-a {
+		return math.MaxInt64
+	}
+	return a + b
 }

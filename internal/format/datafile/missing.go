@@ -104,3 +104,12 @@ func insertZeros[T any](elements []T, at []int) []T {
 	}
 	return slices.Concat(out, elements)
 }
+
+// isMissing reports whether s is a missing value as R, pandas, Excel or SQL write it.
+func isMissing(s string) bool {
+	switch s {
+	case "", "NA", "N/A", "#N/A", "null", "NULL":
+		return true
+	}
+	return false
+}

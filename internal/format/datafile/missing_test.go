@@ -6,8 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-
-	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
 // TestPartial checks that a column with missing elements carries an error, along with the elements that are present.
@@ -82,20 +80,9 @@ func sameNumbers(got, want []float64) bool {
 	return slices.EqualFunc(got, want, func(x, y float64) bool { return x == y || x != x && y != y })
 }
 
-// TestNulls does the same for nulls in the batches of an Arrow file.
+// TestNulls does the same for nulls in Arrow and Parquet files.
 func TestNulls(t *testing.T) {
 	gap := math.NaN()
-	whole := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Int, Bits: 64}}
-	table := newArrowTable(&arrow.Schema{Fields: []arrow.Field{whole}})
-	for range 2 {
-		values := make([]byte, 24)
-		values[0], values[16] = 7, 9
-		table.add(&arrow.Batch{Rows: 3, Columns: []arrow.Array{{Type: &whole.Type, Len: 3, Nulls: 1, Valid: []byte{0b101}, Values: values}}})
-	}
-	cols, err := table.columns()
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, file := range []string{"bad_null.arrow", "bad_null.parquet"} {
 		y, err := Read(filepath.Join("testdata", file))
 		if err != nil {
@@ -104,9 +91,6 @@ func TestNulls(t *testing.T) {
 		if p := y.Get("y").Partial; p == nil || !sameNumbers(p.F64, []float64{1, gap, 3}) {
 			t.Errorf("%s: %+v", file, y.Get("y"))
 		}
-	}
-	if p := cols[0].Partial; cols[0].Err == nil || p == nil || !sameNumbers(p.F64, []float64{7, gap, 9, 7, gap, 9}) {
-		t.Errorf("%+v", cols[0])
 	}
 }
 

@@ -105,7 +105,7 @@ func npyArray(data []byte) (Column, error) {
 	if h.fortran && len(h.shape) > 1 {
 		at = fortranIndex(h.shape)
 	}
-	err = c.fill(n, kind, func(i int) uint64 { return npyWord(body[size*at(i):], size, order) }, size)
+	err = fillNPY(&c, n, kind, func(i int) uint64 { return npyWord(body[size*at(i):], size, order) }, size)
 	return c, err
 }
 
@@ -207,24 +207,8 @@ func npyWord(b []byte, size int, order binary.ByteOrder) uint64 {
 	return uint64(b[0])
 }
 
-// fortranIndex maps a row-major position to a column-major one.
-func fortranIndex(shape []int) func(int) int {
-	return func(i int) int {
-		out, stride := 0, 1
-		for _, d := range shape {
-			stride *= d
-		}
-		for k := len(shape) - 1; k >= 0; k-- {
-			stride /= shape[k]
-			out += i % shape[k] * stride
-			i /= shape[k]
-		}
-		return out
-	}
-}
-
-// fill sets the column's elements from n words of size bytes: kind f, i (signed), u or b.
-func (c *Column) fill(n int, kind byte, word func(int) uint64, size int) error {
+// fillNPY sets the column's elements from n words of size bytes: kind f, i (signed), u or b.
+func fillNPY(c *Column, n int, kind byte, word func(int) uint64, size int) error {
 	switch kind {
 	case 'f':
 		c.F64 = make([]float64, n)

@@ -3,6 +3,8 @@ package datafile
 import (
 	"math"
 	"math/bits"
+	"strconv"
+	"strings"
 )
 
 // scanInt parses the integer at the start of text and returns its end. end is 0 if it needs package strconv.
@@ -196,4 +198,12 @@ func digitsValue(b uint64, n int) uint64 {
 	b = b * (10<<8 + 1) >> 8 & 0x00ff00ff00ff00ff
 	b = b * (100<<16 + 1) >> 16 & 0x0000ffff0000ffff
 	return b * (10000<<32 + 1) >> 32
+}
+
+// parseFloat is strconv.ParseFloat without Go's own syntax, so that the label 11_2 and the code 0x1F are not numbers.
+func parseFloat(s string) (float64, error) {
+	if strings.ContainsAny(s, "_xX") {
+		return 0, strconv.ErrSyntax
+	}
+	return strconv.ParseFloat(s, 64)
 }

@@ -224,3 +224,9 @@ func (c *Column) notNumeric(i int) error {
 	}
 	return fmt.Errorf("%s: %s is not a number, and %s has to hold numbers: %s", c.Place(i), quote(s), c.Name, remedy)
 }
+
+// The decimal marks.
+const (
+	Comma = "comma"
+	Point = "point"
+)

@@ -27,7 +27,8 @@ func isODS(data []byte) bool {
 	return bytes.Contains(data[:min(len(data), 128)], []byte("mimetype"+odsMediaType))
 }
 
-func (o Options) parseODS(file string, data []byte) (Columns, error) {
+// parseODS is parseExcel for an .ods or .fods file.
+func parseODS(file string, data []byte, sheet string) (Columns, error) {
 	content, err := odsContent(file, data)
 	if err != nil {
 		return nil, err
@@ -35,11 +36,11 @@ func (o Options) parseODS(file string, data []byte) (Columns, error) {
 	r := &odsReader{decoder: xml.NewDecoder(bytes.NewReader(content)), room: newAllowance(file, len(data)), hidden: map[string]bool{}}
 	r.document()
 	if over := (overrun{}); errors.As(r.err, &over) {
-		return nil, over.error
+		return nil, over.Err
 	} else if r.err != nil {
 		return nil, fmt.Errorf("%s: damaged .ods file: %w", file, r.err)
 	}
-	return o.sheetTable(file, r.names, func(i int) ([]excelRow, error) { return r.sheets[i], nil })
+	return sheetTable(file, sheet, r.names, func(i int) ([]excelRow, error) { return r.sheets[i], nil })
 }
 
 // odsContent returns the XML document with the sheets.
@@ -139,7 +140,7 @@ func repeats(e xml.StartElement, name string, most int) int {
 
 func (r *odsReader) reserve(size int) bool {
 	if err := r.room.take(size); err != nil && r.err == nil {
-		r.err = overrun{err}
+		r.err = overrun{Err: err}
 	}
 	return r.err == nil
 }

@@ -25,11 +25,6 @@ func newParquetLeaf(leaf *parquet.Leaf, field *arrow.Field) *parquetLeaf {
 	return p
 }
 
-// unreadable is the error of a damaged page or a failed read, as opposed to a value that drey does not accept.
-type unreadable struct{ error }
-
-func (u unreadable) Unwrap() error { return u.error }
-
 // read reads leaf column i from the row groups [from, to).
 func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 	values := int64(0)
@@ -48,7 +43,7 @@ func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 		if err := f.Read(g, i, page); invalid != nil {
 			return invalid
 		} else if err != nil {
-			return unreadable{fmt.Errorf("row group %d of %d can't be read: %w", g+1, len(f.Groups), err)}
+			return unreadable{Err: fmt.Errorf("row group %d of %d can't be read: %w", g+1, len(f.Groups), err)}
 		}
 	}
 	if err := p.closeFrom(0); err != nil {

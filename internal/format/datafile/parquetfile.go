@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"path/filepath"
 	"slices"
-	"strings"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/format/parquet"
@@ -21,14 +18,6 @@ type parquetFile struct {
 	*parquet.File
 	path   string
 	fields map[string]*arrow.Field // see arrowFields
-}
-
-// parallelReads bounds the files that are read at once. It hides the latency of object storage.
-const parallelReads = 16
-
-func isParquet(path string) bool {
-	ending := strings.ToLower(filepath.Ext(path))
-	return ending == ".parquet" || ending == ".pq"
 }
 
 func openParquet(path string, r io.ReaderAt, size int64) (*parquetFile, error) {
@@ -42,23 +31,6 @@ func openParquet(path string, r io.ReaderAt, size int64) (*parquetFile, error) {
 		return nil, fmt.Errorf("%s: not a Parquet file: %w", path, err)
 	}
 	return &parquetFile{File: f, path: path, fields: arrowFields(f)}, nil
-}
-
-// footers opens the Parquet files among paths. The result is nil for other formats, pipes and missing files.
-func (o Options) footers(paths []string) ([]*parquetFile, error) {
-	files := make([]*parquetFile, len(paths))
-	return files, concurrent.For(parallelReads, len(paths), func(_, i int) error {
-		path := paths[i]
-		size, mode, err := o.stat(path)
-		if !isParquet(path) || err != nil || !mode.IsRegular() {
-			return nil
-		}
-		if _, err := o.formatByName(path); err != nil {
-			return err
-		}
-		files[i], err = openParquet(path, o.readerAt(path), size)
-		return err
-	})
 }
 
 // parseParquet reads the columns of a Parquet file in memory.
@@ -112,7 +84,7 @@ func (f *parquetFile) columns(from, to int, names []string) (cols Columns) {
 		if err != nil {
 			c.unusable(fmt.Errorf("column %s: %w", name, err))
 		} else {
-			c.noteTimes(p.arrowType)
+			noteTimes(&c, p.arrowType)
 			c.place = rowPlace(name, c.Shape, p.before)
 			c.markNulls(p.before)
 		}
@@ -156,18 +128,4 @@ func (f *parquetFile) inParts() tableFile {
 		return f.columns(part, part+1, names), nil
 	}
 	return out
-}
-
-// prefetched downloads an object of which the model uses at least half. That takes one request instead of one for each
-// column chunk. Other files are returned as they are.
-func (o Options) prefetched(f *parquetFile) (*parquetFile, error) {
-	used, _ := o.split(f.names())
-	if o.listing == nil || f.size(f.Groups, used) < f.size(f.Groups, nil)/2 {
-		return f, nil
-	}
-	data, err := o.content(f.path)
-	if err != nil {
-		return nil, err
-	}
-	return openParquet(f.path, bytes.NewReader(data), int64(len(data)))
 }

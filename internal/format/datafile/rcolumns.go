@@ -185,7 +185,7 @@ func (o *rObject) vector(name string) (c Column) {
 	default:
 		missing.clearNumbers(o.numbers)
 		c = numberColumn(name, o.numbers)
-		if c.labelNumbers(o.numbers, zipped(codes.numbers, labels)); o.is("difftime") {
+		if labelNumbers(&c, o.numbers, zipped(codes.numbers, labels)); o.is("difftime") {
 			c.setTimeUnit(o.attribute("units").text())
 		}
 	}

@@ -3,7 +3,6 @@ package datafile
 import (
 	"bytes"
 	"cmp"
-	"compress/bzip2"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -12,51 +11,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/klauspost/compress/zstd"
-	"github.com/mikelolasagasti/xz"
-
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// The files of R's saveRDS, which hold one object, and of save, which hold several by name: their compression, and
+// The files of R's saveRDS, which hold one object, and of save, which hold several by name: their header, and
 // the choice of the object.
-
-// The first bytes of the compressed files that R writes.
-const (
-	gzipMagic  = "\x1f\x8b"
-	bzip2Magic = "BZh"
-	xzMagic    = "\xfd7zXZ\x00"
-	zstdMagic  = "\x28\xb5\x2f\xfd"
-)
-
-// maxWindow limits the memory that the header of an xz or zstd stream may ask for. R's highest levels need no more.
-const maxWindow = 128 << 20
-
-// uncompressed returns data without their gzip, bzip2, xz or zstd compression, if they have any.
-func uncompressed(path string, data []byte) ([]byte, error) {
-	source, size := bytes.NewReader(data), int64(len(data))
-	switch {
-	case bytes.HasPrefix(data, []byte(gzipMagic)):
-		return gunzip(path, data)
-	case bytes.HasPrefix(data, []byte(bzip2Magic)) && len(data) > 10 && string(data[4:10]) == "1AY&SY":
-		return decompress(path, "bzip2", bzip2.NewReader(source), size)
-	case bytes.HasPrefix(data, []byte(xzMagic)):
-		z, err := xz.NewReader(source, maxWindow)
-		if err != nil {
-			return nil, fmt.Errorf("%s: damaged xz file: %w", path, err)
-		}
-		return decompress(path, "xz", z, size)
-	case bytes.HasPrefix(data, []byte(zstdMagic)):
-		z, err := zstd.NewReader(source, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
-		if err != nil {
-			return nil, fmt.Errorf("%s: damaged zstd file: %w", path, err)
-		}
-		defer z.Close()
-		return decompress(path, "zstd", z, size)
-	}
-	return data, nil
-}
 
 // rHeader returns the byte order of uncompressed R data and what follows the mark of it, or nil for other data. A
 // workspace begins with one more line.
@@ -78,7 +38,7 @@ func isRData(data []byte) bool {
 }
 
 // parseRData reads an .rds or .RData file. Its content says which it is, since people mix up the extensions.
-func (o Options) parseRData(path string, packed []byte) (Columns, error) {
+func parseRData(path string, packed []byte, sheet string) (Columns, error) {
 	data, err := uncompressed(path, packed)
 	if err != nil {
 		return nil, err
@@ -98,7 +58,7 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 	}
 	all := r.object()
 	if over := (overrun{}); errors.As(r.err, &over) {
-		return nil, over.error
+		return nil, over.Err
 	} else if r.err != nil {
 		return nil, fmt.Errorf("%s: damaged R file: %w", path, r.err)
 	}
@@ -106,7 +66,7 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 		return nil, err
 	}
 	name, _, _ := strings.Cut(filepath.Base(path), ".")
-	name, object, about, err := o.chooseRObject(path, name, all, workspace)
+	name, object, about, err := chooseRObject(path, name, sheet, all, workspace)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +78,7 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 		return nil, fmt.Errorf("%s: holds %s, not data: save a data frame, or a named list of vectors and arrays",
 			path, object.describe())
 	}
-	if cols = finishTyped(path, cols, about); !workspace && object != all && object.is("data.frame") && o.Sheet == "" {
+	if cols = finishTyped(path, cols, about); !workspace && object != all && object.is("data.frame") && sheet == "" {
 		list := sync.OnceValue(func() Columns {
 			elements, _ := finishColumns(path, finishTyped(path, all.columns(name), ""), nil)
 			return elements
@@ -130,18 +90,18 @@ func (o Options) parseRData(path string, packed []byte) (Columns, error) {
 	return cols, nil
 }
 
-// chooseRObject returns the object that has the data: among several, the one that o.Sheet names, or else the only data
+// chooseRObject returns the object that has the data: among several, the one that sheet names, or else the only data
 // frame. If there is none, the objects themselves are the columns, and so they are in a list of several data frames and
 // some numbers, which is the data of a Stan program. about is a note on the choice.
-func (o Options) chooseRObject(path, name string, all *rObject, workspace bool) (_ string, _ *rObject, about string, _ error) {
+func chooseRObject(path, name, sheet string, all *rObject, workspace bool) (_ string, _ *rObject, about string, _ error) {
 	names := all.names()
-	if o.Sheet != "" {
-		i := slices.Index(names, o.Sheet)
+	if sheet != "" {
+		i := slices.Index(names, sheet)
 		if i < 0 || all.is("data.frame") {
 			return "", nil, "", message.Errorf("%s: has no data frame %s for --sheet to choose (it has %s)", path,
-				quote(o.Sheet), cmp.Or(phrase.Some(names, 12), "no names"))
+				quote(sheet), cmp.Or(phrase.Some(names, 12), "no names"))
 		}
-		return o.Sheet, all.item(i), "", nil
+		return sheet, all.item(i), "", nil
 	}
 	if all.is("data.frame") || !workspace && all.class() != "" {
 		return name, all, "", nil

@@ -1,23 +1,14 @@
 package datafile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 
-	"github.com/drey-sampler/drey/internal/text/charset"
-	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
-
-// formats lists the supported extensions, for messages.
-const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .ods, .sav, .dta, .rds, .RData, .R, .npy or .npz, and then .gz or .zip if it is packed"
 
 // Read reads a data file by its name's ending. Errors name the file, the place in it and what to do; one that is a
 // column's alone is its Err.
@@ -58,12 +49,6 @@ type Options struct {
 	listing *listing // set by locate for a URL
 }
 
-// The decimal marks.
-const (
-	Comma = "comma"
-	Point = "point"
-)
-
 // Read is like the function Read, with options.
 func (o Options) Read(path string) (Columns, error) {
 	if path == "-" {
@@ -80,25 +65,6 @@ func (o Options) Read(path string) (Columns, error) {
 	}
 	cols, err := o.readSingle(path)
 	return cols.fromFiles(1), err
-}
-
-// fromFiles sets Files, if the columns are a table.
-func (cs Columns) fromFiles(n int) Columns {
-	if slices.ContainsFunc(cs, func(c Column) bool { return c.known().isArray }) {
-		return cs
-	}
-	for i := range cs {
-		cs[i].Files, cs[i].known().Files = n, n
-	}
-	return cs
-}
-
-// asArrays marks a parser's columns as named arrays.
-func asArrays(cols Columns, err error) (Columns, error) {
-	for i := range cols {
-		cols[i].known().isArray = true
-	}
-	return cols, err
 }
 
 // readSingle reads the only file of a table.
@@ -194,37 +160,6 @@ func (o Options) readPipe(name string, r io.Reader) (Columns, error) {
 	return fileFormat{parse: o.parserOf(data)}.columns(name, data)
 }
 
-// parserOf detects the format from the first bytes.
-func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, error) {
-	begins := func(s string) bool { return bytes.HasPrefix(data, []byte(s)) }
-	switch {
-	case begins("PAR1"):
-		return parseParquet
-	case begins("ARROW1"), begins("\xff\xff\xff\xff"):
-		return parseArrow
-	case begins(npyMagic):
-		return parseNPY
-	case begins("PK") && bytes.Contains(data, []byte("xl/workbook.xml")):
-		return o.parseExcel
-	case begins("PK") && isODS(data):
-		return o.parseODS
-	case begins("PK") && bytes.Contains(data, []byte(".npy")):
-		return parseNPZ
-	case begins("PK"):
-		return o.parseZip
-	case isStata(data):
-		return parseStata
-	case isSPSS(data):
-		return parseSPSS
-	case isRData(data):
-		return o.parseRData
-	}
-	if text := bytes.TrimLeft(charset.Decode(data), " \t\r\n"); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
-		return parseJSON
-	}
-	return o.parseCSV
-}
-
 // Parse reads the content of a data file that is not on disk, such as one embedded in a program. The file's name
 // selects the format and prefixes errors.
 func Parse(name string, data []byte) (Columns, error) {
@@ -235,114 +170,11 @@ func Parse(name string, data []byte) (Columns, error) {
 	return k.columns(name, data)
 }
 
-// fileFormat is a format of data files.
-type fileFormat struct {
-	parse           func(path string, data []byte) (Columns, error)
-	text            bool // a text table
-	zipped, archive bool // gzip-compressed; a zip archive
-}
-
-// textExtensions are the extensions of text tables.
-var textExtensions = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}
-
-// formatAt is formatByName for a local path. A missing path without an extension is reported as missing: it may have
-// been a folder.
-func (o Options) formatAt(path string) (fileFormat, error) {
-	k, err := o.formatByName(path)
-	if _, _, gone := o.stat(path); err != nil && filepath.Ext(path) == "" && errors.Is(gone, fs.ErrNotExist) {
-		err = fmt.Errorf("%s: no such file", path)
-	}
-	return k, err
-}
-
-// formatByName returns the format that a file's extension indicates.
-func (o Options) formatByName(path string) (fileFormat, error) {
-	base := strings.ToLower(filepath.Base(path))
-	plain := strings.TrimSuffix(base, ".gz")
-	k, sheets := fileFormat{zipped: plain != base}, false
-	switch filepath.Ext(plain) {
-	case ".json":
-		k.parse = parseJSON
-	case ".jsonl", ".ndjson":
-		k.parse = parseJSONLines
-	case ".npy":
-		k.parse = parseNPY
-	case ".npz":
-		k.parse = parseNPZ
-	case ".arrow", ".feather", ".ipc":
-		k.parse = parseArrow
-	case ".parquet", ".pq":
-		k.parse = parseParquet
-	case ".xlsx", ".xlsm":
-		k.parse, sheets = o.parseExcel, true
-	case ".ods", ".fods":
-		k.parse, sheets = o.parseODS, true
-	case ".rds", ".rdata", ".rda":
-		k.parse, sheets = o.parseRData, true
-	case ".sav", ".zsav":
-		k.parse = parseSPSS
-	case ".dta":
-		k.parse = parseStata
-	case ".r", ".rdump":
-		k.parse = parseDump
-	case ".zip":
-		k.parse, k.archive = o.parseZip, true
-	default:
-		if slices.Contains(textExtensions, filepath.Ext(plain)) {
-			k.parse, k.text = o.parseCSV, true
-			break
-		}
-		return k, unsupportedName(path, filepath.Ext(plain))
-	}
-	switch {
-	case o.Sheet != "" && !sheets && !k.archive:
-		return k, message.Errorf("%s: --sheet is for .xlsx, .ods and R files: leave it out", path)
-	case o.Decimal != "" && !k.text && !k.archive:
-		return k, message.Errorf("%s: --decimal is for tables of text, such as .csv: leave it out", path)
-	}
-	return k, nil
-}
-
-// columns parses the content of the file at path.
-func (k fileFormat) columns(path string, data []byte) (Columns, error) {
-	if k.zipped {
-		var err error
-		if data, err = gunzip(path, data); err != nil {
-			return nil, err
-		}
-	}
-	cols, err := k.parse(path, data)
-	return finishColumns(path, cols, err)
-}
-
-// finishColumns applies the steps that all formats share: it records the path, and converts yes/no and numeric text.
-func finishColumns(path string, cols Columns, err error) (Columns, error) {
+// readLarge streams a large text table.
+func (o Options) readLarge(path string) (Columns, error) {
+	size, _, err := o.stat(path)
 	if err != nil {
-		return nil, err
+		return nil, errNotStreamable // the fallback reports the error
 	}
-	for i := range cols {
-		c := &cols[i]
-		c.setFile(path)
-		if known := c.known(); len(known.Strings) > 0 && known.toBool("yes", "no") {
-			known.noteYes()
-		}
-		c.inferNumbers()
-	}
-	return cols, nil
-}
-
-// setFile records the file that the column comes from.
-func (c *Column) setFile(path string) {
-	if c.File = path; c.Partial != nil {
-		c.Partial.File = path
-	}
-}
-
-func (c *Column) noteYes() {
-	c.Note = fmt.Sprintf("column %s of the data: yes is taken for 1, no for 0", c.Name)
-}
-
-// atLine returns an error at a line of a text file.
-func atLine(path string, line int, format string, args ...any) error {
-	return fmt.Errorf("%s:%d: %w", path, line, message.Errorf(format, args...))
+	return readStream(path, o.readerAt(path), size, o.Decimal)
 }

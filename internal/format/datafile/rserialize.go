@@ -68,7 +68,7 @@ func (r *rReader) enter() bool {
 
 func (r *rReader) reserve(size int) {
 	if err := r.room.take(size); err != nil && r.err == nil {
-		r.err = overrun{err}
+		r.err = overrun{Err: err}
 	}
 }
 

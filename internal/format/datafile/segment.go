@@ -17,8 +17,8 @@ type segment struct {
 }
 
 // openText opens a large text file. It scans all of it, since even the last cell may change a column's type.
-func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, error) {
-	text, err := o.openStream(path, r, size)
+func openText(path string, r io.ReaderAt, size int64, decimal string) (tableFile, error) {
+	text, err := openStream(path, r, size, decimal)
 	if err != nil {
 		return tableFile{}, err
 	}
@@ -39,7 +39,7 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 	for _, c := range known {
 		if k := slices.Index(t.names, c.Name); k >= 0 && t.kinds[k] < textUnusable {
 			c = Column{Name: c.Name, hasMissing: t.gaps[k].count == t.above}
-			c.empty(t.kinds[k])
+			allocateEmpty(&c, t.kinds[k])
 		}
 		out.heads = append(out.heads, c)
 	}
@@ -55,8 +55,8 @@ func (o Options) openText(path string, r io.ReaderAt, size int64) (tableFile, er
 	return out, nil
 }
 
-// empty allocates an empty slice of the given type.
-func (c *Column) empty(kind textKind) {
+// allocateEmpty allocates an empty slice of the given type.
+func allocateEmpty(c *Column, kind textKind) {
 	switch kind {
 	case textInt:
 		c.I64 = []int64{}

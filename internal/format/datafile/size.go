@@ -2,11 +2,7 @@ package datafile
 
 import (
 	"bytes"
-	"math"
 )
-
-// valueBytes is the size in memory of a number, or of a factor's code.
-const valueBytes = 8
 
 // Size estimates the size in memory of the data at path. It reads only footers, and the first lines of text.
 func (o Options) Size(path string) (int64, error) { return o.size(path, true) }
@@ -67,12 +63,4 @@ func (o Options) textGrowth(path string) float64 {
 	}
 	cells := between + count('\n')
 	return max(1, float64(valueBytes*cells)/float64(max(1, n)))
-}
-
-// addSizes returns a + b, or the largest size if a corrupt footer makes it overflow.
-func addSizes(a, b int64) int64 {
-	if b < 0 || b > math.MaxInt64-a {
-		return math.MaxInt64
-	}
-	return a + b
 }

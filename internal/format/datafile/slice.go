@@ -1,7 +1,7 @@
 package datafile
 
 import (
-	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -49,12 +49,30 @@ func between[T any](x []T, from, to int) []T {
 	return x[from:to:to]
 }
 
-// Damage returns the error of the first column that is damaged or could not be read, or nil.
-func (cs Columns) Damage() error {
-	for i := range cs {
-		if errors.As(cs[i].Err, new(unreadable)) {
-			return cs[i].Err
-		}
+// repeated returns a column that repeats element i.
+func (c *Column) repeated(i, rows int) Column {
+	if c.Err != nil {
+		return *c
 	}
-	return nil
+	out := Column{Name: c.Name, Shape: []int{rows}, Words: c.Words}
+	if slices.Contains(c.gaps, i) {
+		for range rows {
+			out.gaps = append(out.gaps, out.Len())
+			out.F64 = append(out.F64, 0)
+		}
+		out.markMissing(out.gaps, fmt.Errorf("column %s: the folder has no value for it", c.Name))
+		return out
+	}
+	switch {
+	case c.I64 != nil:
+		out.I64 = slices.Repeat(c.I64[i:i+1], rows)
+	case c.F64 != nil:
+		out.F64 = slices.Repeat(c.F64[i:i+1], rows)
+	case c.Bool != nil:
+		out.Bool = slices.Repeat(c.Bool[i:i+1], rows)
+	default:
+		out.Strings = slices.Repeat(c.Strings[i:i+1], rows)
+	}
+	out.place = rowPlace(c.Name, out.Shape, 0)
+	return out
 }

@@ -1,7 +1,6 @@
 package datafile
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,23 +8,6 @@ import (
 
 // The original text of a number matters only if it identifies a group, as for the plots 1.1 and 1.10. Keeping all of it
 // would double the time to read a file, so Column.Spelled recovers it when a model asks.
-
-// speller returns the Spelled function of column k, which calls open and reads the text again.
-func (t *textTable) speller(k int, open func() (nextRow, chunkSource)) func() ([]string, error) {
-	return func() ([]string, error) {
-		again := *t
-		again.open, again.cols, again.gaps = open, make(Columns, len(t.cols)), make([]gap, len(t.gaps))
-		again.kinds = slices.Repeat([]textKind{textUnread}, len(t.kinds))
-		again.kinds[k] = textWords
-		if err := again.scan(); err != nil {
-			return nil, err
-		}
-		if again.rows != t.rows {
-			return nil, fmt.Errorf("%s: the file changed while it was read", t.path)
-		}
-		return unsignZeros(again.cols[k].Strings), nil
-	}
-}
 
 // spellings returns the elements as text. Numbers have their original text if it is known, and otherwise their level
 // name.

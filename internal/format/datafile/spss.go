@@ -201,7 +201,7 @@ func (f *spssFile) numbers(name string, v *spssVariable, slots []byte, text *tex
 		labels[number(l.value)] = text.decode(bytes.TrimSpace(l.text))
 	}
 	c := numberColumn(name, x)
-	if c.labelNumbers(x, labels); slices.Contains(spssDurations, v.format) {
+	if labelNumbers(&c, x, labels); slices.Contains(spssDurations, v.format) {
 		c.setTimeUnit("seconds")
 	}
 	return c

@@ -81,7 +81,7 @@ func parseStata(path string, data []byte) (Columns, error) {
 		cols[k] = s.column(k, func(row int) []byte { return body[row*width+at:][:stataSize(t)] })
 		at += stataSize(t)
 	}
-	cols = cols.distinct()
+	cols = distinct(cols)
 	cols.errorsIn(path)
 	return cols, nil
 }

@@ -82,7 +82,7 @@ func (s *stata) label(c *Column, k int, missing []int) {
 		numbers[row] = math.NaN()
 	}
 	if format == nil {
-		c.labelNumbers(numbers, labels)
+		labelNumbers(c, numbers, labels)
 		return
 	}
 	c.Note = fmt.Sprintf("column %s of the data has dates, which as numbers count from 1960, as in Stata", c.Name)

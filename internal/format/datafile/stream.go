@@ -20,13 +20,9 @@ var (
 // errNotStreamable reports that a file must be loaded whole, because its head does not determine its dialect.
 var errNotStreamable = errors.New("the head of the file does not determine its dialect")
 
-// readLarge streams a large text table.
-func (o Options) readLarge(path string) (Columns, error) {
-	size, _, err := o.stat(path)
-	if err != nil {
-		return nil, errNotStreamable // the fallback reports the error
-	}
-	text, err := o.openStream(path, o.readerAt(path), size) // Column.Spelled may read it later
+// readStream reads a text table in chunks. Column.Spelled may read r again later.
+func readStream(path string, r io.ReaderAt, size int64, decimal string) (Columns, error) {
+	text, err := openStream(path, r, size, decimal)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +30,7 @@ func (o Options) readLarge(path string) (Columns, error) {
 }
 
 // openStream infers the dialect of a file from its head and returns its text, ready for streaming.
-func (o Options) openStream(path string, f io.ReaderAt, size int64) (*csvText, error) {
+func openStream(path string, f io.ReaderAt, size int64, decimal string) (*csvText, error) {
 	head := make([]byte, min(int64(headText), size))
 	if n, err := f.ReadAt(head, 0); n < len(head) {
 		return nil, errors.Join(errNotStreamable, err)
@@ -48,7 +44,7 @@ func (o Options) openStream(path string, f io.ReaderAt, size int64) (*csvText, e
 		return nil, errNotStreamable
 	}
 	var err error
-	if text.dialect, err = o.dialectOf(path, head); err != nil || text.separator == ' ' {
+	if text.dialect, err = dialectOf(path, head, decimal); err != nil || text.separator == ' ' {
 		return nil, errNotStreamable
 	}
 	if names, row := twoRows(head, text.separator); !text.rowNames && len(row) > len(names) && filled(row[len(names):]) > 0 {
@@ -56,7 +52,7 @@ func (o Options) openStream(path string, f io.ReaderAt, size int64) (*csvText, e
 	}
 	unseen := "" // a mark that would contradict the head's dialect
 	switch {
-	case o.Decimal != "" || text.separator == ',' && !text.single:
+	case decimal != "" || text.separator == ',' && !text.single:
 	case text.comma:
 		unseen = "."
 	default:

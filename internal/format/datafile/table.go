@@ -3,14 +3,12 @@ package datafile
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
@@ -40,19 +38,7 @@ type Table struct {
 // truthKey is a column and a candidate word for true.
 type truthKey struct{ column, yes string }
 
-// tableFile is a file whose parts are read one at a time.
-type tableFile struct {
-	path  string
-	text  bool    // a text file, whose booleans are still strings
-	rows  []int   // of each part
-	heads Columns // empty columns that show the types
-	read  func(part int, names []string) (Columns, error)
-}
-
 type tablePart struct{ file, part int }
-
-// ErrWhole reports that data are not a table that can be read in parts.
-var ErrWhole = errors.New("the data are not a table of equally long columns")
 
 // Open opens the table that Read would read: a file, a folder, or a pattern such as part-*.parquet. The error wraps
 // ErrWhole if the data are not a table.
@@ -128,7 +114,7 @@ func (o Options) openPart(path string, footer *parquetFile) (tableFile, error) {
 	case ends(".arrow", ".feather", ".ipc"):
 		return openArrow(path, o.readerAt(path), size)
 	case kind.text && !kind.zipped && size >= int64(largeText):
-		if f, err := o.openText(path, o.readerAt(path), size); !errors.Is(err, errNotStreamable) {
+		if f, err := openText(path, o.readerAt(path), size, o.Decimal); !errors.Is(err, errNotStreamable) {
 			return f, err
 		}
 	}
@@ -193,50 +179,6 @@ func Files(path string) ([]string, error) {
 		}
 	}
 	return paths, err
-}
-
-func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
-	room := func(size int64) error { return fits(path, size) }
-	f, err := arrow.OpenFile(r, size, room)
-	if err != nil {
-		return tableFile{}, fmt.Errorf("%s: not an Arrow file: %w", path, err)
-	}
-	if _, copied := f.Schema.Meta.Get(copyKey); copied { // a run's copy: a single row
-		return tableFile{}, ErrWhole
-	}
-	out := tableFile{path: path, heads: newArrowTable(f.Schema).cols, rows: f.Rows}
-	out.heads.errorsIn(path)
-	out.read = func(part int, names []string) (Columns, error) {
-		b, err := f.Batch(part)
-		if err != nil {
-			return nil, fmt.Errorf("%s: damaged Arrow file: %w", path, err)
-		}
-		t := newArrowTable(f.Schema)
-		t.reserve = room
-		t.keep(names)
-		for _, n := range f.Rows[:part] {
-			t.before += n
-		}
-		t.add(b)
-		cols, err := t.columns()
-		cols.errorsIn(path)
-		return cols, err
-	}
-	return out, nil
-}
-
-// keep drops all columns but the named ones. If names is nil it drops none.
-func (t *arrowTable) keep(names []string) {
-	if names == nil {
-		return
-	}
-	all := *t
-	t.fields, t.cols, t.dims = nil, nil, nil
-	for i, c := range all.cols {
-		if slices.Contains(names, c.Name) {
-			t.fields, t.cols, t.dims = append(t.fields, all.fields[i]), append(t.cols, c), append(t.dims, all.dims[i])
-		}
-	}
 }
 
 // unifySchemas collects the columns of all files and reconciles their types.

@@ -109,7 +109,7 @@ func writeArrow(t *testing.T, path string, batches ...[]string) {
 	}
 	for _, words := range batches {
 		c := Column{Strings: words}
-		texts := c.arrow()
+		texts := arrowArray(&c)
 		x := arrow.Array{Type: &schema.Fields[0].Type, Len: len(words), Values: numbers(len(words), func(i int) uint64 { return uint64(i) })}
 		err = errors.Join(err, w.Write(&arrow.Batch{Rows: len(words), Columns: []arrow.Array{x, texts}}))
 	}

@@ -89,15 +89,6 @@ func (r lastRow) sums(cols Columns) bool {
 	return false
 }
 
-// rounding returns half a unit in the number's last decimal place.
-func (a amount) rounding(mark byte) float64 {
-	decimals := 0
-	if i := strings.LastIndexByte(a.digits, mark); i >= 0 {
-		decimals = len(a.digits) - i - 1
-	}
-	return 0.5 * math.Pow10(-decimals)
-}
-
 // lastOf returns the last row of a text and its offset, if it is labelled as a total. A row with multi-line fields
 // never is.
 func (d dialect) lastOf(data []byte) (last lastRow, start int) {

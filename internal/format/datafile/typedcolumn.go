@@ -104,7 +104,7 @@ func unusableColumn(name, format string, args ...any) Column {
 }
 
 // distinct keeps the first column of each name, which is unusable if there are others.
-func (cs Columns) distinct() (kept Columns) {
+func distinct(cs Columns) (kept Columns) {
 	index := map[string]int{}
 	for _, c := range cs {
 		if i, twice := index[c.Name]; twice {
@@ -133,7 +133,7 @@ func finishTyped(path string, all Columns, about string) Columns {
 			c.markMissing(at, fmt.Errorf("%s: the value is missing, %s", where, missingOf(len(at), c.Len())))
 		}
 	}
-	cols := all.distinct()
+	cols := distinct(all)
 	for i := range cols {
 		cols[i].About, cols[i].known().About = about, about
 	}

@@ -1,14 +1,10 @@
 package datafile
 
 import (
-	"math"
-	"math/big"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
 // TestTypes reads what testdata/make.py wrote with pyarrow: the types that DuckDB, pandas, polars and Spark give numbers, times and categories.
@@ -50,42 +46,5 @@ func TestTypes(t *testing.T) {
 				t.Errorf("%s: %s is %s %q with the note %q (%v), want %+v", file, cols[i].Name, y.Kind(), got, y.Note, cols[i].Err, want)
 			}
 		}
-	}
-}
-
-// TestDecimals checks that a decimal has the same value as its digits parsed as text.
-func TestDecimals(t *testing.T) {
-	for _, x := range []string{"0", "1", "-1", "127", "-128", "128", "10000001", "9007199254740993", "-9223372036854775808", "9223372036854775807", "9223372036854775808", "-99999999999999999999999999999999999999"} {
-		n, _ := new(big.Int).SetString(x, 10)
-		for _, size := range []int{1, 4, 8, 9, 16, 32} {
-			most := new(big.Int).Lsh(big.NewInt(1), uint(8*size-1))
-			if n.Cmp(most) >= 0 || new(big.Int).Neg(n).Cmp(most) > 0 {
-				continue
-			}
-			b := new(big.Int).And(n, new(big.Int).Sub(new(big.Int).Lsh(most, 1), big.NewInt(1))).FillBytes(make([]byte, size)) // two's complement
-			slices.Reverse(b)
-			for _, scale := range []int{1, 2, 10, 22, 23, 38, 300, -3} {
-				c := Column{F64: []float64{}}
-				if err := c.addDecimal(b, scale); err != nil || c.F64[0] != parseDecimal(x, scale) || math.Signbit(c.F64[0]) != (x[0] == '-') {
-					t.Errorf("%s with %d digits behind the point, in %d bytes: %v (%v)", x, scale, size, c.F64, err)
-				}
-			}
-		}
-	}
-	for _, b := range [][]byte{{}, {8: 1}} {
-		if err := (&Column{I64: []int64{}}).addDecimal(b, 0); err == nil {
-			t.Errorf("%v is an integer", b)
-		}
-	}
-}
-
-// TestEndlessNulls covers a column of nulls, which takes no space in an Arrow file and so can claim any length.
-func TestEndlessNulls(t *testing.T) {
-	null := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Null}}
-	table := newArrowTable(&arrow.Schema{Fields: []arrow.Field{null}})
-	table.reserve = (&budget{path: "d.arrow", free: 1 << 30}).take
-	table.add(&arrow.Batch{Rows: 1 << 50, Columns: []arrow.Array{{Type: &null.Type, Len: 1 << 50, Nulls: 1 << 50}}})
-	if err := table.cols[0].Err; err == nil || !strings.Contains(err.Error(), "memory") {
-		t.Errorf("%v", err)
 	}
 }

@@ -86,3 +86,9 @@ func notA(path, what string, data []byte) error {
 	}
 	return fmt.Errorf("%s: not %s, or one that is truncated", path, what)
 }
+
+// formats lists the supported extensions, for messages.
+const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .ods, .sav, .dta, .rds, .RData, .R, .npy or .npz, and then .gz or .zip if it is packed"
+
+// textExtensions are the extensions of text tables.
+var textExtensions = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}

@@ -13,7 +13,7 @@ import (
 // columns in each format.
 
 // labelNumbers gives a numeric column its value labels, if any of its values x has one. NaN is a missing value.
-func (c *Column) labelNumbers(x []float64, labels map[float64]string) {
+func labelNumbers(c *Column, x []float64, labels map[float64]string) {
 	if !slices.ContainsFunc(x, func(v float64) bool { return labels[v] != "" }) {
 		return
 	}

@@ -48,39 +48,6 @@ func (c *Column) dependsOnOthers() (depends bool) {
 	return depends
 }
 
-// examplesOf returns a cell of each form in a column, or enough of them to show that it is not numeric.
-func (t *Table) examplesOf(name string) ([]example, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if all, known := t.examples[name]; known {
-		return all, nil
-	}
-	var all []example
-	seen, units := map[numberForm]bool{}, map[string]bool{"": true}
-	isText := func() bool { return seen[numberForm{}] || len(units) > 2 }
-	for i := 0; i < len(t.parts) && !isText(); i++ {
-		cols, err := t.unifiedPart(i, []string{name})
-		if err != nil {
-			return nil, err
-		}
-		if err := cols.Damage(); err != nil {
-			return nil, err
-		}
-		c := cols.Get(name).known()
-		for row, cell := range c.Strings {
-			if cell == "" || (isMissingCode(cell) && c.Categories == nil) || isText() {
-				continue
-			}
-			if form := formOf(cell); !seen[form] {
-				seen[form], units[form.unit] = true, true
-				all = append(all, example{text: cell, place: c.Place(row)})
-			}
-		}
-	}
-	t.examples[name] = all
-	return all, nil
-}
-
 // withExamples returns the column of text followed by its examples.
 func (c *Column) withExamples() *Column {
 	all, rows := *c, len(c.Strings)

@@ -1,0 +1,55 @@
+package datafile
+
+// This file reads an Arrow file one record batch at a time.
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/arrow"
+)
+
+func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
+	room := func(size int64) error { return fits(path, size) }
+	f, err := arrow.OpenFile(r, size, room)
+	if err != nil {
+		return tableFile{}, fmt.Errorf("%s: not an Arrow file: %w", path, err)
+	}
+	if _, copied := f.Schema.Meta.Get(copyKey); copied { // a run's copy: a single row
+		return tableFile{}, ErrWhole
+	}
+	out := tableFile{path: path, heads: newArrowTable(f.Schema).cols, rows: f.Rows}
+	out.heads.errorsIn(path)
+	out.read = func(part int, names []string) (Columns, error) {
+		b, err := f.Batch(part)
+		if err != nil {
+			return nil, fmt.Errorf("%s: damaged Arrow file: %w", path, err)
+		}
+		t := newArrowTable(f.Schema)
+		t.reserve = room
+		t.keep(names)
+		for _, n := range f.Rows[:part] {
+			t.before += n
+		}
+		t.add(b)
+		cols, err := t.columns()
+		cols.errorsIn(path)
+		return cols, err
+	}
+	return out, nil
+}
+
+// keep drops all columns but the named ones. If names is nil it drops none.
+func (t *arrowTable) keep(names []string) {
+	if names == nil {
+		return
+	}
+	all := *t
+	t.fields, t.cols, t.dims = nil, nil, nil
+	for i, c := range all.cols {
+		if slices.Contains(names, c.Name) {
+			t.fields, t.cols, t.dims = append(t.fields, all.fields[i]), append(t.cols, c), append(t.dims, all.dims[i])
+		}
+	}
+}

@@ -1,0 +1,50 @@
+package datafile
+
+// This file opens the Parquet files of a table, wherever they are.
+
+import (
+	"bytes"
+	"path/filepath"
+	"strings"
+
+	"github.com/drey-sampler/drey/internal/concurrent"
+)
+
+// parallelReads bounds the files that are read at once. It hides the latency of object storage.
+const parallelReads = 16
+
+func isParquet(path string) bool {
+	ending := strings.ToLower(filepath.Ext(path))
+	return ending == ".parquet" || ending == ".pq"
+}
+
+// footers opens the Parquet files among paths. The result is nil for other formats, pipes and missing files.
+func (o Options) footers(paths []string) ([]*parquetFile, error) {
+	files := make([]*parquetFile, len(paths))
+	return files, concurrent.For(parallelReads, len(paths), func(_, i int) error {
+		path := paths[i]
+		size, mode, err := o.stat(path)
+		if !isParquet(path) || err != nil || !mode.IsRegular() {
+			return nil
+		}
+		if _, err := o.formatByName(path); err != nil {
+			return err
+		}
+		files[i], err = openParquet(path, o.readerAt(path), size)
+		return err
+	})
+}
+
+// prefetched downloads an object of which the model uses at least half. That takes one request instead of one for each
+// column chunk. Other files are returned as they are.
+func (o Options) prefetched(f *parquetFile) (*parquetFile, error) {
+	used, _ := o.split(f.names())
+	if o.listing == nil || f.size(f.Groups, used) < f.size(f.Groups, nil)/2 {
+		return f, nil
+	}
+	data, err := o.content(f.path)
+	if err != nil {
+		return nil, err
+	}
+	return openParquet(f.path, bytes.NewReader(data), int64(len(data)))
+}
