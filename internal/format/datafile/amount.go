@@ -29,8 +29,8 @@ func isCurrency(unit string) bool {
 var multipliers = []string{"k", "K", "M", "mn", "Mio", "Mio.", "million", "Tsd", "Tsd.", "Mrd", "Mrd.", "bn", "billion",
 	"thousand"}
 
-// parseAmount parses a cell that holds one number: 19,90 €, $1,234.50, −5 %, (12.00 €), 3 kg.
-func parseAmount(cell string) (a amount, ok bool) {
+// ParseAmount parses a cell that holds one number: 19,90 €, $1,234.50, −5 %, (12.00 €), 3 kg.
+func ParseAmount(cell string) (a amount, ok bool) {
 	s := strings.TrimSpace(cell)
 	if inner, found := strings.CutPrefix(s, "("); found && strings.HasSuffix(inner, ")") {
 		a.parenthesised, s = true, strings.TrimSpace(strings.TrimSuffix(inner, ")"))
@@ -82,9 +82,9 @@ func isUnit(s string) bool {
 // isGroupSeparator reports whether r can only be a thousands separator.
 func isGroupSeparator(r rune) bool { return r == '\'' || r == '’' || unicode.IsSpace(r) }
 
-// decimalMark returns the decimal mark if the number reveals it, and otherwise 0. either reports a single mark that
+// DecimalMark returns the decimal mark if the number reveals it, and otherwise 0. either reports a single mark that
 // could also be a thousands separator. ok is false if the marks fit no number.
-func (a amount) decimalMark() (mark byte, either, ok bool) {
+func (a amount) DecimalMark() (mark byte, either, ok bool) {
 	whole := strings.TrimPrefix(a.digits, "-")
 	last := strings.LastIndexAny(whole, ".,")
 	if last < 0 {
@@ -122,8 +122,8 @@ func validGrouping(whole string) bool {
 	return true
 }
 
-// value returns the number, given its decimal mark.
-func (a amount) value(mark byte) (float64, error) {
+// Value returns the number, given its decimal mark.
+func (a amount) Value(mark byte) (float64, error) {
 	number := strings.Map(func(r rune) rune {
 		switch {
 		case r == rune(mark):
@@ -145,8 +145,8 @@ func (a amount) value(mark byte) (float64, error) {
 	return strconv.ParseFloat(number, 64)
 }
 
-// rounding returns half a unit in the number's last decimal place.
-func (a amount) rounding(mark byte) float64 {
+// Rounding returns half a unit in the number's last decimal place.
+func (a amount) Rounding(mark byte) float64 {
 	decimals := 0
 	if i := strings.LastIndexByte(a.digits, mark); i >= 0 {
 		decimals = len(a.digits) - i - 1

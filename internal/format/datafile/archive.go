@@ -34,7 +34,7 @@ func (o Options) parseZip(file string, data []byte) (Columns, error) {
 	if k.zipped || k.archive {
 		return nil, fmt.Errorf("%s: holds the archive %s: unpack it first", file, found.Name)
 	}
-	content, err := unzip(file, found)
+	content, err := Unzip(file, found)
 	if err != nil {
 		return nil, err
 	}

@@ -11,24 +11,24 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
-// parseArrow reads an Arrow IPC file or stream, including the output of Encode.
-func parseArrow(path string, data []byte) (Columns, error) {
-	room := &budget{path: path, free: freeMemory()}
-	r, err := arrow.Open(data, room.take)
-	if over := (overrun{}); errors.As(err, &over) {
+// ParseArrow reads an Arrow IPC file or stream, including the output of Encode.
+func ParseArrow(path string, data []byte) (Columns, error) {
+	room := &Budget{Path: path, Free: FreeMemory()}
+	r, err := arrow.Open(data, room.Take)
+	if over := (Overrun{}); errors.As(err, &over) {
 		return nil, over.Err
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: not an Arrow file: %w", path, err)
 	}
 	t := newArrowTable(r.Schema)
-	t.reserve = room.take
+	t.reserve = room.Take
 	for {
 		b, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if over := (overrun{}); errors.As(err, &over) {
+		if over := (Overrun{}); errors.As(err, &over) {
 			return nil, over.Err
 		}
 		if err != nil {
@@ -40,7 +40,7 @@ func parseArrow(path string, data []byte) (Columns, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	cols.errorsIn(path)
+	cols.ErrorsIn(path)
 	return cols, nil
 }
 
@@ -67,14 +67,14 @@ func newArrowTable(schema *arrow.Schema) *arrowTable {
 		}
 		if seen[f.Name] {
 			first := slices.IndexFunc(t.cols, func(c Column) bool { return c.Name == f.Name })
-			t.cols[first].unusable(fmt.Errorf("two columns have the same name %s: rename one", quote(f.Name)))
+			t.cols[first].Unusable(fmt.Errorf("two columns have the same name %s: rename one", Quote(f.Name)))
 			continue
 		}
 		seen[f.Name] = true
-		c := Column{Name: f.Name, isArray: t.copied}
+		c := Column{Name: f.Name, IsArray: t.copied}
 		dims, err := arrowType(&c, &f.Type, nil)
 		if noteTimes(&c, &f.Type); err != nil {
-			c.unusable(fmt.Errorf("column %s: %w", f.Name, err))
+			c.Unusable(fmt.Errorf("column %s: %w", f.Name, err))
 		}
 		t.fields, t.cols, t.dims = append(t.fields, i), append(t.cols, c), append(t.dims, dims)
 	}
@@ -120,7 +120,7 @@ func arrowType(c *Column, t *arrow.Type, dims []int) ([]int, error) {
 		c.Bool = []bool{}
 		return dims, nil
 	case arrow.Text, arrow.LargeText, arrow.TextView:
-		c.Strings, c.Declared = []string{}, declaredText
+		c.Strings, c.Declared = []string{}, DeclaredText
 		return dims, nil
 	case arrow.Date, arrow.Timestamp, arrow.Time:
 		c.Strings = []string{}
@@ -139,7 +139,7 @@ func noteTimes(c *Column, t *arrow.Type) {
 	switch {
 	case elem == nil:
 	case elem.Kind == arrow.Duration:
-		c.setTimeUnit(map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[elem.Second])
+		c.SetTimeUnit(map[int64]string{1: "seconds", 1e3: "milliseconds", 1e6: "microseconds", 1e9: "nanoseconds"}[elem.Second])
 	case t.Zone != "" && !slices.Contains([]string{"UTC", "Etc/UTC", "+00:00", "Z"}, t.Zone):
 		c.Note = fmt.Sprintf("column %s of the data: times are in UTC, not in %s", c.Name, t.Zone)
 	}
@@ -152,13 +152,13 @@ func (t *arrowTable) add(b *arrow.Batch) {
 		}
 		if b.Columns[i].Type.Kind == arrow.Null { // takes no space in the file, so may claim any length
 			if err := t.reserve(16 * int64(b.Rows)); err != nil {
-				t.cols[k].unusable(err)
+				t.cols[k].Unusable(err)
 				continue
 			}
 		}
 		row := func(at, per int) int { return t.before + t.rows + at/max(1, per) + 1 }
 		if err := appendArrow(&t.cols[k], &b.Columns[i], span{0, b.Rows}, t.dims[k], 1, row); err != nil {
-			t.cols[k].unusable(fmt.Errorf("column %s: %w", t.cols[k].Name, err))
+			t.cols[k].Unusable(fmt.Errorf("column %s: %w", t.cols[k].Name, err))
 			continue
 		}
 		addDictionary(&t.cols[k], &t.schema.Fields[i], &b.Columns[i])
@@ -182,7 +182,7 @@ func appendArrow(c *Column, a *arrow.Array, of span, dims []int, per int, row fu
 		if len(dims) > 0 {
 			return fmt.Errorf("row %d is null: %s", row(i-of.from, per), nullInListHint)
 		}
-		c.gaps = append(c.gaps, c.Len()+i-of.from)
+		c.Gaps = append(c.Gaps, c.Len()+i-of.from)
 	}
 	if len(dims) == 0 {
 		return appendLeaf(c, a, of, func(i int) int { return row(i-of.from, per) })
@@ -216,7 +216,7 @@ func appendLeaf(c *Column, a *arrow.Array, of span, row func(int) int) error {
 	}
 	for i := of.from; i < of.end; i++ {
 		if a.Nulls > 0 && a.IsNull(i) { // the value in a null slot is undefined
-			c.appendZero()
+			c.AppendZero()
 			continue
 		}
 		in, at, err := a.Entry(i)
@@ -244,14 +244,14 @@ func appendValue(c *Column, a *arrow.Array, i int) error {
 	case arrow.Bool:
 		c.Bool = append(c.Bool, a.Bool(i))
 	case arrow.Decimal:
-		return c.addDecimal(a.Fixed(i), t.Scale)
+		return c.AddDecimal(a.Fixed(i), t.Scale)
 	case arrow.Time:
-		c.Strings = append(c.Strings, inSeconds(a.Integer(i), t.Second, clockText))
+		c.Strings = append(c.Strings, InSeconds(a.Integer(i), t.Second, ClockText))
 	case arrow.Date, arrow.Timestamp:
 		if t.Second == 0 {
-			c.Strings = append(c.Strings, dateText(a.Integer(i)*86400, 0))
+			c.Strings = append(c.Strings, DateText(a.Integer(i)*86400, 0))
 		} else {
-			c.Strings = append(c.Strings, inSeconds(a.Integer(i), t.Second, dateText))
+			c.Strings = append(c.Strings, InSeconds(a.Integer(i), t.Second, DateText))
 		}
 	default:
 		v := a.Integer(i)
@@ -275,15 +275,15 @@ func (t *arrowTable) columns() (Columns, error) {
 			c.Shape = append(c.Shape, max(0, d))
 		}
 		if !t.copied {
-			c.place = rowPlace(c.Name, c.Shape, t.before)
-			c.markNulls(t.before)
+			c.PlaceInFile = RowPlace(c.Name, c.Shape, t.before)
+			c.MarkNulls(t.before)
 			continue
 		}
 		shape, _ := t.schema.Fields[t.fields[k]].Meta.Get(shapeKey)
 		c.Shape = nil
-		if err := json.Unmarshal([]byte(shape), &c.Shape); err != nil || !sizeIs(c.Shape, c.Len()) {
+		if err := json.Unmarshal([]byte(shape), &c.Shape); err != nil || !SizeIs(c.Shape, c.Len()) {
 			return nil, fmt.Errorf("damaged copy of data: column %s has %d elements for the shape %s", c.Name, c.Len(),
-				quote(shape))
+				Quote(shape))
 		}
 		c.Done, _ = t.schema.Fields[t.fields[k]].Meta.Get(doneKey)
 		if names, ok := t.schema.Fields[t.fields[k]].Meta.Get(groupsKey); ok {

@@ -12,7 +12,7 @@ import (
 func TestEndlessNulls(t *testing.T) {
 	null := arrow.Field{Name: "y", Type: arrow.Type{Kind: arrow.Null}}
 	table := newArrowTable(&arrow.Schema{Fields: []arrow.Field{null}})
-	table.reserve = (&budget{path: "d.arrow", free: 1 << 30}).take
+	table.reserve = (&Budget{Path: "d.arrow", Free: 1 << 30}).Take
 	table.add(&arrow.Batch{Rows: 1 << 50, Columns: []arrow.Array{{Type: &null.Type, Len: 1 << 50, Nulls: 1 << 50}}})
 	if err := table.cols[0].Err; err == nil || !strings.Contains(err.Error(), "memory") {
 		t.Errorf("%v", err)

@@ -10,18 +10,18 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 )
 
-func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
-	room := func(size int64) error { return fits(path, size) }
+func OpenArrow(path string, r io.ReaderAt, size int64) (File, error) {
+	room := func(size int64) error { return CheckSize(path, size) }
 	f, err := arrow.OpenFile(r, size, room)
 	if err != nil {
-		return tableFile{}, fmt.Errorf("%s: not an Arrow file: %w", path, err)
+		return File{}, fmt.Errorf("%s: not an Arrow file: %w", path, err)
 	}
 	if _, copied := f.Schema.Meta.Get(copyKey); copied { // a run's copy: a single row
-		return tableFile{}, ErrWhole
+		return File{}, ErrWhole
 	}
-	out := tableFile{path: path, heads: newArrowTable(f.Schema).cols, rows: f.Rows}
-	out.heads.errorsIn(path)
-	out.read = func(part int, names []string) (Columns, error) {
+	out := File{Path: path, Heads: newArrowTable(f.Schema).cols, Rows: f.Rows}
+	out.Heads.ErrorsIn(path)
+	out.Read = func(part int, names []string) (Columns, error) {
 		b, err := f.Batch(part)
 		if err != nil {
 			return nil, fmt.Errorf("%s: damaged Arrow file: %w", path, err)
@@ -34,7 +34,7 @@ func openArrow(path string, r io.ReaderAt, size int64) (tableFile, error) {
 		}
 		t.add(b)
 		cols, err := t.columns()
-		cols.errorsIn(path)
+		cols.ErrorsIn(path)
 		return cols, err
 	}
 	return out, nil

@@ -120,12 +120,12 @@ func TestDamagedNumpy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range whole {
-		if _, err := parseNPY("d.npy", whole[:i]); err == nil {
+		if _, err := ParseNPY("d.npy", whole[:i]); err == nil {
 			t.Errorf("%d bytes were read as an array", i)
 		}
 		b := bytes.Clone(whole)
 		b[i] ^= 0x10
-		if cols, err := parseNPY("d.npy", b); err == nil && product(cols[0].Shape) != cols[0].Len() {
+		if cols, err := ParseNPY("d.npy", b); err == nil && product(cols[0].Shape) != cols[0].Len() {
 			t.Errorf("byte %d: %d elements for shape %v", i, cols[0].Len(), cols[0].Shape)
 		}
 	}

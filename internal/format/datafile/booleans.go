@@ -10,17 +10,17 @@ import (
 
 // Columns of true and false, or of yes and no, in any case.
 
-// tally counts the spellings of such words.
-type tally map[string]int
+// Tally counts the spellings of such words.
+type Tally map[string]int
 
-func (t tally) add(other tally) {
+func (t Tally) Add(other Tally) {
 	for word, n := range other {
 		t[word] += n
 	}
 }
 
-// commonest returns the most frequent spelling of each word. A tie goes to the first in bytewise order.
-func (t tally) commonest(words [2]string) [2]string {
+// Commonest returns the most frequent spelling of each word. A tie goes to the first in bytewise order.
+func (t Tally) Commonest(words [2]string) [2]string {
 	var most [2]int
 	for _, spelling := range slices.Sorted(maps.Keys(t)) {
 		for k := range words {
@@ -32,24 +32,24 @@ func (t tally) commonest(words [2]string) [2]string {
 	return words
 }
 
-// tallyOf adds up the tallies of the parts of a column.
-func tallyOf(parts []*Column) tally {
-	all := tally{}
+// TallyOf adds up the tallies of the parts of a column.
+func TallyOf(parts []*Column) Tally {
+	all := Tally{}
 	for _, c := range parts {
-		all.add(c.tally)
+		all.Add(c.Tally)
 	}
 	return all
 }
 
-// toBool converts a text column to booleans if it holds only the two words, in any case, and reports whether it did.
+// ToBool converts a text column to booleans if it holds only the two words, in any case, and reports whether it did.
 // With missing values the result is 0, 1 and NaN. Declared categories that differ only in case keep their
 // names, in Called.
-func (c *Column) toBool(yes, no string) bool {
+func (c *Column) ToBool(yes, no string) bool {
 	b := make([]bool, len(c.Strings))
-	words, counts := [2]string{no, yes}, tally{}
+	words, counts := [2]string{no, yes}, Tally{}
 	var gaps []int
 	for i, s := range c.Strings {
-		if s == "" && c.hasMissing {
+		if s == "" && c.HasMissing {
 			gaps = append(gaps, i)
 			continue
 		}
@@ -60,14 +60,14 @@ func (c *Column) toBool(yes, no string) bool {
 		words[boolByte(b[i])] = s
 		counts[s]++
 	}
-	c.tally, c.lastWords = counts, words
+	c.Tally, c.LastWords = counts, words
 	for _, word := range words {
 		is := func(s string) bool { return strings.EqualFold(s, word) }
 		if i := slices.IndexFunc(c.Categories, is); i >= 0 && slices.ContainsFunc(c.Categories[i+1:], is) {
 			c.Called = c.Strings
 		}
 	}
-	if c.Bool, c.Words, c.Strings = b, counts.commonest(words), nil; c.hasMissing {
+	if c.Bool, c.Words, c.Strings = b, counts.Commonest(words), nil; c.HasMissing {
 		c.toFloats()
 	}
 	for _, i := range gaps {
@@ -76,6 +76,6 @@ func (c *Column) toBool(yes, no string) bool {
 	return true
 }
 
-func (c *Column) noteYes() {
+func (c *Column) NoteYes() {
 	c.Note = fmt.Sprintf("column %s of the data: yes is taken for 1, no for 0", c.Name)
 }

@@ -8,8 +8,8 @@ import (
 
 // The types and categories that files declare.
 
-// declaredText is the declaration of every column of strings.
-var declaredText = &dataset.Declaration{Type: dataset.DeclaredText}
+// DeclaredText is the declaration of every column of strings.
+var DeclaredText = &dataset.Declaration{Type: dataset.DeclaredText}
 
 // Declaration returns what the file declares about the column, or nil. A column with categories is a factor, unless its
 // reader knows more.
@@ -20,8 +20,8 @@ func (c *Column) Declaration() *dataset.Declaration {
 	return c.Declared
 }
 
-// addCategories marks the column as categorical and appends the categories that are new.
-func (c *Column) addCategories(names []string) {
+// AddCategories marks the column as categorical and appends the categories that are new.
+func (c *Column) AddCategories(names []string) {
 	if c.Categories == nil {
 		c.Categories = []string{}
 	}

@@ -24,7 +24,7 @@ const (
 // chunk parses some rows of a table into columns. It starts from the column types known so far, and is parsed again if
 // earlier chunks widen them. Parsing chunks concurrently therefore gives the same result as a sequential pass.
 type chunk struct {
-	table  *textTable
+	table  *TextTable
 	mark   byte // the decimal mark
 	open   func() rowReader
 	text   []byte // the buffer that open may read from
@@ -115,7 +115,7 @@ func (p *chunk) scan(in rowReader) error {
 		if len(row) == 1 && len(names) > 1 && strings.TrimSpace(row[0]) == "" { // a line of spaces counts as blank
 			continue
 		}
-		if len(row) == 0 || len(names) > 1 && strings.TrimSpace(row[0]) == "" && filled(row) == 0 {
+		if len(row) == 0 || len(names) > 1 && strings.TrimSpace(row[0]) == "" && Filled(row) == 0 {
 			p.empty = append(p.empty, line)
 			continue
 		}
@@ -158,7 +158,7 @@ func (p *chunk) fastRow(c *splitter) int {
 		next := 0
 		switch kind {
 		case textInt:
-			x, end := scanInt(text)
+			x, end := ScanInt(text)
 			if end > 1 && text[0] == '0' { // leading zero: a code
 				end = 0
 			}
@@ -166,8 +166,8 @@ func (p *chunk) fastRow(c *splitter) int {
 				p.cols[k].i64 = append(p.cols[k].i64, x)
 			}
 		case textFloat:
-			x, end := scanFloat(text, p.mark)
-			if end > 1 && text[0] == '0' && isCode(text[:end]) {
+			x, end := ScanFloat(text, p.mark)
+			if end > 1 && text[0] == '0' && IsCode(text[:end]) {
 				end = 0
 			}
 			if next = afterMark(text, end, mark); next > 0 {
@@ -214,12 +214,12 @@ func (p *chunk) cell(k, line int, s string) {
 	kind := p.kinds[k]
 	switch kind {
 	case textInt:
-		if x, end := scanInt(s); end > 0 && end == len(s) && !isCode(s) {
+		if x, end := ScanInt(s); end > 0 && end == len(s) && !IsCode(s) {
 			p.cols[k].i64 = append(p.cols[k].i64, x)
 			return
 		}
 	case textFloat:
-		if x, end := scanFloat(s, p.mark); end > 0 && end == len(s) && !isCode(s) {
+		if x, end := ScanFloat(s, p.mark); end > 0 && end == len(s) && !IsCode(s) {
 			p.cols[k].f64 = append(p.cols[k].f64, x)
 			return
 		}
@@ -228,7 +228,7 @@ func (p *chunk) cell(k, line int, s string) {
 	switch {
 	case kind == textUnread:
 		p.unnamed = p.unnamed || s != "" && p.table.names[k] == ""
-	case isMissing(s):
+	case IsMissing(s):
 		p.missing(k, line, s)
 	case kind == textWords:
 		p.cols[k].text(s)
@@ -239,8 +239,8 @@ func (p *chunk) cell(k, line int, s string) {
 	}
 }
 
-// isCode reports whether s is an integer with leading zeros, such as 01010, which may be a label.
-func isCode(s string) bool {
+// IsCode reports whether s is an integer with leading zeros, such as 01010, which may be a label.
+func IsCode(s string) bool {
 	return len(s) > 1 && s[0] == '0' && s[1]-'0' <= 9 && strings.Trim(s, "0123456789") == ""
 }
 
@@ -257,7 +257,7 @@ func (p *chunk) missing(k, line int, cell string) {
 	case textWords:
 		c.words = append(c.words, "")
 	case textInt:
-		p.kinds[k], c.f64 = textFloat, appendFloats(c.f64, c.i64)
+		p.kinds[k], c.f64 = textFloat, AppendFloats(c.f64, c.i64)
 		fallthrough
 	case textFloat:
 		c.f64 = append(c.f64, math.NaN())
@@ -270,14 +270,14 @@ func (p *chunk) number(k int, s string) error {
 	c := &p.cols[k]
 	cell, other := s, false // other: not a number
 	if mark := p.table.thousands; mark != 0 && strings.IndexByte(s, mark) >= 0 {
-		s, other = withoutThousands(s, mark)
+		s, other = WithoutThousands(s, mark)
 	} else if mark == 0 {
-		s = withBothMarks(s)
+		s = WithBothMarks(s)
 	}
 	if p.table.comma && hasDecimalMark(s, ',') {
 		s = strings.Replace(s, ",", ".", 1)
 	}
-	if p.kinds[k] == textInt && !isCode(cell) {
+	if p.kinds[k] == textInt && !IsCode(cell) {
 		if x, err := strconv.ParseInt(s, 10, 64); err == nil {
 			c.i64 = append(c.i64, x)
 			return nil
@@ -285,8 +285,8 @@ func (p *chunk) number(k int, s string) error {
 			other = true // a long identifier, which keeps its digits as a code does
 		}
 	}
-	x, err := parseFloat(s)
-	if other || isCode(cell) {
+	x, err := ParseFloat(s)
+	if other || IsCode(cell) {
 		err = strconv.ErrSyntax
 	}
 	if errors.Is(err, strconv.ErrRange) {
@@ -300,7 +300,7 @@ func (p *chunk) number(k int, s string) error {
 	}
 	if p.kinds[k] == textInt {
 		p.kinds[k] = textFloat
-		c.f64 = appendFloats(c.f64, c.i64)
+		c.f64 = AppendFloats(c.f64, c.i64)
 	}
 	c.f64 = append(c.f64, x)
 	return err

@@ -43,22 +43,22 @@ type Column struct {
 	Line int    // where the column begins, from 1; 0 in binary files
 	// Files is the number of files from which Read took the column's table. It is 0 for a named array that is in no table.
 	Files   int
-	isArray bool // its format holds named arrays, which are no table even if their lengths agree
+	IsArray bool // its format holds named arrays, which are no table even if their lengths agree
 
-	gaps       []int // indices of missing elements, while a binary file is being read
-	hasMissing bool  // "" and NaN mark missing values
+	Gaps       []int // indices of missing elements, while a binary file is being read
+	HasMissing bool  // "" and NaN mark missing values
 
-	workbook bool               // from a workbook, where numbers stored as text have their own separators
-	place    func(i int) string // names an element in messages; nil to use its index
-	comma    bool               // its numbers have a decimal comma
-	decimal  string             // the decimal mark that the user gave
+	FromWorkbook bool               // from a workbook, where numbers stored as text have their own separators
+	PlaceInFile  func(i int) string // names an element in messages; nil to use its index
+	DecimalComma bool               // its numbers have a decimal comma
+	GivenDecimal string             // the decimal mark that the user gave
 
 	unit      string             // that was removed from its numbers
 	timeUnit  string             // of durations, in the plural
-	examples  []example          // of the cells of all parts, if the column is one of them: see Table.examplesOf
+	Examples  []Example          // of the cells of all parts, if the column is one of them: see Table.examplesOf
 	fullPlace func(i int) string // like place, with the file's name; nil unless that varies
-	tally     tally              // of the spellings of Words
-	lastWords [2]string          // the last of each, for Options.ByPart
+	Tally     Tally              // of the spellings of Words
+	LastWords [2]string          // the last of each, for Options.ByPart
 }
 
 // Columns holds the columns of one file, in its order. Their names are distinct.
@@ -104,11 +104,11 @@ func (c *Column) Place(i int) string {
 	if c.fullPlace != nil {
 		return c.fullPlace(i)
 	}
-	if c.place != nil && c.File == "" { // joined from several files
-		return c.place(i)
+	if c.PlaceInFile != nil && c.File == "" { // joined from several files
+		return c.PlaceInFile(i)
 	}
-	if c.place != nil {
-		return c.File + ": " + c.place(i)
+	if c.PlaceInFile != nil {
+		return c.File + ": " + c.PlaceInFile(i)
 	}
 	name := c.Name + Index(c.Shape, i)
 	if c.File == "" {
@@ -119,11 +119,11 @@ func (c *Column) Place(i int) string {
 
 // Places returns the method Place without a reference to the elements, so that they can be freed.
 func (c *Column) Places() func(i int) string {
-	return (&Column{Name: c.Name, Shape: c.Shape, File: c.File, place: c.place, fullPlace: c.fullPlace}).Place
+	return (&Column{Name: c.Name, Shape: c.Shape, File: c.File, PlaceInFile: c.PlaceInFile, fullPlace: c.fullPlace}).Place
 }
 
-// unusable replaces the column's content with an error.
-func (c *Column) unusable(err error) {
+// Unusable replaces the column's content with an error.
+func (c *Column) Unusable(err error) {
 	*c = Column{Name: c.Name, Shape: []int{0}, F64: []float64{}, Line: c.Line, Err: err}
 }
 
@@ -151,7 +151,7 @@ func (c *Column) Text(i int) string {
 		return c.Words[boolByte(c.Bool[i])]
 	case c.Bool != nil:
 		return strconv.FormatBool(c.Bool[i])
-	case c.F64 != nil && c.hasMissing && c.F64[i] != c.F64[i]:
+	case c.F64 != nil && c.HasMissing && c.F64[i] != c.F64[i]:
 		return ""
 	case c.F64 != nil && c.Words[1] != "" && c.F64[i] == c.F64[i]:
 		return c.Words[int(c.F64[i])]
@@ -172,7 +172,7 @@ func (c *Column) Float64s() ([]float64, error) {
 	case c.F64 != nil:
 		return c.F64, nil
 	case c.Strings != nil:
-		x, _, err := c.numbers()
+		x, _, err := c.Numbers()
 		return x, err
 	}
 	out := make([]float64, 0, c.Len())
@@ -189,8 +189,8 @@ func (c *Column) Float64s() ([]float64, error) {
 	return out, nil
 }
 
-// dateText formats a Unix time in ISO 8601 style, without the time of day at midnight.
-func dateText(seconds, nanoseconds int64) string {
+// DateText formats a Unix time in ISO 8601 style, without the time of day at midnight.
+func DateText(seconds, nanoseconds int64) string {
 	at := time.Unix(seconds, nanoseconds).UTC()
 	if seconds%86400 == 0 && nanoseconds == 0 {
 		return at.Format(time.DateOnly)
@@ -198,8 +198,8 @@ func dateText(seconds, nanoseconds int64) string {
 	return at.Format("2006-01-02 15:04:05.999999999")
 }
 
-// appendZero appends a placeholder for a missing element.
-func (c *Column) appendZero() {
+// AppendZero appends a placeholder for a missing element.
+func (c *Column) AppendZero() {
 	switch {
 	case c.I64 != nil:
 		c.I64 = append(c.I64, 0)
@@ -212,18 +212,18 @@ func (c *Column) appendZero() {
 	}
 }
 
-// clockText formats a time of day. fastparquet stores durations this way, so it may exceed 24 hours.
-func clockText(seconds, nanoseconds int64) string {
+// ClockText formats a time of day. fastparquet stores durations this way, so it may exceed 24 hours.
+func ClockText(seconds, nanoseconds int64) string {
 	return fmt.Sprintf("%02d%s", seconds/3600, time.Unix(seconds%3600, nanoseconds).UTC().Format(":04:05.999999999"))
 }
 
-// inSeconds splits a time with perSecond units per second into seconds and nanoseconds, and formats it with write.
-func inSeconds(x, perSecond int64, write func(seconds, nanoseconds int64) string) string {
+// InSeconds splits a time with perSecond units per second into seconds and nanoseconds, and formats it with write.
+func InSeconds(x, perSecond int64, write func(seconds, nanoseconds int64) string) string {
 	return write(x/perSecond, x%perSecond*(1e9/perSecond))
 }
 
-// quote quotes a cell for a message, truncating long ones.
-func quote(s string) string {
+// Quote quotes a cell for a message, truncating long ones.
+func Quote(s string) string {
 	const most = 40
 	if r := []rune(s); len(r) > most {
 		s = string(r[:most]) + "…"
@@ -234,7 +234,7 @@ func quote(s string) string {
 // canonicalNaN is the bit pattern of every NaN in a run's copy of its data. Machines produce different ones.
 const canonicalNaN = 0x7ff8000000000000
 
-func canonicalBits(x float64) uint64 {
+func CanonicalBits(x float64) uint64 {
 	if x != x {
 		return canonicalNaN
 	}
@@ -248,7 +248,7 @@ func boolByte(b bool) byte {
 	return 0
 }
 
-func appendFloats(out []float64, ints []int64) []float64 {
+func AppendFloats(out []float64, ints []int64) []float64 {
 	out = slices.Grow(out, len(ints))
 	for _, i := range ints {
 		out = append(out, float64(i))

@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
-// concatColumn concatenates the named column of all parts. Missing values in any part are missing in the result.
-func concatColumn(name string, files []string, parts []Columns) Column {
+// Concat concatenates the named column of all parts. Missing values in any part are missing in the result.
+func Concat(name string, files []string, parts []Columns) Column {
 	var gap error
 	whole := make([]Columns, len(parts))
 	for i := range parts {
@@ -23,13 +23,13 @@ func concatColumn(name string, files []string, parts []Columns) Column {
 		}
 	}
 	out := concatComplete(name, files, unifyTypes(name, whole, gap != nil))
-	out.hasMissing = gap != nil
-	if partial := out; gap != nil && !errors.As(out.Err, new(unreadable)) {
-		if out.unusable(gap); partial.Err == nil {
+	out.HasMissing = gap != nil
+	if partial := out; gap != nil && !errors.As(out.Err, new(Unreadable)) {
+		if out.Unusable(gap); partial.Err == nil {
 			out.Partial = &partial
 		}
 	}
-	out.inferNumbers()
+	out.InferNumbers()
 	return out
 }
 
@@ -50,18 +50,18 @@ func unifyTypes(name string, parts []Columns, gaps bool) []Columns {
 		if all = append(all, c); gaps && c.Bool != nil {
 			c.toFloats()
 		}
-		if !c.allMissing() && c.Len() > 0 && (like == nil || like.Strings == nil && c.Strings != nil) {
+		if !c.AllMissing() && c.Len() > 0 && (like == nil || like.Strings == nil && c.Strings != nil) {
 			like = c
 		}
 	}
-	if unitsDiffer(slices.DeleteFunc(slices.Clone(all), func(c *Column) bool { return c.Len() == 0 })) {
+	if UnitsDiffer(slices.DeleteFunc(slices.Clone(all), func(c *Column) bool { return c.Len() == 0 })) {
 		like = &Column{Strings: []string{}}
 	}
 	for _, c := range all {
-		if like != nil && c.allMissing() {
-			c.takeTypeOf(like)
+		if like != nil && c.AllMissing() {
+			c.TakeTypeOf(like)
 		} else if like != nil && like.Strings != nil && c.Strings == nil && c.Len() > 0 {
-			c.toText()
+			c.ToText()
 		}
 	}
 	return out
@@ -96,7 +96,7 @@ func (c *Column) append(other *Column, floats bool) {
 	}
 	c.Bool, c.Strings = append(c.Bool, other.Bool...), append(c.Strings, other.Strings...)
 	if c.Declared = dataset.JoinDeclarations(c.Declared, other.Declared); other.Categories != nil {
-		c.addCategories(other.Categories)
+		c.AddCategories(other.Categories)
 		c.Ordinal = c.Ordinal || other.Ordinal
 	}
 }
@@ -111,7 +111,7 @@ func (c *Column) spellAs(parts []*Column) {
 		c.Spelled = joinedSpeller(parts)
 	}
 	if err != nil {
-		c.unusable(err)
+		c.Unusable(err)
 	}
 }
 
@@ -121,14 +121,14 @@ func concatComplete(name string, files []string, parts []Columns) Column {
 	for i := range parts {
 		c := parts[i].Get(name)
 		if c == nil {
-			out.unusable(fmt.Errorf("%s: has no column %s, unlike other parts", files[i], name))
+			out.Unusable(fmt.Errorf("%s: has no column %s, unlike other parts", files[i], name))
 			return out
 		}
 		if c.Err != nil {
 			return *c
 		}
 		if len(c.Shape) == 0 {
-			out.unusable(fmt.Errorf("%s: %s is a single value: the parts of a table have rows", files[i], name))
+			out.Unusable(fmt.Errorf("%s: %s is a single value: the parts of a table have rows", files[i], name))
 			return out
 		}
 		if c.Shape[0] > 0 || len(parts) == 1 {
@@ -139,8 +139,8 @@ func concatComplete(name string, files []string, parts []Columns) Column {
 		return parts[0][slices.Index(parts[0].Names(), name)]
 	}
 	first := all[0]
-	out.Shape, out.comma, out.decimal = append([]int{0}, first.Shape[1:]...), first.comma, first.decimal
-	out.Words = tallyOf(all).commonest(first.Words)
+	out.Shape, out.DecimalComma, out.GivenDecimal = append([]int{0}, first.Shape[1:]...), first.DecimalComma, first.GivenDecimal
+	out.Words = TallyOf(all).Commonest(first.Words)
 	floats := slices.ContainsFunc(all, func(c *Column) bool { return c.F64 != nil })
 	ends := make([]int, len(all)) // cumulative numbers of elements
 	places := make([]func(int) string, len(all))
@@ -149,18 +149,18 @@ func concatComplete(name string, files []string, parts []Columns) Column {
 		places[i] = c.Places()
 		number := c.F64 != nil || c.I64 != nil
 		if c.Kind() != first.Kind() && !(number && (first.F64 != nil || first.I64 != nil)) {
-			out.unusable(fmt.Errorf("%s: %s holds %s, and %s in %s", c.File, name, c.Kind(), first.Kind(), first.File))
+			out.Unusable(fmt.Errorf("%s: %s holds %s, and %s in %s", c.File, name, c.Kind(), first.Kind(), first.File))
 			return out
 		}
 		if !slices.Equal(c.Shape[1:], first.Shape[1:]) {
-			out.unusable(fmt.Errorf("%s: a row of %s has the shape %v, and %v in %s", c.File, name, c.Shape[1:],
+			out.Unusable(fmt.Errorf("%s: a row of %s has the shape %v, and %v in %s", c.File, name, c.Shape[1:],
 				first.Shape[1:], first.File))
 			return out
 		}
 		out.append(c, floats && number)
 		ends[i], out.Note, out.About = out.Len(), cmp.Or(out.Note, c.Note), cmp.Or(out.About, c.About)
 	}
-	out.place = func(i int) string {
+	out.PlaceInFile = func(i int) string {
 		part, start := 0, 0
 		for ends[part] <= i {
 			part, start = part+1, ends[part]

@@ -31,7 +31,7 @@ func Encode(w io.Writer, cols Columns) error {
 	batch := &arrow.Batch{Rows: 1, Columns: make([]arrow.Array, len(cols))}
 	for i := range cols {
 		c := &cols[i]
-		if !sizeIs(c.Shape, c.Len()) {
+		if !SizeIs(c.Shape, c.Len()) {
 			return fmt.Errorf("%s has %d elements for the shape %v", c.Name, c.Len(), c.Shape)
 		}
 		shape, err := json.Marshal(append([]int{}, c.Shape...))
@@ -57,7 +57,7 @@ func Encode(w io.Writer, cols Columns) error {
 			f.Meta = append(f.Meta, [2]string{declaredKey, string(text)})
 		}
 		f.Meta = append(f.Meta, [2]string{shapeKey, string(shape)})
-		values := arrowArray(c)
+		values := ArrowArray(c)
 		f.Name, f.Type = c.Name, arrow.LargeListOf(*values.Type)
 		ends := binary.LittleEndian.AppendUint64(make([]byte, 8, 16), uint64(c.Len()))
 		batch.Columns[i] = arrow.Array{Type: &f.Type, Len: 1, Offsets: ends, Children: []arrow.Array{values}}
@@ -90,8 +90,8 @@ func decodeDeclaration(text string) (*dataset.Declaration, error) {
 	return d, nil
 }
 
-// arrowArray returns the elements as an Arrow array.
-func arrowArray(c *Column) arrow.Array {
+// ArrowArray returns the elements as an Arrow array.
+func ArrowArray(c *Column) arrow.Array {
 	a := arrow.Array{Len: c.Len()}
 	switch {
 	case c.I64 != nil:
@@ -122,7 +122,7 @@ func canonical(x []float64) []float64 {
 	}
 	out := make([]float64, len(x))
 	for i := range x {
-		out[i] = math.Float64frombits(canonicalBits(x[i]))
+		out[i] = math.Float64frombits(CanonicalBits(x[i]))
 	}
 	return out
 }

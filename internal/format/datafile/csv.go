@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
-// parseCSV reads a header line and rows of equal length.
-func parseCSV(path string, data []byte, decimal string) (Columns, error) {
+// ParseCSV reads a header line and rows of equal length.
+func ParseCSV(path string, data []byte, decimal string) (Columns, error) {
 	data = belowTitle(charset.Newlines(charset.Decode(data)))
 	how, err := dialectOf(path, data, decimal)
 	if err != nil {
@@ -21,7 +21,7 @@ func parseCSV(path string, data []byte, decimal string) (Columns, error) {
 		data = collapseSpaces(data)
 	}
 	last, start := how.lastOf(data)
-	return withoutTotal(last, func(all bool) (Columns, error) {
+	return WithoutTotal(last, func(all bool) (Columns, error) {
 		rows := data
 		if !all {
 			rows = data[:start]
@@ -32,24 +32,24 @@ func parseCSV(path string, data []byte, decimal string) (Columns, error) {
 
 // table reads the text, which has size bytes, as a table.
 func (t csvText) table(size int64) (Columns, error) {
-	return t.textTable(size).read(t.rowNames)
+	return t.textTable(size).Read(t.rowNames)
 }
 
-// textTable returns the table, ready to be read.
-func (t csvText) textTable(size int64) *textTable {
-	return &textTable{path: t.path, comma: t.comma, thousands: t.thousands, size: size, large: t.file != nil,
-		open: func() (nextRow, chunkSource) {
+// TextTable returns the table, ready to be read.
+func (t csvText) textTable(size int64) *TextTable {
+	return &TextTable{Path: t.path, comma: t.comma, thousands: t.thousands, size: size, large: t.file != nil,
+		Open: func() (NextRow, ChunkSource) {
 			text := t
 			return text.all(0), text.chunk
 		}}
 }
 
-// textTable converts rows of text cells into typed columns.
-type textTable struct {
-	path      string
+// TextTable converts rows of text cells into typed columns.
+type TextTable struct {
+	Path      string
 	comma     bool // numbers have a decimal comma
 	thousands byte // the thousands separator; 0 for none
-	open      func() (header nextRow, rows chunkSource)
+	Open      func() (header NextRow, rows ChunkSource)
 	size      int64 // of the text in bytes; 0 for a worksheet
 	large     bool  // memory must still be checked as columns grow
 
@@ -61,11 +61,11 @@ type textTable struct {
 	joined   int64 // bytes merged so far
 	unnamed  bool  // an unnamed column has values
 	header   int   // the header's line
-	keepText []int // columns that keep their text although it is numeric
+	KeepText []int // columns that keep their text although it is numeric
 
-	workbook bool // a worksheet, whose cells have types
-	// displayed is like open, with numbers as the worksheet displays them. It is nil unless that differs from their values.
-	displayed func() (nextRow, chunkSource)
+	Workbook bool // a worksheet, whose cells have types
+	// Displayed is like open, with numbers as the worksheet displays them. It is nil unless that differs from their values.
+	Displayed func() (NextRow, ChunkSource)
 
 	partial bool // only part of a table, so true and false are not yet converted
 	above   int  // earlier rows, for row numbers in messages
@@ -74,11 +74,11 @@ type textTable struct {
 	empty   []int // the lines of trailing empty rows
 }
 
-// chunkSource returns the next chunk of about size bytes below the header, or nil at the end. The chunk may use buffer.
-type chunkSource func(size int, buffer *[]byte) func() rowReader
+// ChunkSource returns the next chunk of about size bytes below the header, or nil at the end. The chunk may use buffer.
+type ChunkSource func(size int, buffer *[]byte) func() rowReader
 
-// read reads the table. With rowNames, each row begins with a cell that has no header.
-func (t *textTable) read(rowNames bool) (Columns, error) {
+// Read reads the table. With rowNames, each row begins with a cell that has no header.
+func (t *TextTable) Read(rowNames bool) (Columns, error) {
 	if err := t.readHeader(rowNames); err != nil {
 		return nil, err
 	}
@@ -91,27 +91,27 @@ func (t *textTable) read(rowNames bool) (Columns, error) {
 			return nil, err
 		}
 	}
-	open := t.open
-	if t.workbook {
-		open = t.displayed
+	open := t.Open
+	if t.Workbook {
+		open = t.Displayed
 	}
-	t.open, t.displayed = nil, nil // the columns refer to t, and must not keep the text alive through it
+	t.Open, t.Displayed = nil, nil // the columns refer to t, and must not keep the text alive through it
 	return t.columns(open), nil
 }
 
 // firstRow returns the first row that has cells.
-func (t *textTable) firstRow() (row []string, line int, rows chunkSource, err error) {
-	next, rows := t.open()
+func (t *TextTable) firstRow() (row []string, line int, rows ChunkSource, err error) {
+	next, rows := t.Open()
 	for len(row) == 0 && err == nil {
 		row, line, err = next()
 	}
 	return row, line, rows, err
 }
 
-func (t *textTable) readHeader(rowNames bool) error {
+func (t *TextTable) readHeader(rowNames bool) error {
 	row, line, _, err := t.firstRow()
 	if errors.Is(err, io.EOF) {
-		return atLine(t.path, 1, "the file is empty: a table begins with a line of column names")
+		return AtLine(t.Path, 1, "the file is empty: a table begins with a line of column names")
 	}
 	if err != nil {
 		return err
@@ -124,17 +124,17 @@ func (t *textTable) readHeader(rowNames bool) error {
 	for i, name := range row {
 		name = strings.Clone(strings.TrimSpace(name))
 		t.names = append(t.names, name)
-		if _, err := parseFloat(name); err == nil {
+		if _, err := ParseFloat(name); err == nil {
 			if numbers++; numbers == 1 {
 				number = i
 			}
 		}
 	}
-	switch n := filled(row); n {
+	switch n := Filled(row); n {
 	case 0:
-		return atLine(t.path, line, "the columns have no names")
+		return AtLine(t.Path, line, "the columns have no names")
 	case numbers:
-		return atLine(t.path, line, "the first line must name the columns, but column %d is the number %s", number+1,
+		return AtLine(t.Path, line, "the first line must name the columns, but column %d is the number %s", number+1,
 			strings.TrimSpace(row[number]))
 	}
 	t.kinds, t.cols, t.gaps = make([]textKind, len(t.names)), make(Columns, len(t.names)), make([]gap, len(t.names))
@@ -146,12 +146,12 @@ func (t *textTable) readHeader(rowNames bool) error {
 			t.kinds[i] = textUnread
 		case twice:
 			t.kinds[i] = textUnread
-			t.fail(k, atLine(t.path, line, "columns %d and %d have the same name %s: rename one", k+1, i+1, quote(name)))
+			t.fail(k, AtLine(t.Path, line, "columns %d and %d have the same name %s: rename one", k+1, i+1, Quote(name)))
 		default:
 			first[name] = i
 		}
 	}
-	for _, k := range t.keepText {
+	for _, k := range t.KeepText {
 		if k < len(t.kinds) && t.kinds[k] == textInt {
 			t.kinds[k] = textWords
 		}
@@ -160,7 +160,7 @@ func (t *textTable) readHeader(rowNames bool) error {
 }
 
 // fail records why column k is unusable. The first error wins.
-func (t *textTable) fail(k int, err error) {
+func (t *TextTable) fail(k int, err error) {
 	if c := &t.cols[k]; c.Err == nil {
 		*c = Column{Err: err}
 	}
@@ -169,7 +169,7 @@ func (t *textTable) fail(k int, err error) {
 
 // settleOverflows decides, after the last row, on the columns with a cell such as 12e345. Among numbers it is out of
 // range, and among other text it is a label.
-func (t *textTable) settleOverflows() {
+func (t *TextTable) settleOverflows() {
 	for k, kind := range t.kinds {
 		switch err := t.cols[k].Err; {
 		case err == nil || kind == textUnusable:
@@ -182,7 +182,7 @@ func (t *textTable) settleOverflows() {
 }
 
 // columns returns the columns that were read. reopen, if not nil, returns the same rows again, for Column.Spelled.
-func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
+func (t *TextTable) columns(reopen func() (NextRow, ChunkSource)) Columns {
 	out := make(Columns, 0, len(t.cols))
 	for k := range t.cols {
 		if t.kinds[k] == textUnread {
@@ -191,25 +191,25 @@ func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
 		c := t.cols[k]
 		c.Name, c.Shape, c.Line = t.names[k], []int{t.rows}, t.header
 		if g := t.gaps[k]; g.count > 0 && c.Err == nil {
-			c.Err = atLine(t.path, g.line, "row %d, column %s: the cell is missing (%s), %s", g.row, c.Name,
-				quote(g.cell), missingOf(g.count, t.above+t.rows))
+			c.Err = AtLine(t.Path, g.line, "row %d, column %s: the cell is missing (%s), %s", g.row, c.Name,
+				Quote(g.cell), MissingOf(g.count, t.above+t.rows))
 		}
-		c.place = func(i int) string {
+		c.PlaceInFile = func(i int) string {
 			return fmt.Sprintf("column %s, row %d (line %d)", c.Name, t.above+i+1, t.lines.line(i))
 		}
 		if c.F64 != nil && reopen != nil {
 			c.Spelled = t.speller(k, reopen)
 		}
 		if c.Strings != nil {
-			c.workbook = t.workbook
-			c.comma, c.decimal = t.comma, map[byte]string{'.': Comma, ',': Point}[t.thousands]
+			c.FromWorkbook = t.Workbook
+			c.DecimalComma, c.GivenDecimal = t.comma, map[byte]string{'.': Comma, ',': Point}[t.thousands]
 		}
 		if c.Err != nil && (c.F64 != nil || c.Strings != nil) { // keep the elements that are present
 			partial := c
-			partial.Err, partial.hasMissing, c.Partial = nil, true, &partial
+			partial.Err, partial.HasMissing, c.Partial = nil, true, &partial
 		}
-		if known := c.known(); known.Strings != nil && !t.partial {
-			known.toBool("true", "false")
+		if known := c.Known(); known.Strings != nil && !t.partial {
+			known.ToBool("true", "false")
 		}
 		if c.Err != nil {
 			c.Shape, c.Strings, c.Spelled = []int{0}, nil, nil
@@ -220,24 +220,24 @@ func (t *textTable) columns(reopen func() (nextRow, chunkSource)) Columns {
 		out = append(out, c)
 	}
 	if t.unnamed {
-		out = append(out, Column{Shape: []int{0}, F64: []float64{}, Err: fmt.Errorf("%s: a column has no name", t.path)})
+		out = append(out, Column{Shape: []int{0}, F64: []float64{}, Err: fmt.Errorf("%s: a column has no name", t.Path)})
 	}
 	return out
 }
 
 // speller returns the Spelled function of column k, which calls open and reads the text again.
-func (t *textTable) speller(k int, open func() (nextRow, chunkSource)) func() ([]string, error) {
+func (t *TextTable) speller(k int, open func() (NextRow, ChunkSource)) func() ([]string, error) {
 	return func() ([]string, error) {
 		again := *t
-		again.open, again.cols, again.gaps = open, make(Columns, len(t.cols)), make([]gap, len(t.gaps))
+		again.Open, again.cols, again.gaps = open, make(Columns, len(t.cols)), make([]gap, len(t.gaps))
 		again.kinds = slices.Repeat([]textKind{textUnread}, len(t.kinds))
 		again.kinds[k] = textWords
 		if err := again.scan(); err != nil {
 			return nil, err
 		}
 		if again.rows != t.rows {
-			return nil, fmt.Errorf("%s: the file changed while it was read", t.path)
+			return nil, fmt.Errorf("%s: the file changed while it was read", t.Path)
 		}
-		return unsignZeros(again.cols[k].Strings), nil
+		return UnsignZeros(again.cols[k].Strings), nil
 	}
 }

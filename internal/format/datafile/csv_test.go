@@ -28,7 +28,7 @@ func told(cols Columns, err error) string {
 }
 
 func TestPiecesGiveWhatOneGives(t *testing.T) {
-	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
+	defer func(first, others int) { FirstChunkSize, ChunkSize = first, others }(FirstChunkSize, ChunkSize)
 	rng := rand.New(rand.NewPCG(5, 6))
 	tables := 0
 	for range 1500 {
@@ -40,7 +40,7 @@ func TestPiecesGiveWhatOneGives(t *testing.T) {
 			data = append(data, []string{row, row, row, row, row, row, row, ",", "", "99999999999999999999,1", "1,2,3"}[rng.IntN(11)]+"\n"...)
 		}
 		read := func(first, others int) string {
-			firstChunkSize, chunkSize = first, others
+			FirstChunkSize, ChunkSize = first, others
 			cols, err := Options{}.parseCSV("d.csv", data)
 			if err == nil {
 				tables++

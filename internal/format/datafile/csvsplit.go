@@ -10,14 +10,14 @@ import (
 	"unsafe"
 )
 
-// nextRow returns the cells of the next row and its line, or io.EOF. The cells are valid until the next call. A row
+// NextRow returns the cells of the next row and its line, or io.EOF. The cells are valid until the next call. A row
 // without cells is an empty line in a file of one column.
-type nextRow func() (cells []string, line int, err error)
+type NextRow func() (cells []string, line int, err error)
 
 // rowReader reads the rows of a chunk. If text is not nil, next reads from it, and the fast path may consume rows from
 // it directly.
 type rowReader struct {
-	next nextRow
+	next NextRow
 	text *splitter
 }
 
@@ -33,8 +33,8 @@ type csvText struct {
 	line   int                     // the number of lines before it
 }
 
-// longRow is a length in bytes that few rows exceed. Tests change it.
-var longRow = 1 << 12
+// LongRow is a length in bytes that few rows exceed. Tests change it.
+var LongRow = 1 << 12
 
 // chunk cuts off whole rows of about size bytes, or returns nil at the end. A chunk of a file lives in buffer until
 // that is reused. Each call of the result returns a new reader for the same rows.
@@ -48,7 +48,7 @@ func (t *csvText) chunk(size int, buffer *[]byte) func() rowReader {
 	}
 	var data []byte
 	end := -1
-	for most := size + longRow; end < 0; most *= 2 {
+	for most := size + LongRow; end < 0; most *= 2 {
 		var err error
 		if data, err = t.peek(min(most, left), buffer); err != nil {
 			return func() rowReader { return failingReader(err) }
@@ -115,8 +115,8 @@ func failingReader(err error) rowReader {
 }
 
 // all returns all rows, reading them in chunks of the given size.
-func (t *csvText) all(size int) nextRow {
-	var next nextRow
+func (t *csvText) all(size int) NextRow {
+	var next NextRow
 	var buffer []byte
 	return func() ([]string, int, error) {
 		for {
@@ -256,7 +256,7 @@ func (c *splitter) slowPath() ([]string, int, error) {
 	}
 	var p *csv.ParseError
 	if errors.As(err, &p) {
-		return nil, 0, atLine(c.path, c.line+p.Line, "%v", p.Err)
+		return nil, 0, AtLine(c.path, c.line+p.Line, "%v", p.Err)
 	} else if err != nil {
 		return nil, 0, err
 	}

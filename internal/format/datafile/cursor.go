@@ -23,7 +23,7 @@ func (c *cursor) failf(format string, args ...any) {
 // take returns the next n bytes, or nil.
 func (c *cursor) take(n int) []byte {
 	if c.err == nil && (n < 0 || n > len(c.rest)) {
-		c.err = errTruncated
+		c.err = ErrTruncated
 	}
 	if c.err != nil {
 		return nil
@@ -53,7 +53,7 @@ func (c *cursor) float64() float64 { return math.Float64frombits(c.uint64()) }
 // Every count that sizes an allocation or a loop passes through it.
 func (c *cursor) holds(n, size int) int {
 	if c.err == nil && (n < 0 || n > len(c.rest)/size) {
-		c.err = errTruncated
+		c.err = ErrTruncated
 	}
 	if c.err != nil {
 		return 0

@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// addDecimal appends a decimal: a little-endian two's complement integer divided by 10^scale. Its error is phrased to
+// AddDecimal appends a decimal: a little-endian two's complement integer divided by 10^scale. Its error is phrased to
 // follow "row N".
-func (c *Column) addDecimal(b []byte, scale int) error {
+func (c *Column) AddDecimal(b []byte, scale int) error {
 	x, short := decodeInt(b)
 	switch {
 	case len(b) == 0:
@@ -78,9 +78,9 @@ func parseDecimal(integer string, scale int) float64 {
 	return out
 }
 
-// withoutThousands removes the thousands separators from a number such as 1,234,567.8. other reports that they are
+// WithoutThousands removes the thousands separators from a number such as 1,234,567.8. other reports that they are
 // misplaced, so that s is not a number.
-func withoutThousands(s string, mark byte) (number string, other bool) {
+func WithoutThousands(s string, mark byte) (number string, other bool) {
 	whole := strings.TrimLeft(s, "+-")
 	end := strings.IndexFunc(whole, func(r rune) bool { return (r < '0' || r > '9') && r != rune(mark) })
 	if end < 0 {
@@ -95,9 +95,9 @@ func withoutThousands(s string, mark byte) (number string, other bool) {
 	return s[:len(s)-len(whole)] + strings.Join(groups, "") + whole[end:], false
 }
 
-// withBothMarks removes the thousands separators from a number that has both marks, such as 1,552.1 or 1.552,1. The
+// WithBothMarks removes the thousands separators from a number that has both marks, such as 1,552.1 or 1.552,1. The
 // last mark is the decimal mark.
-func withBothMarks(s string) string {
+func WithBothMarks(s string) string {
 	comma, point := strings.LastIndexByte(s, ','), strings.LastIndexByte(s, '.')
 	if comma < 0 || point < 0 {
 		return s
@@ -106,7 +106,7 @@ func withBothMarks(s string) string {
 	if comma > point {
 		mark = '.'
 	}
-	if number, other := withoutThousands(s, mark); !other {
+	if number, other := WithoutThousands(s, mark); !other {
 		return number
 	}
 	return s

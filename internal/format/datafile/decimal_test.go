@@ -20,14 +20,14 @@ func TestDecimals(t *testing.T) {
 			slices.Reverse(b)
 			for _, scale := range []int{1, 2, 10, 22, 23, 38, 300, -3} {
 				c := Column{F64: []float64{}}
-				if err := c.addDecimal(b, scale); err != nil || c.F64[0] != parseDecimal(x, scale) || math.Signbit(c.F64[0]) != (x[0] == '-') {
+				if err := c.AddDecimal(b, scale); err != nil || c.F64[0] != parseDecimal(x, scale) || math.Signbit(c.F64[0]) != (x[0] == '-') {
 					t.Errorf("%s with %d digits behind the point, in %d bytes: %v (%v)", x, scale, size, c.F64, err)
 				}
 			}
 		}
 	}
 	for _, b := range [][]byte{{}, {8: 1}} {
-		if err := (&Column{I64: []int64{}}).addDecimal(b, 0); err == nil {
+		if err := (&Column{I64: []int64{}}).AddDecimal(b, 0); err == nil {
 			t.Errorf("%v is an integer", b)
 		}
 	}

@@ -17,9 +17,9 @@ type dialect struct {
 	rowNames  bool // rows begin with a name that has no header, as from R's write.table
 }
 
-// separators are the field separators in use: RFC 4180's comma, the semicolon of locales with a decimal comma (R's
+// Separators are the field separators in use: RFC 4180's comma, the semicolon of locales with a decimal comma (R's
 // write.csv2, Excel), the tab and the bar. A space is tried only if none of these occurs (R's write.table).
-var separators = []rune{',', ';', '\t', '|'}
+var Separators = []rune{',', ';', '\t', '|'}
 
 // dialectOf infers a file's dialect: the separator from the header and the widths of all rows, and the decimal mark
 // from all cells. An ambiguity is an error that names the line.
@@ -28,7 +28,7 @@ func dialectOf(path string, data []byte, decimal string) (dialect, error) {
 	if len(found) > 1 || len(found) == 1 && found[0] == '|' {
 		found = bestSeparators(data, found)
 		if len(found) > 1 || len(found) == 0 && len(headerSeparators(data)) > 1 {
-			return dialect{}, atLine(path, 1,
+			return dialect{}, AtLine(path, 1,
 				"the header has more than one kind of separator (comma, semicolon, tab): put names that contain one in double quotes")
 		}
 	}
@@ -98,7 +98,7 @@ func headerSeparators(data []byte) (found []rune) {
 		case quoted:
 		case c == '\n' && begun: // skips leading empty lines
 			return found
-		case slices.Contains(separators, c) && !slices.Contains(found, c):
+		case slices.Contains(Separators, c) && !slices.Contains(found, c):
 			found = append(found, c)
 		}
 		begun = begun || c != '\n' && c != '\r'
@@ -126,7 +126,7 @@ func checkSingleColumn(path string, data []byte) error {
 		return nil
 	}
 	text := csvText{dialect: dialect{separator: ','}, path: path, data: data}
-	for next := text.all(chunkSize); ; {
+	for next := text.all(ChunkSize); ; {
 		row, line, err := next()
 		if err != nil {
 			return nil // the parser reports it later
@@ -135,8 +135,8 @@ func checkSingleColumn(path string, data []byte) error {
 			continue
 		}
 		if text := strings.Join(row, ","); hasDecimalMark(text, ',') {
-			return atLine(path, line,
-				"%s could be a number with a decimal comma, or two columns of which line 1 names one: name both, or pass --decimal comma", quote(text))
+			return AtLine(path, line,
+				"%s could be a number with a decimal comma, or two columns of which line 1 names one: name both, or pass --decimal comma", Quote(text))
 		}
 	}
 }
@@ -157,7 +157,7 @@ func decimalComma(path string, data []byte, separator rune) (bool, error) {
 	var comma, point markExample
 	thousands := separator != ';'
 	text := csvText{dialect: dialect{separator: separator}, path: path, data: data}
-	for piece := text.chunk(firstChunkSize, nil); piece != nil; piece = text.chunk(chunkSize, nil) {
+	for piece := text.chunk(FirstChunkSize, nil); piece != nil; piece = text.chunk(ChunkSize, nil) {
 		for next := piece().next; ; {
 			row, line, err := next()
 			if errors.Is(err, io.EOF) {
@@ -167,7 +167,7 @@ func decimalComma(path string, data []byte, separator rune) (bool, error) {
 				return comma.isDecimal(path, thousands)
 			}
 			for _, cell := range row {
-				if number := withBothMarks(strings.TrimSpace(cell)); hasDecimalMark(number, ',') {
+				if number := WithBothMarks(strings.TrimSpace(cell)); hasDecimalMark(number, ',') {
 					comma.note(line, cell)
 					thousands = thousands && mayBeThousands(number)
 				} else if hasDecimalMark(number, '.') {
@@ -176,9 +176,9 @@ func decimalComma(path string, data []byte, separator rune) (bool, error) {
 				line += strings.Count(cell, "\n")
 			}
 			if comma.line > 0 && point.line > 0 {
-				return false, atLine(path, max(comma.line, point.line),
+				return false, AtLine(path, max(comma.line, point.line),
 					"%s has a decimal comma (line %d) and %s a decimal point (line %d): --decimal comma or --decimal point says which it is; the other then separates thousands",
-					quote(comma.text), comma.line, quote(point.text), point.line)
+					Quote(comma.text), comma.line, Quote(point.text), point.line)
 			}
 		}
 		if comma.line > 0 && !thousands && bytes.IndexByte(text.data, '.') < 0 ||
@@ -198,8 +198,8 @@ func (m *markExample) note(line int, cell string) {
 // isDecimal reports whether the commas of a file, of which m is the first, are decimal commas.
 func (m *markExample) isDecimal(path string, thousands bool) (bool, error) {
 	if thousands && m.line > 0 {
-		return false, atLine(path, m.line,
-			"the comma of %s could be a decimal comma or a thousands separator: --decimal comma or --decimal point says which it is", quote(m.text))
+		return false, AtLine(path, m.line,
+			"the comma of %s could be a decimal comma or a thousands separator: --decimal comma or --decimal point says which it is", Quote(m.text))
 	}
 	return m.line > 0, nil
 }

@@ -22,17 +22,17 @@ func addDictionary(c *Column, f *arrow.Field, a *arrow.Array) {
 	}
 	c.Ordinal = f.Type.Ordered
 	if !hasOrder(f) {
-		c.addCategories(nil)
+		c.AddCategories(nil)
 		return
 	}
 	names := slices.Clip(a.Words)
 	for _, values := range a.Entries() {
 		for i := range values.Len {
 			if one := (Column{}); !values.IsNull(i) && appendValue(&one, &values, i) == nil {
-				one.toText()
+				one.ToText()
 				names = append(names, one.Strings[0])
 			}
 		}
 	}
-	c.addCategories(names)
+	c.AddCategories(names)
 }

@@ -31,11 +31,11 @@ type excel struct {
 	epoch    time.Time
 }
 
-// excelRow is a worksheet row with its row number, from 1.
-type excelRow struct {
-	line   int
-	cells  []string
-	codes  []int // columns whose text cells hold a number in a non-canonical form: 1.10
+// SheetRow is a worksheet row with its row number, from 1.
+type SheetRow struct {
+	Line   int
+	Cells  []string
+	Codes  []int // columns whose text cells hold a number in a non-canonical form: 1.10
 	padded []paddedCell
 }
 
@@ -46,10 +46,10 @@ type paddedCell struct {
 }
 
 // displayed returns the row's cells with each number in its shortest form, or padded as its format displays it.
-func (r excelRow) displayed() []string {
-	cells := slices.Clone(r.cells)
+func (r SheetRow) displayed() []string {
+	cells := slices.Clone(r.Cells)
 	for i, cell := range cells {
-		if x, err := parseFloat(cell); err == nil { // Excel stores 1.1 as 1.1000000000000001
+		if x, err := ParseFloat(cell); err == nil { // Excel stores 1.1 as 1.1000000000000001
 			cells[i] = strconv.FormatFloat(x, 'f', -1, 64)
 		}
 	}
@@ -59,11 +59,11 @@ func (r excelRow) displayed() []string {
 	return cells
 }
 
-// parseExcel reads the table of an .xlsx file: in the named sheet, or in the only one that has a table if sheet is "".
-func parseExcel(file string, data []byte, sheet string) (Columns, error) {
+// ParseExcel reads the table of an .xlsx file: in the named sheet, or in the only one that has a table if sheet is "".
+func ParseExcel(file string, data []byte, sheet string) (Columns, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return nil, notA(file, "an .xlsx file", data)
+		return nil, NotA(file, "an .xlsx file", data)
 	}
 	x := &excel{path: file, files: map[string]*zip.File{}, epoch: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC)}
 	for _, f := range z.File {
@@ -73,19 +73,19 @@ func parseExcel(file string, data []byte, sheet string) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
-	return sheetTable(file, sheet, names, func(i int) ([]excelRow, error) { return x.sheet(places[i]) })
+	return sheetTable(file, sheet, names, func(i int) ([]SheetRow, error) { return x.sheet(places[i]) })
 }
 
 // sheetTable returns the table of a workbook, given the names of its sheets and a function that reads one.
-func sheetTable(file, sheet string, names []string, read func(i int) ([]excelRow, error)) (Columns, error) {
+func sheetTable(file, sheet string, names []string, read func(i int) ([]SheetRow, error)) (Columns, error) {
 	if sheet != "" && !slices.Contains(names, sheet) {
-		return nil, fmt.Errorf("%s: has no sheet %s (sheets: %s)", file, quote(sheet), phrase.Some(names, 12))
+		return nil, fmt.Errorf("%s: has no sheet %s (sheets: %s)", file, Quote(sheet), phrase.Some(names, 12))
 	}
 	rows, about, err := chooseSheet(file, sheet, names, read)
 	if err != nil {
 		return nil, err
 	}
-	cols, err := excelTable(file, rows)
+	cols, err := SheetColumns(file, rows)
 	for i := range cols {
 		cols[i].About = cmp.Or(cols[i].About, about)
 	}
@@ -93,7 +93,7 @@ func sheetTable(file, sheet string, names []string, read func(i int) ([]excelRow
 }
 
 // chooseSheet returns the rows of the wanted sheet, or of the only one with a table, and a note about ignored sheets.
-func chooseSheet(file, wanted string, names []string, read func(i int) ([]excelRow, error)) (rows []excelRow, about string, err error) {
+func chooseSheet(file, wanted string, names []string, read func(i int) ([]SheetRow, error)) (rows []SheetRow, about string, err error) {
 	found := ""
 	for i := range names {
 		if wanted != "" && names[i] != wanted {
@@ -112,26 +112,26 @@ func chooseSheet(file, wanted string, names []string, read func(i int) ([]excelR
 			if hasTable(sheet) {
 				rows, found, other = sheet, other, found
 			}
-			about = fmt.Sprintf("the sheet %s has no table and is left out", quote(other))
+			about = fmt.Sprintf("the sheet %s has no table and is left out", Quote(other))
 		default:
-			return nil, "", message.Errorf("%s: the sheets %s and %s have data: a data file is one table: --sheet NAME says which it is", file, quote(found), quote(names[i]))
+			return nil, "", message.Errorf("%s: the sheets %s and %s have data: a data file is one table: --sheet NAME says which it is", file, Quote(found), Quote(names[i]))
 		}
 	}
 	return rows, about, nil
 }
 
 // hasTable reports whether some row of a sheet has several cells.
-func hasTable(rows []excelRow) bool {
-	return slices.ContainsFunc(rows, func(r excelRow) bool { return filled(r.cells) > 1 })
+func hasTable(rows []SheetRow) bool {
+	return slices.ContainsFunc(rows, func(r SheetRow) bool { return Filled(r.Cells) > 1 })
 }
 
-// excelTable converts the rows of a sheet to columns.
-func excelTable(file string, rows []excelRow) (Columns, error) {
+// SheetColumns converts the rows of a sheet to columns.
+func SheetColumns(file string, rows []SheetRow) (Columns, error) {
 	if rows = rows[excelHeader(rows):]; len(rows) < 2 {
 		return excelRows(file, rows)
 	}
 	last := rows[len(rows)-1]
-	return withoutTotal(lastRow{names: rows[0].cells, cells: last.cells, line: last.line}, func(all bool) (Columns, error) {
+	return WithoutTotal(LastRow{Names: rows[0].Cells, Cells: last.Cells, Line: last.Line}, func(all bool) (Columns, error) {
 		if !all {
 			return excelRows(file, rows[:len(rows)-1])
 		}
@@ -140,56 +140,56 @@ func excelTable(file string, rows []excelRow) (Columns, error) {
 }
 
 // excelRows converts a header row and the rows below it to columns.
-func excelRows(file string, rows []excelRow) (Columns, error) {
+func excelRows(file string, rows []SheetRow) (Columns, error) {
 	width := 0
 	for _, r := range rows {
-		width = max(width, len(r.cells)) // unnamed columns are dropped later
+		width = max(width, len(r.Cells)) // unnamed columns are dropped later
 	}
-	t := &textTable{path: file, workbook: true}
+	t := &TextTable{Path: file, Workbook: true}
 	for i, r := range rows {
-		rows[i].cells = append(r.cells, make([]string, width-len(r.cells))...)
-		t.keepText = append(t.keepText, r.codes...)
+		rows[i].Cells = append(r.Cells, make([]string, width-len(r.Cells))...)
+		t.KeepText = append(t.KeepText, r.Codes...)
 	}
-	t.open = excelSource(rows, func(r excelRow) []string { return r.cells })
-	if slices.ContainsFunc(rows, func(r excelRow) bool { return r.padded != nil }) {
-		t.displayed = excelSource(rows, excelRow.displayed)
+	t.Open = excelSource(rows, func(r SheetRow) []string { return r.Cells })
+	if slices.ContainsFunc(rows, func(r SheetRow) bool { return r.padded != nil }) {
+		t.Displayed = excelSource(rows, SheetRow.displayed)
 	}
-	return t.read(false)
+	return t.Read(false)
 }
 
 // excelSource returns a function that opens rows for reading. Empty rows are skipped, unless there is only one column.
-func excelSource(rows []excelRow, cellsOf func(excelRow) []string) func() (nextRow, chunkSource) {
-	return func() (nextRow, chunkSource) {
+func excelSource(rows []SheetRow, cellsOf func(SheetRow) []string) func() (NextRow, ChunkSource) {
+	return func() (NextRow, ChunkSource) {
 		i, after := 0, 0
-		return singleChunk(func() ([]string, int, error) {
+		return SingleChunk(func() ([]string, int, error) {
 			if i == len(rows) {
 				return nil, 0, io.EOF
 			}
-			if r := rows[i]; after == 0 || r.line <= after || filled(rows[0].cells) > 1 {
-				i, after = i+1, r.line+1
-				return cellsOf(r), r.line, nil
+			if r := rows[i]; after == 0 || r.Line <= after || Filled(rows[0].Cells) > 1 {
+				i, after = i+1, r.Line+1
+				return cellsOf(r), r.Line, nil
 			}
 			gap := after // one empty row stands for a run of them
-			after = rows[i].line
-			return make([]string, len(rows[0].cells)), gap, nil
+			after = rows[i].Line
+			return make([]string, len(rows[0].Cells)), gap, nil
 		})
 	}
 }
 
 // excelHeader returns the index of the header row.
-func excelHeader(rows []excelRow) int {
+func excelHeader(rows []SheetRow) int {
 	var head [][]string
 	var at []int
-	for i, r := range rows[:min(len(rows), headerSearchRows)] {
-		if i > 0 && r.line > rows[i-1].line+1 {
+	for i, r := range rows[:min(len(rows), HeaderSearchRows)] {
+		if i > 0 && r.Line > rows[i-1].Line+1 {
 			head, at = append(head, nil), append(at, i)
 		}
-		head, at = append(head, r.cells), append(at, i)
+		head, at = append(head, r.Cells), append(at, i)
 	}
 	if len(head) == 0 {
 		return 0
 	}
-	return at[headerRow(head)]
+	return at[HeaderRow(head)]
 }
 
 // tokens streams an XML part of the archive to the callbacks. A missing part has no tokens.
@@ -198,7 +198,7 @@ func (x *excel) tokens(name string, start func(e xml.StartElement), text func(s 
 	if f == nil {
 		return nil
 	}
-	content, err := unzip(x.path, f)
+	content, err := Unzip(x.path, f)
 	if err != nil {
 		return err
 	}
@@ -323,8 +323,8 @@ func (x *excel) readSharedStrings() error {
 }
 
 // sheet returns the non-empty rows of a worksheet.
-func (x *excel) sheet(place string) ([]excelRow, error) {
-	var rows []excelRow
+func (x *excel) sheet(place string) ([]SheetRow, error) {
+	var rows []SheetRow
 	var problem error
 	var value strings.Builder
 	var kind, style string
@@ -334,12 +334,12 @@ func (x *excel) sheet(place string) ([]excelRow, error) {
 		case "row":
 			line := 1
 			if len(rows) > 0 {
-				line = rows[len(rows)-1].line + 1
+				line = rows[len(rows)-1].Line + 1
 			}
 			if n, err := strconv.Atoi(attribute(e, "r")); err == nil {
 				line = n
 			}
-			rows, column = append(rows, excelRow{line: line}), 0
+			rows, column = append(rows, SheetRow{Line: line}), 0
 		case "c":
 			kind, style = attribute(e, "t"), attribute(e, "s")
 			if place := attribute(e, "r"); place != "" {
@@ -358,18 +358,18 @@ func (x *excel) sheet(place string) ([]excelRow, error) {
 			text := strings.TrimSpace(x.text(kind, style, value.String()))
 			if text != "" && len(rows) > 0 && problem == nil {
 				r := &rows[len(rows)-1]
-				cells += max(0, column+1-len(r.cells))
+				cells += max(0, column+1-len(r.Cells))
 				if cells > most { // a cell far to the right is cheap in the file, not in memory
-					if problem = fits(x.path, 16*int64(cells)); problem != nil {
+					if problem = CheckSize(x.path, 16*int64(cells)); problem != nil {
 						return
 					}
 					most = 2 * cells
 				}
-				if more := column + 1 - len(r.cells); more > 0 {
-					r.cells = append(r.cells, make([]string, more)...)
+				if more := column + 1 - len(r.Cells); more > 0 {
+					r.Cells = append(r.Cells, make([]string, more)...)
 				}
-				if r.cells[column] = text; isTextCell(kind) && isNonCanonical(text) {
-					r.codes = append(r.codes, column)
+				if r.Cells[column] = text; isTextCell(kind) && IsNonCanonical(text) {
+					r.Codes = append(r.Codes, column)
 				} else if shown := x.padded(kind, style, text); shown != "" {
 					r.padded = append(r.padded, paddedCell{column, shown})
 				}
@@ -382,19 +382,19 @@ func (x *excel) sheet(place string) ([]excelRow, error) {
 			value.WriteString(s)
 		}
 	}, end)
-	rows = slices.DeleteFunc(rows, func(r excelRow) bool { return len(r.cells) == 0 })
+	rows = slices.DeleteFunc(rows, func(r SheetRow) bool { return len(r.Cells) == 0 })
 	return rows, errors.Join(problem, err)
 }
 
-// isNonCanonical reports whether text is a number in another than its shortest form, such as 1.10, or an ambiguous one,
+// IsNonCanonical reports whether text is a number in another than its shortest form, such as 1.10, or an ambiguous one,
 // such as 1.250.
-func isNonCanonical(text string) bool {
-	x, err := parseFloat(text)
-	a, ok := parseAmount(text)
-	if err != nil || !ok || isCode(text) {
+func IsNonCanonical(text string) bool {
+	x, err := ParseFloat(text)
+	a, ok := ParseAmount(text)
+	if err != nil || !ok || IsCode(text) {
 		return false
 	}
-	_, either, _ := a.decimalMark()
+	_, either, _ := a.DecimalMark()
 	return either || strconv.FormatFloat(x, 'f', -1, 64) != text
 }
 

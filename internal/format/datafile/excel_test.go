@@ -82,7 +82,7 @@ func TestExcelPaddedNumbers(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := cols.Get("plot")
-	got, err := c.spellings()
+	got, err := c.Spellings()
 	if want := []string{"1.1", "1.10", "1.234", "2.0", "2.5"}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("spelled %q, %v, want %q", got, err, want)
 	}
@@ -102,7 +102,7 @@ func TestExcelCodes(t *testing.T) {
 	}
 	for name, want := range map[string][]string{"code": {"1010", "01010"}, "version": {"1.9", "1.10"}, "x": {"7", "7"}} {
 		c := cols.Get(name)
-		c.toNumbers()
+		c.ToNumbers()
 		if got := []string{c.Text(0), c.Text(1)}; !slices.Equal(got, want) || c.F64 == nil && c.I64 == nil {
 			t.Errorf("%s: %q, want %q as numbers and as names", name, got, want)
 		}

@@ -81,9 +81,9 @@ func (x *excel) padded(kind, style, value string) string {
 	if err != nil || i < 0 || i >= len(x.decimals) || x.decimals[i] == 0 || kind != "" && kind != "n" {
 		return ""
 	}
-	number, err := parseFloat(value)
+	number, err := ParseFloat(value)
 	text := strconv.FormatFloat(number, 'f', x.decimals[i], 64)
-	if back, _ := parseFloat(text); err != nil || back != number || !strings.HasSuffix(text, "0") {
+	if back, _ := ParseFloat(text); err != nil || back != number || !strings.HasSuffix(text, "0") {
 		return ""
 	}
 	return text
@@ -96,5 +96,5 @@ func timeText(epoch time.Time, days float64, as formatKind) string {
 	if as == asClock && whole == 0 {
 		return at.Format("15:04:05.999")
 	}
-	return dateText(at.Unix(), int64(at.Nanosecond()))
+	return DateText(at.Unix(), int64(at.Nanosecond()))
 }

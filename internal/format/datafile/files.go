@@ -34,13 +34,13 @@ func (o Options) readParts(path string, paths []string) (Columns, error) {
 		if err != nil {
 			return nil, err
 		}
-		var units timeUnits
+		var units TimeUnits
 		for i := range parts {
-			units.add(paths[i], parts[i].Get(name), files[i].rows)
+			units.Add(paths[i], parts[i].Get(name), files[i].rows)
 		}
-		joined := concatColumn(name, paths, parts)
-		if units.err != nil && !o.Unchecked {
-			joined.unusable(units.err)
+		joined := Concat(name, paths, parts)
+		if units.Err != nil && !o.Unchecked {
+			joined.Unusable(units.Err)
 		}
 		out = append(out, joined)
 	}
@@ -51,7 +51,7 @@ func (o Options) readParts(path string, paths []string) (Columns, error) {
 type columnFile struct {
 	names   []string
 	rows    int
-	parquet *parquetFile // nil for another format
+	parquet *ParquetFile // nil for another format
 	parsed  Columns      // of another format
 }
 
@@ -61,17 +61,17 @@ func (o Options) openColumns(path string, paths []string) ([]columnFile, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := fits(path, o.sizeOf(paths, footers, false)); err != nil {
+	if err := CheckSize(path, o.sizeOf(paths, footers, false)); err != nil {
 		return nil, err
 	}
 	files := make([]columnFile, len(paths))
 	for i, f := range footers {
 		if f == nil {
 			files[i].parsed, err = o.readFile(paths[i])
-			files[i].names, files[i].rows = files[i].parsed.Names(), files[i].parsed.rows()
+			files[i].names, files[i].rows = files[i].parsed.Names(), files[i].parsed.Rows()
 		} else {
 			files[i].parquet, err = o.prefetched(f)
-			files[i].names, files[i].rows = f.names(), f.rowsBefore(len(f.Groups))
+			files[i].names, files[i].rows = f.Names(), f.RowsBefore(len(f.Groups))
 		}
 		if err != nil {
 			return nil, err
@@ -83,7 +83,7 @@ func (o Options) openColumns(path string, paths []string) ([]columnFile, error) 
 // take returns the named column, if the file has it, and keeps no reference to it.
 func (f *columnFile) take(name string) (out Columns, err error) {
 	if p := f.parquet; p != nil {
-		return finishColumns(p.path, p.columns(0, len(p.Groups), []string{name}), nil)
+		return Finish(p.Path, p.Columns(0, len(p.Groups), []string{name}), nil)
 	}
 	if c := f.parsed.Get(name); c != nil {
 		out, *c = Columns{*c}, Column{Name: name}

@@ -19,8 +19,8 @@ func isParquet(path string) bool {
 }
 
 // footers opens the Parquet files among paths. The result is nil for other formats, pipes and missing files.
-func (o Options) footers(paths []string) ([]*parquetFile, error) {
-	files := make([]*parquetFile, len(paths))
+func (o Options) footers(paths []string) ([]*ParquetFile, error) {
+	files := make([]*ParquetFile, len(paths))
 	return files, concurrent.For(parallelReads, len(paths), func(_, i int) error {
 		path := paths[i]
 		size, mode, err := o.stat(path)
@@ -30,21 +30,21 @@ func (o Options) footers(paths []string) ([]*parquetFile, error) {
 		if _, err := o.formatByName(path); err != nil {
 			return err
 		}
-		files[i], err = openParquet(path, o.readerAt(path), size)
+		files[i], err = OpenParquet(path, o.readerAt(path), size)
 		return err
 	})
 }
 
 // prefetched downloads an object of which the model uses at least half. That takes one request instead of one for each
 // column chunk. Other files are returned as they are.
-func (o Options) prefetched(f *parquetFile) (*parquetFile, error) {
-	used, _ := o.split(f.names())
-	if o.listing == nil || f.size(f.Groups, used) < f.size(f.Groups, nil)/2 {
+func (o Options) prefetched(f *ParquetFile) (*ParquetFile, error) {
+	used, _ := o.split(f.Names())
+	if o.listing == nil || f.Size(f.Groups, used) < f.Size(f.Groups, nil)/2 {
 		return f, nil
 	}
-	data, err := o.content(f.path)
+	data, err := o.content(f.Path)
 	if err != nil {
 		return nil, err
 	}
-	return openParquet(f.path, bytes.NewReader(data), int64(len(data)))
+	return OpenParquet(f.Path, bytes.NewReader(data), int64(len(data)))
 }

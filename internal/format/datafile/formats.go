@@ -39,17 +39,17 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	k, sheets := fileFormat{zipped: plain != base}, false
 	switch filepath.Ext(plain) {
 	case ".json":
-		k.parse = parseJSON
+		k.parse = ParseJSON
 	case ".jsonl", ".ndjson":
-		k.parse = parseJSONLines
+		k.parse = ParseJSONLines
 	case ".npy":
-		k.parse = parseNPY
+		k.parse = ParseNPY
 	case ".npz":
-		k.parse = parseNPZ
+		k.parse = ParseNPZ
 	case ".arrow", ".feather", ".ipc":
-		k.parse = parseArrow
+		k.parse = ParseArrow
 	case ".parquet", ".pq":
-		k.parse = parseParquet
+		k.parse = ParseParquet
 	case ".xlsx", ".xlsm":
 		k.parse, sheets = o.parseExcel, true
 	case ".ods", ".fods":
@@ -57,19 +57,19 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	case ".rds", ".rdata", ".rda":
 		k.parse, sheets = o.parseRData, true
 	case ".sav", ".zsav":
-		k.parse = parseSPSS
+		k.parse = ParseSPSS
 	case ".dta":
-		k.parse = parseStata
+		k.parse = ParseStata
 	case ".r", ".rdump":
-		k.parse = parseDump
+		k.parse = ParseDump
 	case ".zip":
 		k.parse, k.archive = o.parseZip, true
 	default:
-		if slices.Contains(textExtensions, filepath.Ext(plain)) {
+		if slices.Contains(TextExtensions, filepath.Ext(plain)) {
 			k.parse, k.text = o.parseCSV, true
 			break
 		}
-		return k, unsupportedName(path, filepath.Ext(plain))
+		return k, UnsupportedName(path, filepath.Ext(plain))
 	}
 	switch {
 	case o.Sheet != "" && !sheets && !k.archive:
@@ -85,28 +85,28 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 	begins := func(s string) bool { return bytes.HasPrefix(data, []byte(s)) }
 	switch {
 	case begins("PAR1"):
-		return parseParquet
+		return ParseParquet
 	case begins("ARROW1"), begins("\xff\xff\xff\xff"):
-		return parseArrow
-	case begins(npyMagic):
-		return parseNPY
+		return ParseArrow
+	case begins(NPYMagic):
+		return ParseNPY
 	case begins("PK") && bytes.Contains(data, []byte("xl/workbook.xml")):
 		return o.parseExcel
-	case begins("PK") && isODS(data):
+	case begins("PK") && IsODS(data):
 		return o.parseODS
 	case begins("PK") && bytes.Contains(data, []byte(".npy")):
-		return parseNPZ
+		return ParseNPZ
 	case begins("PK"):
 		return o.parseZip
-	case isStata(data):
-		return parseStata
-	case isSPSS(data):
-		return parseSPSS
-	case isRData(data):
+	case IsStata(data):
+		return ParseStata
+	case IsSPSS(data):
+		return ParseSPSS
+	case IsRData(data):
 		return o.parseRData
 	}
 	if text := bytes.TrimLeft(charset.Decode(data), " \t\r\n"); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
-		return parseJSON
+		return ParseJSON
 	}
 	return o.parseCSV
 }
@@ -115,26 +115,26 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 func (k fileFormat) columns(path string, data []byte) (Columns, error) {
 	if k.zipped {
 		var err error
-		if data, err = gunzip(path, data); err != nil {
+		if data, err = Gunzip(path, data); err != nil {
 			return nil, err
 		}
 	}
 	cols, err := k.parse(path, data)
-	return finishColumns(path, cols, err)
+	return Finish(path, cols, err)
 }
 
 func (o Options) parseCSV(path string, data []byte) (Columns, error) {
-	return parseCSV(path, data, o.Decimal)
+	return ParseCSV(path, data, o.Decimal)
 }
 
 func (o Options) parseExcel(path string, data []byte) (Columns, error) {
-	return parseExcel(path, data, o.Sheet)
+	return ParseExcel(path, data, o.Sheet)
 }
 
 func (o Options) parseODS(path string, data []byte) (Columns, error) {
-	return parseODS(path, data, o.Sheet)
+	return ParseODS(path, data, o.Sheet)
 }
 
 func (o Options) parseRData(path string, data []byte) (Columns, error) {
-	return parseRData(path, data, o.Sheet)
+	return ParseRData(path, data, o.Sheet)
 }

@@ -39,7 +39,7 @@ func FuzzJSON(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		cols, err := parseJSON("d.json", data)
+		cols, err := ParseJSON("d.json", data)
 		checkParsed(t, cols, err)
 		if err != nil { // strict JSON of flat numbers must be accepted
 			var plain map[string][]float64
@@ -74,7 +74,7 @@ func FuzzNPY(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		cols, err := parseNPY("d.npy", data)
+		cols, err := ParseNPY("d.npy", data)
 		checkParsed(t, cols, err)
 	})
 }

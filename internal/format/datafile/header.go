@@ -8,19 +8,19 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 )
 
-// headerSearchRows is the number of rows that are searched for the header.
-const headerSearchRows = 30
+// HeaderSearchRows is the number of rows that are searched for the header.
+const HeaderSearchRows = 30
 
 // belowTitle blanks the lines above the header: a title, Excel's "sep=;", empty rows. Line numbers are preserved.
 func belowTitle(data []byte) []byte {
-	for _, s := range separators {
-		if slices.ContainsFunc(separators, func(other rune) bool { return other != s && splitsEvenly(data, other) }) {
+	for _, s := range Separators {
+		if slices.ContainsFunc(Separators, func(other rune) bool { return other != s && splitsEvenly(data, other) }) {
 			continue // the apparent title is the header, and s occurs inside cells
 		}
 		c := dialect{separator: s}.split(data)
 		var rows [][]string
 		var starts []int
-		for len(rows) < headerSearchRows {
+		for len(rows) < HeaderSearchRows {
 			start := c.at(data)
 			row, _, err := c.next()
 			if err != nil {
@@ -31,7 +31,7 @@ func belowTitle(data []byte) []byte {
 			}
 			rows, starts = append(rows, slices.Clone(row)), append(starts, start)
 		}
-		if k := headerRow(rows); k > 0 {
+		if k := HeaderRow(rows); k > 0 {
 			above := bytes.Count(data[:starts[k]], []byte{'\n'})
 			return append(bytes.Repeat([]byte{'\n'}, above), data[starts[k]:]...)
 		}
@@ -45,24 +45,24 @@ func splitsEvenly(data []byte, separator rune) bool {
 	return len(names) > 1 && len(names) == len(row)
 }
 
-// headerRow returns the index of the header. That is the first non-empty row, unless it is a title or a few words such
+// HeaderRow returns the index of the header. That is the first non-empty row, unless it is a title or a few words such
 // as "Period:" and "2024" above a row of names that fits the rows below it.
-func headerRow(rows [][]string) int {
-	first := slices.IndexFunc(rows, func(row []string) bool { return filled(row) > 0 })
+func HeaderRow(rows [][]string) int {
+	first := slices.IndexFunc(rows, func(row []string) bool { return Filled(row) > 0 })
 	if first < 0 {
 		return 0
 	}
 	for k := first; k < len(rows); k++ {
 		above := rows[first:k]
-		apart := k > first && filled(rows[k-1]) == 0 // an empty row separates them
+		apart := k > first && Filled(rows[k-1]) == 0 // an empty row separates them
 		most := 0
 		for _, row := range above {
-			most = max(most, filled(row))
+			most = max(most, Filled(row))
 		}
 		if !looksLikeHeader(rows, k, apart && most == 1) {
 			continue
 		}
-		if n := filled(rows[k]); most < 2 || 2*most <= n || apart && most < n {
+		if n := Filled(rows[k]); most < 2 || 2*most <= n || apart && most < n {
 			return k
 		}
 		return first
@@ -74,8 +74,8 @@ func headerRow(rows [][]string) int {
 // except for a leading row name. Below a title, years are accepted as labels.
 func looksLikeHeader(rows [][]string, k int, titled bool) bool {
 	row := rows[k]
-	below := slices.IndexFunc(rows[k+1:], func(row []string) bool { return filled(row) > 0 })
-	if below < 0 || filled(row) < 2 || !titled && slices.ContainsFunc(row, isValue) {
+	below := slices.IndexFunc(rows[k+1:], func(row []string) bool { return Filled(row) > 0 })
+	if below < 0 || Filled(row) < 2 || !titled && slices.ContainsFunc(row, isValue) {
 		return false
 	}
 	begin, values := len(row), false // of the rows below: the first column that is used, and whether any has a value
@@ -111,12 +111,12 @@ func hasExtraCells(row, header []string, from int) bool {
 
 // isValue reports whether a cell holds a number or a date.
 func isValue(cell string) bool {
-	_, amount := parseAmount(cell)
+	_, amount := ParseAmount(cell)
 	return amount || dates.IsDate(cell)
 }
 
-// filled returns the number of non-empty cells.
-func filled(row []string) int {
+// Filled returns the number of non-empty cells.
+func Filled(row []string) int {
 	n := 0
 	for _, cell := range row {
 		if strings.TrimSpace(cell) != "" {
@@ -128,7 +128,7 @@ func filled(row []string) int {
 
 func hasNumber(row []string) bool {
 	return slices.ContainsFunc(row, func(cell string) bool {
-		_, err := parseFloat(strings.Replace(strings.TrimSpace(cell), ",", ".", 1))
+		_, err := ParseFloat(strings.Replace(strings.TrimSpace(cell), ",", ".", 1))
 		return err == nil
 	})
 }

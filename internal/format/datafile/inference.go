@@ -13,7 +13,7 @@ func (t *Table) inferBool(c *Column, text bool) error {
 			continue
 		}
 		texts := *c
-		if !c.toBool(pair[0], pair[1]) {
+		if !c.ToBool(pair[0], pair[1]) {
 			continue
 		}
 		words, err := t.booleanWords(c.Name, pair)
@@ -25,7 +25,7 @@ func (t *Table) inferBool(c *Column, text bool) error {
 			continue
 		}
 		if c.Words = *words; pair[0] == "yes" {
-			c.noteYes()
+			c.NoteYes()
 		}
 		return nil
 	}
@@ -40,44 +40,44 @@ func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
 	if words, known := t.truths[key]; known {
 		return words, nil
 	}
-	words, counts := [2]string{pair[1], pair[0]}, tally{}
+	words, counts := [2]string{pair[1], pair[0]}, Tally{}
 	for _, p := range t.parts {
-		cols, err := t.files[p.file].read(p.part, []string{name})
+		cols, err := t.files[p.file].Read(p.part, []string{name})
 		if err != nil {
 			return nil, err
 		}
 		if err := cols.Damage(); err != nil {
 			return nil, err
 		}
-		c := cols.Get(name).known()
-		if len(c.Strings) > 0 && !c.toBool(pair[0], pair[1]) {
+		c := cols.Get(name).Known()
+		if len(c.Strings) > 0 && !c.ToBool(pair[0], pair[1]) {
 			t.truths[key] = nil
 			return nil, nil
 		}
-		counts.add(c.tally)
-		for k, word := range c.lastWords {
-			if c.tally[word] > 0 {
+		counts.Add(c.Tally)
+		for k, word := range c.LastWords {
+			if c.Tally[word] > 0 {
 				words[k] = word
 			}
 		}
 	}
 	if !t.byPart {
-		words = counts.commonest(words)
+		words = counts.Commonest(words)
 	}
 	t.truths[key] = &words
 	return &words, nil
 }
 
 // examplesOf returns a cell of each form in a column, or enough of them to show that it is not numeric.
-func (t *Table) examplesOf(name string) ([]example, error) {
+func (t *Table) examplesOf(name string) ([]Example, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if all, known := t.examples[name]; known {
 		return all, nil
 	}
-	var all []example
-	seen, units := map[numberForm]bool{}, map[string]bool{"": true}
-	isText := func() bool { return seen[numberForm{}] || len(units) > 2 }
+	var all []Example
+	seen, units := map[NumberForm]bool{}, map[string]bool{"": true}
+	isText := func() bool { return seen[NumberForm{}] || len(units) > 2 }
 	for i := 0; i < len(t.parts) && !isText(); i++ {
 		cols, err := t.unifiedPart(i, []string{name})
 		if err != nil {
@@ -86,14 +86,14 @@ func (t *Table) examplesOf(name string) ([]example, error) {
 		if err := cols.Damage(); err != nil {
 			return nil, err
 		}
-		c := cols.Get(name).known()
+		c := cols.Get(name).Known()
 		for row, cell := range c.Strings {
-			if cell == "" || (isMissingCode(cell) && c.Categories == nil) || isText() {
+			if cell == "" || (IsMissingCode(cell) && c.Categories == nil) || isText() {
 				continue
 			}
-			if form := formOf(cell); !seen[form] {
-				seen[form], units[form.unit] = true, true
-				all = append(all, example{text: cell, place: c.Place(row)})
+			if form := FormOf(cell); !seen[form] {
+				seen[form], units[form.Unit] = true, true
+				all = append(all, Example{Text: cell, Place: c.Place(row)})
 			}
 		}
 	}
@@ -104,14 +104,14 @@ func (t *Table) examplesOf(name string) ([]example, error) {
 // checkTimeUnits makes the columns unusable whose units differ between files.
 func (t *Table) checkTimeUnits() {
 	for _, name := range t.names {
-		var units timeUnits
+		var units TimeUnits
 		for _, f := range t.files {
-			if len(f.rows) > 0 {
-				units.add(f.path, f.heads.Get(name), slices.Max(f.rows))
+			if len(f.Rows) > 0 {
+				units.Add(f.Path, f.Heads.Get(name), slices.Max(f.Rows))
 			}
 		}
-		if units.err != nil {
-			t.fail(name, units.err)
+		if units.Err != nil {
+			t.fail(name, units.Err)
 		}
 	}
 }

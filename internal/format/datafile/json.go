@@ -11,10 +11,10 @@ import (
 	"github.com/drey-sampler/drey/internal/text/charset"
 )
 
-// parseJSON reads an object of columns, or records as pandas and many others write them: an array of objects, or one
+// ParseJSON reads an object of columns, or records as pandas and many others write them: an array of objects, or one
 // object per line. It has its own scanner because encoding/json rejects NaN, reports no lines, and boxes every number
 // of what may be a matrix with a million rows.
-func parseJSON(path string, data []byte) (Columns, error) {
+func ParseJSON(path string, data []byte) (Columns, error) {
 	p := &jsonParser{path: path, begin: map[string]int{}, data: charset.Decode(data)}
 	if p.peek() == '[' {
 		start := p.pos
@@ -28,11 +28,11 @@ func parseJSON(path string, data []byte) (Columns, error) {
 			return nil, p.fail(`the rows have no column names: write objects, [{"y": 1}, {"y": 2}], as pandas' to_json(orient="records") does`)
 		}
 	}
-	return asArrays(declareQuotedNumbers(p.object()))
+	return AsArrays(declareQuotedNumbers(p.object()))
 }
 
-// parseJSONLines reads one record per line.
-func parseJSONLines(path string, data []byte) (Columns, error) {
+// ParseJSONLines reads one record per line.
+func ParseJSONLines(path string, data []byte) (Columns, error) {
 	return declareQuotedNumbers((&jsonParser{path: path, data: charset.Decode(data)}).records())
 }
 
@@ -61,7 +61,7 @@ func (p *jsonParser) line() int {
 }
 
 func (p *jsonParser) fail(format string, args ...any) error {
-	return atLine(p.path, p.line(), format, args...)
+	return AtLine(p.path, p.line(), format, args...)
 }
 
 func (p *jsonParser) peek() byte {
@@ -96,7 +96,7 @@ func (p *jsonParser) object() (Columns, error) {
 		return nil, err
 	}
 	if p.peek() == '{' { // JSON Lines
-		return parseJSONLines(p.path, p.data)
+		return ParseJSONLines(p.path, p.data)
 	}
 	if p.pos < len(p.data) {
 		return nil, p.fail("%s after the end of the object", p.found())
@@ -139,7 +139,7 @@ func (p *jsonParser) name() (string, error) {
 		return "", err
 	}
 	if p.peek() != ':' {
-		return "", p.fail("expected : after the name %s, found %s", quote(name), p.found())
+		return "", p.fail("expected : after the name %s, found %s", Quote(name), p.found())
 	}
 	p.pos++
 	return name, nil
@@ -163,7 +163,7 @@ func (p *jsonParser) column() error {
 		return p.fail("a column has an empty name")
 	}
 	if first, ok := p.begin[name]; ok {
-		return p.fail("the name %s occurs twice, first in line %d: remove one", quote(name), first)
+		return p.fail("the name %s occurs twice, first in line %d: remove one", Quote(name), first)
 	}
 	p.begin[name] = line
 	return p.namedValue(name, line)
@@ -275,8 +275,8 @@ func (p *jsonParser) value(b *jsonBuilder, depth int) error {
 		if err != nil {
 			return err
 		}
-		if isMissing(s) {
-			b.missing(func() error { return p.fail("%s is missing (%s)", b.here(), quote(s)) })
+		if IsMissing(s) {
+			b.missing(func() error { return p.fail("%s is missing (%s)", b.here(), Quote(s)) })
 			return nil
 		}
 		return p.wrap(b.addText(s))
@@ -300,8 +300,8 @@ func (p *jsonParser) wrap(err error) error {
 }
 
 func (p *jsonParser) array(b *jsonBuilder, depth int) error {
-	if depth >= maxAxes {
-		return p.fail("%s is nested more than %d deep", b.here(), maxAxes)
+	if depth >= MaxAxes {
+		return p.fail("%s is nested more than %d deep", b.here(), MaxAxes)
 	}
 	if err := b.enter(depth); err != nil {
 		return p.wrap(err)
@@ -331,8 +331,8 @@ func (p *jsonParser) array(b *jsonBuilder, depth int) error {
 
 // skip discards any value.
 func (p *jsonParser) skip(depth int) error {
-	if depth > maxAxes {
-		return p.fail("a comment is nested more than %d deep", maxAxes)
+	if depth > MaxAxes {
+		return p.fail("a comment is nested more than %d deep", MaxAxes)
 	}
 	open := p.peek()
 	switch open {

@@ -10,9 +10,9 @@ import (
 // stay undeclared, since JSON has no other way to write dates.
 func declareQuotedNumbers(cols Columns, err error) (Columns, error) {
 	for i := range cols {
-		if c := cols[i].known(); len(c.Strings) > 0 {
-			if _, _, notNumbers := c.numbers(); notNumbers == nil {
-				c.Declared = declaredText
+		if c := cols[i].Known(); len(c.Strings) > 0 {
+			if _, _, notNumbers := c.Numbers(); notNumbers == nil {
+				c.Declared = DeclaredText
 			}
 		}
 	}
@@ -35,8 +35,8 @@ func declareCategories(cs Columns, text []byte) {
 	}
 	for name, d := range declared {
 		if c := cs.Get(name); c != nil && d.Names != nil {
-			c.known().addCategories(d.Names)
-			c.known().Ordinal = d.Ordered
+			c.Known().AddCategories(d.Names)
+			c.Known().Ordinal = d.Ordered
 		}
 	}
 }

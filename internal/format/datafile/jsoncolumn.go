@@ -25,7 +25,7 @@ type jsonBuilder struct {
 	rows     int   // the number of records that have the column
 	last     int   // the last such record, from 1
 
-	texts numberTexts
+	texts NumberTexts
 }
 
 // missing records a missing value. first is called to describe the first one.
@@ -92,28 +92,28 @@ func (b *jsonBuilder) column() Column {
 		size := tensor.NumElements(b.shape)
 		c := b.col
 		c.Name, c.Shape = b.name, b.shape
-		err := fmt.Errorf("%w, %s", b.gap, missingOf(len(b.gaps), size))
+		err := fmt.Errorf("%w, %s", b.gap, MissingOf(len(b.gaps), size))
 		if c.Len()+len(b.gaps) != size {
-			c.unusable(err)
+			c.Unusable(err)
 			return c
 		}
 		switch {
 		case c.I64 != nil:
-			c.I64 = insertZeros(c.I64, b.gaps)
+			c.I64 = InsertZeros(c.I64, b.gaps)
 		case c.Bool != nil:
-			c.Bool = insertZeros(c.Bool, b.gaps)
+			c.Bool = InsertZeros(c.Bool, b.gaps)
 		case c.Strings != nil:
-			c.Strings = insertZeros(c.Strings, b.gaps)
+			c.Strings = InsertZeros(c.Strings, b.gaps)
 		default:
-			c.F64 = insertZeros(c.F64, b.gaps)
+			c.F64 = InsertZeros(c.F64, b.gaps)
 		}
-		c.markMissing(b.gaps, err)
-		b.texts.attach(c.Partial)
+		c.MarkMissing(b.gaps, err)
+		b.texts.Attach(c.Partial)
 		return c
 	}
 	if b.err != nil {
 		c := Column{Name: b.name}
-		c.unusable(b.err)
+		c.Unusable(b.err)
 		return c
 	}
 	c := b.col
@@ -121,7 +121,7 @@ func (b *jsonBuilder) column() Column {
 	if c.F64 == nil && c.I64 == nil && c.Bool == nil && c.Strings == nil {
 		c.F64 = []float64{}
 	}
-	b.texts.attach(&c)
+	b.texts.Attach(&c)
 	return c
 }
 
@@ -134,14 +134,14 @@ func (b *jsonBuilder) addText(s string) error {
 	c := &b.col
 	switch {
 	case c.Bool != nil:
-		return b.mixed("the text " + quote(s))
+		return b.mixed("the text " + Quote(s))
 	case c.F64 == nil && c.I64 == nil:
 		c.Strings = append(c.Strings, s)
 		return nil
 	}
 	x, ok := nonFinite(s)
 	if !ok {
-		return b.mixed("the text " + quote(s))
+		return b.mixed("the text " + Quote(s))
 	}
 	b.float(x)
 	return nil
@@ -171,7 +171,7 @@ func (b *jsonBuilder) addWord(w string) error {
 		c.Bool = append(c.Bool, w == "true")
 		return nil
 	}
-	x, integer, isInt, err := jsonNumber(w)
+	x, integer, isInt, err := JSONNumber(w)
 	if err != nil {
 		return fmt.Errorf("%s: %w", b.here(), err)
 	}
@@ -181,7 +181,7 @@ func (b *jsonBuilder) addWord(w string) error {
 	if c.Strings != nil && !b.textToNumbers() {
 		return b.mixed("the number " + w)
 	}
-	b.texts.add(len(b.gaps)+c.Len(), w)
+	b.texts.Add(len(b.gaps)+c.Len(), w)
 	if isInt && c.F64 == nil {
 		if c.I64 == nil {
 			c.I64 = make([]int64, 0, b.capacity)
@@ -219,8 +219,8 @@ func (b *jsonBuilder) textToNumbers() bool {
 	return true
 }
 
-// jsonNumber parses a number by JSON's grammar, extended with NaN and Infinity.
-func jsonNumber(w string) (x float64, integer int64, isInt bool, err error) {
+// JSONNumber parses a number by JSON's grammar, extended with NaN and Infinity.
+func JSONNumber(w string) (x float64, integer int64, isInt bool, err error) {
 	switch w {
 	case "NaN", "Infinity", "-Infinity":
 		x, _ = nonFinite(w)
@@ -229,11 +229,11 @@ func jsonNumber(w string) (x float64, integer int64, isInt bool, err error) {
 	digits := strings.TrimPrefix(w, "-")
 	if digits == "" || digits[0] < '0' || digits[0] > '9' || strings.ContainsAny(w, "xXpP_iInN") ||
 		len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9' {
-		return 0, 0, false, fmt.Errorf("%s is not a JSON value", quote(w))
+		return 0, 0, false, fmt.Errorf("%s is not a JSON value", Quote(w))
 	}
 	if !strings.ContainsAny(w, ".eE") {
 		if integer, err = strconv.ParseInt(w, 10, 64); errors.Is(err, strconv.ErrSyntax) {
-			return 0, 0, false, fmt.Errorf("%s is not a JSON value", quote(w))
+			return 0, 0, false, fmt.Errorf("%s is not a JSON value", Quote(w))
 		} else if err != nil {
 			return 0, 0, false,
 				fmt.Errorf("the integer %s has more than 64 bits: write it as a number with a point or an exponent", w)
@@ -244,7 +244,7 @@ func jsonNumber(w string) (x float64, integer int64, isInt bool, err error) {
 		return float64(integer), integer, true, nil
 	}
 	if x, err = strconv.ParseFloat(w, 64); err != nil {
-		return 0, 0, false, fmt.Errorf("%s is out of range for a 64-bit float", quote(w))
+		return 0, 0, false, fmt.Errorf("%s is out of range for a 64-bit float", Quote(w))
 	}
 	return x, 0, false, nil
 }

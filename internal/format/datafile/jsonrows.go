@@ -35,7 +35,7 @@ func (r *jsonRows) cell(name string, line int) error {
 		r.order = append(r.order, b)
 	}
 	if b.last == r.row+1 {
-		return r.fail("row %d has the name %s twice: remove one", r.row+1, quote(name))
+		return r.fail("row %d has the name %s twice: remove one", r.row+1, Quote(name))
 	}
 	b.skip(r.row)
 	b.rows++

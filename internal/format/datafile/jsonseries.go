@@ -54,10 +54,10 @@ func (p *jsonParser) checkSeries() {
 		switch {
 		case c.Err != nil:
 		case len(p.series) == 1 && !s.numbers:
-			c.unusable(fmt.Errorf("%s:%d: %s is an object: a column is a number, or an array of numbers", p.path, c.Line,
+			c.Unusable(fmt.Errorf("%s:%d: %s is an object: a column is a number, or an array of numbers", p.path, c.Line,
 				c.Name))
 		case s.rows != p.series[0].rows:
-			c.unusable(fmt.Errorf("%s:%d: %s has different rows, or a different row order, from %s", p.path, c.Line,
+			c.Unusable(fmt.Errorf("%s:%d: %s has different rows, or a different row order, from %s", p.path, c.Line,
 				c.Name, p.cols[p.series[0].column].Name))
 		}
 	}

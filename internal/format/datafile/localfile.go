@@ -24,16 +24,16 @@ var errChanged = errors.New("the file has changed since it was opened")
 func (l localFile) ReadAt(b []byte, at int64) (int, error) {
 	f, err := os.Open(l.path)
 	if err != nil {
-		return 0, unreadable{Err: cmp.Or(errors.Unwrap(err), err)} // callers add the path
+		return 0, Unreadable{Err: cmp.Or(errors.Unwrap(err), err)} // callers add the path
 	}
 	defer f.Close()
 	n, readErr := f.ReadAt(b, at)
 	now, err := f.Stat()
 	if err != nil {
-		return 0, unreadable{Err: err}
+		return 0, Unreadable{Err: err}
 	}
 	if l.info == nil || now.Size() != l.info.Size() || !now.ModTime().Equal(l.info.ModTime()) {
-		return 0, unreadable{Err: errChanged}
+		return 0, Unreadable{Err: errChanged}
 	}
 	return n, readErr
 }

@@ -51,8 +51,8 @@ func TestRoom(t *testing.T) {
 
 // TestRoomForLargeText checks that only the parsed numbers of a streamed file count against the memory limit.
 func TestRoomForLargeText(t *testing.T) {
-	defer func(old int) { largeText = old }(largeText)
-	largeText = 1 << 20
+	defer func(old int) { LargeText = old }(LargeText)
+	LargeText = 1 << 20
 	path := filepath.Join(t.TempDir(), "x.csv")
 	if err := os.WriteFile(path, []byte("x,y\n"+strings.Repeat("0.3455841920647861,-1.0455841920647861\n", 100_000)), 0o600); err != nil {
 		t.Fatal(err)
@@ -70,9 +70,9 @@ func TestRoomForLargeText(t *testing.T) {
 // TestGrowth checks that a file that decompresses a thousandfold is rejected long before memory runs out.
 func TestGrowth(t *testing.T) {
 	withMemory(t, 1<<50)
-	old := freeGrowth
-	t.Cleanup(func() { freeGrowth = old })
-	freeGrowth = 1 << 20
+	old := FreeGrowth
+	t.Cleanup(func() { FreeGrowth = old })
+	FreeGrowth = 1 << 20
 	bomb := gzipped(t, strings.Repeat("\x00", 1<<20+1))
 	if _, err := Parse("x.csv.gz", bomb); err == nil || !strings.Contains(err.Error(), "unpack it first") {
 		t.Error(err)
@@ -80,9 +80,9 @@ func TestGrowth(t *testing.T) {
 }
 
 func withMemory(t *testing.T, n int64) {
-	old := freeMemory
-	t.Cleanup(func() { freeMemory = old })
-	freeMemory = func() int64 { return n }
+	old := FreeMemory
+	t.Cleanup(func() { FreeMemory = old })
+	FreeMemory = func() int64 { return n }
 }
 
 func gzipped(t *testing.T, text string) []byte {
@@ -106,7 +106,7 @@ func npzOf(t *testing.T, x []float64) []byte {
 	}
 	header := "{'descr': '<f8', 'fortran_order': False, 'shape': (1000000,), }"
 	header += strings.Repeat(" ", 117-len(header)) + "\n"
-	if _, err := io.WriteString(w, npyMagic+"\x01\x00\x76\x00"+header); err != nil {
+	if _, err := io.WriteString(w, NPYMagic+"\x01\x00\x76\x00"+header); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.Write(make([]byte, 8*len(x))); err != nil {

@@ -13,7 +13,7 @@ import (
 func compatible(before, now textKind) bool { return before == now || now == textUnusable }
 
 // addEmpty adds the pending empty rows as missing values.
-func (t *textTable) addEmpty() {
+func (t *TextTable) addEmpty() {
 	for _, line := range t.empty {
 		t.lines.add(t.rows, line)
 		for k, kind := range t.kinds {
@@ -31,7 +31,7 @@ func (t *textTable) addEmpty() {
 }
 
 // addGap records missing values of column k. g.row is relative to t.rows.
-func (t *textTable) addGap(k int, g gap) {
+func (t *TextTable) addGap(k int, g gap) {
 	if g.count == 0 || t.kinds[k] == textUnread {
 		return
 	}
@@ -42,7 +42,7 @@ func (t *textTable) addGap(k int, g gap) {
 }
 
 // join appends a chunk that was parsed with the table's current types.
-func (t *textTable) join(p *chunk) error {
+func (t *TextTable) join(p *chunk) error {
 	if p.err != nil {
 		return p.err
 	}
@@ -51,7 +51,7 @@ func (t *textTable) join(p *chunk) error {
 	}
 	if p.width > 0 {
 		row := t.rows + p.rows
-		return atLine(t.path, t.lines.line(row), "row %d has %d cells, the header names %d columns", t.above+row+1,
+		return AtLine(t.Path, t.lines.line(row), "row %d has %d cells, the header names %d columns", t.above+row+1,
 			p.width, len(t.names))
 	}
 	t.joined += int64(p.size)
@@ -64,7 +64,7 @@ func (t *textTable) join(p *chunk) error {
 			continue
 		}
 		if f := p.errs[k]; f.err != nil && t.cols[k].Err == nil { // see settleOverflows
-			t.cols[k].Err = atLine(t.path, f.line, "row %d, column %s: %v", t.above+t.rows+f.row+1, t.names[k], f.err)
+			t.cols[k].Err = AtLine(t.Path, f.line, "row %d, column %s: %v", t.above+t.rows+f.row+1, t.names[k], f.err)
 		}
 		t.addGap(k, p.gaps[k])
 		t.addCells(k, p.kinds[k], &p.cols[k])
@@ -76,14 +76,14 @@ func (t *textTable) join(p *chunk) error {
 }
 
 // addCells appends cells to column k, which thereby gets the given type.
-func (t *textTable) addCells(k int, kind textKind, from *cells) {
+func (t *TextTable) addCells(k int, kind textKind, from *cells) {
 	c := &t.cols[k]
 	switch kind {
 	case textInt:
 		c.I64 = appendWithCap(c.I64, from.i64, t.capacity)
 	case textFloat:
 		if t.kinds[k] == textInt {
-			c.F64 = appendFloats(make([]float64, 0, t.capacity), c.I64)
+			c.F64 = AppendFloats(make([]float64, 0, t.capacity), c.I64)
 			c.I64 = nil
 		}
 		c.F64 = appendWithCap(c.F64, from.f64, t.capacity)
@@ -105,7 +105,7 @@ func appendWithCap[T any](to, from []T, room int) []T {
 
 // makeRoom raises the columns' capacity to at least rows, extrapolating from the bytes per row so far to the whole
 // text. Early estimates are capped, since the rows of a first chunk may be much shorter.
-func (t *textTable) makeRoom(rows int) error {
+func (t *TextTable) makeRoom(rows int) error {
 	if rows <= t.capacity {
 		return nil
 	}
@@ -129,11 +129,11 @@ func (t *textTable) makeRoom(rows int) error {
 			size += 16 * int64(t.capacity)
 		}
 	}
-	return fits(t.path, size)
+	return CheckSize(t.Path, size)
 }
 
 // scanLate reads the text of the columns whose first cells looked like numbers.
-func (t *textTable) scanLate() error {
+func (t *TextTable) scanLate() error {
 	late := *t
 	late.kinds, late.cols, late.gaps = slices.Clone(t.kinds), make(Columns, len(t.cols)), make([]gap, len(t.gaps))
 	for k, kind := range t.kinds {
@@ -152,8 +152,8 @@ func (t *textTable) scanLate() error {
 	return nil
 }
 
-// singleChunk adapts a sequential source of rows to a chunkSource.
-func singleChunk(next nextRow) (nextRow, chunkSource) {
+// SingleChunk adapts a sequential source of rows to a ChunkSource.
+func SingleChunk(next NextRow) (NextRow, ChunkSource) {
 	done := false
 	return next, func(int, *[]byte) func() rowReader {
 		if done {

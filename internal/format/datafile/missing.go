@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// markMissing marks the elements at the given indices as missing. The column then carries err, and Partial holds the
+// MarkMissing marks the elements at the given indices as missing. The column then carries err, and Partial holds the
 // remaining elements for callers that accept missing values.
-func (c *Column) markMissing(at []int, err error) {
+func (c *Column) MarkMissing(at []int, err error) {
 	whole := *c
-	whole.hasMissing = true
-	c.unusable(err)
+	whole.HasMissing = true
+	c.Unusable(err)
 	if len(at) == whole.Len() { // the type is unknown
 		whole.Strings, whole.F64, whole.I64, whole.Bool = nil, make([]float64, len(at)), nil, nil
 	}
@@ -41,37 +41,37 @@ func (c *Column) toFloats() {
 	if c.Bool != nil && c.Words[1] == "" {
 		c.Words = [2]string{"false", "true"}
 	}
-	c.spellIntegers()
+	c.SpellIntegers()
 	c.F64, _ = c.Float64s() // cannot fail for these types
 	c.I64, c.Bool = nil, nil
 }
 
-// known returns Partial if the column has missing values, and otherwise the column itself.
-func (c *Column) known() *Column {
+// Known returns Partial if the column has missing values, and otherwise the column itself.
+func (c *Column) Known() *Column {
 	if c.Partial != nil {
 		return c.Partial
 	}
 	return c
 }
 
-// head returns an empty column of the same type.
-func (c *Column) head() Column {
-	known := c.known()
+// Head returns an empty column of the same type.
+func (c *Column) Head() Column {
+	known := c.Known()
 	if known.F64 != nil && known.Words[1] != "" { // booleans with missing values
 		known = &Column{Bool: []bool{}}
 	}
 	return Column{Name: c.Name, F64: known.F64[:0:0], I64: known.I64[:0:0], Bool: known.Bool[:0:0],
-		Strings: known.Strings[:0:0], Err: known.Err, hasMissing: known.allMissing(), unit: known.unit, tally: c.known().tally,
+		Strings: known.Strings[:0:0], Err: known.Err, HasMissing: known.AllMissing(), unit: known.unit, Tally: c.Known().Tally,
 		timeUnit: known.timeUnit}
 }
 
-// allMissing reports whether every element is missing, so that the column may have any type.
-func (c *Column) allMissing() bool {
-	return c.hasMissing && !slices.ContainsFunc(c.F64, func(x float64) bool { return x == x }) && !slices.ContainsFunc(c.Strings, func(s string) bool { return s != "" })
+// AllMissing reports whether every element is missing, so that the column may have any type.
+func (c *Column) AllMissing() bool {
+	return c.HasMissing && !slices.ContainsFunc(c.F64, func(x float64) bool { return x == x }) && !slices.ContainsFunc(c.Strings, func(s string) bool { return s != "" })
 }
 
-// takeTypeOf gives an all-missing column the type of another.
-func (c *Column) takeTypeOf(other *Column) {
+// TakeTypeOf gives an all-missing column the type of another.
+func (c *Column) TakeTypeOf(other *Column) {
 	if n := c.Len(); other.Strings != nil {
 		c.F64, c.Strings, c.Spelled = nil, make([]string, n), nil
 	} else {
@@ -82,20 +82,20 @@ func (c *Column) takeTypeOf(other *Column) {
 	}
 }
 
-// markNulls calls markMissing for the nulls in a column of a binary file. before is the number of earlier rows.
-func (c *Column) markNulls(before int) {
-	if at := c.gaps; len(at) > 0 {
+// MarkNulls calls MarkMissing for the nulls in a column of a binary file. before is the number of earlier rows.
+func (c *Column) MarkNulls(before int) {
+	if at := c.Gaps; len(at) > 0 {
 		per := max(1, c.Len()/max(1, c.Shape[0]))
-		c.markMissing(at, fmt.Errorf("column %s: row %d is null, %s", c.Name, before+at[0]/per+1,
-			missingOf(len(at), c.Len())))
+		c.MarkMissing(at, fmt.Errorf("column %s: row %d is null, %s", c.Name, before+at[0]/per+1,
+			MissingOf(len(at), c.Len())))
 	}
 }
 
-// missingOf ends a message about the first missing element. The caller adds a remedy.
-func missingOf(count, size int) string { return fmt.Sprintf("%d of %d in all", count, size) }
+// MissingOf ends a message about the first missing element. The caller adds a remedy.
+func MissingOf(count, size int) string { return fmt.Sprintf("%d of %d in all", count, size) }
 
-// insertZeros returns elements with zero values inserted so that they land at the given indices.
-func insertZeros[T any](elements []T, at []int) []T {
+// InsertZeros returns elements with zero values inserted so that they land at the given indices.
+func InsertZeros[T any](elements []T, at []int) []T {
 	out := make([]T, 0, len(elements)+len(at))
 	for _, i := range at {
 		n := i - len(out)
@@ -105,8 +105,8 @@ func insertZeros[T any](elements []T, at []int) []T {
 	return slices.Concat(out, elements)
 }
 
-// isMissing reports whether s is a missing value as R, pandas, Excel or SQL write it.
-func isMissing(s string) bool {
+// IsMissing reports whether s is a missing value as R, pandas, Excel or SQL write it.
+func IsMissing(s string) bool {
 	switch s {
 	case "", "NA", "N/A", "#N/A", "null", "NULL":
 		return true

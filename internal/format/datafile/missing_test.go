@@ -48,7 +48,7 @@ func TestPartial(t *testing.T) {
 
 // TestPartialTexts does the same for labels and dates, which may start in any row.
 func TestPartialTexts(t *testing.T) {
-	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
+	defer func(first, others int) { FirstChunkSize, ChunkSize = first, others }(FirstChunkSize, ChunkSize)
 	for _, c := range []struct {
 		file, text string
 		want       []string
@@ -63,7 +63,7 @@ func TestPartialTexts(t *testing.T) {
 		{"d.json", `[{"y": "Linz"}, {"x": 1}]`, []string{"Linz", ""}},
 	} {
 		for _, size := range []int{1, 1 << 20} {
-			firstChunkSize, chunkSize = size, size
+			FirstChunkSize, ChunkSize = size, size
 			cols, err := readText(t, c.file, c.text)
 			if err != nil {
 				t.Errorf("%s: %v", c.text, err)
@@ -129,7 +129,7 @@ func TestPartialParts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if part := some[0].known(); part.Kind() != c.Partial.Kind() && part.Bool == nil && part.Called == nil || part.Len() != rows {
+			if part := some[0].Known(); part.Kind() != c.Partial.Kind() && part.Bool == nil && part.Called == nil || part.Len() != rows {
 				t.Errorf("part %d of %s: %+v", i, want.Name, part)
 			}
 		}

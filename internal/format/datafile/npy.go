@@ -13,22 +13,22 @@ import (
 	"strings"
 )
 
-// npyMagic begins every .npy file (numpy.lib.format, versions 1.0 to 3.0).
-const npyMagic = "\x93NUMPY"
+// NPYMagic begins every .npy file (numpy.lib.format, versions 1.0 to 3.0).
+const NPYMagic = "\x93NUMPY"
 
-// parseNPY reads one array, named after the file.
-func parseNPY(path string, data []byte) (Columns, error) {
+// ParseNPY reads one array, named after the file.
+func ParseNPY(path string, data []byte) (Columns, error) {
 	name := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
 	c, err := npyArray(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	c.Name = name
-	return asArrays(Columns{c}, nil)
+	return AsArrays(Columns{c}, nil)
 }
 
-// parseNPZ reads the arrays of a zip archive, named after its entries.
-func parseNPZ(path string, data []byte) (Columns, error) {
+// ParseNPZ reads the arrays of a zip archive, named after its entries.
+func ParseNPZ(path string, data []byte) (Columns, error) {
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return nil, fmt.Errorf("%s: not an .npz archive: %w", path, err)
@@ -37,7 +37,7 @@ func parseNPZ(path string, data []byte) (Columns, error) {
 	for _, f := range z.File { // archive/zip enforces the declared sizes
 		size += int64(min(f.UncompressedSize64, uint64(math.MaxInt64-size)))
 	}
-	if err := fits(path, size); err != nil {
+	if err := CheckSize(path, size); err != nil {
 		return nil, err
 	}
 	var cols Columns
@@ -45,17 +45,17 @@ func parseNPZ(path string, data []byte) (Columns, error) {
 	for _, f := range z.File {
 		name := strings.TrimSuffix(f.Name, ".npy")
 		if seen[name] {
-			return nil, fmt.Errorf("%s: the array %s occurs twice", path, quote(name))
+			return nil, fmt.Errorf("%s: the array %s occurs twice", path, Quote(name))
 		}
 		seen[name] = true
 		c, err := npzEntry(f)
 		if err != nil {
-			return nil, fmt.Errorf("%s: array %s: %w", path, quote(name), err)
+			return nil, fmt.Errorf("%s: array %s: %w", path, Quote(name), err)
 		}
 		c.Name = name
 		cols = append(cols, c)
 	}
-	return asArrays(cols, nil)
+	return AsArrays(cols, nil)
 }
 
 func npzEntry(f *zip.File) (Column, error) {
@@ -103,7 +103,7 @@ func npyArray(data []byte) (Column, error) {
 	c := Column{Shape: h.shape}
 	at := func(i int) int { return i }
 	if h.fortran && len(h.shape) > 1 {
-		at = fortranIndex(h.shape)
+		at = FortranIndex(h.shape)
 	}
 	err = fillNPY(&c, n, kind, func(i int) uint64 { return npyWord(body[size*at(i):], size, order) }, size)
 	return c, err
@@ -111,7 +111,7 @@ func npyArray(data []byte) (Column, error) {
 
 // npySplit returns the header's text and the data.
 func npySplit(data []byte) (string, []byte, error) {
-	if len(data) < 10 || string(data[:6]) != npyMagic {
+	if len(data) < 10 || string(data[:6]) != NPYMagic {
 		return "", nil, errors.New("not a .npy file")
 	}
 	length, start := int(binary.LittleEndian.Uint16(data[8:])), 10
@@ -132,7 +132,7 @@ func npySplit(data []byte) (string, []byte, error) {
 // npyParseHeader parses the Python dict literal {'descr': '<f8', 'fortran_order': False, 'shape': (2, 3), }.
 func npyParseHeader(s string) (npyHeader, error) {
 	var h npyHeader
-	bad := fmt.Errorf("the header %s does not describe a plain array", quote(s))
+	bad := fmt.Errorf("the header %s does not describe a plain array", Quote(s))
 	value := func(key string) (string, bool) {
 		_, rest, ok := strings.Cut(s, "'"+key+"':")
 		return strings.TrimSpace(rest), ok
@@ -165,7 +165,7 @@ func npyParseHeader(s string) (npyHeader, error) {
 			continue
 		}
 		d, err := strconv.Atoi(part)
-		if err != nil || d < 0 || len(h.shape) == maxAxes {
+		if err != nil || d < 0 || len(h.shape) == MaxAxes {
 			return h, bad
 		}
 		h.shape = append(h.shape, d)
@@ -175,7 +175,7 @@ func npyParseHeader(s string) (npyHeader, error) {
 
 // npyType parses a type descriptor into its kind (f, i, u or b), size in bytes and byte order.
 func npyType(descr string) (kind byte, size int, order binary.ByteOrder, err error) {
-	bad := fmt.Errorf("the type %s can't be read: save the array as float64, int64 or bool (numpy's astype)", quote(descr))
+	bad := fmt.Errorf("the type %s can't be read: save the array as float64, int64 or bool (numpy's astype)", Quote(descr))
 	if len(descr) != 3 {
 		return 0, 0, nil, bad
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// scanInt parses the integer at the start of text and returns its end. end is 0 if it needs package strconv.
-func scanInt(text string) (x int64, end int) {
+// ScanInt parses the integer at the start of text and returns its end. end is 0 if it needs package strconv.
+func ScanInt(text string) (x int64, end int) {
 	if len(text) < lookahead {
 		return slowInteger(text)
 	}
@@ -46,10 +46,10 @@ func slowInteger(text string) (int64, int) {
 	return int64(digits), end
 }
 
-// scanFloat parses the number at the start of text, correctly rounded, and returns its end. end is 0 if it needs
+// ScanFloat parses the number at the start of text, correctly rounded, and returns its end. end is 0 if it needs
 // package strconv. A number of at most 19 digits whose mark is among its first eight characters is parsed eight digits
 // at a time (SWAR), with few branches, because the CPU cannot predict where a number ends.
-func scanFloat(text string, mark byte) (x float64, end int) {
+func ScanFloat(text string, mark byte) (x float64, end int) {
 	if len(text) < lookahead {
 		return slowFloat(text, mark)
 	}
@@ -175,7 +175,7 @@ func scanExponent(text string, at, power int) (sum, end int) {
 
 // SWAR (SIMD within a register): eight characters in a uint64.
 
-// lookahead is the number of bytes that the fast path of scanFloat reads.
+// lookahead is the number of bytes that the fast path of ScanFloat reads.
 const lookahead = 26
 
 // load8 returns the first eight characters of text, little-endian, with digits mapped to 0 to 9 and others to more.
@@ -200,8 +200,8 @@ func digitsValue(b uint64, n int) uint64 {
 	return b * (10000<<32 + 1) >> 32
 }
 
-// parseFloat is strconv.ParseFloat without Go's own syntax, so that the label 11_2 and the code 0x1F are not numbers.
-func parseFloat(s string) (float64, error) {
+// ParseFloat is strconv.ParseFloat without Go's own syntax, so that the label 11_2 and the code 0x1F are not numbers.
+func ParseFloat(s string) (float64, error) {
 	if strings.ContainsAny(s, "_xX") {
 		return 0, strconv.ErrSyntax
 	}

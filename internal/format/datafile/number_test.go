@@ -47,14 +47,14 @@ func TestNumbersAreThoseOfStrconv(t *testing.T) {
 		}
 		text := s + []string{"", ",", ",1.5", ",0.12345678901234567890123", "\n-1234567890.1234567890"}[rng.IntN(5)]
 		want, wantErr := strconv.ParseFloat(s, 64)
-		if x, end := scanFloat(text, '.'); end > 0 {
+		if x, end := ScanFloat(text, '.'); end > 0 {
 			quick++
 			if wantErr != nil || end != len(s) || math.Float64bits(x) != math.Float64bits(want) {
 				t.Fatalf("%q is %v up to %d, want %v (%v)", text, x, end, want, wantErr)
 			}
 		}
 		n, err := strconv.ParseInt(s, 10, 64)
-		if x, end := scanInt(text); end == len(s) && (err != nil || x != n) || end != len(s) && err == nil && n > math.MinInt64 {
+		if x, end := ScanInt(text); end == len(s) && (err != nil || x != n) || end != len(s) && err == nil && n > math.MinInt64 {
 			t.Fatalf("%q is %v up to %d, want %v (%v)", text, x, end, n, err)
 		}
 	}
@@ -66,13 +66,13 @@ func TestNumbersAreThoseOfStrconv(t *testing.T) {
 func TestWhatIsNoNumber(t *testing.T) {
 	for _, s := range []string{"", "-", "+", ".", "+.", "-.", "x", "-x1", "--1", "e5", ".e5", "NA", "\x00", "12345678901234567890", "123456789.0123456789012"} {
 		for _, more := range []string{"", ",", ",0.1234567890123456789012345678901234567890"} {
-			if x, end := scanFloat(s+more, '.'); end != 0 {
+			if x, end := ScanFloat(s+more, '.'); end != 0 {
 				t.Errorf("%q is the number %v", s+more, x)
 			}
 		}
 	}
 	for _, s := range []string{"1.5", "1e5", "1x", "1 ", "1.", "1\x00", "1e", "1e+", "12345678901234567890", "9223372036854775808"} {
-		if x, end := scanInt(s); end == len(s) {
+		if x, end := ScanInt(s); end == len(s) {
 			t.Errorf("%q is the integer %v", s, x)
 		}
 	}
@@ -87,7 +87,7 @@ func BenchmarkFloatIn(b *testing.B) {
 		}
 		b.Run(strconv.Itoa(digits), func(b *testing.B) {
 			for i := range b.N {
-				if _, end := scanFloat(text[i%len(text)], '.'); end == 0 {
+				if _, end := ScanFloat(text[i%len(text)], '.'); end == 0 {
 					b.Fatal(text[i%len(text)])
 				}
 			}

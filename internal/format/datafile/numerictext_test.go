@@ -26,7 +26,7 @@ func TestAmounts(t *testing.T) {
 		{[]string{"5", "-3"}, []float64{5, -3}, ""},
 	} {
 		x := Column{Name: "x", Shape: []int{len(c.cells)}, Strings: slices.Clone(c.cells)}
-		x.toNumbers()
+		x.ToNumbers()
 		if !slices.Equal(x.F64, c.want) || !strings.HasSuffix(x.Note, c.note) || (x.Note == "") != (c.note == "") || !slices.Equal(x.Called, c.cells) {
 			t.Errorf("%q: %v %q with the note %q, want %v", c.cells, x.F64, x.Called, x.Note, c.want)
 		}
@@ -60,10 +60,10 @@ func TestUncertainAmounts(t *testing.T) {
 
 // TestCodes checks that a number with leading zeros is read as a number, and keeps the zeros as a label.
 func TestCodes(t *testing.T) {
-	defer func(first, others int) { firstChunkSize, chunkSize = first, others }(firstChunkSize, chunkSize)
+	defer func(first, others int) { FirstChunkSize, ChunkSize = first, others }(FirstChunkSize, ChunkSize)
 	gap := math.NaN()
 	for _, size := range []int{1, 1 << 20} {
-		firstChunkSize, chunkSize = size, size
+		FirstChunkSize, ChunkSize = size, size
 		for text, want := range map[string]struct {
 			x      []float64
 			called []string
@@ -77,7 +77,7 @@ func TestCodes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if y := cols.Get("y").known(); !sameNumbers(y.F64, want.x) || !slices.Equal(y.Called, want.called) {
+			if y := cols.Get("y").Known(); !sameNumbers(y.F64, want.x) || !slices.Equal(y.Called, want.called) {
 				t.Errorf("%q: %v called %q, want %v", text, y.F64, y.Called, want)
 			}
 		}

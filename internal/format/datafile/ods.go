@@ -18,45 +18,45 @@ import (
 // document: content.xml in the zip archive of an .ods file, or a whole .fods file. A row or a cell may stand for many
 // equal ones. The sheets become tables by the same rules as Excel's.
 
-const odsMediaType = "application/vnd.oasis.opendocument.spreadsheet"
+const ODSMediaType = "application/vnd.oasis.opendocument.spreadsheet"
 
 // maxODSRows is the height limit of LibreOffice's "very large" sheets.
 const maxODSRows = 1 << 24
 
-func isODS(data []byte) bool {
-	return bytes.Contains(data[:min(len(data), 128)], []byte("mimetype"+odsMediaType))
+func IsODS(data []byte) bool {
+	return bytes.Contains(data[:min(len(data), 128)], []byte("mimetype"+ODSMediaType))
 }
 
-// parseODS is parseExcel for an .ods or .fods file.
-func parseODS(file string, data []byte, sheet string) (Columns, error) {
+// ParseODS is ParseExcel for an .ods or .fods file.
+func ParseODS(file string, data []byte, sheet string) (Columns, error) {
 	content, err := odsContent(file, data)
 	if err != nil {
 		return nil, err
 	}
-	r := &odsReader{decoder: xml.NewDecoder(bytes.NewReader(content)), room: newAllowance(file, len(data)), hidden: map[string]bool{}}
+	r := &odsReader{decoder: xml.NewDecoder(bytes.NewReader(content)), room: NewAllowance(file, len(data)), hidden: map[string]bool{}}
 	r.document()
-	if over := (overrun{}); errors.As(r.err, &over) {
+	if over := (Overrun{}); errors.As(r.err, &over) {
 		return nil, over.Err
 	} else if r.err != nil {
 		return nil, fmt.Errorf("%s: damaged .ods file: %w", file, r.err)
 	}
-	return sheetTable(file, sheet, r.names, func(i int) ([]excelRow, error) { return r.sheets[i], nil })
+	return sheetTable(file, sheet, r.names, func(i int) ([]SheetRow, error) { return r.sheets[i], nil })
 }
 
 // odsContent returns the XML document with the sheets.
 func odsContent(file string, data []byte) ([]byte, error) {
-	if bytes.HasPrefix(data, []byte("<?xml")) && bytes.Contains(data, []byte(odsMediaType)) {
+	if bytes.HasPrefix(data, []byte("<?xml")) && bytes.Contains(data, []byte(ODSMediaType)) {
 		return data, nil
 	}
 	z, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
-		return nil, notA(file, "an .ods file", data)
+		return nil, NotA(file, "an .ods file", data)
 	}
 	for _, f := range z.File {
 		if f.Name != "content.xml" && f.Name != "encrypted-package" {
 			continue
 		}
-		content, err := unzip(file, f)
+		content, err := Unzip(file, f)
 		if err == nil && !bytes.HasPrefix(bytes.TrimLeft(content, "\ufeff \r\n"), []byte("<")) {
 			err = fmt.Errorf("%s: is protected by a password: save a copy without one", file)
 		}
@@ -68,10 +68,10 @@ func odsContent(file string, data []byte) ([]byte, error) {
 // odsReader collects the visible sheets of a document. After the first error it reads nothing more.
 type odsReader struct {
 	decoder *xml.Decoder
-	room    *allowance
+	room    *Allowance
 	hidden  map[string]bool // the styles of hidden sheets
 	names   []string
-	sheets  [][]excelRow
+	sheets  [][]SheetRow
 	err     error
 }
 
@@ -81,7 +81,7 @@ func (r *odsReader) within(visit func(e xml.StartElement) bool, text func([]byte
 	for depth := 0; depth >= 0 && r.err == nil; {
 		token, err := r.decoder.RawToken()
 		if r.err = err; errors.Is(err, io.EOF) {
-			r.err = errTruncated
+			r.err = ErrTruncated
 		}
 		switch token := token.(type) {
 		case xml.StartElement:
@@ -139,14 +139,14 @@ func repeats(e xml.StartElement, name string, most int) int {
 }
 
 func (r *odsReader) reserve(size int) bool {
-	if err := r.room.take(size); err != nil && r.err == nil {
-		r.err = overrun{Err: err}
+	if err := r.room.Take(size); err != nil && r.err == nil {
+		r.err = Overrun{Err: err}
 	}
 	return r.err == nil
 }
 
 // sheet returns the non-empty rows of the current table.
-func (r *odsReader) sheet() (rows []excelRow) {
+func (r *odsReader) sheet() (rows []SheetRow) {
 	const cellSize, rowSize = 16, 80
 	line, width := 1, 0
 	r.within(func(e xml.StartElement) bool {
@@ -157,17 +157,17 @@ func (r *odsReader) sheet() (rows []excelRow) {
 			return false
 		}
 		row, n := r.row(), repeats(e, "number-rows-repeated", maxODSRows)
-		if len(row.cells) > 0 {
-			wider := max(width, len(row.cells)) // every row gets the width of the widest
+		if len(row.Cells) > 0 {
+			wider := max(width, len(row.Cells)) // every row gets the width of the widest
 			size := rowSize + cellSize*wider
-			for _, cell := range row.cells {
+			for _, cell := range row.Cells {
 				size += len(cell)
 			}
 			if !r.reserve(n*min(size, 1<<36) + len(rows)*cellSize*(wider-width)) {
 				return true
 			}
 			for k := range n {
-				row.line = line + k
+				row.Line = line + k
 				rows = append(rows, row)
 			}
 			width = wider
@@ -179,7 +179,7 @@ func (r *odsReader) sheet() (rows []excelRow) {
 }
 
 // row reads the current row, without its trailing empty cells.
-func (r *odsReader) row() (row excelRow) {
+func (r *odsReader) row() (row SheetRow) {
 	column := 0
 	r.within(func(e xml.StartElement) bool {
 		if e.Name.Local != "table-cell" && e.Name.Local != "covered-table-cell" {
@@ -191,14 +191,14 @@ func (r *odsReader) row() (row excelRow) {
 			r.err = fmt.Errorf("a row has more than %d columns", maxColumns)
 		}
 		if text != "" && r.err == nil {
-			row.cells = append(row.cells, make([]string, column-len(row.cells))...)
-			code, padded := isText && isNonCanonical(text), ""
+			row.Cells = append(row.Cells, make([]string, column-len(row.Cells))...)
+			code, padded := isText && IsNonCanonical(text), ""
 			if !isText {
 				padded = odsPadded(text, shown)
 			}
 			for k := range n {
-				if row.cells = append(row.cells, text); code {
-					row.codes = append(row.codes, column+k)
+				if row.Cells = append(row.Cells, text); code {
+					row.Codes = append(row.Codes, column+k)
 				} else if padded != "" {
 					row.padded = append(row.padded, paddedCell{column + k, padded})
 				}
@@ -207,7 +207,7 @@ func (r *odsReader) row() (row excelRow) {
 		column += n
 		return true
 	}, nil)
-	row.cells = slices.Clip(row.cells)
+	row.Cells = slices.Clip(row.Cells)
 	return row
 }
 

@@ -28,7 +28,7 @@ func cellsText(c *Column) string {
 	if c == nil {
 		return "no such column"
 	}
-	if c = c.known(); c.Err != nil {
+	if c = c.Known(); c.Err != nil {
 		return c.Err.Error()
 	}
 	texts := make([]string, c.Len())
@@ -76,7 +76,7 @@ func TestSameTable(t *testing.T) {
 			text := cellsText(&want[i])
 			if want[i].Name == "dose" && !strings.HasSuffix(file, ".csv") && !strings.HasSuffix(file, ".ods") {
 				text += " [none low high]"
-			} else if got := named[i].known().Kind(); got != want[i].known().Kind() {
+			} else if got := named[i].Known().Kind(); got != want[i].Known().Kind() {
 				t.Errorf("%s: %s has %s", file, want[i].Name, got)
 			}
 			wantCells(t, file, named, map[string]string{want[i].Name: text})
@@ -179,7 +179,7 @@ func TestSPSSSettings(t *testing.T) {
 // flatODS returns a .fods file with the given sheets.
 func flatODS(tables string) []byte {
 	return fmt.Appendf(nil, `<?xml version="1.0"?><office:document office:mimetype="%s"><style:style style:name="off">
-<style:table-properties table:display="false"/></style:style>%s</office:document>`, odsMediaType, tables)
+<style:table-properties table:display="false"/></style:style>%s</office:document>`, ODSMediaType, tables)
 }
 
 const odsSample = `<table:table table:name="hidden" table:style-name="off"><table:table-row><table:table-cell><text:p>a</text:p></table:table-cell></table:table-row></table:table>
@@ -203,7 +203,7 @@ func TestODSCells(t *testing.T) {
 	}
 	wantCells(t, "d.fods", cols, map[string]string{"a b": "0.125|0.125|1.1", "c": "0.125|0.125|", "ok": "true|true|false",
 		"when": "2024-03-31 14:05:00|2024-03-31 14:05:00|2024-04-01", "at": "14:05:00|14:05:00|"})
-	if spelled, err := cols[0].spellings(); err != nil || spelled[2] != "1.10" {
+	if spelled, err := cols[0].Spellings(); err != nil || spelled[2] != "1.10" {
 		t.Errorf("as displayed: %q, %v", spelled, err)
 	}
 }
@@ -215,7 +215,7 @@ func TestHostileFiles(t *testing.T) {
 	for _, c := range []struct{ file, data, want string }{
 		{"d.rds", rds + "\x00\x00\x00\x0e\x7f\xff\xff\xff", "truncated"},
 		{"d.rds", rds + "\x00\x00\x00\x13\xff\xff\xff\xff\x7f\xff\xff\xff\x00\x00\x00\x00", "truncated"},
-		{"d.rds", rds + strings.Repeat("\x00\x00\x00\x13\x00\x00\x00\x01", 2*maxRDepth), "nested more than 5000 deep"},
+		{"d.rds", rds + strings.Repeat("\x00\x00\x00\x13\x00\x00\x00\x01", 2*MaxRDepth), "nested more than 5000 deep"},
 		{"d.rds", rds + "\x00\x00\x07\xff", "refers to an object"},
 		{"d.sav", strings.Replace(string(packageFile(t, "trial.sav")), "\x18\x00\x00\x00", "\xff\xff\xff\x7f", 1), "after 24 of 2147483647 cases"},
 		{"d.fods", string(flatODS(`<table:table><table:table-row table:number-rows-repeated="9999999"><table:table-cell
@@ -232,7 +232,7 @@ func packageSamples(t testing.TB) map[string][]byte {
 	files := map[string][]byte{"sample.fods": flatODS(odsSample)}
 	for _, name := range []string{"trial.sav", "trial.zsav", "trial-plain.sav", "kinds.sav", "kinds.rds", "stan.RData", "trial.RData", "matrix.rds"} {
 		var err error
-		if files[name], err = uncompressed(name, packageFile(t, name)); err != nil {
+		if files[name], err = Uncompressed(name, packageFile(t, name)); err != nil {
 			t.Fatal(err)
 		}
 	}

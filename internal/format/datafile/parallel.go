@@ -9,19 +9,19 @@ import (
 // Chunk sizes in bytes, which tests change. The first chunk is small and fixes the column types, so that few others
 // have to be parsed twice.
 var (
-	firstChunkSize = 1 << 16
-	chunkSize      = 1 << 19
+	FirstChunkSize = 1 << 16
+	ChunkSize      = 1 << 19
 )
 
 // scan reads the rows below the header.
-func (t *textTable) scan() error {
+func (t *TextTable) scan() error {
 	_, _, piece, err := t.firstRow()
 	if err != nil {
 		return err
 	}
 	t.rows, t.capacity, t.joined, t.lines, t.empty = 0, 0, 0, nil, nil
 	p := &chunk{table: t, first: true}
-	for size := firstChunkSize; t.rows == 0; size = chunkSize {
+	for size := FirstChunkSize; t.rows == 0; size = ChunkSize {
 		if p.open = piece(size, &p.text); p.open == nil {
 			return nil
 		}
@@ -48,13 +48,13 @@ func (t *textTable) scan() error {
 // next chunk in sequence merges it.
 type parallelScanner struct {
 	taking sync.Mutex // guards the next two fields
-	source chunkSource
+	source ChunkSource
 	taken  int
 
 	free chan *chunk
 
 	adding sync.Mutex // guards the remaining fields
-	table  *textTable
+	table  *TextTable
 	added  int
 	done   map[int]*chunk // chunks that wait for earlier ones
 	err    error
@@ -76,7 +76,7 @@ func (c *parallelScanner) work() {
 func (c *parallelScanner) take(p *chunk) (number int, ok bool) {
 	c.taking.Lock()
 	defer c.taking.Unlock()
-	if p.open = c.source(chunkSize, &p.text); p.open == nil {
+	if p.open = c.source(ChunkSize, &p.text); p.open == nil {
 		return 0, false
 	}
 	c.taken++
@@ -102,7 +102,7 @@ func (c *parallelScanner) add(number int, p *chunk) {
 }
 
 // add merges a chunk, parsing it again if the column types have changed since it was started.
-func (t *textTable) add(p *chunk) error {
+func (t *TextTable) add(p *chunk) error {
 	if p.rows > 0 || p.width > 0 {
 		t.addEmpty()
 	}

@@ -43,7 +43,7 @@ func (p *parquetLeaf) read(f *parquet.File, i, from, to int) error {
 		if err := f.Read(g, i, page); invalid != nil {
 			return invalid
 		} else if err != nil {
-			return unreadable{Err: fmt.Errorf("row group %d of %d can't be read: %w", g+1, len(f.Groups), err)}
+			return Unreadable{Err: fmt.Errorf("row group %d of %d can't be read: %w", g+1, len(f.Groups), err)}
 		}
 	}
 	if err := p.closeFrom(0); err != nil {
@@ -95,8 +95,8 @@ func (p *parquetLeaf) page(x *parquet.Page) error {
 			if p.MaxRep > 0 {
 				return fmt.Errorf("row %d holds a null or an empty list: %s", p.before+p.rows, nullInListHint)
 			}
-			p.col.gaps = append(p.col.gaps, p.col.Len())
-			p.col.appendZero()
+			p.col.Gaps = append(p.col.Gaps, p.col.Len())
+			p.col.AppendZero()
 			continue
 		}
 		if err := p.value(x, value); err != nil {
@@ -118,7 +118,7 @@ func (p *parquetLeaf) setDictionary(d *parquet.Page) {
 		for i, text := range d.Texts {
 			names[i] = string(text)
 		}
-		p.col.addCategories(names)
+		p.col.AddCategories(names)
 	}
 }
 

@@ -58,8 +58,8 @@ func TestUnusedColumnsAreNotRead(t *testing.T) {
 		}
 	}
 	how.Uses = func(name string) bool { return name == "g" }
-	if size, err := how.Size(dir); err != nil || size != 30*valueBytes {
-		t.Errorf("the partition column has %d bytes (%v), want %d", size, err, 30*valueBytes)
+	if size, err := how.Size(dir); err != nil || size != 30*ValueBytes {
+		t.Errorf("the partition column has %d bytes (%v), want %d", size, err, 30*ValueBytes)
 	}
 }
 
@@ -68,8 +68,8 @@ func TestSizeOfShortCells(t *testing.T) {
 	if err := os.WriteFile(path, []byte("a;b\n"+strings.Repeat("0;1\n", 99)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if size, err := (Options{}).Size(path); err != nil || size != 200*valueBytes {
-		t.Errorf("%d bytes (%v), want %d", size, err, 200*valueBytes)
+	if size, err := (Options{}).Size(path); err != nil || size != 200*ValueBytes {
+		t.Errorf("%d bytes (%v), want %d", size, err, 200*ValueBytes)
 	}
 }
 
@@ -114,7 +114,7 @@ func TestDictionariesAndChecksums(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{"Graz", "Linz", "Graz", "Linz", "Wels", "", "Graz", "Wels"}
-	if got := cols[0].known().Strings; !slices.Equal(got, want) {
+	if got := cols[0].Known().Strings; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	cols, err = Parse("d.parquet", []byte(strings.Replace(string(data), "Linz", "Lenz", 1)))

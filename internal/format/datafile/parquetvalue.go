@@ -58,19 +58,19 @@ func (p *parquetLeaf) decoder() func(x *parquet.Page, i int) error {
 		}
 	case "Date":
 		if p.Type == parquet.Int32 {
-			return p.texts(func(b []byte) string { return dateText(int64(int32(binary.LittleEndian.Uint32(b)))*86400, 0) }, 4)
+			return p.texts(func(b []byte) string { return DateText(int64(int32(binary.LittleEndian.Uint32(b)))*86400, 0) }, 4)
 		}
 	case "UUID":
 		if p.Type == parquet.FixedLenByteArray && p.Length == 16 {
 			return p.texts(func(b []byte) string { return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]) }, 16)
 		}
 	case "Time", "Timestamp":
-		write := map[string]func(int64, int64) string{"Time": clockText, "Timestamp": dateText}[p.LogicalType]
+		write := map[string]func(int64, int64) string{"Time": ClockText, "Timestamp": DateText}[p.LogicalType]
 		if p.Second > 0 && p.Type == parquet.Int64 {
-			return p.texts(func(b []byte) string { return inSeconds(int64(binary.LittleEndian.Uint64(b)), p.Second, write) }, 8)
+			return p.texts(func(b []byte) string { return InSeconds(int64(binary.LittleEndian.Uint64(b)), p.Second, write) }, 8)
 		}
 		if p.Second > 0 && p.Type == parquet.Int32 {
-			return p.texts(func(b []byte) string { return inSeconds(int64(int32(binary.LittleEndian.Uint32(b))), p.Second, write) }, 4)
+			return p.texts(func(b []byte) string { return InSeconds(int64(int32(binary.LittleEndian.Uint32(b))), p.Second, write) }, 4)
 		}
 	}
 	return nil
@@ -89,7 +89,7 @@ func (p *parquetLeaf) physicalDecoder() func(x *parquet.Page, i int) error {
 		return p.integer
 	case parquet.Int96: // legacy timestamps of Hive and Spark: nanoseconds of the day, then the Julian day
 		return p.texts(func(b []byte) string {
-			return dateText((int64(binary.LittleEndian.Uint32(b[8:]))-julian1970)*86400,
+			return DateText((int64(binary.LittleEndian.Uint32(b[8:]))-julian1970)*86400,
 				int64(binary.LittleEndian.Uint64(b)))
 		}, 12)
 	case parquet.Boolean:
@@ -99,7 +99,7 @@ func (p *parquetLeaf) physicalDecoder() func(x *parquet.Page, i int) error {
 			return nil
 		}
 	case parquet.ByteArray:
-		c.Strings, c.Declared = make([]string, 0, p.capacity), declaredText
+		c.Strings, c.Declared = make([]string, 0, p.capacity), DeclaredText
 		return func(x *parquet.Page, i int) error {
 			if !utf8.Valid(x.Text(i)) {
 				return fmt.Errorf("row %d holds bytes that are not text", p.before+p.rows)
@@ -172,7 +172,7 @@ func (p *parquetLeaf) decimals() func(x *parquet.Page, i int) error {
 		p.col.F64 = make([]float64, 0, p.capacity)
 	}
 	return func(x *parquet.Page, i int) error {
-		if err := p.col.addDecimal(bytesOf(x, i), p.Scale); err != nil {
+		if err := p.col.AddDecimal(bytesOf(x, i), p.Scale); err != nil {
 			return fmt.Errorf("row %d %w", p.before+p.rows, err)
 		}
 		return nil

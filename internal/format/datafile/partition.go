@@ -51,22 +51,22 @@ func partitionColumn(name string, values []*string, files []string) Column {
 	for i, value := range values {
 		switch {
 		case value == nil:
-			c.unusable(fmt.Errorf("%s: has no column %s, unlike the folders of other parts", files[i], name))
+			c.Unusable(fmt.Errorf("%s: has no column %s, unlike the folders of other parts", files[i], name))
 			return c
 		case *value == noPartition:
-			c.gaps = append(c.gaps, i)
+			c.Gaps = append(c.Gaps, i)
 		default:
 			known = append(known, *value)
 		}
 	}
 	if ints, ok := parseAll(known, func(s string) (int64, error) { return strconv.ParseInt(s, 10, 64) }); ok {
-		c.I64 = insertZeros(ints, c.gaps)
-	} else if numbers, ok := parseAll(known, parseFloat); ok {
-		c.F64 = insertZeros(numbers, c.gaps)
-	} else if truths := (Column{Strings: known}); truths.toBool("true", "false") {
-		c.Bool, c.Words = insertZeros(truths.Bool, c.gaps), truths.Words
+		c.I64 = InsertZeros(ints, c.Gaps)
+	} else if numbers, ok := parseAll(known, ParseFloat); ok {
+		c.F64 = InsertZeros(numbers, c.Gaps)
+	} else if truths := (Column{Strings: known}); truths.ToBool("true", "false") {
+		c.Bool, c.Words = InsertZeros(truths.Bool, c.Gaps), truths.Words
 	} else {
-		c.Strings = insertZeros(known, c.gaps)
+		c.Strings = InsertZeros(known, c.Gaps)
 	}
 	return c
 }
@@ -91,28 +91,28 @@ func (p partitions) add(cols Columns, i, rows int, names []string) Columns {
 	for k := range p.columns {
 		c := &p.columns[k]
 		if cols.Get(c.Name) == nil && (names == nil || slices.Contains(names, c.Name)) {
-			cols = append(cols, c.repeated(i, rows))
-			cols[len(cols)-1].setFile(p.files[i])
+			cols = append(cols, c.Repeated(i, rows))
+			cols[len(cols)-1].SetFile(p.files[i])
 		}
 	}
 	return cols
 }
 
 // widen adds the partition columns to file i of a table.
-func (p partitions) widen(f *tableFile, i int) {
+func (p partitions) widen(f *File, i int) {
 	if len(p.columns) == 0 {
 		return
 	}
-	whole, read := f.heads, f.read
+	whole, read := f.Heads, f.Read
 	for _, c := range p.add(whole, i, 1, nil)[len(whole):] {
-		f.heads = append(f.heads, c.head())
+		f.Heads = append(f.Heads, c.Head())
 	}
-	f.read = func(part int, names []string) (Columns, error) {
+	f.Read = func(part int, names []string) (Columns, error) {
 		cols, err := read(part, names)
 		if err != nil {
 			return nil, err
 		}
 		folders := partitions{p.files, slices.DeleteFunc(slices.Clone(p.columns), func(c Column) bool { return whole.Get(c.Name) != nil })}
-		return folders.add(cols, i, f.rows[part], names), nil
+		return folders.add(cols, i, f.Rows[part], names), nil
 	}
 }

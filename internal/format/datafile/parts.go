@@ -6,13 +6,13 @@ import (
 	"errors"
 )
 
-// tableFile is a file whose parts are read one at a time.
-type tableFile struct {
-	path  string
-	text  bool    // a text file, whose booleans are still strings
-	rows  []int   // of each part
-	heads Columns // empty columns that show the types
-	read  func(part int, names []string) (Columns, error)
+// File is a file whose parts are read one at a time.
+type File struct {
+	Path   string
+	IsText bool    // a text file, whose booleans are still strings
+	Rows   []int   // of each part
+	Heads  Columns // empty columns that show the types
+	Read   func(part int, names []string) (Columns, error)
 }
 
 // ErrWhole reports that data are not a table that can be read in parts.

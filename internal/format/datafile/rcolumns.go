@@ -19,7 +19,7 @@ func (o *rObject) describe() string {
 	case o == nil:
 		return "nothing"
 	case o.class() != "":
-		return "an object of class " + quote(o.class())
+		return "an object of class " + Quote(o.class())
 	}
 	return cmp.Or(map[int]string{rList: "a list", rPairlist: "a list", rClosure: "a function", rEnvironment: "an environment",
 		rComplex: "a complex vector", rRaw: "a raw vector"}[o.kind], "an object of R's type "+strconv.Itoa(o.kind))
@@ -70,8 +70,8 @@ func (o *rObject) column(name string) Column {
 	if shape == nil {
 		return o.vector(name)
 	}
-	if len(shape) > maxAxes || !sizeIs(shape, len(o.numbers)+len(o.texts)) {
-		return unusableColumn(name, "its dimensions do not match its length, or are more than %d", maxAxes)
+	if len(shape) > MaxAxes || !SizeIs(shape, len(o.numbers)+len(o.texts)) {
+		return unusableColumn(name, "its dimensions do not match its length, or are more than %d", MaxAxes)
 	}
 	reordered := *o
 	reordered.numbers, reordered.texts = toRowMajor(o.numbers, shape), toRowMajor(o.texts, shape)
@@ -102,10 +102,10 @@ func (o *rObject) dataMatrix(name string) Column {
 	for k, column := range o.names() {
 		item := o.item(k)
 		if !item.isNumeric() && (item == nil || item.kind != rLogical) {
-			return unusableColumn(name, "a data frame in a list is a matrix, but its column %s has no numbers: make it a factor", quote(column))
+			return unusableColumn(name, "a data frame in a list is a matrix, but its column %s has no numbers: make it a factor", Quote(column))
 		}
 		if k > 0 && len(item.numbers) != rows || len(item.dim()) > 1 && item.dim()[0] != len(item.numbers) {
-			return unusableColumn(name, "a data frame in a list is a matrix, but its column %s is no vector: convert it with as.matrix", quote(column))
+			return unusableColumn(name, "a data frame in a list is a matrix, but its column %s is no vector: convert it with as.matrix", Quote(column))
 		}
 		x, rows = append(x, item.numbers...), len(item.numbers)
 	}
@@ -127,7 +127,7 @@ func (o *rObject) stacked(name string) Column {
 		if own == nil {
 			own = []int{len(item.numbers)}
 		}
-		if k > 0 && !slices.Equal(own, shape) || len(own) >= maxAxes || !sizeIs(own, len(item.numbers)) {
+		if k > 0 && !slices.Equal(own, shape) || len(own) >= MaxAxes || !SizeIs(own, len(item.numbers)) {
 			return unusableColumn(name, "a list can be read only if its elements have the same dimensions, but element %d has others", k+1)
 		}
 		x, shape = append(x, toRowMajor(item.numbers, own)...), own
@@ -142,7 +142,7 @@ func toRowMajor[T any](x []T, shape []int) []T {
 	if len(x) == 0 {
 		return x
 	}
-	out, at := make([]T, len(x)), fortranIndex(shape)
+	out, at := make([]T, len(x)), FortranIndex(shape)
 	for i := range out {
 		out[i] = x[at(i)]
 	}
@@ -163,7 +163,7 @@ func (o *rObject) vector(name string) (c Column) {
 		c = Column{Name: name, Shape: []int{len(o.numbers)}, Bool: make([]bool, len(o.numbers))}
 		for i, x := range o.numbers {
 			if c.Bool[i] = x != 0; x != x {
-				c.gaps = append(c.gaps, i)
+				c.Gaps = append(c.Gaps, i)
 			}
 		}
 	case o.is("factor"):
@@ -179,14 +179,14 @@ func (o *rObject) vector(name string) (c Column) {
 		c = Column{Name: name, Shape: []int{len(o.numbers)}, I64: make([]int64, len(o.numbers))}
 		for i, x := range o.numbers {
 			if c.I64[i] = int64(math.Float64bits(x)); c.I64[i] == math.MinInt64 {
-				c.I64[i], c.gaps = 0, append(c.gaps, i)
+				c.I64[i], c.Gaps = 0, append(c.Gaps, i)
 			}
 		}
 	default:
 		missing.clearNumbers(o.numbers)
 		c = numberColumn(name, o.numbers)
 		if labelNumbers(&c, o.numbers, zipped(codes.numbers, labels)); o.is("difftime") {
-			c.setTimeUnit(o.attribute("units").text())
+			c.SetTimeUnit(o.attribute("units").text())
 		}
 	}
 	return c
@@ -203,7 +203,7 @@ func (o *rObject) factor(name string) Column {
 		}
 	}
 	c := textColumn(name, texts)
-	c.addCategories(slices.DeleteFunc(slices.Clone(levels), func(level string) bool { return level == "" }))
+	c.AddCategories(slices.DeleteFunc(slices.Clone(levels), func(level string) bool { return level == "" }))
 	c.Ordinal = o.is("ordered")
 	c.Declared = &dataset.Declaration{Type: dataset.DeclaredFactor, Levels: levels, Contrasts: o.contrasts(len(levels))}
 	return c
@@ -219,7 +219,7 @@ func (o *rObject) contrasts(levels int) *dataset.Contrasts {
 		return nil
 	case given.kind == rString:
 		return &dataset.Contrasts{Function: given.text()}
-	case len(shape) != 2 || shape[0] != levels || levels == 0 || !sizeIs(shape, len(given.numbers)) ||
+	case len(shape) != 2 || shape[0] != levels || levels == 0 || !SizeIs(shape, len(given.numbers)) ||
 		slices.ContainsFunc(given.numbers, func(x float64) bool { return math.IsNaN(x) || math.IsInf(x, 0) }):
 		return &dataset.Contrasts{}
 	}

@@ -32,14 +32,14 @@ func rHeader(data []byte) (c *cursor, workspace bool) {
 	return nil, false
 }
 
-func isRData(data []byte) bool {
+func IsRData(data []byte) bool {
 	c, _ := rHeader(data)
 	return c != nil
 }
 
-// parseRData reads an .rds or .RData file. Its content says which it is, since people mix up the extensions.
-func parseRData(path string, packed []byte, sheet string) (Columns, error) {
-	data, err := uncompressed(path, packed)
+// ParseRData reads an .rds or .RData file. Its content says which it is, since people mix up the extensions.
+func ParseRData(path string, packed []byte, sheet string) (Columns, error) {
+	data, err := Uncompressed(path, packed)
 	if err != nil {
 		return nil, err
 	}
@@ -48,16 +48,16 @@ func parseRData(path string, packed []byte, sheet string) (Columns, error) {
 		return nil, fmt.Errorf("%s: R's ASCII format can't be read: save the data again with ascii = FALSE", path)
 	}
 	if c == nil {
-		return nil, notA(path, "a file of R's saveRDS or save", data)
+		return nil, NotA(path, "a file of R's saveRDS or save", data)
 	}
-	r := &rReader{cursor: *c, native: newTextDecoder(""), room: newAllowance(path, len(data))}
+	r := &rReader{cursor: *c, native: newTextDecoder(""), room: NewAllowance(path, len(data))}
 	version := r.int32()
 	r.take(8) // the versions of R that wrote it and that can read it
 	if version == 3 {
 		r.native = newTextDecoder(string(r.take(r.int32())))
 	}
 	all := r.object()
-	if over := (overrun{}); errors.As(r.err, &over) {
+	if over := (Overrun{}); errors.As(r.err, &over) {
 		return nil, over.Err
 	} else if r.err != nil {
 		return nil, fmt.Errorf("%s: damaged R file: %w", path, r.err)
@@ -80,11 +80,11 @@ func parseRData(path string, packed []byte, sheet string) (Columns, error) {
 	}
 	if cols = finishTyped(path, cols, about); !workspace && object != all && object.is("data.frame") && sheet == "" {
 		list := sync.OnceValue(func() Columns {
-			elements, _ := finishColumns(path, finishTyped(path, all.columns(name), ""), nil)
+			elements, _ := Finish(path, finishTyped(path, all.columns(name), ""), nil)
 			return elements
 		})
 		for i := range cols {
-			cols[i].known().List = list
+			cols[i].Known().List = list
 		}
 	}
 	return cols, nil
@@ -99,7 +99,7 @@ func chooseRObject(path, name, sheet string, all *rObject, workspace bool) (_ st
 		i := slices.Index(names, sheet)
 		if i < 0 || all.is("data.frame") {
 			return "", nil, "", message.Errorf("%s: has no data frame %s for --sheet to choose (it has %s)", path,
-				quote(sheet), cmp.Or(phrase.Some(names, 12), "no names"))
+				Quote(sheet), cmp.Or(phrase.Some(names, 12), "no names"))
 		}
 		return sheet, all.item(i), "", nil
 	}
@@ -120,7 +120,7 @@ func chooseRObject(path, name, sheet string, all *rObject, workspace bool) (_ st
 	case len(frames) > 1:
 		return "", nil, "", message.Errorf("%s: has the data frames %s: --sheet NAME says which to read", path, phrase.Some(frames, 12))
 	case len(frames) == 1 && len(names) > 1:
-		about = fmt.Sprintf("the data frame %s is read, and the file's other objects are left out", quote(frames[0]))
+		about = fmt.Sprintf("the data frame %s is read, and the file's other objects are left out", Quote(frames[0]))
 		fallthrough
 	case len(frames) == 1:
 		return frames[0], all.item(slices.Index(names, frames[0])), about, nil

@@ -12,8 +12,8 @@ import (
 // This file reads R's dump format, which Stan used for data before JSON (CmdStan User's Guide, "RDump Format for
 // CmdStan").
 
-// maxDumpExpansion limits how many numbers the short forms 1:n and integer(n) of one file may stand for. Tests lower it.
-var maxDumpExpansion = 100_000_000
+// MaxDumpExpansion limits how many numbers the short forms 1:n and integer(n) of one file may stand for. Tests lower it.
+var MaxDumpExpansion = 100_000_000
 
 // dumpAssignment matches the start of an assignment. The name may be quoted.
 var dumpAssignment = regexp.MustCompile("^[\"'`]?([\\w.]+)[\"'`]?\\s*<-")
@@ -29,9 +29,9 @@ type dumpParser struct {
 
 type dumpError struct{ error }
 
-// parseDump reads assignments of the forms name <- 3, c(1, 2), 1:5, double(0) and structure(c(…), .Dim = c(2, 3)). As
+// ParseDump reads assignments of the forms name <- 3, c(1, 2), 1:5, double(0) and structure(c(…), .Dim = c(2, 3)). As
 // in R, the last assignment to a name counts.
-func parseDump(path string, data []byte) (cols Columns, err error) {
+func ParseDump(path string, data []byte) (cols Columns, err error) {
 	defer func() {
 		switch e := recover().(type) {
 		case nil:
@@ -51,11 +51,11 @@ func parseDump(path string, data []byte) (cols Columns, err error) {
 		}
 		index[c.Name], cols = len(cols), append(cols, c)
 	}
-	return asArrays(cols, nil)
+	return AsArrays(cols, nil)
 }
 
 func (p *dumpParser) fail(format string, args ...any) {
-	panic(dumpError{atLine(p.path, p.line, "%s: %s", p.name, fmt.Sprintf(format, args...))})
+	panic(dumpError{AtLine(p.path, p.line, "%s: %s", p.name, fmt.Sprintf(format, args...))})
 }
 
 // skipSpace consumes white space and comments.
@@ -95,7 +95,7 @@ func (p *dumpParser) expect(token string) {
 func (p *dumpParser) assignment() Column {
 	m := dumpAssignment.FindStringSubmatch(p.rest[:min(len(p.rest), 1000)])
 	if m == nil {
-		panic(dumpError{atLine(p.path, p.line, "not an R dump: want assignments such as y <- c(1, 2)")})
+		panic(dumpError{AtLine(p.path, p.line, "not an R dump: want assignments such as y <- c(1, 2)")})
 	}
 	c := Column{Name: m[1], Line: p.line}
 	p.name, p.missing, p.rest, p.line = c.Name, false, p.rest[len(m[0]):], p.line+strings.Count(m[0], "\n")
@@ -109,7 +109,7 @@ func (p *dumpParser) assignment() Column {
 	}
 	p.accept(";")
 	if p.missing {
-		c.unusable(atLine(p.path, c.Line, "%s has missing values (NA)", c.Name))
+		c.Unusable(AtLine(p.path, c.Line, "%s has missing values (NA)", c.Name))
 	} else if !slices.ContainsFunc(c.F64, func(x float64) bool { return !isInt32(x) }) && len(c.F64) > 0 {
 		c.I64 = make([]int64, len(c.F64))
 		for i, x := range c.F64 {
@@ -133,8 +133,8 @@ func (p *dumpParser) array() (elements []float64, shape []int) {
 	}
 	sizes, _ := p.vector()
 	p.expect(")")
-	if len(sizes) == 0 || len(sizes) > maxAxes {
-		p.fail("an array has from 1 to %d dimensions, not %d", maxAxes, len(sizes))
+	if len(sizes) == 0 || len(sizes) > MaxAxes {
+		p.fail("an array has from 1 to %d dimensions, not %d", MaxAxes, len(sizes))
 	}
 	size := 1.0
 	for _, n := range sizes {
@@ -146,7 +146,7 @@ func (p *dumpParser) array() (elements []float64, shape []int) {
 	if size != float64(len(byColumn)) {
 		p.fail("there are %d numbers, and the sizes are %v", len(byColumn), shape)
 	}
-	elements, at := make([]float64, len(byColumn)), fortranIndex(shape)
+	elements, at := make([]float64, len(byColumn)), FortranIndex(shape)
 	for i := range elements {
 		elements[i] = byColumn[at(i)]
 	}
@@ -196,11 +196,11 @@ func (p *dumpParser) appendRange(x []float64) []float64 {
 
 // expand accounts for n numbers that are not written out, and returns n.
 func (p *dumpParser) expand(n float64) int {
-	if !(n <= float64(maxDumpExpansion-p.expanded)) {
-		p.fail("this stands for %.0f numbers: the limit is %d for all ranges of a file", n, maxDumpExpansion)
+	if !(n <= float64(MaxDumpExpansion-p.expanded)) {
+		p.fail("this stands for %.0f numbers: the limit is %d for all ranges of a file", n, MaxDumpExpansion)
 	}
 	if p.expanded += int(n); n > 1<<20 {
-		if err := fits(p.path, 8*int64(p.expanded)); err != nil {
+		if err := CheckSize(p.path, 8*int64(p.expanded)); err != nil {
 			panic(dumpError{err})
 		}
 	}
@@ -230,7 +230,7 @@ func (p *dumpParser) number() float64 {
 	}
 	x, err := strconv.ParseFloat(strings.TrimSuffix(word, "L"), 64)
 	if err != nil {
-		p.fail("%s is not a number", quote(word))
+		p.fail("%s is not a number", Quote(word))
 	}
 	return sign * x
 }

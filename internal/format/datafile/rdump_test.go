@@ -40,12 +40,12 @@ func TestDump(t *testing.T) {
 }
 
 func FuzzDump(f *testing.F) {
-	defer func(n int) { maxDumpExpansion = n }(maxDumpExpansion)
-	maxDumpExpansion = 10_000
+	defer func(n int) { MaxDumpExpansion = n }(MaxDumpExpansion)
+	MaxDumpExpansion = 10_000
 	f.Add([]byte(dump))
 	f.Add([]byte("a <- structure(double(0), .Dim = c(0, 3))"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		cols, err := parseDump("d.R", data)
+		cols, err := ParseDump("d.R", data)
 		checkParsed(t, cols, err)
 	})
 }

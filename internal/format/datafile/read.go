@@ -53,7 +53,7 @@ type Options struct {
 func (o Options) Read(path string) (Columns, error) {
 	if path == "-" {
 		cols, err := o.readPipe("standard input", os.Stdin)
-		return cols.fromFiles(1), err
+		return cols.FromFiles(1), err
 	}
 	o, parts, err := o.locate(path)
 	if err != nil {
@@ -61,10 +61,10 @@ func (o Options) Read(path string) (Columns, error) {
 	}
 	if parts != nil {
 		cols, err := o.readParts(path, parts)
-		return cols.fromFiles(len(parts)), err
+		return cols.FromFiles(len(parts)), err
 	}
 	cols, err := o.readSingle(path)
-	return cols.fromFiles(1), err
+	return cols.FromFiles(1), err
 }
 
 // readSingle reads the only file of a table.
@@ -77,14 +77,14 @@ func (o Options) readSingle(path string) (Columns, error) {
 	if f == nil {
 		return o.readFile(path)
 	}
-	used, skipped := o.split(f.names())
-	if err := fits(path, f.size(f.Groups, used)); err != nil {
+	used, skipped := o.split(f.Names())
+	if err := CheckSize(path, f.Size(f.Groups, used)); err != nil {
 		return nil, err
 	}
 	if f, err = o.prefetched(f); err != nil {
 		return nil, err
 	}
-	return finishColumns(path, append(f.columns(0, len(f.Groups), used), skipped...), nil)
+	return Finish(path, append(f.Columns(0, len(f.Groups), used), skipped...), nil)
 }
 
 // split returns the names that the model may use, never nil, and a placeholder for each other column.
@@ -96,7 +96,7 @@ func (o Options) split(names []string) (used []string, skipped Columns) {
 			continue
 		}
 		c := Column{Name: name}
-		c.unusable(fmt.Errorf("column %s: %w", name, ErrSkipped))
+		c.Unusable(fmt.Errorf("column %s: %w", name, ErrSkipped))
 		skipped = append(skipped, c)
 	}
 	return used, skipped
@@ -119,13 +119,13 @@ func (o Options) readFile(path string) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
-	if statErr == nil && k.text && !k.zipped && size >= int64(largeText) {
-		if cols, err := o.readLarge(path); !errors.Is(err, errNotStreamable) {
-			return finishColumns(path, cols, err)
+	if statErr == nil && k.text && !k.zipped && size >= int64(LargeText) {
+		if cols, err := o.readLarge(path); !errors.Is(err, ErrNotStreamable) {
+			return Finish(path, cols, err)
 		}
 	}
 	if statErr == nil {
-		if err := fits(path, size); err != nil {
+		if err := CheckSize(path, size); err != nil {
 			return nil, err
 		}
 	}
@@ -143,18 +143,18 @@ func (o Options) readFile(path string) (Columns, error) {
 
 // readPipe reads data without a file name, and detects their format from the content.
 func (o Options) readPipe(name string, r io.Reader) (Columns, error) {
-	free := freeMemory()
-	data, err := io.ReadAll(io.LimitReader(r, free/copies+1))
+	free := FreeMemory()
+	data, err := io.ReadAll(io.LimitReader(r, free/Copies+1))
 	if err != nil {
 		return nil, fmt.Errorf("%s: can't be read: %w", name, err)
 	}
-	if int64(len(data)) > free/copies {
-		return nil, tooLarge(name, "more than "+phrase.Bytes(free/copies), free)
+	if int64(len(data)) > free/Copies {
+		return nil, TooLarge(name, "more than "+phrase.Bytes(free/Copies), free)
 	}
-	if data, err = uncompressed(name, data); err != nil {
+	if data, err = Uncompressed(name, data); err != nil {
 		return nil, err
 	}
-	if err := unsupportedContent(name, data); err != nil {
+	if err := UnsupportedContent(name, data); err != nil {
 		return nil, err
 	}
 	return fileFormat{parse: o.parserOf(data)}.columns(name, data)
@@ -174,7 +174,7 @@ func Parse(name string, data []byte) (Columns, error) {
 func (o Options) readLarge(path string) (Columns, error) {
 	size, _, err := o.stat(path)
 	if err != nil {
-		return nil, errNotStreamable // the fallback reports the error
+		return nil, ErrNotStreamable // the fallback reports the error
 	}
-	return readStream(path, o.readerAt(path), size, o.Decimal)
+	return ReadStream(path, o.readerAt(path), size, o.Decimal)
 }

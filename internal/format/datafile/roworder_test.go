@@ -37,7 +37,7 @@ func randomCells(rng *rand.Rand, rows int) []string {
 
 // cellReadings describes the type and value of each cell, or returns nil if the column is unusable.
 func cellReadings(c *Column) (out []string) {
-	if c = c.known(); c.Err != nil {
+	if c = c.Known(); c.Err != nil {
 		return nil
 	}
 	x, _ := c.Float64s() // nil for text
@@ -70,7 +70,7 @@ func jsonWriter(outer, format string) tableWriter {
 		var rows []string
 		for _, row := range order {
 			value := cells[row]
-			if _, _, _, err := jsonNumber(value); isMissing(value) {
+			if _, _, _, err := JSONNumber(value); IsMissing(value) {
 				value = "null"
 			} else if err != nil {
 				value = `"` + value + `"`
@@ -83,16 +83,16 @@ func jsonWriter(outer, format string) tableWriter {
 
 // sheetWriter writes every other cell as text, and the rest as numbers where they are any.
 func sheetWriter(cells []string, order []int) (Columns, error) {
-	rows := []excelRow{{line: 1, cells: []string{"Sales"}}, {line: 2, cells: []string{"g", "x"}}}
+	rows := []SheetRow{{Line: 1, Cells: []string{"Sales"}}, {Line: 2, Cells: []string{"g", "x"}}}
 	for i, row := range order {
-		r := excelRow{line: 3 + i, cells: []string{"a", cells[row]}}
-		if row%2 == 0 && isNonCanonical(cells[row]) {
-			r.codes = []int{1}
+		r := SheetRow{Line: 3 + i, Cells: []string{"a", cells[row]}}
+		if row%2 == 0 && IsNonCanonical(cells[row]) {
+			r.Codes = []int{1}
 		}
 		rows = append(rows, r)
 	}
-	cols, err := excelTable("d.xlsx", rows)
-	return finishColumns("d.xlsx", cols, err)
+	cols, err := SheetColumns("d.xlsx", rows)
+	return Finish("d.xlsx", cols, err)
 }
 
 // TestRowOrder checks that reordering a file's rows changes neither a column's type nor the value of any cell.
@@ -166,7 +166,7 @@ func streamedNumbers(t *testing.T, o Options, path, name string) (all []float64)
 		if err != nil {
 			t.Fatal(err)
 		}
-		x, err := cols[0].known().Float64s()
+		x, err := cols[0].Known().Float64s()
 		if err != nil {
 			return nil
 		}
@@ -186,7 +186,7 @@ func TestNumbersInParts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want, _ := whole.Get("word").known().Float64s()
+		want, _ := whole.Get("word").Known().Float64s()
 		if got := streamedNumbers(t, Options{}, path, "word"); !sameNumbers(got, want) {
 			t.Errorf("%q in parts: %v, want %v", cells, got, want)
 		}

@@ -19,7 +19,7 @@ func splitRows(data []byte, separator rune) (columns int, rows iter.Seq2[[]strin
 		for {
 			quoted := bytes.HasPrefix(bytes.TrimLeft(data[c.at(data):], "\r\n"), []byte{'"'})
 			row, _, err := c.next()
-			if err != nil || (filled(row) > 0 && !yield(row, quoted)) {
+			if err != nil || (Filled(row) > 0 && !yield(row, quoted)) {
 				return
 			}
 		}
@@ -76,7 +76,7 @@ func hasRowNames(data []byte, separator rune) bool {
 	all, full := 0, 0 // full: the last cell is not empty
 	quotedName, word := false, false
 	for row, quoted := range rows {
-		if len(row) <= columns || filled(row[columns+1:]) > 0 {
+		if len(row) <= columns || Filled(row[columns+1:]) > 0 {
 			return false
 		}
 		all++

@@ -31,8 +31,8 @@ const (
 	rUTF8          = 1 << 15
 )
 
-// maxRDepth limits how deeply objects may nest, and with it the stack.
-const maxRDepth = 5000
+// MaxRDepth limits how deeply objects may nest, and with it the stack.
+const MaxRDepth = 5000
 
 // rObject is an R object. NULL is nil.
 type rObject struct {
@@ -48,7 +48,7 @@ type rObject struct {
 type rReader struct {
 	cursor
 	native     *textDecoder
-	room       *allowance
+	room       *Allowance
 	references []*rObject
 	depth      int
 }
@@ -56,8 +56,8 @@ type rReader struct {
 // enter accounts for an object and its nesting. If it returns true, the caller must decrement depth.
 func (r *rReader) enter() bool {
 	const objectSize = 128
-	if r.depth >= maxRDepth {
-		r.failf("its objects are nested more than %d deep", maxRDepth)
+	if r.depth >= MaxRDepth {
+		r.failf("its objects are nested more than %d deep", MaxRDepth)
 	}
 	if r.reserve(objectSize); r.err != nil {
 		return false
@@ -67,8 +67,8 @@ func (r *rReader) enter() bool {
 }
 
 func (r *rReader) reserve(size int) {
-	if err := r.room.take(size); err != nil && r.err == nil {
-		r.err = overrun{Err: err}
+	if err := r.room.Take(size); err != nil && r.err == nil {
+		r.err = Overrun{Err: err}
 	}
 }
 
@@ -280,7 +280,7 @@ func (r *rReader) altrep(class, state *rObject) *rObject {
 	switch {
 	case (name == "compact_intseq" || name == "compact_realseq") && state != nil && len(state.numbers) == 3:
 		n, from, by := state.numbers[0], state.numbers[1], state.numbers[2]
-		if !(n >= 0 && n < 1<<40) || r.room.take(8*int(n)) != nil { // no error, since the object may not be wanted
+		if !(n >= 0 && n < 1<<40) || r.room.Take(8*int(n)) != nil { // no error, since the object may not be wanted
 			return &rObject{unreadable: "the sequence is too long to be read"}
 		}
 		o := &rObject{kind: rDouble, numbers: make([]float64, int(n))}
@@ -289,7 +289,7 @@ func (r *rReader) altrep(class, state *rObject) *rObject {
 		}
 		return o
 	case name == "deferred_string" && inner != nil:
-		if r.room.take(32*len(inner.numbers)) != nil || inner.unreadable != "" {
+		if r.room.Take(32*len(inner.numbers)) != nil || inner.unreadable != "" {
 			return &rObject{unreadable: "the vector is too long to be read"}
 		}
 		o := &rObject{kind: rString, texts: make([]string, len(inner.numbers))}
@@ -304,7 +304,7 @@ func (r *rReader) altrep(class, state *rObject) *rObject {
 		wrapped := *inner
 		return &wrapped
 	}
-	return &rObject{unreadable: "only R can read the ALTREP class " + quote(name) + ": save the data with version = 2"}
+	return &rObject{unreadable: "only R can read the ALTREP class " + Quote(name) + ": save the data with version = 2"}
 }
 
 // item returns element i of a list, or nil.

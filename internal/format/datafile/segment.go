@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// segmentSize is the approximate size in bytes of one part of a Table of text. Tests change it.
-var segmentSize int64 = 32 << 20
+// SegmentSize is the approximate size in bytes of one part of a Table of text. Tests change it.
+var SegmentSize int64 = 32 << 20
 
 // segment is one part of a large text file.
 type segment struct {
@@ -16,34 +16,34 @@ type segment struct {
 	above int
 }
 
-// openText opens a large text file. It scans all of it, since even the last cell may change a column's type.
-func openText(path string, r io.ReaderAt, size int64, decimal string) (tableFile, error) {
+// OpenText opens a large text file. It scans all of it, since even the last cell may change a column's type.
+func OpenText(path string, r io.ReaderAt, size int64, decimal string) (File, error) {
 	text, err := openStream(path, r, size, decimal)
 	if err != nil {
-		return tableFile{}, err
+		return File{}, err
 	}
 	t := text.textTable(text.left)
 	if err := t.readHeader(text.rowNames); err != nil {
-		return tableFile{}, err
+		return File{}, err
 	}
 	t.partial = true
 	stretches, err := t.survey(belowHeader(text))
 	if err != nil {
-		return tableFile{}, err
+		return File{}, err
 	}
-	out := tableFile{path: path, text: true}
+	out := File{Path: path, IsText: true}
 	for _, s := range stretches {
-		out.rows = append(out.rows, s.rows)
+		out.Rows = append(out.Rows, s.rows)
 	}
 	known := t.columns(nil) // empty, but with their errors
 	for _, c := range known {
 		if k := slices.Index(t.names, c.Name); k >= 0 && t.kinds[k] < textUnusable {
-			c = Column{Name: c.Name, hasMissing: t.gaps[k].count == t.above}
+			c = Column{Name: c.Name, HasMissing: t.gaps[k].count == t.above}
 			allocateEmpty(&c, t.kinds[k])
 		}
-		out.heads = append(out.heads, c)
+		out.Heads = append(out.Heads, c)
 	}
-	out.read = func(part int, names []string) (Columns, error) {
+	out.Read = func(part int, names []string) (Columns, error) {
 		cols, err := t.part(stretches[part], names)
 		for i := range cols {
 			if all := known.Get(cols[i].Name); cols[i].Err != nil {
@@ -84,11 +84,11 @@ func belowHeader(text *csvText) *csvText {
 }
 
 // survey scans a text, cuts it into segments, and finds each column's type, missing values and errors.
-func (t *textTable) survey(text *csvText) (all []segment, err error) {
+func (t *TextTable) survey(text *csvText) (all []segment, err error) {
 	for text.left > 0 {
-		var some *textTable
+		var some *TextTable
 		rest := *text
-		for size := segmentSize; ; size *= 2 {
+		for size := SegmentSize; ; size *= 2 {
 			rest = *text
 			some = t.nextSegment(&rest, size)
 			if err := some.scan(); err != nil {
@@ -120,12 +120,12 @@ func (t *textTable) survey(text *csvText) (all []segment, err error) {
 }
 
 // nextSegment returns a table of about the next size bytes of text, starting from t's types and missing values.
-func (t *textTable) nextSegment(text *csvText, size int64) *textTable {
+func (t *TextTable) nextSegment(text *csvText, size int64) *TextTable {
 	some := *t
 	some.large, some.size = false, min(size, text.left)
 	some.kinds, some.gaps, some.cols = slices.Clone(t.kinds), slices.Clone(t.gaps), slices.Clone(t.cols)
 	end := text.left - size
-	some.open = func() (nextRow, chunkSource) {
+	some.Open = func() (NextRow, ChunkSource) {
 		header := func() ([]string, int, error) { return t.names, t.header, nil }
 		return header, func(most int, buffer *[]byte) func() rowReader {
 			if text.left <= max(0, end) {
@@ -139,10 +139,10 @@ func (t *textTable) nextSegment(text *csvText, size int64) *textTable {
 
 // part reads the named columns of a segment, or all if names is nil. The values equal those of a single pass, except
 // for the sign of zero: a single pass reads -0 as an integer until it meets a fraction.
-func (t *textTable) part(s segment, names []string) (Columns, error) {
-	reopen := func() (nextRow, chunkSource) {
+func (t *TextTable) part(s segment, names []string) (Columns, error) {
+	reopen := func() (NextRow, ChunkSource) {
 		text := s.text
-		return t.nextSegment(&text, text.left).open()
+		return t.nextSegment(&text, text.left).Open()
 	}
 	text := s.text
 	some := t.nextSegment(&text, text.left)

@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// sizeIs reports whether an array of the given shape has n elements.
-func sizeIs(shape []int, n int) bool {
+// SizeIs reports whether an array of the given shape has n elements.
+func SizeIs(shape []int, n int) bool {
 	size := 1
 	for _, d := range shape {
 		if d < 0 || d > 0 && size > (1<<50)/d {
@@ -20,19 +20,19 @@ func sizeIs(shape []int, n int) bool {
 	return size == n
 }
 
-// rowPlace returns a function that names the elements of a column in messages. Rows count from before+1.
-func rowPlace(name string, shape []int, before int) func(int) string {
+// RowPlace returns a function that names the elements of a column in messages. Rows count from before+1.
+func RowPlace(name string, shape []int, before int) func(int) string {
 	per := tensor.NumElements(shape[1:])
 	return func(i int) string {
 		return fmt.Sprintf("column %s, row %d%s", name, before+i/per+1, Index(shape[1:], i%per))
 	}
 }
 
-// maxAxes limits the nesting depth of arrays.
-const maxAxes = 32
+// MaxAxes limits the nesting depth of arrays.
+const MaxAxes = 32
 
-// fortranIndex maps a row-major position to a column-major one.
-func fortranIndex(shape []int) func(int) int {
+// FortranIndex maps a row-major position to a column-major one.
+func FortranIndex(shape []int) func(int) int {
 	return func(i int) int {
 		out, stride := 0, 1
 		for _, d := range shape {
@@ -47,10 +47,10 @@ func fortranIndex(shape []int) func(int) int {
 	}
 }
 
-// rows returns the number of rows of the first usable column.
-func (cs Columns) rows() int {
+// Rows returns the number of rows of the first usable column.
+func (cs Columns) Rows() int {
 	for i := range cs {
-		if c := cs[i].known(); c.Err == nil && len(c.Shape) > 0 {
+		if c := cs[i].Known(); c.Err == nil && len(c.Shape) > 0 {
 			return c.Shape[0]
 		}
 	}

@@ -26,14 +26,14 @@ func (o Options) size(path string, parsed bool) (int64, error) {
 }
 
 // sizeOf is Size for files with the given footers, or MinSize unless parsed is set.
-func (o Options) sizeOf(paths []string, footers []*parquetFile, parsed bool) (size int64) {
+func (o Options) sizeOf(paths []string, footers []*ParquetFile, parsed bool) (size int64) {
 	folders, _ := o.split(partitionsOf(paths).columns.Names())
 	growth := 0.0 // of the first text file
 	for i, path := range paths {
 		if f := footers[i]; f != nil {
-			used, _ := o.split(f.names())
-			size = addSizes(size, f.size(f.Groups, used))
-			size = addSizes(size, valueBytes*int64(len(folders))*int64(f.rowsBefore(len(f.Groups))))
+			used, _ := o.split(f.Names())
+			size = AddSizes(size, f.Size(f.Groups, used))
+			size = AddSizes(size, ValueBytes*int64(len(folders))*int64(f.RowsBefore(len(f.Groups))))
 			continue
 		}
 		onDisk, mode, err := o.stat(path)
@@ -46,7 +46,7 @@ func (o Options) sizeOf(paths []string, footers []*parquetFile, parsed bool) (si
 			}
 			onDisk = int64(growth * float64(onDisk))
 		}
-		size = addSizes(size, onDisk)
+		size = AddSizes(size, onDisk)
 	}
 	return size
 }
@@ -58,9 +58,9 @@ func (o Options) textGrowth(path string) float64 {
 	n, _ := o.readerAt(path).ReadAt(head, 0) // reading reports the error
 	count := func(r rune) int { return bytes.Count(head[:n], []byte(string(r))) }
 	between := 0
-	for _, s := range separators {
+	for _, s := range Separators {
 		between = max(between, count(s))
 	}
 	cells := between + count('\n')
-	return max(1, float64(valueBytes*cells)/float64(max(1, n)))
+	return max(1, float64(ValueBytes*cells)/float64(max(1, n)))
 }

@@ -49,18 +49,18 @@ func between[T any](x []T, from, to int) []T {
 	return x[from:to:to]
 }
 
-// repeated returns a column that repeats element i.
-func (c *Column) repeated(i, rows int) Column {
+// Repeated returns a column that repeats element i.
+func (c *Column) Repeated(i, rows int) Column {
 	if c.Err != nil {
 		return *c
 	}
 	out := Column{Name: c.Name, Shape: []int{rows}, Words: c.Words}
-	if slices.Contains(c.gaps, i) {
+	if slices.Contains(c.Gaps, i) {
 		for range rows {
-			out.gaps = append(out.gaps, out.Len())
+			out.Gaps = append(out.Gaps, out.Len())
 			out.F64 = append(out.F64, 0)
 		}
-		out.markMissing(out.gaps, fmt.Errorf("column %s: the folder has no value for it", c.Name))
+		out.MarkMissing(out.Gaps, fmt.Errorf("column %s: the folder has no value for it", c.Name))
 		return out
 	}
 	switch {
@@ -73,6 +73,6 @@ func (c *Column) repeated(i, rows int) Column {
 	default:
 		out.Strings = slices.Repeat(c.Strings[i:i+1], rows)
 	}
-	out.place = rowPlace(c.Name, out.Shape, 0)
+	out.PlaceInFile = RowPlace(c.Name, out.Shape, 0)
 	return out
 }

@@ -9,14 +9,14 @@ import (
 // The original text of a number matters only if it identifies a group, as for the plots 1.1 and 1.10. Keeping all of it
 // would double the time to read a file, so Column.Spelled recovers it when a model asks.
 
-// spellings returns the elements as text. Numbers have their original text if it is known, and otherwise their level
+// Spellings returns the elements as text. Numbers have their original text if it is known, and otherwise their level
 // name.
-func (c *Column) spellings() ([]string, error) {
+func (c *Column) Spellings() ([]string, error) {
 	texts := make([]string, c.Len())
 	if c.Spelled != nil && c.Called == nil {
 		spelled, err := c.Spelled()
 		for i := range spelled {
-			if c.F64 == nil || c.F64[i] == c.F64[i] || !c.hasMissing {
+			if c.F64 == nil || c.F64[i] == c.F64[i] || !c.HasMissing {
 				texts[i] = spelled[i]
 			}
 		}
@@ -34,7 +34,7 @@ func (c *Column) spellings() ([]string, error) {
 func joinedSpeller(parts []*Column) func() ([]string, error) {
 	return func() (all []string, err error) {
 		for _, c := range parts {
-			texts, err := c.spellings()
+			texts, err := c.Spellings()
 			if err != nil {
 				return nil, err
 			}
@@ -44,8 +44,8 @@ func joinedSpeller(parts []*Column) func() ([]string, error) {
 	}
 }
 
-// spellIntegers preserves the digits of integers that would lose some when converted to floats.
-func (c *Column) spellIntegers() {
+// SpellIntegers preserves the digits of integers that would lose some when converted to floats.
+func (c *Column) SpellIntegers() {
 	ints := c.I64
 	if !slices.ContainsFunc(ints, func(x int64) bool { return x >= 1<<53 || x <= -1<<53 }) {
 		return
@@ -59,15 +59,15 @@ func (c *Column) spellIntegers() {
 	}
 }
 
-// numberTexts records the original text of a column's numbers while it is parsed. To stay small it keeps only texts
+// NumberTexts records the original text of a column's numbers while it is parsed. To stay small it keeps only texts
 // that a value does not determine, and it is empty until the first of them.
-type numberTexts struct {
+type NumberTexts struct {
 	texts []byte // each followed by a comma; empty for the other elements
 	n     int    // the number of commas
 }
 
-// add records the text of element i. Elements must be added in order.
-func (t *numberTexts) add(i int, text string) {
+// Add records the text of element i. Elements must be added in order.
+func (t *NumberTexts) Add(i int, text string) {
 	const exactDigits = 15 // a float64 holds every integer with this many digits
 	padded := text[len(text)-1] == '0' && strings.IndexByte(text, '.') >= 0
 	long := len(text) > exactDigits && strings.IndexByte(text, '.') < 0
@@ -80,8 +80,8 @@ func (t *numberTexts) add(i int, text string) {
 	t.texts, t.n = append(append(t.texts, text...), ','), t.n+1
 }
 
-// attach sets the Spelled function of the column whose texts were recorded.
-func (t numberTexts) attach(c *Column) {
+// Attach sets the Spelled function of the column whose texts were recorded.
+func (t NumberTexts) Attach(c *Column) {
 	values := c.F64
 	if t.n == 0 || values == nil {
 		return
@@ -94,12 +94,12 @@ func (t numberTexts) attach(c *Column) {
 				texts[i] = strconv.FormatFloat(x, 'f', -1, 64)
 			}
 		}
-		return unsignZeros(texts), nil
+		return UnsignZeros(texts), nil
 	}
 }
 
-// unsignZeros turns -0.0 into 0.0. Rounding produces both, and they are one group.
-func unsignZeros(texts []string) []string {
+// UnsignZeros turns -0.0 into 0.0. Rounding produces both, and they are one group.
+func UnsignZeros(texts []string) []string {
 	for i, text := range texts {
 		if strings.HasPrefix(text, "-0") && strings.Trim(text[1:], "0.,") == "" {
 			texts[i] = text[1:]

@@ -12,7 +12,7 @@ func TestZeroHasOneSpelling(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := cols.Get("g").spellings()
+		got, err := cols.Get("g").Spellings()
 		if want := []string{"0.0", "0.0", "-0.50"}; err != nil || !slices.Equal(got, want) {
 			t.Errorf("%s: spelled %q, %v, want %q", name, got, err, want)
 		}

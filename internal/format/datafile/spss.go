@@ -11,15 +11,15 @@ import (
 
 // SPSS system files, .sav and .zsav: the cases, and their conversion to columns.
 
-func parseSPSS(path string, data []byte) (Columns, error) {
-	if !isSPSS(data) {
-		return nil, notA(path, "an SPSS system file", data)
+func ParseSPSS(path string, data []byte) (Columns, error) {
+	if !IsSPSS(data) {
+		return nil, NotA(path, "an SPSS system file", data)
 	}
 	f := readSPSSDictionary(data)
 	if f.err == nil && f.slots == 0 {
 		f.failf("it has no variables")
 	}
-	room := newAllowance(path, len(data))
+	room := NewAllowance(path, len(data))
 	slots, err := f.readCases(path, len(data), room)
 	if err != nil {
 		return nil, err
@@ -29,7 +29,7 @@ func parseSPSS(path string, data []byte) (Columns, error) {
 	text := newTextDecoder(f.encoding)
 	for rest := f.variables; len(rest) > 0 && f.err == nil; {
 		segments := f.segments(rest)
-		if err := room.take(64 * len(rest[0].labels)); err != nil { // variables may share one large set
+		if err := room.Take(64 * len(rest[0].labels)); err != nil { // variables may share one large set
 			return nil, err
 		}
 		if f.err == nil {
@@ -51,15 +51,15 @@ func parseSPSS(path string, data []byte) (Columns, error) {
 }
 
 // readCases returns the slots of all cases and sets f.cases. It leaves damage in f.err; size is that of the file.
-func (f *spssFile) readCases(path string, size int, room *allowance) (slots []byte, err error) {
+func (f *spssFile) readCases(path string, size int, room *Allowance) (slots []byte, err error) {
 	if f.compression == 2 {
 		start, end := f.uint64(), f.uint64()
 		f.uint64() // the size of the block index, which a sequential reader does not need
 		if f.err == nil && (start != uint64(size-len(f.rest)-24) || end > uint64(size)) {
-			f.err = errTruncated
+			f.err = ErrTruncated
 		}
 		if blocks := f.take(int(end-start) - 24); f.err == nil {
-			if f.rest, err = decompress(path, "SPSS", &zlibStreams{source: bytes.NewReader(blocks)}, int64(size)); err != nil {
+			if f.rest, err = Decompress(path, "SPSS", &zlibStreams{source: bytes.NewReader(blocks)}, int64(size)); err != nil {
 				return nil, err
 			}
 		}
@@ -84,7 +84,7 @@ func (f *spssFile) readCases(path string, size int, room *allowance) (slots []by
 }
 
 // expand undoes the bytecode compression: each 8 codes are followed by the slots that they could not encode.
-func (f *spssFile) expand(room *allowance) (slots []byte, err error) {
+func (f *spssFile) expand(room *Allowance) (slots []byte, err error) {
 	const padding, end, literal, spaces, missing = 0, 252, 253, 254, 255
 	var decoded [256][8]byte
 	for code := range decoded {
@@ -93,7 +93,7 @@ func (f *spssFile) expand(room *allowance) (slots []byte, err error) {
 	copy(decoded[spaces][:], "        ")
 	f.order.PutUint64(decoded[missing][:], math.Float64bits(f.sysmis))
 	for rest := f.rest; len(rest) >= 8; {
-		if err := room.take(64); err != nil {
+		if err := room.Take(64); err != nil {
 			return nil, err
 		}
 		codes := rest[:8]
@@ -146,7 +146,7 @@ func (f *spssFile) segments(variables []*spssVariable) []*spssVariable {
 			next = variables[i+1].slot
 		}
 		if v.slot+(v.width+7)/8 > next {
-			f.failf("the string %s is longer than its slots", quote(string(v.short)))
+			f.failf("the string %s is longer than its slots", Quote(string(v.short)))
 		}
 	}
 	return variables[:n]
@@ -202,7 +202,7 @@ func (f *spssFile) numbers(name string, v *spssVariable, slots []byte, text *tex
 	}
 	c := numberColumn(name, x)
 	if labelNumbers(&c, x, labels); slices.Contains(spssDurations, v.format) {
-		c.setTimeUnit("seconds")
+		c.SetTimeUnit("seconds")
 	}
 	return c
 }

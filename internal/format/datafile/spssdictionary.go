@@ -45,7 +45,7 @@ type spssFile struct {
 
 const spssHeaderSize = 176
 
-func isSPSS(data []byte) bool {
+func IsSPSS(data []byte) bool {
 	return len(data) >= spssHeaderSize && (bytes.HasPrefix(data, []byte("$FL2")) || bytes.HasPrefix(data, []byte("$FL3")))
 }
 

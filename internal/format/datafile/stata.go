@@ -13,8 +13,8 @@ import (
 // Stata's .dta files (help dta). Releases 113 to 115 are plain structures, and 117 to 119 wrap the same sections in
 // tags. Observations are stored row by row.
 
-// isStata reports whether data begin as a Stata file does.
-func isStata(data []byte) bool {
+// IsStata reports whether data begin as a Stata file does.
+func IsStata(data []byte) bool {
 	if bytes.HasPrefix(data, []byte("<stata_dta>")) {
 		return true
 	}
@@ -50,8 +50,8 @@ const (
 // stataMaxLong is the largest value of the type long. Those above it are missing values.
 const stataMaxLong = 2147483620
 
-func parseStata(path string, data []byte) (Columns, error) {
-	if !isStata(data) {
+func ParseStata(path string, data []byte) (Columns, error) {
+	if !IsStata(data) {
 		return nil, fmt.Errorf("%s: not a Stata file of version 8 or later", path)
 	}
 	s := &stata{data: data}
@@ -82,7 +82,7 @@ func parseStata(path string, data []byte) (Columns, error) {
 		at += stataSize(t)
 	}
 	cols = distinct(cols)
-	cols.errorsIn(path)
+	cols.ErrorsIn(path)
 	return cols, nil
 }
 
@@ -271,7 +271,7 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 			gone = x > 100
 			c.I64 = append(c.I64, int64(x))
 		case stataStrL:
-			c.unusable(fmt.Errorf("column %s: long strings (strL) can't be read: make them numbers, or leave the column out", c.Name))
+			c.Unusable(fmt.Errorf("column %s: long strings (strL) can't be read: make them numbers, or leave the column out", c.Name))
 			return c
 		default:
 			text, _, _ := bytes.Cut(b, []byte{0})
@@ -282,10 +282,10 @@ func (s *stata) column(k int, cell func(row int) []byte) Column {
 			missing = append(missing, row)
 		}
 	}
-	c.place = rowPlace(c.Name, c.Shape, 0)
+	c.PlaceInFile = RowPlace(c.Name, c.Shape, 0)
 	if s.label(&c, k, missing); len(missing) > 0 {
-		c.markMissing(missing, fmt.Errorf("column %s: row %d is missing, %s", c.Name, missing[0]+1,
-			missingOf(len(missing), s.rows)))
+		c.MarkMissing(missing, fmt.Errorf("column %s: row %d is missing, %s", c.Name, missing[0]+1,
+			MissingOf(len(missing), s.rows)))
 	} else if s.rows == 0 {
 		c.F64 = []float64{}
 	}

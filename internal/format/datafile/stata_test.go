@@ -27,7 +27,7 @@ func TestStataNames(t *testing.T) {
 			t.Errorf("version %d: columns %q", version, cols.Names())
 		}
 		for i := range cols {
-			c := cols[i].known()
+			c := cols[i].Known()
 			if dated := len(c.Name) == 2; !slices.Equal(c.Called, want[c.Name]) || dated != (c.Note != "") || c.Text(0) != c.Called[0] {
 				t.Errorf("version %d: %s is called %q with the note %q, want %q", version, c.Name, c.Called, c.Note, want[c.Name])
 			}
@@ -56,11 +56,11 @@ func TestDamagedStata(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := 0; i < len(whole); i += 3 {
-			_, _ = parseStata("d.dta", whole[:i])
+			_, _ = ParseStata("d.dta", whole[:i])
 			for _, bit := range []byte{1, 0x10, 0x80} {
 				b := slices.Clone(whole)
 				b[i] ^= bit
-				if cols, err := parseStata("d.dta", b); err == nil && len(cols) > 0 && cols[0].Err == nil && cols[0].Called != nil && len(cols[0].Called) != cols[0].Len() {
+				if cols, err := ParseStata("d.dta", b); err == nil && len(cols) > 0 && cols[0].Err == nil && cols[0].Called != nil && len(cols[0].Called) != cols[0].Len() {
 					t.Errorf("version %d, byte %d: %d elements are called %q", version, i, cols[0].Len(), cols[0].Called)
 				}
 			}

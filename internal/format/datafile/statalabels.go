@@ -71,7 +71,7 @@ func (s *stata) labelSet() map[float64]string {
 func (s *stata) label(c *Column, k int, missing []int) {
 	format, labels := stataTime(s.formats[k]), s.labels[s.labelled[k]]
 	if c.Strings != nil {
-		c.Declared = declaredText
+		c.Declared = DeclaredText
 	}
 	if c.Strings != nil || format == nil && len(labels) == 0 {
 		return
@@ -111,13 +111,13 @@ const stataEpoch = -3653
 func stataTime(format string) func(x float64) string {
 	format = strings.TrimLeft(format, "%-")
 	from := func(year, month, days int) string {
-		return dateText(time.Date(year, time.Month(month), 1+days, 0, 0, 0, 0, time.UTC).Unix(), 0)
+		return DateText(time.Date(year, time.Month(month), 1+days, 0, 0, 0, 0, time.UTC).Unix(), 0)
 	}
 	switch {
 	case strings.HasPrefix(format, "d"), strings.HasPrefix(format, "td"):
 		return func(x float64) string { return from(1960, 1, int(x)) }
 	case strings.HasPrefix(format, "tc"):
-		return func(x float64) string { return inSeconds(int64(x)+stataEpoch*86400*1e3, 1e3, dateText) }
+		return func(x float64) string { return InSeconds(int64(x)+stataEpoch*86400*1e3, 1e3, DateText) }
 	case strings.HasPrefix(format, "tw"): // week 1 starts on 1 January, and week 52 has eight or nine days
 		return func(x float64) string {
 			year := int(math.Floor(x / 52))

@@ -13,15 +13,15 @@ import (
 // Sizes in bytes, which tests change: the size from which a text file is streamed instead of loaded whole, and the size
 // of the head from which its dialect is inferred.
 var (
-	largeText = 16 << 20
-	headText  = 4 << 20
+	LargeText = 16 << 20
+	HeadText  = 4 << 20
 )
 
-// errNotStreamable reports that a file must be loaded whole, because its head does not determine its dialect.
-var errNotStreamable = errors.New("the head of the file does not determine its dialect")
+// ErrNotStreamable reports that a file must be loaded whole, because its head does not determine its dialect.
+var ErrNotStreamable = errors.New("the head of the file does not determine its dialect")
 
-// readStream reads a text table in chunks. Column.Spelled may read r again later.
-func readStream(path string, r io.ReaderAt, size int64, decimal string) (Columns, error) {
+// ReadStream reads a text table in chunks. Column.Spelled may read r again later.
+func ReadStream(path string, r io.ReaderAt, size int64, decimal string) (Columns, error) {
 	text, err := openStream(path, r, size, decimal)
 	if err != nil {
 		return nil, err
@@ -31,9 +31,9 @@ func readStream(path string, r io.ReaderAt, size int64, decimal string) (Columns
 
 // openStream infers the dialect of a file from its head and returns its text, ready for streaming.
 func openStream(path string, f io.ReaderAt, size int64, decimal string) (*csvText, error) {
-	head := make([]byte, min(int64(headText), size))
+	head := make([]byte, min(int64(HeadText), size))
 	if n, err := f.ReadAt(head, 0); n < len(head) {
-		return nil, errors.Join(errNotStreamable, err)
+		return nil, errors.Join(ErrNotStreamable, err)
 	}
 	text := &csvText{path: path, file: f, left: size}
 	if rest, found := bytes.CutPrefix(head, []byte("\ufeff")); found {
@@ -41,14 +41,14 @@ func openStream(path string, f io.ReaderAt, size int64, decimal string) (*csvTex
 	}
 	head = head[:bytes.LastIndexByte(head, '\n')+1]
 	if !isRepresentative(head) {
-		return nil, errNotStreamable
+		return nil, ErrNotStreamable
 	}
 	var err error
 	if text.dialect, err = dialectOf(path, head, decimal); err != nil || text.separator == ' ' {
-		return nil, errNotStreamable
+		return nil, ErrNotStreamable
 	}
-	if names, row := twoRows(head, text.separator); !text.rowNames && len(row) > len(names) && filled(row[len(names):]) > 0 {
-		return nil, errNotStreamable // later rows may show that there are row names
+	if names, row := twoRows(head, text.separator); !text.rowNames && len(row) > len(names) && Filled(row[len(names):]) > 0 {
+		return nil, ErrNotStreamable // later rows may show that there are row names
 	}
 	unseen := "" // a mark that would contradict the head's dialect
 	switch {
@@ -60,7 +60,7 @@ func openStream(path string, f io.ReaderAt, size int64, decimal string) (*csvTex
 	}
 	text.accept = func(piece string) error {
 		if !utf8.ValidString(piece) || unseen != "" && strings.Contains(piece, unseen) {
-			return errNotStreamable
+			return ErrNotStreamable
 		}
 		return nil
 	}
@@ -73,9 +73,9 @@ func isRepresentative(head []byte) bool {
 	if len(head) == 0 || !bytes.Equal(head, belowTitle(charset.Decode(head))) {
 		return false
 	}
-	for _, s := range append([]rune{' '}, separators...) {
+	for _, s := range append([]rune{' '}, Separators...) {
 		c := dialect{separator: s}.split(head)
-		for range headerSearchRows {
+		for range HeaderSearchRows {
 			if _, _, err := c.next(); err != nil {
 				break
 			}

@@ -36,8 +36,8 @@ func largeFile(rng *rand.Rand) string {
 // TestLargeFilesAreReadAlike checks that streaming a file gives the same result as reading it from memory.
 func TestLargeFilesAreReadAlike(t *testing.T) {
 	defer func(large, head, long, first, others int) {
-		largeText, headText, longRow, firstChunkSize, chunkSize = large, head, long, first, others
-	}(largeText, headText, longRow, firstChunkSize, chunkSize)
+		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize = large, head, long, first, others
+	}(LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize)
 	rng := rand.New(rand.NewPCG(7, 8))
 	path := filepath.Join(t.TempDir(), "d.csv")
 	piecewise := 0
@@ -47,13 +47,13 @@ func TestLargeFilesAreReadAlike(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := Options{Decimal: []string{"", "", Comma, Point}[rng.IntN(4)]}
-		largeText = 1 << 20
+		LargeText = 1 << 20
 		want := told(o.Read(path))
-		largeText, headText, longRow, firstChunkSize, chunkSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100)
+		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100)
 		if got := told(o.Read(path)); got != want {
 			t.Fatalf("%q:\n%s\npiece by piece:\n%s", text, want, got)
 		}
-		if _, err := o.readLarge(path); err != errNotStreamable {
+		if _, err := o.readLarge(path); err != ErrNotStreamable {
 			piecewise++
 		}
 	}

@@ -17,13 +17,13 @@ import (
 // batch, a segment of a large text file, or any other file as a whole. Concatenating the parts gives the columns that
 // Read returns. Part is safe for concurrent use.
 type Table struct {
-	files   []tableFile
+	files   []File
 	names   []string
 	like    map[string]*Column // the first head of each column that is not all missing
 	floats  map[string]bool    // columns that are integers in some files and floats in others
 	texts   map[string]bool    // columns that are text in some files only
 	errs    map[string]error   // unusable columns
-	tallies map[string]tally   // of the Boolean columns of files that are one part each
+	tallies map[string]Tally   // of the Boolean columns of files that are one part each
 	parts   []tablePart
 	byPart  bool              // see Options.ByPart
 	uses    func(string) bool // see Options.Uses
@@ -32,7 +32,7 @@ type Table struct {
 
 	mu       sync.Mutex              // guards the following fields
 	truths   map[truthKey]*[2]string // caches booleanWords
-	examples map[string][]example    // caches examplesOf
+	examples map[string][]Example    // caches examplesOf
 }
 
 // truthKey is a column and a candidate word for true.
@@ -56,7 +56,7 @@ func (o Options) Open(path string) (*Table, error) {
 // openFiles opens the files of a table. split says that they come from a folder or a pattern.
 func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, errs: map[string]error{},
-		truths: map[truthKey]*[2]string{}, tallies: map[string]tally{}, examples: map[string][]example{}, byPart: o.ByPart, uses: o.Uses}
+		truths: map[truthKey]*[2]string{}, tallies: map[string]Tally{}, examples: map[string][]Example{}, byPart: o.ByPart, uses: o.Uses}
 	var folders partitions
 	if split {
 		folders = partitionsOf(paths)
@@ -77,7 +77,7 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 			return nil, err
 		}
 		folders.widen(&f, i)
-		for i := range f.rows {
+		for i := range f.Rows {
 			t.parts = append(t.parts, tablePart{len(t.files), i})
 		}
 		t.files = append(t.files, f)
@@ -90,31 +90,31 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 }
 
 // openPart opens a file of a table. footer is nil unless it is a Parquet file.
-func (o Options) openPart(path string, footer *parquetFile) (tableFile, error) {
+func (o Options) openPart(path string, footer *ParquetFile) (File, error) {
 	if footer != nil {
-		return footer.inParts(), nil
+		return footer.InParts(), nil
 	}
 	kind, err := o.formatAt(path)
 	if err != nil {
-		return tableFile{}, err
+		return File{}, err
 	}
 	size, mode, err := o.stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return tableFile{}, fmt.Errorf("%s: no such file", path)
+		return File{}, fmt.Errorf("%s: no such file", path)
 	}
 	if err != nil {
-		return tableFile{}, fmt.Errorf("%s: can't be read: %w", path, errors.Unwrap(err))
+		return File{}, fmt.Errorf("%s: can't be read: %w", path, errors.Unwrap(err))
 	}
 	ends := func(endings ...string) bool {
 		return slices.ContainsFunc(endings, func(end string) bool { return strings.HasSuffix(strings.ToLower(path), end) })
 	}
 	switch {
 	case !mode.IsRegular():
-		return tableFile{}, ErrWhole
+		return File{}, ErrWhole
 	case ends(".arrow", ".feather", ".ipc"):
-		return openArrow(path, o.readerAt(path), size)
-	case kind.text && !kind.zipped && size >= int64(largeText):
-		if f, err := openText(path, o.readerAt(path), size, o.Decimal); !errors.Is(err, errNotStreamable) {
+		return OpenArrow(path, o.readerAt(path), size)
+	case kind.text && !kind.zipped && size >= int64(LargeText):
+		if f, err := OpenText(path, o.readerAt(path), size, o.Decimal); !errors.Is(err, ErrNotStreamable) {
 			return f, err
 		}
 	}
@@ -122,29 +122,29 @@ func (o Options) openPart(path string, footer *parquetFile) (tableFile, error) {
 }
 
 // openWhole opens a file as a single part.
-func (o Options) openWhole(path string) (tableFile, error) {
+func (o Options) openWhole(path string) (File, error) {
 	all, err := o.readFile(path)
 	if err != nil {
-		return tableFile{}, err
+		return File{}, err
 	}
-	out := tableFile{path: path}
+	out := File{Path: path}
 	for _, c := range all {
 		if c.Err == nil && len(c.Shape) == 0 {
-			return tableFile{}, ErrWhole
+			return File{}, ErrWhole
 		}
-		known := c.known()
-		if known.Err == nil && out.rows == nil {
-			out.rows = []int{known.Shape[0]}
+		known := c.Known()
+		if known.Err == nil && out.Rows == nil {
+			out.Rows = []int{known.Shape[0]}
 		}
-		if known.Err == nil && out.rows[0] != known.Shape[0] {
-			return tableFile{}, ErrWhole
+		if known.Err == nil && out.Rows[0] != known.Shape[0] {
+			return File{}, ErrWhole
 		}
-		out.heads = append(out.heads, c.head())
+		out.Heads = append(out.Heads, c.Head())
 	}
-	if out.rows == nil { // no column is usable; one row lets Part report why
-		out.rows = []int{1}
+	if out.Rows == nil { // no column is usable; one row lets Part report why
+		out.Rows = []int{1}
 	}
-	out.read = func(_ int, names []string) (Columns, error) {
+	out.Read = func(_ int, names []string) (Columns, error) {
 		cols, err := o.readFile(path)
 		return slices.DeleteFunc(cols, func(c Column) bool { return names != nil && !slices.Contains(names, c.Name) }), err
 	}
@@ -184,7 +184,7 @@ func Files(path string) ([]string, error) {
 // unifySchemas collects the columns of all files and reconciles their types.
 func (t *Table) unifySchemas() {
 	for _, f := range t.files {
-		for _, c := range f.heads {
+		for _, c := range f.Heads {
 			if !slices.Contains(t.names, c.Name) {
 				t.names = append(t.names, c.Name)
 			}
@@ -194,30 +194,30 @@ func (t *Table) unifySchemas() {
 		var first *Column
 		var heads []*Column // of the files that have rows
 		for _, f := range t.files {
-			c := f.heads.Get(name)
-			if c != nil && slices.ContainsFunc(f.rows, func(n int) bool { return n > 0 }) {
+			c := f.Heads.Get(name)
+			if c != nil && slices.ContainsFunc(f.Rows, func(n int) bool { return n > 0 }) {
 				heads = append(heads, c)
 			}
-			if first == nil && c != nil && !c.allMissing() {
+			if first == nil && c != nil && !c.AllMissing() {
 				first, t.like[name] = c, c
 			}
 			switch {
 			case c == nil:
-				t.fail(name, fmt.Errorf("%s: has no column %s, unlike other parts", f.path, name))
+				t.fail(name, fmt.Errorf("%s: has no column %s, unlike other parts", f.Path, name))
 			case c.Err != nil:
 				t.fail(name, c.Err)
-			case first == nil || c.allMissing() || c.Kind() == first.Kind():
+			case first == nil || c.AllMissing() || c.Kind() == first.Kind():
 			case (c.F64 != nil || c.I64 != nil) && (first.F64 != nil || first.I64 != nil):
 				t.floats[name] = true
 			case c.Strings != nil || first.Strings != nil:
 				t.texts[name] = true
 			default:
-				t.fail(name, fmt.Errorf("%s: %s holds %s, and %s in %s", f.path, name, c.Kind(), first.Kind(),
-					t.files[0].path))
+				t.fail(name, fmt.Errorf("%s: %s holds %s, and %s in %s", f.Path, name, c.Kind(), first.Kind(),
+					t.files[0].Path))
 			}
 		}
-		t.tallies[name] = tallyOf(heads)
-		if !t.byPart && unitsDiffer(heads) {
+		t.tallies[name] = TallyOf(heads)
+		if !t.byPart && UnitsDiffer(heads) {
 			t.texts[name] = true
 		}
 	}
@@ -240,7 +240,7 @@ func (t *Table) Files() int { return len(t.files) }
 func (t *Table) Rows() []int {
 	out := make([]int, len(t.parts))
 	for i, p := range t.parts {
-		out[i] = t.files[p.file].rows[p.part]
+		out[i] = t.files[p.file].Rows[p.part]
 	}
 	return out
 }
@@ -257,24 +257,24 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 		return nil, err
 	}
 	for k := range cols {
-		c := cols[k].known()
+		c := cols[k].Known()
 		if len(c.Strings) == 0 {
 			continue
 		}
-		if err := t.inferBool(c, t.files[t.parts[i].file].text); err != nil {
+		if err := t.inferBool(c, t.files[t.parts[i].file].IsText); err != nil {
 			return nil, err
 		}
-		if !t.byPart && c.dependsOnOthers() {
-			if c.examples, err = t.examplesOf(c.Name); err != nil {
+		if !t.byPart && c.DependsOnOthers() {
+			if c.Examples, err = t.examplesOf(c.Name); err != nil {
 				return nil, err
 			}
 		}
-		cols[k].inferNumbers()
+		cols[k].InferNumbers()
 	}
 	for _, name := range names {
 		if err := t.errs[name]; err != nil {
 			c := Column{Name: name}
-			c.unusable(err)
+			c.Unusable(err)
 			cols = append(cols, c)
 		}
 	}
@@ -285,27 +285,27 @@ func (t *Table) Part(i int, names []string) (Columns, error) {
 func (t *Table) unifiedPart(i int, names []string) (Columns, error) {
 	p := t.parts[i]
 	f := &t.files[p.file]
-	cols, err := f.read(p.part, names)
+	cols, err := f.Read(p.part, names)
 	if err != nil {
 		return nil, err
 	}
 	for k := range cols {
-		cols[k].setFile(f.path)
-		c := cols[k].known()
-		if c.tally != nil && t.byPart {
-			c.Words = c.lastWords
-		} else if c.tally != nil && !t.texts[c.Name] {
-			c.Words = t.tallies[c.Name].commonest(c.Words)
+		cols[k].SetFile(f.Path)
+		c := cols[k].Known()
+		if c.Tally != nil && t.byPart {
+			c.Words = c.LastWords
+		} else if c.Tally != nil && !t.texts[c.Name] {
+			c.Words = t.tallies[c.Name].Commonest(c.Words)
 		}
 		if t.floats[c.Name] && c.I64 != nil {
-			c.spellIntegers()
-			c.F64, c.I64 = appendFloats(nil, c.I64), nil
+			c.SpellIntegers()
+			c.F64, c.I64 = AppendFloats(nil, c.I64), nil
 		}
-		if like := t.like[c.Name]; like != nil && c.allMissing() {
-			c.takeTypeOf(like)
+		if like := t.like[c.Name]; like != nil && c.AllMissing() {
+			c.TakeTypeOf(like)
 		}
 		if t.texts[c.Name] && c.Strings == nil {
-			c.toText()
+			c.ToText()
 		}
 	}
 	return cols, nil

@@ -31,7 +31,7 @@ func wholeOf(t *testing.T, table *Table, name string) Column {
 		}
 		parts, files = append(parts, cols), append(files, cols[0].File)
 	}
-	return concatColumn(name, files, parts)
+	return Concat(name, files, parts)
 }
 
 // sameElements returns an error unless columns have the same elements in the same places.
@@ -41,7 +41,7 @@ func sameElements(a, b Column) error {
 			c.F64, c.Strings, c.Words, c.Note, c.Shape = p.F64, p.Strings, p.Words, p.Note, p.Shape
 		}
 		for i, x := range c.F64 {
-			c.F64[i] = math.Float64frombits(canonicalBits(x))
+			c.F64[i] = math.Float64frombits(CanonicalBits(x))
 		}
 	}
 	said := func(c *Column) string {
@@ -109,7 +109,7 @@ func writeArrow(t *testing.T, path string, batches ...[]string) {
 	}
 	for _, words := range batches {
 		c := Column{Strings: words}
-		texts := arrowArray(&c)
+		texts := ArrowArray(&c)
 		x := arrow.Array{Type: &schema.Fields[0].Type, Len: len(words), Values: numbers(len(words), func(i int) uint64 { return uint64(i) })}
 		err = errors.Join(err, w.Write(&arrow.Batch{Rows: len(words), Columns: []arrow.Array{x, texts}}))
 	}
@@ -180,8 +180,8 @@ func TestOpenRefuses(t *testing.T) {
 // chunks end.
 func TestStretches(t *testing.T) {
 	defer func(large, head, long, first, others int, stretch int64) {
-		largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize = large, head, long, first, others, stretch
-	}(largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize)
+		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize, SegmentSize = large, head, long, first, others, stretch
+	}(LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize, SegmentSize)
 	rng := rand.New(rand.NewPCG(7, 8))
 	read := 0
 	path := filepath.Join(t.TempDir(), "d.csv")
@@ -206,12 +206,12 @@ func TestStretches(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		largeText = 1 << 30
+		LargeText = 1 << 30
 		want, err := Read(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		largeText, headText, longRow, firstChunkSize, chunkSize, segmentSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100), int64(1+rng.IntN(len(text)))
+		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize, SegmentSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100), int64(1+rng.IntN(len(text)))
 		table, err := Options{}.Open(path)
 		if err != nil {
 			t.Fatal(err)
@@ -224,7 +224,7 @@ func TestStretches(t *testing.T) {
 		}
 		for _, c := range want {
 			if err := sameElements(wholeOf(t, table, c.Name), c); err != nil {
-				t.Fatalf("%q in stretches of %d: %s: %v", text, segmentSize, c.Name, err)
+				t.Fatalf("%q in stretches of %d: %s: %v", text, SegmentSize, c.Name, err)
 			}
 		}
 	}

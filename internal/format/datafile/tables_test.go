@@ -202,8 +202,8 @@ func TestDamagedTables(t *testing.T) {
 		file  string
 		parse func(string, []byte) (Columns, error)
 	}{
-		{"schools.dta", parseStata}, {"schools-118.dta", parseStata}, {"schools.xlsx", Options{}.parseExcel}, {"schools.csv.zip", Options{}.parseZip},
-		{"schools-utf16.csv", Options{}.parseCSV}, {"schools-pandas.json", parseJSON}, {"schools-records.json", parseJSON},
+		{"schools.dta", ParseStata}, {"schools-118.dta", ParseStata}, {"schools.xlsx", Options{}.parseExcel}, {"schools.csv.zip", Options{}.parseZip},
+		{"schools-utf16.csv", Options{}.parseCSV}, {"schools-pandas.json", ParseJSON}, {"schools-records.json", ParseJSON},
 	} {
 		whole, err := os.ReadFile(filepath.Join("testdata/tables", c.file))
 		if err != nil {

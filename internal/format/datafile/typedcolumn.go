@@ -21,7 +21,7 @@ func numberColumn(name string, x []float64) Column {
 	integral := true
 	for i, v := range x {
 		if v != v {
-			c.gaps = append(c.gaps, i)
+			c.Gaps = append(c.Gaps, i)
 		}
 		integral = integral && v == math.Trunc(v) && math.Abs(v) <= 1<<53
 	}
@@ -41,7 +41,7 @@ func textColumn(name string, texts []string) Column {
 	c := Column{Name: name, Shape: []int{len(texts)}, Strings: texts}
 	for i, s := range texts {
 		if s == "" {
-			c.gaps = append(c.gaps, i)
+			c.Gaps = append(c.Gaps, i)
 		}
 	}
 	return c
@@ -58,7 +58,7 @@ func dateColumn(name string, x []float64, unit, epoch float64) Column {
 			return unusableColumn(name, "row %d is not a date of the years 1 to 9999", i+1)
 		}
 		if v == v {
-			texts[i] = inSeconds(int64(math.Round(seconds*1e3)), 1e3, dateText)
+			texts[i] = InSeconds(int64(math.Round(seconds*1e3)), 1e3, DateText)
 		}
 	}
 	return textColumn(name, texts)
@@ -99,7 +99,7 @@ func (m userMissing) clearTexts(texts []string) {
 
 func unusableColumn(name, format string, args ...any) Column {
 	c := Column{Name: name}
-	c.unusable(fmt.Errorf("column %s: %s", name, fmt.Sprintf(format, args...)))
+	c.Unusable(fmt.Errorf("column %s: %s", name, fmt.Sprintf(format, args...)))
 	return c
 }
 
@@ -108,7 +108,7 @@ func distinct(cs Columns) (kept Columns) {
 	index := map[string]int{}
 	for _, c := range cs {
 		if i, twice := index[c.Name]; twice {
-			kept[i].unusable(fmt.Errorf("two columns have the same name %s: rename one", quote(c.Name)))
+			kept[i].Unusable(fmt.Errorf("two columns have the same name %s: rename one", Quote(c.Name)))
 			continue
 		}
 		index[c.Name] = len(kept)
@@ -122,22 +122,22 @@ func finishTyped(path string, all Columns, about string) Columns {
 	for i := range all {
 		c := &all[i]
 		if len(c.Shape) > 0 && c.Len() > 0 {
-			c.place = rowPlace(c.Name, c.Shape, 0)
+			c.PlaceInFile = RowPlace(c.Name, c.Shape, 0)
 		}
-		if at := c.gaps; len(at) > 0 {
-			c.gaps = nil
+		if at := c.Gaps; len(at) > 0 {
+			c.Gaps = nil
 			where := c.Name
-			if c.place != nil {
-				where = c.place(at[0])
+			if c.PlaceInFile != nil {
+				where = c.PlaceInFile(at[0])
 			}
-			c.markMissing(at, fmt.Errorf("%s: the value is missing, %s", where, missingOf(len(at), c.Len())))
+			c.MarkMissing(at, fmt.Errorf("%s: the value is missing, %s", where, MissingOf(len(at), c.Len())))
 		}
 	}
 	cols := distinct(all)
 	for i := range cols {
-		cols[i].About, cols[i].known().About = about, about
+		cols[i].About, cols[i].Known().About = about, about
 	}
-	cols.errorsIn(path)
+	cols.ErrorsIn(path)
 	return cols
 }
 
@@ -197,5 +197,5 @@ func (d *textDecoder) check(path, remedy string) error {
 	if !d.failed {
 		return nil
 	}
-	return fmt.Errorf("%s: its text is in the encoding %s, which can't be read: %s", path, quote(d.encoding), remedy)
+	return fmt.Errorf("%s: its text is in the encoding %s, which can't be read: %s", path, Quote(d.encoding), remedy)
 }

@@ -37,7 +37,7 @@ func TestTypes(t *testing.T) {
 			t.Errorf("%s: %d columns, want %d", file, len(cols), len(types))
 		}
 		for i := range cols {
-			y, want := cols[i].known(), types[cols[i].Name]
+			y, want := cols[i].Known(), types[cols[i].Name]
 			var got []string
 			for k := range y.Len() {
 				got = append(got, strings.Replace(y.Text(k), "NaN", "", 1))

@@ -17,20 +17,20 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
-// gunzip returns the content of a .gz file.
-func gunzip(path string, data []byte) ([]byte, error) {
+// Gunzip returns the content of a .gz file.
+func Gunzip(path string, data []byte) ([]byte, error) {
 	z, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return nil, fmt.Errorf("%s: not a gzip file: %w", path, err)
 	}
-	return decompress(path, "gzip", z, int64(len(data)))
+	return Decompress(path, "gzip", z, int64(len(data)))
 }
 
-// decompress reads r, which expands packed bytes, within the limits on memory and expansion.
-func decompress(path, kind string, r io.Reader, packed int64) ([]byte, error) {
-	free := freeMemory()
-	growth := max(freeGrowth, maxExpansion*packed)
-	most := min(free/copies, growth)
+// Decompress reads r, which expands packed bytes, within the limits on memory and expansion.
+func Decompress(path, kind string, r io.Reader, packed int64) ([]byte, error) {
+	free := FreeMemory()
+	growth := max(FreeGrowth, maxExpansion*packed)
+	most := min(free/Copies, growth)
 	out, err := io.ReadAll(io.LimitReader(r, most+1))
 	switch {
 	case err != nil:
@@ -40,7 +40,7 @@ func decompress(path, kind string, r io.Reader, packed int64) ([]byte, error) {
 	case most == growth:
 		return nil, fmt.Errorf("%s: grows to more than %d times its size, which suggests a corrupt or malicious file: if it is intact, unpack it first", path, maxExpansion)
 	}
-	return nil, tooLarge(path, "more than "+phrase.Bytes(most), free)
+	return nil, TooLarge(path, "more than "+phrase.Bytes(most), free)
 }
 
 // The first bytes of the compressed files that R writes.
@@ -54,37 +54,37 @@ const (
 // maxWindow limits the memory that the header of an xz or zstd stream may ask for. R's highest levels need no more.
 const maxWindow = 128 << 20
 
-// uncompressed returns data without their gzip, bzip2, xz or zstd compression, if they have any.
-func uncompressed(path string, data []byte) ([]byte, error) {
+// Uncompressed returns data without their gzip, bzip2, xz or zstd compression, if they have any.
+func Uncompressed(path string, data []byte) ([]byte, error) {
 	source, size := bytes.NewReader(data), int64(len(data))
 	switch {
 	case bytes.HasPrefix(data, []byte(gzipMagic)):
-		return gunzip(path, data)
+		return Gunzip(path, data)
 	case bytes.HasPrefix(data, []byte(bzip2Magic)) && len(data) > 10 && string(data[4:10]) == "1AY&SY":
-		return decompress(path, "bzip2", bzip2.NewReader(source), size)
+		return Decompress(path, "bzip2", bzip2.NewReader(source), size)
 	case bytes.HasPrefix(data, []byte(xzMagic)):
 		z, err := xz.NewReader(source, maxWindow)
 		if err != nil {
 			return nil, fmt.Errorf("%s: damaged xz file: %w", path, err)
 		}
-		return decompress(path, "xz", z, size)
+		return Decompress(path, "xz", z, size)
 	case bytes.HasPrefix(data, []byte(zstdMagic)):
 		z, err := zstd.NewReader(source, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		if err != nil {
 			return nil, fmt.Errorf("%s: damaged zstd file: %w", path, err)
 		}
 		defer z.Close()
-		return decompress(path, "zstd", z, size)
+		return Decompress(path, "zstd", z, size)
 	}
 	return data, nil
 }
 
-// unzip returns the content of an archive entry.
-func unzip(path string, f *zip.File) ([]byte, error) {
+// Unzip returns the content of an archive entry.
+func Unzip(path string, f *zip.File) ([]byte, error) {
 	r, err := f.Open()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %s can't be unpacked: %w", path, f.Name, err)
 	}
 	defer r.Close()
-	return decompress(path, "zip", r, int64(f.CompressedSize64))
+	return Decompress(path, "zip", r, int64(f.CompressedSize64))
 }

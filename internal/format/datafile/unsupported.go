@@ -59,8 +59,8 @@ func (f *unsupportedFormat) errorAt(path string) error {
 	return fmt.Errorf("%s: %s can't be read: %s", path, f.what, f.remedy)
 }
 
-// unsupportedName returns the error for a file with an extension that no reader has.
-func unsupportedName(path, extension string) error {
+// UnsupportedName returns the error for a file with an extension that no reader has.
+func UnsupportedName(path, extension string) error {
 	for _, f := range unsupportedFormats {
 		if slices.Contains(strings.Fields(f.extensions), extension) {
 			return f.errorAt(path)
@@ -69,8 +69,8 @@ func unsupportedName(path, extension string) error {
 	return fmt.Errorf("%s: unknown kind of data file: the name must end in %s", path, formats)
 }
 
-// unsupportedContent returns the error for data that begin like an unsupported format, or nil.
-func unsupportedContent(path string, data []byte) error {
+// UnsupportedContent returns the error for data that begin like an unsupported format, or nil.
+func UnsupportedContent(path string, data []byte) error {
 	for _, f := range unsupportedFormats {
 		if slices.ContainsFunc(f.magic, func(magic string) bool { return bytes.HasPrefix(data, []byte(magic)) }) {
 			return f.errorAt(path)
@@ -79,9 +79,9 @@ func unsupportedContent(path string, data []byte) error {
 	return nil
 }
 
-// notA returns the error for a file whose content is not what its extension says.
-func notA(path, what string, data []byte) error {
-	if err := unsupportedContent(path, data); err != nil {
+// NotA returns the error for a file whose content is not what its extension says.
+func NotA(path, what string, data []byte) error {
+	if err := UnsupportedContent(path, data); err != nil {
 		return err
 	}
 	return fmt.Errorf("%s: not %s, or one that is truncated", path, what)
@@ -90,5 +90,5 @@ func notA(path, what string, data []byte) error {
 // formats lists the supported extensions, for messages.
 const formats = ".json, .csv, .tsv, .txt, .jsonl, .parquet, .arrow, .feather, .xlsx, .ods, .sav, .dta, .rds, .RData, .R, .npy or .npz, and then .gz or .zip if it is packed"
 
-// textExtensions are the extensions of text tables.
-var textExtensions = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}
+// TextExtensions are the extensions of text tables.
+var TextExtensions = []string{".csv", ".tsv", ".tab", ".txt", ".dat"}

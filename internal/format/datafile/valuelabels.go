@@ -24,20 +24,20 @@ func labelNumbers(c *Column, x []float64, labels map[float64]string) {
 		return strconv.FormatFloat(v+0, 'f', -1, 64) // adding 0 turns -0 into 0
 	})
 	c.Declared.Type = dataset.DeclaredLabelled
-	c.addCategories(c.Declared.Levels)
+	c.AddCategories(c.Declared.Levels)
 }
 
 // labelledText returns a column of strings, in which "" is missing. If any has a value label, it is a factor.
 func labelledText(name string, codes []string, labels map[string]string) Column {
 	if !slices.ContainsFunc(codes, func(code string) bool { return code != "" && labels[code] != "" }) {
 		c := textColumn(name, codes)
-		c.Declared = declaredText
+		c.Declared = DeclaredText
 		return c
 	}
 	names, declared := labelledLevels(codes, labels, func(code string) string { return code })
 	c := textColumn(name, names)
 	c.Declared, declared.Type = declared, dataset.DeclaredFactor
-	c.addCategories(declared.Levels)
+	c.AddCategories(declared.Levels)
 	return c
 }
 
