@@ -75,9 +75,19 @@ var below = map[string][]string{
 	"internal/version/checksum": {},
 	"pkg/transport":             {"internal/concurrent", "internal/settings", "pkg/fields", "pkg/scalar"},
 
-	"internal/format":         {"internal/cachedir", "internal/concurrent", "internal/freemem", "pkg/dataset", "pkg/store"},
-	"internal/format/arrow":   {},
-	"internal/format/parquet": {},
+	"internal/format":             {"internal/format/datafile/spreadsheet", "internal/format/datafile/jsondata", "internal/format/datafile/statistical", "internal/format/datafile/columnar", "internal/cachedir", "internal/concurrent", "internal/freemem", "pkg/dataset", "pkg/store"},
+	"internal/format/arrow":       {},
+	"internal/format/parquet":     {},
+	"internal/format/objectstore": {"internal/desktop"},
+
+	// The readers of data files know nothing of where a file is, or of the other files of its table.
+	"internal/format/datafile/limit":       {"internal/freemem", "internal/text"},
+	"internal/format/datafile/column":      {"pkg/dataset"},
+	"internal/format/datafile/delimited":   {"internal/format/datafile/column", "internal/format/datafile/limit"},
+	"internal/format/datafile/spreadsheet": {"internal/format/datafile/delimited"},
+	"internal/format/datafile/jsondata":    {"internal/format/datafile/column"},
+	"internal/format/datafile/statistical": {"internal/format/datafile/column", "internal/format/datafile/limit"},
+	"internal/format/datafile/columnar":    {"internal/format/datafile/column", "internal/format/datafile/limit", "internal/format/arrow", "internal/format/parquet", "internal/format/objectstore"},
 
 	"internal/frontend": {"internal/format", "internal/meter", "internal/numeric", "internal/sliding", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 
@@ -172,7 +182,8 @@ var foreign = map[string][]string{
 	"pkg/transport/natsclient":             {"github.com/nats-io/nats.go"},
 	"internal/format/objectstore/cloud":    {"github.com/aws/aws-sdk-go-v2", "golang.org/x/oauth2"},
 	"internal/format/arrow":                {"github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
-	"internal/format/datafile":             {"github.com/klauspost/compress", "github.com/mikelolasagasti/xz", "golang.org/x/text"},
+	"internal/format/datafile/limit":       {"github.com/klauspost/compress", "github.com/mikelolasagasti/xz"},
+	"internal/format/datafile/statistical": {"golang.org/x/text"},
 	"internal/format/parquet":              {"github.com/andybalholm/brotli", "github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
 	"internal/cluster/coordinator/replica": {"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
 	"internal/cluster/coordinator/shell":   {"golang.org/x/sync"},

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"path"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 )
 
 // parseZip reads a zip archive that holds a single data file.
@@ -34,7 +36,7 @@ func (o Options) parseZip(file string, data []byte) (Columns, error) {
 	if k.zipped || k.archive {
 		return nil, fmt.Errorf("%s: holds the archive %s: unpack it first", file, found.Name)
 	}
-	content, err := Unzip(file, found)
+	content, err := limit.Unzip(file, found)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
 )
 
 // TestNumpy reads what testdata/make.py wrote with NumPy.
@@ -120,12 +122,12 @@ func TestDamagedNumpy(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range whole {
-		if _, err := ParseNPY("d.npy", whole[:i]); err == nil {
+		if _, err := columnar.ParseNPY("d.npy", whole[:i]); err == nil {
 			t.Errorf("%d bytes were read as an array", i)
 		}
 		b := bytes.Clone(whole)
 		b[i] ^= 0x10
-		if cols, err := ParseNPY("d.npy", b); err == nil && product(cols[0].Shape) != cols[0].Len() {
+		if cols, err := columnar.ParseNPY("d.npy", b); err == nil && product(cols[0].Shape) != cols[0].Len() {
 			t.Errorf("byte %d: %d elements for shape %v", i, cols[0].Len(), cols[0].Shape)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"unsafe"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 )
 
 // told returns the full contents of columns as text.
@@ -28,7 +30,7 @@ func told(cols Columns, err error) string {
 }
 
 func TestPiecesGiveWhatOneGives(t *testing.T) {
-	defer func(first, others int) { FirstChunkSize, ChunkSize = first, others }(FirstChunkSize, ChunkSize)
+	defer func(first, others int) { delimited.FirstChunkSize, delimited.ChunkSize = first, others }(delimited.FirstChunkSize, delimited.ChunkSize)
 	rng := rand.New(rand.NewPCG(5, 6))
 	tables := 0
 	for range 1500 {
@@ -40,7 +42,7 @@ func TestPiecesGiveWhatOneGives(t *testing.T) {
 			data = append(data, []string{row, row, row, row, row, row, row, ",", "", "99999999999999999999,1", "1,2,3"}[rng.IntN(11)]+"\n"...)
 		}
 		read := func(first, others int) string {
-			FirstChunkSize, ChunkSize = first, others
+			delimited.FirstChunkSize, delimited.ChunkSize = first, others
 			cols, err := Options{}.parseCSV("d.csv", data)
 			if err == nil {
 				tables++

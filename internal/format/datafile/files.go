@@ -4,6 +4,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 )
 
 // readParts reads a table that is split over several files. Parquet files are read one column at a time, so that only
@@ -34,11 +37,11 @@ func (o Options) readParts(path string, paths []string) (Columns, error) {
 		if err != nil {
 			return nil, err
 		}
-		var units TimeUnits
+		var units column.TimeUnits
 		for i := range parts {
 			units.Add(paths[i], parts[i].Get(name), files[i].rows)
 		}
-		joined := Concat(name, paths, parts)
+		joined := column.Concat(name, paths, parts)
 		if units.Err != nil && !o.Unchecked {
 			joined.Unusable(units.Err)
 		}
@@ -51,8 +54,8 @@ func (o Options) readParts(path string, paths []string) (Columns, error) {
 type columnFile struct {
 	names   []string
 	rows    int
-	parquet *ParquetFile // nil for another format
-	parsed  Columns      // of another format
+	parquet *columnar.ParquetFile // nil for another format
+	parsed  Columns               // of another format
 }
 
 // openColumns opens the files of the table at path, if it fits in memory.
@@ -61,7 +64,7 @@ func (o Options) openColumns(path string, paths []string) ([]columnFile, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckSize(path, o.sizeOf(paths, footers, false)); err != nil {
+	if err := limit.CheckSize(path, o.sizeOf(paths, footers, false)); err != nil {
 		return nil, err
 	}
 	files := make([]columnFile, len(paths))
@@ -83,7 +86,7 @@ func (o Options) openColumns(path string, paths []string) ([]columnFile, error) 
 // take returns the named column, if the file has it, and keeps no reference to it.
 func (f *columnFile) take(name string) (out Columns, err error) {
 	if p := f.parquet; p != nil {
-		return Finish(p.Path, p.Columns(0, len(p.Groups), []string{name}), nil)
+		return column.Finish(p.Path, p.Columns(0, len(p.Groups), []string{name}), nil)
 	}
 	if c := f.parsed.Get(name); c != nil {
 		out, *c = Columns{*c}, Column{Name: name}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
 )
 
 // parallelReads bounds the files that are read at once. It hides the latency of object storage.
@@ -19,8 +20,8 @@ func isParquet(path string) bool {
 }
 
 // footers opens the Parquet files among paths. The result is nil for other formats, pipes and missing files.
-func (o Options) footers(paths []string) ([]*ParquetFile, error) {
-	files := make([]*ParquetFile, len(paths))
+func (o Options) footers(paths []string) ([]*columnar.ParquetFile, error) {
+	files := make([]*columnar.ParquetFile, len(paths))
 	return files, concurrent.For(parallelReads, len(paths), func(_, i int) error {
 		path := paths[i]
 		size, mode, err := o.stat(path)
@@ -30,14 +31,14 @@ func (o Options) footers(paths []string) ([]*ParquetFile, error) {
 		if _, err := o.formatByName(path); err != nil {
 			return err
 		}
-		files[i], err = OpenParquet(path, o.readerAt(path), size)
+		files[i], err = columnar.OpenParquet(path, o.readerAt(path), size)
 		return err
 	})
 }
 
 // prefetched downloads an object of which the model uses at least half. That takes one request instead of one for each
 // column chunk. Other files are returned as they are.
-func (o Options) prefetched(f *ParquetFile) (*ParquetFile, error) {
+func (o Options) prefetched(f *columnar.ParquetFile) (*columnar.ParquetFile, error) {
 	used, _ := o.split(f.Names())
 	if o.listing == nil || f.Size(f.Groups, used) < f.Size(f.Groups, nil)/2 {
 		return f, nil
@@ -46,5 +47,5 @@ func (o Options) prefetched(f *ParquetFile) (*ParquetFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	return OpenParquet(f.Path, bytes.NewReader(data), int64(len(data)))
+	return columnar.OpenParquet(f.Path, bytes.NewReader(data), int64(len(data)))
 }

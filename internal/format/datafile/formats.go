@@ -11,6 +11,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
+	"github.com/drey-sampler/drey/internal/format/datafile/jsondata"
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
+	"github.com/drey-sampler/drey/internal/format/datafile/spreadsheet"
+	"github.com/drey-sampler/drey/internal/format/datafile/statistical"
 	"github.com/drey-sampler/drey/internal/text/charset"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
@@ -39,17 +46,17 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	k, sheets := fileFormat{zipped: plain != base}, false
 	switch filepath.Ext(plain) {
 	case ".json":
-		k.parse = ParseJSON
+		k.parse = jsondata.ParseJSON
 	case ".jsonl", ".ndjson":
-		k.parse = ParseJSONLines
+		k.parse = jsondata.ParseJSONLines
 	case ".npy":
-		k.parse = ParseNPY
+		k.parse = columnar.ParseNPY
 	case ".npz":
-		k.parse = ParseNPZ
+		k.parse = columnar.ParseNPZ
 	case ".arrow", ".feather", ".ipc":
-		k.parse = ParseArrow
+		k.parse = columnar.ParseArrow
 	case ".parquet", ".pq":
-		k.parse = ParseParquet
+		k.parse = columnar.ParseParquet
 	case ".xlsx", ".xlsm":
 		k.parse, sheets = o.parseExcel, true
 	case ".ods", ".fods":
@@ -57,19 +64,19 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	case ".rds", ".rdata", ".rda":
 		k.parse, sheets = o.parseRData, true
 	case ".sav", ".zsav":
-		k.parse = ParseSPSS
+		k.parse = statistical.ParseSPSS
 	case ".dta":
-		k.parse = ParseStata
+		k.parse = statistical.ParseStata
 	case ".r", ".rdump":
-		k.parse = ParseDump
+		k.parse = statistical.ParseDump
 	case ".zip":
 		k.parse, k.archive = o.parseZip, true
 	default:
-		if slices.Contains(TextExtensions, filepath.Ext(plain)) {
+		if slices.Contains(column.TextExtensions, filepath.Ext(plain)) {
 			k.parse, k.text = o.parseCSV, true
 			break
 		}
-		return k, UnsupportedName(path, filepath.Ext(plain))
+		return k, column.UnsupportedName(path, filepath.Ext(plain))
 	}
 	switch {
 	case o.Sheet != "" && !sheets && !k.archive:
@@ -85,28 +92,28 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 	begins := func(s string) bool { return bytes.HasPrefix(data, []byte(s)) }
 	switch {
 	case begins("PAR1"):
-		return ParseParquet
+		return columnar.ParseParquet
 	case begins("ARROW1"), begins("\xff\xff\xff\xff"):
-		return ParseArrow
-	case begins(NPYMagic):
-		return ParseNPY
+		return columnar.ParseArrow
+	case begins(columnar.NPYMagic):
+		return columnar.ParseNPY
 	case begins("PK") && bytes.Contains(data, []byte("xl/workbook.xml")):
 		return o.parseExcel
-	case begins("PK") && IsODS(data):
+	case begins("PK") && spreadsheet.IsODS(data):
 		return o.parseODS
 	case begins("PK") && bytes.Contains(data, []byte(".npy")):
-		return ParseNPZ
+		return columnar.ParseNPZ
 	case begins("PK"):
 		return o.parseZip
-	case IsStata(data):
-		return ParseStata
-	case IsSPSS(data):
-		return ParseSPSS
-	case IsRData(data):
+	case statistical.IsStata(data):
+		return statistical.ParseStata
+	case statistical.IsSPSS(data):
+		return statistical.ParseSPSS
+	case statistical.IsRData(data):
 		return o.parseRData
 	}
 	if text := bytes.TrimLeft(charset.Decode(data), " \t\r\n"); len(text) > 0 && (text[0] == '{' || text[0] == '[') {
-		return ParseJSON
+		return jsondata.ParseJSON
 	}
 	return o.parseCSV
 }
@@ -115,26 +122,26 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 func (k fileFormat) columns(path string, data []byte) (Columns, error) {
 	if k.zipped {
 		var err error
-		if data, err = Gunzip(path, data); err != nil {
+		if data, err = limit.Gunzip(path, data); err != nil {
 			return nil, err
 		}
 	}
 	cols, err := k.parse(path, data)
-	return Finish(path, cols, err)
+	return column.Finish(path, cols, err)
 }
 
 func (o Options) parseCSV(path string, data []byte) (Columns, error) {
-	return ParseCSV(path, data, o.Decimal)
+	return delimited.ParseCSV(path, data, o.Decimal)
 }
 
 func (o Options) parseExcel(path string, data []byte) (Columns, error) {
-	return ParseExcel(path, data, o.Sheet)
+	return spreadsheet.ParseExcel(path, data, o.Sheet)
 }
 
 func (o Options) parseODS(path string, data []byte) (Columns, error) {
-	return ParseODS(path, data, o.Sheet)
+	return spreadsheet.ParseODS(path, data, o.Sheet)
 }
 
 func (o Options) parseRData(path string, data []byte) (Columns, error) {
-	return ParseRData(path, data, o.Sheet)
+	return statistical.ParseRData(path, data, o.Sheet)
 }

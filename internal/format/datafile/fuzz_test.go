@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/jsondata"
 )
 
 // checkParsed asserts what every parsed file has: distinct names and shapes that fit.
@@ -39,7 +42,7 @@ func FuzzJSON(f *testing.F) {
 		f.Add([]byte(s))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		cols, err := ParseJSON("d.json", data)
+		cols, err := jsondata.ParseJSON("d.json", data)
 		checkParsed(t, cols, err)
 		if err != nil { // strict JSON of flat numbers must be accepted
 			var plain map[string][]float64
@@ -74,7 +77,7 @@ func FuzzNPY(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		cols, err := ParseNPY("d.npy", data)
+		cols, err := columnar.ParseNPY("d.npy", data)
 		checkParsed(t, cols, err)
 	})
 }

@@ -4,6 +4,8 @@ package datafile
 
 import (
 	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
 )
 
 // inferBool converts a text column to booleans if no part has any other words in it.
@@ -40,7 +42,7 @@ func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
 	if words, known := t.truths[key]; known {
 		return words, nil
 	}
-	words, counts := [2]string{pair[1], pair[0]}, Tally{}
+	words, counts := [2]string{pair[1], pair[0]}, column.Tally{}
 	for _, p := range t.parts {
 		cols, err := t.files[p.file].Read(p.part, []string{name})
 		if err != nil {
@@ -69,15 +71,15 @@ func (t *Table) booleanWords(name string, pair [2]string) (*[2]string, error) {
 }
 
 // examplesOf returns a cell of each form in a column, or enough of them to show that it is not numeric.
-func (t *Table) examplesOf(name string) ([]Example, error) {
+func (t *Table) examplesOf(name string) ([]column.Example, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if all, known := t.examples[name]; known {
 		return all, nil
 	}
-	var all []Example
-	seen, units := map[NumberForm]bool{}, map[string]bool{"": true}
-	isText := func() bool { return seen[NumberForm{}] || len(units) > 2 }
+	var all []column.Example
+	seen, units := map[column.NumberForm]bool{}, map[string]bool{"": true}
+	isText := func() bool { return seen[column.NumberForm{}] || len(units) > 2 }
 	for i := 0; i < len(t.parts) && !isText(); i++ {
 		cols, err := t.unifiedPart(i, []string{name})
 		if err != nil {
@@ -88,12 +90,12 @@ func (t *Table) examplesOf(name string) ([]Example, error) {
 		}
 		c := cols.Get(name).Known()
 		for row, cell := range c.Strings {
-			if cell == "" || (IsMissingCode(cell) && c.Categories == nil) || isText() {
+			if cell == "" || (column.IsMissingCode(cell) && c.Categories == nil) || isText() {
 				continue
 			}
-			if form := FormOf(cell); !seen[form] {
+			if form := column.FormOf(cell); !seen[form] {
 				seen[form], units[form.Unit] = true, true
-				all = append(all, Example{Text: cell, Place: c.Place(row)})
+				all = append(all, column.Example{Text: cell, Place: c.Place(row)})
 			}
 		}
 	}
@@ -104,7 +106,7 @@ func (t *Table) examplesOf(name string) ([]Example, error) {
 // checkTimeUnits makes the columns unusable whose units differ between files.
 func (t *Table) checkTimeUnits() {
 	for _, name := range t.names {
-		var units TimeUnits
+		var units column.TimeUnits
 		for _, f := range t.files {
 			if len(f.Rows) > 0 {
 				units.Add(f.Path, f.Heads.Get(name), slices.Max(f.Rows))

@@ -18,6 +18,10 @@ import (
 	"github.com/apache/arrow-go/v18/parquet/compress"
 	"github.com/apache/arrow-go/v18/parquet/file"
 	"github.com/apache/arrow-go/v18/parquet/schema"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 )
 
 // TestRoom checks that a small file of 1,000,000 zeros, 8 MB uncompressed, is read if there is enough memory and
@@ -51,8 +55,8 @@ func TestRoom(t *testing.T) {
 
 // TestRoomForLargeText checks that only the parsed numbers of a streamed file count against the memory limit.
 func TestRoomForLargeText(t *testing.T) {
-	defer func(old int) { LargeText = old }(LargeText)
-	LargeText = 1 << 20
+	defer func(old int) { delimited.LargeText = old }(delimited.LargeText)
+	delimited.LargeText = 1 << 20
 	path := filepath.Join(t.TempDir(), "x.csv")
 	if err := os.WriteFile(path, []byte("x,y\n"+strings.Repeat("0.3455841920647861,-1.0455841920647861\n", 100_000)), 0o600); err != nil {
 		t.Fatal(err)
@@ -70,9 +74,9 @@ func TestRoomForLargeText(t *testing.T) {
 // TestGrowth checks that a file that decompresses a thousandfold is rejected long before memory runs out.
 func TestGrowth(t *testing.T) {
 	withMemory(t, 1<<50)
-	old := FreeGrowth
-	t.Cleanup(func() { FreeGrowth = old })
-	FreeGrowth = 1 << 20
+	old := limit.FreeGrowth
+	t.Cleanup(func() { limit.FreeGrowth = old })
+	limit.FreeGrowth = 1 << 20
 	bomb := gzipped(t, strings.Repeat("\x00", 1<<20+1))
 	if _, err := Parse("x.csv.gz", bomb); err == nil || !strings.Contains(err.Error(), "unpack it first") {
 		t.Error(err)
@@ -80,9 +84,9 @@ func TestGrowth(t *testing.T) {
 }
 
 func withMemory(t *testing.T, n int64) {
-	old := FreeMemory
-	t.Cleanup(func() { FreeMemory = old })
-	FreeMemory = func() int64 { return n }
+	old := limit.FreeMemory
+	t.Cleanup(func() { limit.FreeMemory = old })
+	limit.FreeMemory = func() int64 { return n }
 }
 
 func gzipped(t *testing.T, text string) []byte {
@@ -106,7 +110,7 @@ func npzOf(t *testing.T, x []float64) []byte {
 	}
 	header := "{'descr': '<f8', 'fortran_order': False, 'shape': (1000000,), }"
 	header += strings.Repeat(" ", 117-len(header)) + "\n"
-	if _, err := io.WriteString(w, NPYMagic+"\x01\x00\x76\x00"+header); err != nil {
+	if _, err := io.WriteString(w, columnar.NPYMagic+"\x01\x00\x76\x00"+header); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.Write(make([]byte, 8*len(x))); err != nil {

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 )
 
 // TestPartial checks that a column with missing elements carries an error, along with the elements that are present.
@@ -48,7 +50,7 @@ func TestPartial(t *testing.T) {
 
 // TestPartialTexts does the same for labels and dates, which may start in any row.
 func TestPartialTexts(t *testing.T) {
-	defer func(first, others int) { FirstChunkSize, ChunkSize = first, others }(FirstChunkSize, ChunkSize)
+	defer func(first, others int) { delimited.FirstChunkSize, delimited.ChunkSize = first, others }(delimited.FirstChunkSize, delimited.ChunkSize)
 	for _, c := range []struct {
 		file, text string
 		want       []string
@@ -63,7 +65,7 @@ func TestPartialTexts(t *testing.T) {
 		{"d.json", `[{"y": "Linz"}, {"x": 1}]`, []string{"Linz", ""}},
 	} {
 		for _, size := range []int{1, 1 << 20} {
-			FirstChunkSize, ChunkSize = size, size
+			delimited.FirstChunkSize, delimited.ChunkSize = size, size
 			cols, err := readText(t, c.file, c.text)
 			if err != nil {
 				t.Errorf("%s: %v", c.text, err)

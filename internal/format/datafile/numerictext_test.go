@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 )
 
 // TestAmounts parses numbers with currencies, units and separators. The original text remains available as labels.
@@ -60,10 +62,10 @@ func TestUncertainAmounts(t *testing.T) {
 
 // TestCodes checks that a number with leading zeros is read as a number, and keeps the zeros as a label.
 func TestCodes(t *testing.T) {
-	defer func(first, others int) { FirstChunkSize, ChunkSize = first, others }(FirstChunkSize, ChunkSize)
+	defer func(first, others int) { delimited.FirstChunkSize, delimited.ChunkSize = first, others }(delimited.FirstChunkSize, delimited.ChunkSize)
 	gap := math.NaN()
 	for _, size := range []int{1, 1 << 20} {
-		FirstChunkSize, ChunkSize = size, size
+		delimited.FirstChunkSize, delimited.ChunkSize = size, size
 		for text, want := range map[string]struct {
 			x      []float64
 			called []string

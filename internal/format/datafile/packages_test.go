@@ -10,6 +10,10 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
+	"github.com/drey-sampler/drey/internal/format/datafile/spreadsheet"
+	"github.com/drey-sampler/drey/internal/format/datafile/statistical"
 )
 
 // Tests of the files of SPSS, R and LibreOffice. testdata/packages/make.R wrote them.
@@ -179,7 +183,7 @@ func TestSPSSSettings(t *testing.T) {
 // flatODS returns a .fods file with the given sheets.
 func flatODS(tables string) []byte {
 	return fmt.Appendf(nil, `<?xml version="1.0"?><office:document office:mimetype="%s"><style:style style:name="off">
-<style:table-properties table:display="false"/></style:style>%s</office:document>`, ODSMediaType, tables)
+<style:table-properties table:display="false"/></style:style>%s</office:document>`, spreadsheet.ODSMediaType, tables)
 }
 
 const odsSample = `<table:table table:name="hidden" table:style-name="off"><table:table-row><table:table-cell><text:p>a</text:p></table:table-cell></table:table-row></table:table>
@@ -215,7 +219,7 @@ func TestHostileFiles(t *testing.T) {
 	for _, c := range []struct{ file, data, want string }{
 		{"d.rds", rds + "\x00\x00\x00\x0e\x7f\xff\xff\xff", "truncated"},
 		{"d.rds", rds + "\x00\x00\x00\x13\xff\xff\xff\xff\x7f\xff\xff\xff\x00\x00\x00\x00", "truncated"},
-		{"d.rds", rds + strings.Repeat("\x00\x00\x00\x13\x00\x00\x00\x01", 2*MaxRDepth), "nested more than 5000 deep"},
+		{"d.rds", rds + strings.Repeat("\x00\x00\x00\x13\x00\x00\x00\x01", 2*statistical.MaxRDepth), "nested more than 5000 deep"},
 		{"d.rds", rds + "\x00\x00\x07\xff", "refers to an object"},
 		{"d.sav", strings.Replace(string(packageFile(t, "trial.sav")), "\x18\x00\x00\x00", "\xff\xff\xff\x7f", 1), "after 24 of 2147483647 cases"},
 		{"d.fods", string(flatODS(`<table:table><table:table-row table:number-rows-repeated="9999999"><table:table-cell
@@ -232,7 +236,7 @@ func packageSamples(t testing.TB) map[string][]byte {
 	files := map[string][]byte{"sample.fods": flatODS(odsSample)}
 	for _, name := range []string{"trial.sav", "trial.zsav", "trial-plain.sav", "kinds.sav", "kinds.rds", "stan.RData", "trial.RData", "matrix.rds"} {
 		var err error
-		if files[name], err = Uncompressed(name, packageFile(t, name)); err != nil {
+		if files[name], err = limit.Uncompressed(name, packageFile(t, name)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 )
 
 // partitioned writes 30 rows of x and n to two partitions of g, and returns the folder and its second file.
@@ -58,8 +60,8 @@ func TestUnusedColumnsAreNotRead(t *testing.T) {
 		}
 	}
 	how.Uses = func(name string) bool { return name == "g" }
-	if size, err := how.Size(dir); err != nil || size != 30*ValueBytes {
-		t.Errorf("the partition column has %d bytes (%v), want %d", size, err, 30*ValueBytes)
+	if size, err := how.Size(dir); err != nil || size != 30*limit.ValueBytes {
+		t.Errorf("the partition column has %d bytes (%v), want %d", size, err, 30*limit.ValueBytes)
 	}
 }
 
@@ -68,8 +70,8 @@ func TestSizeOfShortCells(t *testing.T) {
 	if err := os.WriteFile(path, []byte("a;b\n"+strings.Repeat("0;1\n", 99)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if size, err := (Options{}).Size(path); err != nil || size != 200*ValueBytes {
-		t.Errorf("%d bytes (%v), want %d", size, err, 200*ValueBytes)
+	if size, err := (Options{}).Size(path); err != nil || size != 200*limit.ValueBytes {
+		t.Errorf("%d bytes (%v), want %d", size, err, 200*limit.ValueBytes)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
 	"github.com/drey-sampler/drey/internal/format/lakehouse"
 )
 
@@ -60,13 +61,13 @@ func partitionColumn(name string, values []*string, files []string) Column {
 		}
 	}
 	if ints, ok := parseAll(known, func(s string) (int64, error) { return strconv.ParseInt(s, 10, 64) }); ok {
-		c.I64 = InsertZeros(ints, c.Gaps)
-	} else if numbers, ok := parseAll(known, ParseFloat); ok {
-		c.F64 = InsertZeros(numbers, c.Gaps)
+		c.I64 = column.InsertZeros(ints, c.Gaps)
+	} else if numbers, ok := parseAll(known, column.ParseFloat); ok {
+		c.F64 = column.InsertZeros(numbers, c.Gaps)
 	} else if truths := (Column{Strings: known}); truths.ToBool("true", "false") {
-		c.Bool, c.Words = InsertZeros(truths.Bool, c.Gaps), truths.Words
+		c.Bool, c.Words = column.InsertZeros(truths.Bool, c.Gaps), truths.Words
 	} else {
-		c.Strings = InsertZeros(known, c.Gaps)
+		c.Strings = column.InsertZeros(known, c.Gaps)
 	}
 	return c
 }
@@ -99,7 +100,7 @@ func (p partitions) add(cols Columns, i, rows int, names []string) Columns {
 }
 
 // widen adds the partition columns to file i of a table.
-func (p partitions) widen(f *File, i int) {
+func (p partitions) widen(f *column.File, i int) {
 	if len(p.columns) == 0 {
 		return
 	}

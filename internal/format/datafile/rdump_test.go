@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/statistical"
 )
 
 const dump = "# note\nN <- 2\n\"y\" <-\nc(1.5, -Inf, # more\n 3L);\nk <- 3:1\none <- c(4)\nnone <- integer(0)\nN <- 1e+01\n" +
@@ -40,12 +42,12 @@ func TestDump(t *testing.T) {
 }
 
 func FuzzDump(f *testing.F) {
-	defer func(n int) { MaxDumpExpansion = n }(MaxDumpExpansion)
-	MaxDumpExpansion = 10_000
+	defer func(n int) { statistical.MaxDumpExpansion = n }(statistical.MaxDumpExpansion)
+	statistical.MaxDumpExpansion = 10_000
 	f.Add([]byte(dump))
 	f.Add([]byte("a <- structure(double(0), .Dim = c(0, 3))"))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		cols, err := ParseDump("d.R", data)
+		cols, err := statistical.ParseDump("d.R", data)
 		checkParsed(t, cols, err)
 	})
 }

@@ -7,6 +7,9 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -78,13 +81,13 @@ func (o Options) readSingle(path string) (Columns, error) {
 		return o.readFile(path)
 	}
 	used, skipped := o.split(f.Names())
-	if err := CheckSize(path, f.Size(f.Groups, used)); err != nil {
+	if err := limit.CheckSize(path, f.Size(f.Groups, used)); err != nil {
 		return nil, err
 	}
 	if f, err = o.prefetched(f); err != nil {
 		return nil, err
 	}
-	return Finish(path, append(f.Columns(0, len(f.Groups), used), skipped...), nil)
+	return column.Finish(path, append(f.Columns(0, len(f.Groups), used), skipped...), nil)
 }
 
 // split returns the names that the model may use, never nil, and a placeholder for each other column.
@@ -119,13 +122,13 @@ func (o Options) readFile(path string) (Columns, error) {
 	if err != nil {
 		return nil, err
 	}
-	if statErr == nil && k.text && !k.zipped && size >= int64(LargeText) {
-		if cols, err := o.readLarge(path); !errors.Is(err, ErrNotStreamable) {
-			return Finish(path, cols, err)
+	if statErr == nil && k.text && !k.zipped && size >= int64(delimited.LargeText) {
+		if cols, err := o.readLarge(path); !errors.Is(err, delimited.ErrNotStreamable) {
+			return column.Finish(path, cols, err)
 		}
 	}
 	if statErr == nil {
-		if err := CheckSize(path, size); err != nil {
+		if err := limit.CheckSize(path, size); err != nil {
 			return nil, err
 		}
 	}
@@ -143,18 +146,18 @@ func (o Options) readFile(path string) (Columns, error) {
 
 // readPipe reads data without a file name, and detects their format from the content.
 func (o Options) readPipe(name string, r io.Reader) (Columns, error) {
-	free := FreeMemory()
-	data, err := io.ReadAll(io.LimitReader(r, free/Copies+1))
+	free := limit.FreeMemory()
+	data, err := io.ReadAll(io.LimitReader(r, free/limit.Copies+1))
 	if err != nil {
 		return nil, fmt.Errorf("%s: can't be read: %w", name, err)
 	}
-	if int64(len(data)) > free/Copies {
-		return nil, TooLarge(name, "more than "+phrase.Bytes(free/Copies), free)
+	if int64(len(data)) > free/limit.Copies {
+		return nil, limit.TooLarge(name, "more than "+phrase.Bytes(free/limit.Copies), free)
 	}
-	if data, err = Uncompressed(name, data); err != nil {
+	if data, err = limit.Uncompressed(name, data); err != nil {
 		return nil, err
 	}
-	if err := UnsupportedContent(name, data); err != nil {
+	if err := column.UnsupportedContent(name, data); err != nil {
 		return nil, err
 	}
 	return fileFormat{parse: o.parserOf(data)}.columns(name, data)
@@ -174,7 +177,7 @@ func Parse(name string, data []byte) (Columns, error) {
 func (o Options) readLarge(path string) (Columns, error) {
 	size, _, err := o.stat(path)
 	if err != nil {
-		return nil, ErrNotStreamable // the fallback reports the error
+		return nil, delimited.ErrNotStreamable // the fallback reports the error
 	}
-	return ReadStream(path, o.readerAt(path), size, o.Decimal)
+	return delimited.ReadStream(path, o.readerAt(path), size, o.Decimal)
 }

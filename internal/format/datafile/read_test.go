@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
 )
 
 // readText writes text as a file of the given name and reads it.
@@ -49,7 +51,7 @@ func sameColumns(t *testing.T, what string, got, want Columns) {
 	}
 	for i := range want {
 		g, w := &got[i], &want[i]
-		floats := slices.EqualFunc(g.F64, w.F64, func(a, b float64) bool { return CanonicalBits(a) == CanonicalBits(b) })
+		floats := slices.EqualFunc(g.F64, w.F64, func(a, b float64) bool { return column.CanonicalBits(a) == column.CanonicalBits(b) })
 		if !slices.Equal(g.Shape, w.Shape) || !floats || g.Kind() != w.Kind() || !slices.Equal(g.I64, w.I64) || !slices.Equal(g.Bool, w.Bool) || !slices.Equal(g.Strings, w.Strings) || !slices.Equal(g.Groups, w.Groups) || g.Done != w.Done {
 			t.Errorf("%s: %s is %v %v %v %v %v, want %v %v %v %v %v", what, g.Name, g.Shape, g.F64, g.I64, g.Bool, g.Strings, w.Shape, w.F64, w.I64, w.Bool, w.Strings)
 		}

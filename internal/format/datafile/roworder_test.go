@@ -8,6 +8,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/format/datafile/jsondata"
+	"github.com/drey-sampler/drey/internal/format/datafile/spreadsheet"
 )
 
 // cellFamilies are cells that occur together in a column, and whose reading depends on each other.
@@ -70,7 +74,7 @@ func jsonWriter(outer, format string) tableWriter {
 		var rows []string
 		for _, row := range order {
 			value := cells[row]
-			if _, _, _, err := JSONNumber(value); IsMissing(value) {
+			if _, _, _, err := jsondata.JSONNumber(value); column.IsMissing(value) {
 				value = "null"
 			} else if err != nil {
 				value = `"` + value + `"`
@@ -83,16 +87,16 @@ func jsonWriter(outer, format string) tableWriter {
 
 // sheetWriter writes every other cell as text, and the rest as numbers where they are any.
 func sheetWriter(cells []string, order []int) (Columns, error) {
-	rows := []SheetRow{{Line: 1, Cells: []string{"Sales"}}, {Line: 2, Cells: []string{"g", "x"}}}
+	rows := []spreadsheet.SheetRow{{Line: 1, Cells: []string{"Sales"}}, {Line: 2, Cells: []string{"g", "x"}}}
 	for i, row := range order {
-		r := SheetRow{Line: 3 + i, Cells: []string{"a", cells[row]}}
-		if row%2 == 0 && IsNonCanonical(cells[row]) {
+		r := spreadsheet.SheetRow{Line: 3 + i, Cells: []string{"a", cells[row]}}
+		if row%2 == 0 && spreadsheet.IsNonCanonical(cells[row]) {
 			r.Codes = []int{1}
 		}
 		rows = append(rows, r)
 	}
-	cols, err := SheetColumns("d.xlsx", rows)
-	return Finish("d.xlsx", cols, err)
+	cols, err := spreadsheet.SheetColumns("d.xlsx", rows)
+	return column.Finish("d.xlsx", cols, err)
 }
 
 // TestRowOrder checks that reordering a file's rows changes neither a column's type nor the value of any cell.

@@ -2,6 +2,10 @@ package datafile
 
 import (
 	"bytes"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
+	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 )
 
 // Size estimates the size in memory of the data at path. It reads only footers, and the first lines of text.
@@ -26,14 +30,14 @@ func (o Options) size(path string, parsed bool) (int64, error) {
 }
 
 // sizeOf is Size for files with the given footers, or MinSize unless parsed is set.
-func (o Options) sizeOf(paths []string, footers []*ParquetFile, parsed bool) (size int64) {
+func (o Options) sizeOf(paths []string, footers []*columnar.ParquetFile, parsed bool) (size int64) {
 	folders, _ := o.split(partitionsOf(paths).columns.Names())
 	growth := 0.0 // of the first text file
 	for i, path := range paths {
 		if f := footers[i]; f != nil {
 			used, _ := o.split(f.Names())
-			size = AddSizes(size, f.Size(f.Groups, used))
-			size = AddSizes(size, ValueBytes*int64(len(folders))*int64(f.RowsBefore(len(f.Groups))))
+			size = limit.AddSizes(size, f.Size(f.Groups, used))
+			size = limit.AddSizes(size, limit.ValueBytes*int64(len(folders))*int64(f.RowsBefore(len(f.Groups))))
 			continue
 		}
 		onDisk, mode, err := o.stat(path)
@@ -46,7 +50,7 @@ func (o Options) sizeOf(paths []string, footers []*ParquetFile, parsed bool) (si
 			}
 			onDisk = int64(growth * float64(onDisk))
 		}
-		size = AddSizes(size, onDisk)
+		size = limit.AddSizes(size, onDisk)
 	}
 	return size
 }
@@ -58,9 +62,9 @@ func (o Options) textGrowth(path string) float64 {
 	n, _ := o.readerAt(path).ReadAt(head, 0) // reading reports the error
 	count := func(r rune) int { return bytes.Count(head[:n], []byte(string(r))) }
 	between := 0
-	for _, s := range Separators {
+	for _, s := range delimited.Separators {
 		between = max(between, count(s))
 	}
 	cells := between + count('\n')
-	return max(1, float64(ValueBytes*cells)/float64(max(1, n)))
+	return max(1, float64(limit.ValueBytes*cells)/float64(max(1, n)))
 }

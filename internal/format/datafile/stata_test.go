@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/statistical"
 )
 
 // TestStataNames checks that value labels and dates are decoded, and that the underlying numbers are kept. pandas wrote
@@ -56,11 +58,11 @@ func TestDamagedStata(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := 0; i < len(whole); i += 3 {
-			_, _ = ParseStata("d.dta", whole[:i])
+			_, _ = statistical.ParseStata("d.dta", whole[:i])
 			for _, bit := range []byte{1, 0x10, 0x80} {
 				b := slices.Clone(whole)
 				b[i] ^= bit
-				if cols, err := ParseStata("d.dta", b); err == nil && len(cols) > 0 && cols[0].Err == nil && cols[0].Called != nil && len(cols[0].Called) != cols[0].Len() {
+				if cols, err := statistical.ParseStata("d.dta", b); err == nil && len(cols) > 0 && cols[0].Err == nil && cols[0].Called != nil && len(cols[0].Called) != cols[0].Len() {
 					t.Errorf("version %d, byte %d: %d elements are called %q", version, i, cols[0].Len(), cols[0].Called)
 				}
 			}

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 )
 
 // largeFile returns a table of 60 ordinary rows, and others that may be of any kind.
@@ -36,8 +38,8 @@ func largeFile(rng *rand.Rand) string {
 // TestLargeFilesAreReadAlike checks that streaming a file gives the same result as reading it from memory.
 func TestLargeFilesAreReadAlike(t *testing.T) {
 	defer func(large, head, long, first, others int) {
-		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize = large, head, long, first, others
-	}(LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize)
+		delimited.LargeText, delimited.HeadText, delimited.LongRow, delimited.FirstChunkSize, delimited.ChunkSize = large, head, long, first, others
+	}(delimited.LargeText, delimited.HeadText, delimited.LongRow, delimited.FirstChunkSize, delimited.ChunkSize)
 	rng := rand.New(rand.NewPCG(7, 8))
 	path := filepath.Join(t.TempDir(), "d.csv")
 	piecewise := 0
@@ -47,13 +49,13 @@ func TestLargeFilesAreReadAlike(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := Options{Decimal: []string{"", "", Comma, Point}[rng.IntN(4)]}
-		LargeText = 1 << 20
+		delimited.LargeText = 1 << 20
 		want := told(o.Read(path))
-		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100)
+		delimited.LargeText, delimited.HeadText, delimited.LongRow, delimited.FirstChunkSize, delimited.ChunkSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100)
 		if got := told(o.Read(path)); got != want {
 			t.Fatalf("%q:\n%s\npiece by piece:\n%s", text, want, got)
 		}
-		if _, err := o.readLarge(path); err != ErrNotStreamable {
+		if _, err := o.readLarge(path); err != delimited.ErrNotStreamable {
 			piecewise++
 		}
 	}

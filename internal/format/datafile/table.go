@@ -9,6 +9,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
@@ -17,22 +20,22 @@ import (
 // batch, a segment of a large text file, or any other file as a whole. Concatenating the parts gives the columns that
 // Read returns. Part is safe for concurrent use.
 type Table struct {
-	files   []File
+	files   []column.File
 	names   []string
-	like    map[string]*Column // the first head of each column that is not all missing
-	floats  map[string]bool    // columns that are integers in some files and floats in others
-	texts   map[string]bool    // columns that are text in some files only
-	errs    map[string]error   // unusable columns
-	tallies map[string]Tally   // of the Boolean columns of files that are one part each
+	like    map[string]*Column      // the first head of each column that is not all missing
+	floats  map[string]bool         // columns that are integers in some files and floats in others
+	texts   map[string]bool         // columns that are text in some files only
+	errs    map[string]error        // unusable columns
+	tallies map[string]column.Tally // of the Boolean columns of files that are one part each
 	parts   []tablePart
 	byPart  bool              // see Options.ByPart
 	uses    func(string) bool // see Options.Uses
 
 	objects *Objects // nil for local files
 
-	mu       sync.Mutex              // guards the following fields
-	truths   map[truthKey]*[2]string // caches booleanWords
-	examples map[string][]Example    // caches examplesOf
+	mu       sync.Mutex                  // guards the following fields
+	truths   map[truthKey]*[2]string     // caches booleanWords
+	examples map[string][]column.Example // caches examplesOf
 }
 
 // truthKey is a column and a candidate word for true.
@@ -56,7 +59,7 @@ func (o Options) Open(path string) (*Table, error) {
 // openFiles opens the files of a table. split says that they come from a folder or a pattern.
 func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, errs: map[string]error{},
-		truths: map[truthKey]*[2]string{}, tallies: map[string]Tally{}, examples: map[string][]Example{}, byPart: o.ByPart, uses: o.Uses}
+		truths: map[truthKey]*[2]string{}, tallies: map[string]column.Tally{}, examples: map[string][]column.Example{}, byPart: o.ByPart, uses: o.Uses}
 	var folders partitions
 	if split {
 		folders = partitionsOf(paths)
@@ -90,31 +93,31 @@ func (o Options) openFiles(paths []string, split bool) (*Table, error) {
 }
 
 // openPart opens a file of a table. footer is nil unless it is a Parquet file.
-func (o Options) openPart(path string, footer *ParquetFile) (File, error) {
+func (o Options) openPart(path string, footer *columnar.ParquetFile) (column.File, error) {
 	if footer != nil {
 		return footer.InParts(), nil
 	}
 	kind, err := o.formatAt(path)
 	if err != nil {
-		return File{}, err
+		return column.File{}, err
 	}
 	size, mode, err := o.stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return File{}, fmt.Errorf("%s: no such file", path)
+		return column.File{}, fmt.Errorf("%s: no such file", path)
 	}
 	if err != nil {
-		return File{}, fmt.Errorf("%s: can't be read: %w", path, errors.Unwrap(err))
+		return column.File{}, fmt.Errorf("%s: can't be read: %w", path, errors.Unwrap(err))
 	}
 	ends := func(endings ...string) bool {
 		return slices.ContainsFunc(endings, func(end string) bool { return strings.HasSuffix(strings.ToLower(path), end) })
 	}
 	switch {
 	case !mode.IsRegular():
-		return File{}, ErrWhole
+		return column.File{}, ErrWhole
 	case ends(".arrow", ".feather", ".ipc"):
-		return OpenArrow(path, o.readerAt(path), size)
-	case kind.text && !kind.zipped && size >= int64(LargeText):
-		if f, err := OpenText(path, o.readerAt(path), size, o.Decimal); !errors.Is(err, ErrNotStreamable) {
+		return columnar.OpenArrow(path, o.readerAt(path), size)
+	case kind.text && !kind.zipped && size >= int64(delimited.LargeText):
+		if f, err := delimited.OpenText(path, o.readerAt(path), size, o.Decimal); !errors.Is(err, delimited.ErrNotStreamable) {
 			return f, err
 		}
 	}
@@ -122,22 +125,22 @@ func (o Options) openPart(path string, footer *ParquetFile) (File, error) {
 }
 
 // openWhole opens a file as a single part.
-func (o Options) openWhole(path string) (File, error) {
+func (o Options) openWhole(path string) (column.File, error) {
 	all, err := o.readFile(path)
 	if err != nil {
-		return File{}, err
+		return column.File{}, err
 	}
-	out := File{Path: path}
+	out := column.File{Path: path}
 	for _, c := range all {
 		if c.Err == nil && len(c.Shape) == 0 {
-			return File{}, ErrWhole
+			return column.File{}, ErrWhole
 		}
 		known := c.Known()
 		if known.Err == nil && out.Rows == nil {
 			out.Rows = []int{known.Shape[0]}
 		}
 		if known.Err == nil && out.Rows[0] != known.Shape[0] {
-			return File{}, ErrWhole
+			return column.File{}, ErrWhole
 		}
 		out.Heads = append(out.Heads, c.Head())
 	}
@@ -216,8 +219,8 @@ func (t *Table) unifySchemas() {
 					t.files[0].Path))
 			}
 		}
-		t.tallies[name] = TallyOf(heads)
-		if !t.byPart && UnitsDiffer(heads) {
+		t.tallies[name] = column.TallyOf(heads)
+		if !t.byPart && column.UnitsDiffer(heads) {
 			t.texts[name] = true
 		}
 	}
@@ -299,7 +302,7 @@ func (t *Table) unifiedPart(i int, names []string) (Columns, error) {
 		}
 		if t.floats[c.Name] && c.I64 != nil {
 			c.SpellIntegers()
-			c.F64, c.I64 = AppendFloats(nil, c.I64), nil
+			c.F64, c.I64 = column.AppendFloats(nil, c.I64), nil
 		}
 		if like := t.like[c.Name]; like != nil && c.AllMissing() {
 			c.TakeTypeOf(like)

@@ -13,6 +13,9 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
+	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
@@ -31,7 +34,7 @@ func wholeOf(t *testing.T, table *Table, name string) Column {
 		}
 		parts, files = append(parts, cols), append(files, cols[0].File)
 	}
-	return Concat(name, files, parts)
+	return column.Concat(name, files, parts)
 }
 
 // sameElements returns an error unless columns have the same elements in the same places.
@@ -41,7 +44,7 @@ func sameElements(a, b Column) error {
 			c.F64, c.Strings, c.Words, c.Note, c.Shape = p.F64, p.Strings, p.Words, p.Note, p.Shape
 		}
 		for i, x := range c.F64 {
-			c.F64[i] = math.Float64frombits(CanonicalBits(x))
+			c.F64[i] = math.Float64frombits(column.CanonicalBits(x))
 		}
 	}
 	said := func(c *Column) string {
@@ -109,7 +112,7 @@ func writeArrow(t *testing.T, path string, batches ...[]string) {
 	}
 	for _, words := range batches {
 		c := Column{Strings: words}
-		texts := ArrowArray(&c)
+		texts := columnar.ArrowArray(&c)
 		x := arrow.Array{Type: &schema.Fields[0].Type, Len: len(words), Values: numbers(len(words), func(i int) uint64 { return uint64(i) })}
 		err = errors.Join(err, w.Write(&arrow.Batch{Rows: len(words), Columns: []arrow.Array{x, texts}}))
 	}
@@ -180,8 +183,8 @@ func TestOpenRefuses(t *testing.T) {
 // chunks end.
 func TestStretches(t *testing.T) {
 	defer func(large, head, long, first, others int, stretch int64) {
-		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize, SegmentSize = large, head, long, first, others, stretch
-	}(LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize, SegmentSize)
+		delimited.LargeText, delimited.HeadText, delimited.LongRow, delimited.FirstChunkSize, delimited.ChunkSize, delimited.SegmentSize = large, head, long, first, others, stretch
+	}(delimited.LargeText, delimited.HeadText, delimited.LongRow, delimited.FirstChunkSize, delimited.ChunkSize, delimited.SegmentSize)
 	rng := rand.New(rand.NewPCG(7, 8))
 	read := 0
 	path := filepath.Join(t.TempDir(), "d.csv")
@@ -206,12 +209,12 @@ func TestStretches(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		LargeText = 1 << 30
+		delimited.LargeText = 1 << 30
 		want, err := Read(path)
 		if err != nil {
 			t.Fatal(err)
 		}
-		LargeText, HeadText, LongRow, FirstChunkSize, ChunkSize, SegmentSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100), int64(1+rng.IntN(len(text)))
+		delimited.LargeText, delimited.HeadText, delimited.LongRow, delimited.FirstChunkSize, delimited.ChunkSize, delimited.SegmentSize = 1, len(text)*3/4, 1+rng.IntN(8), 1+rng.IntN(8), 1+rng.IntN(100), int64(1+rng.IntN(len(text)))
 		table, err := Options{}.Open(path)
 		if err != nil {
 			t.Fatal(err)
@@ -224,7 +227,7 @@ func TestStretches(t *testing.T) {
 		}
 		for _, c := range want {
 			if err := sameElements(wholeOf(t, table, c.Name), c); err != nil {
-				t.Fatalf("%q in stretches of %d: %s: %v", text, SegmentSize, c.Name, err)
+				t.Fatalf("%q in stretches of %d: %s: %v", text, delimited.SegmentSize, c.Name, err)
 			}
 		}
 	}

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drey-sampler/drey/internal/format/datafile/jsondata"
+	"github.com/drey-sampler/drey/internal/format/datafile/statistical"
 )
 
 // TestOrdinaryFiles reads the same data as saved by R, Excel, pandas, Stata and others.
@@ -202,8 +205,8 @@ func TestDamagedTables(t *testing.T) {
 		file  string
 		parse func(string, []byte) (Columns, error)
 	}{
-		{"schools.dta", ParseStata}, {"schools-118.dta", ParseStata}, {"schools.xlsx", Options{}.parseExcel}, {"schools.csv.zip", Options{}.parseZip},
-		{"schools-utf16.csv", Options{}.parseCSV}, {"schools-pandas.json", ParseJSON}, {"schools-records.json", ParseJSON},
+		{"schools.dta", statistical.ParseStata}, {"schools-118.dta", statistical.ParseStata}, {"schools.xlsx", Options{}.parseExcel}, {"schools.csv.zip", Options{}.parseZip},
+		{"schools-utf16.csv", Options{}.parseCSV}, {"schools-pandas.json", jsondata.ParseJSON}, {"schools-records.json", jsondata.ParseJSON},
 	} {
 		whole, err := os.ReadFile(filepath.Join("testdata/tables", c.file))
 		if err != nil {

@@ -1,0 +1,40 @@
+package column
+
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
+)
+
+// The types and categories that files declare.
+
+// DeclaredText is the declaration of every column of strings.
+var DeclaredText = &dataset.Declaration{Type: dataset.DeclaredText}
+
+// Declaration returns what the file declares about the column, or nil. A column with categories is a factor, unless its
+// reader knows more.
+func (c *Column) Declaration() *dataset.Declaration {
+	if c.Categories != nil && (c.Declared == nil || c.Declared.Is(dataset.DeclaredText)) {
+		return &dataset.Declaration{Type: dataset.DeclaredFactor, Levels: c.Categories}
+	}
+	return c.Declared
+}
+
+// AddCategories marks the column as categorical and appends the categories that are new.
+func (c *Column) AddCategories(names []string) {
+	if c.Categories == nil {
+		c.Categories = []string{}
+	}
+	if len(names) <= len(c.Categories) && slices.Equal(names, c.Categories[:len(names)]) {
+		return // most batches repeat the dictionary
+	}
+	seen := make(map[string]bool, len(c.Categories))
+	for _, name := range c.Categories {
+		seen[name] = true
+	}
+	for _, name := range names {
+		if !seen[name] {
+			c.Categories, seen[name] = append(c.Categories, name), true
+		}
+	}
+}
