@@ -118,7 +118,8 @@ var below = map[string][]string{
 	// The audit depends on no transport map, and neither kind of map on the other.
 	"internal/sampler/vec":          {"internal/sampler/dense", "pkg/rng"},
 	"internal/sampler/marginal":     {"internal/sampler/vec", "internal/sampler/compiled", "internal/sampler/structure", "internal/concurrent"},
-	"internal/sampler/coreset":      {"internal/sampler/mapreduce", "pkg/rng"},
+	"internal/sampler/rowprogram":   {"internal/sampler/compiled", "internal/sampler/vec", "internal/format"},
+	"internal/sampler/coreset":      {"internal/sampler/mapreduce", "internal/sampler/rowprogram"},
 	"internal/sampler/posterior":    {"internal/sampler/chain", "internal/sampler/coreset", "internal/sampler/vec"},
 	"internal/sampler/audit":        {"internal/sampler/marginal", "internal/sampler/posterior"},
 	"internal/sampler/pilot":        {"internal/sampler/marginal", "pkg/kernels"},

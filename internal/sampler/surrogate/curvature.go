@@ -10,6 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -38,9 +39,9 @@ func (q quadratic) plus(factor float64, other quadratic) quadratic {
 // curvaturePass is a mapreduce.Mapper.
 type curvaturePass struct {
 	// Program returns the sum, its gradient f[P] and the Hessian's dense columns f[len(Dense), P]. For each lookup it then
-	// returns lookup.levels of each row, [height, slots], and then for each lookup the derivatives with respect to any slot
+	// returns Lookup.Levels of each row, [height, slots], and then for each lookup the derivatives with respect to any slot
 	// and to its own, f[all slots, height, slots].
-	Program *shardProgram
+	Program *rowprogram.Program
 	Dense   []int
 	Slots   []int // of each lookup
 	At      []float64
@@ -48,21 +49,21 @@ type curvaturePass struct {
 
 // newCurvaturePass differentiates reduce.Cut.Each.
 func newCurvaturePass(each *tensor.Func, shared [][]byte) (*curvaturePass, error) {
-	lookups, dense := findLookups(each, len(shared))
+	lookups, dense := rowprogram.FindLookups(each, len(shared))
 	if len(dense) > MaxValues {
 		return nil, errTooDense
 	}
 	p := &curvaturePass{Dense: dense}
 	var shifts []int
 	for i, l := range lookups {
-		p.Slots = append(p.Slots, l.slots)
+		p.Slots = append(p.Slots, l.Slots)
 		shifts = append(shifts, len(each.In)+i)
 	}
 	sum, err := shiftedSum(each, lookups)
 	if err != nil {
 		return nil, err
 	}
-	gradient, byValues, err := differentiateTwice(sum, paramValues)
+	gradient, byValues, err := differentiateTwice(sum, rowprogram.ParamValues)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,7 @@ func newCurvaturePass(each *tensor.Func, shared [][]byte) (*curvaturePass, error
 			return nil, err
 		}
 	}
-	p.Program, err = newShardProgram("curvature", each.In, shared, func(args []tensor.Value) []tensor.Value {
+	p.Program, err = rowprogram.New("curvature", each.In, shared, func(args []tensor.Value) []tensor.Value {
 		args = slices.Clip(args)
 		for _, shift := range sum.In[len(each.In):] {
 			args = append(args, tensor.In(args[0], tensor.Zeros(shift.DType, shift.Shape...)))
@@ -80,7 +81,7 @@ func newCurvaturePass(each *tensor.Func, shared [][]byte) (*curvaturePass, error
 		first := gradient.ApplyWith(nil, args...)
 		columns := first[0] // ignored without dense values
 		if len(dense) > 0 {
-			columns = hessianColumns(byValues, args, coloursOf(args[paramValues].Size(), dense), len(dense))
+			columns = hessianColumns(byValues, args, coloursOf(args[rowprogram.ParamValues].Size(), dense), len(dense))
 		}
 		out := append([]tensor.Value{first[0], first[len(first)-1], columns}, first[1:len(first)-1]...)
 		if byShifts != nil {
@@ -104,35 +105,35 @@ func differentiateTwice(f *tensor.Func, wrt ...int) (gradient, jvp *tensor.Func,
 
 // shiftedSum returns the sum of each's rows, followed by the levels of each lookup. It has one more parameter
 // f[height, slots] for each lookup, which is added to its result.
-func shiftedSum(each *tensor.Func, lookups []lookup) (*tensor.Func, error) {
+func shiftedSum(each *tensor.Func, lookups []rowprogram.Lookup) (*tensor.Func, error) {
 	in, height := slices.Clone(each.In), each.Out[0].Shape[0]
 	for i, l := range lookups {
-		in = append(in, tensor.Param{Name: fmt.Sprint("shift:", i), DType: l.node.DType, Shape: []int{height, l.slots}, Finite: true})
+		in = append(in, tensor.Param{Name: fmt.Sprint("shift:", i), DType: l.Node.DType, Shape: []int{height, l.Slots}, Finite: true})
 	}
 	return tensor.Trace("rows", each.Float, in, func(args []tensor.Value) []tensor.Value {
 		out := make([]tensor.Value, 1+len(lookups))
 		rows := each.ApplyWith(func(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
-			i := slices.IndexFunc(lookups, func(l lookup) bool { return l.node == n })
+			i := slices.IndexFunc(lookups, func(l rowprogram.Lookup) bool { return l.Node == n })
 			if i < 0 {
 				return nil, false
 			}
-			out[1+i] = tensor.Emit(n.Op, n.Attr, tensor.In(in[1], tensor.Lift(lookups[i].levels)), in[1])
+			out[1+i] = tensor.Emit(n.Op, n.Attr, tensor.In(in[1], tensor.Lift(lookups[i].Levels)), in[1])
 			return []tensor.Value{tensor.Emit(n.Op, n.Attr, in...).Add(args[len(each.In)+i].Reshape(n.Shape...))}, true
 		}, args[:len(each.In)]...)[0]
-		out[0] = tensor.Select(tensor.Iota(tensor.I32, 0, height).Lt(args[paramRows]), rows, 0.0).Sum()
+		out[0] = tensor.Select(tensor.Iota(tensor.I32, 0, height).Lt(args[rowprogram.ParamRows]), rows, 0.0).Sum()
 		return out
 	})
 }
 
 // rowHessians returns the last results of curvaturePass.Program. Rows are independent, so one tangent shifts a slot in all
 // of them at once.
-func rowHessians(jvp *tensor.Func, args []tensor.Value, lookups []lookup) []tensor.Value {
+func rowHessians(jvp *tensor.Func, args []tensor.Value, lookups []rowprogram.Lookup) []tensor.Value {
 	slots := 0
 	for _, l := range lookups {
-		slots += l.slots
+		slots += l.Slots
 	}
 	results := jvp.Body.Results[len(jvp.Out)-len(lookups):]
-	return scanDirections(jvp, results, args, tensor.Eye(slots), func(unit tensor.Value) (tangents []tensor.Value) {
+	return rowprogram.ScanDirections(jvp, results, args, tensor.Eye(slots), func(unit tensor.Value) (tangents []tensor.Value) {
 		first := 0
 		for _, shift := range args[len(args)-len(lookups):] {
 			own := unit.Slice(0, first, first+shift.Dim(1))
@@ -145,20 +146,20 @@ func rowHessians(jvp *tensor.Func, args []tensor.Value, lookups []lookup) []tens
 
 // Open implements mapreduce.Mapper. The Hessians are not sorted.
 func (p *curvaturePass) Open() (func(*shards.Shard) (quadratic, error), func() error, error) {
-	s, err := p.Program.open(p.At)
+	s, err := p.Program.Open(p.At)
 	if err != nil {
 		return nil, nil, err
 	}
 	hessian := newAssembler(len(p.At))
 	return func(x *shards.Shard) (quadratic, error) {
 		sum := quadratic{Gradient: make([]float64, len(p.At))}
-		columns := make([]float64, len(s.results[2]))
-		diagonal := make([]float64, 1+len(p.At)) // indexed as in lookup.levels
-		err := s.runBlocks(x, func(block *shards.Shard) {
-			sum.Value += s.results[0][0]
-			vec.AddScaled(sum.Gradient, 1, s.results[1])
-			vec.AddScaled(columns, 1, s.results[2])
-			p.assemble(hessian, diagonal, block.Rows, s.results[3:])
+		columns := make([]float64, len(s.Results[2]))
+		diagonal := make([]float64, 1+len(p.At)) // indexed as in Lookup.Levels
+		err := s.RunBlocks(x, func(block *shards.Shard) {
+			sum.Value += s.Results[0][0]
+			vec.AddScaled(sum.Gradient, 1, s.Results[1])
+			vec.AddScaled(columns, 1, s.Results[2])
+			p.assemble(hessian, diagonal, block.Rows, s.Results[3:])
 		})
 		hessian.addColumns(p.Dense, columns)
 		for i, second := range diagonal[1:] {
@@ -197,4 +198,22 @@ func (p *curvaturePass) assemble(hessian *assembler, diagonal []float64, rows in
 			}
 		}
 	}
+}
+
+// hessianColumns returns the products of a Hessian with the indicator vectors of the colours 0 to count − 1, f[count, P].
+// jvp is the derivative of a program with the arguments args, of which the last result is a gradient.
+func hessianColumns(jvp *tensor.Func, args []tensor.Value, colours []int, count int) tensor.Value {
+	last := jvp.Body.Results[len(jvp.Out)-1:]
+	return rowprogram.ScanDirections(jvp, last, args, tensor.Iota(tensor.I32, 0, count), func(colour tensor.Value) []tensor.Value {
+		return []tensor.Value{colour.Eq(tensor.Lift(vec.Integers(colours))).Convert(args[rowprogram.ParamValues].DType())}
+	})[0]
+}
+
+// coloursOf gives each of the listed values among n its index in the list, and all others the length of the list.
+func coloursOf(n int, listed []int) []int {
+	out := slices.Repeat([]int{len(listed)}, n)
+	for k, i := range listed {
+		out[i] = k
+	}
+	return out
 }

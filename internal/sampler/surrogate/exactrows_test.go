@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -64,7 +65,7 @@ type paired struct {
 
 // TestSparseHessian compares the assembled Hessian with that of automatic differentiation.
 func TestSparseHessian(t *testing.T) {
-	const rows, levels = blockRows + 1, 5
+	const rows, levels = rowprogram.BlockRows + 1, 5
 	random := rand.New(rand.NewPCG(testseed.Shift(1), 2))
 	x, y, a, b := make([]float64, rows), make([]float64, rows), make([]int, rows), make([]int, rows)
 	for i := range x {
@@ -92,7 +93,7 @@ func TestSparseHessian(t *testing.T) {
 		cut := must(r.Cut(""))
 		outside := must(r.Outside(cut, rows))
 		shared, columns := named(outside.Columns, outside.Surrogate.Shared), named(outside.Columns, outside.Surrogate.Columns)
-		pass := must(newCurvaturePass(must(cut.Each(blockRows)), compiled.Data(shared)))
+		pass := must(newCurvaturePass(must(cut.Each(rowprogram.BlockRows)), compiled.Data(shared)))
 		if len(pass.Dense) != c.dense {
 			t.Errorf("%s: the dense values are %v, want %d", name, pass.Dense, c.dense)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -18,7 +19,7 @@ func fit(
 	r *bundle.Reduced, c *reduce.Cut, rows likelihood, shared []dataset.Column, start []float64,
 	kernel costModel, warn func(error),
 ) (*bundle.Expansion, error) {
-	each, err := c.Each(min(c.Rows, blockRows))
+	each, err := c.Each(min(c.Rows, rowprogram.BlockRows))
 	if err != nil {
 		return nil, err
 	}

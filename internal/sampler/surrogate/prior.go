@@ -2,6 +2,7 @@ package surrogate
 
 import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -26,7 +27,7 @@ func newPriorTerms(c *reduce.Cut, columns []dataset.Column, dense []int) (*prior
 		dense = vec.Indices(n)
 	}
 	o := &priorTerms{dense: dense, colours: coloursOf(n, dense)}
-	gradient, jvp, err := differentiateTwice(c.Own, paramValues)
+	gradient, jvp, err := differentiateTwice(c.Own, rowprogram.ParamValues)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -53,7 +54,7 @@ type graded struct {
 type remainderPass struct {
 	// Program also takes Probes and Ray. It returns each row's score f[height], which is infinite for a separated row, and
 	// its remainders f[testProbes, height].
-	Program *shardProgram
+	Program *rowprogram.Program
 	Centre  []float64
 	Probes  []float64 // [rankingProbes + testProbes, P], relative to Centre
 	Ray     []float64 // a long step in the direction in which only the penalty stops the ascent
@@ -63,17 +64,17 @@ type remainderPass struct {
 // remainderAlong returns a program with the parameters of each and a step. It returns each row's remainder after that
 // step, and whether the row is separated: its likelihood has risen, where its expansion has long since turned down.
 func remainderAlong(each *tensor.Func) (*tensor.Func, error) {
-	slopes, err := grad.JVP(each, paramValues)
+	slopes, err := grad.JVP(each, rowprogram.ParamValues)
 	if err != nil {
 		return nil, err
 	}
-	curves, err := grad.JVP(slopes, paramValues)
+	curves, err := grad.JVP(slopes, rowprogram.ParamValues)
 	if err != nil {
 		return nil, err
 	}
 	f, err := tensor.Trace("remainder", each.Float, slopes.In, func(args []tensor.Value) []tensor.Value {
 		step, moved := args[len(each.In)], slices.Clone(args[:len(each.In)])
-		moved[paramValues] = moved[paramValues].Add(step)
+		moved[rowprogram.ParamValues] = moved[rowprogram.ParamValues].Add(step)
 		at := curves.ApplyWith(nil, append(slices.Clip(args), step)...)
 		gain, first, second := each.ApplyWith(nil, moved...)[0].Sub(at[0]), at[1], at[3].Mul(0.5)
 		remainder := gain.Sub(first).Sub(second)
@@ -88,19 +89,19 @@ func remainderAlong(each *tensor.Func) (*tensor.Func, error) {
 }
 
 // remainderProgram returns remainderPass.Program.
-func remainderProgram(each *tensor.Func, shared [][]byte) (*shardProgram, error) {
+func remainderProgram(each *tensor.Func, shared [][]byte) (*rowprogram.Program, error) {
 	along, err := remainderAlong(each)
 	if err != nil {
 		return nil, err
 	}
 	const probes = rankingProbes + testProbes
-	values, n := each.In[paramValues], len(each.In)
+	values, n := each.In[rowprogram.ParamValues], len(each.In)
 	in := append(slices.Clone(each.In),
 		tensor.Param{Name: "probes", DType: values.DType, Shape: []int{probes, values.Shape[0]}},
 		tensor.Param{Name: "ray", DType: values.DType, Shape: values.Shape})
-	return newShardProgram("remainders", in, shared, func(args []tensor.Value) []tensor.Value {
+	return rowprogram.New("remainders", in, shared, func(args []tensor.Value) []tensor.Value {
 		asStep := func(probe tensor.Value) []tensor.Value { return []tensor.Value{probe} }
-		all := scanDirections(along, along.Body.Results[:1], args[:n], args[n], asStep)[0]
+		all := rowprogram.ScanDirections(along, along.Body.Results[:1], args[:n], args[n], asStep)[0]
 		separated := along.ApplyWith(nil, append(args[:n:n], args[n+1])...)[1]
 		score := all.Slice(0, 0, rankingProbes).Abs().Sum(0).Div(float64(rankingProbes))
 		return []tensor.Value{tensor.Select(separated, math.Inf(1), score), all.Slice(0, rankingProbes, probes)}
@@ -117,13 +118,13 @@ func gradeOf(score float64) int {
 
 // Open implements mapreduce.Mapper.
 func (p *remainderPass) Open() (func(*shards.Shard) (graded, error), func() error, error) {
-	s, err := p.Program.open(p.Centre, p.Probes, p.Ray)
+	s, err := p.Program.Open(p.Centre, p.Probes, p.Ray)
 	if err != nil {
 		return nil, nil, err
 	}
 	return func(x *shards.Shard) (graded, error) {
 		out := graded{Data: make([][]byte, len(x.Columns))}
-		err := s.runBlocks(x, func(block *shards.Shard) { p.grade(&out, block, s.results[0], s.results[1]) })
+		err := s.RunBlocks(x, func(block *shards.Shard) { p.grade(&out, block, s.Results[0], s.Results[1]) })
 		return out, err
 	}, s.Close, nil
 }

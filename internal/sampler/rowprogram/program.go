@@ -1,6 +1,6 @@
-package surrogate
-
-// This file runs the programs of a pass on shards.
+// Package rowprogram runs programs that derive from reduce.Cut.Each, the log likelihood of each row, on the shards of a
+// table. It also finds the values on which every row depends.
+package rowprogram
 
 import (
 	"encoding/binary"
@@ -19,17 +19,17 @@ import (
 
 // The parameters of reduce.Cut.Each.
 const (
-	paramValues = iota
-	paramRows
-	paramShared
+	ParamValues = iota
+	ParamRows
+	ParamShared
 )
 
-// blockRows is the most rows that a program takes at once. Its intermediate results, such as those of a spline basis, can
+// BlockRows is the most rows that a program takes at once. Its intermediate results, such as those of a spline basis, can
 // take kilobytes for each.
-const blockRows = 2048
+const BlockRows = 2048
 
-// shardProgram is a program whose parameters are those of reduce.Cut.Each, and perhaps more. Its results are f64.
-type shardProgram struct {
+// Program is a program whose parameters are those of reduce.Cut.Each, and perhaps more. Its results are f64.
+type Program struct {
 	Func   *tensor.Func
 	Shared [][]byte
 	// Compiled saves a compilation in each pass and thread. It is nil on other machines.
@@ -39,9 +39,9 @@ type shardProgram struct {
 	}
 }
 
-// newShardProgram traces and compiles a program. The caller closes Compiled.
-func newShardProgram(name string, in []tensor.Param, shared [][]byte, body func([]tensor.Value) []tensor.Value) (*shardProgram, error) {
-	f, err := tensor.Trace(name, in[paramValues].DType, in, func(args []tensor.Value) []tensor.Value {
+// New traces and compiles a program. The caller closes Compiled.
+func New(name string, in []tensor.Param, shared [][]byte, body func([]tensor.Value) []tensor.Value) (*Program, error) {
+	f, err := tensor.Trace(name, in[ParamValues].DType, in, func(args []tensor.Value) []tensor.Value {
 		out := body(args)
 		for i, x := range out {
 			out[i] = tensor.In(args[0], x).Convert(tensor.F64)
@@ -51,22 +51,22 @@ func newShardProgram(name string, in []tensor.Param, shared [][]byte, body func(
 	if err != nil {
 		return nil, err
 	}
-	p := &shardProgram{Func: simplify.Run(f), Shared: shared}
+	p := &Program{Func: simplify.Run(f), Shared: shared}
 	p.Compiled, err = compiled.Bind(wasm.Engine{}, p.Func, nil)
 	return p, err
 }
 
-// shardSession runs a shardProgram on one thread.
-type shardSession struct {
+// Session runs a Program on one thread.
+type Session struct {
 	*compiled.Session
-	program *shardProgram
+	program *Program
 	raw     []byte
-	results [][]float64 // of the last run
+	Results [][]float64 // of the last run
 }
 
-// open returns a session at the given values. more holds the parameters after the columns.
-func (p *shardProgram) open(values []float64, more ...[]float64) (s *shardSession, err error) {
-	s = &shardSession{program: p}
+// Open returns a session at the given values. more holds the parameters after the columns.
+func (p *Program) Open(values []float64, more ...[]float64) (s *Session, err error) {
+	s = &Session{program: p}
 	if p.Compiled != nil {
 		s.Session, err = p.Compiled.Share()
 	} else {
@@ -75,9 +75,9 @@ func (p *shardProgram) open(values []float64, more ...[]float64) (s *shardSessio
 	if err != nil {
 		return nil, err
 	}
-	err = s.putFloats(paramValues, values)
+	err = s.putFloats(ParamValues, values)
 	for i, data := range p.Shared {
-		err = errors.Join(err, s.Put(paramShared+i, data))
+		err = errors.Join(err, s.Put(ParamShared+i, data))
 	}
 	for i, x := range more {
 		err = errors.Join(err, s.putFloats(len(p.Func.In)-len(more)+i, x))
@@ -86,19 +86,19 @@ func (p *shardProgram) open(values []float64, more ...[]float64) (s *shardSessio
 		return nil, errors.Join(err, s.Close())
 	}
 	for _, out := range p.Func.Out {
-		s.results = append(s.results, make([]float64, tensor.NumElements(out.Shape)))
+		s.Results = append(s.Results, make([]float64, tensor.NumElements(out.Shape)))
 	}
 	return s, nil
 }
 
-func (s *shardSession) putFloats(param int, x []float64) error {
+func (s *Session) putFloats(param int, x []float64) error {
 	return s.Put(param, engine.Bytes(tensor.ArrayOf(s.Param(param).DType, []int{len(x)}, x)))
 }
 
-// runBlocks runs the program on each block of a shard, and then calls use.
-func (s *shardSession) runBlocks(x *shards.Shard, use func(block *shards.Shard)) error {
-	for first := 0; first < x.Rows; first += blockRows {
-		block := &shards.Shard{First: x.First + first, Rows: min(blockRows, x.Rows-first), Columns: slices.Clone(x.Columns)}
+// RunBlocks runs the program on each block of a shard, and then calls use.
+func (s *Session) RunBlocks(x *shards.Shard, use func(block *shards.Shard)) error {
+	for first := 0; first < x.Rows; first += BlockRows {
+		block := &shards.Shard{First: x.First + first, Rows: min(BlockRows, x.Rows-first), Columns: slices.Clone(x.Columns)}
 		for i, c := range x.Columns {
 			size := len(c.Bytes) / x.Rows
 			block.Columns[i].Bytes = c.Bytes[first*size:][:block.Rows*size]
@@ -111,11 +111,11 @@ func (s *shardSession) runBlocks(x *shards.Shard, use func(block *shards.Shard))
 	return nil
 }
 
-// run sets results to those of a block.
-func (s *shardSession) run(x *shards.Shard) error {
-	err := s.Put(paramRows, engine.Bytes(vec.Integers([]int{x.Rows})))
+// run sets Results to those of a block.
+func (s *Session) run(x *shards.Shard) error {
+	err := s.Put(ParamRows, engine.Bytes(vec.Integers([]int{x.Rows})))
 	for i, c := range x.Columns {
-		param, data := paramShared+len(s.program.Shared)+i, c.Bytes
+		param, data := ParamShared+len(s.program.Shared)+i, c.Bytes
 		if size := engine.SizeOf(s.Param(param)); len(data) < size { // zeros could make a masked derivative NaN
 			data = slices.Repeat(data, size/len(data)+1)[:size]
 		}
@@ -124,7 +124,7 @@ func (s *shardSession) run(x *shards.Shard) error {
 	if err := errors.Join(err, s.Run()); err != nil {
 		return err
 	}
-	for i, result := range s.results {
+	for i, result := range s.Results {
 		raw := slices.Grow(s.raw[:0], 8*len(result))[:8*len(result)]
 		if err := s.Get(i, raw); err != nil {
 			return err
@@ -149,9 +149,9 @@ func dependents(f *tensor.Func, params []tensor.Value) map[*tensor.Node]bool {
 	return out
 }
 
-// scanDirections calls f once for each row of directions, and stacks the listed results. The arguments are fixed, followed
+// ScanDirections calls f once for each row of directions, and stacks the listed results. The arguments are fixed, followed
 // by spread of that row. What depends only on fixed is computed once.
-func scanDirections(f *tensor.Func, results, fixed []tensor.Value, directions tensor.Value, spread func(tensor.Value) []tensor.Value) []tensor.Value {
+func ScanDirections(f *tensor.Func, results, fixed []tensor.Value, directions tensor.Value, spread func(tensor.Value) []tensor.Value) []tensor.Value {
 	before := &tensor.Region{Params: f.Body.Params[:len(fixed)]}
 	loop := &tensor.Region{Params: f.Body.Params[len(fixed):], Results: results}
 	varies := dependents(f, loop.Params)
@@ -169,23 +169,5 @@ func scanDirections(f *tensor.Func, results, fixed []tensor.Value, directions te
 	_, out := tensor.ScanN(nil, rows, directions.Dim(0), false, func(_, row []tensor.Value) ([]tensor.Value, []tensor.Value) {
 		return nil, tensor.CopyRegion(loop, env, spread(row[0]), nil)
 	})
-	return out
-}
-
-// hessianColumns returns the products of a Hessian with the indicator vectors of the colours 0 to count − 1, f[count, P].
-// jvp is the derivative of a program with the arguments args, of which the last result is a gradient.
-func hessianColumns(jvp *tensor.Func, args []tensor.Value, colours []int, count int) tensor.Value {
-	last := jvp.Body.Results[len(jvp.Out)-1:]
-	return scanDirections(jvp, last, args, tensor.Iota(tensor.I32, 0, count), func(colour tensor.Value) []tensor.Value {
-		return []tensor.Value{colour.Eq(tensor.Lift(vec.Integers(colours))).Convert(args[paramValues].DType())}
-	})[0]
-}
-
-// coloursOf gives each of the listed values among n its index in the list, and all others the length of the list.
-func coloursOf(n int, listed []int) []int {
-	out := slices.Repeat([]int{len(listed)}, n)
-	for k, i := range listed {
-		out[i] = k
-	}
 	return out
 }

@@ -1,4 +1,4 @@
-package surrogate
+package rowprogram
 
 // This file finds the sparsity of the rows' Hessian. A row looks up a few levels, such as the effects of its groups, by
 // its own indices. All other values, such as slopes, are dense: every row may depend on them.
@@ -13,11 +13,11 @@ import (
 // maxSlots is a resource bound on the levels that one row looks up. A block stores its square for each row: 16 MB.
 const maxSlots = 32
 
-// lookup is an instruction table[index], where the index is data and the table only rearranges values.
-type lookup struct {
-	node   *tensor.Node
-	levels *tensor.Array // like the table: 1 + the index of each element's value; 0 for a constant or a dense value
-	slots  int           // elements for each row
+// Lookup is an instruction table[index], where the index is data and the table only rearranges values.
+type Lookup struct {
+	Node   *tensor.Node
+	Levels *tensor.Array // like the table: 1 + the index of each element's value; 0 for a constant or a dense value
+	Slots  int           // elements for each row
 }
 
 // rearrangements are the operations that only move elements.
@@ -58,16 +58,16 @@ func (p *provenance) follow(n *tensor.Node) bool {
 	return err == nil
 }
 
-// findLookups analyses reduce.Cut.Each, which has the given number of shared parameters. It returns its lookups, and the
+// FindLookups analyses reduce.Cut.Each, which has the given number of shared parameters. It returns its lookups, and the
 // indices of the dense values.
-func findLookups(each *tensor.Func, shared int) (lookups []lookup, dense []int) {
-	values, height := each.Body.Params[paramValues], each.Out[0].Shape[0]
+func FindLookups(each *tensor.Func, shared int) (lookups []Lookup, dense []int) {
+	values, height := each.Body.Params[ParamValues], each.Out[0].Shape[0]
 	all := &tensor.Array{DType: tensor.I32, Shape: values.Shape()}
 	for i := range values.Size() {
 		all.Bits = append(all.Bits, uint64(i+1))
 	}
 	p := provenance{varies: dependents(each, []tensor.Value{values}), labels: map[*tensor.Node]*tensor.Array{values.Node(): all}}
-	byRow := dependents(each, each.Body.Params[paramShared+shared:])
+	byRow := dependents(each, each.Body.Params[ParamShared+shared:])
 	isDense, slots := make([]bool, 1+values.Size()), 0
 	for _, n := range each.Body.Nodes {
 		if !p.varies[n] || p.follow(n) {
@@ -76,7 +76,7 @@ func findLookups(each *tensor.Func, shared int) (lookups []lookup, dense []int) 
 		if n.Op == tensor.OpTake && n.Attr.Axis == 0 && p.labels[n.In[0].Node()] != nil {
 			index, width := n.In[1].Node(), tensor.NumElements(n.Shape)/height
 			if byRow[index] && !p.varies[index] && width > 0 && slots+width <= maxSlots {
-				lookups = append(lookups, lookup{node: n, levels: p.labels[n.In[0].Node()], slots: width})
+				lookups = append(lookups, Lookup{Node: n, Levels: p.labels[n.In[0].Node()], Slots: width})
 				slots += width
 				continue
 			}
@@ -95,14 +95,14 @@ func findLookups(each *tensor.Func, shared int) (lookups []lookup, dense []int) 
 		}
 	}
 	for _, l := range lookups {
-		for k, label := range l.levels.Bits {
+		for k, label := range l.Levels.Bits {
 			if isDense[label] {
-				l.levels.Bits[k] = 0
+				l.Levels.Bits[k] = 0
 			}
 		}
 	}
-	allDense := func(l lookup) bool {
-		return !slices.ContainsFunc(l.levels.Bits, func(label uint64) bool { return label > 0 })
+	allDense := func(l Lookup) bool {
+		return !slices.ContainsFunc(l.Levels.Bits, func(label uint64) bool { return label > 0 })
 	}
 	return slices.DeleteFunc(lookups, allDense), dense
 }
