@@ -3,6 +3,7 @@
 // A uniform subsample would miss rare levels, rare events and outliers. So each variable's values are divided into strata,
 // and a row is kept with a probability that suffices for the smallest of its strata. The weights are then raked until
 // each stratum has its true size (Deming & Stephan 1940). That takes two passes, and needs no parameter values.
+// Rows that only a combination of variables sets apart are in no small stratum. A third pass adds them, by their leverage.
 //
 // The result depends only on the rows and their order.
 package coreset
@@ -30,6 +31,9 @@ const (
 type Coreset struct {
 	Columns []dataset.Column // the table's, in its order
 	Weights []float64        // the number of rows that each stands for
+	Rows    []int            // their indices in the table
+
+	strata *strata // nil unless the weights are raked
 }
 
 // Choose returns about size rows of a table, and more if it has many small strata. values is the number of values that the
@@ -48,7 +52,8 @@ func Choose(ctx context.Context, table shards.Table, size, values, threads int) 
 	if err != nil {
 		return nil, err
 	}
-	c.rake(strata)
+	c.strata = strata
+	c.rake()
 	return c, nil
 }
 
@@ -62,16 +67,20 @@ func (s *selector) run(ctx context.Context, table shards.Table, threads int) (*C
 	for i, column := range table.Columns() {
 		c.Columns = append(c.Columns, dataset.Column{Name: fmt.Sprint("subsample:", i), DType: column.DType, Shape: slices.Clone(column.Shape)})
 	}
-	return c, mapreduce.Fold(ctx, table, mapreduce.Options{Label: "subsampling the rows", Threads: threads}, s, c.add)
+	o := mapreduce.Options{Label: "subsampling the rows", Threads: threads}
+	return c, mapreduce.Fold(ctx, table, o, s, func(_ int, kept selection) error {
+		c.append(kept)
+		return nil
+	})
 }
 
-func (c *Coreset) add(_ int, s selection) error {
+func (c *Coreset) append(s selection) {
 	c.Weights = append(c.Weights, s.Weights...)
+	c.Rows = append(c.Rows, s.Rows...)
 	for i, elements := range s.Columns {
 		c.Columns[i].Bytes = append(c.Columns[i].Bytes, elements...)
 		c.Columns[i].Shape[0] = len(c.Weights)
 	}
-	return nil
 }
 
 // selector is the pass that keeps each row independently (Poisson sampling).
@@ -85,6 +94,7 @@ type selector struct {
 type selection struct {
 	Columns [][]byte
 	Weights []float64
+	Rows    []int
 }
 
 func init() { mapreduce.Register(&selector{}) }
@@ -110,6 +120,7 @@ func (s *selector) apply(x *shards.Shard) (selection, error) {
 			continue
 		}
 		out.Weights = append(out.Weights, 1/min(rate, 1))
+		out.Rows = append(out.Rows, x.First+row)
 		for i, c := range x.Columns {
 			width := len(c.Bytes) / x.Rows
 			out.Columns[i] = append(out.Columns[i], c.Bytes[row*width:][:width]...)
@@ -120,7 +131,11 @@ func (s *selector) apply(x *shards.Shard) (selection, error) {
 
 // rake scales the weights, one variable at a time, until they add up to the size of each stratum. Each row stands for
 // itself, so only its weight beyond 1 is scaled.
-func (c *Coreset) rake(s *strata) {
+func (c *Coreset) rake() {
+	s := c.strata
+	if s == nil {
+		return
+	}
 	for range rakingSweeps {
 		for variable, labels := range s.labels(c.Columns) {
 			absent := slices.Clone(s.Sizes[variable])

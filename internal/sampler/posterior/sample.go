@@ -4,7 +4,11 @@ package posterior
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/coreset"
+	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -23,6 +27,31 @@ func sampleSize(c *reduce.Cut) int { return max(minRows, rowsPerValue*valuesOf(c
 
 // valuesOf returns the number of values that the rows of a cut depend on.
 func valuesOf(c *reduce.Cut) int { return c.Values.Out[0].Shape[0] }
+
+// sample returns a subsample of the rows of m's cut, which are in memory, and whether it has all influential rows.
+func (o Options) sample(m *bundle.Reduced, c *reduce.Cut) (_ *coreset.Coreset, complete bool, _ error) {
+	rows := chooseRows(c.Rows, sampleSize(c))
+	set := &coreset.Coreset{Rows: rows, Weights: slices.Repeat([]float64{float64(c.Rows) / float64(len(rows))}, len(rows))}
+	var all []dataset.Column
+	for i, a := range c.Columns {
+		set.Columns = append(set.Columns, sampledColumn(c, i, rows))
+		if param := c.ColumnParam(i); param > 0 {
+			all = append(all, m.Columns[param-1])
+		} else {
+			all = append(all, dataset.ColumnOf(fmt.Sprint("computed:", i), a))
+		}
+	}
+	table, err := shards.Of(all)
+	if err != nil {
+		return nil, false, err
+	}
+	values, err := PromoteFunc(c.Values, len(m.Columns))
+	if err != nil {
+		return nil, false, err
+	}
+	complete, err = o.addInfluential(set, c, table, values, m.Columns)
+	return set, complete, err
+}
 
 // chooseRows returns size of total row indices in ascending order: a stratified sample with one pseudo-random row from
 // each of size equal intervals. Every row has the same expected count, so neither sorted nor periodic data bias it. A

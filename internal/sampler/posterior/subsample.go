@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/coreset"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -34,18 +35,18 @@ func InMemory(m, reduced *bundle.Reduced, run func() (*bundle.Reduced, error), o
 	if c == nil || read < minSaving*sampleSize(c) {
 		return d, nil
 	}
-	rows := chooseRows(c.Rows, sampleSize(c))
-	added := sharedColumns(c)
-	for i := range c.Columns {
-		added = append(added, sampledColumn(c, i, rows))
+	set, complete, err := o.sample(m, c)
+	if err != nil {
+		return nil, err
 	}
-	sub, err := subsample(m, c, len(rows), added)
+	sub, err := subsample(m, c, set)
 	if errors.Is(err, errNoGradient) { // Run has the custom derivative that is missing
 		return d, nil
 	} else if err != nil {
 		return nil, err
 	}
-	d.Weight = float64(c.Rows) / float64(len(rows))
+	d.Weight = float64(c.Rows) / float64(len(set.Weights))
+	d.MayLackRows = !complete
 	if d.Subsample, err = sub.Reduce(sub.Columns, false); err != nil {
 		return nil, err
 	}
@@ -96,17 +97,14 @@ func sharedColumns(c *reduce.Cut) (columns []dataset.Column) {
 
 var errNoGradient = errors.New("the density of a subsample has no gradient")
 
-// subsample returns the unreduced model Rest + (c.Rows / size) × the sum over size rows. m is in f64, and its cut in any
-// precision. Its columns are m's and then added: the cut's shared data, and those rows of its columns.
-func subsample(m *bundle.Reduced, c *reduce.Cut, size int, added []dataset.Column) (*bundle.Reduced, error) {
-	sum, err := c.Sum(size)
+// subsample returns the unreduced model Rest + the weighted sum over some rows. m is in f64, and its cut in any precision.
+// Its columns are m's and then those of weightedSum.
+func subsample(m *bundle.Reduced, c *reduce.Cut, set *coreset.Coreset) (*bundle.Reduced, error) {
+	sum, added, err := weightedSum(c, set)
 	if err != nil {
 		return nil, err
 	}
-	params := slices.Clone(sum.In[len(sum.In)-len(added):])
-	for i, column := range added {
-		params[i].Name = bundle.DataPrefix + column.Name
-	}
+	params := sum.In[1:]
 	columns := slices.Concat(m.Columns, added)
 	b, err := variant(m.Bundle, columns, func(f *tensor.Func) (*tensor.Func, error) { return withParams(f, params) })
 	if err != nil {
@@ -116,9 +114,7 @@ func subsample(m *bundle.Reduced, c *reduce.Cut, size int, added []dataset.Colum
 	return b.Whole(columns), setDensity(b, m.LogDensity, slices.Concat(m.LogDensity.In, params), func(args []tensor.Value) tensor.Value {
 		values := applyPromoted(c.Values, args[:own]...)[0]
 		rest := applyPromoted(c.Rest, args[:own]...)[0]
-		count := tensor.In(values, int32(size))
-		rows := applyPromoted(sum, append([]tensor.Value{values, count}, args[own:]...)...)[0]
-		return rest.Add(rows.Mul(float64(c.Rows) / float64(size)))
+		return rest.Add(sum.ApplyWith(nil, append([]tensor.Value{values}, args[own:]...)...)[0])
 	})
 }
 

@@ -93,6 +93,10 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err != nil {
 		return nil, err
 	}
+	complete, err := o.addInfluential(set, c, table, w.values, nil)
+	if err != nil {
+		return nil, err
+	}
 	if err := w.trace(m, set); err != nil {
 		return nil, err
 	}
@@ -104,10 +108,11 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	w.arranged = run.Columns
 	w.cut = nil // it has a copy of rows that are in memory
 	return &Density{
-		Model:     w.bundle.Whole(w.columnsWith(0, none)),
-		Run:       run,
-		Subsample: run,
-		Weight:    float64(c.Rows) / float64(len(set.Weights)),
+		Model:       w.bundle.Whole(w.columnsWith(0, none)),
+		Run:         run,
+		Subsample:   run,
+		Weight:      float64(c.Rows) / float64(len(set.Weights)),
+		MayLackRows: !complete,
 		Tall: &Tall{
 			Pass:      w.pass.at,
 			Values:    w.pass.logDensities,

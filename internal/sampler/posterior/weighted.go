@@ -49,23 +49,30 @@ func (w *weighted) takePrograms(m *bundle.Reduced) (err error) {
 	return err
 }
 
-// traceSum sets columns and sum.
-func (w *weighted) traceSum(set *coreset.Coreset) error {
-	each, err := w.cut.Each(len(set.Weights))
+// weightedSum returns the log likelihood of a subsample, (values f[P], columns…) → f[], with those columns: the weights, the
+// cut's shared data and the rows.
+func weightedSum(c *reduce.Cut, set *coreset.Coreset) (*tensor.Func, []dataset.Column, error) {
+	each, err := c.Each(len(set.Weights))
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	w.columns = slices.Concat([]dataset.Column{dataset.ColumnOf("subsample:weights", vec.Vector(set.Weights))}, sharedColumns(w.cut), set.Columns)
-	in := slices.Concat([]tensor.Param{wideVector(each.In[0]), finiteParam(w.columns[0])}, each.In[2:])
-	for i, c := range w.columns {
-		in[1+i].Name = bundle.DataPrefix + c.Name
+	weights := dataset.ColumnOf("subsample:weights", vec.Vector(set.Weights))
+	columns := slices.Concat([]dataset.Column{weights}, sharedColumns(c), set.Columns)
+	in := slices.Concat([]tensor.Param{wideVector(each.In[0]), finiteParam(weights)}, each.In[2:])
+	for i, column := range columns {
+		in[1+i].Name = bundle.DataPrefix + column.Name
 	}
-	w.sum, err = retrace(each, in, func(args []tensor.Value) []tensor.Value {
+	sum, err := retrace(each, in, func(args []tensor.Value) []tensor.Value {
 		count := tensor.In(args[0], int32(len(set.Weights)))
 		rows := applyPromoted(each, slices.Concat([]tensor.Value{args[0], count}, args[2:])...)[0]
 		return []tensor.Value{rows.Mul(args[1]).Sum()}
 	})
-	if err != nil {
+	return sum, columns, err
+}
+
+// traceSum sets columns and sum.
+func (w *weighted) traceSum(set *coreset.Coreset) (err error) {
+	if w.sum, w.columns, err = weightedSum(w.cut, set); err != nil {
 		return err
 	}
 	// Derived columns, such as a spline basis, are computed once for all corrections.

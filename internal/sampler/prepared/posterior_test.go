@@ -132,7 +132,8 @@ func TestPosterior(t *testing.T) {
 			t.Run(name+"/"+string(precision), func(t *testing.T) {
 				p := plannedWith(Model{Model: in(precision)}, nil)
 				d := orPanic(p.Posterior())
-				if d.Subsample == nil || d.Weight != 10 || (d.Run == p.Run) != (precision == model.F64) {
+				// The subsample has a tenth of the rows, and influential ones add at most an eighth to that.
+				if d.Subsample == nil || d.Weight > 10 || d.Weight < 10/1.125 || (d.Run == p.Run) != (precision == model.F64) {
 					t.Fatalf("density %+v, where the chains have %p", d, p.Run)
 				}
 				tolerance := roundingError

@@ -5,6 +5,7 @@ package rowprogram
 import (
 	"encoding/binary"
 	"errors"
+	"iter"
 	"math"
 	"slices"
 
@@ -95,15 +96,29 @@ func (s *Session) putFloats(param int, x []float64) error {
 	return s.Put(param, engine.Bytes(tensor.ArrayOf(s.Param(param).DType, []int{len(x)}, x)))
 }
 
+// PutLast sets the last parameter.
+func (s *Session) PutLast(x []float64) error { return s.putFloats(len(s.program.Func.In)-1, x) }
+
+// Blocks divides a shard into parts of at most BlockRows rows.
+func Blocks(x *shards.Shard) iter.Seq[*shards.Shard] {
+	return func(yield func(*shards.Shard) bool) {
+		for first := 0; first < x.Rows; first += BlockRows {
+			block := &shards.Shard{First: x.First + first, Rows: min(BlockRows, x.Rows-first), Columns: slices.Clone(x.Columns)}
+			for i, c := range x.Columns {
+				size := len(c.Bytes) / x.Rows
+				block.Columns[i].Bytes = c.Bytes[first*size:][:block.Rows*size]
+			}
+			if !yield(block) {
+				return
+			}
+		}
+	}
+}
+
 // RunBlocks runs the program on each block of a shard, and then calls use.
 func (s *Session) RunBlocks(x *shards.Shard, use func(block *shards.Shard)) error {
-	for first := 0; first < x.Rows; first += BlockRows {
-		block := &shards.Shard{First: x.First + first, Rows: min(BlockRows, x.Rows-first), Columns: slices.Clone(x.Columns)}
-		for i, c := range x.Columns {
-			size := len(c.Bytes) / x.Rows
-			block.Columns[i].Bytes = c.Bytes[first*size:][:block.Rows*size]
-		}
-		if err := s.run(block); err != nil {
+	for block := range Blocks(x) {
+		if err := s.RunBlock(block); err != nil {
 			return err
 		}
 		use(block)
@@ -111,8 +126,8 @@ func (s *Session) RunBlocks(x *shards.Shard, use func(block *shards.Shard)) erro
 	return nil
 }
 
-// run sets Results to those of a block.
-func (s *Session) run(x *shards.Shard) error {
+// RunBlock sets Results to those of a block.
+func (s *Session) RunBlock(x *shards.Shard) error {
 	err := s.Put(ParamRows, engine.Bytes(vec.Integers([]int{x.Rows})))
 	for i, c := range x.Columns {
 		param, data := ParamShared+len(s.program.Shared)+i, c.Bytes
