@@ -17,6 +17,8 @@ type ModeSearch struct {
 	Coarse bool `json:"coarse,omitempty"`
 	// NotMade is why the search is no evidence against further modes, as a clause; "" if it is. Any Others still count.
 	NotMade string `json:"not_made,omitempty"`
+	// Crashed says that an error ended the search. NotMade then has its message.
+	Crashed bool `json:"crashed,omitempty"`
 	// Warmup is the verdict on Warmed.Modes; "" if there are none, and until the search has been repeated with them.
 	Warmup string `json:"warmup,omitempty"`
 }
@@ -39,6 +41,8 @@ type OtherMode struct {
 	LogMassRatio Float `json:"log_mass_ratio"`
 	// Parameters are those that distinguish the two modes best. There is at least one.
 	Parameters []ModeParameter `json:"parameters"`
+	// Plateau says that the density has no maximum there, but a long, low stretch. Parameters then describe its middle.
+	Plateau bool `json:"plateau,omitempty"`
 }
 
 // ModeParameter is an element of a site that differs between two modes.

@@ -107,8 +107,11 @@ func (m OtherMode) String() string {
 	for _, p := range m.Parameters {
 		where = append(where, fmt.Sprintf("%s is near %.3g instead of %.3g", p.Label, p.Value, p.Main))
 	}
-	return fmt.Sprintf("a second mode, where %s, with %s of the two modes' mass and %s of the draws",
-		phrase.List(where), roughPercent(float64(m.Mass)), roughPercent(float64(m.Share)))
+	format := "a second mode, where %s, with %s of the two modes' mass and %s of the draws"
+	if m.Plateau {
+		format = "a plateau, where %s, with %s of the mass and %s of the draws"
+	}
+	return fmt.Sprintf(format, phrase.List(where), roughPercent(float64(m.Mass)), roughPercent(float64(m.Share)))
 }
 
 // roughPercent formats an estimated share.

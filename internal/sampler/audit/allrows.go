@@ -71,10 +71,12 @@ func (s *search) rescan(sub *search) {
 	s.fewAxes = sub.fewAxes // only the profiles are repeated
 
 	kept := sub.unconfirmed
-	if s.coarse && len(s.found[0].plateaus) == 0 { // the profiles may not have reached them
+	if (s.coarse || s.fewProfiles) && len(s.found[0].plateaus) == 0 { // the profiles may not have reached them
 		kept = slices.Concat(kept, sub.found[0].plateaus)
 	}
 	for _, o := range kept {
-		s.unconfirmed = append(s.unconfirmed, s.found[0].beside(o.Normal, o.logMass-sub.found[0].logMass))
+		again := s.found[0].beside(o.Normal, o.logMass-sub.found[0].logMass)
+		again.isPlateau = o.isPlateau
+		s.unconfirmed = append(s.unconfirmed, again)
 	}
 }

@@ -25,7 +25,7 @@ type Target struct {
 // A Budget is a number of gradients. A smaller one makes the audit coarser.
 type Budget struct {
 	// Stage bounds the search for the first mode, and those from a set of candidates. Any one further search gets half
-	// of it, and so do the profiles through a mode.
+	// of it, and so do the profiles of the scales through a mode.
 	Stage int
 	// Optional bounds each part that is left out where it is costly: the starts beyond a few, and the scans of coefficients.
 	Optional int
@@ -108,6 +108,7 @@ func (a *Audit) newSearch(run *bundle.Reduced, budget Budget) {
 		seed:         a.options.Seed,
 		budget:       budget,
 		onSubsample:  run == a.target.Subsample,
+		lacksRows:    run == a.target.Subsample && a.target.MayLackRows,
 		correlations: structure.Correlations(&run.Manifest),
 	}
 }

@@ -20,7 +20,7 @@ func (s *search) scanAxes(o *optimum) []*marginal.Normal {
 
 // axisScans returns the coefficients, and the scans on both sides of as many as the budget allows.
 func (s *search) axisScans(o *optimum) ([]int, [][]*marginal.Normal) {
-	axes := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool { return s.isScale(o, k) })
+	axes := s.coefficients(o)
 	return axes, round(s, 2*len(axes), s.budget.Stage, s.budget.Optional, func(s *search, i int) []*marginal.Normal {
 		key := taskKey{name: "axis", index: i, from: o.Normal, revision: s.revision}
 		return memoised(s, key, func() []*marginal.Normal { return s.scanAxis(o.Mode, axes[i/2], sideOf(i)) })

@@ -32,7 +32,7 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 		Optima:     len(s.found),
 		Incomplete: s.incomplete(),
 		Others:     []store.OtherMode{},
-		Coarse:     s.coarse || s.fewAxes || s.starts < MaxStarts || s.failed > s.converged,
+		Coarse:     s.coarse || s.fewAxes || s.fewProfiles || s.lacksRows || s.starts < MaxStarts || s.failed > s.converged,
 	}
 	if err := s.verdict(); err != nil {
 		out.NotMade = err.Error()
@@ -50,7 +50,11 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 	for _, o := range s.others() {
 		inValley := o.Saddle && o.logMass < best.logMass+modemass.Negligible // as the origin is between two signs
 		if len(out.Others) < maxModes && !inValley {
-			out.Others = addMode(out.Others, o.logMass-best.logMass, v.differences(main, v.summarise(o.Mode)))
+			out.Others = addMode(out.Others, store.OtherMode{
+				LogMassRatio: store.Float(o.logMass - best.logMass),
+				Parameters:   v.differences(main, v.summarise(o.Mode)),
+				Plateau:      o.isPlateau,
+			})
 		}
 	}
 	return out, nil
@@ -64,7 +68,8 @@ func Dominant(record *store.ModeSearch) bool {
 }
 
 // addMode appends a mode unless it has no differences, or repeats another, as a local mode that a search has found too.
-func addMode(modes []store.OtherMode, logMassRatio float64, differences []store.ModeParameter) []store.OtherMode {
+func addMode(modes []store.OtherMode, mode store.OtherMode) []store.OtherMode {
+	differences := mode.Parameters
 	repeats := func(m store.OtherMode) bool {
 		a, b := m.Parameters[0], differences[0]
 		return a.Site == b.Site && a.Element == b.Element && len(m.Parameters) == len(differences) && math.Abs(float64(a.Value-b.Value)) < 0.1*math.Abs(float64(a.Value-a.Main))
@@ -72,7 +77,7 @@ func addMode(modes []store.OtherMode, logMassRatio float64, differences []store.
 	if len(differences) == 0 || slices.ContainsFunc(modes, repeats) {
 		return modes
 	}
-	return append(modes, store.OtherMode{LogMassRatio: store.Float(logMassRatio), Parameters: differences})
+	return append(modes, mode)
 }
 
 // values evaluates the stored sites that depend on the position alone, as one vector. After a failure, which err records,

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -77,26 +78,53 @@ func (a *Audit) Variances() ([]float64, error) {
 	return out, nil
 }
 
-// draws returns n points in the coordinates of the structure, from the modes that matter in turn. It returns nil if
-// dispersed starts are safer. With several optima, even a poor start is better than one that ends in a light mode.
-// spread multiplies the standard deviations of θ.
-func (s *search) draws(n int, spread float64) (points [][]float64) {
-	if s.verdict() != nil || s.incomplete() || s.Diagonal {
+// startingModes returns the modes that matter, the heaviest first, or nil if dispersed starts are safer. With several optima,
+// even a poor start is better than one that ends in a light mode.
+func (s *search) startingModes() []*optimum {
+	if s.verdict() != nil || s.Diagonal {
 		return nil
 	}
 	if len(s.found) == 1 && !isTypical(s.Problem, s.found[0].Mode) {
 		return nil
 	}
-	modes := slices.DeleteFunc(slices.Concat(s.found[:1], s.others()), func(o *optimum) bool { return !s.matters(o) })
-	for i := range n {
-		m := modes[i%len(modes)].Mode
+	return slices.DeleteFunc(slices.Concat(s.found[:1], s.others()), func(o *optimum) bool { return !s.matters(o) })
+}
+
+// inTurn gives n chains to the modes in turn.
+func inTurn(modes []*optimum, n int) (chosen []*optimum) {
+	for i := 0; i < n && len(modes) > 0; i++ {
+		chosen = append(chosen, modes[i%len(modes)])
+	}
+	return chosen
+}
+
+// byMass gives n chains to the modes in proportion to their masses, by Sainte-Laguë's method. Chains seldom leave their
+// mode, so their draws together are then as near to the posterior as they can be.
+func byMass(modes []*optimum, n int) (chosen []*optimum) {
+	chains := map[*optimum]int{}
+	claim := func(o *optimum) float64 { return o.logMass + o.preference - numeric.Log(float64(2*chains[o]+1)) }
+	for i := 0; i < n && len(modes) > 0; i++ {
+		next := slices.MaxFunc(modes, func(a, b *optimum) int { return cmp.Compare(claim(a), claim(b)) })
+		chains[next]++
+		chosen = append(chosen, next)
+	}
+	return chosen
+}
+
+// draws returns a point from each of some modes, in the coordinates of the structure. The density and its gradient are
+// finite there, as a chain requires. spread multiplies the standard deviations of θ.
+func (s *search) draws(modes []*optimum, spread float64) (points [][]float64) {
+	for i, m := range modes {
 		root := m.Root()
 		for _, column := range root {
 			vec.Scale(column, spread)
 		}
-		theta, x := s.Draw(m, root, stream(s.seed, i, 1))
-		if !numeric.IsFinite(s.At(theta, x).Value) {
-			theta, x = m.Theta, m.Mean
+		theta, x := s.Draw(m.Mode, root, stream(s.seed, i, 1))
+		for _, centre := range []*optimum{m, s.found[0]} { // a search has ended in the last, so it is finite
+			if s.At(theta, x).IsFinite() {
+				break
+			}
+			theta, x = centre.Theta, centre.Mean
 		}
 		points = append(points, s.Joined(theta, x))
 	}
@@ -105,15 +133,25 @@ func (s *search) draws(n int, spread float64) (points [][]float64) {
 
 // InitialPositions returns n unconstrained positions, from the modes that matter in turn, or nil if chains should be dispersed.
 func (a *Audit) InitialPositions(n int) ([][]float64, error) {
-	positions, err := a.target.toPositions(a.search.draws(n, pilotSpread))
-	return positions, errors.Join(err, a.search.Err)
+	s := a.search
+	if s.incomplete() {
+		return nil, s.Err
+	}
+	positions, err := a.target.toPositions(s.draws(inTurn(s.startingModes(), n), pilotSpread))
+	return positions, errors.Join(err, s.Err)
 }
 
-// InitialValues is like InitialPositions, but returns draws as the values of the latent sites, row-major.
+// InitialValues returns n draws from the modes that matter, in proportion to their masses, or nil if chains should be
+// dispersed. Each has the values of the latent sites, row-major.
 func (a *Audit) InitialValues(n int) (starts []map[string][]float64, err error) {
-	points := a.search.draws(n, 1)
-	if points == nil || a.search.Err != nil {
-		return nil, a.search.Err
+	s := a.search
+	modes := byMass(s.startingModes(), n)
+	if modes != nil && s.incomplete() { // even the heaviest may be negligible, so R-hat must show that there are many
+		modes = inTurn(s.found, n)
+	}
+	points := s.draws(modes, 1)
+	if points == nil || s.Err != nil {
+		return nil, s.Err
 	}
 	var latent []store.Site
 	for _, s := range a.target.Run.Manifest.Kept() {

@@ -20,9 +20,10 @@ type optimum struct {
 	preference      float64            // added to logMass in the ranking
 	hits            int                // dispersed searches that ended here
 	local           []localMode        // the other modes of single elements of x
-	plateaus        []*optimum         // at the ends of its profiles
+	plateaus        []*optimum         // on its profiles
 	meanFields      []*marginal.Normal // the optima of the mean-field bound that have led here
 	scanned         bool
+	isPlateau       bool // of a profile
 	isPeak          bool // of a profile, from which no search has converged
 }
 

@@ -24,7 +24,7 @@ func (s *search) prefetch(optional int) {
 	}
 	required := max(s.starts, MinStarts)
 	marginal.Prefetch(s,
-		func(s *search) { s.walks(s.found[0]) },
+		func(s *search) { s.scaleProfiles(s.found[0]) },
 		starts(s.starts, required, 2*s.budget.Stage),
 		starts(required, MaxStarts, optional),
 		func(s *search) { s.axisScans(s.found[0]) },

@@ -11,48 +11,66 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
-// This file looks for further modes along the profile of each scale, with all other parameters free. A trend may treat a
-// cycle as noise or follow it, and the two modes can lie far outside the range of dispersed starts.
+// This file looks for further modes along the profile of each global parameter, with all other parameters free. A trend may
+// treat a cycle as noise or follow it, and the two modes can lie far outside the range of dispersed starts.
 
 // point is a point of a profile. Its Value is relative to the mode's.
 type point struct {
 	marginal.Point
-	distance float64 // from the mode
+	distance float64 // from the mode, in the profile's unit
 	slope    float64 // outwards
 }
 
 // profile has the points on one side of a mode.
 type profile struct {
+	axis int // the element of θ
+	// unit is the change of that element for each unit of distance: ±1 for a scale, ± its sd for a coefficient.
+	unit     float64
 	points   []point
 	complete bool
 }
 
-// profileScales records the plateaus of a mode, and returns the peaks of its profiles.
-func (s *search) profileScales(o *optimum) (found []point) {
-	scales, profiles := s.walks(o)
-	for i, p := range profiles {
-		o.addPlateau(scales[i/2], p.points)
+// followProfiles searches from the peaks of a mode's profiles, and records their plateaus.
+func (s *search) followProfiles(o *optimum) {
+	scales, allScales := s.scaleProfiles(o)
+	coefficients, allCoefficients := s.coefficientProfiles(o)
+	s.coarse = s.coarse || !allScales
+	s.fewProfiles = !allCoefficients
+
+	profiles := slices.Concat(scales, coefficients)
+	var found []point
+	for _, p := range profiles {
 		found = append(found, peaks(p.points)...)
-		s.coarse = s.coarse || !p.complete
 	}
-	s.coarse = s.coarse || len(profiles) < 2*len(scales)
-	return found
+	mode := o.Mode
+	s.followPeaks(o, found)
+	if o.Mode == mode { // otherwise it has moved, and is scanned again
+		for _, p := range profiles {
+			s.addPlateau(o, p)
+		}
+	}
 }
 
-// walks returns the scales, and the profiles on both sides of as many as the budget allows.
-func (s *search) walks(o *optimum) ([]int, []profile) {
+// scaleProfiles returns the profiles on both sides of as many scales as the budget allows, and whether none is lacking.
+func (s *search) scaleProfiles(o *optimum) (_ []profile, all bool) {
 	if s.Diagonal { // see mayHaveCollapsed
-		return nil, nil
+		return nil, true
 	}
 	scales := slices.DeleteFunc(vec.Indices(len(o.Theta)), func(k int) bool {
 		return !s.isScale(o, k) || slices.Contains(s.correlations, int(s.Order[k]))
 	})
 	total := s.budget.Stage / 2
 	each := total / max(1, len(scales)) // twice its share, since most profiles end early
-	return scales, round(s, 2*len(scales), each, total, func(s *search, i int) profile {
+	profiles := round(s, 2*len(scales), each, total, func(s *search, i int) profile {
 		key := taskKey{name: "profile", index: i, from: o.Normal, revision: s.revision}
-		return memoised(s, key, func() profile { return s.walk(o.Mode, scales[i/2], sideOf(i)) })
+		return memoised(s, key, func() profile { return s.walkScale(o.Mode, scales[i/2], sideOf(i)) })
 	})
+	return profiles, areComplete(profiles, 2*len(scales))
+}
+
+// areComplete reports whether there are so many profiles, and none was cut short.
+func areComplete(profiles []profile, wanted int) bool {
+	return len(profiles) == wanted && !slices.ContainsFunc(profiles, func(p profile) bool { return !p.complete })
 }
 
 // followPeaks searches from the peaks of a mode's profiles. One that is higher than the mode is reported even if that fails.
@@ -83,49 +101,69 @@ func (s *search) hopeless() float64 {
 	return -hopelessDrop - float64(hopelessPerLocal*float64(len(s.Z)))
 }
 
-// walk follows the profile of one element of θ to one side.
-func (s *search) walk(m *marginal.Mode, axis int, side float64) (p profile) {
-	ascent := s.NewAscent(m, axis, slack)
-	top := ascent.Height()
-	last := point{Point: marginal.Point{Normal: m.Normal}}
-	for step := 1.0; last.distance < scanRange && last.Value > s.hopeless(); {
-		at := ascent.At(last.Normal, vec.Moved(last.Theta, axis, side*step))
-		// The first step measures the curvature here. Later ones must promise to regain a good part of the fall.
-		at, rising := ascent.Step(at, profileGain)
-		for i := 1; rising && i < maxFollow; i++ {
-			at, rising = ascent.Step(at, max(profileGain, (top-at.Value)/8))
-		}
-		if !numeric.IsFinite(at.Value) {
-			break
-		}
-		at.Value -= top
-		next := point{Point: at, distance: last.distance + step, slope: float64(side * at.Gradient[axis])}
-		step = max(1, next.distance/2)
-		bend := math.Abs(next.slope - last.slope)
-		if next.Value > -fineDrop && bend > 1 {
-			step = fineStep
-		} else if bend < structure.PlateauSlope && next.slope < -structure.PlateauSlope { // an exponential tail
-			step = next.distance
-		}
-		last = next
-		p.points = append(p.points, next)
-	}
-	p.complete = s.Err == nil
-	return p
+// walker follows a profile.
+type walker struct {
+	profile
+	ascent *marginal.Ascent
+	top    float64 // the value of the mode
+	last   point
 }
 
-// addPlateau records the end of a profile as a mode if it is nearly flat, and its mass matters. No search stops there, and a
-// dip in the density can keep the chains away. The tail is integrated as an exponential one, and counts as half of that mode.
-func (o *optimum) addPlateau(axis int, points []point) {
-	if len(points) < 2 {
-		return
+func (s *search) newWalker(m *marginal.Mode, axis int, unit float64) *walker {
+	ascent := s.NewAscent(m, axis, slack)
+	return &walker{
+		profile: profile{axis: axis, unit: unit},
+		ascent:  ascent,
+		top:     ascent.Height(),
+		last:    point{Point: marginal.Point{Normal: m.Normal}},
 	}
-	before, end := points[len(points)-2], points[len(points)-1]
-	fall := (before.Value - end.Value) / (end.distance - before.distance) // a centred model's own slope is too noisy
-	logOdds := end.Value + numeric.Log(2/max(fall, leastSlope)/(math.Sqrt(2*math.Pi)*o.Deviation[axis]))
-	if end.distance >= scanRange && math.Abs(fall) < structure.PlateauSlope && logOdds > modemass.Negligible {
-		o.plateaus = append(o.plateaus, o.beside(end.Normal, logOdds))
+}
+
+// advance adds the point that lies one step further, which it finds from a guess of θ. It reports whether the density is
+// finite there.
+func (w *walker) advance(step float64, guess []float64) bool {
+	at := w.ascent.At(w.last.Normal, guess)
+	// The first step measures the curvature here. Later ones must promise to regain a good part of the fall.
+	at, rising := w.ascent.Step(at, profileGain)
+	for i := 1; rising && i < maxFollow; i++ {
+		at, rising = w.ascent.Step(at, max(profileGain, (w.top-at.Value)/8))
 	}
+	if !numeric.IsFinite(at.Value) {
+		return false
+	}
+	at.Value -= w.top
+	w.last = point{Point: at, distance: w.last.distance + step, slope: float64(w.unit * at.Gradient[w.axis])}
+	w.points = append(w.points, w.last)
+	return true
+}
+
+// walkScale follows the profile of a log scale to one side.
+func (s *search) walkScale(m *marginal.Mode, axis int, side float64) profile {
+	w := s.newWalker(m, axis, side)
+	for step := fineStep; w.last.distance < scanRange && w.last.Value > s.hopeless(); {
+		before := w.last
+		if !w.advance(step, vec.Moved(before.Theta, axis, side*step)) {
+			break
+		}
+		step = scaleStep(before, w.last)
+	}
+	w.complete = s.Err == nil
+	return w.profile
+}
+
+// scaleStep returns the step that follows two points. Near the mode it stays short however far the density has fallen: more
+// data make both a valley deeper and the mode behind it narrower. That is needless where only the prior is left.
+func scaleStep(before, at point) float64 {
+	bend := math.Abs(at.slope - before.slope)
+	isExponential := bend < structure.PlateauSlope && at.slope < -structure.PlateauSlope
+	isPriorsTail := isExponential && at.slope > -priorSlope
+	switch {
+	case at.distance < fineRange && !isPriorsTail, at.Value > -fineDrop && bend > 1:
+		return fineStep
+	case isExponential:
+		return at.distance
+	}
+	return max(1, at.distance/2)
 }
 
 // peaks returns the points from which a search may reach another mode. A profile peaks at a point that is higher than its

@@ -127,3 +127,18 @@ func TestAxisScanFindsDistantCoefficient(t *testing.T) {
 		}
 	}
 }
+
+// TestProfileFindsNarrowMode has a narrow, heavier mode of a log scale behind a deep valley, at several distances.
+func TestProfileFindsNarrowMode(t *testing.T) {
+	for far := 4.0; far < 6; far += 0.25 {
+		run := testmodels.RunOf(func(c *model.Context) {
+			u := c.Sample("scale", dist.LogNormal(0, 1000)).Log()
+			near := u.Square().Add(1.0).Log().Mul(-12.0)
+			c.Factor("modes", near.LogAddExp(u.Sub(far).Square().Mul(-200.0).Add(20.0)))
+		})
+		main, _ := checkOnlyOther(t, modesOf(t, run, testmodels.FirstGlobal(1, 0), 1), "scale", -20+math.Log(400.0/24)/2, 0.2)
+		if !(math.Abs(math.Log(main)-far) < 0.1) {
+			t.Errorf("the heaviest mode has the log scale %v, want %v", math.Log(main), far)
+		}
+	}
+}

@@ -33,6 +33,8 @@ type search struct {
 	converged, failed int  // searches from those
 	coarse            bool // a profile was cut short, a candidate could not be followed, or there are no Hessians
 	fewAxes           bool // some coefficients were not scanned
+	fewProfiles       bool // some coefficients were not profiled
+	lacksRows         bool // the subsample may lack rows that make a mode
 
 	memo       *marginal.Memo // nil unless prefetch has run
 	revision   int            // counts the changes of inputs
@@ -108,7 +110,7 @@ func (s *search) scan() {
 		}
 		best := s.found[0]
 		best.scanned = true
-		s.followPeaks(best, s.profileScales(best))
+		s.followProfiles(best)
 		s.follow(s.scanAxes(best))
 	}
 }

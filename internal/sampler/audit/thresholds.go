@@ -17,6 +17,15 @@ const (
 	maxModes, maxDifferences = 8, 3
 )
 
+// Profiles of coefficients.
+const (
+	// Each side is probed at flankProbe standard deviations. Derived: a normal density has then fallen clearly below
+	// modemass.RoughlyNegligible, the height of a plateau that matters only if it is a thousand standard deviations long.
+	flankProbe = 6
+	// A profile ends at flankRange standard deviations, and all get 1/coefficientShare of a stage. Resource bounds.
+	flankRange, coefficientShare = 10_000, 8
+)
+
 // The rest are tuned. Each names what fails at a lower and a higher value: a test of this package, a target of
 // integration/traps, or a model of the benchmarks. A side that is not named has no known case.
 
@@ -56,17 +65,21 @@ const (
 	// A profile reaches scanRange to each side of the mode, on the log scale.
 	// At 4, TestProfileFindsDistantScale fails. At 40, hidden-neck-20-groups loses its plateau.
 	scanRange = 12
-	// Its points are fineStep apart where it is curved and has fallen by less than fineDrop. Elsewhere they are 1 apart or more.
-	// With a step of 0.1, held-out-length-scale loses its second mode. Without fineDrop, Mh_model takes 1.4 times the gradients.
-	fineStep, fineDrop = 0.5, 25
+	// Its points are fineStep apart within fineRange, and where it is curved and has fallen by less than fineDrop. Elsewhere they
+	// are 1 apart or more. With a step of 0.1, held-out-length-scale loses its second mode. Without fineRange, so does
+	// narrow-length-scale. Without fineDrop, Mh_model takes 1.4 times the gradients.
+	fineStep, fineRange, fineDrop = 0.5, 6, 25
+	// A straight tail that is flatter than priorSlope is the prior's. Derived: with the Jacobian, a prior that is positive at 0
+	// has the slope 1.
+	priorSlope = 1.5
 	// A valley between two modes is the price of local parameters that are free but explain nothing yet: about a quarter
 	// of their number for a cycle of four points. A profile that has fallen by hopelessDrop more is not followed further.
 	// At 0, TestDenseEffectsAreIntegratedOut fails. At 500, GLMM_Poisson_model takes 1.3 times the gradients.
 	hopelessDrop, hopelessPerLocal = 50, 0.25
 	// minRise is more than the error of a profile's values. At 20, held-out-length-scale loses its second mode.
 	minRise = 2
-	// leastSlope bounds the mass of a plateau that is flat, as under an improper prior.
-	leastSlope = 0.01
+	// leastFall, over the length of a profile, bounds the mass of a plateau that is flat, as under an improper prior.
+	leastFall = 0.12
 )
 
 // Scans of single parameters.

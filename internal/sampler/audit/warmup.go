@@ -44,10 +44,9 @@ func (a *Audit) Amend(earlier *store.ModeSearch, modes []store.WarmupMode) (*sto
 // keepFindings adds to a record what an earlier audit has found and its repetition has not.
 func keepFindings(record, earlier, repeated *store.ModeSearch) {
 	for _, m := range earlier.Others {
-		ratio := float64(m.LogMassRatio)
-		lacking := len(addMode(repeated.Others, ratio, m.Parameters)) > len(repeated.Others)
+		lacking := len(addMode(repeated.Others, m)) > len(repeated.Others)
 		if lacking {
-			record.Others = addMode(record.Others, ratio, m.Parameters)
+			record.Others = addMode(record.Others, m)
 		}
 	}
 	slices.SortStableFunc(record.Others, func(a, b store.OtherMode) int { return cmp.Compare(b.LogMassRatio, a.LogMassRatio) })

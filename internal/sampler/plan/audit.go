@@ -59,16 +59,21 @@ func (p *Plan) AvoidsLightOptima() bool {
 	return (chosen || p.sharesOneMode()) && len(c.Transport.Text) == 0
 }
 
-// startFromMode starts the chains in the dominant mode where dispersed ones could end in another optimum. After a refused
-// map, the mode and its Hessian also shorten the warmup of a slow model.
+// PlacesChains reports whether the chains start in the modes that matter, because dispersed ones could miss the heaviest. A
+// single chain stays dispersed among several: see allowsModes.
+func (p *Plan) PlacesChains(modes Modes) bool {
+	hasOptima := modes == DominantMode || (modes == SeveralModes && p.given.Chains > 1)
+	return hasOptima && p.AvoidsLightOptima()
+}
+
+// startFromMode applies PlacesChains. After a refused map, the mode and its Hessian also shorten the warmup of a slow model.
 func (p *Plan) startFromMode() {
 	c, a := &p.given, p.Facts.Audit
 	if a == nil || p.UsesMap {
 		return
 	}
 	afterRefusal := p.TriesMap && !c.AutoChains && !p.sharesOneMode()
-	avoidsOptima := a.Modes == DominantMode && p.AvoidsLightOptima()
-	wantsStarts := !c.HasStart() && (avoidsOptima || (afterRefusal && a.Modes == OneOptimum))
+	wantsStarts := !c.HasStart() && (p.PlacesChains(a.Modes) || (afterRefusal && a.Modes == OneOptimum))
 	wantsMetric := afterRefusal && c.Metric == MetricAuto
 	if !wantsStarts && !wantsMetric {
 		return
@@ -79,7 +84,9 @@ func (p *Plan) startFromMode() {
 		return
 	}
 	p.StartsAtMode = wantsStarts && placement.Starts
-	if p.StartsAtMode {
+	if p.StartsAtMode && a.Modes == SeveralModes {
+		p.Reasons["init"] = "the chains start in the modes that were found, the heaviest first"
+	} else if p.StartsAtMode {
 		p.Reasons["init"] = "the chains start in the only mode that has appreciable mass"
 	}
 	p.MetricFromMode = wantsMetric && placement.Variances

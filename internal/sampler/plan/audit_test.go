@@ -59,10 +59,11 @@ func TestWhoStartsInTheMode(t *testing.T) {
 		model edit
 		want  []Modes
 	}{
-		"default":           {quick, []Modes{DominantMode}},
-		"refused map":       {all(slow, refused), []Modes{OneOptimum, DominantMode}},
-		"lockstep":          {all(quick, set("kernel", "lockstep"), set("chains", 16)), []Modes{DominantMode}},
-		"surrogate":         {all(regression, rows(1e6), set("kernel", "surrogate")), []Modes{DominantMode}},
+		"default":           {quick, []Modes{DominantMode, SeveralModes}},
+		"one chain":         {all(quick, set("chains", 1)), []Modes{DominantMode}},
+		"refused map":       {all(slow, refused), []Modes{OneOptimum, DominantMode, SeveralModes}},
+		"lockstep":          {all(quick, set("kernel", "lockstep"), set("chains", 16)), []Modes{DominantMode, SeveralModes}},
+		"surrogate":         {all(regression, rows(1e6), set("kernel", "surrogate")), []Modes{DominantMode, SeveralModes}},
 		"initial values":    {all(quick, initialValues), nil},
 		"nuts":              {all(quick, set("kernel", "nuts")), nil},
 		"nuts, slow":        {all(slow, set("kernel", "nuts")), nil},

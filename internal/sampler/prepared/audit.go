@@ -135,6 +135,7 @@ func (b *builder) recordAudit(step func() error) {
 		b.audit = nil
 		b.modeSearch = cmp.Or(b.modeSearch, &store.ModeSearch{Others: []store.OtherMode{}})
 		b.modeSearch.NotMade, _, _ = strings.Cut(err.Error(), "\n")
+		b.modeSearch.Crashed = b.posteriorUnavailable() == nil && b.given.Context.Err() == nil
 	}
 	if err != nil && b.given.Context.Err() != nil {
 		b.modeSearch.NotMade = "the search was interrupted"
@@ -146,15 +147,21 @@ func (b *builder) auditFact() *plan.Audit {
 	record := b.modeSearch
 	// A model that needs the user's starts, as many with differential equations do, has no dispersed chains under NUTS either.
 	fromUser := b.audit != nil && record.Optima > 0 && b.given.HasStart()
-	switch {
-	case record.NotMade != "" && !fromUser:
+	if record.NotMade != "" && !fromUser {
 		return &plan.Audit{Modes: plan.UnknownModes, Failure: errors.New(record.NotMade)}
-	case !audit.Dominant(record):
-		return &plan.Audit{Modes: plan.SeveralModes}
-	case record.Optima > 1:
-		return &plan.Audit{Modes: plan.DominantMode}
 	}
-	return &plan.Audit{Modes: plan.OneOptimum}
+	return &plan.Audit{Modes: modesOf(record)}
+}
+
+// modesOf classifies the findings of an audit.
+func modesOf(record *store.ModeSearch) plan.Modes {
+	switch {
+	case !audit.Dominant(record):
+		return plan.SeveralModes
+	case record.Optima > 1:
+		return plan.DominantMode
+	}
+	return plan.OneOptimum
 }
 
 // SearchModes audits the posterior for a run that reuses this sampler with other data, or another seed and other starts.

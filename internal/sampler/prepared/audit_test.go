@@ -38,7 +38,7 @@ func TestFailedAuditIsNotMade(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 		record := b.modeSearch
-		if record == nil || record.NotMade == "" || record.Others == nil || b.Facts.Audit.Modes != plan.UnknownModes || b.StartsAtMode {
+		if record == nil || record.NotMade == "" || !record.Crashed || record.Others == nil || b.Facts.Audit.Modes != plan.UnknownModes || b.StartsAtMode {
 			t.Errorf("%s: the record is %+v, and the plan has %+v", name, record, b.Facts.Audit)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 )
 
-// This file starts chains without a transport map in the audit's dominant mode.
+// This file starts chains without a transport map in the audit's modes.
 
 // modeStart is what the audit gives to the chains. It has the form of the user's own inputs, so that the run stores it.
 type modeStart struct {

@@ -3,7 +3,6 @@ package prepared
 import (
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -28,7 +27,7 @@ func (p *Sampler) DependsOnSeed() bool {
 
 // ChangesPlan reports whether the result of a search for modes may move the chains' starts.
 func (p *Sampler) ChangesPlan(search *store.ModeSearch) bool {
-	return search != nil && search.Optima > 1 && audit.Dominant(search) && p.AvoidsLightOptima()
+	return search != nil && p.PlacesChains(modesOf(search))
 }
 
 // StartOf returns the initial point for another configuration with the same CacheKey, given its Init. The

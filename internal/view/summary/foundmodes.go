@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -17,6 +18,7 @@ func foundModesWarning(s *results.Summary) string {
 	search := s.Run.ModeSearch
 	var text string
 	var named store.ModeParameter
+	remedy := modesRemedy
 	switch {
 	case modeWeightWarning(s) != "": // bridge sampling gives better masses
 		return ""
@@ -32,7 +34,12 @@ func foundModesWarning(s *results.Summary) string {
 		if !m.Weighed() {
 			text = fmt.Sprintf("The posterior seems to have %s", m)
 		}
-		if !m.Mixed {
+		if m.Plateau {
+			remedy = plateauRemedy
+		}
+		if !m.Mixed && m.Plateau {
+			text += ", which the chains rarely enter or leave"
+		} else if !m.Mixed {
 			text += ", between which the chains rarely move"
 		}
 		if others := otherParameters(missed, m); len(others) > 0 {
@@ -52,9 +59,15 @@ func foundModesWarning(s *results.Summary) string {
 		return lockstepModeWarning(s)
 	}
 	if visitsAllModes(s) {
-		return fmt.Sprintf("%s. Means and intervals may be wrong; %s.", text, modesRemedy(s, named.Site, named.Label))
+		return fmt.Sprintf("%s. Means and intervals may be wrong; %s.", text, remedy(s, named.Site, named.Label))
 	}
-	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help; %s.", text, modesRemedy(s, named.Site, named.Label))
+	return fmt.Sprintf("%s. Means and intervals may be wrong, and more draws will not help; %s.", text, remedy(s, named.Site, named.Label))
+}
+
+// plateauRemedy is modesRemedy for a plateau. The data say nothing there, so the prior decides its mass.
+func plateauRemedy(s *results.Summary, _, label string) string {
+	prior := fmt.Sprintf("the data can't tell such values of %s apart, so give it a more informative prior if they are implausible", label)
+	return prior + "; otherwise " + cmp.Or(temperingRemedy(s), separateFitsRemedy(label))
 }
 
 // visitsAllModes reports whether there are draws in each mode that matters and in no other, so that only their shares are in doubt.
@@ -77,8 +90,11 @@ func inLocalMode(s *results.Summary, site string, element int) bool {
 	})
 }
 
-// modeNotes returns a note if nothing could have revealed another mode, and otherwise mixedModeNotes.
+// modeNotes returns a note if the search has crashed or nothing could have revealed another mode, and otherwise mixedModeNotes.
 func modeNotes(s *results.Summary) []string {
+	if search := s.Run.ModeSearch; search != nil && search.Crashed && s.Draws > 0 {
+		return []string{fmt.Sprintf("Note: the search for other modes ended with an error, so the draws may miss one: %s.", search.NotMade)}
+	}
 	if outcome := s.ModesOutcome(); outcome.Status == results.NotMade && s.SharedStart != "" && s.Draws > 0 {
 		return []string{fmt.Sprintf("Note: %s, so R-hat may not reveal other modes, and the check for those was not made: %s.",
 			s.SharedStart, outcome.Reason)}

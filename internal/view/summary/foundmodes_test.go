@@ -30,6 +30,8 @@ func TestNoteOnSharedStart(t *testing.T) {
 		notes  int
 	}{
 		{"", nil, 0},
+		{"", &store.ModeSearch{NotMade: "the density is a black-box function"}, 0},
+		{"", &store.ModeSearch{NotMade: "index out of range", Crashed: true}, 1},
 		{"shared", nil, 1},
 		{"shared", &store.ModeSearch{Searches: 4, NotMade: "why"}, 1},
 		{"shared", &store.ModeSearch{Searches: 4, Coarse: true}, 0},
@@ -38,5 +40,20 @@ func TestNoteOnSharedStart(t *testing.T) {
 		if got := dataNotes(&results.Summary{Run: run, Draws: 10, SharedStart: c.start}); len(got) != c.notes {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestPlateauIsNamed(t *testing.T) {
+	s, err := results.Summarise(neckDraws(), 0.9)
+	if err != nil {
+		t.Fatal(err)
+	}
+	plateau := store.OtherMode{Plateau: true, Parameters: []store.ModeParameter{{Site: "a", Label: "a", Main: 0.5, Value: 9}}}
+	s.Run.ModeSearch = &store.ModeSearch{Searches: 32, Optima: 1, Others: []store.OtherMode{plateau}}
+	s.Modes = []results.OtherMode{{OtherMode: plateau, Mass: 0.13, Share: 0.05}}
+	const want = "The posterior has a plateau, where a is near 9 instead of 0.5, with about 13 % of the mass and about 5 % of the draws, " +
+		"which the chains rarely enter or leave. Means and intervals may be wrong; the data can't tell such values of a apart"
+	if got := foundModesWarning(s); !strings.HasPrefix(got, want) {
+		t.Error(got)
 	}
 }
