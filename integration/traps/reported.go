@@ -26,6 +26,10 @@ func reportedTargets() []target {
 		target{name: "surrogate-wrong-mode", simulate: largeMixture, routes: "mixed,short"},
 		simulated("tail-check-skipped", wideAmongMany),
 		target{name: "smooth-minor-mode", simulate: seasonalSmooth, routes: "default,chains-16"},
+		simulated("narrow-length-scale", narrowLengthScale),
+		simulated("occupancy-plateau", occupancyPlateau),
+		simulated("rare-cell", rareCell(300_000, [2]float64{1, 1}, "interaction")),
+		simulated("rare-reference-cell", rareCell(40_000, [2]float64{0, 0}, "intercept")),
 	)
 }
 

@@ -25,10 +25,13 @@ type bimodal struct {
 	simulate func(setting float64) (model.Data, density)
 }
 
-var reservedModels = []struct {
+// bimodalModel makes a bimodal with new data.
+type bimodalModel struct {
 	name string
 	draw func(*rand.Rand) bimodal
-}{
+}
+
+var reservedModels = []bimodalModel{
 	{"niche-optimum", nicheOptimum},
 	{"common-slope", commonSlope},
 	{"seemingly-unrelated", seeminglyUnrelated},
@@ -41,15 +44,17 @@ var reservedModels = []struct {
 	{"source-location", sourceLocation},
 }
 
-func reservedTargets() (out []target) {
-	for _, m := range reservedModels {
-		out = append(out, simulated("reserved-"+m.name, func(r *rand.Rand) problem {
-			b := m.draw(r)
-			data, posterior := b.balanced()
-			return stanProblem(b.program, data, func() []truth { return posterior.truths("theta") })
-		}))
+// bimodalTargets returns a target for each model, whose name begins with the kind.
+func bimodalTargets(k kind, models []bimodalModel) (out []target) {
+	for _, m := range models {
+		out = append(out, simulated(string(k)+"-"+m.name, func(r *rand.Rand) problem { return m.draw(r).problem() }))
 	}
-	return ofKind(reserved, out...)
+	return ofKind(k, out...)
+}
+
+func (b bimodal) problem() problem {
+	data, posterior := b.balanced()
+	return stanProblem(b.program, data, func() []truth { return posterior.truths("theta") })
 }
 
 // balanced returns the data that give the modes their weights, and the marginal posterior of theta.

@@ -58,7 +58,10 @@ func matching(patterns string) ([]target, error) {
 		return nil, err
 	}
 	if strings.Contains(patterns, string(reserved)) {
-		targets = append(targets, reservedTargets()...)
+		targets = append(targets, bimodalTargets(reserved, reservedModels)...)
+	}
+	if strings.Contains(patterns, string(ordinary)) {
+		targets = append(targets, bimodalTargets(ordinary, ordinaryModels)...)
 	}
 	return selected(targets, patterns, target.labels)
 }

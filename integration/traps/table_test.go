@@ -28,7 +28,8 @@ func TestTable(t *testing.T) {
 
 func TestSelection(t *testing.T) {
 	for flags, want := range map[[2]string]int{
-		{"reported", ""}: 7, {"reserved", ""}: 10, {"cauchy,funnel-.*", "nuts,chains-.*"}: 16, {"healthy, large,cauchy", ""}: 19,
+		{"reported", ""}: 11, {"reserved", ""}: 10, {"ordinary", ""}: 10,
+		{"cauchy,funnel-.*", "nuts,chains-.*"}: 16, {"healthy, large,cauchy", ""}: 19,
 		{"cauchy", "all"}: len(routes), {"cauchy,nothing", ""}: 0, {"cauchy", "nothing"}: 0, {"(", ""}: 0,
 	} {
 		if cells, err := selectCells(flags[0], flags[1]); len(cells) != want || (err != nil) != (want == 0) {

@@ -29,6 +29,7 @@ const (
 	smooth       kind = "healthy smooth"
 	reported     kind = "reported"
 	reserved     kind = "reserved"
+	ordinary     kind = "ordinary"
 )
 
 // isHealthy reports whether a warning is a false alarm.
@@ -56,7 +57,7 @@ func ofKind(k kind, targets ...target) []target {
 	return targets
 }
 
-// allTargets returns the targets with fixed data, then the simulated ones, without those that are reserved.
+// allTargets returns the targets with fixed data, then the simulated ones, without those that run only if they are named.
 func allTargets() ([]target, error) {
 	known, err := exactTargets()
 	return slices.Concat(necks(), spikes(), separateModes(), walls(), tails(), healthyTargets(), known,
