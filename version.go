@@ -48,6 +48,7 @@ import (
 //go:embed internal/sampler/posterior/*[^t].go
 //go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
 //go:embed internal/sampler/purejob/*[^t].go internal/sampler/purejob/*[^t]est.go
+//go:embed internal/sampler/rowprogram/*[^t].go
 //go:embed internal/sampler/sparse/*[^s]t.go internal/sampler/sparse/*[^t].go
 //go:embed internal/sampler/structure/*[^s]t.go internal/sampler/structure/*[^t].go
 //go:embed internal/sampler/structure/coordinates/*[^s]t.go internal/sampler/structure/coordinates/*[^t].go
