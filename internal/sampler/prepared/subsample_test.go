@@ -26,7 +26,7 @@ func interaction(c *model.Context, d indicators) {
 	c.Plate("row", d.Y.Dim(0)).Observe("y", dist.Cauchy(mean, c.Sample("sigma", dist.HalfNormal(1))), d.Y)
 }
 
-// rareCell has only twelve rows in which both indicators have the given value.
+// rareCell has only twelve rows in which both indicators have the given value. They form two clusters.
 func rareCell(rows int, both float64) model.Data {
 	r := rand.New(rand.NewPCG(1, 2))
 	a, b, y := make([]float64, rows), make([]float64, rows), make([]float64, rows)
@@ -34,14 +34,15 @@ func rareCell(rows int, both float64) model.Data {
 		cell := [][2]float64{{0, 1}, {1, 0}, {1 - both, 1 - both}}[r.IntN(3)]
 		a[i], b[i], y[i] = cell[0], cell[1], r.NormFloat64()
 	}
-	for _, i := range r.Perm(rows)[:12] {
+	for k, i := range r.Perm(rows)[:12] {
 		a[i], b[i] = both, both
+		y[i] += float64(16*(k%2) - 8)
 	}
 	return model.Data{"a": a, "b": b, "y": y}
 }
 
 // TestSubsampleHasRareCell moves the mean of the rare cell alone, which changes the density of all rows through those twelve.
-// The subsample may lack a row that has hardly any gradient, so its change may differ by that of two rows.
+// The subsample's density changes by as much if it has each of them once.
 func TestSubsampleHasRareCell(t *testing.T) {
 	for _, c := range []struct {
 		name, kernel string
@@ -60,7 +61,7 @@ func TestSubsampleHasRareCell(t *testing.T) {
 				return []float64{orPanic(e.At(direction))[0].Float64s()[0] - orPanic(e.At(make([]float64, 5)))[0].Float64s()[0]}
 			}
 			all := orPanic(model.Compile(m, model.Options{AllRows: true, Chains: true}))
-			requireRelative(t, c.name, change(d.Subsample.LogDensity, d.Subsample.Columns), change(all.LogDensity, m.Columns), 2.0/12)
+			requireRelative(t, c.name, change(d.Subsample.LogDensity, d.Subsample.Columns), change(all.LogDensity, m.Columns), 1e-6)
 			if d.MayLackRows {
 				t.Errorf("%s: the subsample may lack rows", c.name)
 			}
