@@ -14,6 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -41,32 +42,32 @@ type DataSetFit struct {
 // A data set that cannot be fitted has its error in the result, and does not affect the others. If ctx is cancelled,
 // SampleEach returns the fits that were finished together with an error that wraps the cause.
 func SampleEach[D any](ctx context.Context, fn func(*model.Context, D), sets map[string]Data, options ...Option) (*Each, error) {
-	s, bind, err := prepare(fn, options)
+	s, m, err := prepare(fn, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sampleEach(ctx, bind, sets)
+	return s.sampleEach(ctx, m, sets)
 }
 
 // FormulaEach is [SampleEach] for a [Formula]. Default priors are scaled to each data set.
 func FormulaEach(ctx context.Context, text string, sets map[string]Data, options ...Option) (*Each, error) {
-	s, bind, err := prepareFormula(text, options)
+	s, m, err := prepareFormula(text, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sampleEach(ctx, bind, sets)
+	return s.sampleEach(ctx, m, sets)
 }
 
 // StanEach is [SampleEach] for a [Stan] program.
 func StanEach(ctx context.Context, program string, sets map[string]Data, options ...Option) (*Each, error) {
-	s, bind, err := prepareStan(program, options)
+	s, m, err := prepareStan(program, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sampleEach(ctx, bind, sets)
+	return s.sampleEach(ctx, m, sets)
 }
 
-func (s *settings) sampleEach(ctx context.Context, bind binder, sets map[string]Data) (*Each, error) {
+func (s *settings) sampleEach(ctx context.Context, m source.Model, sets map[string]Data) (*Each, error) {
 	began := time.Now()
 	fitter, err := s.fitter()
 	if err != nil {
@@ -74,7 +75,7 @@ func (s *settings) sampleEach(ctx context.Context, bind binder, sets map[string]
 	}
 	fits, err := refit.Each(ctx, fitter, refit.DataSets{
 		Names: slices.Sorted(maps.Keys(sets)),
-		Bind:  func(name string) (prepared.Model, error) { return bind(sets[name]) },
+		Bind:  func(name string) (prepared.Model, error) { return s.bind(m, sets[name], nil) },
 	}, defaultProb)
 	out := &Each{source: summary.Each{Model: s.name, Seed: *fitter.Config().Seed, Fits: fits, Took: time.Since(began)}}
 	for _, f := range fits {

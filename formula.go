@@ -9,8 +9,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // Formula is [Sample] for a regression formula in the syntax of brms, lme4 and Bambi (docs/models/formulas.md). The
@@ -21,26 +23,31 @@ import (
 // Default priors are scaled to the data; "; prior bambi" selects Bambi's instead. The draws are those of drey run with
 // the same formula and seed.
 func Formula(ctx context.Context, text string, data Data, options ...Option) (*Posterior, error) {
-	s, bind, err := prepareFormula(text, options)
+	s, m, err := prepareFormula(text, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.bindAndSample(ctx, bind, data)
+	return s.bindAndSample(ctx, m, data)
 }
 
-func prepareFormula(text string, options []Option) (*settings, binder, error) {
+func prepareFormula(text string, options []Option) (*settings, source.Model, error) {
 	f, err := formula.Read(text)
 	if err != nil {
-		return nil, nil, err
+		return nil, source.Model{}, err
 	}
 	s, err := newSettings(options)
 	if err != nil {
-		return nil, nil, err
+		return nil, source.Model{}, err
 	}
 	s.funnel = f.TargetAccept() != 0
-	file := prepared.File{Document: plan.Document{Text: []byte(f.Stored()), Source: f.Name()}, Name: fitted.FormulaFile}
-	return s, func(data Data) (prepared.Model, error) {
-		m, err := f.New(s.precision, cmp.Or(s.name, f.Name()), data)
-		return prepared.Model{Model: m, DataSource: s.source(), File: file.For(m)}, err
-	}, nil
+	stored := plan.Document{Text: []byte(f.Stored()), Source: f.Name()}
+	return s, ofFormula(f, cmp.Or(s.name, f.Name()), s.precision, stored), nil
+}
+
+// ofFormula returns the model of a formula, whose runs keep the given text.
+func ofFormula(f *formula.Formula, name string, precision model.Precision, text plan.Document) source.Model {
+	m := source.OfFunction(name, precision, f.New, f.NewOfParts)
+	m.File = prepared.File{Document: text, Name: fitted.FormulaFile}
+	m.Uses = f.Uses
+	return m
 }

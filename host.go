@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -35,11 +36,18 @@ func (p *Posterior) asRun() *fitted.Run {
 	if notice := p.model.Notice; notice != nil {
 		host.Notes = func(format string, args ...any) { notice(fmt.Sprintf(format, args...)) }
 	}
-	r := host.Wrap(p.draws, p.model)
+	r := host.Wrap(p.draws, p.ownModel())
 	if p.parent != nil {
 		r.SetParent(p.parent.asRun().Inputs, p.role)
 	}
 	return r
+}
+
+// ownModel returns the model for one analysis, which may prepare streamed rows while another does.
+func (p *Posterior) ownModel() prepared.Model {
+	m := p.model
+	m.Rows = m.Rows.Clone()
+	return m
 }
 
 // derive returns draws that were made from p, with their role in it: see fitted.Run.Role.
@@ -48,13 +56,17 @@ func (p *Posterior) derive(d results.Draws, m prepared.Model, role string) *Post
 }
 
 // loadModel rebuilds the model of a run that Open has opened, from the copies in its directory.
-func loadModel(in *fitted.Inputs) (m prepared.Model, err error) {
-	var data Data
-	if fitted.Keeps(in.Info, store.DataFile) {
-		if data, err = ReadData(filepath.Join(in.Dir, store.DataFile)); err != nil {
-			return m, err
-		}
+func loadModel(in *fitted.Inputs) (prepared.Model, error) {
+	m, err := storedModel(in)
+	if err != nil {
+		return prepared.Model{}, err
 	}
+	return source.Reopen(m, in.Info, in.Dir)
+}
+
+// storedModel reads a run's copy of its model.
+func storedModel(in *fitted.Inputs) (m source.Model, err error) {
+	name, precision := in.Info.Model, model.Precision(in.Info.Settings.Precision)
 	for _, kept := range in.Info.Files {
 		path := filepath.Join(in.Dir, kept.Name)
 		switch kept.Name {
@@ -63,8 +75,7 @@ func loadModel(in *fitted.Inputs) (m prepared.Model, err error) {
 			if err != nil {
 				return m, err
 			}
-			_, m, err = (&ProgramFile{f, kept.Source}).prepare(data, nil)
-			return m, err
+			return source.OfProgramFile(f, kept.Source), nil
 		case stanFile:
 			text, err := os.ReadFile(path)
 			if err != nil {
@@ -74,11 +85,7 @@ func loadModel(in *fitted.Inputs) (m prepared.Model, err error) {
 			if err != nil {
 				return m, err
 			}
-			_, bind, err := prepareProgram(p, []Option{Name(in.Info.Model), Precision(model.Precision(in.Info.Settings.Precision))})
-			if err != nil {
-				return m, err
-			}
-			return bind(data)
+			return ofStan(p, name, precision), nil
 		case fitted.FormulaFile:
 			text, err := os.ReadFile(path)
 			if err != nil {
@@ -88,14 +95,7 @@ func loadModel(in *fitted.Inputs) (m prepared.Model, err error) {
 			if err != nil {
 				return m, err
 			}
-			if precision := model.Precision(in.Info.Settings.Precision); fitted.OutOfCore(in.Info) {
-				build := func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(precision, in.Info.Model, parts) }
-				m, err = fitted.ReopenSurveyed(build, in.Info, in.Dir)
-			} else {
-				m.Model, err = f.New(precision, in.Info.Model, data)
-			}
-			m.File = prepared.File{Document: plan.Document{Text: text, Source: kept.Source}, Name: kept.Name}
-			return m, err
+			return ofFormula(f, name, precision, plan.Document{Text: text, Source: kept.Source}), nil
 		}
 	}
 	return m, fmt.Errorf("the model %s cannot be rebuilt from %s: use the commands of the program that made the run",
@@ -123,7 +123,7 @@ func attach(run *fitted.Run, include []*Posterior) error {
 			return fmt.Errorf("two sets of draws to include are both %s", role)
 		}
 		seen[role] = true
-		run.Attach(p.draws, p.model, role)
+		run.Attach(p.draws, p.ownModel(), role)
 	}
 	return nil
 }

@@ -45,7 +45,8 @@ func newSettings(options []Option) (*settings, error) {
 // Name sets the model's name, which run directories and summaries show.
 func Name(name string) Option { return func(s *settings) { s.name = name } }
 
-// DataFile sets the model's data file, unless --data names another.
+// DataFile sets the model's data file, unless --data names another. [Sample] streams a table that is too large for the memory,
+// as drey run does: Setting("memory", "1GB") sets that limit, and Setting("stream-rows", "yes") or "no" decides regardless.
 func DataFile(path string) Option {
 	return func(s *settings) {
 		s.file, s.load = path, func() (Data, error) { return ReadData(path) }
@@ -86,7 +87,7 @@ func Thin(n int) Option { return func(s *settings) { s.config.Thin = n } }
 
 // Seed sets the random seed (default: a random one, which is recorded).
 //
-// The same seed gives the same draws, bit for bit.
+// The same seed gives the same draws, bit for bit, unless only one of the runs streams its table: see [DataFile].
 func Seed(seed uint64) Option { return func(s *settings) { s.config.Seed = &seed } }
 
 // Engine sets the compute backend (auto, wasm, reference, xla, xla:cpu, xla:cuda, xla:tpu; default auto: wasm, or XLA

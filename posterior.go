@@ -108,7 +108,7 @@ func (p *Posterior) SampleStats(name string) Array {
 // Predict draws from the posterior predictive distribution: one replicated data set for each posterior draw. The
 // posterior must have been sampled by this process, not opened from a directory.
 func (p *Posterior) Predict(ctx context.Context) (*Posterior, error) {
-	m, err := p.asRun().Traceable()
+	m, err := p.asRun().InMemory(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}

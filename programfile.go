@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -35,38 +34,31 @@ func (p *ProgramFile) Name() string { return p.file.Model.Name }
 // have the same shapes; nil keeps the file's data. The option Name is ignored, and Precision is an error unless it
 // matches the file's.
 func (p *ProgramFile) Sample(ctx context.Context, data Data, options ...Option) (*Posterior, error) {
-	s, m, err := p.prepare(data, options)
+	s, m, err := p.prepare(options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sample(ctx, m)
+	return s.bindAndSample(ctx, m, data)
 }
 
 // PriorPredictive is [PriorPredictive] for the file's model. It fails if the file has no program that samples the
 // prior.
 func (p *ProgramFile) PriorPredictive(ctx context.Context, data Data, options ...Option) (*Posterior, error) {
-	s, m, err := p.prepare(data, options)
+	s, m, err := p.prepare(options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.priorPredictive(ctx, m)
+	return s.priorPredictive(ctx, m, data)
 }
 
-// prepare applies options and puts data into the model.
-func (p *ProgramFile) prepare(data Data, options []Option) (*settings, prepared.Model, error) {
-	out := prepared.Model{Model: p.file.Model, File: prepared.ProgramFile(p.file.Content, p.source)}
+// prepare applies the options.
+func (p *ProgramFile) prepare(options []Option) (*settings, source.Model, error) {
 	s, err := newSettings(options)
 	if err != nil {
-		return nil, out, err
+		return nil, source.Model{}, err
 	}
 	if own := p.file.Model.Precision(); s.precision != model.F64 && s.precision != own {
-		return nil, out, fmt.Errorf("precision %s: the programs in %s compute in %s: export the model again in that precision", s.precision, p.source, own)
+		return nil, source.Model{}, fmt.Errorf("precision %s: the programs in %s compute in %s: export the model again in that precision", s.precision, p.source, own)
 	}
-	if data, err = s.data(data); err != nil || data == nil {
-		return s, out, err
-	}
-	out.DataSource, out.Replaced = s.source(), true
-	out.Table = shards.SizeOf(data)
-	out.Model, err = p.file.Model.WithData(data)
-	return s, out, err
+	return s, source.OfProgramFile(p.file, p.source), nil
 }

@@ -9,13 +9,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
@@ -25,23 +24,31 @@ import (
 // ReadData reads a data file in the format that its extension names: JSON, CSV, Excel, ODS, Parquet, Arrow, SPSS, R, Stata
 // or NumPy. A column that no model can use, such as one with text or missing values, is represented by an error.
 func ReadData(path string) (Data, error) {
-	return fitted.ReadData(golang.DataPath(path, os.Getenv(golang.PackageVariable)), datafile.Options{})
+	return source.ReadData(dataPath(path), datafile.Options{})
+}
+
+// dataPath resolves the path of a data file that a program names; "" stays "".
+func dataPath(path string) string {
+	if path == "" {
+		return ""
+	}
+	return golang.DataPath(path, os.Getenv(golang.PackageVariable))
 }
 
 // ParseData is [ReadData] for the content of a file, such as one embedded in the program. The extension of name gives
 // the format.
-func ParseData(name string, content []byte) (Data, error) { return fitted.ParseData(name, content) }
+func ParseData(name string, content []byte) (Data, error) { return source.ParseData(name, content) }
 
 // Sample draws from the posterior of a model given data, with a sampler that suits it (see [Kernel]). The draws stay in
 // memory unless the option [Out] is given. When ctx is cancelled, chains stop within milliseconds, and Sample returns the draws so far
 // together with an error that wraps the cause. The Posterior is nil only if nothing was drawn.
 // The option [Cluster] moves the work to a cluster.
 func Sample[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
-	s, bind, err := prepare(fn, options)
+	s, m, err := prepare(fn, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.bindAndSample(ctx, bind, data)
+	return s.bindAndSample(ctx, m, data)
 }
 
 // Fit approximates the posterior by variational inference, and returns draws from the approximation (the guide): by
@@ -63,13 +70,16 @@ func Transport(dir string) Option {
 }
 
 // sample draws from the posterior.
-func (s *settings) sample(ctx context.Context, m prepared.Model) (*Posterior, error) {
+func (s *settings) sample(ctx context.Context, cfg plan.Config, m prepared.Model) (*Posterior, error) {
 	m.Notice = s.notice
 	draw := s.sampleLocally
 	if s.cluster != nil {
 		draw = s.cluster
 	}
-	draws, err := draw(ctx, plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}, m)
+	draws, err := draw(ctx, cfg, m)
+	if closing := m.Rows.Close(); err == nil {
+		err = closing
+	}
 	if err != nil {
 		err = fmt.Errorf("drey: %w", err)
 	}
@@ -91,22 +101,22 @@ func (s *settings) sampleLocally(ctx context.Context, cfg plan.Config, m prepare
 // PriorPredictive draws all sites of a model, including its observations, from the prior. Options that do not apply are
 // ignored.
 func PriorPredictive[D any](ctx context.Context, fn func(*model.Context, D), data Data, options ...Option) (*Posterior, error) {
-	s, bind, err := prepare(fn, options)
+	s, m, err := prepare(fn, options)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	m, err := s.bind(bind, data)
-	if err != nil {
-		return nil, fmt.Errorf("drey: %w", err)
-	}
-	return s.priorPredictive(ctx, m)
+	return s.priorPredictive(ctx, m, data)
 }
 
 // priorPredictive draws from the prior.
-func (s *settings) priorPredictive(ctx context.Context, m prepared.Model) (*Posterior, error) {
+func (s *settings) priorPredictive(ctx context.Context, unbound source.Model, given Data) (*Posterior, error) {
+	s.config.StreamRows = "" // it does not apply
+	m, err := s.bind(unbound, given, nil)
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
+	}
 	seed := s.config.Seed
 	if seed == nil {
-		var err error
 		if seed, err = prepared.DrawSeed(); err != nil {
 			return nil, fmt.Errorf("drey: %w", err)
 		}
@@ -119,54 +129,41 @@ func (s *settings) priorPredictive(ctx context.Context, m prepared.Model) (*Post
 	return newPosterior(d, m), nil
 }
 
-// binder returns a model with the given data.
-type binder func(Data) (prepared.Model, error)
-
 // prepare applies the options to a model function.
-func prepare[D any](fn func(*model.Context, D), options []Option) (*settings, binder, error) {
+func prepare[D any](fn func(*model.Context, D), options []Option) (*settings, source.Model, error) {
 	s, err := newSettings(options)
 	if err != nil {
-		return nil, nil, err
+		return nil, source.Model{}, err
 	}
 	name, err := s.modelName(fn)
 	if err != nil {
 		name = "model" // only run directories need a name
 	}
 	f := model.FunctionOf(fn).WithGuide(s.guide)
-	return s, func(data Data) (prepared.Model, error) {
-		m, err := f.New(s.precision, name, data)
-		return prepared.Model{Model: m, DataSource: s.source()}, err
-	}, nil
+	return s, source.OfFunction(name, s.precision, f.New, f.NewOfParts), nil
 }
 
-// bind returns the model with the given data, or with those of the options.
-func (s *settings) bind(bind binder, given Data) (prepared.Model, error) {
-	data, err := s.data(given)
-	if err != nil {
-		return prepared.Model{}, err
+// bind returns the model with the given data, or with those of the options. run is as in source.Request.
+func (s *settings) bind(m source.Model, given Data, run *plan.Config) (prepared.Model, error) {
+	r := source.Request{Load: s.load, Name: s.source(), StreamRows: s.config.StreamRows, Memory: s.config.Memory, Run: run}
+	switch {
+	case given != nil && s.load != nil:
+		return prepared.Model{}, errors.New("data are given both as an argument and by an option")
+	case given != nil:
+		r.Load = func() (Data, error) { return given, nil }
+	case run != nil: // nothing else can use streamed rows
+		r.Path = dataPath(s.file)
 	}
-	m, err := bind(data)
-	m.Table = shards.SizeOf(data)
-	return m, err
+	return source.Bind(m, r)
 }
 
-func (s *settings) bindAndSample(ctx context.Context, bind binder, given Data) (*Posterior, error) {
-	m, err := s.bind(bind, given)
+func (s *settings) bindAndSample(ctx context.Context, unbound source.Model, given Data) (*Posterior, error) {
+	cfg := plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}
+	m, err := s.bind(unbound, given, &cfg)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return s.sample(ctx, m)
-}
-
-// data returns the data that were given, or those of the options.
-func (s *settings) data(given Data) (Data, error) {
-	if s.load == nil {
-		return given, nil
-	}
-	if given != nil {
-		return nil, errors.New("data are given both as an argument and by an option")
-	}
-	return s.load()
+	return s.sample(ctx, cfg, m)
 }
 
 // source returns the base name of the file that load reads, "" if it reads none.

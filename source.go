@@ -7,7 +7,7 @@ import (
 	"io/fs"
 )
 
-// source has no test, so that editing one doesn't rebuild this package and all that import it. A pattern can't exclude
+// moduleFiles has no test, so that editing one doesn't rebuild this package and all that import it. A pattern can't exclude
 // a suffix, so the Go files are matched by the last letter in which their names differ from _test.go. A pattern must
 // match some file: delete one that no longer does. TestSourceIsComplete in integration/library prints any that is missing,
 // and the command in version.go rewrites those of the sources under internal.
@@ -31,9 +31,9 @@ import (
 //go:embed internal/cli/skeleton internal/dashboard/files internal/version/build/stamp.txt internal/cluster/image/notices.txt
 //go:embed go.mod go.sum LICENSE deploy/manifests/*.yaml deploy/Dockerfile docs/workflow/diagnostics.md
 //go:embed examples/[^t]*/*.json examples/t[^e]*/*.json
-var source embed.FS
+var moduleFiles embed.FS
 
 // Source returns the files of this module that are needed to compile a Go model, or the drey command for another
 // platform. The command carries them, so that drey init, drey run and drey image work without a clone or a published
 // module. Programs that don't call Source don't link them.
-func Source() fs.FS { return source }
+func Source() fs.FS { return moduleFiles }

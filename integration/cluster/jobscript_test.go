@@ -165,6 +165,18 @@ func TestJobStreamedDataMove(t *testing.T) {
 	in.submit(t, args...).endsSaying(t, 0, "already complete")
 	in.with("2.csv", in["1.csv"]).submit(t, args...).endsSaying(t, 2, "differs in --data:")
 	user{}.must(t, "extend", dir, "--draws", "1")
+
+	// The same command finds enough memory for the table. Only the flag can stand in for the free memory, so the record gets it too.
+	record := filepath.Join(dir, ".drey-job", "job.json")
+	text, err := os.ReadFile(record)
+	if err == nil {
+		err = os.WriteFile(record, []byte(strings.Replace(string(text), "--memory=1.0 MB", "--memory=1.0 GB", 1)), 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	args[3] = "--memory=1GB"
+	in.submit(t, args...).endsSaying(t, 0, "already complete")
 }
 
 // TestJobScriptContinues: a script without a launcher continues its run under each scheduler.

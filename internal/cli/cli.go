@@ -83,6 +83,7 @@ type Model struct {
 	// Data returns the model's default data. It is nil if there are none.
 	Data       func() (model.Data, error)
 	DataSource string // the file that Data reads, "" if it reads none
+	DataPath   string // the path of that file, if --stream-rows yes can read it instead
 	New        func(p model.Precision, name string, data model.Data) (*model.Model, error)
 	// NewOfParts is New for out-of-core data. It is nil if the model needs all rows at once.
 	NewOfParts func(p model.Precision, name string, parts model.Parts) (*model.Model, error)

@@ -14,7 +14,9 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -31,10 +33,9 @@ type dataFile struct {
 	path   string // "" for none
 	how    datafile.Options
 	memory int64         // limit for the rows in bytes; 0 means the free memory
-	passes fitted.Passes // over rows that exceed it
+	passes source.Passes // over rows that exceed it
 
-	mayStream       bool  // rows that fit in memory may be streamed too
-	preferredMemory int64 // the default of memory for such rows
+	forWorkers bool // as in source.Request
 }
 
 // add defines --data and its flags.
@@ -44,7 +45,7 @@ func (d *dataFile) add(f *pflag.FlagSet, what string) {
 	f.Var(&choiceFlag{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
 }
 
-func (d dataFile) read() (model.Data, error) { return fitted.ReadData(d.path, d.how) }
+func (d dataFile) read() (model.Data, error) { return source.ReadData(d.path, d.how) }
 
 // find returns the model of that name.
 func (p *Program) find(name string) (*Model, error) {
@@ -73,6 +74,9 @@ type modelFlags struct {
 	precisionGiven bool // the precision was given explicitly
 	isRun          bool // a run directory will store the model
 	onlyPrior      bool // the data need no outcome
+
+	stream string       // as in source.Request
+	run    *plan.Config // likewise
 }
 
 // bindModel is bind with a progress message.
@@ -85,7 +89,7 @@ func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (prepared.Mo
 
 // bind returns a model with the data of a file, or with its default data.
 func (p *Program) bind(m *Model, in modelFlags) (prepared.Model, error) {
-	out, err := m.source().bind(in)
+	out, err := m.bind(in)
 	out.Program = p.identity()
 	return out, err
 }
@@ -114,11 +118,10 @@ func (p *Program) reopen(command string, at runLocation) (prepared.Model, error)
 	if m == nil {
 		return prepared.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 	}
-	precision := model.Precision(run.Settings.Precision)
-	if err := precision.Validate(); err != nil {
+	if err := model.Precision(run.Settings.Precision).Validate(); err != nil {
 		return prepared.Model{}, fmt.Errorf("%s: %w", at.run, err)
 	}
-	out, err := m.source().rebind(run, at.dir, precision)
+	out, err := m.rebind(run, at.dir)
 	out.Program = p.identity()
 	return out, err
 }
@@ -142,7 +145,7 @@ func (p *Program) reopenText(run *store.Run, dir string) (out prepared.Model, ok
 	if err != nil {
 		return out, true, err
 	}
-	out, err = m.source().rebind(run, dir, model.Precision(run.Settings.Precision))
+	out, err = m.rebind(run, dir)
 	out.Program = p.identity()
 	return out, true, err
 }
@@ -159,11 +162,11 @@ func (p *Program) outlineOf(run *store.Run, dir string) (out prepared.Model, err
 	if m == nil || err != nil {
 		return out, err
 	}
-	out.Program = p.identity()
-	out.Model, err = goSource{m}.outline(run, dir, model.Precision(run.Settings.Precision))
-	if text, ok := m.source().(languageSource); ok {
-		out.File = text.file.For(out.Model)
+	unbound, err := m.source().unbound(modelFlags{precision: model.Precision(run.Settings.Precision)})
+	if err == nil {
+		out, err = source.Outline(unbound, run, dir)
 	}
+	out.Program = p.identity()
 	return out, err
 }
 

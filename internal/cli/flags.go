@@ -200,6 +200,7 @@ func (r *runFlags) addModel(f *pflag.FlagSet, p *Program) {
 	}
 	f.SortFlags = false
 	r.data.add(f, "data `file`: csv, xlsx, json, parquet, npy, …")
+	r.data.memory = p.Config.Memory
 	r.data.addMemory(f)
 	p.addFormulaFlags(f)
 	f.Uint64Var(&r.seed, "seed", 0, "random seed (default: a random one, which is recorded)")
@@ -243,6 +244,7 @@ var settingValues = withFitValues(map[string][]string{
 	"proxy":             {string(model.Taylor1), string(model.Taylor2), string(model.NoProxy)},
 	"inner":             chain.InnerKernels(),
 	"discrete-proposal": chain.Proposals(),
+	"stream-rows":       {plan.Yes, plan.No},
 	"share-rows":        {plan.Yes, plan.No},
 	"halve-steps":       {plan.Yes, plan.No},
 	"reference":         {plan.FromPrior, plan.FromWide},
@@ -436,7 +438,10 @@ func (r *runFlags) ranges() error {
 func (r *runFlags) inputs() modelFlags {
 	in := modelFlags{data: r.data, precision: model.Precision(r.config.Precision), precisionGiven: r.flags.Changed("precision")}
 	in.isRun = r.command != "check" && !r.each
-	in.data.mayStream = r.allowsStreaming()
+	in.stream = r.config.StreamRows
+	if r.command != "calibrate" && !r.each {
+		in.run = &r.config
+	}
 	if !in.precisionGiven && in.precision == model.F64 && engines.EmulatesF64(r.config.Engine) {
 		in.precision = model.Mixed
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/analysis/predict"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -70,9 +71,8 @@ type Text struct {
 func (l Language) format() modelFormat {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
-		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), New: text.New, Funnel: text.Funnel, namesMissingData: text.NamesMissingData}
-		m.NewOfParts = text.NewOfParts
-		m.from = languageSource{goSource{m}, prepared.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
+		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), Funnel: text.Funnel, namesMissingData: text.NamesMissingData}
+		m.from = languageSource{m.Name, prepared.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
 		return m
 	}
 	opener := func(read func(path string) (*Text, error)) func(path, source string) (*Model, error) {
@@ -144,21 +144,27 @@ func (f formulaFlags) appendTo(formula string) string {
 
 // languageSource is the source of a model in a Language.
 type languageSource struct {
-	goSource
+	name string
 	file prepared.File
 	text *Text
 }
 
 var _ modelSource = languageSource{}
 
-func (w languageSource) bind(in modelFlags) (prepared.Model, error) {
-	in.data.how.Uses = w.text.Uses
-	in.data.mayStream = in.data.mayStream && !w.text.PrefersMemory
+func (w languageSource) unbound(in modelFlags) (source.Model, error) {
+	build := w.text.New
 	if in.onlyPrior && w.text.NewWithoutOutcome != nil {
-		w.Model = new(*w.Model)
-		w.New = w.text.newForPrior
+		build = w.text.newForPrior
 	}
-	return w.complete(func(s goSource) (prepared.Model, error) { return s.bind(in) })
+	m := source.OfFunction(w.name, in.precision, build, w.text.NewOfParts)
+	m.File, m.Uses, m.PrefersMemory = w.file, w.text.Uses, w.text.PrefersMemory
+	if w.text.Debug != nil {
+		m.New = func(data model.Data) (prepared.Model, error) {
+			bound, debugger, err := w.text.Debug(in.precision, w.name, data)
+			return prepared.Model{Model: bound, Debugger: debugger}, err
+		}
+	}
+	return m, nil
 }
 
 // newForPrior is New for data that may lack the outcome.
@@ -183,26 +189,4 @@ func (t *Text) newForPrior(p model.Precision, name string, data model.Data) (*mo
 		m.Notes = append(m.Notes, filled.Dropped.Note())
 	}
 	return m, nil
-}
-
-func (w languageSource) rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error) {
-	return w.complete(func(s goSource) (prepared.Model, error) { return s.rebind(run, dir, precision) })
-}
-
-// complete returns the model that bind makes, with its file and its debugger.
-func (w languageSource) complete(bind func(goSource) (prepared.Model, error)) (prepared.Model, error) {
-	m := *w.Model
-	var debugger prepared.Debugger
-	if w.text.Debug != nil {
-		m.New = func(p model.Precision, name string, data model.Data) (bound *model.Model, err error) {
-			bound, debugger, err = w.text.Debug(p, name, data)
-			return bound, err
-		}
-	}
-	out, err := bind(goSource{&m})
-	if out.Rows != nil { // a debugger would be that of the rows in memory
-		debugger = nil
-	}
-	out.File, out.Debugger = w.file.For(out.Model), debugger
-	return out, err
 }

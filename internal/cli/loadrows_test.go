@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -74,7 +75,7 @@ func loadStreamedFormula(in *fitted.Inputs) (m prepared.Model, err error) {
 		return m, err
 	}
 	build := func(parts model.Parts) (*model.Model, error) { return f.NewOfParts(model.F64, in.Info.Model, parts) }
-	m, err = fitted.ReopenSurveyed(build, in.Info, in.Dir)
+	m, err = source.Reopen(source.Model{NewOfParts: build}, in.Info, in.Dir)
 	m.File.Text = text
 	return m, err
 }

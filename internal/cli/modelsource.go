@@ -1,22 +1,79 @@
 package cli
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// modelSource is the source of a model. It binds the model to data from the command line or from a run directory.
+// modelSource is the source of a model.
 type modelSource interface {
-	// bind returns the model with the data that a command names, or else with its default data.
-	bind(in modelFlags) (prepared.Model, error)
-	// rebind returns the model of a run, with the data that the run's directory keeps.
-	rebind(run *store.Run, dir string, precision model.Precision) (prepared.Model, error)
+	// unbound returns the model as package source binds it to data.
+	unbound(in modelFlags) (source.Model, error)
+}
+
+// goSource is the source of a model that is a Go function, in this process or in a user's program beside it.
+type goSource struct{ *Model }
+
+var _ modelSource = goSource{}
+
+func (f goSource) unbound(in modelFlags) (source.Model, error) {
+	return source.OfFunction(f.Name, in.precision, f.New, f.NewOfParts), nil
+}
+
+// bind returns the model with the data that a command names, or else with its default data.
+func (m *Model) bind(in modelFlags) (prepared.Model, error) {
+	unbound, err := m.source().unbound(in)
+	if err != nil {
+		return prepared.Model{}, err
+	}
+	r := source.Request{
+		Path:       in.data.path,
+		Options:    in.data.how,
+		Load:       m.Data,
+		Name:       m.DataSource,
+		StreamRows: in.stream,
+		Memory:     in.data.memory,
+		Run:        in.run,
+		ForWorkers: in.data.forWorkers,
+		Passes:     in.data.passes,
+		Survey:     in.isRun,
+	}
+	if r.Path == "" && r.StreamRows == settings.Yes {
+		r.Path = m.DataPath
+	}
+	out, err := source.Bind(unbound, r)
+	switch {
+	case err == nil, errors.As(err, new(*model.SchemaError)): // a bug in the model, whatever the data
+		return out, err
+	case errors.As(err, new(*source.DataError)):
+		return out, usage("--data: %w", err)
+	case r.Path == "" && r.Load == nil && r.StreamRows != settings.Yes && !m.namesMissingData:
+		err = message.Errorf("%w\n%s has no default data: pass --data FILE", err, m.Name)
+	}
+	return out, asUsage(err)
+}
+
+// rebind returns the model of a run, with the data that the run's directory keeps.
+func (m *Model) rebind(run *store.Run, dir string) (prepared.Model, error) {
+	unbound, err := m.source().unbound(modelFlags{precision: model.Precision(run.Settings.Precision)})
+	if err != nil {
+		return prepared.Model{}, err
+	}
+	out, err := source.Reopen(unbound, run, dir)
+	if unbound.File.Whole || errors.As(err, new(*source.DataError)) {
+		err = asUsage(err)
+	}
+	return out, err
 }
 
 // modelFormat is a file format for models. Runs keep a copy of the file, so they can be resumed anywhere.

@@ -6,11 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/view/convergence"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -47,24 +46,9 @@ func (c *command) saveRun(ctx context.Context, dir string, o outputFlags) (place
 	return place, c.gracefully(func() error { return c.archived.Save(c.uploading(context.WithoutCancel(ctx), dir), dir) })
 }
 
-// streamingMemory is the default of --memory for rows that a cluster's workers can read from object storage.
-const streamingMemory = 200e6
-
-// leaveRowsToWorkers sets that default, for the kernels whose draws are the same whether or not the rows are in memory.
-func (r *runFlags) leaveRowsToWorkers(m *Model) {
-	rowwise := settings.TraitsOf(r.config.Kernel).Likelihood != settings.FullLikelihood
-	if rowwise && objectstore.IsURL(r.data.path) && r.data.memory == 0 && m.NewOfParts != nil {
-		if _, ok := m.source().(languageSource); ok { // it stays in memory if it can't stream
-			r.data.preferredMemory = streamingMemory
-		} else {
-			r.data.memory = streamingMemory
-		}
-	}
-}
-
 // passesOn returns the passes that a cluster's workers make over the data of a model.
-func (c *command) passesOn(ctx context.Context, cluster *clusterFlags, name string, terms prepared.ClusterOptions) fitted.Passes {
-	return fitted.Passes{Context: ctx, Jobs: cluster.target().Jobs(name, terms, c.note), Folder: terms.Folder}
+func (c *command) passesOn(ctx context.Context, cluster *clusterFlags, name string, terms prepared.ClusterOptions) source.Passes {
+	return source.Passes{Context: ctx, Jobs: cluster.target().Jobs(name, terms, c.note), Folder: terms.Folder}
 }
 
 // The states that only archived runs have.

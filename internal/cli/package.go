@@ -15,10 +15,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
+	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -143,7 +143,7 @@ func (c *command) ofPackage(ctx context.Context, p userPackage) error {
 			return asEnded(built.Become(p.args, golang.PackageVariable+"="+p.Dir))
 		}
 		c.began = time.Now() // as a program of its own would count
-		running, err := built.Start(p.args, tracer.Files{Read: func(path string) (model.Data, error) { return ReadData(golang.DataPath(path, p.Dir)) }, Parse: fitted.ParseData})
+		running, err := built.Start(p.args, tracer.Files{Read: func(path string) (model.Data, error) { return ReadData(golang.DataPath(path, p.Dir)) }, Parse: source.ParseData})
 		if err != nil {
 			return asEnded(err)
 		}
@@ -189,6 +189,7 @@ func (c *command) sampleOf(ctx context.Context, r *golang.Running, p userPackage
 	switch {
 	case r.DataFile != "":
 		m.DataSource = filepath.Base(r.DataFile)
+		m.DataPath = golang.DataPath(r.DataFile, p.Dir)
 		m.Data = func() (model.Data, error) { return ReadData(golang.DataPath(r.DataFile, p.Dir)) }
 	case r.DataFunc:
 		m.Data = r.Load

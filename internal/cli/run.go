@@ -91,7 +91,7 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 		return err
 	}
 	if cluster.url != "" {
-		flags.leaveRowsToWorkers(m)
+		flags.data.forWorkers = true
 		flags.data.passes = c.passesOn(ctx, cluster, m.Name, prepared.DefaultClusterOptions())
 	}
 	out, err := c.archived.Create(c.retrying(ctx), flags.config.Dir, flags.config.Overwrite) // before the data, which may take long
@@ -100,6 +100,9 @@ func (c *command) sample(ctx context.Context, m *Model, flags *runFlags, o runTa
 	}
 	if out != flags.config.Dir {
 		flags.config.Dir, flags.config.Overwrite = out, false
+	}
+	if o.leader != nil && flags.config.StreamRows == "" {
+		flags.config.StreamRows = o.leader.StreamRows()
 	}
 	model, err := c.bindIdentified(o.identity, m, flags)
 	if err != nil {

@@ -215,6 +215,9 @@ func TestSettingsArrive(t *testing.T) {
 			if chain.Kernel(kernel).Traits().Lockstep && slices.Contains(notInLockstep, d.Name) {
 				continue
 			}
+			if d.Name == "stream-rows" { // it acts before there is a model: see TestReportRepeatsStreaming
+				continue
+			}
 			if d.Name == "gibbs" && kernel == string(chain.MixedHMC) { // whose blocks are of discrete sites
 				continue
 			}
@@ -268,7 +271,7 @@ func TestSettingsOfCheckpoints(t *testing.T) {
 			if chain.Kernel(kernel).Traits().Lockstep && slices.Contains(notInLockstep, d.Name) {
 				continue
 			}
-			if d.Belongs(kernel) && !slices.Contains([]string{"kernel", "engine", "draws", "exclude"}, d.Name) {
+			if d.Belongs(kernel) && !slices.Contains([]string{"kernel", "engine", "draws", "exclude", "stream-rows"}, d.Name) {
 				args = append(args, "--"+d.Flag, another(t, &d))
 			}
 		}

@@ -122,7 +122,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	if err := flags.run.data.downloadDataSet(ctx, &flags.cluster); err != nil {
 		return err
 	}
-	flags.run.leaveRowsToWorkers(m)
+	flags.run.data.forWorkers = true
 	return c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model prepared.Model) error {
 		return flags.cluster.connect(ctx, func(conn *client.Client) error {
 			var passes mapreduce.Progress

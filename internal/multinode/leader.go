@@ -181,6 +181,20 @@ func (l *Leader) Sample(ctx context.Context, r Run) error {
 	return l.aloneUntilJoined(ctx, &r, l.began, false)
 }
 
+// StreamRows returns the setting stream-rows of the run that this job's command began, or "" if there is none. That run can continue
+// only with its data held in the same way, however much memory is free now.
+func (l *Leader) StreamRows() string {
+	s, err := l.readState()
+	if err != nil || !s.canContinue() { // Sample reports the error
+		return ""
+	}
+	run, err := store.ReadRun(l.planDir(&s))
+	if err != nil {
+		return ""
+	}
+	return run.Settings.StreamRows
+}
+
 // replan returns the plan of the existing run, or an error if the model or its data have changed since.
 func (l *Leader) replan(s *state, r *Run) (*prepared.Sampler, error) {
 	dir := l.planDir(s)

@@ -26,6 +26,9 @@ type Run struct {
 	Seed *uint64
 	// Workers is the number of threads that run chains; 0 means one per core. Only AutoChains lets it change the draws.
 	Workers int
+	// Memory limits the rows of a table that are held in memory, in bytes; 0 means the free memory. It changes the draws only
+	// through StreamRows.
+	Memory int64
 	// InverseMassMatrix is JSON: {site: [variances]}, or {"sites": […], "dense": [[…]]}, on the unconstrained space.
 	InverseMassMatrix Document
 	// Init is JSON: an object from sites to constrained values, or a list with one such object per chain.

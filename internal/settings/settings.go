@@ -31,6 +31,8 @@ type Settings struct {
 	Engine    string `json:"engine" default:"auto" help:"compute backend"`
 	// Reduce replaces rows by sufficient statistics. It is on by default because the density is the same up to rounding.
 	Reduce bool `json:"reduce" default:"true" help:"evaluate the likelihood row by row, without sufficient statistics"`
+	// StreamRows is Yes or No in a stored run. Left to drey, it follows the memory: see package source.
+	StreamRows string `json:"stream_rows,omitempty" auto:"if it is too large for --memory" help:"read the table in parts, instead of holding it in memory"`
 	// Batch does not change the draws, except through XLA's rounding.
 	Batch        int        `json:"batch,omitempty" in:"[1,)" help:"number of chains vectorised together"`
 	TargetAccept float64    `json:"target_accept" in:"(0,1)" help:"target acceptance rate, Stan's adapt_delta"`

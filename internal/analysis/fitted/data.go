@@ -10,30 +10,12 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// ReadData reads a data file as the input of a model.
-func ReadData(path string, how datafile.Options) (model.Data, error) {
-	columns, err := how.Read(path)
-	if err != nil {
-		return nil, err
-	}
-	return DataOf(path, columns)
-}
-
 // DataOf converts the columns of the named file to the input of a model. A table without rows is an error.
 func DataOf(name string, columns datafile.Columns) (model.Data, error) {
 	hasRows := func(c datafile.Column) bool { return c.Err != nil || len(c.Shape) == 0 || c.Shape[0] > 0 }
 	read := slices.DeleteFunc(slices.Clone(columns), func(c datafile.Column) bool { return errors.Is(c.Err, datafile.ErrSkipped) })
 	if len(read) > 0 && !slices.ContainsFunc(read, hasRows) {
 		return nil, fmt.Errorf("%s has columns, but no rows", name)
-	}
-	return shards.DataOf(columns), nil
-}
-
-// ParseData is ReadData for a file's content. The extension of name gives the format.
-func ParseData(name string, content []byte) (model.Data, error) {
-	columns, err := datafile.Parse(name, content)
-	if err != nil {
-		return nil, err
 	}
 	return shards.DataOf(columns), nil
 }

@@ -1,14 +1,8 @@
 package fitted
 
 import (
-	"cmp"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/analysis/loo"
-	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/freemem"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -16,31 +10,9 @@ import (
 // It is tuned: the logistic regression of the benchmark suite tall takes 52.
 const bytesPerValue = 64
 
-// ShouldStream reports whether a model whose columns are in memory would exceed the given memory during its run, and has
-// independent rows that can be streamed instead. A memory of 0 means the free memory.
-func ShouldStream(m prepared.Model, memory int64) bool {
-	table, err := m.Shards()
-	if err != nil || shards.Count(table) < 2 {
-		return false
-	}
-	b, err := model.Compile(m.Model, model.Options{})
-	if err != nil || b.LogDensity == nil {
-		return false // the run reports the error
-	}
-	needed := bytesPerValue * rowValues(b.LogDensity, shards.Rows(table))
-	return needed > cmp.Or(memory, freemem.Bytes()) && loo.IndependentRows(m, nil) == nil
-}
-
-// StreamsWithoutLoss reports whether a streamed model has independent rows, and would store no site with a value per row.
-func StreamsWithoutLoss(m prepared.Model) bool {
-	if loo.IndependentRows(m, nil) != nil {
-		return false
-	}
-	b, err := model.Compile(m.Model, model.Options{})
-	if err != nil || b.Conditionals != nil { // Gibbs updates keep their rows in the chains
-		return false
-	}
-	return !slices.ContainsFunc(b.Manifest.Kept(), func(s model.SiteInfo) bool { return slices.Contains(s.Shape, m.Rows.Len()) })
+// RunBytes estimates the peak memory of a run that holds all its rows, given its log density.
+func RunBytes(logDensity *tensor.Func, rows int) int64 {
+	return bytesPerValue * rowValues(logDensity, rows)
 }
 
 // rowValues counts the elements of the arrays over the rows that a run precomputes, such as spline bases: those that

@@ -134,6 +134,8 @@ var below = map[string][]string{
 
 	"internal/analysis": {"internal/analysis/bridge", "internal/sampler", "internal/frontend"},
 
+	"internal/run/source": {"internal/analysis"},
+
 	"internal/local":  {"internal/analysis", "internal/cluster"},
 	"internal/remote": {"internal/analysis", "internal/cluster"},
 
@@ -144,7 +146,7 @@ var below = map[string][]string{
 	"internal/dashboard":     {"internal/view"},
 	"internal/daemon":        {"internal/dashboard", "internal/remote", "internal/daemon/config"},
 	"internal/daemon/config": {"internal/cluster"},
-	"internal/cli":           {"internal/view", "internal/multinode", "internal/heap"},
+	"internal/cli":           {"internal/view", "internal/multinode", "internal/run/source", "internal/heap"},
 	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
 	".":                      {"internal/cli", "pkg"},
 

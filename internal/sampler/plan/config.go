@@ -139,6 +139,9 @@ func (c Config) Validate() error {
 	if !slices.Contains(engines.Names(), c.Engine) {
 		problem("unknown engine %q (want one of %s)", c.Engine, strings.Join(engines.Names(), ", "))
 	}
+	if !slices.Contains([]string{"", Yes, No}, c.StreamRows) {
+		problem("stream-rows: %q (want %s or %s)", c.StreamRows, Yes, No)
+	}
 	if !slices.Contains([]string{"", Yes, No}, c.ShareRows) {
 		problem("share-rows: %q (want %s or %s)", c.ShareRows, Yes, No)
 	}

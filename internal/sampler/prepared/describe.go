@@ -55,11 +55,20 @@ func (p *Sampler) Outline() (store.Run, error) {
 	}
 	recorded := p.Config.Settings
 	recorded.Engine, recorded.Precision, recorded.Batch = p.Engine.Name(), string(p.Model.Precision()), p.Batch
+	recorded.StreamRows = plan.No
+	reasons := map[string]string{}
+	maps.Copy(reasons, p.Reasons)
+	if rows := p.Model.Rows; rows != nil {
+		recorded.StreamRows = plan.Yes
+		if rows.Reason != "" {
+			reasons["stream_rows"] = rows.Reason
+		}
+	}
 	return store.Run{
 		Language: string(p.Model.Language), Like: p.Config.Like,
 		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
 		Digest: p.Bundle.Digest, Settings: recorded,
-		Defaults: maps.Clone(p.Reasons), Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
+		Defaults: reasons, Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References, Table: p.Model.Table,
 		ColumnNames: store.ByCoords, DroppedRows: (*store.DroppedRows)(p.Model.Dropped), EmptyCells: p.Model.EmptyCells,
 		Weights:    p.Model.storedWeights(),

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"maps"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
@@ -18,6 +19,8 @@ import (
 
 // Rows is the data of an out-of-core model, whose own columns are empty because the rows do not fit in memory.
 type Rows struct {
+	Reason string // why drey chose to stream them; "" if the user or a stored run did
+
 	table  shards.Table  // with the model's columns
 	room   int64         // memory budget in bytes
 	files  plan.Document // origin of the rows, for the run's directory
@@ -71,6 +74,14 @@ func (m Model) First() (Model, error) {
 	}
 	m.Model, m.Rows = m.Over(first.Columns), nil
 	return m, nil
+}
+
+// Clone returns the same rows without a prepared copy, for use beside r, which may be nil.
+func (r *Rows) Clone() *Rows {
+	if r == nil {
+		return nil
+	}
+	return &Rows{table: r.table, room: r.room, files: r.files, digest: r.digest, totals: maps.Clone(r.totals)}
 }
 
 // Close deletes the prepared copy of the rows.

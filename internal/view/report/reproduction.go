@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 )
@@ -34,9 +33,6 @@ func (b *builder) reproduction() []Block {
 		text = "This run depended on timing, so these commands give different draws, which should lead to the same conclusions:"
 	case !run.Program.BuiltIn && run.Program.ImportPath != "":
 		text = fmt.Sprintf("In the folder of the program %s, these commands reproduce the draws and this report:", run.Program.ImportPath)
-	}
-	if fitted.OutOfCore(run) {
-		text = "The rows were streamed. If they fit in memory, the same draws also need the run's --memory. " + text
 	}
 	return []Block{{Text: text}, {Code: b.Rerun + "\ndrey report result"}, all}
 }

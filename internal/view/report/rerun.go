@@ -28,6 +28,7 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 	}
 	if i := slices.IndexFunc(run.Files, func(f store.Input) bool { return f.Role == "data" && f.Source != "" }); i >= 0 {
 		line = append(line, "--data", phrase.ShellQuote(run.Files[i].Source))
+		line = append(line, "--stream-rows", run.Settings.StreamRows) // left to drey, it would follow the free memory
 	}
 	planned := run.Plan != nil // the same plan will make the same choices again
 	for _, f := range run.Files {
@@ -102,6 +103,8 @@ func neededToRerun(d *settings.Definition, s *settings.Settings, differs bool) b
 	switch d.Name {
 	case "engine", "batch", "share-rows", "shorten-steps", "whole-warmup", "transitions":
 		return false // they follow from the others, or do not affect the draws
+	case "stream-rows":
+		return false // it goes with --data
 	case "precision":
 		return s.Precision != "f64" || engines.EmulatesF64(s.Engine)
 	case "warmup":

@@ -26,6 +26,7 @@ type Description struct {
 	Settings  map[string]string `json:"settings"` // settings.Run
 	Seed      *uint64           `json:"seed,omitempty"`
 	Workers   int               `json:"workers,omitempty"`
+	Memory    int64             `json:"memory,omitempty"`
 	Mass      settings.Document `json:"mass"`
 	Init      settings.Document `json:"init"`
 	MaxTime   time.Duration     `json:"max_time,omitempty"`
@@ -40,6 +41,7 @@ type Description struct {
 // SetRun records the run settings of the program's options.
 func (d *Description) SetRun(r settings.Run) {
 	d.Settings, d.Seed, d.Workers, d.Mass, d.Init = r.Texts(), r.Seed, r.Workers, r.InverseMassMatrix, r.Init
+	d.Memory = r.Memory
 	d.MaxTime, d.Dir, d.Overwrite = r.MaxTime, r.Dir, r.Overwrite
 	d.AutoChains, d.DrawsGiven, d.StopESS = r.AutoChains, r.DrawsGiven, r.StopESS
 }
@@ -48,7 +50,7 @@ func (d *Description) SetRun(r settings.Run) {
 func (d *Description) Run() (settings.Run, error) {
 	r := settings.Run{
 		Seed: d.Seed, Workers: d.Workers, InverseMassMatrix: d.Mass, Init: d.Init, MaxTime: d.MaxTime, Dir: d.Dir,
-		Overwrite: d.Overwrite, AutoChains: d.AutoChains, DrawsGiven: d.DrawsGiven, StopESS: d.StopESS,
+		Overwrite: d.Overwrite, AutoChains: d.AutoChains, DrawsGiven: d.DrawsGiven, StopESS: d.StopESS, Memory: d.Memory,
 	}
 	return r, r.SetTexts(d.Settings)
 }

@@ -1,4 +1,4 @@
-package fitted
+package source
 
 import (
 	"encoding/json"
@@ -42,15 +42,17 @@ const (
 	naturalOrder  = "natural" // of earlier runs: see shards.Undeclared
 )
 
-// BindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
+var errNoParts = errors.New("its format cannot be read in parts: convert it to Parquet")
+
+// bindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
 // the free memory.
-func BindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64, passes Passes) (prepared.Model, error) {
+func bindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64, passes Passes) (prepared.Model, error) {
 	ref := dataReference{Path: path, Sheet: how.Sheet, Decimal: how.Decimal, Order: declaredOrder, WholeColumns: true, Checked: true}
 	return ref.bind(build, memory, passes)
 }
 
-// ReopenOutOfCore returns the model of the run in dir, with the data at the path that the run recorded.
-func ReopenOutOfCore(build PartsModel, dir string) (prepared.Model, error) {
+// reopenOutOfCore returns the model of the run in dir, with the data at the path that the run recorded.
+func reopenOutOfCore(build PartsModel, dir string) (prepared.Model, error) {
 	name := filepath.Join(dir, store.DataFilesFile)
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -71,7 +73,7 @@ func (ref dataReference) bind(build PartsModel, memory int64, passes Passes) (pr
 	how := datafile.Options{Sheet: ref.Sheet, Decimal: ref.Decimal, ByPart: !ref.WholeColumns, Unchecked: !ref.Checked}
 	table, err := how.Open(ref.Path)
 	if errors.Is(err, datafile.ErrWhole) {
-		err = fmt.Errorf("%s: does not fit in memory, and its format cannot be read in parts: convert it to Parquet", ref.Path)
+		err = fmt.Errorf("%s: does not fit in memory, and %w", ref.Path, errNoParts)
 	}
 	if err != nil {
 		return prepared.Model{}, err

@@ -1,4 +1,4 @@
-package fitted
+package source
 
 // This file makes the passes of a survey, on all cores or on a cluster's workers.
 

@@ -1,0 +1,151 @@
+// Package source binds a model to its data, for the command line and the Go library alike. [Bind] decides whether a table is
+// held in memory or streamed (attempts.go). That choice changes the draws, so a run records it as the setting stream-rows, and
+// [Reopen] follows the record. See ADR 0108.
+package source
+
+import (
+	"errors"
+	"path/filepath"
+
+	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Model is a model of any front end, without its data.
+type Model struct {
+	// New builds it on data in memory, which are nil if there are none.
+	New func(model.Data) (prepared.Model, error)
+	// NewOfParts builds it on a streamed table. It is nil if the model needs all rows at once.
+	NewOfParts PartsModel
+	// File is the text that a run keeps; zero for a Go function.
+	File prepared.File
+	// Uses reports whether the model may need a column of the data. If it is nil, all are read.
+	Uses func(column string) bool
+	// PrefersMemory says that streaming may lose results, so drey itself streams only rows that exceed the memory.
+	PrefersMemory bool
+}
+
+// OfFunction returns the Model of a Go function, given its two constructors. newOfParts may be nil.
+func OfFunction(
+	name string, precision model.Precision,
+	newOfData func(model.Precision, string, model.Data) (*model.Model, error),
+	newOfParts func(model.Precision, string, model.Parts) (*model.Model, error),
+) Model {
+	m := Model{New: func(data model.Data) (prepared.Model, error) {
+		bound, err := newOfData(precision, name, data)
+		return prepared.Model{Model: bound}, err
+	}}
+	if newOfParts != nil {
+		m.NewOfParts = func(parts model.Parts) (*model.Model, error) { return newOfParts(precision, name, parts) }
+	}
+	return m
+}
+
+// OfProgramFile returns the Model of a program file with the given base name. Data replace the file's own.
+func OfProgramFile(f *dreyfile.File, name string) Model {
+	m := Model{File: prepared.ProgramFile(f.Content, name)}
+	m.New = func(data model.Data) (prepared.Model, error) {
+		if data == nil {
+			return prepared.Model{Model: f.Model}, nil
+		}
+		replaced, err := f.Model.WithData(data)
+		return prepared.Model{Model: replaced, Replaced: true}, err
+	}
+	if f.Streams() {
+		m.NewOfParts = f.OfParts
+	}
+	return m
+}
+
+// onlyStreams reports whether the model is a program file that was exported for rows from files.
+func (m Model) onlyStreams() bool { return m.File.Whole && m.NewOfParts != nil }
+
+// Request says where a model's data are, and how they may be held.
+type Request struct {
+	Path    string // of a file, a folder or a pattern, or a URL; "" for Load
+	Options datafile.Options
+	// Load returns the data if there is no Path. It is nil if there are none. Name is the base name of their file, or "".
+	Load func() (model.Data, error)
+	Name string
+
+	StreamRows string // as in settings.Settings
+	Memory     int64  // as in settings.Run
+	// Run is the single run that the model is bound for, or nil. Only for such a run does drey stream rows that fit in memory.
+	Run *plan.Config
+	// ForWorkers says that a cluster's workers will sample, and can read object storage themselves.
+	ForWorkers bool
+	Passes     Passes
+	// Survey asks for prepared.Model.Survey, which a run directory stores.
+	Survey bool
+}
+
+// DataError is an error in reading or streaming the files of Request.Path, or of a stored run.
+type DataError struct{ Err error }
+
+func (e *DataError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *DataError) Unwrap() error { return e.Err }
+
+// asDataError marks an error, unless it is nil or a bug in the model, whatever the data.
+func asDataError(err error) error {
+	if err == nil || errors.As(err, new(*model.SchemaError)) {
+		return err
+	}
+	return &DataError{Err: err}
+}
+
+// Bind returns a model with its data. The caller closes its Rows.
+func Bind(m Model, r Request) (prepared.Model, error) {
+	if r.Path != "" {
+		r.Name = filepath.Base(r.Path)
+	}
+	r.Options.Uses = m.Uses
+	out, err := newBinding(m, r).choose()
+	return m.complete(out, r.Name), err
+}
+
+// complete adds the origin of a bound model and of its data.
+func (m Model) complete(out prepared.Model, dataName string) prepared.Model {
+	out.File = m.File.For(out.Model)
+	out.DataSource = dataName
+	return out
+}
+
+// Reopen returns the model of the run in dir, with its data held as that run held them.
+func Reopen(m Model, run *store.Run, dir string) (prepared.Model, error) {
+	var data model.Data
+	name := ""
+	for _, kept := range run.Files {
+		switch {
+		case kept.Name == store.DataFilesFile && m.NewOfParts != nil:
+			out, err := reopenStreamed(m.NewOfParts, run, dir)
+			return m.complete(out, kept.Source), asDataError(err)
+		case kept.Name == store.DataFile:
+			var err error
+			if data, err = ReadData(filepath.Join(dir, kept.Name), datafile.Options{}); err != nil {
+				return prepared.Model{}, err
+			}
+			name = kept.Source
+		}
+	}
+	out, err := m.New(data)
+	return m.complete(out, name), err
+}
+
+// Outline is Reopen from the run's stored survey, without reading its rows. The columns have no elements. It returns the
+// zero Model if the run stores no survey.
+func Outline(m Model, run *store.Run, dir string) (prepared.Model, error) {
+	findings, err := fitted.ReadSurvey(run, dir)
+	if findings == nil || m.NewOfParts == nil {
+		return prepared.Model{}, err
+	}
+	outline, err := m.NewOfParts(dataset.Recall(findings, nil))
+	return m.complete(prepared.Model{Model: outline}, ""), err
+}
