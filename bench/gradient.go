@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -15,7 +15,7 @@ import (
 // Gradient evaluates a model's log density and its gradient again and again within one program, so that no call from
 // outside, and nothing of the sampler, is in its time. One goroutine at a time may use it.
 type Gradient struct {
-	loop  *chain.Evaluator
+	loop  *compiled.Evaluator
 	start []byte // position
 	nudge float64
 }
@@ -37,7 +37,7 @@ type turn struct{ Left, Position tensor.Value }
 
 // NewGradient compiles the loop of what a model's chains run. It begins where chain 0 of seed 0 does.
 func NewGradient(eng engine.Engine, r *model.Reduced) (*Gradient, error) {
-	start, err := chain.EvaluateOnData(eng, r.Init, r.Columns)
+	start, err := compiled.EvaluateOnData(eng, r.Init, r.Columns)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func NewGradient(eng engine.Engine, r *model.Reduced) (*Gradient, error) {
 	if err != nil {
 		return nil, err
 	}
-	loop, err := chain.NewEvaluator(eng, f, r.Columns...)
+	loop, err := compiled.NewEvaluator(eng, f, r.Columns...)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -39,7 +39,7 @@ func TestGradientEvaluatesEachTurn(t *testing.T) {
 		for _, c := range m.Columns {
 			in = append(in, c.Bytes)
 		}
-		out, err := chain.Evaluate(wasm.Engine{}, b.LogDensity, in)
+		out, err := compiled.Evaluate(wasm.Engine{}, b.LogDensity, in)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -64,7 +64,7 @@ type distributionModel struct {
 	cases          []distributionCase
 	model          *model.Model
 	bundle         *model.Bundle
-	density, sites *chain.Evaluator
+	density, sites *compiled.Evaluator
 	valid          []float64 // the position of all first points
 	total          float64   // the library's log density there
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/compare"
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/reference"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -81,9 +81,9 @@ func TestDensities(t *testing.T) {
 }
 
 // evaluator compiles a program and gives it the data.
-func evaluator(t *testing.T, e engine.Engine, m *model.Model, f *tensor.Func) *chain.Evaluator {
+func evaluator(t *testing.T, e engine.Engine, m *model.Model, f *tensor.Func) *compiled.Evaluator {
 	t.Helper()
-	v, err := chain.NewEvaluator(e, f)
+	v, err := compiled.NewEvaluator(e, f)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,13 +101,13 @@ func evaluator(t *testing.T, e engine.Engine, m *model.Model, f *tensor.Func) *c
 }
 
 // at evaluates a program at a point; more are its further parameters before the data.
-func at(t *testing.T, v *chain.Evaluator, m *model.Model, p Point, more ...*tensor.Array) []*tensor.Array {
+func at(t *testing.T, v *compiled.Evaluator, m *model.Model, p Point, more ...*tensor.Array) []*tensor.Array {
 	t.Helper()
 	return evaluate(t, v, append([]*tensor.Array{tensor.ArrayOf(m.Float, []int{len(p.Position)}, p.Position)}, more...)...)
 }
 
 // evaluate evaluates a program whose first parameters are lead.
-func evaluate(t *testing.T, v *chain.Evaluator, lead ...*tensor.Array) []*tensor.Array {
+func evaluate(t *testing.T, v *compiled.Evaluator, lead ...*tensor.Array) []*tensor.Array {
 	t.Helper()
 	for i, a := range lead {
 		if err := v.Put(i, engine.Bytes(a)); err != nil {

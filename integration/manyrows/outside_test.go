@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -27,7 +28,7 @@ func outside(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Outside(c, min(c.Rows, chain.ShardRows))
+	return r.Outside(c, min(c.Rows, mapreduce.ShardRows))
 }
 
 // TestOutsideGradient: log densities and gradients are those of the model with all rows in it, at several places. A gradient of the rows that is taken
@@ -43,7 +44,7 @@ func TestOutsideGradient(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rows, err := chain.NewPass(wasm.Engine{}, r.Surrogate, r.Columns, nil, 1)
+		rows, err := mapreduce.NewPass(wasm.Engine{}, r.Surrogate, r.Columns, nil, 1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +83,7 @@ func evaluate(t *testing.T, f *tensor.Func, columns []model.Column, numbers ...[
 	for _, c := range columns {
 		in = append(in, c.Bytes)
 	}
-	results, err := chain.Evaluate(wasm.Engine{}, f, in)
+	results, err := compiled.Evaluate(wasm.Engine{}, f, in)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -131,7 +132,7 @@ type simulator struct {
 	c       Case
 	data    *datasets
 	start   chain.Start
-	prior   *chain.Evaluator
+	prior   *compiled.Evaluator
 	truth   []place // where the prior's results have the quantities
 	results map[string]int
 	bundle  *model.Bundle
@@ -160,7 +161,7 @@ func newSimulator(c Case) (*simulator, error) {
 	for _, q := range c.Quantities {
 		s.truth = append(s.truth, place{s.results[q.Site], 8 * q.Element})
 	}
-	if s.prior, err = chain.NewEvaluator(wasm.Engine{}, b.Prior); err != nil {
+	if s.prior, err = compiled.NewEvaluator(wasm.Engine{}, b.Prior); err != nil {
 		return nil, err
 	}
 	for i, column := range c.Model.Columns {

@@ -18,7 +18,7 @@ import (
 	stochasticvolatility "github.com/drey-sampler/drey/examples/stochastic-volatility"
 	"github.com/drey-sampler/drey/examples/var2"
 	"github.com/drey-sampler/drey/integration/internal/table"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -54,7 +54,7 @@ func of[D any](t *testing.T, fn func(*model.Context, D), load func() (drey.Data,
 		for _, c := range m.Columns {
 			in = append(in, c.Bytes)
 		}
-		out, err := chain.Evaluate(wasm.Engine{}, b.LogDensity, in)
+		out, err := compiled.Evaluate(wasm.Engine{}, b.LogDensity, in)
 		if err != nil {
 			t.Fatal(err)
 		}

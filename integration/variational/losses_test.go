@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -96,7 +96,7 @@ func (s switches) estimates(t *testing.T, at []float64) (means, errors []float64
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := chain.NewEvaluator(wasm.Engine{}, b.Guide.Bound)
+	e, err := compiled.NewEvaluator(wasm.Engine{}, b.Guide.Bound)
 	if err != nil {
 		t.Fatal(err)
 	}

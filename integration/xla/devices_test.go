@@ -142,8 +142,8 @@ func TestShardsStayOnDevices(t *testing.T) {
 	}{{"3x2MB", shards}, {"1x3MB", 4}} { // a shard has 330 kB, and a pass needs one more and 720 kB of temporaries
 		cfg := onVirtual(t, c.devices)
 		cfg.ShareRows = plan.Yes
-		p, e := meteredPlan(t, cfg, shards*chain.ShardRows)
-		pass, err := chain.NewPass(e, p.Run.Surrogate, p.Run.Columns, nil, 1)
+		p, e := meteredPlan(t, cfg, shards*mapreduce.ShardRows)
+		pass, err := mapreduce.NewPass(e, p.Run.Surrogate, p.Run.Columns, nil, 1)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -29,7 +29,7 @@ func solverNote(p *prepared.Sampler, d results.Draws) (note string, err error) {
 	if len(points) == 0 || err != nil {
 		return "", err
 	}
-	ends, err := chain.NewEvaluator(p.Engine, watch, p.Model.Columns...)
+	ends, err := compiled.NewEvaluator(p.Engine, watch, p.Model.Columns...)
 	if err != nil {
 		return "", err
 	}

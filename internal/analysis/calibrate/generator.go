@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
@@ -31,9 +32,9 @@ type generator struct {
 	seed   uint64
 	prior  [][][]float64 // from MCMC: [simulation][latent site][element]; otherwise nil
 
-	mu          sync.Mutex       // guards the evaluators
-	draw        *chain.Evaluator // Bundle.Prior, or Bundle.Predictive after MCMC
-	unconstrain *chain.Evaluator // nil without MCMC
+	mu          sync.Mutex          // guards the evaluators
+	draw        *compiled.Evaluator // Bundle.Prior, or Bundle.Predictive after MCMC
+	unconstrain *compiled.Evaluator // nil without MCMC
 }
 
 // latentSites returns the sites of the position, in order.
@@ -84,7 +85,7 @@ func isDirect(b *model.Bundle) bool {
 func newGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
 	g = &generator{model: m, bundle: b, seed: seed}
 	if isDirect(b) {
-		g.draw, err = chain.NewEvaluator(wasm.Engine{}, b.Prior, m.Columns...)
+		g.draw, err = compiled.NewEvaluator(wasm.Engine{}, b.Prior, m.Columns...)
 		return g, err
 	}
 	if err := g.checkSampleable(); err != nil {
@@ -93,10 +94,10 @@ func newGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *mod
 	if err := g.samplePrior(ctx, pool, n); err != nil {
 		return nil, err
 	}
-	if g.draw, err = chain.NewEvaluator(wasm.Engine{}, b.Predictive, m.Columns...); err != nil {
+	if g.draw, err = compiled.NewEvaluator(wasm.Engine{}, b.Predictive, m.Columns...); err != nil {
 		return nil, err
 	}
-	if g.unconstrain, err = chain.NewEvaluator(wasm.Engine{}, b.Unconstrain, m.Columns...); err != nil {
+	if g.unconstrain, err = compiled.NewEvaluator(wasm.Engine{}, b.Unconstrain, m.Columns...); err != nil {
 		return nil, errors.Join(err, g.draw.Close())
 	}
 	return g, nil

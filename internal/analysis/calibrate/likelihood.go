@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -20,7 +20,7 @@ type likelihood struct {
 	params []tensor.Param // the latent values, the model's columns, and last the simulated observations
 
 	mu      sync.Mutex // guards program
-	program *chain.Evaluator
+	program *compiled.Evaluator
 }
 
 // newLikelihood returns the log likelihood of the variant m, whose model has the bundle b. It returns nil if the model
@@ -46,7 +46,7 @@ func newLikelihood(m prepared.Model, b *model.Bundle, g *generator) (*likelihood
 	if err != nil {
 		return nil, err
 	}
-	program, err := chain.NewEvaluator(wasm.Engine{}, f, m.Columns...)
+	program, err := compiled.NewEvaluator(wasm.Engine{}, f, m.Columns...)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -295,7 +296,7 @@ const (
 
 // chain fills in the outcomes' draws of chain c.
 func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err error) {
-	e, err := chain.NewEvaluator(a.p.Engine, a.program)
+	e, err := compiled.NewEvaluator(a.p.Engine, a.program)
 	if err != nil {
 		return err
 	}
@@ -328,7 +329,7 @@ func (a *averager) chain(ctx context.Context, c int, outcomes []Outcome) (err er
 }
 
 // putLatent puts a posterior draw into the program.
-func (a *averager) putLatent(e *chain.Evaluator, c, draw int) error {
+func (a *averager) putLatent(e *compiled.Evaluator, c, draw int) error {
 	param := a.program.In[latentParam]
 	values := make([]float64, param.Shape[0])
 	rest := values

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -55,7 +55,7 @@ func describeModes(p *prepared.Sampler, estimate bridge.Evidence) (out []store.M
 	if len(estimate.Modes) == 0 {
 		return nil, nil
 	}
-	constrain, err := chain.NewEvaluator(p.Engine, p.Bundle.Constrain, p.Model.Columns...)
+	constrain, err := compiled.NewEvaluator(p.Engine, p.Bundle.Constrain, p.Model.Columns...)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func describeModes(p *prepared.Sampler, estimate bridge.Evidence) (out []store.M
 }
 
 // elementsOf returns the elements of the latent sites at a mode. Standard deviations come from the delta method.
-func elementsOf(p *prepared.Sampler, constrain *chain.Evaluator, m bridge.ModeShare) (out []element, _ error) {
+func elementsOf(p *prepared.Sampler, constrain *compiled.Evaluator, m bridge.ModeShare) (out []element, _ error) {
 	const step = 0.01 // standard deviations
 	manifest := &p.Bundle.Manifest
 	for _, site := range manifest.Kept() {

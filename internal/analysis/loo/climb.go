@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/lbfgs"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -27,7 +27,7 @@ const (
 // climber is the compiled optimiser. It is not safe for concurrent use.
 type climber struct {
 	source  *Source
-	program *chain.Evaluator
+	program *compiled.Evaluator
 	scales  []float64 // of the coordinates; 0 holds one fixed
 	budget  int       // gradients that are left
 	err     error     // the first of the engine

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -68,7 +69,7 @@ func (e *evaluation) write(ctx context.Context, sites []store.Site, elements [][
 	for c := range batches {
 		sinks[c], batches[c] = to(), chain.Batch{Chain: c, Values: make([][]byte, len(sites))}
 	}
-	return e.each(ctx, e.draws, 1, func(c, draw int, densities *chain.Evaluator) error {
+	return e.each(ctx, e.draws, 1, func(c, draw int, densities *compiled.Evaluator) error {
 		b := &batches[c]
 		for i := range sites {
 			size, raw := sites[i].DType.Size(), densities.Raw(i)

@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -76,7 +77,7 @@ func (e *evaluation) close() error {
 
 // each calls take with the log densities of each draw, one result per site. Threads call it concurrently, each for runs
 // of consecutive draws of a chain. share is this call's fraction of all the work.
-func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *chain.Evaluator) error) error {
+func (e *evaluation) each(ctx context.Context, consecutive int, share float64, take func(chain, draw int, densities *compiled.Evaluator) error) error {
 	parts := (e.draws + consecutive - 1) / consecutive
 	return concurrent.For(len(e.threads), e.chains*parts, func(worker, i int) error {
 		c, from := i/parts, i%parts*consecutive
@@ -101,7 +102,7 @@ func (e *evaluation) each(ctx context.Context, consecutive int, share float64, t
 // thread owns one compiled copy of the program.
 type thread struct {
 	e       *evaluation
-	program *chain.Evaluator
+	program *compiled.Evaluator
 	values  []float64 // of all latent sites
 }
 
@@ -144,7 +145,7 @@ func (s *Source) constants(places ...int) ([]*tensor.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	return chain.EvaluateOnData(wasm.Engine{}, f, s.columns)
+	return compiled.EvaluateOnData(wasm.Engine{}, f, s.columns)
 }
 
 // observed returns the flat indices of a site's unmasked elements, and its observed values in row-major order, NaN

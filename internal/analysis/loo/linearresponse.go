@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -32,7 +32,7 @@ var restrictedGuides = []string{svi.GuideNormal, svi.GuideLowRank, svi.GuideBatc
 type responseDraws struct {
 	results.Draws
 	kept                   []model.SiteInfo // the results of constrain
-	unconstrain, constrain *chain.Evaluator
+	unconstrain, constrain *compiled.Evaluator
 	positions              *results.Positions // of the uncorrected draws
 	response               *linearResponse
 	cache                  map[[2]int][][]float64 // the values of kept, by chain and draw
@@ -59,16 +59,16 @@ func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if d.unconstrain, err = chain.NewEvaluator(wasm.Engine{}, b.Unconstrain, columns...); err != nil {
+	if d.unconstrain, err = compiled.NewEvaluator(wasm.Engine{}, b.Unconstrain, columns...); err != nil {
 		return nil, err
 	}
 	if d.positions, err = results.NewPositions(d.unconstrain, b.Unconstrain.In[:len(b.Unconstrain.In)-len(columns)], k.draws); err != nil {
 		return nil, err
 	}
-	if d.constrain, err = chain.NewEvaluator(wasm.Engine{}, b.Constrain, columns...); err != nil {
+	if d.constrain, err = compiled.NewEvaluator(wasm.Engine{}, b.Constrain, columns...); err != nil {
 		return nil, err
 	}
-	density, err := chain.NewEvaluator(wasm.Engine{}, b.LogDensity, columns...)
+	density, err := compiled.NewEvaluator(wasm.Engine{}, b.LogDensity, columns...)
 	if err != nil {
 		return nil, err
 	}

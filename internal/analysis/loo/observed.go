@@ -2,7 +2,7 @@ package loo
 
 import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -42,7 +42,7 @@ func ObservedFromDataCheck(m prepared.Model) ([]Observation, error) {
 	if err != nil || b.DataCheck == nil || len(b.DataCheck.Out) == 0 {
 		return nil, err
 	}
-	values, err := chain.EvaluateOnData(wasm.Engine{}, b.DataCheck, m.Columns)
+	values, err := compiled.EvaluateOnData(wasm.Engine{}, b.DataCheck, m.Columns)
 	if err != nil {
 		return nil, err
 	}

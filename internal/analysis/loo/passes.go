@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -137,7 +138,7 @@ func (p *passes) pass(ctx context.Context, elements []int, first int, relativeES
 	rows := make([][]float64, p.chains*p.draws)
 	p.buffer = slices.Grow(p.buffer[:0], len(rows)*len(elements))[:len(rows)*len(elements)]
 	dtype := p.density.Out[0].DType
-	err = p.each(ctx, drawsPerTask, share*evaluationShare, func(c, draw int, densities *chain.Evaluator) error {
+	err = p.each(ctx, drawsPerTask, share*evaluationShare, func(c, draw int, densities *compiled.Evaluator) error {
 		at, raw := c*p.draws+draw, densities.Raw(0)
 		row := p.buffer[at*len(elements) : (at+1)*len(elements)]
 		for k, i := range elements {

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -13,19 +13,19 @@ import (
 // evaluatorPool keeps compiled programs for reuse, since compiling a prior takes longer than sampling a small data set.
 // It is safe for concurrent use. A nil pool compiles every time.
 type evaluatorPool struct {
-	mu   sync.Mutex                    // guards the fields below
-	idle map[string][]*chain.Evaluator // by the digest of their program
+	mu   sync.Mutex                       // guards the fields below
+	idle map[string][]*compiled.Evaluator // by the digest of their program
 	size int
 }
 
 // get returns an evaluator of f for the caller's exclusive use. Its inputs may hold the values of an earlier use.
-func (p *evaluatorPool) get(eng engine.Engine, f *tensor.Func, digest string) (*chain.Evaluator, error) {
+func (p *evaluatorPool) get(eng engine.Engine, f *tensor.Func, digest string) (*compiled.Evaluator, error) {
 	if p != nil {
 		if e := p.take(digestOf(f, digest)); e != nil {
 			return e, nil
 		}
 	}
-	return chain.NewEvaluator(eng, f)
+	return compiled.NewEvaluator(eng, f)
 }
 
 // digestOf returns the digest of f, which it computes unless it is known.
@@ -36,7 +36,7 @@ func digestOf(f *tensor.Func, known string) string {
 	return f.Digest()
 }
 
-func (p *evaluatorPool) take(digest string) *chain.Evaluator {
+func (p *evaluatorPool) take(digest string) *compiled.Evaluator {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	idle := p.idle[digest]
@@ -48,7 +48,7 @@ func (p *evaluatorPool) take(digest string) *chain.Evaluator {
 }
 
 // put returns an evaluator of f to the pool, or closes it if the pool is full.
-func (p *evaluatorPool) put(f *tensor.Func, digest string, e *chain.Evaluator) error {
+func (p *evaluatorPool) put(f *tensor.Func, digest string, e *compiled.Evaluator) error {
 	if p == nil {
 		return e.Close()
 	}
@@ -59,7 +59,7 @@ func (p *evaluatorPool) put(f *tensor.Func, digest string, e *chain.Evaluator) e
 		return e.Close()
 	}
 	if p.idle == nil {
-		p.idle = map[string][]*chain.Evaluator{}
+		p.idle = map[string][]*compiled.Evaluator{}
 	}
 	p.idle[digest], p.size = append(p.idle[digest], e), p.size+1
 	return nil

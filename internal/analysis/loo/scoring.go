@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -32,7 +32,7 @@ func (s *Source) designOf(site string) (map[string][]float64, error) {
 	if f == nil {
 		return nil, err
 	}
-	values, err := chain.EvaluateOnData(wasm.Engine{}, f, s.columns)
+	values, err := compiled.EvaluateOnData(wasm.Engine{}, f, s.columns)
 	out := map[string][]float64{}
 	for i, x := range values {
 		if prefix, name, _ := strings.Cut(f.Out[i].Name, ":"); name == site {

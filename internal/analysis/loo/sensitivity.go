@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
@@ -71,7 +71,7 @@ func Sensitivities(ctx context.Context, m prepared.Model, d results.Draws, prior
 	defer e.close()
 	n := e.chains * e.draws
 	parts := [2][]float64{make([]float64, n), make([]float64, n)}
-	if err := e.each(ctx, drawsPerTask, 1, func(c, draw int, densities *chain.Evaluator) error {
+	if err := e.each(ctx, drawsPerTask, 1, func(c, draw int, densities *compiled.Evaluator) error {
 		for i, x := range densities.Results() {
 			parts[i][c*e.draws+draw] = x.Float64s()[0]
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -80,8 +81,8 @@ func Subsampled(ctx context.Context, m prepared.Model, d results.Draws, site str
 
 // plugIn is the pass that evaluates the log likelihood of all rows at the posterior mean.
 type plugIn struct {
-	program     *chain.Evaluator // of a shard's log densities and mask
-	rows        []int            // of the subsample
+	program     *compiled.Evaluator // of a shard's log densities and mask
+	rows        []int               // of the subsample
 	signs       *rng.Stream
 	approximate *approximation
 }
@@ -106,7 +107,7 @@ func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, si
 	if err != nil {
 		return nil, err
 	}
-	program, err := chain.NewEvaluator(wasm.Engine{}, f)
+	program, err := compiled.NewEvaluator(wasm.Engine{}, f)
 	if err != nil {
 		return nil, err
 	}

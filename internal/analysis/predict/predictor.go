@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -283,9 +284,9 @@ const (
 // predictThread makes the draws of a chain.
 type predictThread struct {
 	p           *predictor
-	draw        *chain.Evaluator
-	unconstrain *chain.Evaluator // nil for the prior
-	values      [][]float64      // of the latent sites
+	draw        *compiled.Evaluator
+	unconstrain *compiled.Evaluator // nil for the prior
+	values      [][]float64         // of the latent sites
 	batch       chain.Batch
 	capacity    int // of the batch, in draws
 }
@@ -293,13 +294,13 @@ type predictThread struct {
 func (p *predictor) newThread() (*predictThread, error) {
 	t := &predictThread{p: p}
 	var err error
-	if t.draw, err = chain.NewEvaluator(p.engine, p.program, p.columns...); err != nil {
+	if t.draw, err = compiled.NewEvaluator(p.engine, p.program, p.columns...); err != nil {
 		return nil, err
 	}
 	if p.posterior != nil && p.bundle.Unconstrain == nil {
 		t.allocate(p.program.In)
 	} else if p.posterior != nil {
-		if t.unconstrain, err = chain.NewEvaluator(p.engine, p.bundle.Unconstrain, p.columns...); err != nil {
+		if t.unconstrain, err = compiled.NewEvaluator(p.engine, p.bundle.Unconstrain, p.columns...); err != nil {
 			return nil, errors.Join(err, t.close())
 		}
 		t.allocate(p.bundle.Unconstrain.In)

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -13,14 +13,14 @@ import (
 
 // Positions maps stored draws back to the unconstrained space that the sampler moved in.
 type Positions struct {
-	unconstrain *chain.Evaluator
+	unconstrain *compiled.Evaluator
 	in          []tensor.Param // one for each site
 	sites       []Array
 }
 
 // NewPositions returns the positions of the draws d. unconstrain evaluates a Bundle.Unconstrain, with its columns
 // loaded, and in are the parameters before those.
-func NewPositions(unconstrain *chain.Evaluator, in []tensor.Param, d Draws) (*Positions, error) {
+func NewPositions(unconstrain *compiled.Evaluator, in []tensor.Param, d Draws) (*Positions, error) {
 	x := &Positions{unconstrain: unconstrain, in: in}
 	for _, p := range in {
 		_, name, _ := strings.Cut(p.Name, ":")
@@ -35,7 +35,7 @@ func NewPositions(unconstrain *chain.Evaluator, in []tensor.Param, d Draws) (*Po
 
 // OpenPositions compiles a Bundle.Unconstrain for the draws d.
 func OpenPositions(eng engine.Engine, unconstrain *tensor.Func, columns []dataset.Column, d Draws) (*Positions, error) {
-	e, err := chain.NewEvaluator(eng, unconstrain, columns...)
+	e, err := compiled.NewEvaluator(eng, unconstrain, columns...)
 	if err != nil {
 		return nil, err
 	}

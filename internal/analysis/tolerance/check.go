@@ -13,6 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/solver"
@@ -67,7 +68,7 @@ func evaluate(ctx context.Context, m prepared.Model, b *model.Bundle, d results.
 	}
 	watch := watchdog.New(watchdog.Config{LogDensity: f, Constrain: b.Unconstrain, Halted: func() bool { return ctx.Err() != nil }})
 	defer watch.Hold()()
-	densities, err := chain.NewEvaluator(watch.Engine(wasm.Engine{}), f, m.Columns...)
+	densities, err := compiled.NewEvaluator(watch.Engine(wasm.Engine{}), f, m.Columns...)
 	if err != nil {
 		return nil, nil, err
 	}

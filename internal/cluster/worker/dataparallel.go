@@ -117,7 +117,7 @@ func (s *sharing) open(threads int) error {
 		s.work, s.what, s.slow = s.replicas, "replicas", true // the user asked for this explicitly
 		return nil
 	}
-	own, err := chain.NewPass(watched, j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
+	own, err := mapreduce.NewPass(watched, j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
 	if err != nil {
 		return err
 	}

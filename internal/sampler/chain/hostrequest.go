@@ -3,60 +3,12 @@ package chain
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 
-	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
-
-// ShardRows is the maximum number of rows that are summed at a time.
-const ShardRows = shards.Size
-
-// NamedColumns returns the columns with the given names, in that order.
-func NamedColumns(columns []dataset.Column, names []string) (out []dataset.Column, _ error) {
-	for _, name := range names {
-		i := slices.IndexFunc(columns, func(c dataset.Column) bool { return c.Name == name })
-		if i < 0 {
-			return nil, fmt.Errorf("the rows need a column %q, which is missing", name)
-		}
-		out = append(out, columns[i])
-	}
-	return out, nil
-}
-
-// NewPass returns an evaluator of the sum over the rows that a bundle's log density leaves out. The rows come from
-// table, or from columns if that is nil. threads is the number of threads; 0 means one per core.
-func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*mapreduce.Holder, error) {
-	shared, err := NamedColumns(columns, s.Shared)
-	if err != nil {
-		return nil, err
-	}
-	program := &mapreduce.Program{Density: s.Sum, Shared: shared, Columns: s.Columns}
-	if s.Whole != nil {
-		program.Often = mapreduce.Gradient
-	}
-	if table != nil {
-		program.Columns = nil
-		for _, c := range table.Columns() {
-			program.Columns = append(program.Columns, c.Name)
-		}
-		return mapreduce.Local(eng, program, table, threads)
-	}
-	rows, err := NamedColumns(columns, s.Columns)
-	if err != nil {
-		return nil, err
-	}
-	if table, err = shards.Of(rows); err != nil {
-		return nil, err
-	}
-	return mapreduce.Local(eng, program, table, threads)
-}
 
 // requestLayout locates a kernels.HostRequest among a program's parameters and results.
 type requestLayout struct {

@@ -61,7 +61,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		}
 	}
 	if b.Surrogate != nil && p.pass == nil {
-		own, err := NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
+		own, err := mapreduce.NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
 		if err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ package chain
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -16,7 +17,7 @@ import (
 // random numbers. It is not safe for concurrent use.
 type Replayer struct {
 	p      *Program // with no compiled programs: it only reads checkpoints
-	run    *Evaluator
+	run    *compiled.Evaluator
 	warmup uint32 // transitions of the loaded chain
 }
 
@@ -45,7 +46,7 @@ func NewReplayer(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, 
 		return nil, err
 	}
 	r := &Replayer{p: &Program{cfg: cfg, bundle: b, layout: k.layout, windows: k.windows}}
-	if r.run, err = NewEvaluator(eng, f, columns...); err != nil {
+	if r.run, err = compiled.NewEvaluator(eng, f, columns...); err != nil {
 		return nil, err
 	}
 	if err := r.run.Put(replaySeed, u64Bytes(cfg.Seed)); err != nil {

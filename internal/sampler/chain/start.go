@@ -260,7 +260,7 @@ func SolverFailure(eng engine.Engine, f *tensor.Func, in [][]byte) (string, erro
 	if w == nil || err != nil {
 		return "", err
 	}
-	ends, err := Evaluate(eng, w, in)
+	ends, err := compiled.Evaluate(eng, w, in)
 	if err != nil {
 		return "", err
 	}
@@ -276,14 +276,14 @@ func (p *Program) nonFinite(position []byte) (string, error) {
 		return fmt.Sprintf("%s, whose start is %v on unconstrained space (element %d): it is outside its support (%s) or on the boundary", site.Name, x[site.Offset+i], i, site.Constraint), nil
 	}
 	in := append([][]byte{position}, p.columns...)
-	sites, err := Evaluate(p.engine, p.bundle.SiteLogDensity, in)
+	sites, err := compiled.Evaluate(p.engine, p.bundle.SiteLogDensity, in)
 	if err != nil {
 		return "", err
 	}
 	if where := p.bundle.NonFinite(sites); where != "" {
 		return where, nil
 	}
-	density, err := Evaluate(p.engine, p.bundle.LogDensity, in)
+	density, err := compiled.Evaluate(p.engine, p.bundle.LogDensity, in)
 	if err != nil {
 		return "", err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -135,7 +136,7 @@ func Model(ctx context.Context, m prepared.Model, c Config) (*Report, error) {
 		return nil, err
 	}
 	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engine, narrow: m.Precision() != model.F64}
-	if k.density, err = chain.NewEvaluator(k.engine, k.bundle.LogDensity); err != nil {
+	if k.density, err = compiled.NewEvaluator(k.engine, k.bundle.LogDensity); err != nil {
 		return nil, err
 	}
 	defer k.density.Close()
@@ -184,7 +185,7 @@ func compileAll(p *prepared.Sampler) error {
 	if p.Bundle.Predictive == nil || err != nil {
 		return err
 	}
-	draw, err := chain.NewEvaluator(p.Engine, p.Bundle.Predictive)
+	draw, err := compiled.NewEvaluator(p.Engine, p.Bundle.Predictive)
 	if err != nil {
 		return fmt.Errorf("predictive draws can't be made: %w", err)
 	}
@@ -198,7 +199,7 @@ type checker struct {
 	model    prepared.Model
 	bundle   *model.Bundle
 	engine   engine.Engine
-	density  *chain.Evaluator
+	density  *compiled.Evaluator
 	narrow   bool // the terms of the density are f32
 	position []float64
 	value    float64
@@ -255,7 +256,7 @@ func (k *checker) start(seed uint64) error {
 
 // sites returns the sites' log densities at the position.
 func (k *checker) sites() ([]*tensor.Array, error) {
-	return chain.Evaluate(k.engine, k.bundle.SiteLogDensity, k.inputs())
+	return compiled.Evaluate(k.engine, k.bundle.SiteLogDensity, k.inputs())
 }
 
 // inputs returns the position and the data.

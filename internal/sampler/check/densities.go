@@ -16,7 +16,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -69,7 +69,7 @@ func WriteDensities(ctx context.Context, w io.Writer, m prepared.Model, cfg plan
 		return err
 	}
 	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engine}
-	if k.density, err = chain.NewEvaluator(p.Engine, p.Run.LogDensity, p.Run.Columns...); err != nil {
+	if k.density, err = compiled.NewEvaluator(p.Engine, p.Run.LogDensity, p.Run.Columns...); err != nil {
 		return err
 	}
 	defer k.density.Close()
@@ -195,7 +195,7 @@ func (k *checker) describe(points []evaluation, sites bool) error {
 
 // each passes every result of a program of the position and the data, at every point, to visit.
 func (k *checker) each(f *tensor.Func, points []evaluation, visit func(evaluation, tensor.Param, []float64)) error {
-	program, err := chain.NewEvaluator(k.engine, f, k.model.Columns...)
+	program, err := compiled.NewEvaluator(k.engine, f, k.model.Columns...)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -76,7 +76,7 @@ type boundFunc struct {
 
 // evaluate runs a function with the parameters of a meter.Attribution's density at the initial point.
 func (k *checker) evaluate(f *tensor.Func) ([]*tensor.Array, error) {
-	e, err := chain.NewEvaluator(k.engine, f, k.model.Columns[:len(f.In)-1]...)
+	e, err := compiled.NewEvaluator(k.engine, f, k.model.Columns[:len(f.In)-1]...)
 	if err != nil {
 		return nil, err
 	}
@@ -150,9 +150,9 @@ func withStatistics(f *tensor.Func, wrt []int, in []*tensor.Array) (*tensor.Func
 
 // time returns the seconds of one run of each program.
 func (k *checker) time(programs []boundFunc) (seconds []float64, err error) {
-	var loaded []*chain.Evaluator
+	var loaded []*compiled.Evaluator
 	for _, p := range programs {
-		e, err := chain.NewEvaluator(k.engine, p.f, p.columns...)
+		e, err := compiled.NewEvaluator(k.engine, p.f, p.columns...)
 		if err != nil {
 			return nil, err
 		}
@@ -182,7 +182,7 @@ func (k *checker) time(programs []boundFunc) (seconds []float64, err error) {
 
 // timeRuns returns the elapsed time of some runs, or the process's CPU time if that is less. On a busy machine, every run of
 // a slow gradient waits for other processes.
-func timeRuns(e *chain.Evaluator, runs int) (time.Duration, error) {
+func timeRuns(e *compiled.Evaluator, runs int) (time.Duration, error) {
 	before := watchdog.CPUTime()
 	elapsed, err := e.Time(runs)
 	if busy := watchdog.CPUTime() - before; busy > 0 {

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -105,7 +104,7 @@ func (p *pass) open() (err error) {
 	if s.Sum, err = PromoteFunc(s.Sum, len(s.Shared)+len(s.Columns)); err != nil {
 		return err
 	}
-	p.rows, err = chain.NewPass(wasm.Engine{}, s, r.Columns, p.table, p.threads)
+	p.rows, err = mapreduce.NewPass(wasm.Engine{}, s, r.Columns, p.table, p.threads)
 	return err
 }
 

@@ -7,8 +7,8 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/coreset"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
@@ -78,7 +78,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err := w.takePrograms(m); err != nil {
 		return nil, err
 	}
-	outside, err := m.Outside(c, min(c.Rows, chain.ShardRows))
+	outside, err := m.Outside(c, min(c.Rows, mapreduce.ShardRows))
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +126,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 
 // tableOf returns the rows that a model in memory sums outside.
 func tableOf(outside *bundle.Reduced) (shards.Table, error) {
-	columns, err := chain.NamedColumns(outside.Columns, outside.Surrogate.Columns)
+	columns, err := mapreduce.NamedColumns(outside.Columns, outside.Surrogate.Columns)
 	if err != nil {
 		return nil, err
 	}

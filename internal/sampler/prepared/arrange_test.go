@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -42,7 +42,7 @@ func TestArrangedRows(t *testing.T) {
 		for _, c := range p.Run.Columns {
 			in = append(in, c.Bytes)
 		}
-		out, err := chain.Evaluate(p.Engine, p.Run.LogDensity, in)
+		out, err := compiled.Evaluate(p.Engine, p.Run.LogDensity, in)
 		if err != nil {
 			t.Fatal(err)
 		}

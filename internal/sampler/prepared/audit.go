@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
@@ -225,7 +226,7 @@ func (b *builder) givenPositions() (positions [][]float64, err error) {
 		for _, k := range init.columns {
 			in = append(in, columns[k].Bytes)
 		}
-		out, err := chain.Evaluate(wasm.Engine{}, init.f, in)
+		out, err := compiled.Evaluate(wasm.Engine{}, init.f, in)
 		if err != nil {
 			return nil, err
 		}

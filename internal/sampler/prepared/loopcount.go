@@ -8,7 +8,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/meter"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/watchdog"
@@ -55,7 +54,7 @@ func (p *Sampler) loopSeconds() (float64, error) {
 		return 0, err
 	}
 	// The meter ends the loops. A time limit would make the plan, and so the draws, depend on the machine's speed.
-	e, err := chain.NewEvaluator(watchdog.Untimed(wasm.Engine{}), f, p.Model.Columns...)
+	e, err := compiled.NewEvaluator(watchdog.Untimed(wasm.Engine{}), f, p.Model.Columns...)
 	if err != nil {
 		return 0, err
 	}

@@ -11,7 +11,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -77,7 +78,7 @@ func probePosition(dimension int) []float64 {
 
 // resultsAtProbe returns the elements of all results of a program.
 func resultsAtProbe(f *tensor.Func, columns []model.Column) (all []float64) {
-	e := orPanic(chain.NewEvaluator(wasm.Engine{}, f, columns...))
+	e := orPanic(compiled.NewEvaluator(wasm.Engine{}, f, columns...))
 	defer e.Close()
 	for _, a := range orPanic(e.At(probePosition(f.In[0].Shape[0]))) {
 		all = append(all, a.Float64s()...)
@@ -239,7 +240,7 @@ func TestStreamedPosterior(t *testing.T) {
 		kernel         string
 		subsampleError float64
 	}{
-		{model.F64, 2*chain.ShardRows + 1000, "nuts", samplingError},
+		{model.F64, 2*mapreduce.ShardRows + 1000, "nuts", samplingError},
 		{model.Mixed, 20_000, "surrogate", samplingError},
 		{model.F32, 500, "nuts", 1e-6}, // all rows; the sums that depend only on the data were made in f32
 	} {

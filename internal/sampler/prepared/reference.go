@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -53,7 +53,7 @@ func ReferenceOf(m *model.Model, b *model.Bundle, reach float64) (*bundle.Refere
 	for _, i := range used.columns {
 		in = append(in, m.Columns[i].Bytes)
 	}
-	out, err := chain.Evaluate(wasm.Engine{}, used.f, in)
+	out, err := compiled.Evaluate(wasm.Engine{}, used.f, in)
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/frontend/formula"
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -56,7 +56,7 @@ func TestSubsampleHasRareCell(t *testing.T) {
 			m := orPanic(model.NewIn(model.F64, "m", interaction, rareCell(c.rows, both)))
 			d := orPanic(plannedWith(Model{Model: m}, func(cfg *plan.Config) { cfg.Kernel = c.kernel }).Posterior())
 			change := func(f *tensor.Func, columns []model.Column) []float64 {
-				e := orPanic(chain.NewEvaluator(wasm.Engine{}, f, columns...))
+				e := orPanic(compiled.NewEvaluator(wasm.Engine{}, f, columns...))
 				defer e.Close()
 				return []float64{orPanic(e.At(direction))[0].Float64s()[0] - orPanic(e.At(make([]float64, 5)))[0].Float64s()[0]}
 			}

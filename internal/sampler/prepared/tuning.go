@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
@@ -83,7 +84,7 @@ func (p *Sampler) lastValues(positions [][]float64) (map[string][][]float64, err
 	if !slices.ContainsFunc(b.Manifest.Sites, isUnstored) {
 		return nil, nil
 	}
-	constrain, err := chain.NewEvaluator(p.Engine, b.Constrain, p.Run.Columns...)
+	constrain, err := compiled.NewEvaluator(p.Engine, b.Constrain, p.Run.Columns...)
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -54,7 +53,7 @@ func fit(
 
 // valuesAt returns the rows' values at each unconstrained position that is not nil.
 func valuesAt(c *reduce.Cut, columns []dataset.Column, positions ...[]float64) (values [][]float64, err error) {
-	e, err := chain.NewEvaluator(wasm.Engine{}, c.Values, columns...)
+	e, err := compiled.NewEvaluator(wasm.Engine{}, c.Values, columns...)
 	if err != nil {
 		return nil, err
 	}

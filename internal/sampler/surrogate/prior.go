@@ -1,7 +1,7 @@
 package surrogate
 
 import (
-	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -16,7 +16,7 @@ import (
 // Among more than maxEigenDim values, the levels' block of the Hessian is replaced by its row sums, which is exact for
 // independent priors. It only guides the search, and is not part of the expansion.
 type priorTerms struct {
-	*chain.Evaluator
+	*compiled.Evaluator
 	dense   []int // the values that get a whole column of the Hessian
 	colours []int
 }
@@ -37,7 +37,7 @@ func newPriorTerms(c *reduce.Cut, columns []dataset.Column, dense []int) (*prior
 	if err != nil {
 		return nil, err
 	}
-	o.Evaluator, err = chain.NewEvaluator(wasm.Engine{}, f, columns...)
+	o.Evaluator, err = compiled.NewEvaluator(wasm.Engine{}, f, columns...)
 	return o, err
 }
 

@@ -1,11 +1,11 @@
-package chain
+package compiled
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -31,7 +31,7 @@ func Evaluate(eng engine.Engine, f *tensor.Func, in [][]byte) ([]*tensor.Array, 
 
 // EvaluateOnData runs a program once, with its last parameters bound to the columns and the others zero.
 func EvaluateOnData(eng engine.Engine, f *tensor.Func, columns []dataset.Column) ([]*tensor.Array, error) {
-	s, err := compiled.Open(eng, f, columns)
+	s, err := Open(eng, f, columns)
 	if err != nil {
 		return nil, err
 	}
@@ -42,13 +42,13 @@ func EvaluateOnData(eng engine.Engine, f *tensor.Func, columns []dataset.Column)
 // Evaluator runs a program repeatedly. It is not safe for concurrent use.
 type Evaluator struct {
 	f       *tensor.Func
-	session *compiled.Session
+	session *Session
 	raw     [][]byte
 }
 
 // NewEvaluator compiles a program, and binds its last parameters to the columns.
 func NewEvaluator(eng engine.Engine, f *tensor.Func, columns ...dataset.Column) (*Evaluator, error) {
-	s, err := compiled.Open(eng, f, columns)
+	s, err := Open(eng, f, columns)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,11 @@ func (e *Evaluator) PutColumns(first int, columns []dataset.Column) (err error) 
 
 // PutKey sets the three parameters, from first on, that determine a program's random numbers.
 func (e *Evaluator) PutKey(first int, seed uint64, chain, draw int) error {
-	return errors.Join(e.Put(first, u64Bytes(seed)), e.Put(first+1, u32Bytes(uint32(chain))), e.Put(first+2, u32Bytes(uint32(draw))))
+	return errors.Join(
+		e.Put(first, binary.LittleEndian.AppendUint64(nil, seed)),
+		e.Put(first+1, binary.LittleEndian.AppendUint32(nil, uint32(chain))),
+		e.Put(first+2, binary.LittleEndian.AppendUint32(nil, uint32(draw))),
+	)
 }
 
 // At runs the program with x as its first parameter, and returns the results.
