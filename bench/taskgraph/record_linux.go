@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"unsafe"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // This file records a task graph. A goroutine is locked to its thread while it is recorded, so that the thread identifies

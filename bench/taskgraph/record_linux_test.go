@@ -4,7 +4,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // TestRecord has an audit beside a fit, each of four nested tasks, and then two rounds of eight chains.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cli/languages"
 	_ "github.com/drey-sampler/drey/internal/format/objectstore/cloud" // s3:// and gs://
-	_ "github.com/drey-sampler/drey/internal/heap/early"
+	_ "github.com/drey-sampler/drey/internal/system/heap/early"
 )
 
 func main() { os.Exit(languages.Main(program(), os.Args)) }

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // sockets is a coordinator's end of Raft's network. As with TCP, bytes arrive in order, and a partition delays them

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/drey-sampler/drey/internal/cluster/provision"
-	"github.com/drey-sampler/drey/internal/memo"
+	"github.com/drey-sampler/drey/internal/system/memo"
 )
 
 // imageTag matches a tag of the OCI distribution specification, or nothing.

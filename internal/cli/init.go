@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/desktop"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 

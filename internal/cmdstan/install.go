@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/desktop"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 )
 
 // The version of CmdStan whose interface this package implements.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

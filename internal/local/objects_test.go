@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // A follower reads its leader's status often at first, and then spares the file server.

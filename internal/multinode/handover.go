@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 )
 
 // Leaders are elected without file locks, which several parallel file systems keep per node. A task claims the next

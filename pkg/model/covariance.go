@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/memo"
+	"github.com/drey-sampler/drey/internal/system/memo"
 	"github.com/drey-sampler/drey/internal/text/delimited"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 )
 
 var errCrash = errors.New("crash")

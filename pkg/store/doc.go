@@ -2,7 +2,7 @@
 //
 // This package is part of drey's implementation, and not meant for users. Its exported names keep working.
 //
-// A run is a directory with one writer at a time (internal/dirlock) and any number of readers:
+// A run is a directory with one writer at a time (internal/system/dirlock) and any number of readers:
 //
 //	run.json                everything needed to repeat the run (type Run)
 //	data.arrow, init.json, inverse-mass-matrix.json    copies of the run's inputs

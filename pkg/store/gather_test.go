@@ -16,7 +16,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 )
 
 // fewRows are sizes at which a pack's draws are in several row groups, and a run in several tables.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cli"
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // withCluster calls f with the URL of a coordinator in this process. One worker has all slots, so that what each worker

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/bench/taskgraph"
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // This file sums critical paths by stage and by function.

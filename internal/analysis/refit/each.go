@@ -8,9 +8,9 @@ import (
 	"runtime"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // Fitter samples a model with one data set after another, on this machine or on a cluster. It is safe for concurrent use.

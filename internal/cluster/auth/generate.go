@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/desktop"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 )
 
 // trialValidity is the lifetime of generated certificates.

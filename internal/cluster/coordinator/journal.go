@@ -14,7 +14,7 @@ import (
 	"runtime"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 )
 
 // Journal is a state machine backed by a write-ahead log, which replaces Raft on a single computer. Each command is

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 )
 
 // MendJournal repairs the journal in dir by truncating it at the first corrupt record or earlier: after the last

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/deploy/manifests"
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/kube"
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // Where selects a Kubernetes cluster and namespace. Empty fields come from the user's kubeconfig.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 )
 
 // The login nodes of a site share a home folder, and with it the clusters. A process ID only means something on the

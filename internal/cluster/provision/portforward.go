@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // Forward connects to the coordinators of a Kubernetes cluster through kubectl port-forward. A port forward dies with

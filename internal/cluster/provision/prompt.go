@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/memo"
+	"github.com/drey-sampler/drey/internal/system/memo"
 )
 
 type promptKey struct{}

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 

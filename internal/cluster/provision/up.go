@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
-	"github.com/drey-sampler/drey/internal/concurrent"
-	"github.com/drey-sampler/drey/internal/dirlock"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // haltPollInterval is how often a slot that emulates a slow model checks whether the worker has halted.

@@ -25,11 +25,11 @@ var outsideDigest = []string{
 	// These read the data, of which a run records its own digests, or write text.
 	"internal/format", "internal/text", "internal/frontend/stan/convert", "internal/frontend/stan/pedantic",
 	// These schedule chains, and carry or store their draws.
-	"internal/cluster", "internal/desktop", "internal/dirlock", "pkg/fields", "pkg/store", "pkg/transport",
+	"internal/cluster", "internal/system/desktop", "internal/system/dirlock", "pkg/fields", "pkg/store", "pkg/transport",
 	// These read finished draws.
 	"internal/analysis", "internal/sampler/audit/tails",
 	// These compute no numbers of a run.
-	"internal/cachedir", "internal/concurrent", "internal/freemem", "internal/memo", "internal/version",
+	"internal/system/cachedir", "internal/system/concurrent", "internal/system/freemem", "internal/system/memo", "internal/version",
 }
 
 // goList returns the words that go list prints in the module's root.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cachedir"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/system/cachedir"
 )
 
 // Workspaces gives a command a local directory for each run in object storage that it reads or writes. Its methods

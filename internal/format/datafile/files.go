@@ -3,10 +3,10 @@ package datafile
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/datafile/column"
 	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
 	"github.com/drey-sampler/drey/internal/format/datafile/limit"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // readParts reads a table that is split over several files. Parquet files are read one column at a time, so that only

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/lakehouse"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // Fingerprint identifies the data at a path by their bytes, without parsing them. A copy elsewhere has the same Sum.

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // parallelReads bounds the files that are read at once. It hides the latency of object storage.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/desktop"
 	"github.com/drey-sampler/drey/internal/format/lakehouse"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 )
 
 // storage is the local file system, or a listing of object storage.

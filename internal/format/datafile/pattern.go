@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/desktop"
 	"github.com/drey-sampler/drey/internal/format/lakehouse"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 )
 
 // Glob returns what matches a pattern, in lexical order, without the files that a table format has replaced. Wildcards

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // Storage is a file system or an object store. It must be safe for concurrent use.

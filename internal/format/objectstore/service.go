@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/desktop"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 )
 
 // Object is one version of an object.

@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

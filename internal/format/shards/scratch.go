@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/drey-sampler/drey/internal/cachedir"
+	"github.com/drey-sampler/drey/internal/system/cachedir"
 )
 
 // Scratch returns the directory for temporary files. The system's is often in memory, so it is used only if there is no

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/drey-sampler/drey/internal/memo"
+	"github.com/drey-sampler/drey/internal/system/memo"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/desktop"
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
+	"github.com/drey-sampler/drey/internal/system/desktop"
 )
 
 // tag selects the variant of package drey whose Main only traces the model.

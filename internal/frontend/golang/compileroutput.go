@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/memo"
+	"github.com/drey-sampler/drey/internal/system/memo"
 )
 
 // compilerOutput forwards the go command's output line by line, making file paths relative to the user's directory and

@@ -10,7 +10,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cachedir"
+	"github.com/drey-sampler/drey/internal/system/cachedir"
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 

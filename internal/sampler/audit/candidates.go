@@ -3,8 +3,8 @@ package audit
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // A Candidate is a point that may lie in a mode which the audit doesn't know, such as the state of a pilot chain.

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // A Mapper is a pure function of one shard. It is a pointer to a struct. Both that struct and R must be plain values that

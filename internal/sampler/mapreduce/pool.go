@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // Executor runs batches of a Pool's tasks, one batch at a time.

@@ -8,7 +8,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // scan is a request that is being served.

@@ -12,9 +12,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // A Caller reaches the Team of the same table on another machine of the same version.

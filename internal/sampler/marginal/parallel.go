@@ -6,9 +6,9 @@ import (
 	"math"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
-	"github.com/drey-sampler/drey/internal/freemem"
 	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/system/freemem"
 )
 
 // This file spreads the loops of a fit over threads by speculative execution. Tasks run ahead, but count against the

@@ -7,11 +7,11 @@ import (
 	"context"
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // minSpeculativeThreads is the number from which a fit that may be discarded does not hold up the audit. A resource bound.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/concurrent"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/blockmap"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -12,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // This file makes the attempts to fit a transport map.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/cachedir"
+	"github.com/drey-sampler/drey/internal/system/cachedir"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )

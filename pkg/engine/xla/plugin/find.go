@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cachedir"
+	"github.com/drey-sampler/drey/internal/system/cachedir"
 )
 
 // Platforms are the platforms that plugins are known for, the fastest first.

@@ -5,7 +5,7 @@ package early
 import (
 	"runtime"
 
-	"github.com/drey-sampler/drey/internal/heap"
+	"github.com/drey-sampler/drey/internal/system/heap"
 )
 
 func init() {
