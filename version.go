@@ -14,6 +14,11 @@ import (
 //
 //	go test ./internal/dev/lint -run TestEmbedPatterns -update
 //
+//go:embed internal/compiler/meter/*[^t].go
+//go:embed internal/compiler/sliding/*[^t].go
+//go:embed internal/compiler/solver/*[^s]t.go internal/compiler/solver/*[^t].go
+//go:embed internal/compiler/subjects/*[^s]t.go internal/compiler/subjects/*[^t].go
+//go:embed internal/compiler/workload/*[^t].go
 //go:embed internal/format/shards/*[^t].go
 //go:embed internal/frontend/dreyfile/*[^t].go internal/frontend/dreyfile/*[^t]est.go
 //go:embed internal/frontend/formula/*[^s]t.go internal/frontend/formula/*[^t].go
@@ -23,7 +28,6 @@ import (
 //go:embed internal/frontend/stan/typecheck/*[^t].go
 //go:embed internal/frontend/stan/values/*[^t].go
 //go:embed internal/local/*[^s]t.go internal/local/*[^t].go
-//go:embed internal/meter/*[^t].go
 //go:embed internal/numeric/*.s internal/numeric/*[^t].go
 //go:embed internal/sampler/audit/*[^s]t.go internal/sampler/audit/*[^t].go
 //go:embed internal/sampler/blockmap/*[^s]t.go internal/sampler/blockmap/*[^t].go
@@ -60,10 +64,6 @@ import (
 //go:embed internal/sampler/watchdog/*[^t].go
 //go:embed internal/sampler/wide/*[^s]t.go internal/sampler/wide/*[^t].go
 //go:embed internal/settings/*[^s]t.go internal/settings/*[^t].go
-//go:embed internal/sliding/*[^t].go
-//go:embed internal/solver/*[^s]t.go internal/solver/*[^t].go
-//go:embed internal/subjects/*[^s]t.go internal/subjects/*[^t].go
-//go:embed internal/workload/*[^t].go
 var samplerSources embed.FS
 
 func init() {

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/solver"
-	"github.com/drey-sampler/drey/internal/subjects"
+	"github.com/drey-sampler/drey/internal/compiler/solver"
+	"github.com/drey-sampler/drey/internal/compiler/subjects"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"

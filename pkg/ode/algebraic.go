@@ -1,7 +1,7 @@
 package ode
 
 import (
-	"github.com/drey-sampler/drey/internal/solver"
+	"github.com/drey-sampler/drey/internal/compiler/solver"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -3,7 +3,7 @@ package ode
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/internal/solver"
+	"github.com/drey-sampler/drey/internal/compiler/solver"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

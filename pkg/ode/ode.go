@@ -12,7 +12,7 @@ package ode
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/solver"
+	"github.com/drey-sampler/drey/internal/compiler/solver"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/solver"
 	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/solver"
 	"github.com/drey-sampler/drey/pkg/ode"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"

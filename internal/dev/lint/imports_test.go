@@ -26,8 +26,8 @@ var below = map[string][]string{
 	"pkg/ode":     {"pkg/tensor/solve"},
 	"pkg/dist":    {"pkg/tensor", "pkg/rng"},
 	"pkg/dataset": {"pkg/tensor/stablehlo", "internal/text"},
-	"pkg/bundle":  {"pkg/dist", "pkg/dataset", "internal/solver", "internal/subjects"},
-	"pkg/model":   {"pkg/bundle", "internal/solver"},
+	"pkg/bundle":  {"pkg/dist", "pkg/dataset", "internal/compiler/solver", "internal/compiler/subjects"},
+	"pkg/model":   {"pkg/bundle", "internal/compiler/solver"},
 	"pkg/gp":      {"pkg/model"},
 	"pkg/gmrf":    {"pkg/model", "internal/sampler/sparse"},
 	"pkg/regress": {"pkg/model"},
@@ -42,19 +42,19 @@ var below = map[string][]string{
 	"pkg/records": {"pkg/store"},
 	"pkg/store":   {"internal/system/dirlock", "pkg/diag", "pkg/scalar", "internal/system/desktop", "internal/text", "internal/settings", "internal/format/arrow", "internal/format/parquet"},
 
-	"internal/sliding":     {"pkg/tensor"},
-	"pkg/tensor/stablehlo": {"internal/sliding"},
+	"internal/compiler/sliding": {"pkg/tensor"},
+	"pkg/tensor/stablehlo":      {"internal/compiler/sliding"},
 
-	"internal/meter":   {"pkg/tensor"},
-	"internal/solver":  {"pkg/tensor"},
-	"pkg/tensor/solve": {"internal/solver"},
+	"internal/compiler/meter":  {"pkg/tensor"},
+	"internal/compiler/solver": {"pkg/tensor"},
+	"pkg/tensor/solve":         {"internal/compiler/solver"},
 
 	// Independent subjects.
-	"internal/workload": {"pkg/tensor"},
-	"internal/subjects": {"internal/workload"},
+	"internal/compiler/workload": {"pkg/tensor"},
+	"internal/compiler/subjects": {"internal/compiler/workload"},
 
 	"pkg/engine/native":                 {"pkg/lanes"},
-	"pkg/engine/wasm/internal/schedule": {"internal/workload"},
+	"pkg/engine/wasm/internal/schedule": {"internal/compiler/workload"},
 	"pkg/engine/wasm/internal/avx":      {"pkg/engine/wasm/internal/schedule", "pkg/engine/native"},
 	"pkg/engine/wasm/internal/cores":    {},
 	"pkg/engine/wasm/internal/module":   {"pkg/engine/wasm/internal/avx", "pkg/engine/wasm/internal/cores"},
@@ -89,11 +89,11 @@ var below = map[string][]string{
 	"internal/format/datafile/statistical": {"internal/format/datafile/column", "internal/format/datafile/limit"},
 	"internal/format/datafile/columnar":    {"internal/format/datafile/column", "internal/format/datafile/limit", "internal/format/arrow", "internal/format/parquet", "internal/format/objectstore"},
 
-	"internal/frontend": {"internal/format", "internal/meter", "internal/numeric", "internal/sliding", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
+	"internal/frontend": {"internal/format", "internal/compiler/meter", "internal/numeric", "internal/compiler/sliding", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/meter", "internal/numeric", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/sampler/engines", "internal/sampler/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/compiler/meter", "internal/numeric", "pkg/model"},
 	"internal/sampler/sparse":    {"pkg/tensor"},
 	"internal/sampler/engines":   {"pkg/engine"},
 	"internal/sampler/watchdog":  {"pkg/engine"},
@@ -206,7 +206,7 @@ var foreign = map[string][]string{
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
-var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/sliding", "internal/solver", "internal/subjects", "internal/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
+var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}

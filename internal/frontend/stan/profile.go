@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/drey-sampler/drey/internal/compiler/meter"
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
-	"github.com/drey-sampler/drey/internal/meter"
-	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/sliding"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
-	"github.com/drey-sampler/drey/internal/sliding"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

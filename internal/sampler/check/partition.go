@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/meter"
-	"github.com/drey-sampler/drey/internal/workload"
+	"github.com/drey-sampler/drey/internal/compiler/meter"
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )

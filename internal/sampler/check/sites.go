@@ -5,7 +5,7 @@ package check
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/meter"
+	"github.com/drey-sampler/drey/internal/compiler/meter"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

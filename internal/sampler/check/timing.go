@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/meter"
+	"github.com/drey-sampler/drey/internal/compiler/meter"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -3,7 +3,7 @@ package plan
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/internal/workload"
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 )
 
 // This file is the static cost model. Its times are upper bounds on wasm, several times the measured values

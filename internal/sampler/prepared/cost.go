@@ -3,8 +3,8 @@ package prepared
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/workload"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"

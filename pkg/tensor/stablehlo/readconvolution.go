@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/drey-sampler/drey/internal/sliding"
+	"github.com/drey-sampler/drey/internal/compiler/sliding"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

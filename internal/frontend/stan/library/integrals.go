@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/solver"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
-	"github.com/drey-sampler/drey/internal/solver"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -3,7 +3,7 @@ package schedule
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/workload"
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -3,7 +3,7 @@ package meter_test
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/meter"
+	"github.com/drey-sampler/drey/internal/compiler/meter"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )

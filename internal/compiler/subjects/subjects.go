@@ -17,7 +17,7 @@
 package subjects
 
 import (
-	"github.com/drey-sampler/drey/internal/workload"
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )

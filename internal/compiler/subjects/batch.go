@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/workload"
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
