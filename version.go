@@ -29,16 +29,18 @@ import (
 //go:embed internal/frontend/stan/values/*[^t].go
 //go:embed internal/local/*[^s]t.go internal/local/*[^t].go
 //go:embed internal/numeric/*.s internal/numeric/*[^t].go
+//go:embed internal/numeric/dense/*[^t].go
+//go:embed internal/numeric/normal/*[^t].go
+//go:embed internal/numeric/sparse/*[^s]t.go internal/numeric/sparse/*[^t].go
+//go:embed internal/numeric/vec/*[^t].go
 //go:embed internal/sampler/audit/*[^s]t.go internal/sampler/audit/*[^t].go
 //go:embed internal/sampler/blockmap/*[^s]t.go internal/sampler/blockmap/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
 //go:embed internal/sampler/compiled/*[^t].go
 //go:embed internal/sampler/coreset/*[^s]t.go internal/sampler/coreset/*[^t].go
-//go:embed internal/sampler/dense/*[^t].go
 //go:embed internal/sampler/engines/*[^t].go
 //go:embed internal/sampler/engines/probe/*[^t].go
-//go:embed internal/sampler/fisher/*[^t].go
 //go:embed internal/sampler/job/*[^t].go
 //go:embed internal/sampler/laplace/*[^s]t.go internal/sampler/laplace/*[^t].go
 //go:embed internal/sampler/lockstep/*[^s]t.go internal/sampler/lockstep/*[^t].go
@@ -46,20 +48,17 @@ import (
 //go:embed internal/sampler/marginal/*[^e]st.go internal/sampler/marginal/*[^s]t.go internal/sampler/marginal/*[^t].go
 //go:embed internal/sampler/modemass/*[^t].go
 //go:embed internal/sampler/modesearch/*[^t].go
-//go:embed internal/sampler/mvnormal/*[^t].go
 //go:embed internal/sampler/pilot/*[^s]t.go internal/sampler/pilot/*[^t].go
 //go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
 //go:embed internal/sampler/posterior/*[^t].go
 //go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
 //go:embed internal/sampler/purejob/*[^t].go internal/sampler/purejob/*[^t]est.go
 //go:embed internal/sampler/rowprogram/*[^t].go
-//go:embed internal/sampler/sparse/*[^s]t.go internal/sampler/sparse/*[^t].go
 //go:embed internal/sampler/structure/*[^s]t.go internal/sampler/structure/*[^t].go
 //go:embed internal/sampler/structure/coordinates/*[^s]t.go internal/sampler/structure/coordinates/*[^t].go
 //go:embed internal/sampler/surrogate/*[^e]st.go internal/sampler/surrogate/*[^s]t.go internal/sampler/surrogate/*[^t].go
 //go:embed internal/sampler/totals/*[^t].go
 //go:embed internal/sampler/transportmap/*[^s]t.go internal/sampler/transportmap/*[^t].go
-//go:embed internal/sampler/vec/*[^t].go
 //go:embed internal/sampler/warmstart/*[^s]t.go
 //go:embed internal/sampler/watchdog/*[^t].go
 //go:embed internal/sampler/wide/*[^s]t.go internal/sampler/wide/*[^t].go

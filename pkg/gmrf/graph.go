@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -136,11 +136,11 @@ func (b *bridge) regionOf(x []float64) (k int) {
 	}
 	best := math.Inf(-1)
 	for i, m := range b.modes {
-		if height := m.LogDensity - float64(mvnormal.Laplace(m).SquaredDistance(x)/2); height > best {
+		if height := m.LogDensity - float64(normal.Laplace(m).SquaredDistance(x)/2); height > best {
 			k, best = i, height
 		}
 	}
-	if b.partial && 2*(b.modes[k].LogDensity-best) > mvnormal.OutlierDistance(len(x)) {
+	if b.partial && 2*(b.modes[k].LogDensity-best) > normal.OutlierDistance(len(x)) {
 		return len(b.modes)
 	}
 	return k
@@ -160,20 +160,20 @@ func (b *bridge) drawsIn(k, from, to int) (out []Draw) {
 
 // proposal returns a normal approximation of a region, fitted to its draws if there are enough, and otherwise the
 // Laplace approximation.
-func (b *bridge) proposal(k int) (mvnormal.Normal, bool) {
+func (b *bridge) proposal(k int) (normal.Normal, bool) {
 	var points [][]float64
 	for _, x := range b.drawsIn(k, 0, b.half) {
 		points = append(points, x.Position)
 	}
 	if len(points) >= minFitDraws+drawsPerDim*len(b.chains[0][0].Position) {
-		if q, ok := mvnormal.FitTrimmed(points); ok {
+		if q, ok := normal.FitTrimmed(points); ok {
 			return q, true
 		}
 	}
 	if len(b.modes) > 0 {
-		return mvnormal.Laplace(b.modes[k]), true
+		return normal.Laplace(b.modes[k]), true
 	}
-	return mvnormal.Fit(points, false)
+	return normal.Fit(points, false)
 }
 
 // logDensityIn returns the log density restricted to a region.
@@ -186,7 +186,7 @@ func (b *bridge) logDensityIn(k int, x []float64) float64 {
 
 // estimate bridges between a region and its proposal. Warp-III averages the density with its reflection through the
 // proposal's mean, which preserves the integral and removes skewness.
-func (b *bridge) estimate(k int, q mvnormal.Normal) region {
+func (b *bridge) estimate(k int, q normal.Normal) region {
 	LogVolume := q.LogVolume()
 	logRatio := func(x Draw) float64 {
 		both := logSumExp([]float64{x.LogDensity, b.logDensityIn(k, mirror(x.Position, q.Mean))})

@@ -5,8 +5,8 @@ package bridge
 import (
 	"math"
 
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/internal/sampler/modesearch"
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/internal/sampler/wide"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
@@ -15,7 +15,7 @@ import (
 type ModeShare struct {
 	Mass, Draws float64
 	Error       float64 // standard error of their difference
-	laplace     mvnormal.Normal
+	laplace     normal.Normal
 }
 
 // At maps standard normal numbers to a position in the mode's Laplace approximation. Zeros give the mode itself.
@@ -45,7 +45,7 @@ func (b *bridge) shares(regions []region, masses []float64) (out []ModeShare, wo
 			relative += float64(mass * mass * variances[j])
 		}
 		binomial := masses[k] * (1 - masses[k]) / float64(len(b.chains)*len(b.chains[0]))
-		out = append(out, ModeShare{masses[k], draws, math.Sqrt(max(mcse*mcse, binomial) + float64(masses[k]*masses[k]*relative)), mvnormal.Laplace(m)})
+		out = append(out, ModeShare{masses[k], draws, math.Sqrt(max(mcse*mcse, binomial) + float64(masses[k]*masses[k]*relative)), normal.Laplace(m)})
 	}
 	return out, worst
 }
@@ -103,7 +103,7 @@ func (b *bridge) slabOfLostSpike(logEvidence float64) (slab bundle.Mode, ok bool
 	if !ok || 2*len(outside) < n {
 		return slab, false
 	}
-	q, ok := mvnormal.Fit(outside, false)
+	q, ok := normal.Fit(outside, false)
 	slab = bundle.Mode{Position: q.Mean, Factor: make([]float64, dim*dim), LogDensity: logEvidence - q.LogVolume()}
 	for i := range dim {
 		slab.Factor[i*dim+i] = 1 / q.Factor[i*dim+i]
@@ -130,9 +130,9 @@ func (b *bridge) withWideComponents() []bundle.Mode {
 // outliersOf returns the draws of region k that lie beyond its Laplace approximation, and the number of its other draws,
 // in the first half of the chains.
 func (b *bridge) outliersOf(k int) (beyond [][]float64, inside int) {
-	laplace := mvnormal.Laplace(b.modes[k])
+	laplace := normal.Laplace(b.modes[k])
 	for _, x := range b.drawsIn(k, 0, b.half) {
-		if laplace.SquaredDistance(x.Position) > mvnormal.OutlierDistance(len(x.Position)) {
+		if laplace.SquaredDistance(x.Position) > normal.OutlierDistance(len(x.Position)) {
 			beyond = append(beyond, x.Position)
 		} else {
 			inside++

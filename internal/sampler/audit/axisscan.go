@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file looks for further modes along each coefficient, with all other parameters fixed. That reaches beyond the range

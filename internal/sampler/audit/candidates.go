@@ -3,7 +3,7 @@ package audit
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file profiles the global parameters that are not scales. A logit with a vague prior can have a plateau where its

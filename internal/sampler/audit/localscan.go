@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file finds the other modes of single local parameters, such as the effect of a subject whose rows form two

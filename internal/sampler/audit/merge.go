@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file merges and weighs the modes, wherever their candidates came from.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file looks for further modes along the profile of each global parameter, with all other parameters free. A trend may

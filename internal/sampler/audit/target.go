@@ -6,9 +6,9 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file chooses how the local parameters of a target are integrated out, and converts between its coordinates.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -4,10 +4,10 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/fisher"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -115,14 +115,14 @@ func (m *affineMap) refit(pool *concurrent.Pool, states []pilot.State, fresh, lo
 		}
 	}
 	if k > 1 {
-		out.root = slices.Collect(slices.Chunk(fisher.DenseFactor(slices.Concat(out.root...), headX, headG), k))
+		out.root = slices.Collect(slices.Chunk(normal.FisherDenseFactor(slices.Concat(out.root...), headX, headG), k))
 	}
 	for i := range xs {
 		xs[i], gs[i] = out.solveRoot(xs[i]), out.pullRoot(gs[i])
 	}
 	variances := fisherVariances(xs, gs)
 	if lowRank && len(xs) >= lowRankDraws && k < len(variances) {
-		variances, out.directions, out.stretches = fisher.LowRank(pool, xs, gs, variances)
+		variances, out.directions, out.stretches = normal.FisherLowRank(pool, xs, gs, variances)
 	}
 	out.sd = vec.Each(variances, math.Sqrt)
 	return out
@@ -133,7 +133,7 @@ func fisherVariances(xs, gs [][]float64) []float64 {
 	_, variances := columnMoments(xs)
 	_, slopes := columnMoments(gs)
 	for i, slope := range slopes {
-		if variances[i] = math.Sqrt(variances[i] / slope); !(variances[i] > fisher.MinVariance && variances[i] < fisher.MaxVariance) {
+		if variances[i] = math.Sqrt(variances[i] / slope); !(variances[i] > normal.MinVariance && variances[i] < normal.MaxVariance) {
 			variances[i] = 1
 		}
 	}

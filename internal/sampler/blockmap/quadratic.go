@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file fits the quadratic that stands for the outer density in a block map. With v the slots less their centres, and

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file leads the superchains of a pilot from dispersed points into the posterior, and replaces those that end in an

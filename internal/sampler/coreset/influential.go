@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // leveragePass is a mapreduce.Mapper.

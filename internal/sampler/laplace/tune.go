@@ -6,10 +6,10 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 // This file decides from the pilot whether to move, refit, accept or reject a map.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/fisher"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -160,7 +160,7 @@ func (w *warmup) centre(points []point, part func(point) []float64) (rows [][]fl
 	return rows, variances
 }
 
-const minVariance, maxVariance = fisher.MinVariance, fisher.MaxVariance
+const minVariance, maxVariance = normal.MinVariance, normal.MaxVariance
 
 // follow is the argument of fisher.Dense. From 0.5 to 1 it saves a third of the warmup of an ill-conditioned posterior.
 const follow = 0.7
@@ -184,7 +184,7 @@ func (w *warmup) refit(before *metric, from sample, directions bool) (m *metric)
 	if !before.fitted {
 		before = w.newMetric(variances, nil)
 	}
-	if inverseMass := fisher.Dense(w.pool, before.factor, from.x, from.g, follow); inverseMass != nil {
+	if inverseMass := normal.FisherDense(w.pool, before.factor, from.x, from.g, follow); inverseMass != nil {
 		return w.newMetric(inverseMass, nil)
 	}
 	return w.newMetric(before.inverseMass, nil)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // This file maximises the marginal density of θ by L-BFGS, preconditioned with the covariance matrix of a known mode. An

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/dense"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // A factor without the entries between crossed groups, or without a dense constraint, leaves a few directions too wide

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // This file has the functions of θ from which the mean and the factor of x are built. A posterior that is narrow in θ

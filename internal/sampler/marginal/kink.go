@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // This file continues a search that has met a kink, such as that of a Laplace prior or a quantile likelihood. The gradient

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // LocalMap gives x for θ and standard normal z:

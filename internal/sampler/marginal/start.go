@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // This file leads from a dispersed start, or the user's, to a guess from which a search can begin.

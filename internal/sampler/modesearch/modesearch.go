@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
 	"github.com/drey-sampler/drey/internal/sampler/wide"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
@@ -50,7 +50,7 @@ func Search(d *Density, s Config) []bundle.Mode {
 		case n > 0:
 			start, f.mirrors = f.mirrors[n-1], f.mirrors[:n-1]
 		case i%4 == 3 && len(f.modes) > 0: // near a known mode, which may be far narrower than the search's scale
-			start = mvnormal.Laplace(f.modes[random.Intn(len(f.modes))]).Transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
+			start = normal.Laplace(f.modes[random.Intn(len(f.modes))]).Transform(scaled(z, math.Ldexp(1, random.Intn(5)-1)))
 		default: // 1/16 to 2 times the scale: in high dimensions each scale covers only a thin shell
 			start = scaled(z, math.Ldexp(1+random.Float64(), -random.Intn(5)))
 			for j := range start {
@@ -113,7 +113,7 @@ func scaled(x []float64, by float64) []float64 {
 }
 
 // LaplaceMass returns the log of the Laplace approximation of the integral over a mode.
-func LaplaceMass(m bundle.Mode) float64 { return m.LogDensity + mvnormal.Laplace(m).LogVolume() }
+func LaplaceMass(m bundle.Mode) float64 { return m.LogDensity + normal.Laplace(m).LogVolume() }
 
 // finder collects distinct modes.
 type finder struct {
@@ -134,7 +134,7 @@ func (f *finder) optimise(start []float64) {
 	end := f.density.Maximise(start, 200+20*len(start))
 	f.evaluations += max(1, end.Evaluations)
 	known := func(m bundle.Mode) bool { // a spike on top of a known mode counts as a new one
-		return mvnormal.Laplace(m).SquaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
+		return normal.Laplace(m).SquaredDistance(end.Position) < sameMode && end.LogDensity < f.at(m.Position).LogDensity+sameMode
 	}
 	if !end.Converged || slices.ContainsFunc(f.modes, known) {
 		return
@@ -199,7 +199,7 @@ func (f *finder) probe(m bundle.Mode) float64 {
 		for j := range z {
 			z[j] = nearlyNormal(random)
 		}
-		best = max(best, f.at(mvnormal.Laplace(m).Transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
+		best = max(best, f.at(normal.Laplace(m).Transform(z)).LogDensity+float64(lanes.Dot(z, z)/2))
 	}
 	return best + margin
 }

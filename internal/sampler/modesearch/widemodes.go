@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
@@ -43,7 +43,7 @@ func (f *finder) addWideComponents(evaluations int) {
 // because the centre of a wide component lies within the narrow one.
 func (f *finder) searchTail(m bundle.Mode, axis int) {
 	row := m.Factor[axis*len(m.Position):][:axis+1]
-	precision, typical := lanes.Dot(row, row), mvnormal.Laplace(m).Transform(slices.Repeat([]float64{1}, len(m.Position)))
+	precision, typical := lanes.Dot(row, row), normal.Laplace(m).Transform(slices.Repeat([]float64{1}, len(m.Position)))
 	var last Optimum
 	before := 0.0 // the curvature between the two previous probes
 	for i := range axisProbes {
@@ -74,7 +74,7 @@ func steady(a, b float64) bool { return a < steadyCurvature*b && b < steadyCurva
 // distance, as the effect of an error in the curvature does.
 func (f *finder) explains(at Optimum) bool {
 	return slices.ContainsFunc(f.modes, func(m bundle.Mode) bool {
-		fall := float64(mvnormal.Laplace(m).SquaredDistance(at.Position) / 2)
+		fall := float64(normal.Laplace(m).SquaredDistance(at.Position) / 2)
 		return math.Abs(m.LogDensity-fall-at.LogDensity) < 1+float64(fall*(steadyCurvature-1))
 	})
 }
@@ -88,8 +88,8 @@ func (f *finder) addComponent(at Optimum, factor []float64) bool {
 		return false
 	}
 	// A Newton step leads to the centre: with the negative Hessian LLᵀ, it is L⁻ᵀw for w = L⁻¹ gradient.
-	w := mvnormal.Normal{Mean: make([]float64, len(at.Position)), Factor: factor}.Whiten(at.Gradient)
-	centre := mvnormal.Normal{Mean: at.Position, Factor: factor, OfPrecision: true}.Transform(w)
+	w := normal.Normal{Mean: make([]float64, len(at.Position)), Factor: factor}.Whiten(at.Gradient)
+	centre := normal.Normal{Mean: at.Position, Factor: factor, OfPrecision: true}.Transform(w)
 	m := bundle.Mode{Position: centre, Factor: factor, LogDensity: at.LogDensity + float64(lanes.Dot(w, w)/2)}
 	if !(m.LogDensity < min(f.at(m.Position).LogDensity+sameMode, f.probe(m))) {
 		return false

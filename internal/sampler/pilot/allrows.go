@@ -6,8 +6,8 @@ import (
 	"iter"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/vec"
 )
 
 const (

@@ -3,7 +3,7 @@ package pilot
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/pkg/rng"
 )
 

@@ -3,7 +3,7 @@ package structure
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

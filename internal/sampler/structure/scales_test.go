@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
 	"github.com/drey-sampler/drey/internal/sampler/structure/coordinates"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"

@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/dense"
-	"github.com/drey-sampler/drey/internal/sampler/sparse"
+	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/sparse"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/vec"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
 )
 
 // matrix is the lower triangle of a symmetric matrix of order N. Absent entries are 0.

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
@@ -19,10 +19,10 @@ import (
 const minBarrier = 1
 
 // isSeparate reports whether a barrier separates q from each of the modes.
-func (s *searcher) isSeparate(q mvnormal.Normal, modes ...bundle.Mode) bool {
+func (s *searcher) isSeparate(q normal.Normal, modes ...bundle.Mode) bool {
 	zs := s.normals(fewDraws, len(q.Mean))
 	for _, m := range modes {
-		if !(s.barrier(mvnormal.Laplace(m), q, zs) > minBarrier) {
+		if !(s.barrier(normal.Laplace(m), q, zs) > minBarrier) {
 			return false
 		}
 	}
@@ -30,7 +30,7 @@ func (s *searcher) isSeparate(q mvnormal.Normal, modes ...bundle.Mode) bool {
 }
 
 // barrier returns the depth of the deepest dip of the ELBO on the line between two approximations.
-func (s *searcher) barrier(a, b mvnormal.Normal, zs [][]float64) float64 {
+func (s *searcher) barrier(a, b normal.Normal, zs [][]float64) float64 {
 	if a.LogVolume() > b.LogVolume() {
 		a, b = b, a
 	}
@@ -56,7 +56,7 @@ func (s *searcher) barrier(a, b mvnormal.Normal, zs [][]float64) float64 {
 }
 
 // elboBetween returns the ELBO, up to a constant, of the normal (1-t) a.Transform(z) + t b.Transform(z).
-func (s *searcher) elboBetween(a, b mvnormal.Normal, t float64, zs [][]float64) (elbo float64) {
+func (s *searcher) elboBetween(a, b normal.Normal, t float64, zs [][]float64) (elbo float64) {
 	dim := len(a.Mean)
 	for i := range dim {
 		elbo += numeric.Log((1-t)/a.Factor[i*dim+i] + t/b.Factor[i*dim+i])

@@ -9,7 +9,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
@@ -36,7 +36,7 @@ func (s *searcher) normals(n, dim int) [][]float64 {
 			zs[k][i/terms] += float64(s.random.Uint32())
 		}
 	}
-	moments, _ := mvnormal.Fit(zs, false)
+	moments, _ := normal.Fit(zs, false)
 	for k, z := range zs {
 		zs[k] = moments.Whiten(z)
 	}
@@ -44,17 +44,17 @@ func (s *searcher) normals(n, dim int) [][]float64 {
 }
 
 // whitenedAt returns the log density at q.Transform(z), and its gradient with respect to z; false if the density is 0.
-func (s *searcher) whitenedAt(q mvnormal.Normal, z []float64) (logDensity float64, gradient []float64, ok bool) {
+func (s *searcher) whitenedAt(q normal.Normal, z []float64) (logDensity float64, gradient []float64, ok bool) {
 	logDensity, gradient = s.at(q.Transform(z))
 	if math.IsInf(logDensity, 0) {
 		return logDensity, nil, false
 	}
-	solver := mvnormal.Normal{Mean: make([]float64, len(z)), Factor: q.Factor}
+	solver := normal.Normal{Mean: make([]float64, len(z)), Factor: q.Factor}
 	return logDensity, solver.Whiten(gradient), true
 }
 
 // stretched multiplies the standard deviations of q along its whitened axes.
-func stretched(q mvnormal.Normal, by []float64) mvnormal.Normal {
+func stretched(q normal.Normal, by []float64) normal.Normal {
 	q.Factor = slices.Clone(q.Factor)
 	for i := range q.Factor {
 		q.Factor[i] /= by[i%len(by)]
@@ -64,7 +64,7 @@ func stretched(q mvnormal.Normal, by []float64) mvnormal.Normal {
 
 // fitScales fits the standard deviations along the whitened axes of q. Unlike the mean and the correlations, they can
 // be estimated from far too wide a start. It reports false if the density is 0 at a draw.
-func (s *searcher) fitScales(q mvnormal.Normal) (mvnormal.Normal, bool) {
+func (s *searcher) fitScales(q normal.Normal) (normal.Normal, bool) {
 	dim := len(q.Mean)
 	zs := s.normals(fewDraws, dim) // the same in each step, so that the iteration converges
 	for range maxScaleSteps {
@@ -96,7 +96,7 @@ func (s *searcher) fitScales(q mvnormal.Normal) (mvnormal.Normal, bool) {
 
 // fitDense fits the mean and the whole covariance. It reports false if the density is 0 at a draw, or a gradient
 // overflows.
-func (s *searcher) fitDense(q mvnormal.Normal) (bundle.Mode, bool) {
+func (s *searcher) fitDense(q normal.Normal) (bundle.Mode, bool) {
 	for step := range denseSteps {
 		r, ok := s.residualOf(q)
 		if !ok {
@@ -120,7 +120,7 @@ type residual struct {
 	curvature []float64 // lower triangle of the negative Hessian, D × D
 }
 
-func (s *searcher) residualOf(q mvnormal.Normal) (residual, bool) {
+func (s *searcher) residualOf(q normal.Normal) (residual, bool) {
 	dim := len(q.Mean)
 	zs := s.normals(fewDraws+drawsPerDim*dim, dim)
 	n := float64(len(zs))
@@ -144,7 +144,7 @@ func (s *searcher) residualOf(q mvnormal.Normal) (residual, bool) {
 
 // step returns q after a natural gradient step. It halves the rate until the precision is positive definite, and
 // reports false if it never is.
-func (r residual) step(q mvnormal.Normal, rate float64) (mvnormal.Normal, bool) {
+func (r residual) step(q normal.Normal, rate float64) (normal.Normal, bool) {
 	dim := len(q.Mean)
 	factor := make([]float64, dim*dim) // of the new precision, in the whitened coordinates of q
 	shift := make([]float64, dim)
@@ -157,7 +157,7 @@ func (r residual) step(q mvnormal.Normal, rate float64) (mvnormal.Normal, bool) 
 			shift[i] = rate * g
 		}
 		if lanes.Factor(factor, dim) {
-			solver := mvnormal.Normal{Mean: make([]float64, dim), Factor: factor}
+			solver := normal.Normal{Mean: make([]float64, dim), Factor: factor}
 			q.Factor = lowerProduct(q.Factor, factor, dim)
 			q.Mean = q.Transform(solver.Whiten(shift))
 			return q, true

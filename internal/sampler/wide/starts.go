@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 )
 
 const (
@@ -22,7 +22,7 @@ const (
 
 // startingWidths returns the standard deviations of the starts around a mode, in its whitened coordinates and widest
 // first. Each axis has its own, so that parameters outside the mixture keep their scale.
-func (s *searcher) startingWidths(mode mvnormal.Normal) (starts [][]float64) {
+func (s *searcher) startingWidths(mode normal.Normal) (starts [][]float64) {
 	dim := len(mode.Mean)
 	top, _ := s.at(mode.Mean)
 	profiles := make([][]float64, dim)
@@ -51,7 +51,7 @@ func (s *searcher) startingWidths(mode mvnormal.Normal) (starts [][]float64) {
 
 // byGroup splits the widest start into one for each group of axes that widen together: with several mixtures, each may
 // be in its slab alone. Far along one axis of a group, the density flattens along the others.
-func (s *searcher) byGroup(mode mvnormal.Normal, widest []float64) (starts [][]float64) {
+func (s *searcher) byGroup(mode normal.Normal, widest []float64) (starts [][]float64) {
 	ones := slices.Repeat([]float64{1}, len(widest))
 	_, near, ok := s.whitenedAt(mode, ones)
 	if !ok {
@@ -83,7 +83,7 @@ func (s *searcher) byGroup(mode mvnormal.Normal, widest []float64) (starts [][]f
 
 // profile returns how far the log density lies below top at 1, 2, 4, … standard deviations along a whitened axis, on
 // the steeper side.
-func (s *searcher) profile(mode mvnormal.Normal, axis int, top float64) (falls []float64) {
+func (s *searcher) profile(mode normal.Normal, axis int, top float64) (falls []float64) {
 	z := make([]float64, len(mode.Mean))
 	for fall := 0.0; fall < largestFall && len(falls) < maxDoublings; {
 		z[axis] = math.Ldexp(1, len(falls))

@@ -16,7 +16,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/mvnormal"
+	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 )
@@ -32,7 +32,7 @@ type searcher struct {
 	evaluations int
 	// bases has, for each of known, the approximation along whose axes the search goes on. A component's lacks the fitted
 	// correlations, whose noise would mix the axes of independent mixtures.
-	bases []mvnormal.Normal
+	bases []normal.Normal
 }
 
 func newSearcher(density Density, modes []bundle.Mode) *searcher {
@@ -42,7 +42,7 @@ func newSearcher(density Density, modes []bundle.Mode) *searcher {
 		random:  rng.NewStream(0, 0, 0, rng.PurposeSimulate, 3),
 	}
 	for _, m := range modes {
-		s.bases = append(s.bases, mvnormal.Laplace(m))
+		s.bases = append(s.bases, normal.Laplace(m))
 	}
 	return s
 }
@@ -96,11 +96,11 @@ func FromDraws(density Density, modes []bundle.Mode, outliers [][][]float64) []b
 // most of the mode's mass. At a cusp it has almost none, and the mode would be dropped as negligible.
 func (s *searcher) refitSpikes() {
 	for k, m := range s.known {
-		spike := mvnormal.Laplace(m)
+		spike := normal.Laplace(m)
 		slab := slices.IndexFunc(s.known, func(other bundle.Mode) bool {
-			q := mvnormal.Laplace(other)
+			q := normal.Laplace(other)
 			isWider := q.LogVolume() > spike.LogVolume()+math.Ln2
-			return isWider && q.SquaredDistance(m.Position) < mvnormal.OutlierDistance(len(m.Position))
+			return isWider && q.SquaredDistance(m.Position) < normal.OutlierDistance(len(m.Position))
 		})
 		if m.Variational || slab < 0 {
 			continue
@@ -115,16 +115,16 @@ func (s *searcher) refitSpikes() {
 	}
 }
 
-func logMass(m bundle.Mode) float64 { return m.LogDensity + mvnormal.Laplace(m).LogVolume() }
+func logMass(m bundle.Mode) float64 { return m.LogDensity + normal.Laplace(m).LogVolume() }
 
 // try adds the component that a start leads to, if it is new. Most starts shrink back to a known mode, and are spared
 // the costly fit of the correlations.
-func (s *searcher) try(start mvnormal.Normal) {
+func (s *searcher) try(start normal.Normal) {
 	q, ok := s.fitScales(start)
 	if !ok || !s.isSeparate(q, s.known...) {
 		return
 	}
-	if m, ok := s.fitDense(q); ok && s.isSeparate(mvnormal.Laplace(m), s.known...) {
+	if m, ok := s.fitDense(q); ok && s.isSeparate(normal.Laplace(m), s.known...) {
 		s.known = append(s.known, m)
 		s.bases = append(s.bases, q)
 	}

@@ -1,14 +1,15 @@
-// Package fisher fits a normal distribution to draws and their gradients, by minimising the Fisher divergence. Its
+package normal
+
+// This file fits a normal distribution to draws and their gradients, by minimising the Fisher divergence. Its
 // arguments are centred, with a draw in each row. Source: Seyboldt, Carlson & Carpenter (2026), arXiv 2603.18845.
 // No result depends on the pool of threads, which may be nil.
-package fisher
 
 import (
 	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/internal/numeric/dense"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/adapt"
 )
@@ -16,8 +17,8 @@ import (
 // MinVariance and MaxVariance bound the variances of an estimate, so that single precision can square them.
 const MinVariance, MaxVariance = 1e-30, 1e30
 
-// LowRank returns the estimate S·(I + Σ stretch·u·uᵀ)²·S, with the squares of the diagonal matrix S, given the diagonal one.
-func LowRank(pool *concurrent.Pool, x, g [][]float64, diagonal []float64) (variances []float64, vectors [][]float64, stretches []float64) {
+// FisherLowRank returns the estimate S·(I + Σ stretch·u·uᵀ)²·S, with the squares of the diagonal matrix S, given the diagonal one.
+func FisherLowRank(pool *concurrent.Pool, x, g [][]float64, diagonal []float64) (variances []float64, vectors [][]float64, stretches []float64) {
 	variances, directions := adapt.FitLowRankParallel(pool.Ranges, x, g, diagonal)
 	for _, d := range directions {
 		vectors, stretches = append(vectors, d.Vector), append(stretches, math.Sqrt(d.Variance)-1)
@@ -25,21 +26,21 @@ func LowRank(pool *concurrent.Pool, x, g [][]float64, diagonal []float64) (varia
 	return variances, vectors, stretches
 }
 
-// DenseFactor returns the lower Cholesky factor of the result of Dense, or the previous factor if that is degenerate.
-func DenseFactor(factor []float64, x, g [][]float64) []float64 {
-	if covariance := Dense(nil, factor, x, g, 0); covariance != nil {
+// FisherDenseFactor returns the lower Cholesky factor of the result of FisherDense, or the previous factor if that is degenerate.
+func FisherDenseFactor(factor []float64, x, g [][]float64) []float64 {
+	if covariance := FisherDense(nil, factor, x, g, 0); covariance != nil {
 		return adapt.PooledFactor(covariance, len(x[0]))
 	}
 	return factor
 }
 
-// Dense returns the dense estimate for centred positions and gradients, or nil if it is degenerate. It works in the
+// FisherDense returns the dense estimate for centred positions and gradients, or nil if it is degenerate. It works in the
 // coordinates of the previous metric, whose lower triangular factor is given, and shrinks towards that with the weight D/n. So a few points at a time refine
 // the metric, which shrinking towards a diagonal would undo.
 //
 // The target of shrinkage is first rescaled along each axis, by the power follow, from 0 to 1, of the diagonal estimate. That
 // needs few points, so the metric keeps up with chains that are still travelling.
-func Dense(pool *concurrent.Pool, factor []float64, x, g [][]float64, follow float64) []float64 {
+func FisherDense(pool *concurrent.Pool, factor []float64, x, g [][]float64, follow float64) []float64 {
 	d := len(x[0])
 	cx, cg := whitenedMoments(pool, factor, x, g)
 	for i, weight := 0, min(1, float64(d)/float64(len(x))); i < len(cx); i += d + 1 {

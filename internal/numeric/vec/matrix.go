@@ -3,7 +3,7 @@ package vec
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/dense"
+	"github.com/drey-sampler/drey/internal/numeric/dense"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 

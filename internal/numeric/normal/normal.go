@@ -1,5 +1,5 @@
-// Package mvnormal fits and evaluates the multivariate normal approximations of the mode search and of bridge sampling.
-package mvnormal
+// Package normal fits and evaluates multivariate normal approximations: from draws, from their gradients too, or at a mode.
+package normal
 
 import (
 	"math"
