@@ -19,6 +19,11 @@ import (
 //go:embed internal/compiler/solver/*[^s]t.go internal/compiler/solver/*[^t].go
 //go:embed internal/compiler/subjects/*[^s]t.go internal/compiler/subjects/*[^t].go
 //go:embed internal/compiler/workload/*[^t].go
+//go:embed internal/execute/compiled/*[^t].go
+//go:embed internal/execute/engines/*[^t].go
+//go:embed internal/execute/engines/probe/*[^t].go
+//go:embed internal/execute/task/*[^t].go internal/execute/task/*[^t]est.go
+//go:embed internal/execute/watchdog/*[^t].go
 //go:embed internal/format/shards/*[^t].go
 //go:embed internal/frontend/dreyfile/*[^t].go internal/frontend/dreyfile/*[^t]est.go
 //go:embed internal/frontend/formula/*[^s]t.go internal/frontend/formula/*[^t].go
@@ -37,10 +42,7 @@ import (
 //go:embed internal/sampler/blockmap/*[^s]t.go internal/sampler/blockmap/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
-//go:embed internal/sampler/compiled/*[^t].go
 //go:embed internal/sampler/coreset/*[^s]t.go internal/sampler/coreset/*[^t].go
-//go:embed internal/sampler/engines/*[^t].go
-//go:embed internal/sampler/engines/probe/*[^t].go
 //go:embed internal/sampler/job/*[^t].go
 //go:embed internal/sampler/laplace/*[^s]t.go internal/sampler/laplace/*[^t].go
 //go:embed internal/sampler/lockstep/*[^s]t.go internal/sampler/lockstep/*[^t].go
@@ -52,7 +54,6 @@ import (
 //go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
 //go:embed internal/sampler/posterior/*[^t].go
 //go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
-//go:embed internal/sampler/purejob/*[^t].go internal/sampler/purejob/*[^t]est.go
 //go:embed internal/sampler/rowprogram/*[^t].go
 //go:embed internal/sampler/structure/*[^s]t.go internal/sampler/structure/*[^t].go
 //go:embed internal/sampler/structure/coordinates/*[^s]t.go internal/sampler/structure/coordinates/*[^t].go
@@ -60,7 +61,6 @@ import (
 //go:embed internal/sampler/totals/*[^t].go
 //go:embed internal/sampler/transportmap/*[^s]t.go internal/sampler/transportmap/*[^t].go
 //go:embed internal/sampler/warmstart/*[^s]t.go
-//go:embed internal/sampler/watchdog/*[^t].go
 //go:embed internal/sampler/wide/*[^s]t.go internal/sampler/wide/*[^t].go
 //go:embed internal/settings/*[^s]t.go internal/settings/*[^t].go
 var samplerSources embed.FS

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"

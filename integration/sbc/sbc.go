@@ -17,8 +17,8 @@ import (
 	"gonum.org/v1/gonum/stat/distuv"
 
 	"github.com/drey-sampler/drey/integration/internal/sampling"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

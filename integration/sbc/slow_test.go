@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/daemon/config"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/version/build"
 )
 

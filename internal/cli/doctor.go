@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/drey-sampler/drey/internal/sampler/engines/probe"
+	"github.com/drey-sampler/drey/internal/execute/engines/probe"
 	"github.com/drey-sampler/drey/internal/view/devicebench"
 )
 

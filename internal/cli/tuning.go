@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

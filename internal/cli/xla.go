@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"

@@ -1,6 +1,6 @@
 package remote
 
-// This file submits jobs (package purejob), and waits for them.
+// This file submits jobs (package task), and waits for them.
 
 import (
 	"cmp"
@@ -16,9 +16,9 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -32,14 +32,14 @@ const (
 	quietTime = time.Second
 )
 
-// Compute is the purejob.Func of a worker.
-func Compute(ctx context.Context, call purejob.Call) (any, error) {
+// Compute is the task.Func of a worker.
+func Compute(ctx context.Context, call task.Call) (any, error) {
 	switch call.Kind {
-	case purejob.Audit, purejob.Fit, purejob.BlockMap, purejob.Expand:
+	case task.Audit, task.Fit, task.BlockMap, task.Expand:
 		return prepared.Measure(ctx, call)
-	case purejob.Pass:
+	case task.Pass:
 		return mapreduce.Compute(ctx, call)
-	case purejob.Checks:
+	case task.Checks:
 		return fitted.ComputeChecks(ctx, call)
 	}
 	return nil, fmt.Errorf("this version of drey has no job of kind %q", call.Kind)
@@ -52,7 +52,7 @@ func Origin(conn *client.Client, run transport.RunID, files []transport.File, no
 }
 
 // Jobs returns a runner for the jobs that precede a model, and so its submission. It connects for each of them.
-func (c Cluster) Jobs(name string, terms prepared.ClusterOptions, notice func(string)) purejob.Runner {
+func (c Cluster) Jobs(name string, terms prepared.ClusterOptions, notice func(string)) task.Runner {
 	return connectingRunner{cluster: c, jobs: jobRunner{name: name, model: name, terms: terms, notice: notice}}
 }
 
@@ -61,14 +61,14 @@ type connectingRunner struct {
 	jobs    jobRunner
 }
 
-func (r connectingRunner) Run(ctx context.Context, s purejob.Spec, result any) error {
+func (r connectingRunner) Run(ctx context.Context, s task.Spec, result any) error {
 	return r.cluster.Connect(ctx, func(conn *client.Client) error {
 		r.jobs.conn = conn
 		return r.jobs.Run(ctx, s, result)
 	})
 }
 
-// jobRunner implements purejob.Runner. It is not safe for concurrent use.
+// jobRunner implements task.Runner. It is not safe for concurrent use.
 type jobRunner struct {
 	conn        *client.Client
 	name, model string // shown in lists
@@ -83,35 +83,35 @@ type jobRunner struct {
 	kept []transport.RunID
 }
 
-// Run implements purejob.Runner.
-func (j *jobRunner) Run(ctx context.Context, s purejob.Spec, result any) error {
+// Run implements task.Runner.
+func (j *jobRunner) Run(ctx context.Context, s task.Spec, result any) error {
 	err := j.run(ctx, s, result)
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case err == nil, errors.Is(err, purejob.ErrDeclined), errors.Is(err, purejob.ErrStopped):
+	case err == nil, errors.Is(err, task.ErrDeclined), errors.Is(err, task.ErrStopped):
 		return err
 	}
 	if j.notice != nil {
 		j.notice(fmt.Sprintf("%s on this machine, since the cluster did not: %v", s.Kind.Phase(), err))
 	}
-	return purejob.ErrDeclined
+	return task.ErrDeclined
 }
 
-func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (err error) {
+func (j *jobRunner) run(ctx context.Context, s task.Spec, result any) (err error) {
 	j.awaitsWorkers = j.awaitsWorkers || s.Rows != nil // or all rows would pass through this machine
 	workers, able := j.workers(ctx)
 	if !able {
-		return purejob.ErrDeclined
+		return task.ErrDeclined
 	}
-	encoded, err := purejob.Encode(s.Args)
+	encoded, err := task.Encode(s.Args)
 	if err == nil && s.Rows != nil {
 		encoded.Rows, err = json.Marshal(s.Rows)
 	}
 	if err != nil {
 		return err
 	}
-	args, err := purejob.Put(ctx, j.conn.Put(), encoded)
+	args, err := task.Put(ctx, j.conn.Put(), encoded)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (err er
 	var companion transport.RunID
 	var companionWorks atomic.Bool
 	if s.Companion != "" && idleWorkers(workers) > 1 {
-		if companion, err = j.submit(ctx, purejob.NewManifest(s.Companion, args, ""), workers); err != nil {
+		if companion, err = j.submit(ctx, task.NewManifest(s.Companion, args, ""), workers); err != nil {
 			return err
 		}
 		defer func() { j.dispose(ctx, companion, j.hasEnded(ctx, companion)) }()
@@ -133,7 +133,7 @@ func (j *jobRunner) run(ctx context.Context, s purejob.Spec, result any) (err er
 			}
 		})
 	}
-	id, err := j.submit(ctx, purejob.NewManifest(s.Kind, args, companion), workers)
+	id, err := j.submit(ctx, task.NewManifest(s.Kind, args, companion), workers)
 	if err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers [
 }
 
 // await waits until a job has ended. It fails unless there is a result.
-func (j *jobRunner) await(ctx context.Context, id transport.RunID, s purejob.Spec, companionWorks *atomic.Bool) error {
+func (j *jobRunner) await(ctx context.Context, id transport.RunID, s task.Spec, companionWorks *atomic.Bool) error {
 	ctx, withdraw := context.WithCancelCause(ctx)
 	defer withdraw(nil)
 	defer mapreduce.Relay(ctx, "")
@@ -242,9 +242,9 @@ func duration(seconds float64) time.Duration {
 	return time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
 }
 
-func stopped(id transport.RunID) error { return fmt.Errorf("job %s was %w", id, purejob.ErrStopped) }
+func stopped(id transport.RunID) error { return fmt.Errorf("job %s was %w", id, task.ErrStopped) }
 
-func (j *jobRunner) show(kind purejob.Kind, status *transport.RunStatus, took time.Duration) {
+func (j *jobRunner) show(kind task.Kind, status *transport.RunStatus, took time.Duration) {
 	if j.stage == nil || took < quietTime || status.State.Ended() {
 		return
 	}

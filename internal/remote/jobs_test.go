@@ -24,13 +24,13 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -104,7 +104,7 @@ func (c *testCluster) lead() {
 }
 
 // addWorker returns the worker's connection.
-func (c *testCluster) addWorker(name, version string, slots int, compute purejob.Func) transport.Transport {
+func (c *testCluster) addWorker(name, version string, slots int, compute task.Func) transport.Transport {
 	link := c.connect()
 	cfg := worker.Config{
 		Name:    transport.PartyID(name),
@@ -156,12 +156,12 @@ type meter struct {
 	mu     sync.Mutex // guards the fields below
 	active int
 	inJobs int64
-	where  map[purejob.Kind]string
+	where  map[task.Kind]string
 	waited bool // a job has taken its companion's result
 }
 
-func (m *meter) compute(worker string) purejob.Func {
-	return func(ctx context.Context, call purejob.Call) (any, error) {
+func (m *meter) compute(worker string) task.Func {
+	return func(ctx context.Context, call task.Call) (any, error) {
 		m.mu.Lock()
 		if m.active++; m.active == 1 {
 			m.inJobs -= compiled.Evaluations()
@@ -204,7 +204,7 @@ func TestSlowRunLeavesGradientsToWorkers(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		ctx, c, dir := t.Context(), startCluster(t, nil), t.TempDir()
-		jobs := &meter{where: map[purejob.Kind]string{}}
+		jobs := &meter{where: map[task.Kind]string{}}
 		for _, name := range []string{"a", "b"} {
 			c.addWorker(name, build.Drey(), 1, jobs.compute(name))
 		}
@@ -228,7 +228,7 @@ func TestSlowRunLeavesGradientsToWorkers(t *testing.T) {
 		if own >= 100 || jobs.inJobs < alone-100 || jobs.inJobs > alone+100 {
 			t.Error("want fewer than 100 by the submitter, and none repeated")
 		}
-		if len(jobs.where) != 3 || jobs.where[purejob.Fit] == jobs.where[purejob.BlockMap] || !jobs.waited {
+		if len(jobs.where) != 3 || jobs.where[task.Fit] == jobs.where[task.BlockMap] || !jobs.waited {
 			t.Errorf("jobs ran on %v, and the companion's result was used: %v", jobs.where, jobs.waited)
 		}
 		if !slices.Equal(localtest.Elements(t, got.Draws, "scale", 0), localtest.Elements(t, want, "scale", 0)) {
@@ -267,13 +267,13 @@ func TestJobLifecycle(t *testing.T) {
 			j.depose()
 			j.lead()
 		}, by: "large 4"},
-		"stop":      {event: func(j underWay) { _ = j.conn.Stop(ctx, j.id, "", true) }, want: purejob.ErrStopped},
-		"remove":    {event: func(j underWay) { _ = j.conn.Remove(ctx, j.id, true) }, want: purejob.ErrStopped},
+		"stop":      {event: func(j underWay) { _ = j.conn.Stop(ctx, j.id, "", true) }, want: task.ErrStopped},
+		"remove":    {event: func(j underWay) { _ = j.conn.Remove(ctx, j.id, true) }, want: task.ErrStopped},
 		"interrupt": {event: func(j underWay) { j.interrupt(errInterrupt) }, want: errInterrupt},
 		"all workers lost": {event: func(j underWay) {
 			_ = j.conn.Drain(ctx, "small")
 			_ = j.conn.Drain(ctx, "large")
-		}, want: purejob.ErrDeclined},
+		}, want: task.ErrDeclined},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -285,7 +285,7 @@ func TestJobLifecycle(t *testing.T) {
 				running, j.interrupt = context.WithCancelCause(ctx)
 				time.AfterFunc(10*time.Second, func() {
 					list := must(j.conn.List(ctx))
-					if j.id = list.Runs[0].Run; list.Phase(j.id).Text != purejob.Fit.Phase() {
+					if j.id = list.Runs[0].Run; list.Phase(j.id).Text != task.Fit.Phase() {
 						t.Errorf("the list shows %q", list.Phase(j.id).Text)
 					}
 					if test.event != nil {
@@ -293,7 +293,7 @@ func TestJobLifecycle(t *testing.T) {
 					}
 				})
 				var by string
-				err := j.runner().Run(running, purejob.Spec{Kind: purejob.Fit, Args: new(0)}, &by)
+				err := j.runner().Run(running, task.Spec{Kind: task.Fit, Args: new(0)}, &by)
 				if !errors.Is(err, test.want) || by != test.by {
 					t.Errorf("result %q and error %v, want %q and %v", by, err, test.by, test.want)
 				}
@@ -311,8 +311,8 @@ func (c *testCluster) runner() *jobRunner {
 }
 
 // slowJob takes a minute, and returns the name of its worker with its number of threads.
-func slowJob(worker string, finished chan<- string) purejob.Func {
-	return func(ctx context.Context, call purejob.Call) (any, error) {
+func slowJob(worker string, finished chan<- string) task.Func {
+	return func(ctx context.Context, call task.Call) (any, error) {
 		threads, err := call.Threads(1)
 		select {
 		case <-time.After(time.Minute):
@@ -329,11 +329,11 @@ func TestWhichClustersTakeJobs(t *testing.T) {
 		jobs, compute := c.runner(), slowJob("w", make(chan string, 2))
 		expect := func(what string, want error) {
 			t.Helper()
-			if err := jobs.Run(t.Context(), purejob.Spec{Kind: purejob.Audit, Args: new(0)}, new(string)); !errors.Is(err, want) {
+			if err := jobs.Run(t.Context(), task.Spec{Kind: task.Audit, Args: new(0)}, new(string)); !errors.Is(err, want) {
 				t.Errorf("%s: %v, want %v", what, err, want)
 			}
 		}
-		expect("a detached submitter, and no worker", purejob.ErrDeclined)
+		expect("a detached submitter, and no worker", task.ErrDeclined)
 		jobs.awaitsWorkers, jobs.keepsData = true, true
 		time.AfterFunc(3*jobPatience, func() { c.addWorker("late", build.Drey(), 1, compute) })
 		expect("a worker that starts on demand", nil)
@@ -354,7 +354,7 @@ func TestWhichClustersTakeJobs(t *testing.T) {
 			t.Error("an abandoned job is still there after a day")
 		}
 		c.addWorker("other", "v0.0.1", 1, compute)
-		expect("a worker of another version", purejob.ErrDeclined)
+		expect("a worker of another version", task.ErrDeclined)
 	})
 }
 
@@ -370,7 +370,7 @@ func TestQuotaOfOneCore(t *testing.T) {
 			c.addWorker(name, build.Drey(), 1, slowJob(name, finished))
 		}
 		began := time.Now()
-		err := c.runner().Run(t.Context(), purejob.Spec{Kind: purejob.Fit, Companion: purejob.BlockMap, Args: new(0)}, new(string))
+		err := c.runner().Run(t.Context(), task.Spec{Kind: task.Fit, Companion: task.BlockMap, Args: new(0)}, new(string))
 		if took := time.Since(began); err != nil || len(finished) != 2 || took < 2*time.Minute {
 			t.Errorf("%d jobs of a minute ended in %v of virtual time: %v", len(finished), took, err)
 		}

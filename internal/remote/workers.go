@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/compiler/solver"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/pkg/ode"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"

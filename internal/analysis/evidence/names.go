@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
 )

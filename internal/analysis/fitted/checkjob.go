@@ -11,9 +11,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -22,12 +22,12 @@ import (
 
 // Origin is the cluster from which a run has just been downloaded.
 type Origin struct {
-	Jobs purejob.Runner
+	Jobs task.Runner
 	// Files are the objects of that download. The worker reads them too, so no draws are uploaded.
 	Files []transport.File
 }
 
-// checkArgs are the arguments of a job of kind purejob.Checks. Its result is a store.Run that has only the checks.
+// checkArgs are the arguments of a job of kind task.Checks. Its result is a store.Run that has only the checks.
 type checkArgs struct {
 	Sampler prepared.Portable
 	Checker Checker
@@ -42,10 +42,10 @@ func (r *Run) check(ctx context.Context, c Checker, p *prepared.Sampler) {
 		return
 	}
 	var checks store.Run
-	switch err := r.Origin.Jobs.Run(ctx, purejob.Spec{Kind: purejob.Checks, Args: args, Rows: p.Model.Rows.Source()}, &checks); {
+	switch err := r.Origin.Jobs.Run(ctx, task.Spec{Kind: task.Checks, Args: args, Rows: p.Model.Rows.Source()}, &checks); {
 	case err == nil:
 		r.Draws.Run().SetChecks(&checks)
-	case errors.Is(err, purejob.ErrDeclined):
+	case errors.Is(err, task.ErrDeclined):
 		c.Check(ctx, p, r.Draws)
 	default:
 		skipAll(err.Error()).Check(ctx, nil, r.Draws)
@@ -71,8 +71,8 @@ func (r *Run) checkArgs(c Checker, p *prepared.Sampler) *checkArgs {
 	return &checkArgs{Sampler: *portable, Checker: c, Files: slices.DeleteFunc(slices.Clone(r.Origin.Files), isInput)}
 }
 
-// ComputeChecks is the purejob.Func of the kind Checks.
-func ComputeChecks(ctx context.Context, call purejob.Call) (_ any, err error) {
+// ComputeChecks is the task.Func of the kind Checks.
+func ComputeChecks(ctx context.Context, call task.Call) (_ any, err error) {
 	defer concurrent.Stage("checks")()
 	var args checkArgs
 	if err := call.Args.Decode(&args); err != nil {

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/lbfgs"
 	"github.com/drey-sampler/drey/pkg/model"

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/freemem"
 	"github.com/drey-sampler/drey/pkg/diag"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"

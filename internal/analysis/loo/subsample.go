@@ -9,9 +9,9 @@ import (
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

@@ -13,10 +13,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/compiler/solver"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"

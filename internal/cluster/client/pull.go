@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/system/desktop"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -113,5 +113,5 @@ func (c *Client) JobResult(ctx context.Context, job transport.RunID, result any)
 	if err != nil {
 		return err
 	}
-	return purejob.ReadResult(ctx, retryingObjects{c.transport.Objects(transport.Outcome)}, reply, result)
+	return task.ReadResult(ctx, retryingObjects{c.transport.Objects(transport.Outcome)}, reply, result)
 }

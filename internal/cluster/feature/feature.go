@@ -35,7 +35,7 @@ const ReadByWorkers = "read_by_workers"
 // rows has a choice of this name.
 const ExactRows = "exact rows"
 
-// Jobs is the ability to compute the jobs of package purejob for submitters of the same version. It depends on a worker's
+// Jobs is the ability to compute the jobs of package task for submitters of the same version. It depends on a worker's
 // configuration, and so is not among Own.
 const Jobs = "jobs"
 

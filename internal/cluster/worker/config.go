@@ -10,10 +10,10 @@ import (
 	"math"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -53,7 +53,7 @@ type Config struct {
 	// Share lets the workers of a cluster split passes over a run's rows between them (data parallelism).
 	Share bool
 	// Compute, if not nil, lets the worker take jobs.
-	Compute purejob.Func
+	Compute task.Func
 	// Verify returns an error unless a manifest is signed by a trusted key. If it is nil, all are trusted.
 	Verify func(manifest, key, signature []byte) error
 	// Local, if not nil, returns the in-process job for a manifest's digest, or nil. Other jobs are fetched.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/job"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 )
 
 // ErrStuck means that the worker has drained itself because a call of XLA does not return. Only the end of the process

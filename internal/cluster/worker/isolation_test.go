@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine"

@@ -1,6 +1,6 @@
 package worker
 
-// This file computes a job (package purejob) as the only block of its pack. Nothing is stored until it ends: after a
+// This file computes a job (package task) as the only block of its pack. Nothing is stored until it ends: after a
 // failure, the pack's next lease repeats it with the same bits.
 
 import (
@@ -12,10 +12,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/job"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -25,8 +25,8 @@ const jobPoll = 25 * time.Millisecond
 
 // prepareJob is the rest of prepare for a job.
 func (w *worker) prepareJob(ctx context.Context, r *run, g *transport.Grant) (err error) {
-	r.args, err = fetchInput(ctx, w.cfg.Log, func(ctx context.Context) (purejob.Encoded, error) {
-		return purejob.Get(ctx, w.meteredInputs(r), r.manifest)
+	r.args, err = fetchInput(ctx, w.cfg.Log, func(ctx context.Context) (task.Encoded, error) {
+		return task.Get(ctx, w.meteredInputs(r), r.manifest)
 	})
 	if err == nil && len(r.args.Rows) > 0 {
 		err = w.openRows(ctx, r, g)
@@ -89,8 +89,8 @@ func (w *worker) computeJob(l *lease, r *run) error {
 
 // jobBlock computes a job, and seals its result for publication.
 func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
-	call := purejob.Call{
-		Kind:      purejob.KindOf(r.manifest),
+	call := task.Call{
+		Kind:      task.KindOf(r.manifest),
 		Args:      r.args,
 		Rows:      r.rows,
 		Threads:   func(bytesEach int64) (int, error) { return w.reserveThreads(l.ctx, r, bytesEach) },
@@ -99,7 +99,7 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 	if r.sharing != nil {
 		call.Rows = r.sharing.rows
 	}
-	if id := purejob.CompanionOf(r.manifest); id != "" {
+	if id := task.CompanionOf(r.manifest); id != "" {
 		call.Companion = func(ctx context.Context, result any) error { return w.awaitJob(ctx, id, result) }
 	}
 	began := time.Now()
@@ -108,7 +108,7 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 		return nil, err
 	}
 	w.cfg.Log.Info("job computed", "run", r.id, "kind", call.Kind, "seconds", time.Since(began).Seconds())
-	content, err := purejob.Content(result)
+	content, err := task.Content(result)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 
 // callOnSlot computes a job once it is due a slot. A job can't be suspended, so when another run is due that slot, the job
 // goes on without one, and the operating system shares the cores.
-func (w *worker) callOnSlot(ctx context.Context, r *run, call purejob.Call) (any, error) {
+func (w *worker) callOnSlot(ctx context.Context, r *run, call task.Call) (any, error) {
 	slot, err := w.slots.acquire(ctx, r)
 	if err != nil {
 		return nil, err
@@ -165,7 +165,7 @@ func (w *worker) callOnSlot(ctx context.Context, r *run, call purejob.Call) (any
 	return nil, context.Cause(ctx)
 }
 
-// reserveThreads implements purejob.Call.Threads. Further threads take at most half of the memory that is left.
+// reserveThreads implements task.Call.Threads. Further threads take at most half of the memory that is left.
 func (w *worker) reserveThreads(ctx context.Context, r *run, bytesEach int64) (int, error) {
 	if err := w.memory.grow(ctx, r, bytesEach); err != nil {
 		return 0, err
@@ -181,12 +181,12 @@ func (w *worker) reserveThreads(ctx context.Context, r *run, bytesEach int64) (i
 	return 1 + int(further), nil
 }
 
-// awaitJob implements purejob.Call.Companion.
+// awaitJob implements task.Call.Companion.
 func (w *worker) awaitJob(ctx context.Context, id transport.RunID, result any) error {
 	for {
 		reply, err := ask[*transport.Pulled](ctx, w, &transport.JobResult{Command: w.command(), Run: id})
 		if err == nil {
-			return purejob.ReadResult(ctx, w.transport.Objects(transport.Outcome), reply, result)
+			return task.ReadResult(ctx, w.transport.Objects(transport.Outcome), reply, result)
 		}
 		if transport.KindOf(err) != transport.Unavailable {
 			return err

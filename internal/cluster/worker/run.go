@@ -11,12 +11,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -30,8 +30,8 @@ type run struct {
 	id             transport.RunID
 	manifest       *transport.Manifest
 	job            *job.Job
-	args           purejob.Encoded // of a pure job
-	rows           shards.Table    // that a pure job reads, or nil
+	args           task.Encoded // of a pure job
+	rows           shards.Table // that a pure job reads, or nil
 	releaseRows    func() error
 	progress       mapreduce.Progress // of a pure job's passes
 	program        *chain.Program
@@ -190,7 +190,7 @@ func (w *worker) notCompiled(r *run, err error) error {
 }
 
 // isJob reports whether the run is a pure job, which has neither job nor program: see job.go.
-func (r *run) isJob() bool { return purejob.KindOf(r.manifest) != "" }
+func (r *run) isJob() bool { return task.KindOf(r.manifest) != "" }
 
 // lanes returns the number of chains, or tasks of a round, that a slot advances in one call.
 func (r *run) lanes() int { return max(1, r.batchSize) }

@@ -17,14 +17,14 @@ func TestTurns(t *testing.T) {
 	for _, x := range []struct {
 		name  string
 		slots int
-		runs  []task // in the order in which they come, a minute after each other
+		runs  []workload // in the order in which they come, a minute after each other
 		want  []float64
 	}{
-		{"many packs", 1, []task{{packs: 20, block: time.Second, share: 1}, {packs: 1, block: time.Second, share: 1}}, []float64{0.5, 0.5}},
-		{"long blocks", 1, []task{{packs: 4, block: 10 * time.Minute, share: 1}, {packs: 4, block: time.Second, share: 1}}, []float64{0.5, 0.5}},
-		{"shares", 4, []task{{packs: 20, block: 5 * time.Second, share: 1}, {packs: 20, block: time.Second, share: 4}, {packs: 20, block: time.Second, share: 0.25}}, []float64{4 / 5.25, 16 / 5.25, 1 / 5.25}},
-		{"few packs", 4, []task{{packs: 20, block: time.Minute, share: 1}, {packs: 1, block: time.Second, share: 1}}, []float64{3.05, 0.95}},
-		{"short blocks", 1, []task{{packs: 4, block: time.Minute, share: 1}, {packs: 1, block: 100 * time.Millisecond, share: 1}}, []float64{0.5, 0.5}},
+		{"many packs", 1, []workload{{packs: 20, block: time.Second, share: 1}, {packs: 1, block: time.Second, share: 1}}, []float64{0.5, 0.5}},
+		{"long blocks", 1, []workload{{packs: 4, block: 10 * time.Minute, share: 1}, {packs: 4, block: time.Second, share: 1}}, []float64{0.5, 0.5}},
+		{"shares", 4, []workload{{packs: 20, block: 5 * time.Second, share: 1}, {packs: 20, block: time.Second, share: 4}, {packs: 20, block: time.Second, share: 0.25}}, []float64{4 / 5.25, 16 / 5.25, 1 / 5.25}},
+		{"few packs", 4, []workload{{packs: 20, block: time.Minute, share: 1}, {packs: 1, block: time.Second, share: 1}}, []float64{3.05, 0.95}},
+		{"short blocks", 1, []workload{{packs: 4, block: time.Minute, share: 1}, {packs: 1, block: 100 * time.Millisecond, share: 1}}, []float64{0.5, 0.5}},
 	} {
 		t.Run(x.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -83,8 +83,8 @@ func TestLedgerWentBack(t *testing.T) {
 	}
 }
 
-// task is a run whose packs make blocks without end.
-type task struct {
+// workload is a run whose packs make blocks without end.
+type workload struct {
 	packs int
 	block time.Duration
 	share float64
@@ -95,14 +95,14 @@ type task struct {
 	first time.Time
 }
 
-func (l *task) time() time.Duration {
+func (l *workload) time() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.had
 }
 
 // work makes blocks of a pack, in steps of a tenth of a second.
-func (l *task) work(ctx context.Context, s *slots) {
+func (l *workload) work(ctx context.Context, s *slots) {
 	const step = 100 * time.Millisecond
 	for left := l.block; ; {
 		x, err := s.acquire(ctx, l.run)

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -93,31 +93,31 @@ var below = map[string][]string{
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/sampler/engines", "internal/numeric/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/compiler/meter", "internal/numeric", "pkg/model"},
+	"internal/sampler":           {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/execute/engines", "internal/numeric/sparse", "internal/sampler/modesearch", "internal/sampler/warmstart", "internal/version", "internal/compiler/meter", "internal/numeric", "pkg/model"},
 	"internal/numeric/sparse":    {"pkg/tensor"},
-	"internal/sampler/engines":   {"pkg/engine"},
-	"internal/sampler/watchdog":  {"pkg/engine"},
-	"internal/sampler/compiled":  {"internal/sampler/watchdog", "internal/system/freemem", "internal/text", "pkg/dataset"},
-	"internal/sampler/mapreduce": {"internal/sampler/compiled", "internal/sampler/purejob"},
+	"internal/execute/engines":   {"pkg/engine"},
+	"internal/execute/watchdog":  {"pkg/engine"},
+	"internal/execute/compiled":  {"internal/execute/watchdog", "internal/system/freemem", "internal/text", "pkg/dataset"},
+	"internal/sampler/mapreduce": {"internal/execute/compiled", "internal/execute/task"},
 	"internal/numeric/dense":     {"internal/system/concurrent", "internal/numeric", "pkg/lanes"},
 	"internal/numeric/normal":    {"internal/numeric", "internal/numeric/dense", "pkg/adapt", "pkg/bundle"},
 	"internal/sampler/modemass":  {"internal/numeric", "pkg/store"},
 	"internal/sampler/lockstep":  {"internal/sampler/modemass", "internal/numeric/normal", "internal/sampler/structure", "pkg/adapt", "pkg/kernels"},
 	"internal/sampler/structure": {"internal/numeric", "internal/numeric/sparse", "pkg/bundle"},
 	"internal/sampler/chain":     {"internal/sampler/lockstep", "internal/sampler/mapreduce", "pkg/adapt", "pkg/svi"},
-	"internal/sampler/job":       {"internal/sampler/chain", "internal/sampler/purejob"},
-	"internal/sampler/purejob":   {"internal/format", "pkg/transport"},
+	"internal/sampler/job":       {"internal/sampler/chain", "internal/execute/task"},
+	"internal/execute/task":      {"internal/format", "pkg/transport"},
 
 	// The plan decides when these algorithms run. They do not depend on it.
 	"internal/sampler/wide":       {"internal/numeric/normal", "pkg/rng"},
-	"internal/sampler/modesearch": {"internal/sampler/wide", "internal/sampler/modemass", "internal/sampler/compiled", "pkg/lbfgs"},
+	"internal/sampler/modesearch": {"internal/sampler/wide", "internal/sampler/modemass", "internal/execute/compiled", "pkg/lbfgs"},
 	"internal/sampler/warmstart":  {"pkg/bundle", "pkg/store"},
 	"internal/analysis/bridge":    {"internal/numeric", "internal/sampler/modesearch", "pkg/diag"},
 
 	// The audit depends on no transport map, and neither kind of map on the other.
 	"internal/numeric/vec":          {"internal/numeric/dense", "pkg/rng"},
-	"internal/sampler/marginal":     {"internal/numeric/vec", "internal/sampler/compiled", "internal/sampler/structure", "internal/system/concurrent"},
-	"internal/sampler/rowprogram":   {"internal/sampler/compiled", "internal/numeric/vec", "internal/format"},
+	"internal/sampler/marginal":     {"internal/numeric/vec", "internal/execute/compiled", "internal/sampler/structure", "internal/system/concurrent"},
+	"internal/sampler/rowprogram":   {"internal/execute/compiled", "internal/numeric/vec", "internal/format"},
 	"internal/sampler/coreset":      {"internal/sampler/mapreduce", "internal/sampler/rowprogram"},
 	"internal/sampler/posterior":    {"internal/sampler/chain", "internal/sampler/coreset", "internal/numeric/vec"},
 	"internal/sampler/audit":        {"internal/sampler/marginal", "internal/sampler/posterior"},

@@ -6,17 +6,17 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
 // Passes says where the passes that precede a model are made. Its zero value makes them on this machine.
 type Passes struct {
 	Context context.Context // may be nil
-	Jobs    purejob.Runner  // of a cluster, or nil
+	Jobs    task.Runner     // of a cluster, or nil
 	Folder  string          // that the cluster's workers share with this machine, or ""
 }
 
@@ -57,14 +57,14 @@ func (s surveyor) Survey(q *dataset.Query) (*dataset.Summary, error) {
 	if q.Head { // only the first part with rows answers
 		o.Shards = []int{0}
 	}
-	total, err := mapreduce.Reduce(s.ctx, s.table, o, &summariser{Query: purejob.JSON[dataset.Query]{Value: q}})
+	total, err := mapreduce.Reduce(s.ctx, s.table, o, &summariser{Query: task.JSON[dataset.Query]{Value: q}})
 	return total.Value, err
 }
 
-type partSummary = purejob.JSON[dataset.Summary]
+type partSummary = task.JSON[dataset.Summary]
 
 // summariser answers a query for the parts that begin in a shard.
-type summariser struct{ Query purejob.JSON[dataset.Query] }
+type summariser struct{ Query task.JSON[dataset.Query] }
 
 func init() { mapreduce.Register(&summariser{}) }
 

@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/modemass"
 	"github.com/drey-sampler/drey/pkg/bundle"

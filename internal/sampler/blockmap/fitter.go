@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"

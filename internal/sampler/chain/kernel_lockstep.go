@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"

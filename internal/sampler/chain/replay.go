@@ -3,7 +3,7 @@ package chain
 import (
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"

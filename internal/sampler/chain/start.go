@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"

@@ -15,9 +15,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/compiler/meter"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )

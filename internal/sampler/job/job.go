@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -238,7 +238,7 @@ func Get(ctx context.Context, inputs transport.Objects, m *transport.Manifest) (
 // data and files exist. An error of kind Unavailable can be retried.
 func Check(ctx context.Context, inputs transport.Objects, m *transport.Manifest) error {
 	text, err := get(ctx, inputs, m.Program, maxProgram)
-	if err == nil && purejob.KindOf(m) == "" { // the worker of a pure job parses its programs just as strictly
+	if err == nil && task.KindOf(m) == "" { // the worker of a pure job parses its programs just as strictly
 		_, _, err = decodeCached(text, m.Inits)
 	}
 	if err != nil {

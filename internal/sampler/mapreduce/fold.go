@@ -13,13 +13,13 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // A Mapper is a pure function of one shard. It is a pointer to a struct. Both that struct and R must be plain values that
-// purejob.Encode accepts, so that other machines can apply it.
+// task.Encode accepts, so that other machines can apply it.
 type Mapper[R any] interface {
 	// Open prepares the function for one thread, and must not change the Mapper. The result of apply must not refer to the
 	// shard's memory, or to a buffer that the next call reuses. release may be nil.
@@ -33,7 +33,7 @@ var mappers = map[string]func(body []byte, t shards.Table, threads int) (encodin
 func Register[R any](m Mapper[R]) {
 	mappers[typeName(m)] = func(body []byte, t shards.Table, threads int) (encodingMapper, error) {
 		decoded := reflect.New(reflect.TypeOf(m).Elem()).Interface().(Mapper[R])
-		return newMapping(decoded, t, threads), purejob.Encoded{Body: body}.Decode(decoded)
+		return newMapping(decoded, t, threads), task.Encoded{Body: body}.Decode(decoded)
 	}
 }
 
@@ -61,7 +61,7 @@ func Fold[R any](ctx context.Context, t shards.Table, o Options, m Mapper[R], fo
 	if team, ok := t.(*Team); ok {
 		return team.fold(ctx, m, list, progress, func(shard int, text []byte) error {
 			var result R
-			if err := (purejob.Encoded{Body: text}).Decode(&result); err != nil {
+			if err := (task.Encoded{Body: text}).Decode(&result); err != nil {
 				return err
 			}
 			return fold(shard, result)
@@ -119,7 +119,7 @@ func (t *Team) fold(ctx context.Context, mapper any, list []int, progress *meter
 	defer func() { err = cmp.Or(err, spool.Close()) }()
 	var end atomic.Int64
 	extents := make([]struct{ offset, size int64 }, t.Count())
-	err = t.scatter(ctx, list, resultsPerThread, func(ctx context.Context, x task) error {
+	err = t.scatter(ctx, list, resultsPerThread, func(ctx context.Context, x assignment) error {
 		r, err := t.ask(ctx, x.peer, request{Kind: mapShards, List: x.shards, Function: *f})
 		if err != nil || len(r.Results) != len(x.shards) {
 			return cmp.Or(err, errMalformed)
@@ -193,7 +193,7 @@ func (m *mapping[R]) encoded(ctx context.Context, list []int) ([][]byte, error) 
 	results, err := m.apply(ctx, list)
 	out := make([][]byte, len(results))
 	for i := 0; i < len(results) && err == nil; i++ {
-		out[i], err = purejob.Marshal(&results[i])
+		out[i], err = task.Marshal(&results[i])
 	}
 	return out, err
 }

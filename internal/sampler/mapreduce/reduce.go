@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 )
 
 // A Reducer is a Mapper that also combines its results.
@@ -24,7 +24,7 @@ type Reducer[R any] interface {
 type Remote struct {
 	shards.Table // this machine's copy
 	Source       *shards.Source
-	Jobs         purejob.Runner
+	Jobs         task.Runner
 
 	declined atomic.Bool
 }
@@ -34,7 +34,7 @@ func (t *Remote) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 	return t.Table.(shards.Picker).Pick(ctx, rows, dst)
 }
 
-// passArgs are the arguments of a job of kind purejob.Pass.
+// passArgs are the arguments of a job of kind task.Pass.
 type passArgs struct {
 	Function function
 	Options  Options
@@ -55,8 +55,8 @@ func Reduce[R any](ctx context.Context, t shards.Table, o Options, m Reducer[R])
 		}
 		args := &passArgs{Function: *f, Options: Options{Label: o.Label, Shards: o.Shards}}
 		var result passResult[R]
-		err = remote.Jobs.Run(ctx, purejob.Spec{Kind: purejob.Pass, Args: args, Rows: remote.Source}, &result)
-		if !errors.Is(err, purejob.ErrDeclined) {
+		err = remote.Jobs.Run(ctx, task.Spec{Kind: task.Pass, Args: args, Rows: remote.Source}, &result)
+		if !errors.Is(err, task.ErrDeclined) {
 			return result.Value, cmp.Or(err, result.Err)
 		}
 		remote.declined.Store(true)
@@ -73,8 +73,8 @@ func Reduce[R any](ctx context.Context, t shards.Table, o Options, m Reducer[R])
 	return total, err
 }
 
-// Compute is the purejob.Func of the kind Pass.
-func Compute(ctx context.Context, call purejob.Call) (any, error) {
+// Compute is the task.Func of the kind Pass.
+func Compute(ctx context.Context, call task.Call) (any, error) {
 	var args passArgs
 	if err := call.Args.Decode(&args); err != nil {
 		return nil, err

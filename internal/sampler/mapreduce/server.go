@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
@@ -52,7 +52,7 @@ type function struct {
 func typeName(v any) string { return fmt.Sprintf("%T", v) }
 
 func encodeFunction(pointer any) (*function, error) {
-	body, err := purejob.Marshal(pointer)
+	body, err := task.Marshal(pointer)
 	return &function{Type: typeName(pointer), Digest: sha256.Sum256(body), Body: body}, err
 }
 
@@ -76,14 +76,14 @@ type openFunction struct {
 // Serve answers a peer's call. It may panic on a malformed one.
 func (t *Team) Serve(ctx context.Context, text []byte) ([]byte, error) {
 	var q request
-	if err := (purejob.Encoded{Body: text}).Decode(&q); err != nil {
+	if err := (task.Encoded{Body: text}).Decode(&q); err != nil {
 		return nil, err
 	}
 	r, err := t.server.serve(ctx, &q)
 	if err != nil {
 		return nil, err
 	}
-	return purejob.Marshal(r)
+	return task.Marshal(r)
 }
 
 // Free frees the team's compiled functions and the shards in memory. It stays usable.
@@ -134,7 +134,7 @@ func (s *server) open(f function) (opened io.Closer, err error) {
 		return nil, nil
 	case f.Type == typeName(&Program{}):
 		var p Program
-		if err = (purejob.Encoded{Body: f.Body}).Decode(&p); err == nil {
+		if err = (task.Encoded{Body: f.Body}).Decode(&p); err == nil {
 			opened, err = Local(wasm.Engine{}, &p, s.table, s.threads)
 		}
 	case mappers[f.Type] != nil:

@@ -109,7 +109,7 @@ func (l *Holder) pass(ctx context.Context, q request, positions [][]float64, int
 		return l.sumShards(ctx, &q, into, progress)
 	}
 	defer l.team.time()()
-	return l.team.scatter(ctx, q.List, l.Count(), func(ctx context.Context, x task) error {
+	return l.team.scatter(ctx, q.List, l.Count(), func(ctx context.Context, x assignment) error {
 		q := q
 		q.List = x.shards
 		if x.peer == nil {

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
@@ -91,17 +91,17 @@ func (t *Team) drop(peer Caller, err error) {
 	t.lost(peer, err)
 }
 
-// task is some of the shards that a member owns.
-type task struct {
+// assignment is some of the shards that a member owns.
+type assignment struct {
 	peer   Caller // nil for this machine
 	owned  Range
 	shards []int
 }
 
-// scatter calls do until it has succeeded once for each shard of an ascending list. Each member has one task at a time, of at
-// most batch shards for each unit of its weight. A failed task must have no effect. Only this machine's errors are returned: an
+// scatter calls do until it has succeeded once for each shard of an ascending list. Each member has one assignment at a time, of at
+// most batch shards for each unit of its weight. A failed assignment must have no effect. Only this machine's errors are returned: an
 // error in the data recurs here once the peers that met it have been dropped.
-func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(context.Context, task) error) error {
+func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(context.Context, assignment) error) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
@@ -119,7 +119,7 @@ func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(conte
 		work := func(i int) {
 			m := members[i]
 			for left[i] = ranges[i].within(list); len(left[i]) > 0; {
-				next := task{peer: m.Peer, owned: ranges[i], shards: left[i][:min(len(left[i]), batch*m.Weight)]}
+				next := assignment{peer: m.Peer, owned: ranges[i], shards: left[i][:min(len(left[i]), batch*m.Weight)]}
 				switch err := concurrent.Guard(func() error { return do(ctx, next) }); {
 				case err == nil:
 					left[i] = left[i][len(next.shards):]
@@ -138,7 +138,7 @@ func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(conte
 				peers.Go(func() { work(i) })
 			}
 		}
-		runtime.Gosched() // send the requests first: on a single thread they would otherwise wait for the local task
+		runtime.Gosched() // send the requests first: on a single thread they would otherwise wait for the local assignment
 		work(slices.IndexFunc(members, func(m Member) bool { return m.Peer == nil }))
 		peers.Wait()
 		list = slices.Concat(left...)
@@ -165,7 +165,7 @@ func (t *Team) ask(ctx context.Context, peer Caller, q request) (*reply, error) 
 	}
 	for _, body := range [][]byte{nil, q.Function.Body} {
 		q.Function.Body = body
-		text, err := purejob.Marshal(&q)
+		text, err := task.Marshal(&q)
 		if err != nil {
 			return nil, err
 		}
@@ -173,7 +173,7 @@ func (t *Team) ask(ctx context.Context, peer Caller, q request) (*reply, error) 
 			return nil, err
 		}
 		r := &reply{}
-		if err := (purejob.Encoded{Body: text}).Decode(r); err != nil || !r.NeedsFunction {
+		if err := (task.Encoded{Body: text}).Decode(r); err != nil || !r.NeedsFunction {
 			return r, err
 		}
 	}
@@ -193,7 +193,7 @@ func (t *Team) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 		byShard[row/shards.Size] = append(byShard[row/shards.Size], i)
 	}
 	sizes := shards.RowSizes(t)
-	return t.scatter(ctx, slices.Sorted(maps.Keys(byShard)), len(byShard), func(ctx context.Context, x task) error {
+	return t.scatter(ctx, slices.Sorted(maps.Keys(byShard)), len(byShard), func(ctx context.Context, x assignment) error {
 		q := request{Kind: pickRows, Owned: x.owned}
 		var places []int
 		for _, shard := range x.shards {

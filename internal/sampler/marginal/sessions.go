@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 )
 
 // This file lends sessions to tasks. A program gets a further session only when all of its others are in use.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/message"

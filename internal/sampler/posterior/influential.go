@@ -5,9 +5,9 @@ package posterior
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/coreset"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/dataset"

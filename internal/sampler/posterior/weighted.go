@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/coreset"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/bundle"

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"

@@ -7,8 +7,8 @@ import (
 	"context"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -55,18 +55,18 @@ func (b *builder) delegate() error {
 		b.jobs = nil
 		return nil
 	}
-	spec := purejob.Spec{Kind: purejob.Audit, Args: args, Rows: b.Model.Rows.Source()}
+	spec := task.Spec{Kind: task.Audit, Args: args, Rows: b.Model.Rows.Source()}
 	mayTryMap := b.facts.Structure == nil && (b.given.Kernel == plan.KernelAuto || b.given.Traits().FitsMap)
 	if b.TriesMap || mayTryMap {
-		spec.Kind = purejob.Fit
+		spec.Kind = task.Fit
 	}
 	if spec.Rows == nil && b.assumingOneOptimum() != nil {
-		spec.Companion = purejob.BlockMap
+		spec.Companion = task.BlockMap
 	}
 	var found findings
 	err := b.jobs.Run(b.given.Context, spec, &found)
 	switch {
-	case errors.Is(err, purejob.ErrDeclined):
+	case errors.Is(err, task.ErrDeclined):
 		b.jobs = nil
 		return nil
 	case err != nil:
@@ -96,8 +96,8 @@ func (b *builder) adopt(found *findings) (err error) {
 	return err
 }
 
-// Measure is the purejob.Func of the kinds Audit, Fit, BlockMap and Expand.
-func Measure(ctx context.Context, call purejob.Call) (_ any, err error) {
+// Measure is the task.Func of the kinds Audit, Fit, BlockMap and Expand.
+func Measure(ctx context.Context, call task.Call) (_ any, err error) {
 	defer concurrent.Stage("planning")()
 	var args Portable
 	if err := call.Args.Decode(&args); err != nil {
@@ -108,14 +108,14 @@ func Measure(ctx context.Context, call purejob.Call) (_ any, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, b.close()) }()
-	if call.Kind == purejob.Expand {
+	if call.Kind == task.Expand {
 		return b.expandForJob()
 	}
 	b.maps = map[plan.Attempt]*transportmap.Map{}
 	if err := b.analyseStructure(); err != nil {
 		return nil, err
 	}
-	if call.Kind == purejob.BlockMap {
+	if call.Kind == task.BlockMap {
 		return b.fitForCompanion()
 	}
 	if call.Companion != nil {

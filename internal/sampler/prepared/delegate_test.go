@@ -11,8 +11,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -21,17 +21,17 @@ import (
 // loopback computes jobs in this process, from their encoded form.
 type loopback struct{ jobs int }
 
-func (l *loopback) Run(ctx context.Context, s purejob.Spec, result any) error {
+func (l *loopback) Run(ctx context.Context, s task.Spec, result any) error {
 	l.jobs++
-	value, err := Measure(ctx, purejob.Call{
+	value, err := Measure(ctx, task.Call{
 		Kind:    s.Kind,
-		Args:    testmodels.Must(purejob.Encode(s.Args)),
+		Args:    testmodels.Must(task.Encode(s.Args)),
 		Threads: func(int64) (int, error) { return 1, nil },
 	})
 	if err != nil {
 		return err
 	}
-	return testmodels.Must(purejob.Encode(value)).Decode(result)
+	return testmodels.Must(task.Encode(value)).Decode(result)
 }
 
 // outcome returns all that the measurements give to a run.

@@ -8,11 +8,11 @@ import (
 	"encoding/json"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 )
 
-// expansionResult is the result of a job of kind purejob.Expand.
+// expansionResult is the result of a job of kind task.Expand.
 type expansionResult struct {
 	Text []byte // as in the run's directory; nil if there is no expansion
 	Fact *plan.Expansion
@@ -27,8 +27,8 @@ func (b *builder) delegateExpansion() error {
 	}
 	args.Dominant = b.dominant
 	var result expansionResult
-	err := b.jobs.Run(b.given.Context, purejob.Spec{Kind: purejob.Expand, Args: args, Rows: b.Model.Rows.Source()}, &result)
-	if errors.Is(err, purejob.ErrDeclined) {
+	err := b.jobs.Run(b.given.Context, task.Spec{Kind: task.Expand, Args: args, Rows: b.Model.Rows.Source()}, &result)
+	if errors.Is(err, task.ErrDeclined) {
 		b.jobs = nil
 		return nil
 	}

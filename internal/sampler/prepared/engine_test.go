@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/version"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"

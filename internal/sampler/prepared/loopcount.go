@@ -8,10 +8,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/meter"
 	"github.com/drey-sampler/drey/internal/compiler/workload"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"

@@ -3,7 +3,7 @@ package prepared
 // This file fits a transport map for chains in mixed precision, and chooses the workers that suit a map.
 
 import (
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -9,10 +9,10 @@ import (
 	"io"
 	"maps"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/totals"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -29,7 +29,7 @@ type Rows struct {
 	totals totals.Known
 
 	source *shards.Source // nil unless a cluster's workers can read the files
-	jobs   purejob.Runner // of that cluster; nil if there is none
+	jobs   task.Runner    // of that cluster; nil if there is none
 	passes shards.Table   // kept, or the table that leaves passes to those workers
 }
 

@@ -1,8 +1,8 @@
 package prepared
 
 import (
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/engine"

@@ -11,10 +11,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -93,7 +93,7 @@ func (b *builder) portable() *Portable {
 }
 
 // Restore returns a sampler that can be checked, but has no chains.
-func (x *Portable) Restore(ctx context.Context, call purejob.Call) (*Sampler, error) {
+func (x *Portable) Restore(ctx context.Context, call task.Call) (*Sampler, error) {
 	b, err := x.restore(ctx, call)
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (x *Portable) Restore(ctx context.Context, call purejob.Call) (*Sampler, er
 const sessionsPerThread = 4
 
 // restore returns a builder in the state after deriveFacts.
-func (x *Portable) restore(ctx context.Context, call purejob.Call) (*builder, error) {
+func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error) {
 	m, err := x.model(call.Rows)
 	if err != nil {
 		return nil, err

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/structure"

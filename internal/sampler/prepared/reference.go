@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"

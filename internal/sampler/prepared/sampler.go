@@ -13,13 +13,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/audit"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/posterior"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -73,16 +73,16 @@ type builder struct {
 	separated    *model.Reduced
 	expanded     *model.Reduced
 
-	jobs        purejob.Runner // nil if this process makes all measurements
-	speculation *speculation   // nil unless one is under way
-	unplanned   bool           // see Unplanned
+	jobs        task.Runner  // nil if this process makes all measurements
+	speculation *speculation // nil unless one is under way
+	unplanned   bool         // see Unplanned
 }
 
 // New traces the model, checks data and configuration against it, and executes its plan.
 func New(cfg plan.Config, m Model) (*Sampler, error) { return NewWith(nil, cfg, m) }
 
 // NewWith is New with the same result, but leaves a slow audit and fit to a cluster's workers, unless jobs is nil.
-func NewWith(jobs purejob.Runner, cfg plan.Config, m Model) (_ *Sampler, err error) {
+func NewWith(jobs task.Runner, cfg plan.Config, m Model) (_ *Sampler, err error) {
 	traced := time.Now()
 	if m.Rows != nil {
 		m.Rows.jobs = jobs

@@ -7,9 +7,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
@@ -119,7 +119,7 @@ func (b *builder) fitForCompanion() (*companionResult, error) {
 }
 
 // awaitCompanion returns the speculation of such a job. Its submitter ends it.
-func awaitCompanion(ctx context.Context, call purejob.Call) *speculation {
+func awaitCompanion(ctx context.Context, call task.Call) *speculation {
 	wait := func() *attempt {
 		var result companionResult
 		err := call.Companion(ctx, &result)

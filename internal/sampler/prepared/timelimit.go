@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 )
 
 // noteOvertime tells the user if the time limit passes before stop is called.

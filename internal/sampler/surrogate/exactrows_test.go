@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"

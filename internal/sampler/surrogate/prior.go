@@ -1,8 +1,8 @@
 package surrogate
 
 import (
+	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

@@ -10,9 +10,9 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines/probe"
 	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/sampler/engines"
-	"github.com/drey-sampler/drey/internal/sampler/engines/probe"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/internal/sampler/engines/probe"
+	"github.com/drey-sampler/drey/internal/execute/engines/probe"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 

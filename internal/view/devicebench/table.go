@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

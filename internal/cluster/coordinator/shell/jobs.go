@@ -1,6 +1,6 @@
 package shell
 
-// This file has what sets a job (package purejob) apart from other runs: it has a result instead of draws, and is
+// This file has what sets a job (package task) apart from other runs: it has a result instead of draws, and is
 // forgotten once it has ended.
 
 import (
@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -19,7 +19,7 @@ const jobRetention = 24 * time.Hour
 // jobNotice is for a user who takes a job for a run.
 const jobNotice = "it is a job that prepares or checks a run, and has no draws; drey ls lists the runs"
 
-func (s *submission) isJob() bool { return purejob.KindOf(s.manifest) != "" }
+func (s *submission) isJob() bool { return task.KindOf(s.manifest) != "" }
 
 // isJob reports whether a run exists and is a job.
 func (b *catalog) isJob(ctx context.Context, run transport.RunID) bool {

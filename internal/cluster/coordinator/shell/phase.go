@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/pace"
-	"github.com/drey-sampler/drey/internal/sampler/purejob"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -35,8 +35,8 @@ func (d *statusService) forecast(s *transport.RunStatus, m *transport.Manifest, 
 		}
 	})
 	switch {
-	case s.State == transport.Warming && purejob.KindOf(m) != "":
-		s.Phase = purejob.KindOf(m).Phase()
+	case s.State == transport.Warming && task.KindOf(m) != "":
+		s.Phase = task.KindOf(m).Phase()
 	case (s.State == transport.Warming || s.State == transport.Sampling) && d.workers.allCompiling(state):
 		s.Phase = compilingPhase
 	case s.State == transport.Warming && inLockstepWarmup(m, state):

@@ -1,4 +1,4 @@
-package purejob
+package task
 
 // This file is the inverse of encode.go.
 

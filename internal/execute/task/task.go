@@ -1,10 +1,10 @@
-// Package purejob describes a pure function that a cluster's worker computes for a submitter of the same version, such as
+// Package task describes a pure function that a cluster's worker computes for a submitter of the same version, such as
 // the fit of a transport map.
 //
 // To the coordinator, a job is a run of one chain with one block, whose end state is the result (manifest.go). It is
 // therefore signed, owned, leased, repeated, replicated and stopped as any run is. Its arguments and its result
 // are plain Go values (encode.go). See ADR 0093.
-package purejob
+package task
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package purejob
+package task
 
 // This file gives a job the form of a run, and its result that of a block.
 

@@ -1,4 +1,4 @@
-package purejob
+package task
 
 // This file encodes plain Go values exactly. JSON has no infinities, and gob loses pointers to zero and the difference
 // between nil and empty, on which plans depend. The encoding has no names or types, so only the same version reads it.

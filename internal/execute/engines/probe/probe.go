@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/engines"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"

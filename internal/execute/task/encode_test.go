@@ -1,4 +1,4 @@
-package purejob
+package task
 
 import (
 	"errors"

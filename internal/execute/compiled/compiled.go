@@ -8,7 +8,7 @@ package compiled
 import (
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/sampler/watchdog"
+	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
