@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -28,7 +28,7 @@ func outside(m *model.Model, b *model.Bundle) (*model.Reduced, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Outside(c, min(c.Rows, mapreduce.ShardRows))
+	return r.Outside(c, min(c.Rows, pass.ShardRows))
 }
 
 // TestOutsideGradient: log densities and gradients are those of the model with all rows in it, at several places. A gradient of the rows that is taken
@@ -44,7 +44,7 @@ func TestOutsideGradient(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rows, err := mapreduce.NewPass(wasm.Engine{}, r.Surrogate, r.Columns, nil, 1)
+		rows, err := pass.NewPass(wasm.Engine{}, r.Surrogate, r.Columns, nil, 1)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestOutsideGradient(t *testing.T) {
 			}
 			want := evaluate(t, b.LogDensity, m.Columns, at)
 			values := evaluate(t, r.Surrogate.Values, r.Columns, at)[0]
-			sums, err := rows.Sums(t.Context(), mapreduce.Gradient, [][]float64{values})
+			sums, err := rows.Sums(t.Context(), pass.Gradient, [][]float64{values})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/local"
 	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -142,25 +142,25 @@ func TestShardsStayOnDevices(t *testing.T) {
 	}{{"3x2MB", shards}, {"1x3MB", 4}} { // a shard has 330 kB, and a pass needs one more and 720 kB of temporaries
 		cfg := onVirtual(t, c.devices)
 		cfg.ShareRows = plan.Yes
-		p, e := meteredPlan(t, cfg, shards*mapreduce.ShardRows)
-		pass, err := mapreduce.NewPass(e, p.Run.Surrogate, p.Run.Columns, nil, 1)
+		p, e := meteredPlan(t, cfg, shards*pass.ShardRows)
+		rows, err := pass.NewPass(e, p.Run.Surrogate, p.Run.Columns, nil, 1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		var sums []mapreduce.Sum
+		var sums []pass.Sum
 		for range 2 {
 			e.bytes.Store(0)
-			if sums, err = pass.Sums(t.Context(), mapreduce.Gradient, [][]float64{{0.1, 0.2, 0.3, 0.4}}); err != nil {
+			if sums, err = rows.Sums(t.Context(), pass.Gradient, [][]float64{{0.1, 0.2, 0.3, 0.4}}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if first == 0 {
 			first = sums[0].Value
 		}
-		if copied := e.bytes.Load(); pass.Held() != c.held || (copied < 1000) != (c.held == shards) || sums[0].Value != first {
-			t.Errorf("%s: %d shards held, %d bytes copied, sum %v; want %d and %v", c.devices, pass.Held(), copied, sums[0].Value, c.held, first)
+		if copied := e.bytes.Load(); rows.Held() != c.held || (copied < 1000) != (c.held == shards) || sums[0].Value != first {
+			t.Errorf("%s: %d shards held, %d bytes copied, sum %v; want %d and %v", c.devices, rows.Held(), copied, sums[0].Value, c.held, first)
 		}
-		if err := pass.Close(); err != nil {
+		if err := rows.Close(); err != nil {
 			t.Error(err)
 		}
 	}

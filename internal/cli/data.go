@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/spelling"
@@ -81,7 +81,7 @@ type modelFlags struct {
 
 // bindModel is bind with a progress message.
 func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (prepared.Model, error) {
-	var passes mapreduce.Progress
+	var passes pass.Progress
 	in.data.passes.Context = passes.Attach(cmp.Or(in.data.passes.Context, context.Background()))
 	defer c.busyFunc(o, func() string { return passes.Below("reading the data and the model") })()
 	return c.bind(m, in)

@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/remote"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -125,7 +125,7 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 	flags.run.data.forWorkers = true
 	return c.withBoundModel(ctx, m, flags.run, func(cfg plan.Config, model prepared.Model) error {
 		return flags.cluster.connect(ctx, func(conn *client.Client) error {
-			var passes mapreduce.Progress
+			var passes pass.Progress
 			defer c.busyFunc(flags.run.output, func() string { return passes.Below("submitting the run") })()
 			id, _, err := submitRun(passes.Attach(ctx), conn, cfg, model, flags.terms, cmp.Or(flags.name, m.Name))
 			if err != nil {

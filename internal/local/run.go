@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
@@ -84,7 +84,7 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 
 // trace returns the plan of a run, and reports the stage meanwhile.
 func trace(cfg plan.Config, m prepared.Model) (*prepared.Sampler, error) {
-	var passes mapreduce.Progress
+	var passes pass.Progress
 	cfg.Context = passes.Attach(cmp.Or(cfg.Context, context.Background()))
 	begin := func(text string) (end func()) { return StageOf(cfg.Stage, func() string { return passes.Below(text) }) }
 	end := begin("tracing the model")

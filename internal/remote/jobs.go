@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/task"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -38,7 +38,7 @@ func Compute(ctx context.Context, call task.Call) (any, error) {
 	case task.Audit, task.Fit, task.BlockMap, task.Expand:
 		return prepared.Measure(ctx, call)
 	case task.Pass:
-		return mapreduce.Compute(ctx, call)
+		return pass.Compute(ctx, call)
 	case task.Checks:
 		return fitted.ComputeChecks(ctx, call)
 	}
@@ -202,12 +202,12 @@ func (j *jobRunner) submit(ctx context.Context, m *transport.Manifest, workers [
 func (j *jobRunner) await(ctx context.Context, id transport.RunID, s task.Spec, companionWorks *atomic.Bool) error {
 	ctx, withdraw := context.WithCancelCause(ctx)
 	defer withdraw(nil)
-	defer mapreduce.Relay(ctx, "")
+	defer pass.Relay(ctx, "")
 	began := time.Now()
 	var excused time.Duration // spent waiting for workers to start, or for the companion to free the quota
 	last, err := j.conn.Watch(ctx, id, func(status *transport.RunStatus) {
 		worked := duration(status.Warmup + status.Sampling)
-		mapreduce.Relay(ctx, fmt.Sprintf("job %s: %s", id, cmp.Or(status.Notice, s.Kind.Phase())))
+		pass.Relay(ctx, fmt.Sprintf("job %s: %s", id, cmp.Or(status.Notice, s.Kind.Phase())))
 		j.show(s.Kind, status, time.Since(began))
 		unleased := duration(status.Seconds) - worked
 		if status.State != transport.Waiting {

@@ -3,7 +3,7 @@ package predict
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/totals"
+	"github.com/drey-sampler/drey/internal/rows/totals"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"

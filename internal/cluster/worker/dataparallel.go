@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -24,12 +24,12 @@ type sharing struct {
 	run      *run
 	grant    *transport.Grant // peers need its manifest
 	work     divisibleWork    // whichever of the next two fields is not nil
-	rows     *mapreduce.Team
-	replicas *mapreduce.Rounds
-	sums     *mapreduce.Holder // the chains' pass over rows; nil for a job
-	loaded   atomic.Int64      // shards in this worker's part
-	what     string            // names the work in logs
-	answered atomic.Int64      // requests served for peers
+	rows     *pass.Team
+	replicas *pass.Rounds
+	sums     *pass.Holder // the chains' pass over rows; nil for a job
+	loaded   atomic.Int64 // shards in this worker's part
+	what     string       // names the work in logs
+	answered atomic.Int64 // requests served for peers
 	end      context.CancelFunc
 	ended    chan struct{}
 	begun    chan struct{} // closed once the rows are assigned; before that every worker would fetch all of them
@@ -92,37 +92,37 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 // workAlone lets passes proceed without peers.
 func (s *sharing) workAlone() {
 	if s.rows != nil {
-		s.rows.Use([]mapreduce.Member{{Weight: 1}})
+		s.rows.Use([]pass.Member{{Weight: 1}})
 	}
 	s.begin()
 }
 
 // open creates the local executor with the given number of threads.
 func (s *sharing) open(threads int) error {
-	lostCaller := func(p mapreduce.Caller, err error) { s.skipPeer(p.(*peer).name, err) }
+	lostCaller := func(p pass.Caller, err error) { s.skipPeer(p.(*peer).name, err) }
 	s.what = "passes over the rows"
 	if s.run.isJob() {
-		s.rows = mapreduce.NewTeam(s.run.rows, threads, lostCaller)
+		s.rows = pass.NewTeam(s.run.rows, threads, lostCaller)
 		s.work = s.rows
 		return nil
 	}
-	j, lost := s.run.job, func(p mapreduce.Peer, err error) { s.skipPeer(p.(*peer).name, err) }
+	j, lost := s.run.job, func(p pass.Peer, err error) { s.skipPeer(p.(*peer).name, err) }
 	watched := s.run.watchdog.Engine(s.w.cfg.Engine)
 	if n := s.run.spread(); n > 0 {
 		own, err := chain.NewReplicaRunner(watched, j.Bundle, j.Columns, threads)
 		if err != nil {
 			return err
 		}
-		s.replicas = mapreduce.ShareRounds(own, n, lost)
+		s.replicas = pass.ShareRounds(own, n, lost)
 		s.work, s.what, s.slow = s.replicas, "replicas", true // the user asked for this explicitly
 		return nil
 	}
-	own, err := mapreduce.NewPass(watched, j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
+	own, err := pass.NewPass(watched, j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
 	if err != nil {
 		return err
 	}
 	s.sums = own
-	s.rows = mapreduce.Share(own, lostCaller)
+	s.rows = pass.Share(own, lostCaller)
 	if j.Config.Rows != nil { // without a lease its shards would never be assigned
 		s.rows.Wanted = s.isLeased
 	}
@@ -282,26 +282,26 @@ func (s *sharing) repartition(ctx context.Context, workers []transport.Sharer) e
 }
 
 // divide returns the workers as a team, the parts of the peers among them, and this worker's part.
-func (s *sharing) divide(names []transport.Sharer) (members []mapreduce.Member, parts []mapreduce.Part, own []int) {
+func (s *sharing) divide(names []transport.Sharer) (members []pass.Member, parts []pass.Part, own []int) {
 	weights := make([]int, len(names))
 	for i, x := range names {
 		weights[i] = max(1, int(x.Slots))
 	}
-	order := mapreduce.Range{Until: s.work.Count()}.List()
+	order := pass.Range{Until: s.work.Count()}.List()
 	if s.replicas != nil { // neighbouring temperatures are equally slow, and bit reversal spreads them evenly
 		slices.SortFunc(order, func(a, b int) int { return cmp.Compare(bits.Reverse(uint(a)), bits.Reverse(uint(b))) })
 	}
-	for i, r := range mapreduce.Divide(len(order), weights) {
+	for i, r := range pass.Divide(len(order), weights) {
 		list := slices.Sorted(slices.Values(order[r.From:r.Until]))
 		if names[i].Worker == s.w.cfg.Name {
 			own = list
-			members = append(members, mapreduce.Member{Weight: weights[i]})
+			members = append(members, pass.Member{Weight: weights[i]})
 			continue
 		}
 		p := &peer{s, names[i].Worker}
-		members = append(members, mapreduce.Member{Peer: p, Weight: weights[i]})
+		members = append(members, pass.Member{Peer: p, Weight: weights[i]})
 		if len(list) > 0 {
-			parts = append(parts, mapreduce.Part{Peer: p, Shards: list})
+			parts = append(parts, pass.Part{Peer: p, Shards: list})
 		}
 	}
 	return members, parts, own
@@ -324,7 +324,7 @@ func (s *sharing) candidates(workers []transport.Sharer) (out []transport.Sharer
 }
 
 // ready asks peers to load their shards and reports whether all have.
-func (s *sharing) ready(ctx context.Context, parts []mapreduce.Part) bool {
+func (s *sharing) ready(ctx context.Context, parts []pass.Part) bool {
 	var all sync.WaitGroup
 	var missing atomic.Bool
 	for _, p := range parts {

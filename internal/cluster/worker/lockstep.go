@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -39,10 +39,10 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 		return fmt.Errorf("the states of %d chains take %s after a lockstep warmup, and at most %s can be sent: use fewer chains, or --kernel nuts",
 			chains, phrase.Bytes(size), phrase.Bytes(transport.MaxContent))
 	}
-	d := &driver{w: w, run: r, pool: mapreduce.NewPool(w.coresPerTask(r))}
+	d := &driver{w: w, run: r, pool: pass.NewPool(w.coresPerTask(r))}
 	defer func() { w.memory.shrink(r, d.reserved) }()
 	for range w.cfg.Slots {
-		d.pool.Add(&mapreduce.Executor{Capacity: r.lanes(), Run: func(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
+		d.pool.Add(&pass.Executor{Capacity: r.lanes(), Run: func(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
 			return w.runTasks(ctx, r, shared, tasks)
 		}})
 	}
@@ -74,7 +74,7 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 type driver struct {
 	w        *worker
 	run      *run
-	pool     *mapreduce.Pool
+	pool     *pass.Pool
 	reserved int64 // bytes
 }
 

@@ -33,7 +33,7 @@ func (p *peer) hold(ctx context.Context, list []int) (bool, error) {
 	return err == nil && reply.Ready, err
 }
 
-// Call implements mapreduce.Caller. Peers release a run that has been idle, as it is before it is extended. They are asked
+// Call implements pass.Caller. Peers release a run that has been idle, as it is before it is extended. They are asked
 // to open it again, since this worker would otherwise drop them all and read every shard itself.
 func (p *peer) Call(ctx context.Context, input []byte) ([]byte, error) {
 	output, err := p.call(ctx, input)
@@ -82,7 +82,7 @@ func (p *peer) call(ctx context.Context, input []byte) (output []byte, err error
 	}
 }
 
-// Run implements mapreduce.Peer by moving replicas. Requests that exceed a message are split.
+// Run implements pass.Peer by moving replicas. Requests that exceed a message are split.
 func (p *peer) Run(ctx context.Context, errands [][]float64) (ends [][]float64, err error) {
 	width := len(errands[0])
 	for some := range slices.Chunk(errands, max(1, maxNumbers/width)) {

@@ -14,9 +14,9 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -33,7 +33,7 @@ type run struct {
 	args           task.Encoded // of a pure job
 	rows           shards.Table // that a pure job reads, or nil
 	releaseRows    func() error
-	progress       mapreduce.Progress // of a pure job's passes
+	progress       pass.Progress // of a pure job's passes
 	program        *chain.Program
 	deferred       *deferredSampler   // nil if program was compiled with the rest
 	releaseProgram func() error       // releases the cached program after this run's is closed; nil if it is not from the cache

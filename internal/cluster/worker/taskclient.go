@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -30,7 +30,7 @@ type recruiter struct {
 	w     *worker
 	lease *lease
 	run   *run
-	pool  *mapreduce.Pool
+	pool  *pass.Pool
 	lost  chan struct{} // capacity 1; signals that a session has failed
 
 	mu      sync.Mutex                      // guards the fields below
@@ -39,7 +39,7 @@ type recruiter struct {
 }
 
 // recruit adds peers to a pool in the background, until stop is called.
-func (w *worker) recruit(l *lease, r *run, pool *mapreduce.Pool) (stop func()) {
+func (w *worker) recruit(l *lease, r *run, pool *pass.Pool) (stop func()) {
 	x := &recruiter{
 		w: w, lease: l, run: r, pool: pool, lost: make(chan struct{}, 1),
 		slots: map[transport.PartyID]int{}, skipped: map[transport.PartyID]time.Time{},
@@ -97,7 +97,7 @@ func (x *recruiter) employ(ctx context.Context, name transport.PartyID) error {
 	if err != nil {
 		return err
 	}
-	e := &mapreduce.Executor{Run: c.run, Capacity: capacity, Lost: fail}
+	e := &pass.Executor{Run: c.run, Capacity: capacity, Lost: fail}
 	x.pool.Add(e)
 	defer x.pool.Remove(e)
 	x.w.cfg.Log.Info("peer joined the warmup", "run", x.run.id, "other", name)

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/internal/sampler/totals"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/totals"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -29,8 +29,8 @@ func wantSameDensity(t *testing.T, streamed *model.Model, parts model.Parts, inM
 		t.Fatal(err)
 	}
 	r := must(b.Whole(streamed.Columns).Outside(cut, cut.Rows))
-	pass := must(mapreduce.Local(wasm.Engine{}, &mapreduce.Program{Density: r.Surrogate.Sum, Columns: r.Surrogate.Columns}, table, 1))
-	defer pass.Close()
+	holder := must(pass.Local(wasm.Engine{}, &pass.Program{Density: r.Surrogate.Sum, Columns: r.Surrogate.Columns}, table, 1))
+	defer holder.Close()
 
 	position := make([]float64, r.Manifest.Dimension)
 	for i := range position {
@@ -49,7 +49,7 @@ func wantSameDensity(t *testing.T, streamed *model.Model, parts model.Parts, inM
 		}
 		return results
 	}
-	sum := must(pass.Sums(t.Context(), mapreduce.Gradient, [][]float64{at(r.Surrogate.Values, r.Columns)}))[0]
+	sum := must(holder.Sums(t.Context(), pass.Gradient, [][]float64{at(r.Surrogate.Values, r.Columns)}))[0]
 	got := at(r.Surrogate.Whole, r.Columns,
 		tensor.ArrayOf(tensor.F64, nil, []float64{sum.Value}), tensor.ArrayOf(tensor.F64, []int{len(sum.Gradient)}, sum.Gradient))
 	want := at(must(model.Compile(inMemory, model.Options{Chains: true})).LogDensity, inMemory.Columns)

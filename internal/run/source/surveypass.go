@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/dataset"
 )
 
@@ -40,7 +40,7 @@ func (p Passes) source(table *datafile.Table, path string, how datafile.Options)
 func (p Passes) surveyor(parts dataset.Parts, source *shards.Source) dataset.Surveyor {
 	table := shards.Unencoded(parts)
 	if p.Jobs != nil && source != nil {
-		table = &mapreduce.Remote{Table: table, Source: new(*source), Jobs: p.Jobs}
+		table = &pass.Remote{Table: table, Source: new(*source), Jobs: p.Jobs}
 	}
 	return surveyor{Parts: parts, ctx: cmp.Or(p.Context, context.Background()), table: table}
 }
@@ -53,11 +53,11 @@ type surveyor struct {
 
 // Survey implements dataset.Surveyor.
 func (s surveyor) Survey(q *dataset.Query) (*dataset.Summary, error) {
-	o := mapreduce.Options{Label: q.Name}
+	o := pass.Options{Label: q.Name}
 	if q.Head { // only the first part with rows answers
 		o.Shards = []int{0}
 	}
-	total, err := mapreduce.Reduce(s.ctx, s.table, o, &summariser{Query: task.JSON[dataset.Query]{Value: q}})
+	total, err := pass.Reduce(s.ctx, s.table, o, &summariser{Query: task.JSON[dataset.Query]{Value: q}})
 	return total.Value, err
 }
 
@@ -66,9 +66,9 @@ type partSummary = task.JSON[dataset.Summary]
 // summariser answers a query for the parts that begin in a shard.
 type summariser struct{ Query task.JSON[dataset.Query] }
 
-func init() { mapreduce.Register(&summariser{}) }
+func init() { pass.Register(&summariser{}) }
 
-// Open implements mapreduce.Mapper.
+// Open implements pass.Mapper.
 func (m *summariser) Open() (func(*shards.Shard) (partSummary, error), func() error, error) {
 	return m.summarise, nil, nil
 }
@@ -85,7 +85,7 @@ func (m *summariser) summarise(x *shards.Shard) (partSummary, error) {
 	return partSummary{Value: total}, nil
 }
 
-// Merge implements mapreduce.Reducer.
+// Merge implements pass.Reducer.
 func (*summariser) Merge(earlier, next partSummary) partSummary {
 	earlier.Value.Merge(next.Value)
 	return earlier

@@ -9,7 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/kernels"
@@ -49,9 +49,9 @@ type Config struct {
 	// Rows holds the rows that kernels request, if the columns do not contain them all; otherwise nil.
 	Rows shards.Table
 	// Pass sums over the rows. nil means this machine does. The caller closes it after the program.
-	Pass mapreduce.Pass
+	Pass pass.Pass
 	// ReplicaMap runs the trajectories of ConcurrentReplicas. nil means this machine does. The caller closes it.
-	ReplicaMap mapreduce.ParallelMap
+	ReplicaMap pass.ParallelMap
 
 	tiles int // see Packing
 }

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -77,7 +77,7 @@ func CompileToFit(eng engine.Engine, in Inputs, cfg Config, workers int) (*Progr
 	devices := engine.DevicesOf(eng)
 	budget := devices.Memory * usablePercent / 100
 	if in.Bundle.Surrogate != nil {
-		budget -= devices.Memory / mapreduce.DeviceShare
+		budget -= devices.Memory / pass.DeviceShare
 	}
 	for {
 		p, err := Compile(eng, in.Bundle, in.Columns, cfg, in.Starts)

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -109,9 +109,9 @@ func (a *responder) serve(s engine.Session) (bool, error) {
 	if a.p.replicas != nil {
 		return true, a.moveReplicas(s)
 	}
-	order := mapreduce.Value
+	order := pass.Value
 	if a.at.slope >= 0 {
-		order = mapreduce.Gradient
+		order = pass.Gradient
 	}
 	sums, err := a.p.pass.Sums(context.Background(), order, a.positions)
 	if err != nil {
@@ -121,7 +121,7 @@ func (a *responder) serve(s engine.Session) (bool, error) {
 }
 
 // put writes the responses of the requesting lanes to a session.
-func (a *responder) put(s engine.Session, sums []mapreduce.Sum) error {
+func (a *responder) put(s engine.Session, sums []pass.Sum) error {
 	l := a.p.layout
 	values := l.params[l.values]
 	size := values.DType.Size()

@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -38,10 +38,10 @@ type Program struct {
 	layout         *layout
 	starters       map[*tensor.Func]*starter // by Start.Init
 	tuner          *tuner
-	first          [][]byte              // initial inputs of adaptation
-	pass           mapreduce.Pass        // nil if the kernel requests no sums
-	replicas       mapreduce.ParallelMap // nil without concurrent replicas
-	runner         *mapreduce.Runner     // the same, if this program owns it
+	first          [][]byte         // initial inputs of adaptation
+	pass           pass.Pass        // nil if the kernel requests no sums
+	replicas       pass.ParallelMap // nil without concurrent replicas
+	runner         *pass.Runner     // the same, if this program owns it
 	capacity       int
 }
 
@@ -56,12 +56,12 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	p.columns = compiled.Data(columns)
 	if p.pass = cfg.Pass; b.HasBlackBox() && p.pass == nil {
 		var err error
-		if p.pass, err = mapreduce.DialBlackBox(); err != nil {
+		if p.pass, err = pass.DialBlackBox(); err != nil {
 			return nil, err
 		}
 	}
 	if b.Surrogate != nil && p.pass == nil {
-		own, err := mapreduce.NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
+		own, err := pass.NewPass(eng, b.Surrogate, columns, cfg.Rows, 0)
 		if err != nil {
 			return nil, err
 		}

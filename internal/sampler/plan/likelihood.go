@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -102,7 +102,7 @@ func (p *Plan) sharesRows() (share bool, why string, err error) {
 		return false, "a gradient is too quick to split, or stays one program", nil
 	case 16*s.RestSeconds > f.GradientSeconds:
 		return false, "one thread would do the rest of the gradient for a whole pack", nil
-	case s.Inputs > mapreduce.ShardRows/4: // as with thousands of group levels
+	case s.Inputs > pass.ShardRows/4: // as with thousands of group levels
 		return false, "sending its inputs to each shard would cost as much as its rows", nil
 	}
 	return true, "the rows dominate a slow gradient", nil

@@ -10,29 +10,29 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// pass evaluates a density on all rows.
-type pass struct {
+// allRows evaluates a density on all rows.
+type allRows struct {
 	ctx     context.Context
 	outside *bundle.Reduced // the model without its rows
 	table   shards.Table
 	threads int
 
 	mu            sync.Mutex
-	rows          *mapreduce.Holder // nil unless the pass is open
+	rows          *pass.Holder      // nil unless the pass is open
 	values, whole *compiled.Session // see bundle.Surrogate
 }
 
 // at implements Tall.Pass.
-func (p *pass) at(positions [][]float64) (values []float64, gradients [][]float64, _ error) {
+func (p *allRows) at(positions [][]float64) (values []float64, gradients [][]float64, _ error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	_, sums, err := p.sums(mapreduce.Gradient, positions)
+	_, sums, err := p.sums(pass.Gradient, positions)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -48,10 +48,10 @@ func (p *pass) at(positions [][]float64) (values []float64, gradients [][]float6
 }
 
 // logDensities implements Tall.Values.
-func (p *pass) logDensities(positions [][]float64) (values []float64, _ error) {
+func (p *allRows) logDensities(positions [][]float64) (values []float64, _ error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	inputs, sums, err := p.sums(mapreduce.Value, positions)
+	inputs, sums, err := p.sums(pass.Value, positions)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (p *pass) logDensities(positions [][]float64) (values []float64, _ error) {
 }
 
 // sums returns the cut's values at some positions, and the sums over the rows there. The caller holds mu.
-func (p *pass) sums(order mapreduce.Order, positions [][]float64) (inputs [][]float64, sums []mapreduce.Sum, err error) {
+func (p *allRows) sums(order pass.Order, positions [][]float64) (inputs [][]float64, sums []pass.Sum, err error) {
 	if p.rows == nil {
 		if err := p.open(); err != nil {
 			return nil, nil, errors.Join(err, p.release())
@@ -85,7 +85,7 @@ func (p *pass) sums(order mapreduce.Order, positions [][]float64) (inputs [][]fl
 }
 
 // open compiles the programs. They are promoted after the cut, because the table has that cut's columns.
-func (p *pass) open() (err error) {
+func (p *allRows) open() (err error) {
 	r := p.outside
 	compile := func(f *tensor.Func) (*compiled.Session, error) {
 		f, err := PromoteFunc(f, len(r.Columns))
@@ -104,18 +104,18 @@ func (p *pass) open() (err error) {
 	if s.Sum, err = PromoteFunc(s.Sum, len(s.Shared)+len(s.Columns)); err != nil {
 		return err
 	}
-	p.rows, err = mapreduce.NewPass(wasm.Engine{}, s, r.Columns, p.table, p.threads)
+	p.rows, err = pass.NewPass(wasm.Engine{}, s, r.Columns, p.table, p.threads)
 	return err
 }
 
-func (p *pass) close() error {
+func (p *allRows) close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.release()
 }
 
 // release frees whatever is open. The caller holds mu.
-func (p *pass) release() error {
+func (p *allRows) release() error {
 	err := errors.Join(p.values.Close(), p.whole.Close())
 	if p.rows != nil {
 		err = errors.Join(err, p.rows.Close())

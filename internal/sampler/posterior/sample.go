@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/coreset"
+	"github.com/drey-sampler/drey/internal/rows/coreset"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/rng"

@@ -7,8 +7,8 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/coreset"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/coreset"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
@@ -47,7 +47,7 @@ type Tall struct {
 	// Surplus, at least 1, is the ratio of its rows to those that a search needs.
 	Surplus float64
 
-	pass *pass
+	pass *allRows
 }
 
 // coresetSize returns the number of rows that the coreset of a cut should have.
@@ -78,11 +78,11 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err := w.takePrograms(m); err != nil {
 		return nil, err
 	}
-	outside, err := m.Outside(c, min(c.Rows, mapreduce.ShardRows))
+	outside, err := m.Outside(c, min(c.Rows, pass.ShardRows))
 	if err != nil {
 		return nil, err
 	}
-	w.pass = &pass{ctx: o.Context, outside: outside, table: table, threads: o.Threads}
+	w.pass = &allRows{ctx: o.Context, outside: outside, table: table, threads: o.Threads}
 	if table == nil {
 		if table, err = tableOf(outside); err != nil {
 			return nil, err
@@ -126,7 +126,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 
 // tableOf returns the rows that a model in memory sums outside.
 func tableOf(outside *bundle.Reduced) (shards.Table, error) {
-	columns, err := mapreduce.NamedColumns(outside.Columns, outside.Surrogate.Columns)
+	columns, err := pass.NamedColumns(outside.Columns, outside.Surrogate.Columns)
 	if err != nil {
 		return nil, err
 	}

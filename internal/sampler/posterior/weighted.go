@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/coreset"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/coreset"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -24,7 +24,7 @@ import (
 // weighted is a model whose rows are replaced by a coreset and a linear correction.
 type weighted struct {
 	cut  *reduce.Cut // nil once the programs are traced
-	pass *pass
+	pass *allRows
 
 	values, rest, constrain *tensor.Func     // of the position alone
 	columns                 []dataset.Column // the weights, the cut's shared data and the rows
@@ -163,7 +163,7 @@ var ErrNotFinite = errors.New("the density of all rows is not finite where that 
 // corrected implements Tall.Corrected.
 func (w *weighted) corrected(positions [][]float64) (_ *bundle.Reduced, err error) {
 	w.pass.mu.Lock()
-	inputs, sums, err := w.pass.sums(mapreduce.Gradient, positions)
+	inputs, sums, err := w.pass.sums(pass.Gradient, positions)
 	w.pass.mu.Unlock()
 	if err != nil {
 		return nil, err

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -96,7 +96,7 @@ func (b *builder) fetching() (run *model.Reduced, err error) {
 		cut, err = b.base.Cut("")
 	}
 	if err == nil {
-		run, err = b.base.Fetching(cut, min(cut.Rows, mapreduce.ShardRows), plates[i].Rows)
+		run, err = b.base.Fetching(cut, min(cut.Rows, pass.ShardRows), plates[i].Rows)
 	}
 	if errors.As(err, new(*reduce.Obstacle)) {
 		return nil, fmt.Errorf("the rows don't fit in memory, and can't be read in minibatches: %w: drop rows or columns, or use a larger machine", err)

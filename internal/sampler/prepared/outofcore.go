@@ -11,9 +11,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/totals"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/totals"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -142,7 +142,7 @@ func (r *Rows) open(workersRead bool) error {
 	r.kept = t
 	r.passes = t
 	if workersRead && r.jobs != nil {
-		r.passes = &mapreduce.Remote{Table: t, Source: r.Source(), Jobs: r.jobs}
+		r.passes = &pass.Remote{Table: t, Source: r.Source(), Jobs: r.jobs}
 	}
 	return nil
 }
@@ -161,19 +161,19 @@ func (r *Rows) sum() (string, error) {
 
 // readAll returns the digests of a table's shards. It is the pass that fills the caches.
 func readAll(ctx context.Context, t shards.Table, threads int) ([]shards.Digest, error) {
-	return mapreduce.Reduce(ctx, t, mapreduce.Options{Label: "decoding the rows", Threads: threads}, &digester{})
+	return pass.Reduce(ctx, t, pass.Options{Label: "decoding the rows", Threads: threads}, &digester{})
 }
 
 type digester struct{}
 
-func init() { mapreduce.Register(&digester{}) }
+func init() { pass.Register(&digester{}) }
 
-// Open implements mapreduce.Mapper.
+// Open implements pass.Mapper.
 func (*digester) Open() (func(*shards.Shard) ([]shards.Digest, error), func() error, error) {
 	return func(x *shards.Shard) ([]shards.Digest, error) { return []shards.Digest{x.Digest()}, nil }, nil, nil
 }
 
-// Merge implements mapreduce.Reducer.
+// Merge implements pass.Reducer.
 func (*digester) Merge(earlier, next []shards.Digest) []shards.Digest {
 	return append(earlier, next...)
 }

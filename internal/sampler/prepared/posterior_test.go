@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -240,7 +240,7 @@ func TestStreamedPosterior(t *testing.T) {
 		kernel         string
 		subsampleError float64
 	}{
-		{model.F64, 2*mapreduce.ShardRows + 1000, "nuts", samplingError},
+		{model.F64, 2*pass.ShardRows + 1000, "nuts", samplingError},
 		{model.Mixed, 20_000, "surrogate", samplingError},
 		{model.F32, 500, "nuts", 1e-6}, // all rows; the sums that depend only on the data were made in f32
 	} {

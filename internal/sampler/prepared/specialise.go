@@ -6,9 +6,9 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/totals"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/totals"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -32,7 +32,7 @@ func (m Model) specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, erro
 		Columns:      m.Columns,
 		Table:        rows,
 		Known:        m.Rows.totals,
-		Pass:         mapreduce.Options{Label: "checking the rows", Threads: cfg.Threads()},
+		Pass:         pass.Options{Label: "checking the rows", Threads: cfg.Threads()},
 		CheckIndices: m.File.Whole, // the exporter has seen only its example rows
 	}
 	if m.Places != nil {

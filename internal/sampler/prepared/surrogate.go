@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -32,7 +32,7 @@ func (b *builder) separateRows() error {
 		}
 	}
 	if err == nil {
-		b.separated, err = b.base.Outside(cut, min(cut.Rows, mapreduce.ShardRows))
+		b.separated, err = b.base.Outside(cut, min(cut.Rows, pass.ShardRows))
 	}
 	if b.facts.Separation = (&plan.Separation{Obstacle: err}); err == nil {
 		b.facts.Separation = &plan.Separation{Rows: cut.Rows, Inputs: cut.Values.Out[0].Shape[0], RestSeconds: gradientBound(b.separated, b.facts.Loops)}
@@ -85,7 +85,7 @@ func (b *builder) expandRows() error {
 // forShards returns base, unless none of its reductions pays when rows are summed in shards, each of which recomputes the
 // lookup table of distinct rows.
 func (b *builder) forShards() *model.Reduced {
-	if slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left || s.Kinds <= mapreduce.ShardRows/16 }) {
+	if slices.ContainsFunc(b.base.Sums, func(s reduce.Sum) bool { return !s.Left || s.Kinds <= pass.ShardRows/16 }) {
 		return b.base
 	}
 	return b.Model.Whole(b.Bundle)

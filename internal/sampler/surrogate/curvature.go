@@ -10,14 +10,14 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-func init() { mapreduce.Register(&curvaturePass{}) }
+func init() { pass.Register(&curvaturePass{}) }
 
 // quadratic is a function's value and derivatives at a point. It may lack the higher ones.
 type quadratic struct {
@@ -36,7 +36,7 @@ func (q quadratic) plus(factor float64, other quadratic) quadratic {
 	return q
 }
 
-// curvaturePass is a mapreduce.Mapper.
+// curvaturePass is a pass.Mapper.
 type curvaturePass struct {
 	// Program returns the sum, its gradient f[P] and the Hessian's dense columns f[len(Dense), P]. For each lookup it then
 	// returns Lookup.Levels of each row, [height, slots], and then for each lookup the derivatives with respect to any slot
@@ -144,7 +144,7 @@ func rowHessians(jvp *tensor.Func, args []tensor.Value, lookups []rowprogram.Loo
 	})
 }
 
-// Open implements mapreduce.Mapper. The Hessians are not sorted.
+// Open implements pass.Mapper. The Hessians are not sorted.
 func (p *curvaturePass) Open() (func(*shards.Shard) (quadratic, error), func() error, error) {
 	s, err := p.Program.Open(p.At)
 	if err != nil {

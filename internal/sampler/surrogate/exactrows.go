@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -99,10 +99,10 @@ func (l likelihood) maxExactRows() int {
 }
 
 // grade makes a pass over the listed shards, or over all for nil. It also returns the highest grade in each shard.
-func (l likelihood) grade(pass *remainderPass, list []int) (all *graded, worst []int, err error) {
+func (l likelihood) grade(remainders *remainderPass, list []int) (all *graded, worst []int, err error) {
 	all, worst = &graded{Data: make([][]byte, len(l.table.Columns()))}, make([]int, shards.Count(l.table))
-	options := mapreduce.Options{Label: "finding poorly fitted rows", Threads: l.threads, Shards: list}
-	err = mapreduce.Fold(l.ctx, l.table, options, pass, func(shard int, part graded) error {
+	options := pass.Options{Label: "finding poorly fitted rows", Threads: l.threads, Shards: list}
+	err = pass.Fold(l.ctx, l.table, options, remainders, func(shard int, part graded) error {
 		for grade := range part.Grades {
 			all.Grades[grade].add(&part.Grades[grade])
 			if part.Grades[grade].Rows > 0 {

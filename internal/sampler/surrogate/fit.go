@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
+	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
 
@@ -28,16 +28,16 @@ type likelihood struct {
 	ctx       context.Context
 	table     shards.Table
 	threads   int
-	sums      *mapreduce.Holder
+	sums      *pass.Holder
 	curvature *curvaturePass
 	subset    []int // if not nil, the full shards from which the sum over all rows is estimated
 }
 
 // secondOrder requests the Hessian too, which a curvaturePass computes.
-const secondOrder = mapreduce.Gradient + 1
+const secondOrder = pass.Gradient + 1
 
 // at returns the log likelihood at the values x, with its derivatives up to an order.
-func (l likelihood) at(x []float64, order mapreduce.Order) (quadratic, error) {
+func (l likelihood) at(x []float64, order pass.Order) (quadratic, error) {
 	weight := 1.0
 	if l.subset != nil {
 		weight = float64(shards.Rows(l.table)) / float64(len(l.subset)*shards.Size)
@@ -45,7 +45,7 @@ func (l likelihood) at(x []float64, order mapreduce.Order) (quadratic, error) {
 	if order == secondOrder {
 		return l.withHessian(x, weight)
 	}
-	parts, err := make([][]mapreduce.Sum, 1), error(nil)
+	parts, err := make([][]pass.Sum, 1), error(nil)
 	if l.subset != nil {
 		parts, err = l.sums.Some(l.ctx, order, [][]float64{x}, l.subset)
 	} else {
@@ -62,11 +62,11 @@ func (l likelihood) at(x []float64, order mapreduce.Order) (quadratic, error) {
 }
 
 func (l likelihood) withHessian(x []float64, weight float64) (quadratic, error) {
-	pass := *l.curvature
-	pass.At = x
+	curvature := *l.curvature
+	curvature.At = x
 	sum, hessian := quadratic{Gradient: make([]float64, len(x))}, newAssembler(len(x))
-	options := mapreduce.Options{Label: "finding the mode and its curvature", Threads: l.threads, Shards: l.subset}
-	err := mapreduce.Fold(l.ctx, l.table, options, &pass, func(shard int, part quadratic) error {
+	options := pass.Options{Label: "finding the mode and its curvature", Threads: l.threads, Shards: l.subset}
+	err := pass.Fold(l.ctx, l.table, options, &curvature, func(shard int, part quadratic) error {
 		if len(part.Gradient) != len(x) {
 			return fmt.Errorf("shard %d: a gradient of %d numbers, want %d", shard, len(part.Gradient), len(x))
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
@@ -146,7 +146,7 @@ func (f *optimizer) newton(at *iterate, near float64) (*iterate, error) {
 }
 
 // evaluate evaluates the objective at x. The first evaluation, which must be of a Hessian, sets the penalty.
-func (f *optimizer) evaluate(x []float64, order mapreduce.Order) (*iterate, error) {
+func (f *optimizer) evaluate(x []float64, order pass.Order) (*iterate, error) {
 	rows, err := f.rows.at(x, order)
 	if err != nil {
 		return nil, err
@@ -223,7 +223,7 @@ func (f *optimizer) lineSearch(at *iterate, step []float64, slope float64) (*ite
 		case err != nil:
 			return nil, err
 		case !(p.all.Value >= at.all.Value+float64(1e-4*size*slope)): // Armijo's rule
-			order = mapreduce.Value
+			order = pass.Value
 		case order == secondOrder:
 			return p, nil
 		default:

@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
-	"github.com/drey-sampler/drey/internal/sampler/rowprogram"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
-func init() { mapreduce.Register(&remainderPass{}) }
+func init() { pass.Register(&remainderPass{}) }
 
 // Some probes rank the rows, and others estimate the remainder of those that rank low. The same probes would
 // underestimate it. Each costs about one gradient.
@@ -50,7 +50,7 @@ type graded struct {
 	Data   [][]byte // and by column
 }
 
-// remainderPass is a mapreduce.Mapper.
+// remainderPass is a pass.Mapper.
 type remainderPass struct {
 	// Program also takes Probes and Ray. It returns each row's score f[height], which is infinite for a separated row, and
 	// its remainders f[testProbes, height].
@@ -116,7 +116,7 @@ func gradeOf(score float64) int {
 	return min(max(0, exponent+gradeOffset), separatedGrade-1)
 }
 
-// Open implements mapreduce.Mapper.
+// Open implements pass.Mapper.
 func (p *remainderPass) Open() (func(*shards.Shard) (graded, error), func() error, error) {
 	s, err := p.Program.Open(p.Centre, p.Probes, p.Ray)
 	if err != nil {

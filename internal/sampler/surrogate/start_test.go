@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -19,7 +19,7 @@ func TestStartChoosesMode(t *testing.T) {
 	location := func(c *model.Context, d observed) {
 		c.Plate("row", d.Y.Dim(0)).Observe("y", dist.Cauchy(c.Sample("mu", dist.Normal(0, 100)), 1), d.Y)
 	}
-	for _, shard := range []int{100, mapreduce.ShardRows} {
+	for _, shard := range []int{100, pass.ShardRows} {
 		y := make([]float64, 9*shard)
 		for i := range y {
 			if i < 4*shard || i >= 7*shard || i%100 == 0 {

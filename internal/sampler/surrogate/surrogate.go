@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -106,11 +106,11 @@ func expand(
 	ctx context.Context, eng engine.Engine, r *bundle.Reduced, c *reduce.Cut, table shards.Table, threads int,
 	known *bundle.Expansion, start []float64, kernel costModel, warn func(error),
 ) (*bundle.Reduced, error) {
-	return r.Expand(c, min(c.Rows, mapreduce.ShardRows), func(s *bundle.Surrogate, columns []dataset.Column) (*bundle.Expansion, error) {
+	return r.Expand(c, min(c.Rows, pass.ShardRows), func(s *bundle.Surrogate, columns []dataset.Column) (*bundle.Expansion, error) {
 		if known != nil {
 			return known, nil
 		}
-		sums, err := mapreduce.NewPass(eng, s, columns, table, threads)
+		sums, err := pass.NewPass(eng, s, columns, table, threads)
 		if err != nil {
 			return nil, err
 		}

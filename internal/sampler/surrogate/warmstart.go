@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
@@ -66,7 +66,7 @@ func (f *optimizer) warmStart(start []float64) ([]float64, error) {
 // highest returns the candidate with the highest objective, and that objective with its gradient.
 func (f *optimizer) highest(candidates ...*iterate) (best, onAll *iterate, err error) {
 	for _, c := range candidates {
-		at, err := f.evaluate(c.x, mapreduce.Gradient)
+		at, err := f.evaluate(c.x, pass.Gradient)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -87,7 +87,7 @@ func (f *optimizer) chordMethod(at, now *iterate) (_ []float64, err error) {
 	best, x, left := at.x, at.x, math.Inf(1)
 	for k := range chordSteps {
 		if k > 0 {
-			if now, err = f.evaluate(x, mapreduce.Gradient); err != nil {
+			if now, err = f.evaluate(x, pass.Gradient); err != nil {
 				return nil, err
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/numeric/dense"
-	"github.com/drey-sampler/drey/internal/sampler/mapreduce"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/lanes"
@@ -24,7 +24,7 @@ type grouped struct {
 // TestManyShards checks that a warm start from a subset still finds the full-data maximum, even if the subset lacks a
 // group or is atypical.
 func TestManyShards(t *testing.T) {
-	const rows, groups = 9*mapreduce.ShardRows + 100, 3
+	const rows, groups = 9*pass.ShardRows + 100, 3
 	for name, group := range map[string]func(i int) int{
 		"alike":  func(i int) int { return i % groups },
 		"sorted": func(i int) int { return i * groups / rows },

@@ -1,0 +1,196 @@
+package coreset
+
+// This file adds the rows that alone inform some direction of the parameters, such as the twelve rows of a rare cell in an
+// interaction. They can make a mode of their own.
+//
+// Let g be the gradient of a row's log likelihood, and F the sum of g·gᵀ over all rows. The row's leverage gᵀF⁻¹g is its
+// share of the information in the direction that it informs most. It doesn't depend on how the model codes its columns, and
+// little on the point of the gradients. F is estimated from the subsample, which overestimates the leverage of exactly
+// those rows that it lacks (Cohen et al. 2015, "Uniform sampling for matrix approximation"). Random projections then give
+// all leverages in one pass (Drineas et al. 2012, "Fast approximation of matrix coherence and statistical leverage").
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/rows/rowprogram"
+	"github.com/drey-sampler/drey/pkg/rng"
+	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/grad"
+)
+
+const (
+	// With so many projections, a leverage is right to about a factor of 2. A resource bound.
+	projections = 8
+	// maxMeasured bounds the values of F, and the subsample grows by at most 1/maxGrowth. Resource bounds.
+	maxMeasured, maxGrowth = 200, 8
+	// A row is influential from minLeverage times the mean leverage on. Derived: a subsample has 50 rows or more for each value,
+	// so if it has just one row of a rare cell, the others seem to have 50 times the mean.
+	minLeverage = 10
+	// ridge, on a unit diagonal, makes F positive definite. It is far above the rounding errors of its sums.
+	ridge = 1e-9
+	// unseenScale is the standard deviation of a value on which no row of the subsample depends.
+	unseenScale = 1e20
+)
+
+// Likelihood is the log likelihood of a table's rows.
+type Likelihood struct {
+	Each   *tensor.Func // reduce.Cut.Each in f64, for rowprogram.BlockRows rows
+	Shared [][]byte     // its shared data
+	At     []float64    // the values at which it is differentiated
+}
+
+// AddInfluential adds the rows of a table that have a high leverage, each with the weight 1. all is false if some may be
+// lacking: they are too many, or the leverage could not be measured for every value and row.
+func (c *Coreset) AddInfluential(ctx context.Context, table shards.Table, l Likelihood, threads int) (all bool, err error) {
+	slopes, err := grad.JVP(l.Each, rowprogram.ParamValues)
+	if err != nil { // a custom derivative without a forward mode
+		return false, nil
+	}
+	measured := measuredValues(l)
+	if len(measured) == 0 {
+		return false, nil
+	}
+	p := &leveragePass{At: l.At, Limit: max(1, len(c.Weights)/maxGrowth)}
+	if p.Program, err = slopeProgram(l, slopes); err != nil {
+		return false, err
+	}
+	defer func() { err = errors.Join(err, p.Program.Compiled.Close()) }()
+	information, err := c.information(p.Program, l.At, measured)
+	if err != nil {
+		return false, err
+	}
+	p.Directions = whitening(information, measured, len(l.At))
+	p.Least = minLeverage * float64(len(measured)) / float64(shards.Rows(table))
+
+	var found influential
+	o := pass.Options{Label: "finding influential rows", Threads: threads}
+	if err := pass.Fold(ctx, table, o, p, func(_ int, more influential) error {
+		found.merge(more, p.Limit)
+		return nil
+	}); err != nil {
+		return false, err
+	}
+	found.trim(p.Limit)
+	c.insert(found.Rows)
+	return len(measured) == len(l.At) && !found.Unmeasured && found.Dropped < 1.0/minQuota, nil
+}
+
+// measuredValues returns the indices of at most maxMeasured values: the dense ones, and then the levels of the smallest
+// factors. The rare levels of larger factors have their strata.
+func measuredValues(l Likelihood) []int {
+	if len(l.At) <= maxMeasured {
+		return vec.Indices(len(l.At))
+	}
+	lookups, measured := rowprogram.FindLookups(l.Each, len(l.Shared))
+	measured = measured[:min(len(measured), maxMeasured)]
+	slices.SortStableFunc(lookups, func(a, b rowprogram.Lookup) int { return cmp.Compare(len(a.Levels.Bits), len(b.Levels.Bits)) })
+	for _, lookup := range lookups {
+		if len(measured)+len(lookup.Levels.Bits) > maxMeasured {
+			break
+		}
+		for _, label := range lookup.Levels.Bits {
+			if label > 0 && !slices.Contains(measured, int(label)-1) {
+				measured = append(measured, int(label)-1)
+			}
+		}
+	}
+	return measured
+}
+
+// slopeProgram returns a program that also takes directions f[projections, P], and returns the derivative of each row along
+// each, f[projections, height]. slopes is the forward derivative of l.Each.
+func slopeProgram(l Likelihood, slopes *tensor.Func) (*rowprogram.Program, error) {
+	n := len(l.Each.In)
+	in := append(slices.Clone(l.Each.In), tensor.Param{Name: "directions", DType: tensor.F64, Shape: []int{projections, len(l.At)}})
+	return rowprogram.New("slopes", in, l.Shared, func(args []tensor.Value) []tensor.Value {
+		asTangent := func(direction tensor.Value) []tensor.Value { return []tensor.Value{direction} }
+		return rowprogram.ScanDirections(slopes, slopes.Body.Results[1:], args[:n], args[n], asTangent)
+	})
+}
+
+// information returns the coreset's estimate of F for some values, without the rows whose gradient is not finite.
+func (c *Coreset) information(program *rowprogram.Program, at []float64, measured []int) (_ []float64, err error) {
+	s, err := program.Open(at, make([]float64, projections*len(at)))
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	n := len(measured)
+	f := make([]float64, n*n)
+	for block := range rowprogram.Blocks(&shards.Shard{Rows: len(c.Weights), Columns: c.Columns}) {
+		var gradients [][]float64 // by value and row, times the square root of the row's weight
+		for some := range slices.Chunk(measured, projections) {
+			units := make([]float64, projections*len(at))
+			for j, value := range some {
+				units[j*len(at)+value] = 1
+			}
+			if err := errors.Join(s.PutLast(units), s.RunBlock(block)); err != nil {
+				return nil, err
+			}
+			for j := range some {
+				gradients = append(gradients, weigh(s.Results[0][j*rowprogram.BlockRows:], c.Weights[block.First:][:block.Rows]))
+			}
+		}
+		for i := range n {
+			for j := range i + 1 {
+				f[i*n+j] += vec.Dot(gradients[i], gradients[j])
+				f[j*n+i] = f[i*n+j]
+			}
+		}
+	}
+	return f, nil
+}
+
+// weigh returns derivatives times the square roots of their weights, with 0 for those whose square is not finite.
+func weigh(derivatives, weights []float64) []float64 {
+	out := make([]float64, len(weights))
+	for row, w := range weights {
+		if d := derivatives[row]; numeric.IsFinite(float64(d*d) * w) {
+			out[row] = d * math.Sqrt(w)
+		}
+	}
+	return out
+}
+
+// whitening returns directions f[projections, values] whose outer products add up to the inverse of f: exactly if there are
+// enough of them, and otherwise on average. It changes f.
+func whitening(f []float64, measured []int, values int) []float64 {
+	n := len(measured)
+	scales := slices.Repeat([]float64{unseenScale}, n)
+	for i := range n {
+		if f[i*n+i] > 0 {
+			scales[i] = 1 / math.Sqrt(f[i*n+i])
+		}
+	}
+	for i := range n {
+		for j := range n {
+			f[i*n+j] = float64(f[i*n+j]*scales[i]) * scales[j]
+		}
+		f[i*n+i] = 1 + ridge
+	}
+	root := vec.RootOf(f, vec.Indices(n), n)
+	random := vec.Random{Stream: rng.NewStream(0, 0, 1, rng.PurposeInit, 0)}
+	directions := make([]float64, projections*values)
+	for j := range projections {
+		direction := make([]float64, n)
+		for k, sign := range random.Signs(n) {
+			if n > projections {
+				vec.AddScaled(direction, sign/math.Sqrt(projections), root[k])
+			} else if k == j {
+				direction = root[k]
+			}
+		}
+		for i, value := range measured {
+			directions[j*values+value] = direction[i] * scales[i]
+		}
+	}
+	return directions
+}

@@ -1,0 +1,56 @@
+package pass
+
+// This file makes the pass over the rows that a model's bundle leaves out of its log density.
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/engine"
+)
+
+// ShardRows is the maximum number of rows that are summed at a time.
+const ShardRows = shards.Size
+
+// NamedColumns returns the columns with the given names, in that order.
+func NamedColumns(columns []dataset.Column, names []string) (out []dataset.Column, _ error) {
+	for _, name := range names {
+		i := slices.IndexFunc(columns, func(c dataset.Column) bool { return c.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("the rows need a column %q, which is missing", name)
+		}
+		out = append(out, columns[i])
+	}
+	return out, nil
+}
+
+// NewPass returns an evaluator of the sum over the rows that a bundle's log density leaves out. The rows come from
+// table, or from columns if that is nil. threads is the number of threads; 0 means one per core.
+func NewPass(eng engine.Engine, s *bundle.Surrogate, columns []dataset.Column, table shards.Table, threads int) (*Holder, error) {
+	shared, err := NamedColumns(columns, s.Shared)
+	if err != nil {
+		return nil, err
+	}
+	program := &Program{Density: s.Sum, Shared: shared, Columns: s.Columns}
+	if s.Whole != nil {
+		program.Often = Gradient
+	}
+	if table != nil {
+		program.Columns = nil
+		for _, c := range table.Columns() {
+			program.Columns = append(program.Columns, c.Name)
+		}
+		return Local(eng, program, table, threads)
+	}
+	rows, err := NamedColumns(columns, s.Columns)
+	if err != nil {
+		return nil, err
+	}
+	if table, err = shards.Of(rows); err != nil {
+		return nil, err
+	}
+	return Local(eng, program, table, threads)
+}

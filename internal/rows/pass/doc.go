@@ -1,0 +1,11 @@
+// Package pass evaluates a log likelihood and its gradient over a large table in parallel, like
+// Stan's reduce_sum and map_rect.
+//
+// The rows of a plate are split into shards. The map step computes each shard's contribution, a pure function of a
+// Program, the shard and a position, so any thread or cluster worker may compute it, even twice. The reduce step adds
+// the contributions along a fixed tree, so the result is bit-identical however the work was divided. [Fold] is the pass for
+// any other function of a shard. If the table is a [Team], each machine makes both kinds over its own range of shards.
+//
+// A ParallelMap distributes calls of a pure function of the whole data set in the same way. Parallel tempering uses it
+// for the trajectories of its replicas. A Pool does so for rounds of varying length, such as those of a lockstep warmup.
+package pass

@@ -1,0 +1,63 @@
+package pass
+
+import (
+	"context"
+
+	"github.com/drey-sampler/drey/pkg/dataset"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// Program is the log likelihood of a plate's rows as a function of the P values through which they depend on the
+// parameters.
+type Program struct {
+	// Density is (values f[P], rows i32[], shared…, columns…) → f[], the log likelihood of the first rows rows of a
+	// shard. All columns have the height of the largest shard; the padding is ignored, whatever it holds.
+	Density *tensor.Func
+	// Shared holds the data that are the same for all rows.
+	Shared []dataset.Column
+	// Columns names the table columns that are the last parameters of Density.
+	Columns []string
+	// Often is the derivative order that most passes request.
+	Often Order
+}
+
+// Width returns P.
+func (p *Program) Width() int { return p.Density.In[0].Shape[0] }
+
+// Height returns the maximum number of rows in a shard.
+func (p *Program) Height() int { return p.Density.In[len(p.Density.In)-1].Shape[0] }
+
+// plain returns a copy that purejob can encode.
+func (p *Program) plain() *Program {
+	out := *p
+	out.Shared = nil
+	for _, c := range p.Shared {
+		out.Shared = append(out.Shared, dataset.Column{Name: c.Name, DType: c.DType, Shape: c.Shape, Bytes: c.Bytes})
+	}
+	return &out
+}
+
+// Order is the highest order of derivative that a pass computes.
+type Order int
+
+// The orders.
+const (
+	Value Order = iota
+	Gradient
+)
+
+// Sum is the contribution of some rows at one position.
+type Sum struct {
+	Value    float64
+	Gradient []float64 // P; nil for Value
+}
+
+// Pass sums over all rows of a table, on one machine or on many.
+type Pass interface {
+	// Sums returns the sums over all rows at each position, a vector of length Width. Their bits depend only on the
+	// program, the rows and that position. An infinite or NaN density is a result, not an error. Sums is safe for
+	// concurrent use.
+	Sums(ctx context.Context, order Order, positions [][]float64) ([]Sum, error)
+	// Close releases the resources of the pass. Sums must not be called afterwards.
+	Close() error
+}

@@ -1,0 +1,84 @@
+package pass_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/rows/pass"
+)
+
+// adder returns an executor that adds the shared number to each task, which takes a second, or fails with err then.
+func adder(capacity int, err error) *pass.Executor {
+	return &pass.Executor{Capacity: capacity, Run: func(_ context.Context, shared []float64, tasks [][]float64) (out [][]float64, _ error) {
+		time.Sleep(time.Second)
+		for _, t := range tasks {
+			out = append(out, []float64{t[0] + shared[0]})
+		}
+		return out, err
+	}}
+}
+
+// TestPool checks, in virtual time, that a round uses executors that join within it, and outlives those that are lost.
+func TestPool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broken, lost := errors.New("broken"), 0
+		failing := adder(3, broken)
+		failing.Lost = func(error) { lost++ }
+		p := pass.NewPool(1, adder(1, nil), failing)
+		time.AfterFunc(1500*time.Millisecond, func() { p.Add(adder(8, nil)) })
+		var tasks [][]float64
+		for i := range 9 {
+			tasks = append(tasks, []float64{float64(i)})
+		}
+		for _, want := range []time.Duration{2500 * time.Millisecond, time.Second} {
+			begin := time.Now()
+			out, err := p.Run(t.Context(), []float64{100}, tasks)
+			if err != nil || time.Since(begin) != want || lost != 1 {
+				t.Fatalf("%v after %v, with %d lost; want %v and 1", err, time.Since(begin), lost, want)
+			}
+			for i, x := range out {
+				if x[0] != float64(100+i) {
+					t.Errorf("task %d has the result %v", i, x)
+				}
+			}
+		}
+		if _, err := pass.NewPool(1, adder(1, broken), adder(1, nil)).Run(t.Context(), []float64{0}, tasks); err != broken {
+			t.Errorf("an executor that can't be lost has failed: %v", err)
+		}
+	})
+}
+
+// TestPoolSpreadsTasks checks that tasks which can use several cores get them, and that others fill the first executors.
+func TestPoolSpreadsTasks(t *testing.T) {
+	for _, c := range []struct {
+		cores, tasks   int
+		capacity, want []int
+	}{
+		{1, 6, []int{4, 4, 4}, []int{4, 2, 0}},
+		{2, 4, []int{4, 4, 4}, []int{2, 2, 0}},
+		{8, 6, []int{8, 8, 8}, []int{2, 2, 2}},
+		{8, 6, []int{16, 4, 4}, []int{4, 1, 1}},
+		{2, 2, []int{1, 1, 1, 1}, []int{1, 0, 1, 0}},
+		{8, 1, []int{4, 4}, []int{1, 0}},
+		{8, 0, []int{4}, []int{0}},
+		{8, 12, []int{4, 2}, []int{8, 4}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, got := pass.NewPool(c.cores), make([]int, len(c.capacity))
+			for i, capacity := range c.capacity {
+				p.Add(&pass.Executor{Capacity: capacity, Run: func(_ context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
+					time.Sleep(time.Second)
+					got[i] += len(tasks)
+					return tasks, nil
+				}})
+			}
+			if _, err := p.Run(t.Context(), nil, make([][]float64, c.tasks)); err != nil || !slices.Equal(got, c.want) {
+				t.Errorf("%+v: got %v, error %v", c, got, err)
+			}
+		})
+	}
+}

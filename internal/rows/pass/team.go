@@ -1,0 +1,219 @@
+package pass
+
+// This file divides the passes over a table among machines. server.go is the other side.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
+)
+
+// A Caller reaches the Team of the same table on another machine of the same version.
+type Caller interface {
+	// Call returns the result of that team's Serve. It waits for a slow machine, and fails if the machine does.
+	Call(ctx context.Context, request []byte) ([]byte, error)
+}
+
+// Member is a machine of a Team.
+type Member struct {
+	Peer   Caller // nil for this machine
+	Weight int    // its relative share of the shards, at least 1
+}
+
+// Team is a table whose shards are divided among machines. Fold, a Holder and Pick leave each shard to its owner, with the
+// results that this machine would get alone. If a peer fails, the others divide the shards again.
+type Team struct {
+	shards.Table // this machine's copy
+	// Wanted, unless it is nil, is polled during a pass, which fails once it returns false. Chains have no context to cancel.
+	Wanted func() bool
+
+	passTimer
+	server server
+	lost   func(Caller, error)
+
+	assigned chan struct{} // closed by the first Use; before that this machine would read all shards
+
+	mu      sync.Mutex // guards the field below
+	members []Member
+}
+
+// NewTeam returns a team whose passes wait for Use. threads is as for Local. lost is called for a peer that is dropped.
+func NewTeam(t shards.Table, threads int, lost func(Caller, error)) *Team {
+	return &Team{Table: t, server: server{table: t, threads: threadsOrAll(threads)}, lost: lost, assigned: make(chan struct{})}
+}
+
+// Share returns a team for a holder's table, and divides the holder's passes among it. All members have such a holder, so
+// its program is never sent.
+func Share(own *Holder, lost func(Caller, error)) *Team {
+	own.team = NewTeam(own.table, own.threads, lost)
+	own.team.server.common = own
+	own.portable = func() (*function, error) { return &function{}, nil }
+	return own.team
+}
+
+// Count returns the number of shards.
+func (t *Team) Count() int { return shards.Count(t.Table) }
+
+// Use sets the members, of which one is this machine. All machines should list them in the same order.
+func (t *Team) Use(members []Member) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.members == nil {
+		close(t.assigned)
+	}
+	t.members = members
+}
+
+// division returns the members and their shards.
+func (t *Team) division() ([]Member, []Range) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	weights := make([]int, len(t.members))
+	for i, m := range t.members {
+		weights[i] = m.Weight
+	}
+	return t.members, Divide(t.Count(), weights)
+}
+
+func (t *Team) drop(peer Caller, err error) {
+	t.mu.Lock()
+	t.members = slices.DeleteFunc(slices.Clone(t.members), func(m Member) bool { return m.Peer == peer })
+	t.mu.Unlock()
+	t.lost(peer, err)
+}
+
+// assignment is some of the shards that a member owns.
+type assignment struct {
+	peer   Caller // nil for this machine
+	owned  Range
+	shards []int
+}
+
+// scatter calls do until it has succeeded once for each shard of an ascending list. Each member has one assignment at a time, of at
+// most batch shards for each unit of its weight. A failed assignment must have no effect. Only this machine's errors are returned: an
+// error in the data recurs here once the peers that met it have been dropped.
+func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(context.Context, assignment) error) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer fail(nil)
+	if t.Wanted != nil {
+		watcher.Go(func() { t.watch(ctx, fail) })
+	}
+	select {
+	case <-t.assigned:
+	case <-ctx.Done():
+	}
+	for len(list) > 0 && ctx.Err() == nil {
+		members, ranges := t.division()
+		left := make([][]int, len(members))
+		work := func(i int) {
+			m := members[i]
+			for left[i] = ranges[i].within(list); len(left[i]) > 0; {
+				next := assignment{peer: m.Peer, owned: ranges[i], shards: left[i][:min(len(left[i]), batch*m.Weight)]}
+				switch err := concurrent.Guard(func() error { return do(ctx, next) }); {
+				case err == nil:
+					left[i] = left[i][len(next.shards):]
+					continue
+				case m.Peer == nil:
+					fail(err)
+				case ctx.Err() == nil:
+					t.drop(m.Peer, err)
+				}
+				return
+			}
+		}
+		var peers sync.WaitGroup
+		for i, m := range members {
+			if m.Peer != nil {
+				peers.Go(func() { work(i) })
+			}
+		}
+		runtime.Gosched() // send the requests first: on a single thread they would otherwise wait for the local assignment
+		work(slices.IndexFunc(members, func(m Member) bool { return m.Peer == nil }))
+		peers.Wait()
+		list = slices.Concat(left...)
+	}
+	return context.Cause(ctx)
+}
+
+// wantedPoll is the interval between calls of Team.Wanted.
+const wantedPoll = time.Second
+
+// watch fails a pass once it is no longer wanted.
+func (t *Team) watch(ctx context.Context, fail context.CancelCauseFunc) {
+	for concurrent.Sleep(ctx, wantedPoll) == nil {
+		if !t.Wanted() {
+			fail(context.Canceled)
+		}
+	}
+}
+
+// ask has a member serve a request. A peer is sent the function only if it doesn't have it yet.
+func (t *Team) ask(ctx context.Context, peer Caller, q request) (*reply, error) {
+	if peer == nil {
+		return t.server.serve(ctx, &q)
+	}
+	for _, body := range [][]byte{nil, q.Function.Body} {
+		q.Function.Body = body
+		text, err := task.Marshal(&q)
+		if err != nil {
+			return nil, err
+		}
+		if text, err = peer.Call(ctx, text); err != nil {
+			return nil, err
+		}
+		r := &reply{}
+		if err := (task.Encoded{Body: text}).Decode(r); err != nil || !r.NeedsFunction {
+			return r, err
+		}
+	}
+	return nil, errMalformed
+}
+
+var errMalformed = errors.New("the reply does not match the request")
+
+// Pick implements shards.Picker.
+func (t *Team) Pick(ctx context.Context, rows []int, dst [][]byte) error {
+	byShard := map[int][]int{} // indices into rows
+	total := shards.Rows(t)
+	for i, row := range rows {
+		if row < 0 || row >= total {
+			return fmt.Errorf("row %d of %d", row, total)
+		}
+		byShard[row/shards.Size] = append(byShard[row/shards.Size], i)
+	}
+	sizes := shards.RowSizes(t)
+	return t.scatter(ctx, slices.Sorted(maps.Keys(byShard)), len(byShard), func(ctx context.Context, x assignment) error {
+		q := request{Kind: pickRows, Owned: x.owned}
+		var places []int
+		for _, shard := range x.shards {
+			for _, i := range byShard[shard] {
+				places = append(places, i)
+				q.List = append(q.List, rows[i])
+			}
+		}
+		r, err := t.ask(ctx, x.peer, q)
+		if err != nil {
+			return err
+		}
+		if !slices.EqualFunc(r.Results, sizes, func(column []byte, size int) bool { return len(column) == size*len(places) }) {
+			return errMalformed
+		}
+		for c, size := range sizes {
+			for k, i := range places {
+				copy(dst[c][i*size:(i+1)*size], r.Results[c][k*size:])
+			}
+		}
+		return nil
+	})
+}
