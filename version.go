@@ -38,30 +38,29 @@ import (
 //go:embed internal/numeric/normal/*[^t].go
 //go:embed internal/numeric/sparse/*[^s]t.go internal/numeric/sparse/*[^t].go
 //go:embed internal/numeric/vec/*[^t].go
+//go:embed internal/posterior/audit/*[^s]t.go internal/posterior/audit/*[^t].go
+//go:embed internal/posterior/density/*[^t].go
+//go:embed internal/posterior/jumps/*[^s]t.go internal/posterior/jumps/*[^t].go
+//go:embed internal/posterior/marginal/*[^e]st.go internal/posterior/marginal/*[^s]t.go internal/posterior/marginal/*[^t].go
+//go:embed internal/posterior/modemass/*[^t].go
+//go:embed internal/posterior/structure/*[^s]t.go internal/posterior/structure/*[^t].go
+//go:embed internal/posterior/structure/coordinates/*[^s]t.go internal/posterior/structure/coordinates/*[^t].go
 //go:embed internal/rows/coreset/*[^s]t.go internal/rows/coreset/*[^t].go
 //go:embed internal/rows/pass/*[^t].go
 //go:embed internal/rows/rowprogram/*[^t].go
 //go:embed internal/rows/totals/*[^t].go
-//go:embed internal/sampler/audit/*[^s]t.go internal/sampler/audit/*[^t].go
 //go:embed internal/sampler/blockmap/*[^s]t.go internal/sampler/blockmap/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
 //go:embed internal/sampler/job/*[^t].go
 //go:embed internal/sampler/laplace/*[^s]t.go internal/sampler/laplace/*[^t].go
 //go:embed internal/sampler/lockstep/*[^s]t.go internal/sampler/lockstep/*[^t].go
-//go:embed internal/sampler/marginal/*[^e]st.go internal/sampler/marginal/*[^s]t.go internal/sampler/marginal/*[^t].go
-//go:embed internal/sampler/modemass/*[^t].go
-//go:embed internal/sampler/modesearch/*[^t].go
 //go:embed internal/sampler/pilot/*[^s]t.go internal/sampler/pilot/*[^t].go
 //go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
-//go:embed internal/sampler/posterior/*[^t].go
 //go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
-//go:embed internal/sampler/structure/*[^s]t.go internal/sampler/structure/*[^t].go
-//go:embed internal/sampler/structure/coordinates/*[^s]t.go internal/sampler/structure/coordinates/*[^t].go
 //go:embed internal/sampler/surrogate/*[^e]st.go internal/sampler/surrogate/*[^s]t.go internal/sampler/surrogate/*[^t].go
 //go:embed internal/sampler/transportmap/*[^s]t.go internal/sampler/transportmap/*[^t].go
 //go:embed internal/sampler/warmstart/*[^s]t.go
-//go:embed internal/sampler/wide/*[^s]t.go internal/sampler/wide/*[^t].go
 //go:embed internal/settings/*[^s]t.go internal/settings/*[^t].go
 var samplerSources embed.FS
 

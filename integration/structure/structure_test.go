@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/structure/structuretest"
+	"github.com/drey-sampler/drey/internal/posterior/structure/structuretest"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"

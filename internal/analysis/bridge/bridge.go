@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/normal"
-	"github.com/drey-sampler/drey/internal/sampler/modesearch"
+	"github.com/drey-sampler/drey/internal/posterior/jumps"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -57,7 +57,7 @@ const (
 // Sources: Meng & Wong (1996), "Simulating ratios of normalizing constants via a simple identity"; Meng & Schilling
 // (2002), "Warp bridge sampling", for Warp-III; Frühwirth-Schnatter (2004), "Estimating marginal likelihoods for
 // mixture and Markov switching models using bridge sampling techniques", for the error.
-func Estimate(d *modesearch.Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evidence, error) {
+func Estimate(d *jumps.Density, chains [][]Draw, modes []bundle.Mode, seed uint64) (Evidence, error) {
 	if len(chains) == 0 || len(chains[0]) < 2 || len(chains)*len(chains[0]) < minDraws {
 		return Evidence{}, errors.New("the run has too few draws")
 	}
@@ -66,7 +66,7 @@ func Estimate(d *modesearch.Density, chains [][]Draw, modes []bundle.Mode, seed 
 	for i := range starts {
 		starts[i] = chains[i%len(chains)][i*b.half/startsFromDraws].Position
 	}
-	b.modes, b.partial = modesearch.Extend(d, modes, starts)
+	b.modes, b.partial = jumps.Extend(d, modes, starts)
 	e, err := b.run()
 	if err != nil {
 		return e, err
@@ -111,7 +111,7 @@ func (b *bridge) run() (Evidence, error) {
 }
 
 type bridge struct {
-	density *modesearch.Density
+	density *jumps.Density
 	chains  [][]Draw
 	half    int // draws per chain used to fit proposals
 	modes   []bundle.Mode

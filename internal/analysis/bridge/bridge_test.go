@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/modesearch"
+	"github.com/drey-sampler/drey/internal/posterior/jumps"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -27,7 +27,7 @@ func TestMisweightedSlab(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := modesearch.Open(b, nil)
+	d, err := jumps.Open(b, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,8 +6,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/numeric/normal"
-	"github.com/drey-sampler/drey/internal/sampler/modesearch"
-	"github.com/drey-sampler/drey/internal/sampler/wide"
+	"github.com/drey-sampler/drey/internal/posterior/jumps"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 
@@ -98,7 +97,7 @@ func (b *bridge) slabOfLostSpike(logEvidence float64) (slab bundle.Mode, ok bool
 	for k, m := range b.modes {
 		beyond, inside := b.outliersOf(k)
 		outside = append(outside, beyond...)
-		ok = ok || math.Exp(modesearch.LaplaceMass(m)-logEvidence) > leastShare+2*float64(inside)/float64(n)
+		ok = ok || math.Exp(jumps.LaplaceMass(m)-logEvidence) > leastShare+2*float64(inside)/float64(n)
 	}
 	if !ok || 2*len(outside) < n {
 		return slab, false
@@ -124,7 +123,7 @@ func (b *bridge) withWideComponents() []bundle.Mode {
 		at := b.density.Maximise(x, 1)
 		return at.LogDensity, at.Gradient
 	}
-	return wide.FromDraws(density, b.modes, outliers)
+	return jumps.WideFromDraws(density, b.modes, outliers)
 }
 
 // outliersOf returns the draws of region k that lie beyond its Laplace approximation, and the number of its other draws,

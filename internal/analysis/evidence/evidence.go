@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/posterior/jumps"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/modesearch"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -107,7 +107,7 @@ func integrate(p *prepared.Sampler, d results.Draws, e *store.Evidence) (err err
 }
 
 // unconstrainedDraws returns the positions of the stored draws, by chain.
-func unconstrainedDraws(p *prepared.Sampler, d results.Draws, density *modesearch.Density) (_ [][]bridge.Draw, err error) {
+func unconstrainedDraws(p *prepared.Sampler, d results.Draws, density *jumps.Density) (_ [][]bridge.Draw, err error) {
 	if p.Bundle.Unconstrain == nil {
 		return nil, errors.New("the program file can't map draws to unconstrained space")
 	}

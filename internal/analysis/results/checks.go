@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -27,7 +27,7 @@ var outsideDigest = []string{
 	// These schedule chains, and carry or store their draws.
 	"internal/cluster", "internal/system/desktop", "internal/system/dirlock", "pkg/fields", "pkg/store", "pkg/transport",
 	// These read finished draws.
-	"internal/analysis", "internal/sampler/audit/tails",
+	"internal/analysis", "internal/posterior/audit/tails",
 	// These compute no numbers of a run.
 	"internal/system/cachedir", "internal/system/concurrent", "internal/system/freemem", "internal/system/memo", "internal/version",
 }

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
-	"github.com/drey-sampler/drey/internal/sampler/audit"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -39,7 +39,7 @@ func Problem(t *testing.T, run *bundle.Reduced, s *structure.Structure) *margina
 
 // Target returns a model with the structure s, and without a cut or a subsample.
 func Target(run *bundle.Reduced, s *structure.Structure) audit.Target {
-	return audit.Target{Density: &posterior.Density{Model: run, Run: run}, Structure: s}
+	return audit.Target{Density: &density.Density{Model: run, Run: run}, Structure: s}
 }
 
 // TargetWithCut returns a model that has scaled effects, with the structure and the cut that a run would find.

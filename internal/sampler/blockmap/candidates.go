@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/audit"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/modemass"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/modemass"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -10,10 +10,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"

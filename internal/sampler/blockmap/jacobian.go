@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 // This file measures how the effects of a cut depend on x: e = offset(θ) + S(θ)·x. S is sparse, and its entries are multiples

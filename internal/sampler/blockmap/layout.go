@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 )
 

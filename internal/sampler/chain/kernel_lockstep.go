@@ -7,8 +7,8 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"

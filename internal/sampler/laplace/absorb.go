@@ -3,8 +3,8 @@ package laplace
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 // This file recognises variance-component models: each group of x holds independent normal effects with mean 0, whose

@@ -1,7 +1,7 @@
 package laplace
 
 import (
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/pilot"
 )
 

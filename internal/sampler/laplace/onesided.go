@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 // A normal log density falls by 4.5 within three standard deviations. That of a one-sided coefficient falls by less than

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 // Most of the fill-in of a field's factor is tiny, yet every leapfrog step would read it four times.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
-	"github.com/drey-sampler/drey/internal/sampler/audit"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 // TestRegression plants three terms in noisy vectors. They must be found, with the coefficients that gonum's weighted

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/modemass"
+	"github.com/drey-sampler/drey/internal/posterior/modemass"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/store"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/modemass"
+	"github.com/drey-sampler/drey/internal/posterior/modemass"
 )
 
 // This file guards against the loss of a mode. A replaced chain may have been a straggler, or the only witness of a

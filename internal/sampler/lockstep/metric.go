@@ -162,7 +162,7 @@ func (w *warmup) centre(points []point, part func(point) []float64) (rows [][]fl
 
 const minVariance, maxVariance = normal.MinVariance, normal.MaxVariance
 
-// follow is the argument of fisher.Dense. From 0.5 to 1 it saves a third of the warmup of an ill-conditioned posterior.
+// follow is the argument of normal.FisherDense. From 0.5 to 1 it saves a third of the warmup of an ill-conditioned posterior.
 const follow = 0.7
 
 // refit returns the metric for a sample, given the one under which it was drawn. A low-rank one is diagonal unless

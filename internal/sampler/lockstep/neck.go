@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/modemass"
+	"github.com/drey-sampler/drey/internal/posterior/modemass"
 )
 
 // This file weighs the plateau of a centred model, which lies in the neck of a funnel. Moving the scale alone leaves the

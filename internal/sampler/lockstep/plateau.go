@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 )
 
 // This file looks for mass where a scale is near 0. A dip in the density can separate such a plateau from the

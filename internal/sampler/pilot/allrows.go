@@ -7,7 +7,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
 
 const (

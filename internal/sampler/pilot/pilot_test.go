@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/pkg/rng"
 )
 

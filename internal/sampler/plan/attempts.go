@@ -3,8 +3,8 @@ package plan
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/blockmap"
-	"github.com/drey-sampler/drey/internal/sampler/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 )
 

@@ -3,7 +3,7 @@ package plan
 import (
 	"cmp"
 
-	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/settings"
 )
 

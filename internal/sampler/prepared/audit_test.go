@@ -8,8 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -31,8 +31,8 @@ func TestFailedAuditIsNotMade(t *testing.T) {
 		run := *b.Model.Whole(b.Bundle)
 		run.Columns = slices.Clone(run.Columns)
 		spoil(&run)
-		b.setPosterior(func() (*posterior.Density, error) {
-			return &posterior.Density{Model: b.Model.Whole(b.Bundle), Run: &run}, nil
+		b.setPosterior(func() (*density.Density, error) {
+			return &density.Density{Model: b.Model.Whole(b.Bundle), Run: &run}, nil
 		})
 		if err := b.decide(); err != nil {
 			t.Fatalf("%s: %v", name, err)

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -37,7 +37,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 		return p.compileLogDensity(d.Run.LogDensity, d.Run.Columns)
 	}
 	if run := p.unmapped; p.Model.Rows != nil && run.Surrogate != nil && run.Surrogate.Expansion != nil {
-		f, err := posterior.PromoteFunc(run.LogDensity, len(run.Columns))
+		f, err := density.PromoteFunc(run.LogDensity, len(run.Columns))
 		if err != nil {
 			return nil, err
 		}

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/sampler/audit"
-	"github.com/drey-sampler/drey/internal/sampler/modesearch"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/posterior/jumps"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -27,7 +27,7 @@ func (p *Sampler) HasEvidence() bool { return p.Config.Traits().Tempers() && !p.
 // and the audit each get the other's modes.
 func (b *builder) findModes() error {
 	dim := b.Bundle.Manifest.Dimension
-	if !b.HasEvidence() || b.searchesLater() || dim > modesearch.MaxDim || b.densityUnavailable() != nil {
+	if !b.HasEvidence() || b.searchesLater() || dim > jumps.MaxDim || b.densityUnavailable() != nil {
 		return nil
 	}
 	audited, err := b.auditedModes()
@@ -38,7 +38,7 @@ func (b *builder) findModes() error {
 	if err != nil {
 		return err
 	}
-	b.modes, b.jumpStarts = modesearch.Adopt(d, b.search(d), audited)
+	b.modes, b.jumpStarts = jumps.Adopt(d, b.search(d), audited)
 	if n := min(len(b.modes), jumpNumbers/(dim*dim)); n > 1 {
 		b.Run.Manifest.Modes = b.modes[:n]
 	}
@@ -74,7 +74,7 @@ func (b *builder) considerProposals() {
 func (p *Sampler) searchesLater() bool { return p.Config.Series || len(p.Config.Transport.Text) > 0 }
 
 // Modes returns the modes that multi-start optimisation finds, heaviest first. d is from OpenDensity.
-func (p *Sampler) Modes(d *modesearch.Density) []bundle.Mode {
+func (p *Sampler) Modes(d *jumps.Density) []bundle.Mode {
 	if p.searchesLater() {
 		return p.search(d)
 	}
@@ -82,15 +82,15 @@ func (p *Sampler) Modes(d *modesearch.Density) []bundle.Mode {
 }
 
 // search draws its starting points from the kernel's reference distribution.
-func (p *Sampler) search(d *modesearch.Density) []bundle.Mode {
+func (p *Sampler) search(d *jumps.Density) []bundle.Mode {
 	dim := p.Bundle.Manifest.Dimension
-	s := modesearch.Config{Centre: make([]float64, dim), Scale: slices.Repeat([]float64{p.Config.Reach}, dim), Seed: *p.Config.Seed}
+	s := jumps.Config{Centre: make([]float64, dim), Scale: slices.Repeat([]float64{p.Config.Reach}, dim), Seed: *p.Config.Seed}
 	if r := p.Bundle.Manifest.Reference; r != nil {
 		s.Centre, s.Scale = r.Mean, r.SD
 	}
 	affordable := p.Facts.Loops.Affordable(searchSeconds, p.GradientSeconds())
 	s.Evaluations = max(minSearchGradients, min(searchPerWarmup*p.Config.Warmup, affordable))
-	return modesearch.Search(d, s)
+	return jumps.Search(d, s)
 }
 
 // densityUnavailable explains why the model's density cannot be optimised and integrated outside the chains; nil if it
@@ -114,7 +114,7 @@ func (p *Sampler) unsearchable() error {
 }
 
 // OpenDensity compiles the model's density on unconstrained space. The caller closes it.
-func (p *Sampler) OpenDensity() (*modesearch.Density, error) {
+func (p *Sampler) OpenDensity() (*jumps.Density, error) {
 	if err := p.densityUnavailable(); err != nil {
 		return nil, err
 	}
@@ -122,7 +122,7 @@ func (p *Sampler) OpenDensity() (*modesearch.Density, error) {
 	if err != nil {
 		return nil, err
 	}
-	return modesearch.Open(run.Bundle, run.Columns)
+	return jumps.Open(run.Bundle, run.Columns)
 }
 
 // normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually

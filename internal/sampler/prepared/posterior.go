@@ -8,17 +8,17 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // Posterior returns the density of the posterior in f64, on the model's own unconstrained space. It is made on first
 // use. The error is a clause that says why there is none.
-func (p *Sampler) Posterior() (*posterior.Density, error) {
+func (p *Sampler) Posterior() (*density.Density, error) {
 	if err := p.posteriorUnavailable(); err != nil {
 		return nil, err
 	}
@@ -45,8 +45,8 @@ func (p *Sampler) posteriorUnavailable() error {
 }
 
 // setPosterior sets the function that makes the result of Posterior.
-func (p *Sampler) setPosterior(build func() (*posterior.Density, error)) {
-	p.posterior = sync.OnceValues(func() (d *posterior.Density, err error) {
+func (p *Sampler) setPosterior(build func() (*density.Density, error)) {
+	p.posterior = sync.OnceValues(func() (d *density.Density, err error) {
 		err = chain.Guard(func() (err error) {
 			d, err = build()
 			return err
@@ -65,18 +65,18 @@ func (b *builder) offerPosterior() {
 	case otherTarget || b.Model.Precision() != model.F64:
 		b.setPosterior(b.separatePosterior)
 	default:
-		b.setPosterior(func() (*posterior.Density, error) {
-			return posterior.InMemory(b.Model.Whole(b.Bundle), base, inChains, b.posteriorOptions())
+		b.setPosterior(func() (*density.Density, error) {
+			return density.InMemory(b.Model.Whole(b.Bundle), base, inChains, b.posteriorOptions())
 		})
 	}
 }
 
 // separatePosterior makes a density that the chains do not share. Its rows are not arranged, since that would keep
 // another copy of them, in f64.
-func (p *Sampler) separatePosterior() (_ *posterior.Density, err error) {
+func (p *Sampler) separatePosterior() (_ *density.Density, err error) {
 	whole := p.Model.Whole(p.Bundle)
 	if p.Model.Precision() != model.F64 {
-		if whole, err = posterior.Promote(whole); err != nil {
+		if whole, err = density.Promote(whole); err != nil {
 			return nil, err
 		}
 	}
@@ -86,11 +86,11 @@ func (p *Sampler) separatePosterior() (_ *posterior.Density, err error) {
 			return nil, err
 		}
 	}
-	return posterior.InMemory(whole, run, func() (*model.Reduced, error) { return run, nil }, p.posteriorOptions())
+	return density.InMemory(whole, run, func() (*model.Reduced, error) { return run, nil }, p.posteriorOptions())
 }
 
 // streamedPosterior makes the density of out-of-core rows.
-func (b *builder) streamedPosterior() (*posterior.Density, error) {
+func (b *builder) streamedPosterior() (*density.Density, error) {
 	rows, err := b.rows()
 	if err != nil {
 		return nil, err
@@ -100,12 +100,12 @@ func (b *builder) streamedPosterior() (*posterior.Density, error) {
 	if err != nil {
 		return nil, err
 	}
-	return posterior.OfTable(whole, cut, rows, b.posteriorOptions())
+	return density.OfTable(whole, cut, rows, b.posteriorOptions())
 }
 
-func (p *Sampler) posteriorOptions() posterior.Options {
+func (p *Sampler) posteriorOptions() density.Options {
 	c := &p.given
-	return posterior.Options{
+	return density.Options{
 		Context:      c.Context,
 		Threads:      cmp.Or(p.threads, c.Threads()),
 		ForMap:       c.Kernel == plan.KernelAuto || c.Traits().FitsMap,

@@ -16,11 +16,11 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/audit"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
-	"github.com/drey-sampler/drey/internal/sampler/structure"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -41,7 +41,7 @@ type Sampler struct {
 	Began  time.Time
 	Trace  store.Float // seconds spent tracing
 
-	posterior func() (*posterior.Density, error) // see Posterior
+	posterior func() (*density.Density, error) // see Posterior
 
 	given      plan.Config       // before defaults were resolved
 	unmapped   *model.Reduced    // Run without its transport map

@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/posterior"
 	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -48,7 +48,7 @@ func crossedData(rows, levels int) model.Data {
 }
 
 // planTall plans a default run of tall data, whose passes the test may change first.
-func planTall(t *testing.T, m *model.Model, change func(*posterior.Tall)) *builder {
+func planTall(t *testing.T, m *model.Model, change func(*density.Tall)) *builder {
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "split", new(uint64)
 	b := &builder{Sampler: orPanic(compile(cfg, Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
@@ -66,7 +66,7 @@ func TestMapOfTallDataTakesFewPasses(t *testing.T) {
 	m := orPanic(model.NewIn(model.F64, "m", crossedModel, crossedData(270_000, 150)))
 	for _, thin := range []bool{false, true} {
 		passes := 0
-		b := planTall(t, m, func(tall *posterior.Tall) {
+		b := planTall(t, m, func(tall *density.Tall) {
 			pass := tall.Pass
 			tall.Thin = thin
 			tall.Pass = func(positions [][]float64) ([]float64, [][]float64, error) {

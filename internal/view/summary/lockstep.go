@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/modemass"
+	"github.com/drey-sampler/drey/internal/posterior/modemass"
 	"github.com/drey-sampler/drey/internal/settings"
 )
 

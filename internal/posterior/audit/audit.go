@@ -1,0 +1,164 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+	"github.com/drey-sampler/drey/internal/posterior/structure"
+	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Target is a posterior, with what is known of its structure.
+type Target struct {
+	*density.Density
+	Structure *structure.Structure
+	Cut       *structure.Cut // nil if no parameter scales others
+}
+
+// A Budget is a number of gradients. A smaller one makes the audit coarser.
+type Budget struct {
+	// Stage bounds the search for the first mode, and those from a set of candidates. Any one further search gets half
+	// of it, and so do the profiles of the scales through a mode.
+	Stage int
+	// Optional bounds each part that is left out where it is costly: the starts beyond a few, and the scans of coefficients.
+	Optional int
+}
+
+// Options are the settings of an audit.
+type Options struct {
+	Seed uint64
+	// Budget is that on all rows, and SubsampleBudget that on the target's subsample, if it has one.
+	Budget, SubsampleBudget Budget
+	// AllRows asks for the heaviest mode on all rows even if it is the only one, as Heaviest needs.
+	AllRows bool
+	// Starts are the user's initial positions, unconstrained; nil if there are none.
+	Starts [][]float64
+	// Sites are those that the run stores. Modes are described by them.
+	Sites []store.Site
+	// Engine evaluates the density. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
+	Engine engine.Engine
+	// Threads is the most that may evaluate it at once. No result depends on it.
+	Threads int
+}
+
+// Audit is what is known of a posterior's modes. It is not safe for concurrent use.
+type Audit struct {
+	ctx     context.Context
+	target  Target
+	options Options
+	search  *search
+	opened  []*marginal.Density
+	tall    tallState
+}
+
+// Run searches for the modes. It fails only if the engine does, or on cancellation. The caller closes the result.
+func Run(ctx context.Context, target Target, o Options) (*Audit, error) {
+	defer concurrent.Stage("audit")()
+	a := &Audit{ctx: ctx, target: target, options: o}
+	if err := a.run(); err != nil {
+		return nil, errors.Join(err, a.Close())
+	}
+	return a, nil
+}
+
+func (a *Audit) run() error {
+	given, err := a.target.toStructure(distinct(a.options.Starts))
+	if err != nil {
+		return err
+	}
+	if a.target.Tall != nil {
+		return a.exploreTall(given)
+	}
+	if a.target.Subsample != nil && a.target.Structure.Detached == nil {
+		if err := a.explore(a.target.Subsample, a.options.SubsampleBudget, given); err != nil {
+			return err
+		}
+		if a.search.verdict() == nil {
+			return a.weighOnAllRows()
+		}
+	}
+	return a.explore(a.target.Run, a.options.Budget, given)
+}
+
+// explore makes a whole search on one form of the density.
+func (a *Audit) explore(run *bundle.Reduced, budget Budget, given [][]float64) error {
+	d, err := a.open(run)
+	if err != nil {
+		return err
+	}
+	a.newSearch(run, budget)
+	for p := range a.target.problems(d, budget) {
+		if a.search.begin(p, given) {
+			a.search.explore(given)
+			break
+		}
+	}
+	return d.Err
+}
+
+func (a *Audit) newSearch(run *bundle.Reduced, budget Budget) {
+	a.search = &search{
+		seed:         a.options.Seed,
+		budget:       budget,
+		onSubsample:  run == a.target.Subsample,
+		lacksRows:    run == a.target.Subsample && a.target.MayLackRows,
+		correlations: structure.Correlations(&run.Manifest),
+	}
+}
+
+func (a *Audit) open(run *bundle.Reduced) (*marginal.Density, error) {
+	d, err := marginal.Open(a.ctx, a.options.Engine, run, a.target.Structure)
+	if err != nil {
+		return nil, err
+	}
+	d.AddThreads(a.options.Threads)
+	d.Limit = math.MaxInt // each task has its own
+	a.opened = append(a.opened, d)
+	return d, nil
+}
+
+// Heaviest returns the heaviest mode and the problem that it belongs to, which is valid until Close. The mode is nil if
+// none was found.
+func (a *Audit) Heaviest() (*marginal.Problem, *marginal.Mode) {
+	if len(a.search.found) == 0 {
+		return nil, nil
+	}
+	return a.search.Problem, a.search.found[0].Mode
+}
+
+// Gradients returns the number that the audit has taken, apart from passes over tall data.
+func (a *Audit) Gradients() (count int) {
+	for _, d := range a.opened {
+		count += d.Count
+	}
+	return count
+}
+
+// Close frees the programs. It does nothing for nil.
+func (a *Audit) Close() (err error) {
+	if a == nil {
+		return nil
+	}
+	for _, d := range a.opened {
+		err = errors.Join(err, d.Close())
+	}
+	return errors.Join(err, a.tall.close(), a.target.Close())
+}
+
+// distinct returns the first MaxStarts distinct positions.
+func distinct(positions [][]float64) (out [][]float64) {
+	for _, position := range positions {
+		isNew := !slices.ContainsFunc(out, func(known []float64) bool { return slices.Equal(known, position) })
+		if isNew && len(out) < MaxStarts {
+			out = append(out, position)
+		}
+	}
+	return out
+}

@@ -1,0 +1,134 @@
+package density
+
+// This file builds the density of tall data: rows that are streamed, or too many for thousands of gradients.
+
+import (
+	"context"
+	"errors"
+
+	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/rows/coreset"
+	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/pkg/bundle"
+	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+)
+
+// Resource bounds on a coreset.
+const (
+	// Rows in memory are tall from minTallRows on, if they are minSaving times as many as their coreset.
+	minTallRows = 1 << 18
+	// For a map it has a share of 1/mapThinning of the rows, so that the audit and the fit cost about a hundred passes.
+	mapThinning = 128
+	// It exceeds maxCoreset only to give each value leastRowsPerValue.
+	maxCoreset, leastRowsPerValue = 100_000, 10
+)
+
+// Options say how passes are made, and what for.
+type Options struct {
+	Context context.Context
+	Threads int
+	ForMap  bool // a transport map may be fitted, which needs a more accurate coreset than a search
+	// ForExpansion says that an expansion starts from the mode. Its bits must not depend on whether the rows are streamed.
+	ForExpansion bool
+}
+
+// Tall is what a Density has instead of a program for all rows.
+type Tall struct {
+	// Pass evaluates the density on all rows. It is safe for concurrent use.
+	Pass func(positions [][]float64) (values []float64, gradients [][]float64, err error)
+	// Values is Pass without the gradients.
+	Values func(positions [][]float64) ([]float64, error)
+	// Corrected returns Subsample plus a linear function of the values that enter the rows, with which it has the mean log
+	// density and gradient of all rows at some positions. That takes one pass. Source: Jordan, Lee & Yang (2019),
+	// "Communication-efficient distributed statistical inference".
+	Corrected func(positions [][]float64) (*bundle.Reduced, error)
+	// Thin says that Subsample has too few rows for each value to be searched without that correction.
+	Thin bool
+	// Surplus, at least 1, is the ratio of its rows to those that a search needs.
+	Surplus float64
+
+	pass *allRows
+}
+
+// coresetSize returns the number of rows that the coreset of a cut should have.
+func (o Options) coresetSize(c *reduce.Cut) int {
+	size := sampleSize(c)
+	if o.ForMap {
+		if size > maxCoreset/2 { // the search can have the correction instead: see Tall.Thin
+			size = 0
+		}
+		size = max(size, c.Rows/mapThinning)
+	}
+	return min(c.Rows, max(min(size, maxCoreset), leastRowsPerValue*valuesOf(c)))
+}
+
+func (o Options) choose(table shards.Table, size, values int) (*coreset.Coreset, error) {
+	if o.ForExpansion { // a cut in memory has other columns, and so other strata
+		return coreset.Uniform(o.Context, table, size, o.Threads)
+	}
+	return coreset.Choose(o.Context, table, size, values, o.Threads)
+}
+
+var errReadsRows = errors.New("the rest of the density reads the rows too")
+
+// OfTable returns the density of a model m of any precision with tall data. table has the columns of its cut c, and is nil
+// if m has them.
+func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*Density, error) {
+	w := &weighted{cut: c}
+	if err := w.takePrograms(m); err != nil {
+		return nil, err
+	}
+	outside, err := m.Outside(c, min(c.Rows, pass.ShardRows))
+	if err != nil {
+		return nil, err
+	}
+	w.pass = &allRows{ctx: o.Context, outside: outside, table: table, threads: o.Threads}
+	if table == nil {
+		if table, err = tableOf(outside); err != nil {
+			return nil, err
+		}
+	}
+	size := o.coresetSize(c)
+	set, err := o.choose(table, size, valuesOf(c))
+	if err != nil {
+		return nil, err
+	}
+	complete, err := o.addInfluential(set, c, table, w.values, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := w.trace(m, set); err != nil {
+		return nil, err
+	}
+	none := make([]float64, valuesOf(c))
+	run, err := w.with(0, none)
+	if err != nil {
+		return nil, err
+	}
+	w.arranged = run.Columns
+	w.cut = nil // it has a copy of rows that are in memory
+	return &Density{
+		Model:       w.bundle.Whole(w.columnsWith(0, none)),
+		Run:         run,
+		Subsample:   run,
+		Weight:      float64(c.Rows) / float64(len(set.Weights)),
+		MayLackRows: !complete,
+		Tall: &Tall{
+			Pass:      w.pass.at,
+			Values:    w.pass.logDensities,
+			Corrected: w.corrected,
+			Thin:      size < min(sampleSize(c), c.Rows),
+			Surplus:   max(1, float64(len(set.Weights))/float64(sampleSize(c))),
+			pass:      w.pass,
+		},
+	}, nil
+}
+
+// tableOf returns the rows that a model in memory sums outside.
+func tableOf(outside *bundle.Reduced) (shards.Table, error) {
+	columns, err := pass.NamedColumns(outside.Columns, outside.Surrogate.Columns)
+	if err != nil {
+		return nil, err
+	}
+	return shards.Of(columns)
+}
