@@ -49,19 +49,19 @@ import (
 //go:embed internal/rows/pass/*[^t].go
 //go:embed internal/rows/rowprogram/*[^t].go
 //go:embed internal/rows/totals/*[^t].go
-//go:embed internal/sampler/blockmap/*[^s]t.go internal/sampler/blockmap/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
 //go:embed internal/sampler/job/*[^t].go
-//go:embed internal/sampler/laplace/*[^s]t.go internal/sampler/laplace/*[^t].go
 //go:embed internal/sampler/lockstep/*[^s]t.go internal/sampler/lockstep/*[^t].go
-//go:embed internal/sampler/pilot/*[^s]t.go internal/sampler/pilot/*[^t].go
 //go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
 //go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
 //go:embed internal/sampler/surrogate/*[^e]st.go internal/sampler/surrogate/*[^s]t.go internal/sampler/surrogate/*[^t].go
-//go:embed internal/sampler/transportmap/*[^s]t.go internal/sampler/transportmap/*[^t].go
 //go:embed internal/sampler/warmstart/*[^s]t.go
 //go:embed internal/settings/*[^s]t.go internal/settings/*[^t].go
+//go:embed internal/transportmap/*[^s]t.go internal/transportmap/*[^t].go
+//go:embed internal/transportmap/block/*[^s]t.go internal/transportmap/block/*[^t].go
+//go:embed internal/transportmap/pilot/*[^s]t.go internal/transportmap/pilot/*[^t].go
+//go:embed internal/transportmap/regression/*[^s]t.go internal/transportmap/regression/*[^t].go
 var samplerSources embed.FS
 
 func init() {

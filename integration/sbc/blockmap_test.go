@@ -10,11 +10,11 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
-	"github.com/drey-sampler/drey/internal/sampler/blockmap"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/transportmap"
+	"github.com/drey-sampler/drey/internal/transportmap/block"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -81,7 +81,7 @@ func planWithBlockMap(m *model.Model) (*prepared.Sampler, error) {
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := blockmap.Fit(context.Background(), m.Whole(b), cut, transportmap.Options{Seed: testseed.Shift(chainSeed), Chains: 1})
+	r, _, err := block.Fit(context.Background(), m.Whole(b), cut, transportmap.Options{Seed: testseed.Shift(chainSeed), Chains: 1})
 	if errors.As(err, new(*transportmap.Refusal)) {
 		return nil, nil
 	} else if err != nil {

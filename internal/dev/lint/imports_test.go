@@ -93,7 +93,7 @@ var below = map[string][]string{
 
 	// Workers run a model's programs without the modelling language, so they and their dependencies have their own
 	// rows.
-	"internal/sampler":             {"internal/sampler/job", "internal/sampler/laplace", "internal/sampler/blockmap", "internal/execute/engines", "internal/numeric/sparse", "internal/posterior/jumps", "internal/sampler/warmstart", "internal/version", "internal/compiler/meter", "internal/numeric", "pkg/model"},
+	"internal/sampler":             {"internal/sampler/job", "internal/transportmap/regression", "internal/transportmap/block", "internal/execute/engines", "internal/numeric/sparse", "internal/posterior/jumps", "internal/sampler/warmstart", "internal/version", "internal/compiler/meter", "internal/numeric", "pkg/model"},
 	"internal/numeric/sparse":      {"pkg/tensor"},
 	"internal/execute/engines":     {"pkg/engine"},
 	"internal/execute/watchdog":    {"pkg/engine"},
@@ -114,16 +114,16 @@ var below = map[string][]string{
 	"internal/analysis/bridge":   {"internal/numeric", "internal/posterior/jumps", "pkg/diag"},
 
 	// The audit depends on no transport map, and neither kind of map on the other.
-	"internal/numeric/vec":          {"internal/numeric/dense", "pkg/rng"},
-	"internal/posterior/marginal":   {"internal/numeric/vec", "internal/execute/compiled", "internal/posterior/structure", "internal/system/concurrent"},
-	"internal/rows/rowprogram":      {"internal/execute/compiled", "internal/numeric/vec", "internal/format"},
-	"internal/rows/coreset":         {"internal/rows/pass", "internal/rows/rowprogram"},
-	"internal/posterior/density":    {"internal/sampler/chain", "internal/rows/coreset", "internal/numeric/vec"},
-	"internal/posterior/audit":      {"internal/posterior/marginal", "internal/posterior/density"},
-	"internal/sampler/pilot":        {"internal/posterior/marginal", "pkg/kernels"},
-	"internal/sampler/transportmap": {"internal/sampler/pilot"},
-	"internal/sampler/laplace":      {"internal/sampler/transportmap"},
-	"internal/sampler/blockmap":     {"internal/sampler/transportmap", "internal/posterior/audit", "internal/numeric/normal"},
+	"internal/numeric/vec":             {"internal/numeric/dense", "pkg/rng"},
+	"internal/posterior/marginal":      {"internal/numeric/vec", "internal/execute/compiled", "internal/posterior/structure", "internal/system/concurrent"},
+	"internal/rows/rowprogram":         {"internal/execute/compiled", "internal/numeric/vec", "internal/format"},
+	"internal/rows/coreset":            {"internal/rows/pass", "internal/rows/rowprogram"},
+	"internal/posterior/density":       {"internal/sampler/chain", "internal/rows/coreset", "internal/numeric/vec"},
+	"internal/posterior/audit":         {"internal/posterior/marginal", "internal/posterior/density"},
+	"internal/transportmap/pilot":      {"internal/posterior/marginal", "pkg/kernels"},
+	"internal/transportmap":            {"internal/transportmap/pilot"},
+	"internal/transportmap/regression": {"internal/transportmap"},
+	"internal/transportmap/block":      {"internal/transportmap", "internal/posterior/audit", "internal/numeric/normal"},
 
 	"internal/cluster":         {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
 	"internal/cluster/image":   {},

@@ -11,7 +11,7 @@ import (
 //
 //	x = mean(θ) + (I+N(θ))⁻ᵀ·(exp(logSD(θ)) ∘ stretch(z))
 //
-// Package laplace traces the same map for the chains.
+// Package regression traces the same map for the chains.
 type LocalMap struct {
 	Features           []Feature
 	Mean, LogSD, Lower Expansions

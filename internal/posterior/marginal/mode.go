@@ -45,7 +45,7 @@ type Mode struct {
 	Saddle     bool      // the curvature had to be made positive definite
 	Kinked     bool      // the mode lies on a kink, so θ has the mean and the covariance matrix of a variational approximation
 	Via        *Normal   // the optimum of the mean-field bound from which Search came here, or nil
-	// Wide lists the elements of θ that need a path in package laplace's map of θ, and Narrow the others.
+	// Wide lists the elements of θ that need a path in package regression's map of θ, and Narrow the others.
 	Wide, Narrow []int
 	OneSided     []int // the wide coefficients that the data bound on one side only
 }

@@ -4,13 +4,13 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/blockmap"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
+	"github.com/drey-sampler/drey/internal/transportmap"
+	"github.com/drey-sampler/drey/internal/transportmap/block"
 )
 
 // This file lists the attempts to fit a transport map, and chooses among their results.
 
-// An Attempt is the fit of a regression map (package laplace) or of a block map (package blockmap).
+// An Attempt is the fit of a regression map (package regression) or of a block map (package block).
 type Attempt int
 
 // The attempts, in the order in which they are made.
@@ -119,5 +119,5 @@ func (p *Plan) blockMapFirst() bool {
 }
 
 func (p *Plan) hasBlocks() bool {
-	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= blockmap.MaxElements
+	return p.Facts.Structure.Effects > 0 && p.Facts.Dimension <= block.MaxElements
 }

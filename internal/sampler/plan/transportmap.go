@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

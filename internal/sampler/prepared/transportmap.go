@@ -6,12 +6,12 @@ import (
 
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
-	"github.com/drey-sampler/drey/internal/sampler/blockmap"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/laplace"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/transportmap"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
+	"github.com/drey-sampler/drey/internal/transportmap"
+	"github.com/drey-sampler/drey/internal/transportmap/block"
+	"github.com/drey-sampler/drey/internal/transportmap/regression"
 )
 
 // This file makes the attempts to fit a transport map.
@@ -74,11 +74,11 @@ func (b *builder) attemptMap() (*attempt, error) {
 	fit.Reason = chain.Guard(func() (err error) {
 		if !b.Attempt.IsBlockMap() {
 			problem, mode := b.audit.Heaviest()
-			_, err = laplace.Fit(problem, mode, run, b.structure, o)
+			_, err = regression.Fit(problem, mode, run, b.structure, o)
 			return err
 		}
 		if err = b.setPilotStarts(&o); err == nil {
-			_, made.Candidates, err = blockmap.Fit(b.given.Context, run, b.cut, o)
+			_, made.Candidates, err = block.Fit(b.given.Context, run, b.cut, o)
 		}
 		return err
 	})

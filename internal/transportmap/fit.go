@@ -1,0 +1,85 @@
+package transportmap
+
+import (
+	"errors"
+
+	"github.com/drey-sampler/drey/internal/transportmap/pilot"
+	"github.com/drey-sampler/drey/pkg/engine"
+)
+
+// MaxStarts bounds the distinct first states that a map holds for its chains.
+const MaxStarts = pilot.Width
+
+// MaxSteps bounds the leapfrog steps per draw of a regression map. One that needs more is too poor to be trusted in its tails.
+const MaxSteps = 16
+
+// Result is a map that has passed its checks.
+type Result struct {
+	Map *Map
+	// StepSize suits kernels.Split with a unit metric, and Steps is then the mean number of leapfrog steps per draw.
+	StepSize, Steps float64
+	// Correlation is the lag-one autocorrelation of an AR(1) chain that mixes as slowly as the pilot's slowest coordinate.
+	Correlation float64
+	// Rough says that trajectories still had large energy errors after the last refit, so that another map may be safer.
+	Rough bool
+	// Stiffness is the ratio of the posterior's widest to its narrowest direction under a diagonal metric, to which the steps
+	// of NUTS are proportional. Only a block map has it.
+	Stiffness float64
+	// Gradients is the number that the fit took.
+	Gradients int
+}
+
+// Options are the settings of a fit.
+type Options struct {
+	// TargetAccept is the acceptance rate that the step size aims at; 0 for the most effective draws per second.
+	TargetAccept float64
+	// Seed and Chains determine the chains' first states.
+	Seed   uint64
+	Chains int
+	// Budget is the most gradients that regression.Fit may take, or half as much again for a promising map; 0 for no budget.
+	Budget int
+	// Limit bounds those before the final checks; 0 for marginal.MaxGradients.
+	Limit int
+	// Starts are the unconstrained positions from which a block map's pilot chains start in turn; nil for dispersed ones.
+	Starts [][]float64
+	// InModes says that Starts are typical of known modes, which a climb could leave.
+	InModes bool
+	// Engine evaluates a block map. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
+	Engine engine.Engine
+	// Threads is the most that may evaluate it at once. No result depends on it.
+	Threads int
+	// Accept, if not nil, may refuse a map that has passed its checks.
+	Accept func(*Result) error
+	// Afford, if not nil, may end the fit of a block map early if its steps are costly. Its argument has a first Map and Stiffness.
+	Afford func(*Result) error
+}
+
+// A Refusal says why a posterior has no good map. Other errors are failures of the engine, or cancellation.
+type Refusal struct {
+	Reason error
+	// Gradients is the number that the attempt took.
+	Gradients int
+}
+
+func (r *Refusal) Error() string { return r.Reason.Error() }
+
+// Unwrap returns the reason.
+func (r *Refusal) Unwrap() error { return r.Reason }
+
+// Reasons for a Refusal.
+var (
+	ErrConditional = errors.New("the local parameters are far from normal for some values of the global ones")
+	ErrDivergent   = errors.New("the pilot chains diverged under the map")
+	ErrPoorTails   = errors.New("the map is inaccurate in the tails")
+)
+
+// Judge returns a map that has passed its checks, or the Refusal of Accept.
+func (o *Options) Judge(r *Result) (*Result, error) {
+	if o.Accept == nil {
+		return r, nil
+	}
+	if reason := o.Accept(r); reason != nil {
+		return nil, &Refusal{Reason: reason, Gradients: r.Gradients}
+	}
+	return r, nil
+}
