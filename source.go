@@ -28,7 +28,7 @@ import (
 //go:embed bench/recipe/*[^t].go
 //go:embed docs/*[^t].go
 //go:embed pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
-//go:embed internal/cli/skeleton internal/dashboard/files internal/version/build/stamp.txt internal/cluster/image/notices.txt
+//go:embed internal/cli/skeleton internal/dashboard/files internal/version/build/stamp.txt internal/provision/image/notices.txt
 //go:embed go.mod go.sum LICENSE deploy/manifests/*.yaml deploy/Dockerfile docs/workflow/diagnostics.md
 //go:embed examples/[^t]*/*.json examples/t[^e]*/*.json
 var moduleFiles embed.FS

@@ -36,9 +36,9 @@ import (
 	"github.com/drey-sampler/drey/examples/var2"
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/cli/languages"
-	"github.com/drey-sampler/drey/internal/cluster/publish"
 	"github.com/drey-sampler/drey/internal/daemon"
 	"github.com/drey-sampler/drey/internal/frontend/golang"
+	"github.com/drey-sampler/drey/internal/provision/publish"
 )
 
 // program returns the command line of drey with its models.

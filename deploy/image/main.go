@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/cluster/image"
+	"github.com/drey-sampler/drey/internal/provision/image"
 )
 
 func main() {

@@ -15,7 +15,7 @@ const mainPackage = "./cmd/drey"
 // Empty files that the executable embeds. compile fills them through an overlay, so the checkout stays unchanged.
 const (
 	embeddedStamp   = "internal/version/build/stamp.txt"
-	embeddedNotices = "internal/cluster/image/notices.txt"
+	embeddedNotices = "internal/provision/image/notices.txt"
 )
 
 // noticesFile is the name of the notices in archives, wheels and images.

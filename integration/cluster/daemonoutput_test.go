@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/provision"
 )
 
 func TestWorkerGivesUp(t *testing.T) {

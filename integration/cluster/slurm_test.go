@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/provision"
 )
 
 // TestSlurmScript: what sbatch is given starts a worker with the task's cores, which hands over and ends well when its time is up.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/provision"
 )
 
 // slurmSite is a Slurm cluster of a login node and three compute nodes. Each has its own network namespace and host

@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/provision"
 )
 
 // servers has machines that ssh reaches, all of them this one: each has a key, and a home of its own.

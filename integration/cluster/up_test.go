@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/provision"
 )
 
 // newcomer types commands and no flag that names a cluster.

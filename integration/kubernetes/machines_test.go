@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/image"
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/provision/image"
 )
 
 // The tests need root and some minutes: make test-kubernetes asks for them.

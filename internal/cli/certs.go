@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
-	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/provision/kube"
 )
 
 func (c *command) certs() *cobra.Command {

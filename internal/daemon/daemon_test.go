@@ -14,7 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/daemon"
-	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/provision/config"
 )
 
 // TestDaemons checks that a coordinator becomes ready, reports that in its health check, answers requests and locks its

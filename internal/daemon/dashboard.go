@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/internal/dashboard"
+	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/drey-sampler/drey/internal/daemon/config"
 	"github.com/drey-sampler/drey/internal/dashboard"
+	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )

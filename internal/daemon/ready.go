@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/replica"
-	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport/nats"
 )

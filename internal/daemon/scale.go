@@ -3,9 +3,9 @@ package daemon
 import (
 	"log/slog"
 
-	"github.com/drey-sampler/drey/internal/cluster/autoscale"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
-	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/provision/autoscale"
+	"github.com/drey-sampler/drey/internal/provision/kube"
 )
 
 // newScaler returns the autoscaler, or nil if autoscaling is disabled.

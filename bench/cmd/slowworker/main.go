@@ -13,7 +13,7 @@ import (
 	_ "github.com/drey-sampler/drey" // the version's digest
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/daemon"
-	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/provision/config"
 )
 
 func main() {

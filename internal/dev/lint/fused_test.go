@@ -15,7 +15,7 @@ var mayFuse = []string{
 	// The geometry of plots.
 	"internal/view/canvas", "internal/view/modelgraph", "internal/view/plot",
 	// These only start servers or move bytes, and their dependencies take minutes to compile.
-	"cmd", "internal/daemon", "internal/cluster/coordinator/replica", "internal/cluster/metrics", "internal/cluster/publish",
+	"cmd", "internal/daemon", "internal/cluster/coordinator/replica", "internal/cluster/metrics", "internal/provision/publish",
 	"internal/format/objectstore/cloud", "pkg/records", "pkg/transport/nats",
 }
 

@@ -125,8 +125,8 @@ var below = map[string][]string{
 	"internal/transportmap/regression": {"internal/transportmap"},
 	"internal/transportmap/block":      {"internal/transportmap", "internal/posterior/audit", "internal/numeric/normal"},
 
-	"internal/cluster":         {"internal/cluster/worker", "deploy/manifests", "internal/cluster/image"},
-	"internal/cluster/image":   {},
+	"internal/cluster":         {"internal/cluster/worker", "deploy/manifests", "internal/provision/image"},
+	"internal/provision/image": {},
 	"internal/cluster/worker":  {"internal/sampler/job", "internal/cluster/feature"},
 	"internal/cluster/feature": {"pkg/store"},
 
@@ -138,20 +138,20 @@ var below = map[string][]string{
 	"internal/remote": {"internal/analysis", "internal/cluster"},
 
 	"internal/view":      {"internal/local"},
-	"internal/multinode": {"internal/system/allocation", "internal/local", "internal/remote", "internal/daemon/config"},
+	"internal/multinode": {"internal/system/allocation", "internal/local", "internal/remote", "internal/provision/config"},
 
-	"internal/cmdstan":       {"internal/local"},
-	"internal/dashboard":     {"internal/view"},
-	"internal/daemon":        {"internal/dashboard", "internal/remote", "internal/daemon/config"},
-	"internal/daemon/config": {"internal/cluster"},
-	"internal/cli":           {"internal/view", "internal/multinode", "internal/run/source", "internal/system/heap"},
-	"internal/cli/languages": {"internal/cmdstan", "internal/cli"},
-	".":                      {"internal/cli", "pkg"},
+	"internal/cmdstan":          {"internal/local"},
+	"internal/dashboard":        {"internal/view"},
+	"internal/daemon":           {"internal/dashboard", "internal/remote", "internal/provision/config"},
+	"internal/provision/config": {"internal/cluster"},
+	"internal/cli":              {"internal/view", "internal/multinode", "internal/run/source", "internal/system/heap"},
+	"internal/cli/languages":    {"internal/cmdstan", "internal/cli"},
+	".":                         {"internal/cli", "pkg"},
 
 	"examples": {"pkg/gmrf", "pkg/gp", "pkg/network", "pkg/ode", ".", "bench/recipe"},
 	"docs":     {"internal/text"}, // the pages that drey help shows
 	"cmd":      {"docs", "examples", "internal/daemon", "internal/cli/languages"},
-	"deploy":   {"deploy/manifests", "internal/cluster/image"},
+	"deploy":   {"deploy/manifests", "internal/provision/image"},
 
 	"deploy/manifests": {},
 	"deploy/release":   {"internal/version/build"}, // compiled before every wheel, so it stays small
@@ -188,14 +188,14 @@ var foreign = map[string][]string{
 	"internal/format/parquet":              {"github.com/andybalholm/brotli", "github.com/klauspost/compress", "github.com/pierrec/lz4/v4"},
 	"internal/cluster/coordinator/replica": {"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt"},
 	"internal/cluster/coordinator/shell":   {"golang.org/x/sync"},
-	"internal/cluster/image":               {"github.com/klauspost/compress", "golang.org/x/crypto/x509roots/fallback"},
-	"internal/cluster/publish":             {"github.com/google/go-containerregistry"},
+	"internal/provision/image":             {"github.com/klauspost/compress", "golang.org/x/crypto/x509roots/fallback"},
+	"internal/provision/publish":           {"github.com/google/go-containerregistry"},
 	"integration/kubernetes/registry":      {"github.com/google/go-containerregistry"},
 	"internal/cluster/metrics":             {"github.com/prometheus/client_golang"},
 	"internal/view/canvas":                 {"golang.org/x/image"},
 	"internal/frontend/golang":             {"golang.org/x/mod"},
 	"internal/system/dirlock":              {"golang.org/x/sys"},
-	"internal/cluster/provision":           {"golang.org/x/sys"},
+	"internal/provision":                   {"golang.org/x/sys"},
 	"deploy/helm":                          {"sigs.k8s.io/yaml"},
 	"internal/cli":                         {"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/sys", "golang.org/x/term"},
 	"integration":                          {"gonum.org/v1/gonum"},

@@ -15,7 +15,7 @@ import (
 var heavy = []string{
 	"github.com/nats-io/nats-server/v2", "github.com/hashicorp/raft", "go.etcd.io/bbolt", "github.com/prometheus/client_golang",
 	"google.golang.org/protobuf", "github.com/apache/arrow-go/v18", "github.com/gomlx",
-	"github.com/google/go-containerregistry", module + "/internal/cluster/image",
+	"github.com/google/go-containerregistry", module + "/internal/provision/image",
 	"github.com/aws", "golang.org/x/oauth2", "cloud.google.com",
 	module + "/examples",
 }

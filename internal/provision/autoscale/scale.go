@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/provision/kube"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
-	"github.com/drey-sampler/drey/internal/daemon/config"
+	"github.com/drey-sampler/drey/internal/provision/config"
 )
 
 func TestParsePeers(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
-	"github.com/drey-sampler/drey/internal/cluster/image"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/provision"
+	"github.com/drey-sampler/drey/internal/provision/image"
 )
 
 // staticProgram returns the test's executable, which stands in for drey.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/provision/kube"
 )
 
 func TestNeeds(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/static"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
-	"github.com/drey-sampler/drey/internal/cluster/image"
+	"github.com/drey-sampler/drey/internal/provision/image"
 )
 
 // repository is drey's repository in a registry.

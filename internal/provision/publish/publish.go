@@ -10,8 +10,8 @@ import (
 	"os"
 	"os/exec"
 
-	"github.com/drey-sampler/drey/internal/cluster/image"
-	"github.com/drey-sampler/drey/internal/cluster/provision"
+	"github.com/drey-sampler/drey/internal/provision"
+	"github.com/drey-sampler/drey/internal/provision/image"
 )
 
 // imageName is the last element of every image's name.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/deploy/manifests"
 	"github.com/drey-sampler/drey/internal/cluster/auth"
-	"github.com/drey-sampler/drey/internal/cluster/kube"
+	"github.com/drey-sampler/drey/internal/provision/kube"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
