@@ -90,7 +90,7 @@ test-short: ## the quick tests, for the edit-test loop
 
 test-portable: ## the short tests of the engine, the sampler, the front ends and the store, which need nothing of Linux
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./pkg/engine/wasm/... ./pkg/tensor/... ./pkg/kernels ./pkg/diag \
-		./pkg/store ./internal/numeric ./internal/sampler/... ./internal/frontend/... ./internal/local
+		./pkg/store ./internal/numeric ./internal/sampler/... ./internal/frontend/... ./internal/run/local
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
@@ -124,7 +124,7 @@ test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a c
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	bin/$(DREY) xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./pkg/tensor/linalg ./integration/xla
-	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/local ./internal/sampler/... ./internal/view/devicebench ./integration/cluster
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local ./internal/sampler/... ./internal/view/devicebench ./integration/cluster
 
 test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler
 	CGO_ENABLED=1 go run ./internal/dev/gotest ./pkg/engine/xla/internal/...
@@ -218,7 +218,7 @@ race: ## the short tests under the race detector: 45 minutes to two hours
 RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
 RACE_CLUSTER  = Cluster|Drain|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs|Figures
 RACE_TESTS    = Test($(RACE_FITS)|$(RACE_CLUSTER))
-RACE_FOLDERS  = ./internal/sampler ./internal/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
+RACE_FOLDERS  = ./internal/sampler ./internal/run/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
 RACE_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(RACE_TESTS)\b' $(RACE_FOLDERS))))
 
 race-quick: ## the threaded fits, and coordinators and workers in one process, under the race detector

@@ -32,7 +32,6 @@ import (
 //go:embed internal/frontend/stan/syntax/*[^e]st.go internal/frontend/stan/syntax/*[^s]t.go internal/frontend/stan/syntax/*[^t].go
 //go:embed internal/frontend/stan/typecheck/*[^t].go
 //go:embed internal/frontend/stan/values/*[^t].go
-//go:embed internal/local/*[^s]t.go internal/local/*[^t].go
 //go:embed internal/numeric/*.s internal/numeric/*[^t].go
 //go:embed internal/numeric/dense/*[^t].go
 //go:embed internal/numeric/normal/*[^t].go
@@ -49,6 +48,7 @@ import (
 //go:embed internal/rows/pass/*[^t].go
 //go:embed internal/rows/rowprogram/*[^t].go
 //go:embed internal/rows/totals/*[^t].go
+//go:embed internal/run/local/*[^s]t.go internal/run/local/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
 //go:embed internal/sampler/job/*[^t].go

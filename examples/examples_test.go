@@ -63,7 +63,7 @@ func mean(t *testing.T, s *drey.Summary, name string, exact float64) {
 	}
 }
 
-// TestEightSchools: the exact means are by quadrature, as in internal/local; the centred form has a funnel, for which
+// TestEightSchools: the exact means are by quadrature, as in internal/run/local; the centred form has a funnel, for which
 // it gets a transport map.
 func TestEightSchools(t *testing.T) {
 	s := sample(t, eightschools.EightSchools, eightschools.Data, 500)

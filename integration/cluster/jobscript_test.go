@@ -95,7 +95,7 @@ func TestJobInputsCountByContent(t *testing.T) {
 	command := []string{"run", "@/m.stan", "--data=@/d.json", "--draws=10", "--init=@/init.json", "--inverse-mass-matrix=@/metric.json", "--seed=1"}
 	args := append(slices.Clip(command), "--out", dir)
 	stanInputs.submit(t, args...).ends(t, 0)
-	if got, want := commandOf(t, dir), commandOf(t, "../../internal/multinode/testdata/format2"); !slices.Equal(got, want) {
+	if got, want := commandOf(t, dir), commandOf(t, "../../internal/run/multinode/testdata/format2"); !slices.Equal(got, want) {
 		t.Errorf("the command is %q, but stored jobs have %q", got, want)
 	}
 	for _, format := range []int{2, 1} {

@@ -20,8 +20,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/format/archive"
-	"github.com/drey-sampler/drey/internal/multinode"
 	"github.com/drey-sampler/drey/internal/provision"
+	"github.com/drey-sampler/drey/internal/run/multinode"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/system/allocation"
 	"github.com/drey-sampler/drey/internal/system/heap"

@@ -26,7 +26,7 @@
 //
 // Every file is written under a temporary name, synced and renamed, and then its directory is synced. The directory
 // therefore always holds complete segments, and a reader sees each (chain, draw) once. Killing the process loses only
-// unwritten draws. During the first second of a single-machine run, syncs are deferred (internal/local), so a power
+// unwritten draws. During the first second of a single-machine run, syncs are deferred (internal/run/local), so a power
 // failure may leave files empty, truncated or missing.
 //
 // # Runs with a ledger

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/effects"
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
-	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

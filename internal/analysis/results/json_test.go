@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 

@@ -12,7 +12,7 @@ import (
 
 // insideDigest lists the packages whose sources the version's digest has, with those of all that they import.
 var insideDigest = []string{
-	"internal/local", "internal/execute/engines/probe", "pkg/network",
+	"internal/run/local", "internal/execute/engines/probe", "pkg/network",
 	"internal/frontend/dreyfile", "internal/frontend/formula", "internal/frontend/stan",
 	// Unlike the rest of its folder, this decides the order of sums.
 	"internal/format/shards",

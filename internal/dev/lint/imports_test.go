@@ -134,17 +134,17 @@ var below = map[string][]string{
 
 	"internal/run/source": {"internal/analysis"},
 
-	"internal/local":  {"internal/analysis", "internal/cluster"},
-	"internal/remote": {"internal/analysis", "internal/cluster"},
+	"internal/run/local":  {"internal/analysis", "internal/cluster"},
+	"internal/run/remote": {"internal/analysis", "internal/cluster"},
 
-	"internal/view":      {"internal/local"},
-	"internal/multinode": {"internal/system/allocation", "internal/local", "internal/remote", "internal/provision/config"},
+	"internal/view":          {"internal/run/local"},
+	"internal/run/multinode": {"internal/system/allocation", "internal/run/local", "internal/run/remote", "internal/provision/config"},
 
-	"internal/cmdstan":          {"internal/local"},
+	"internal/cmdstan":          {"internal/run/local"},
 	"internal/dashboard":        {"internal/view"},
-	"internal/daemon":           {"internal/dashboard", "internal/remote", "internal/provision/config"},
+	"internal/daemon":           {"internal/dashboard", "internal/run/remote", "internal/provision/config"},
 	"internal/provision/config": {"internal/cluster"},
-	"internal/cli":              {"internal/view", "internal/multinode", "internal/run/source", "internal/system/heap"},
+	"internal/cli":              {"internal/view", "internal/run/multinode", "internal/run/source", "internal/system/heap"},
 	"internal/cli/languages":    {"internal/cmdstan", "internal/cli"},
 	".":                         {"internal/cli", "pkg"},
 
@@ -311,7 +311,7 @@ func TestTable(t *testing.T) {
 		{"pkg/transport", "internal/cluster/coordinator", false},
 		{"internal/sampler/chain", "pkg/dist", true},
 		{"internal/sampler/chain", "internal/cluster/worker", false},
-		{"internal/local", ".", false},
+		{"internal/run/local", ".", false},
 		{"internal/analysis/loo", "internal/view/plot", false},
 		{"internal/view/summary", "internal/cli", false},
 		{"internal/sampler/plan", "internal/frontend/stan", false},
@@ -321,10 +321,10 @@ func TestTable(t *testing.T) {
 		{".", "examples/gp", false},
 		{"cmd/drey", "examples/gp", true},
 		{"internal/cli", "examples/gp", false},
-		{"integration/posteriors", "internal/local", true},
+		{"integration/posteriors", "internal/run/local", true},
 		{"integration/posteriors", "bench/recipe", true},
 		{"integration/posteriors", "bench/cmd/slowworker", false},
-		{"internal/local", "bench/recipe", false},
+		{"internal/run/local", "bench/recipe", false},
 		{"pkg/tensor", "integration/internal/table", false},
 	} {
 		if from, to := rowOf(c.from), rowOf(c.to); from == to || reaches(from, to) != c.want {

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/drey-sampler/drey/internal/cluster/pace"
-	"github.com/drey-sampler/drey/internal/local"
+	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/summary"

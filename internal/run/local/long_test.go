@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/run/local/localtest"
 )
 
 // TestLongRun checks that a run of many blocks, which reuses their memory once they are on disk, has the same draws as

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/local"
-	"github.com/drey-sampler/drey/internal/local/localtest"
+	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/run/local/localtest"
 )
 
 // BenchmarkSchools times whole runs of one chain on one worker, per leapfrog of sampling, with and without files.
