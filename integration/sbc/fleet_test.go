@@ -60,7 +60,7 @@ func (f *fleet) begin(computers []computer) (end func()) {
 	life, finish := context.WithCancel(f.t.Context())
 	ctx, stop := context.WithCancel(context.WithoutCancel(life))
 	coordinated := begun(func() error { return f.coordinate(ctx, bus.Connect()) })
-	programs := &compiled{held: map[string]engine.Executable{}}
+	programs := &caching{held: map[string]engine.Executable{}}
 	var worked []<-chan error
 	for i, c := range computers {
 		worked = append(worked, begun(func() error {

@@ -12,15 +12,15 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// compiled is the wasm engine; it compiles each program once for all workers and runs.
-type compiled struct {
+// caching is the wasm engine; it compiles each program once for all workers and runs.
+type caching struct {
 	wasm.Engine
 	mu   sync.Mutex // guards the field below
 	held map[string]engine.Executable
 }
 
 // Compile returns f's program.
-func (c *compiled) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
+func (c *caching) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	key := fmt.Sprint(f.Digest(), opt)
@@ -41,13 +41,13 @@ func (kept) Close() error { return nil }
 
 // paced is the engine of a computer on which each leapfrog takes some time.
 type paced struct {
-	*compiled
+	*caching
 	leapfrog time.Duration
 }
 
 // Compile returns f's program, paced if it moves chains.
 func (p paced) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
-	x, err := p.compiled.Compile(f, opt)
+	x, err := p.caching.Compile(f, opt)
 	in, out := named(f.In), named(f.Out)
 	if err != nil || in < 0 || out < 0 {
 		return x, err

@@ -27,7 +27,7 @@ func (p *Program) Width() int { return p.Density.In[0].Shape[0] }
 // Height returns the maximum number of rows in a shard.
 func (p *Program) Height() int { return p.Density.In[len(p.Density.In)-1].Shape[0] }
 
-// plain returns a copy that purejob can encode.
+// plain returns a copy that package task can encode.
 func (p *Program) plain() *Program {
 	out := *p
 	out.Shared = nil

@@ -21,7 +21,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Portable is what the audit, the fit of a map and the checks need of a sampler, in a form that purejob can encode. The
+// Portable is what the audit, the fit of a map and the checks need of a sampler, in a form that package task can encode. The
 // worker derives the sufficient statistics, the order of the rows, the structure and the plan again.
 type Portable struct {
 	Config    plan.Config // as given
