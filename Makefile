@@ -25,6 +25,9 @@ ifdef VERSIONS
 export PYTHON := $(or $(shell sh python/environment.sh $(VERSIONS)),$(error no Python with the $(VERSIONS) packages))
 endif
 
+# The sampler, and the folders below it that compute its draws.
+SAMPLER  = $(addprefix ./internal/,sampler transportmap posterior rows execute numeric)
+
 TIMEOUT  = -timeout 30m
 FUZZTIME = 10s
 SOAK     = 2m
@@ -90,7 +93,7 @@ test-short: ## the quick tests, for the edit-test loop
 
 test-portable: ## the short tests of the engine, the sampler, the front ends and the store, which need nothing of Linux
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./pkg/engine/wasm/... ./pkg/tensor/... ./pkg/kernels ./pkg/diag \
-		./pkg/store ./internal/numeric ./internal/sampler/... ./internal/frontend/... ./internal/run/local
+		./pkg/store $(SAMPLER:%=%/...) ./internal/frontend/... ./internal/run/local
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"
@@ -116,7 +119,7 @@ test-arm64-quick: ## two transport maps, the lockstep warmup and a smooth have a
 EMULATE = env -u GOARCH "GOCACHE=$(shell go env GOCACHE)" "XDG_CACHE_HOME=$(CURDIR)/bin/arm64-cache" qemu-aarch64
 test-arm64: ## the short tests of the sampler and the front ends on arm64; needs qemu-user
 	DREY_SUITE=quick go run -exec 'env GOARCH=arm64' ./internal/dev/gotest -timeout 3h -short -exec '$(EMULATE)' \
-		./internal/sampler/... ./internal/frontend/...
+		$(SAMPLER:%=%/...) ./internal/frontend/...
 
 test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a cluster on Windows, or under Wine 9 or later
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/windows -windows
@@ -124,7 +127,7 @@ test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a c
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	bin/$(DREY) xla install cpu --yes
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./pkg/tensor/linalg ./integration/xla
-	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local ./internal/sampler/... ./internal/view/devicebench ./integration/cluster
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster
 
 test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler
 	CGO_ENABLED=1 go run ./internal/dev/gotest ./pkg/engine/xla/internal/...
@@ -218,7 +221,7 @@ race: ## the short tests under the race detector: 45 minutes to two hours
 RACE_FITS     = Threads.*|Parallel.*|Fitter|LockstepResumed|Distributed.*|Pool
 RACE_CLUSTER  = Cluster|Drain|WorkerDies|Zombie|Partition|StopsByRule|UsersVerbs|Figures
 RACE_TESTS    = Test($(RACE_FITS)|$(RACE_CLUSTER))
-RACE_FOLDERS  = ./internal/sampler ./internal/run/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
+RACE_FOLDERS  = $(SAMPLER) ./internal/run/local ./internal/cluster/worker ./internal/cluster/coordinator/shell
 RACE_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func $(RACE_TESTS)\b' $(RACE_FOLDERS))))
 
 race-quick: ## the threaded fits, and coordinators and workers in one process, under the race detector
