@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 )
@@ -54,10 +53,7 @@ func (p *leveragePass) Open() (func(*shards.Shard) (influential, error), func() 
 // collect adds the influential rows of a block, given the program's result.
 func (p *leveragePass) collect(found *influential, block *shards.Shard, slopes []float64) {
 	for row := range block.Rows {
-		leverage := 0.0
-		for j := range projections {
-			leverage += vec.Square(slopes[j*rowprogram.BlockRows+row])
-		}
+		leverage := leverageOf(slopes, row)
 		found.Unmeasured = found.Unmeasured || math.IsNaN(leverage)
 		if !(leverage > p.Least) {
 			continue

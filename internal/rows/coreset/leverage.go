@@ -8,6 +8,9 @@ package coreset
 // little on the point of the gradients. F is estimated from the subsample, which overestimates the leverage of exactly
 // those rows that it lacks (Cohen et al. 2015, "Uniform sampling for matrix approximation"). Random projections then give
 // all leverages in one pass (Drineas et al. 2012, "Fast approximation of matrix coherence and statistical leverage").
+//
+// A row of the subsample that dominates a direction is left out of F. It would hide the other rows of its cell if their
+// gradients are small, as those of outliers are under a robust likelihood.
 
 import (
 	"cmp"
@@ -34,6 +37,10 @@ const (
 	// A row is influential from minLeverage times the mean leverage on. Derived: a subsample has 50 rows or more for each value,
 	// so if it has just one row of a rare cell, the others seem to have 50 times the mean.
 	minLeverage = 10
+	// A row of the subsample dominates a direction if it has the share maxShare of its information. Derived: that holds for one of
+	// up to maxDominant rows of a cell, and they are left out one after another. With more, the subsample represents the cell.
+	maxDominant = 4
+	maxShare    = 1.0 / (maxDominant + 1)
 	// ridge, on a unit diagonal, makes F positive definite. It is far above the rounding errors of its sums.
 	ridge = 1e-9
 	// unseenScale is the standard deviation of a value on which no row of the subsample depends.
@@ -63,11 +70,9 @@ func (c *Coreset) AddInfluential(ctx context.Context, table shards.Table, l Like
 		return false, err
 	}
 	defer func() { err = errors.Join(err, p.Program.Compiled.Close()) }()
-	information, err := c.information(p.Program, l.At, measured)
-	if err != nil {
+	if p.Directions, err = c.directions(p.Program, l.At, measured); err != nil {
 		return false, err
 	}
-	p.Directions = whitening(information, measured, len(l.At))
 	p.Least = minLeverage * float64(len(measured)) / float64(shards.Rows(table))
 
 	var found influential
@@ -116,27 +121,69 @@ func slopeProgram(l Likelihood, slopes *tensor.Func) (*rowprogram.Program, error
 	})
 }
 
-// information returns the coreset's estimate of F for some values, without the rows whose gradient is not finite.
-func (c *Coreset) information(program *rowprogram.Program, at []float64, measured []int) (_ []float64, err error) {
+// directions returns the whitening of the coreset's F for some values, without the rows that dominate a direction.
+func (c *Coreset) directions(program *rowprogram.Program, at []float64, measured []int) (directions []float64, err error) {
 	s, err := program.Open(at, make([]float64, projections*len(at)))
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
+	rows := &shards.Shard{Rows: len(c.Weights), Columns: c.Columns}
+	weights := slices.Clone(c.Weights)
+	for round, dropped := 0, true; dropped && round <= maxDominant; round++ {
+		f, err := information(s, rows, weights, measured, len(at))
+		if err != nil {
+			return nil, err
+		}
+		directions = whitening(f, measured, len(at))
+		if dropped, err = dropDominant(s, rows, weights, directions); err != nil {
+			return nil, err
+		}
+	}
+	return directions, nil
+}
+
+// dropDominant gives the rows that dominate a direction the weight 0, and reports whether there were any. A row that stands
+// for itself alone stays: its stratum is whole, so it hides no others.
+func dropDominant(s *rowprogram.Session, rows *shards.Shard, weights, directions []float64) (dropped bool, _ error) {
+	if err := s.PutLast(directions); err != nil {
+		return false, err
+	}
+	err := s.RunBlocks(rows, func(block *shards.Shard) {
+		for row, w := range weights[block.First:][:block.Rows] {
+			if w > 1 && w*leverageOf(s.Results[0], row) > maxShare {
+				weights[block.First+row] = 0
+				dropped = true
+			}
+		}
+	})
+	return dropped, err
+}
+
+// leverageOf returns that of a block's row, given the result of slopeProgram for the directions of whitening.
+func leverageOf(slopes []float64, row int) (leverage float64) {
+	for j := range projections {
+		leverage += vec.Square(slopes[j*rowprogram.BlockRows+row])
+	}
+	return leverage
+}
+
+// information returns F of some weighted rows for some of the values, without the rows whose gradient is not finite.
+func information(s *rowprogram.Session, rows *shards.Shard, weights []float64, measured []int, values int) ([]float64, error) {
 	n := len(measured)
 	f := make([]float64, n*n)
-	for block := range rowprogram.Blocks(&shards.Shard{Rows: len(c.Weights), Columns: c.Columns}) {
+	for block := range rowprogram.Blocks(rows) {
 		var gradients [][]float64 // by value and row, times the square root of the row's weight
 		for some := range slices.Chunk(measured, projections) {
-			units := make([]float64, projections*len(at))
+			units := make([]float64, projections*values)
 			for j, value := range some {
-				units[j*len(at)+value] = 1
+				units[j*values+value] = 1
 			}
 			if err := errors.Join(s.PutLast(units), s.RunBlock(block)); err != nil {
 				return nil, err
 			}
 			for j := range some {
-				gradients = append(gradients, weigh(s.Results[0][j*rowprogram.BlockRows:], c.Weights[block.First:][:block.Rows]))
+				gradients = append(gradients, weigh(s.Results[0][j*rowprogram.BlockRows:], weights[block.First:][:block.Rows]))
 			}
 		}
 		for i := range n {

@@ -26,9 +26,10 @@ func interaction(c *model.Context, d indicators) {
 	c.Plate("row", d.Y.Dim(0)).Observe("y", dist.Cauchy(mean, c.Sample("sigma", dist.HalfNormal(1))), d.Y)
 }
 
-// rareCell has only twelve rows in which both indicators have the given value. They form two clusters.
-func rareCell(rows int, both float64) model.Data {
-	r := rand.New(rand.NewPCG(1, 2))
+// rareCell has only twelve rows in which both indicators have the given value. They form two clusters, of which one is so
+// far out that its gradients are tiny.
+func rareCell(rows int, both float64, seed uint64) model.Data {
+	r := rand.New(rand.NewPCG(seed, 2))
 	a, b, y := make([]float64, rows), make([]float64, rows), make([]float64, rows)
 	for i := range rows {
 		cell := [][2]float64{{0, 1}, {1, 0}, {1 - both, 1 - both}}[r.IntN(3)]
@@ -36,7 +37,7 @@ func rareCell(rows int, both float64) model.Data {
 	}
 	for k, i := range r.Perm(rows)[:12] {
 		a[i], b[i] = both, both
-		y[i] += float64(16*(k%2) - 8)
+		y[i] = 1 + r.Float64() + float64(300*(k%2))
 	}
 	return model.Data{"a": a, "b": b, "y": y}
 }
@@ -46,14 +47,15 @@ func rareCell(rows int, both float64) model.Data {
 func TestSubsampleHasRareCell(t *testing.T) {
 	for _, c := range []struct {
 		name, kernel string
-		rows         int
+		rows, tables int
 	}{
-		{"uniform", "nuts", 20_000},
-		{"for an expansion", "surrogate", 20_000},
-		{"stratified", "nuts", 1 << 18},
+		{"uniform", "nuts", 20_000, 6}, // half of these subsamples have a row of the near cluster
+		{"for an expansion", "surrogate", 20_000, 2},
+		{"stratified", "nuts", 1 << 18, 2},
 	} {
-		for both, direction := range map[float64][]float64{1: {0, 0, 0, 10, 0}, 0: {10, -10, -10, 10, 0}} {
-			m := orPanic(model.NewIn(model.F64, "m", interaction, rareCell(c.rows, both)))
+		for i := range c.tables {
+			direction := [][]float64{{300, -300, -300, 300, 0}, {0, 0, 0, 300, 0}}[i%2]
+			m := orPanic(model.NewIn(model.F64, "m", interaction, rareCell(c.rows, float64(i%2), uint64(i))))
 			d := orPanic(plannedWith(Model{Model: m}, func(cfg *plan.Config) { cfg.Kernel = c.kernel }).Posterior())
 			change := func(f *tensor.Func, columns []model.Column) []float64 {
 				e := orPanic(compiled.NewEvaluator(wasm.Engine{}, f, columns...))
