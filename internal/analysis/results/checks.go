@@ -99,7 +99,7 @@ func (s *Summary) ModesOutcome() Outcome {
 	case search.Incomplete:
 		return coarsePass("there are more modes than the search could list")
 	case search.Coarse:
-		return coarsePass("its budget allowed only a short search")
+		return coarsePass("the search was short, or made on only some of the rows")
 	}
 	return Outcome{Status: Passed}
 }

@@ -53,14 +53,14 @@ func endsFlat(points []point) bool {
 }
 
 // shoulder returns the first point from which a profile has a plateau, or −1. There, the density has fallen well below the
-// mode's, and then falls by less than the distance grows, over at least a doubling. So the logarithm of the distance has a
-// second mode, which it has neither for a log-concave density nor for Student's t.
+// mode's. Over at least a doubling of the distance, it then falls less steeply than before, unlike any log-concave density,
+// and by a lower power of the distance than Student's t.
 func shoulder(points []point, sd float64) int {
 	return slices.IndexFunc(points, func(from point) bool {
 		isFlatUpTo := func(to point) bool {
 			fall := from.Value - to.Value
 			isFlatter := 2*fall/(to.distance-from.distance) < -from.Value/from.distance
-			return to.distance >= 2*from.distance && fall < numeric.Log(to.distance/from.distance) && isFlatter
+			return to.distance >= 2*from.distance && fall < plateauPower*numeric.Log(to.distance/from.distance) && isFlatter
 		}
 		return from.distance >= sameMode*sd && slices.ContainsFunc(points, isFlatUpTo)
 	})

@@ -78,6 +78,9 @@ const (
 	hopelessDrop, hopelessPerLocal = 50, 0.25
 	// minRise is more than the error of a profile's values. At 20, held-out-length-scale loses its second mode.
 	minRise = 2
+	// On a plateau, the density falls by less than the power plateauPower of the distance.
+	// At 1, TestPlateausOfAnyHeight fails. At 2, the power of Cauchy's tails, TestTailsAreNoPlateaus does.
+	plateauPower = 1.5
 	// leastFall, over the length of a profile, bounds the mass of a plateau that is flat, as under an improper prior.
 	leastFall = 0.12
 )

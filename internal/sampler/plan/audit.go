@@ -5,6 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // This file requests the search for modes, and lets chains without a transport map use its result.
@@ -59,10 +60,11 @@ func (p *Plan) AvoidsLightOptima() bool {
 	return (chosen || p.sharesOneMode()) && len(c.Transport.Text) == 0
 }
 
-// PlacesChains reports whether the chains start in the modes that matter, because dispersed ones could miss the heaviest. A
-// single chain stays dispersed among several: see allowsModes.
+// PlacesChains reports whether the chains start in the modes that matter, because dispersed ones could miss the heaviest. Among
+// several, a single chain stays dispersed if that was asked for, as CmdStan's clients do: see allowsModes.
 func (p *Plan) PlacesChains(modes Modes) bool {
-	hasOptima := modes == DominantMode || (modes == SeveralModes && p.given.Chains > 1)
+	staysDispersed := p.given.Chains == 1 && p.given.InitStrategy == string(model.InitWithin(2))
+	hasOptima := modes == DominantMode || (modes == SeveralModes && !staysDispersed)
 	return hasOptima && p.AvoidsLightOptima()
 }
 

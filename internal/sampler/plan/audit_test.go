@@ -60,7 +60,8 @@ func TestWhoStartsInTheMode(t *testing.T) {
 		want  []Modes
 	}{
 		"default":           {quick, []Modes{DominantMode, SeveralModes}},
-		"one chain":         {all(quick, set("chains", 1)), []Modes{DominantMode}},
+		"one chain":         {all(quick, set("chains", 1)), []Modes{DominantMode, SeveralModes}},
+		"CmdStan":           {all(quick, set("chains", 1), func(_ *Facts, c *Config) { frontEnds["CmdStan folder"](c) }), []Modes{DominantMode}},
 		"refused map":       {all(slow, refused), []Modes{OneOptimum, DominantMode, SeveralModes}},
 		"lockstep":          {all(quick, set("kernel", "lockstep"), set("chains", 16)), []Modes{DominantMode, SeveralModes}},
 		"surrogate":         {all(regression, rows(1e6), set("kernel", "surrogate")), []Modes{DominantMode, SeveralModes}},

@@ -2,6 +2,7 @@ package summary
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -10,7 +11,7 @@ import (
 
 // tailWarning reports posterior mass beyond the range of the draws; "" where none was found, or a mode explains it.
 func tailWarning(s *results.Summary) string {
-	if s.TailsOutcome().Status != results.Failed || s.ModesOutcome().Status == results.Failed {
+	if s.TailsOutcome().Status != results.Failed || modeExplainsTails(s) {
 		return ""
 	}
 	set := &s.Run.Settings
@@ -23,6 +24,14 @@ func tailWarning(s *results.Summary) string {
 		why = "the chains rarely went there"
 	}
 	return fmt.Sprintf("About %s: %s, so intervals are too narrow; run again with %s.", s.MissedTail(), why, do)
+}
+
+// modeExplainsTails reports whether the search for modes has failed on more than plateaus. The two checks see a plateau from
+// different sides: a profile says where it is, and the draws how much of the tails they lack.
+func modeExplainsTails(s *results.Summary) bool {
+	isMissedOptimum := func(m results.OtherMode) bool { return m.Missed() && !m.Plateau }
+	onlyPlateaus := slices.ContainsFunc(s.Modes, results.OtherMode.Missed) && !slices.ContainsFunc(s.Modes, isMissedOptimum)
+	return s.ModesOutcome().Status == results.Failed && !onlyPlateaus
 }
 
 // explainsTails reports whether missed tails may be a symptom of another warning. They are none of a run's length, if its
