@@ -161,9 +161,9 @@ func TestHiddenNeck(t *testing.T) {
 	}
 	// The rates are those of the seeds 1001 to 1040. At those, a count falls short with a probability below 0.001.
 	for pattern, least := range map[string]int{
-		"with tau below":           2,  // 23 of 40
-		"with tau below|diverged":  8,  // 38 of 40: divergences replace the warning about halved steps
-		"a second mode, where tau": 10, // 40 of 40
+		"with tau below":          2,  // 23 of 40
+		"with tau below|diverged": 8,  // 38 of 40: divergences replace the warning about halved steps
+		"a plateau, where tau":    10, // 40 of 40
 	} {
 		if count := c.saying(pattern); count < least {
 			t.Errorf("%d runs say %q, want at least %d", count, pattern, least)

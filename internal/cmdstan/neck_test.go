@@ -31,7 +31,7 @@ func TestNeckReachesClients(t *testing.T) {
 			if before := console[:strings.LastIndex(console, "[100%]")]; strings.Count(before, "Warning") != strings.Count(console, "Warning") {
 				t.Errorf("cmdstanr shows no warning after the last iteration:\n%s", console)
 			}
-			if n := strings.Count(console, "a second mode, where tau"); (n == len(files)) != want {
+			if n := strings.Count(console, "a plateau, where tau"); (n == len(files)) != want {
 				t.Errorf("defaults of %s: %d warnings of the neck's mass\n%s", defaults, n, console)
 			}
 			diagnosis := f.must("stan/bin/diagnose", files...)

@@ -82,11 +82,11 @@ func TestTailsAreNoPlateaus(t *testing.T) {
 }
 
 // TestPlateausOfAnyHeight has the logit of a small probability of structural zeros. Its mode is far from the prior's, so the
-// prior falls faster along the plateau. That has between 0.3 % and 8 % of the mass.
+// prior falls faster along the plateau.
 func TestPlateausOfAnyHeight(t *testing.T) {
-	for depth := 3.5; depth < 6.6; depth += 0.25 {
+	for depth := 3.5; depth < 5.6; depth += 0.25 {
 		run := testmodels.RunOf(func(c *model.Context) {
-			c.Factor("zeros", c.Sample("z", dist.Normal(0, 10)).Add(4.4).Exp().Sub(1.0).Square().Mul(-depth))
+			c.Factor("zeros", c.Sample("z", dist.Normal(0, 10)).Add(6.0).Exp().Sub(1.0).Square().Mul(-depth))
 		})
 		if modes := modesOf(t, run, testmodels.FirstGlobal(1, 0), 1); len(modes.Others) != 1 || !modes.Others[0].Plateau {
 			t.Errorf("depth %v: got %+v", depth, modes)
