@@ -1,6 +1,7 @@
 package datafile
 
 import (
+	"compress/gzip"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,10 @@ import (
 
 const icebergSuffix = "-83e21599-3696-46d9-8291-5b34ee9196dc.metadata.json"
 
+func icebergVersion(uuid string) string {
+	return fmt.Sprintf(`{"format-version": 2, "location": "s3://lake/t", "table-uuid": %q}`, uuid)
+}
+
 func commit(table string, version int) string {
 	return fmt.Sprintf("%s/_delta_log/%020d.json", table, version)
 }
@@ -23,10 +28,25 @@ func commit(table string, version int) string {
 // Replaced rows have n = 9.
 func writeLake(t *testing.T) {
 	t.Helper()
+	version := icebergVersion("a")
+	var packed strings.Builder
+	w := gzip.NewWriter(&packed)
+	if _, err := w.Write([]byte(version)); err != nil || w.Close() != nil {
+		t.Fatal("gzip:", err)
+	}
 	files := map[string]string{
-		"ice/metadata/00002" + icebergSuffix: "", "ice/metadata/00010" + icebergSuffix: "",
+		"ice/metadata/00002" + icebergSuffix: version, "ice/metadata/00010" + icebergSuffix: version,
 		"ice/data/day=1/old.parquet": "9", "ice/data/day=1/new.parquet": "1", "ice/notes/own.csv": "n\n5\n",
-		"hadoop/metadata/v9.metadata.json": "", "hadoop/metadata/v10.gz.metadata.json": "", "hadoop/data/0101/a.parquet": "9",
+		"hadoop/metadata/v9.metadata.json": version, "hadoop/metadata/v10.gz.metadata.json": packed.String(), "hadoop/data/0101/a.parquet": "9",
+		"twice/metadata/00000" + icebergSuffix: version, "twice/metadata/v0.metadata.json": version,
+		"twice/metadata/00001" + icebergSuffix: version, "twice/data/a.parquet": "9",
+		"dropped/metadata/v1.metadata.json": version, "dropped/metadata/v2.metadata.json": icebergVersion("b"),
+		"dropped/metadata/v3.metadata.json": icebergVersion("b"), "dropped/data/a.parquet": "9",
+		"survey/metadata/v1.metadata.json": `{"title": "a survey", "location": "Graz"}`, "survey/data/a.parquet": "1",
+		"under/_g=a/a.parquet": "1", "under/_g=b/a.parquet": "2", "under/_g=b/old.parquet": "9",
+		commit("under", 0):      `{"metaData": {"partitionColumns": ["_g"]}} {"add": {"path": "_g=a/a.parquet"}} {"add": {"path": "_g=b/a.parquet"}}`,
+		"regrouped/old.parquet": "9", "regrouped/_g=a/a.parquet": "1", commit("regrouped", 0): `{"add": {"path": "_g=a/a.parquet"}}`,
+		"beside/a.parquet": "1", "beside/_tmp=1/a.parquet": "9",
 		"hudi/.hoodie/hoodie.properties": "", "hudi/2024/01/old.parquet": "9", "hudi/2024/01/new.parquet": "1",
 		"logs/.hoodie/hoodie.properties": "", "logs/.group.log.1": "",
 		"plain/metadata/values.metadata.json": "", "plain/data/day=1/a.parquet": "1", "plain/data/day=2/a.parquet": "2",
@@ -115,6 +135,15 @@ func TestReplacedRowsAreNeverRead(t *testing.T) {
 		"ice/notes":                  "[5]",
 		"ice/notes/own.csv":          "[5]",
 		"hadoop/data/0101":           "v10.gz.metadata.json hadoop-rows",
+		"twice":                      "CURRENT.metadata.json twice-rows",
+		"twice/data":                 "ask the table's catalog",
+		"dropped/data":               "CURRENT.metadata.json dropped-rows",
+		"survey/data":                "[1]",
+		"survey/data/a.parquet":      "[1]",
+		"under":                      "[1 2]",
+		"under/*":                    "[1 2]",
+		"regrouped":                  "its file _g=a/a.parquet is skipped as hidden. Export",
+		"beside":                     "[1]",
 		"hudi":                       "is a Hudi table",
 		"hudi/2024":                  "in the Hudi table",
 		"hudi/2024/01":               "in the Hudi table",

@@ -166,12 +166,16 @@ func (l *listing) filesMatching(pattern string) ([]string, error) {
 }
 
 // inFolder is filesIn for a URL.
-func (l *listing) inFolder(url string) (files []string, err error) {
+func (l *listing) inFolder(url string) ([]string, error) {
+	return withPartitions(func(skips func(string) bool) ([]string, error) { return l.filesBelow(url, skips) })
+}
+
+func (l *listing) filesBelow(url string, skips func(name string) bool) (files []string, err error) {
 	prefix := objectstore.Join(url, "")
 	all, err := l.below(prefix)
 	for _, file := range all {
 		names := strings.Split(strings.TrimPrefix(file, prefix), "/")
-		if slices.ContainsFunc(names, hidden) {
+		if slices.ContainsFunc(names, skips) {
 			continue
 		}
 		for _, folder := range names[:len(names)-1] {

@@ -67,7 +67,11 @@ func isFolder(path string) bool {
 }
 
 // filesIn returns the files in a folder and in its partition subfolders.
-func filesIn(path string) (files []string, err error) {
+func filesIn(path string) ([]string, error) {
+	return withPartitions(func(skips func(string) bool) ([]string, error) { return filesBelow(path, skips) })
+}
+
+func filesBelow(path string, skips func(name string) bool) (files []string, err error) {
 	entries, err := os.ReadDir(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s: can't be read: %w", path, err)
@@ -75,13 +79,13 @@ func filesIn(path string) (files []string, err error) {
 	for _, e := range entries {
 		inside := filepath.Join(path, e.Name())
 		switch {
-		case hidden(e.Name()):
+		case skips(e.Name()):
 		case !e.IsDir():
 			files = append(files, inside)
 		case !lakehouse.IsPartition(e.Name()):
 			return nil, strayFolder(path, e.Name())
 		default:
-			more, err := filesIn(inside)
+			more, err := filesBelow(inside, skips)
 			if err != nil {
 				return nil, err
 			}

@@ -75,6 +75,18 @@ func hidden(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") || desktop.IsMetadata(name)
 }
 
+// withPartitions returns the files that list finds in a folder, given which names to skip. A column's name may begin with
+// an underscore, so folders such as _g=a count if there is nothing else. Beside other files they are taken for metadata.
+func withPartitions(list func(skips func(name string) bool) ([]string, error)) ([]string, error) {
+	if files, err := list(hidden); err != nil || len(files) > 0 {
+		return files, err
+	}
+	return list(func(name string) bool {
+		isPartition := strings.HasPrefix(name, "_") && lakehouse.IsPartition(name)
+		return hidden(name) && !isPartition
+	})
+}
+
 // sortKey pads the numbers in a name to 20 digits, so that part-10 sorts after part-2.
 func sortKey(name string) string {
 	var b strings.Builder

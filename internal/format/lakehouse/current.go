@@ -146,10 +146,20 @@ func (t *table) checkComplete(given string, scopes map[scope]bool, present map[s
 			if t.live[name].hasDeletions { // restoring the file would not help
 				return t.refusal(given, hasDeletionVectors)
 			}
+			if t.exists(name) {
+				return t.refusal(given, fmt.Sprintf("its file %s is skipped as hidden", name))
+			}
 			return fmt.Errorf("%s, and its file %s is missing: restore that file, or copy the whole table again", t.subject(given), name)
 		}
 	}
 	return nil
+}
+
+// exists reports whether the table is known to have a file of this name.
+func (t *table) exists(name string) bool {
+	base := path.Base(name)
+	names, _ := t.storage.Names(Parent(child(t.root, name)), base) // either answer leads to an error
+	return slices.Contains(names, base)
 }
 
 func (t *table) noRowsError(selected Selection) error {

@@ -40,9 +40,6 @@ type marker struct {
 	name   *regexp.Regexp
 }
 
-// icebergMetadata matches v3.metadata.json and 00003-UUID.metadata.json, which may be compressed, and captures the version.
-var icebergMetadata = regexp.MustCompile(`^(?:v(\d+)|(\d+)-[0-9a-f-]{36})(?:\.gz)?\.metadata\.json(?:\.gz)?$`)
-
 // markers are in order of precedence. A table may have the metadata of several formats, and only Delta's can be read.
 var markers = []marker{
 	{delta, deltaLog, "", deltaVersion},
@@ -163,6 +160,10 @@ func (f *finder) tableAt(dir string, isLikely bool) (*table, error) {
 		m := markers[i]
 		all, err := f.storage.Names(child(dir, m.folder), m.prefix)
 		names[i] = slices.DeleteFunc(all, func(name string) bool { return !m.name.MatchString(name) })
+		isVersion := func(name string) bool { return mayBeIceberg(f.storage, dir, name) }
+		if m.name == icebergMetadata && !slices.ContainsFunc(names[i], isVersion) {
+			names[i] = nil
+		}
 		// Credentials often cover only the data's own prefix, and a folder called metadata may be anybody's.
 		mayBeUnrelated := objectstore.IsURL(dir) || m.format == iceberg
 		isRequired := isLikely && m.format == delta

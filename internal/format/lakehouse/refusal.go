@@ -3,10 +3,8 @@ package lakehouse
 // This file words the refusal of a table, with a command that exports its current rows by the format's own library.
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
@@ -60,30 +58,20 @@ func (t *table) refusal(given, why string) error {
 // remedy returns the commands that export the table's current rows to a new folder.
 func (t *table) remedy() string {
 	e, source := exporters[t.format], t.root
+	caveat := ""
 	if t.format == iceberg {
-		source = child(t.root, "metadata/"+t.newestMetadata())
+		name := t.currentMetadata()
+		if name == "" {
+			name = "CURRENT.metadata.json"
+			caveat = "\nThe folder does not show which metadata file is current: ask the table's catalog, and put its metadata location in the place of " + name
+		}
+		source = child(t.root, "metadata/"+name)
 	}
 	target := filepath.Base(t.root) + "-rows"
 	if wd := absolute(".") + string(filepath.Separator); strings.HasPrefix(wd, t.root+string(filepath.Separator)) {
 		target = t.root + "-rows" // inside the table it would be refused too
 	}
 	script := fmt.Sprintf("import sys, %s, pyarrow as pa, pyarrow.dataset as ds; %s; ds.write_dataset(rows, sys.argv[2], format='parquet')", e.imports, e.rows)
-	return fmt.Sprintf("Export its current rows, and use the folder %s as the data:\n  pip install --upgrade %s pyarrow\n  python -c \"%s\" %s %s",
-		target, e.packages, script, phrase.ShellQuote(source), phrase.ShellQuote(target))
-}
-
-// newestMetadata returns the name of an Iceberg table's metadata file with the highest version, or a placeholder.
-func (t *table) newestMetadata() string {
-	names, _ := t.storage.Names(child(t.root, "metadata"), "") // the refusal matters more than this error
-	newest, highest := "CURRENT.metadata.json", -1
-	for _, name := range names {
-		match := icebergMetadata.FindStringSubmatch(name)
-		if match == nil {
-			continue
-		}
-		if version, err := strconv.Atoi(cmp.Or(match[1], match[2])); err == nil && version > highest {
-			newest, highest = name, version
-		}
-	}
-	return newest
+	return fmt.Sprintf("Export its current rows, and use the folder %s as the data:\n  pip install --upgrade %s pyarrow\n  python -c \"%s\" %s %s%s",
+		target, e.packages, script, phrase.ShellQuote(source), phrase.ShellQuote(target), caveat)
 }
