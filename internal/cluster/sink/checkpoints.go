@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -16,7 +17,7 @@ const CheckpointsFile = "checkpoints.json"
 
 // Checkpoints are the last states of a run's chains.
 type Checkpoints struct {
-	Packs    [][]byte `json:"packs"`              // store.Block.State of each pack's last block
+	Packs    [][]byte `json:"packs"`              // an encoded transport.Content with the states after each pack's last block
 	Decision []byte   `json:"decision,omitempty"` // see View.LastDecision
 }
 
@@ -35,9 +36,29 @@ func ReadCheckpoints(dir string) (c Checkpoints, err error) {
 		if err != nil {
 			return c, err
 		}
-		c.Packs = append(c.Packs, last.State)
+		state := last.State
+		if last.Cut {
+			if state, err = stateOfPartialBlock(last); err != nil {
+				return c, err
+			}
+		}
+		c.Packs = append(c.Packs, state)
 	}
 	return c, nil
+}
+
+// stateOfPartialBlock returns the states in which a stopped run left a pack's chains, encoded like those of a whole block.
+func stateOfPartialBlock(b store.Block) ([]byte, error) {
+	cut, err := worker.DecodeCut(b.State)
+	if err != nil {
+		return nil, err
+	}
+	for _, state := range cut.Content.States {
+		if len(state.Bytes) == 0 {
+			return nil, fmt.Errorf("a chain of pack %d has not started", b.Pack)
+		}
+	}
+	return transport.Encode(cut.Content)
 }
 
 // exportCheckpoints stores a run's CheckpointsFile as objects.

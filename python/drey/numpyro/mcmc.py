@@ -17,7 +17,7 @@ import numpyro.infer
 from drey import flags, models, progress, sampling, task, warnings
 from drey.errors import Error, InputError, ModelError, OptionError, briefly
 from drey.numpyro import exclusions, kernels, targets, tuning
-from drey.numpyro.states import NoState, after, array
+from drey.numpyro.states import NoState, after, array, array_of_draws
 
 if TYPE_CHECKING:
     from drey.results import Posterior
@@ -257,10 +257,12 @@ class MCMC(numpyro.infer.MCMC):  # type: ignore[misc]
                 raise InputError(f"extra_fields: {unknown[0]!r} is no latent site ({', '.join(z)})")
             states |= {field: z[field[2:]] for field in own}
         states = jax.tree.map(lambda x: x.reshape(*shape, *x.shape[1:]), states)
+        samples = jax.tree.map(array_of_draws, states.pop(self._sample_field))
         states |= {field: _FIELDS[field](stats) for field in ("diverging", *fields) if field in _FIELDS}
         if "accept_prob" in fields and "block_accepted" in stats:  # that of HMCECS is its subsample's
             states["accept_prob"] = stats["block_accepted"].astype(float)
-        self._states, self._states_flat, self._latent = jax.tree.map(array, states), None, list(target.latent)
+        self._states = {self._sample_field: samples, **jax.tree.map(array, states)}
+        self._states_flat, self._latent = None, list(target.latent)
         settled = {name: x[:, shape[1] // 2 if phase else 0 :] for name, x in draws.items()}  # early warmup drifts
         ends = {field: value(stats)[:, -1] for field, value in _FIELDS.items()}
         before = getattr(getattr(self._warmup_state, "hmc_state", self._warmup_state), "i", self.num_warmup)

@@ -34,6 +34,16 @@ def array(x: Any) -> Any:
     return jax.device_put(np.array(x, jax.dtypes.canonicalize_dtype(x.dtype)))
 
 
+def array_of_draws(x: Any) -> Any:
+    """Returns array(x), but rounds no value onto 0 or outwards onto ±1, where a support may end."""
+    dtype = jax.dtypes.canonicalize_dtype(x.dtype)
+    if dtype == x.dtype or x.dtype != np.float64:
+        return array(x)
+    size, limits = np.abs(x), np.finfo(dtype)
+    inside = np.clip(size, limits.tiny, 1 - limits.epsneg)  # JAX takes anything below tiny for 0
+    return array(np.where((size > 0) & (size < 1), np.copysign(inside, x), x))
+
+
 def after(
     sampler: Any,
     target: targets.Target,

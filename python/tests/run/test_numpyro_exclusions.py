@@ -1,9 +1,12 @@
 """extra_fields=("~z.SITE",) keeps a site out of the run's files."""
 
+import os
 import pickle
 
 import numpy as np
 import pytest
+from test_interrupts import handler, press_while_sampling  # noqa: F401 (handler is a fixture)
+from test_process import ENDLESS
 
 import drey
 
@@ -49,6 +52,18 @@ def test_the_state_has_a_latent_site_that_was_not_stored(kernel):
     np.testing.assert_allclose(state.z["effect"], last["double"] / 2, atol=1e-6)
     np.testing.assert_allclose(state.z["scale"], np.log(last["scale"]), atol=1e-6)
     mcmc.post_warmup_state = state
+    mcmc.run(2, extra_fields=("~z.effect",))
+    assert mcmc.posterior.run["settings"]["warmup"] == 0
+
+
+@pytest.mark.skipif(os.name == "nt", reason="skipped: no signals on Windows")
+def test_the_state_of_a_run_that_stopped_within_a_block(monkeypatch):
+    mcmc = infer.MCMC(infer.NUTS(groups), num_warmup=200, num_samples=ENDLESS[1], progress_bar=False)
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        press_while_sampling(patch)
+        mcmc.run(1, extra_fields=("~z.effect",))
+    np.testing.assert_allclose(mcmc.last_state.z["effect"], mcmc.get_samples()["double"][-1] / 2, atol=1e-6)
+    mcmc.post_warmup_state, mcmc.num_samples = mcmc.last_state, 10
     mcmc.run(2, extra_fields=("~z.effect",))
     assert mcmc.posterior.run["settings"]["warmup"] == 0
 

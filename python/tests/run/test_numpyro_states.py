@@ -93,3 +93,15 @@ def test_warmup_pads_to_the_threshold_of_the_plan():
 
     post = drey.sample("eight-schools", chains=1, warmup=400, draws=1, seed=1, progress=False)
     assert f"the run has fewer than {_MAP_TRANSITIONS} iterations" in post.run["plan"]["summary"]
+
+
+def test_narrowed_draws_stay_inside_their_support():
+    """Of the posterior Beta(0.02, 0.02), 35 % is closer to 1 than float32 can tell, and 9 % is below its tiny."""
+    from drey_export.widening import x64
+
+    with x64(False):
+        mcmc = ran(lambda: numpyro.sample("p", dist.Beta(0.02, 0.02)))
+        p, exact = mcmc.get_samples()["p"], mcmc.posterior["p"].ravel()
+        assert p.dtype == np.float32 and exact.min() < 1e-46 and np.float32(exact.max()) == 1
+        assert np.isfinite(jax.scipy.special.logit(p)).all()
+    np.testing.assert_allclose(p, exact, rtol=2.0**-23, atol=np.finfo(np.float32).tiny)
