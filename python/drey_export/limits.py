@@ -3,6 +3,7 @@
 NumPyro clips probabilities to these limits. Beyond a clip the density on unconstrained space is flat or falls at the
 wrong rate, and a sparse Dirichlet or Beta posterior has much of its mass beyond float32's. The trace with x64 on tells
 a limit from a number of the model's own, which is the same there: 1 - 1e-7 also rounds to 1 - eps.
+A limit that does not clip, such as a jitter on the diagonal of a covariance matrix, is part of the model and stays.
 """
 
 from __future__ import annotations
@@ -25,6 +26,9 @@ _SINGLE, _DOUBLE = np.finfo(np.float32), np.finfo(np.float64)
 _LEAST_FACTOR, _MOST_FACTOR = 1 / 16, 1e4
 
 _COMPARISONS = ("lt", "le", "gt", "ge")
+
+# Clips, and the operations of their derivatives and of a clip that is written with jnp.where.
+_CLIPS = ("max", "min", "clamp", "scatter-max", "scatter-min", "select_n", "eq", "ne", *_COMPARISONS)
 
 # A limit that is a factor scales a tolerance, or converts the bits of a float32. Neither is a clip.
 _PRODUCTS = ("mul", "div")
@@ -54,10 +58,11 @@ class Limits:
                 if abs(value) <= float(_SINGLE.max):
                     self._uses.setdefault(_rounded(value), []).append((eqn, False))
 
-    def of(self, single: float, eqn: Any) -> float | None:
-        """Returns the limit of float64 for a literal operand of an equation, or None if that is to stay as it is."""
+    def of(self, literal: Any, eqn: Any, jaxpr: Any) -> float | None:
+        """Returns the limit of float64 for an operand of an equation in a jaxpr, or None if that is to stay."""
+        single = float(literal.val)
         double = self._doubles.get(single)
-        if double is None or eqn.primitive.name in _PRODUCTS or _draws(eqn):
+        if double is None or _draws(eqn) or not _clips(literal, eqn, jaxpr):
             return None
         place = _place(eqn)
         are_limits = [is_limit for use, is_limit in self._uses.get(single, ()) if _place(use) == place]
@@ -109,6 +114,26 @@ def _literals(eqn: Any) -> Iterator[float]:
             value = float(operand.val) if np.ndim(operand.val) == 0 else 0.0
             if value != 0 and math.isfinite(value):
                 yield value
+
+
+def _clips(limit: Any, eqn: Any, jaxpr: Any) -> bool:
+    """Reports whether an operand of an equation in a jaxpr is the bound of a clip, there or further on."""
+    if eqn.primitive.name in _PRODUCTS:
+        return False
+    variables = [v for v in eqn.invars if v is not limit and not isinstance(v, Literal)]
+    if not any(getattr(v.aval, "dtype", None) == np.float32 for v in variables):  # as in a conversion or a broadcast
+        return any(_reaches_clip(result, jaxpr) for result in eqn.outvars)
+    if eqn.primitive.name in _CLIPS:
+        return True
+    for called in rules.within(eqn):
+        passed = zip(reversed(eqn.invars), reversed(called.invars), strict=False)  # cond has its index first
+        if any(outer is limit and _reaches_clip(inner, called) for outer, inner in passed):
+            return True
+    return False
+
+
+def _reaches_clip(variable: Any, jaxpr: Any) -> bool:
+    return any(_clips(variable, eqn, jaxpr) for eqn in jaxpr.eqns if any(v is variable for v in eqn.invars))
 
 
 def _draws(eqn: Any) -> bool:

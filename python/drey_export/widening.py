@@ -8,7 +8,8 @@ their source information. An operation stays in float32 if widening would change
 - comparisons and rounding of values that no parameter enters, such as x <= 0.3 or floor(10 * x). An exception is
   arithmetic on the model's NumPy arguments, which NumPy does in 64 bits when NumPyro runs the model.
 
-The limits of float32 that clip a sampled value become those of float64: see drey_export.limits.
+The limits of float32 that clip a sampled value become those of float64: see drey_export.limits. Special
+functions with an algorithm for each dtype get that of float64: see drey_export.retraced.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ import jax
 import numpy as np
 from jax.extend.core import ClosedJaxpr, Literal, jaxpr_as_fun
 
-from drey_export import indices, solver_tolerances
+from drey_export import indices, retraced, solver_tolerances
 from drey_export.originals import Originals
 
 _WIDER = {np.dtype("float32"): np.dtype("float64"), np.dtype("complex64"): np.dtype("complex128")}
@@ -145,7 +146,7 @@ class Widening:
     def _widened(self, program: Any, sources: Sequence[Source]) -> tuple[Any, list[Source]]:
         jaxpr = getattr(program, "jaxpr", program)
         consts = [self._constant(c, v) for c, v in zip(getattr(program, "consts", ()), jaxpr.constvars, strict=False)]
-        body = _Body(self, self._originals)
+        body = _Body(self, self._originals, jaxpr)
         inputs = [*jaxpr.constvars, *jaxpr.invars]
         body.sources.update(zip(inputs, [*(source for _, source in consts), *sources], strict=True))
         body.wide.update({v: _retyped(v, wide(_dtype(v))) for v in inputs if _is_single(v)})
@@ -176,8 +177,8 @@ class _Body:
     float32 variable, and long the int64 version of some int32 ones.
     """
 
-    def __init__(self, widening: Widening, originals: Originals) -> None:
-        self._widening, self._originals = widening, originals
+    def __init__(self, widening: Widening, originals: Originals, jaxpr: Any) -> None:
+        self._widening, self._originals, self._jaxpr = widening, originals, jaxpr
         self.eqns: list[Any] = []
         self.sources: dict[Any, Source] = {}
         self.wide: dict[Any, Any] = {}
@@ -204,7 +205,7 @@ class _Body:
             return self.read(atom, source)
         has_array = any(getattr(v.aval, "shape", ()) for v in eqn.invars)  # captured integers have no source
         meets_data_only = Source.SAMPLED not in source and (source != Source.NONE or has_array)
-        limit = None if meets_data_only else self._originals.limits.of(float(atom.val), eqn)
+        limit = None if meets_data_only else self._originals.limits.of(atom, eqn, self._jaxpr)
         return self.read(atom, source) if limit is None else _literal(atom, limit, np.dtype("float64"))
 
     def add(self, eqn: Any) -> None:
@@ -270,6 +271,8 @@ class _Body:
 
     def _called(self, eqn: Any, x: Any) -> Any:
         """Widens a jaxpr that an equation calls."""
+        if (double := retraced.in_double(eqn, x)) is not None:
+            return double
         program, results = self._widening.called(x, self._passed(eqn, len(getattr(x, "jaxpr", x).invars)))
         if eqn.primitive.name in indices.CALLS:
             self.sources.update(zip(eqn.outvars, results, strict=True))

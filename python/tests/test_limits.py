@@ -6,6 +6,7 @@ import numpy as np
 import numpyro
 import numpyro.distributions as dist
 import pytest
+import scipy.special
 from numpyro.infer.util import potential_energy
 
 from drey_export import rules, widening
@@ -29,8 +30,12 @@ def censored(name, value):
     return density
 
 
+def eps_of(x):
+    return jnp.finfo(x.dtype).eps
+
+
 def own_clip(x):
-    eps = jnp.finfo(x.dtype).eps
+    eps = eps_of(x)
     return jnp.log(jnp.clip(jax.nn.sigmoid(x), 10 * eps)) + jnp.log1p(-jnp.clip(jax.nn.sigmoid(-x), max=1 - 4 * eps))
 
 
@@ -44,6 +49,8 @@ CASES = {
     "left-censored": (censored("LeftCensoredDistribution", 0.0), 15.0),
     "right-censored": (censored("RightCensoredDistribution", 0.0), -6.0),
     "multiples": (own_clip, -20.0),
+    "where": (lambda x: jnp.log(jnp.where(jnp.exp(x) < eps_of(x), eps_of(x), jnp.exp(x))), -20.0),
+    "an array of limits": (lambda x: jnp.log(jnp.maximum(jnp.exp(x), jnp.full(2, eps_of(x)))).sum(), -20.0),
     "largest": (lambda x: jnp.log(jnp.minimum(jnp.exp(x), jnp.finfo(x.dtype).max)), 100.0),
     "in a scan": (lambda x: jax.lax.scan(lambda c, x: (c + own_clip(x), None), x[0], x)[0], [-20.0, -21.0]),
 }
@@ -88,6 +95,45 @@ def test_a_limit_that_clips_data_stays(dtype):
         return x * jnp.log(jnp.clip(y, jnp.finfo(y.dtype).eps))[0]
 
     assert widened(density, np.array(1.0)) == pytest.approx(np.log(2.0**-23))
+
+
+JITTERS = {
+    "scatter": lambda k, jitter: k.at[jnp.diag_indices(2)].add(jitter),
+    "sum": lambda k, jitter: k + jitter,
+    "product": lambda k, jitter: k + jitter * jnp.eye(2),
+    "diagonal": lambda k, jitter: k + jnp.diag(jnp.full(2, jitter)),
+    "where": lambda k, jitter: k + jnp.where(jnp.eye(2, dtype=bool), jitter, 0),
+    "call": jax.jit(lambda k, jitter: jnp.maximum(k, 0) + jitter),
+}
+
+
+@pytest.mark.parametrize("factor", [1, 1000])
+@pytest.mark.parametrize("name", JITTERS)
+def test_a_jitter_stays(name, factor):
+    added = widened(lambda k: JITTERS[name](k, factor * eps_of(k)), np.zeros((2, 2)))
+    assert added[0, 0] == pytest.approx(factor * 2.0**-23)
+
+
+# The first point of each is beyond the range of float32.
+SPECIAL = {
+    "gamma": [50.0, -50.25, 3.0],
+    "factorial": [100.0, 3.0],
+    "ndtr": [-20.0, 0.5],
+    "ndtri": [1e-300, 0.25],
+    "erfcx": [-14.0, 2.0],
+    "erfcinv": [1e-300, 0.25],
+}
+
+
+@pytest.mark.parametrize("name", SPECIAL)
+def test_special_functions_have_the_range_of_float64(name):
+    if not hasattr(jax.scipy.special, name):
+        pytest.skip(f"skipped: this JAX has no {name}")
+    points, exact = np.array(SPECIAL[name]), getattr(scipy.special, name)
+    values, slopes = widened(jax.vmap(jax.value_and_grad(getattr(jax.scipy.special, name))), points)
+    np.testing.assert_allclose(values, exact(points), rtol=1e-6)  # older JAX has coefficients of float32
+    step = 1e-7 * points
+    np.testing.assert_allclose(slopes, (exact(points + step) - exact(points - step)) / (2 * step), rtol=1e-4)
 
 
 def test_a_tolerance_stays():
