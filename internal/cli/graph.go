@@ -18,7 +18,7 @@ func (c *command) model() *cobra.Command {
 		Use: "model", Short: "Inspect a model's structure", Args: c.unknownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(c.graph(), c.density(), c.tuning())
+	cmd.AddCommand(c.graph(), c.density(), c.tuning(), c.guide())
 	return cmd
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -38,14 +39,7 @@ func (c *command) printTuning(ctx context.Context, cluster *clusterFlags, r *fit
 	if err != nil {
 		return err
 	}
-	m, err := r.Model()
-	if err != nil {
-		return err
-	}
-	m.Notice = nil
-	run := *r.Info
-	run.Settings.Engine = engines.Wasm // this machine may lack the workers' devices
-	p, err := local.Replan(r.Dir, &run, local.ContinueOptions{}, m)
+	p, err := samplerOf(r)
 	if err != nil {
 		return err
 	}
@@ -54,6 +48,18 @@ func (c *command) printTuning(ctx context.Context, cluster *clusterFlags, r *fit
 		return err
 	}
 	return json.NewEncoder(c.Out).Encode(tuning)
+}
+
+// samplerOf returns the sampler that wrote a run's checkpoints.
+func samplerOf(r *fitted.Run) (*prepared.Sampler, error) {
+	m, err := r.Model()
+	if err != nil {
+		return nil, err
+	}
+	m.Notice = nil
+	run := *r.Info
+	run.Settings.Engine = engines.Wasm // this machine may lack the workers' devices
+	return local.Replan(r.Dir, &run, local.ContinueOptions{}, m)
 }
 
 // checkpoints returns the last checkpoints of a run. Those of a fetched run are still on its cluster.

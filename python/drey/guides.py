@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Any
 
 from drey.errors import InputError
@@ -20,22 +19,6 @@ _BY_CLASS = {
     "AutoDelta": "delta",
     "AutoLaplaceApproximation": "laplace",
 }
-
-# Every draw repeats a guide's parameters. They are stored if all copies have at most this many elements, which is a
-# resource bound of 256 MiB, and whatever the number of draws if they are few.
-_MOST_COPIED, _FEW = 1 << 25, 1000
-
-# That of `drey fit`.
-_DEFAULT_DRAWS = 4000
-
-
-def most_stored(options: Mapping[str, Any]) -> int:
-    """Returns how many elements of a guide's parameters a fit with these options can store."""
-    try:
-        draws = int(options.get("draws") or _DEFAULT_DRAWS) * int(options.get("chains") or 1)
-    except (TypeError, ValueError):  # chains="auto", or a mistake that the executable reports
-        return _FEW
-    return max(_FEW, _MOST_COPIED // max(draws, 1))
 
 
 def resolve(guide: Any) -> tuple[str | None, Any]:

@@ -78,7 +78,7 @@ def program(
 ) -> tuple[str, Origin]:
     """Writes a Python model with its arguments as a program file in the directory; returns its path, and what predicts with the model.
 
-    labels are the dims and coords of a NumPyro model's sites. sites are drawn, fit_params, guide, max_guide_params and gibbs of drey_export.numpyro_model.
+    labels are the dims and coords of a NumPyro model's sites. sites are drawn, fit_params, guide and gibbs of drey_export.numpyro_model.
     """
     pymc = _is_of(model, "pymc") or _is_of(model, "bambi")
     if not (callable(model) or pymc or isinstance(model, LogDensity)):
@@ -200,7 +200,7 @@ def _export(
     fixed = drey_export.numpyro_model(
         model, tuple(args), dict(kwargs), path, name=_name(model), forward_mode_differentiation=None, **sites, **labels
     )
-    return NumPyro(model, args, kwargs, fixed)
+    return NumPyro(model, args, kwargs, fixed, sites.get("guide"))
 
 
 def _widened(arguments: Any) -> Any:

@@ -91,8 +91,6 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
     wants_params = command.endswith("fit") and rest.get("params") != "fixed"
     fit_params = wants_params and rest.get("guide") not in ("pathfinder", "coupling")
     sites = {"drawn": models.drawn(rest), "fit_params": fit_params, "guide": guide}
-    if guide is not None:
-        sites["max_guide_params"] = guides.most_stored(rest)
     whole = models.whole_plates(model) if rest.get("kernel") == "hmcecs" else None
 
     def export(args: Sequence[Any], data: Mapping[str, Any], directory: str) -> tuple[str, Origin]:
@@ -100,6 +98,8 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
 
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
         path, origin = export(args, data, inputs)
+        if guide is not None:
+            origin.cluster_flags = flags.arguments({name: rest.get(name) for name in ("cluster", "certs")}, "")
         if wants_params and not fit_params and (names := origin.fixed_params()):
             raise ModelError(
                 f'guide="{rest["guide"]}" can\'t fit the parameter {names[0]!r}: use another guide, '

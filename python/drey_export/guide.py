@@ -15,13 +15,13 @@ from numpyro.distributions import biject_to, constraints
 from numpyro.infer.autoguide import AutoGuide
 from numpyro.infer.util import log_density
 
-from drey_export import constraint, params
+from drey_export import constraint, params, widening
 from drey_export.errors import ExportError, place, words_of
 from drey_export.lowering import spec
 from drey_export.messengers import Places, distribution, is_factor
 
 MAX_STORED = 1000
-"""The most elements that a guide's parameters may have in all to be stored, by default. Every draw repeats them."""
+"""The most elements that a guide's parameters may have in all to be sites, which every draw repeats."""
 
 _SEED = spec((2,), "uint32")
 
@@ -74,6 +74,20 @@ class Guide:
         programs.add("guide_start", lambda seed, data: {"params": start}, [_SEED])
         programs.add("guide_draw", draw, [vector, _SEED])
         programs.add("guide_gradient", gradient, [vector, _SEED, model.layout.spec()])
+
+    def own_values(self, fitted: Sequence[float], points: Mapping[str, int]) -> dict[str, Any]:
+        """Returns the params that are not among a model's points, given the vector of a fit and the points' sizes."""
+        sizes = {name: param.origin.size for name, param in self.params.items()} | dict(points)
+        if sum(sizes.values()) != len(fitted):
+            raise ExportError("the guide has other parameters than when it was fitted: fit it again")
+        values, offset = {}, 0
+        for name in sorted(sizes):  # the order of ravel_pytree in add_to
+            if name not in points:
+                param = self.params[name]
+                free = np.array(fitted[offset : offset + sizes[name]], float).reshape(param.origin.shape)
+                values[name] = param.value(widening.call(param.bijector.__call__, free))
+            offset += sizes[name]
+        return values
 
     def _draw(self, model: Any, free: Mapping[str, Any], seed: Any, data: Any) -> tuple[Any, Any]:
         """Returns a draw's position, and the guide's log density there on unconstrained space."""

@@ -40,7 +40,6 @@ def numpyro_model(
     fit_params=False,
     guide=None,
     gibbs=None,
-    max_guide_params=MAX_STORED,
 ):
     """Writes model(*args, **kwargs) as the program file `path`.
 
@@ -56,7 +55,7 @@ def numpyro_model(
     models with loops of unknown length; None finds out. Raises ExportError for what can't be exported. Returns the values that sites of
     numpyro.param have, which are no part of what is sampled. With fit_params the file is for `drey fit`, which then finds their values;
     a tree of arrays is stored as one vector. guide is a NumPyro guide for `drey fit --guide own`; with fit_params a fit stores its
-    parameters too, if they have at most max_guide_params elements in all.
+    parameters too, if they have at most 1,000 elements in all.
     gibbs is the pair (gibbs_fn, gibbs_sites) of NumPyro's HMCGibbs, for `drey run --gibbs 'own: SITES'`.
     """
     kwargs = dict(kwargs or {})
@@ -82,7 +81,8 @@ def numpyro_model(
         earlier.write(path)
         return fixed
     guide = None if guide is None else Guide(guide, args, kwargs)
-    fitted, unstored = _fitted(trace, places, guide, max_guide_params) if fit_params else ({}, [])
+    used = params.in_density(model, args, kwargs, fixed) if fit_params else []
+    fitted = _fitted(trace, used, places, guide) if fit_params else {}
     if fit_params:
         _check_mutable(model, args, kwargs, trace, fitted, places)
     if guide:
@@ -101,7 +101,7 @@ def numpyro_model(
         return f"the density of {found[0]!r}, {places.of(found[0])}" if found else ""
 
     with widening.x64(precision == "f64"):
-        notes += unstored + indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
+        notes += indices.notes(indices.of_programs(programs)) + sampled_indices.notes(programs, sites)
         index_guards.install(programs)
         lowered, refused = programs.lower(optional=("site_log_density", "predictive", "prior", "data_check", "start"), elsewhere=elsewhere)
     export.unavailable.update({k: why for k, why in refused.items() if k in ("predictive", "prior")})
@@ -123,28 +123,22 @@ def numpyro_model(
     return fixed
 
 
-def _fitted(trace, places, guide, max_guide_params):
-    """The params that a fit stores, by name, and what a run says of those of the guide that it only optimises."""
+def _fitted(trace, used, places, guide):
+    """The params that become sites, by name. A large guide's own are only in the fit's checkpoint."""
     fitted = {}
     for name, site in trace.items():
-        if site["type"] == "param" and params.size(site["value"]):
+        if site["type"] == "param" and name in used:
             with places.about(name):
                 try:
                     fitted[name] = params.Fitted(name, site)
                 except ExportError as e:
                     raise ExportError(f"{e}; {params.KEEP_FIXED}") from None
     if guide is None:
-        return fitted, []
+        return fitted
     fitted |= {k: param for k, param in guide.params.items() if k in fitted}  # as in SVI, the guide's initial value counts
-    own = {k: param for k, param in guide.params.items() if k not in trace}
+    own = {k: param for k, param in guide.params.items() if k not in fitted}
     size = sum(param.first.size for param in own.values())
-    if size <= max_guide_params:
-        return fitted | own, []
-    note = (
-        f"the guide's parameters are fitted but not stored, because every draw would repeat their {size:,} elements: "
-        f"to get them, ask drey.fit for fewer draws, or export with max_guide_params={size}"
-    )
-    return fitted, [note]
+    return fitted | own if size <= MAX_STORED else fitted
 
 
 def _check_mutable(model, args, kwargs, trace, fitted, places):

@@ -6,15 +6,19 @@ A tree of arrays, such as the weights of a network, is the vector of its leaves 
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import jax
 import jax.numpy as jnp
 import numpy as np
+from numpyro import handlers
 from numpyro.distributions import biject_to, constraints
+from numpyro.infer import init_to_uniform
+from numpyro.infer.util import log_density
 
 from drey_export.errors import ExportError
+from drey_export.lowering import needed_by
 
 KEEP_FIXED = 'params="fixed" leaves all of the model\'s parameters at their initial values'
 
@@ -51,8 +55,33 @@ class Fitted:
         return unflattened(array, self._like)
 
 
+def in_density(model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], values: Mapping[str, Any]) -> list[str]:
+    """Returns the names of those values of params and mutable states on which a model's density may depend.
+
+    A module whose weights all have priors leaves a param that is empty or, with Equinox, unused.
+    """
+    names = [name for name, value in values.items() if size(value)]
+    in_loops: set[str] = set()
+
+    def density(*given: Any) -> Any:
+        started = handlers.substitute(handlers.seed(model, rng_seed=0), substitute_fn=init_to_uniform())
+        total, sites = log_density(started, tuple(args), dict(kwargs), dict(zip(names, given, strict=True)))
+        in_loops.update(name for name, site in sites.items() if site.get("_control_flow_done"))  # not substituted
+        return total
+
+    if not names:
+        return []
+    try:
+        needed = needed_by(jax.make_jaxpr(density)(*(values[name] for name in names)).jaxpr, 0)[1]
+    except Exception:  # whatever a model raises that needs concrete values, or JAX for a leaf that is no array
+        return names
+    owners = [name for name in names for _ in jax.tree.leaves(values[name])]
+    used = {name for name, is_needed in zip(owners, needed, strict=True) if is_needed} | in_loops
+    return [name for name in names if name in used]
+
+
 def size(value: Any) -> int:
-    """Returns the number of elements. A module whose weights all have priors leaves a param without any."""
+    """Returns the number of elements."""
     return sum(int(np.size(leaf)) for leaf in jax.tree.leaves(value))
 
 
@@ -76,7 +105,10 @@ def unflattened(array: Any, like: Any) -> Any:
 def _check_leaf(name: str, path: str, leaf: Any) -> None:
     """Refuses what has no gradient. People write 0 for 0.0, but other integers may be indices, masks or counters."""
     what = f"its leaf {path}" if path else "its value"
-    remedy = "make it a float, or move it out of the param"
+    remedy = (
+        "to fit it, make it a float; to keep it fixed and fit the rest, as with indices or a mask, "
+        "pass it to the model as data or use it as a constant, outside numpyro.param"
+    )
     if not isinstance(leaf, (int, float, np.generic, np.ndarray, jax.Array)):
         raise _unfitted(name, f"{what} is a {type(leaf).__name__}: {remedy}")
     dtype = leaf.dtype if hasattr(leaf, "dtype") else np.asarray(leaf).dtype

@@ -50,8 +50,12 @@ func ReadTransport(dir string) (_ plan.Document, err error) {
 	case r.Packs() == 0 || r.Blocks(0) == 0:
 		return plan.Document{}, fmt.Errorf("%s: the fit has not ended", dir)
 	}
+	last, err := r.Block(0, r.Blocks(0)-1)
+	if err != nil {
+		return plan.Document{}, fmt.Errorf("%s: %w", dir, err)
+	}
 	out := fitted{Model: run.Model, Fit: run.Settings.Fit}
-	if out.Params, err = fittedParams(r); err != nil {
+	if out.Params, err = GuideParams(run, last.State); err != nil {
 		return plan.Document{}, fmt.Errorf("%s: %w", dir, err)
 	}
 	for _, s := range run.Schema.Sites {
@@ -66,13 +70,9 @@ func ReadTransport(dir string) (_ plan.Document, err error) {
 	return plan.Document{Text: text, Source: filepath.Base(dir)}, nil
 }
 
-// fittedParams reads the guide's parameters from the first chain's last checkpoint.
-func fittedParams(r *store.Reader) ([]float64, error) {
-	block, err := r.Block(0, r.Blocks(0)-1)
-	if err != nil {
-		return nil, err
-	}
-	m, err := transport.Decode(block.State)
+// GuideParams returns svi.State.Fitted of a fit's first chain, given the state of its last block.
+func GuideParams(run *store.Run, state []byte) ([]float64, error) {
+	m, err := transport.Decode(state)
 	end, ok := m.(*transport.Content)
 	if err != nil || !ok || len(end.States) == 0 {
 		return nil, errors.Join(errors.New("the fit's last state can't be read"), err)
@@ -82,11 +82,11 @@ func fittedParams(r *store.Reader) ([]float64, error) {
 		return nil, err
 	}
 	float := tensor.F64
-	if r.Run().Settings.Precision == string(model.F32) {
+	if run.Settings.Precision == string(model.F32) {
 		float = tensor.F32
 	}
 	params := engine.ArrayOf(float, []int{len(raw) / float.Size()}, raw).Float64s()
-	for i := range min(r.Run().Settings.Paths, len(params)) { // a failed path's ELBO is −Inf, which JSON cannot represent
+	for i := range min(run.Settings.Paths, len(params)) { // a failed path's ELBO is −Inf, which JSON cannot represent
 		params[i] = max(params[i], -math.MaxFloat32)
 	}
 	return params, nil

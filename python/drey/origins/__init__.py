@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
 from drey.errors import InputError
@@ -20,6 +20,8 @@ class Origin:
 
     draws: frozenset[str] = frozenset()
     """Which of predictive and prior it can draw where the model's program file can't."""
+    cluster_flags: Sequence[str] = ()
+    """How the executable reaches the cluster that has a fitted guide's checkpoint."""
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""
@@ -32,6 +34,14 @@ class Origin:
     def param(self, name: str, stored: Any) -> Any:
         """Returns a fitted parameter as the model declares it, given the array of its site."""
         return stored
+
+    def guide_params(self, points: Mapping[str, int], read: Callable[[], Sequence[Any]]) -> dict[str, Any]:
+        """Returns the fitted parameters of a guide that are no sites.
+
+        points has the unconstrained sizes of the sites with a point estimate, and read returns the vector that
+        the fit optimised, for each Stein particle.
+        """
+        return {}
 
     def fixed_params(self) -> list[str]:
         """Returns the names of the values that stay as they are unless a fit optimises them."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, cast
 
 from drey import models
@@ -20,8 +20,9 @@ Arguments = tuple[Sequence[Any], Mapping[str, Any]]
 class NumPyro(Origin):
     """A function with the arguments that it was sampled with, and the values of its sites of numpyro.param."""
 
-    def __init__(self, model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], fixed: Mapping[str, Any]) -> None:
+    def __init__(self, model: Any, args: Sequence[Any], kwargs: Mapping[str, Any], fixed: Mapping[str, Any], guide: Any = None) -> None:
         self._model, self._args, self._kwargs, self._fixed = model, tuple(args), dict(kwargs), fixed
+        self._guide = guide
 
     def reference(self, manifest: Mapping[str, Any]) -> Reference | None:
         """Returns the log density as NumPyro computes it."""
@@ -35,11 +36,27 @@ class NumPyro(Origin):
 
         return params.unflattened(stored, self._fixed[name])
 
+    def guide_params(self, points: Mapping[str, int], read: Callable[[], Sequence[Any]]) -> dict[str, Any]:
+        """Returns the fitted parameters of the guide that are too many to be sites."""
+        if self._guide is None:
+            return {}
+        import jax
+        import numpy as np
+        from drey_export.guide import Guide
+
+        with models.running():
+            guide = Guide(self._guide, self._args, self._kwargs)
+            if set(guide.params) <= set(points):
+                return {}
+            particles = [guide.own_values(vector, points) for vector in read()]
+        return dict(particles[0] if len(particles) == 1 else jax.tree.map(lambda *each: np.stack(each), *particles))
+
     def fixed_params(self) -> list[str]:
-        """Returns the names of the sites of numpyro.param and numpyro.mutable that have elements."""
+        """Returns the names of the sites of numpyro.param and numpyro.mutable on which the density depends."""
         from drey_export import params
 
-        return [name for name, value in self._fixed.items() if params.size(value)]
+        with models.running():
+            return list(params.in_density(self._model, self._args, self._kwargs, self._fixed))
 
     def predict(self, drawn: Groups, data: Any, new_groups: bool, seed: int) -> Group:
         """Returns deterministic values and observations for other data, for each draw of the posterior one."""

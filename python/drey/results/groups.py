@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 import math
 import os
 from collections.abc import Iterable, Mapping, Sequence
@@ -56,6 +57,7 @@ class Groups:
         self._directory, self._run, self._commands, self._program, self._origin = directory, run, commands, program, origin
         self._types = program.get("coord_types", {})
         self._made: dict[str, Group] = {}
+        self._guide_params: dict[str, Any] | None = None
         self._unknown = "these draws were made from a run"
         self.main = "posterior"
         if not run["schema"]["sample_stats"]:  # made of the draws of another directory, which is its only group
@@ -108,6 +110,17 @@ class Groups:
         stored = self[self.main].arrays
         values = {name: stored[name][0, 0].copy() for name in self.points() if name in stored}
         return values if self._origin is None else {name: self._origin.param(name, x) for name, x in values.items()}
+
+    def guide_params(self) -> dict[str, Any]:
+        """Returns the fitted parameters of a guide that are no sites. The fit's last checkpoint has them."""
+        if self._origin is None:
+            return {}
+        if self._guide_params is None:
+            points = [site for site in self._program.get("sites", ()) if site.get("point")]
+            sizes = {site["name"]: math.prod(site["unconstrained_shape"]) for site in points}
+            command = ["model", "guide", *self._origin.cluster_flags]
+            self._guide_params = self._origin.guide_params(sizes, lambda: json.loads(self._commands.call(*command)))
+        return self._guide_params
 
     def for_arviz(self, name: str) -> Group:
         """Returns a group with the short chains of chains="auto" joined into long ones, which ArviZ's R-hat needs."""

@@ -57,9 +57,10 @@ class Posterior(_Analyses, _Refits, Mapping[str, "npt.NDArray[Any]"]):
     def params(self) -> dict[str, Any]:
         """The fitted values of the sites of numpyro.param, as in the result of NumPyro's SVI.run.
 
-        A tree of arrays has its structure where the result has its model, and is one vector after drey.open.
+        A tree of arrays has its structure where the result has its model, and is one vector after drey.open. A guide's
+        own parameters need the model too, if they have more than 1,000 elements.
         """
-        return self._drawn.params()
+        return self._drawn.params() | self._drawn.guide_params()
 
     @briefly
     def summary(self, prob: float = 0.9) -> Summary:

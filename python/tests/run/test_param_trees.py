@@ -2,6 +2,7 @@
 
 import numpy as np
 import pytest
+from test_cluster import cluster  # noqa: F401
 
 import drey
 
@@ -63,13 +64,19 @@ def test_a_tree_is_fitted_and_returned(guide, tmp_path):
     np.testing.assert_allclose(fit.predict({"x": new})["mean"], (new @ weights + rest["bias"]).item(), rtol=1e-6)
     if guide is encoder:
         np.testing.assert_allclose(fit.params["encoder"]["sd"], 7**-0.5, **close)
+        np.testing.assert_allclose(fit.params["encoder"]["unused"], 1)
+        np.testing.assert_allclose(fit.params["loc"], 0, **close)
+        assert set(fit) == {"net$params", "mean", "z"}  # the draws don't repeat a large guide
 
 
-def test_params_of_a_guide_that_are_too_many_to_store(monkeypatch):
-    monkeypatch.setattr(drey.guides, "_MOST_COPIED", 1000 * QUICK["draws"])
-    with pytest.warns(drey.warnings.NoteWarning, match="fitted but not stored.* 1,003 elements"):
-        fit = drey.fit(network, X, Y, guide=encoder, steps=10, **QUICK)
-    assert list(fit.params) == ["net$params"]
+def test_a_large_guide_on_a_cluster(cluster):  # noqa: F811
+    fit = drey.fit(network, X, Y, guide=encoder, cluster=cluster, **QUICK)
+    np.testing.assert_allclose(fit.params["encoder"]["sd"], 7**-0.5, atol=0.1)
+
+
+def test_a_large_guide_has_its_stein_particles():
+    fit = drey.fit(network, X, Y, guide=encoder, stein="rbf", particles=3, steps=10, **QUICK)
+    assert fit.params["encoder"]["unused"].shape == (3, 1001)
 
 
 def test_no_predictions_from_initial_weights():
@@ -95,8 +102,8 @@ def test_a_param_inside_a_scan():
 
 def with_param(value, **keywords):
     def model():
-        numpyro.param("w", value, **keywords)
-        numpyro.sample("z", dist.Normal(0, 1))
+        first = jax.tree.leaves(numpyro.param("w", value, **keywords))[0]
+        numpyro.sample("z", dist.Normal(jnp.sum(first), 1))
 
     return model
 
@@ -104,7 +111,7 @@ def with_param(value, **keywords):
 @pytest.mark.parametrize(
     "model, reason",
     [
-        (with_param(np.arange(3)), "its value holds int"),
+        (with_param(np.arange(3)), "its value holds int.*fit the rest.*as data or use it as a constant"),
         (with_param(True), "its value holds bool"),
         (with_param({"w": np.ones(2), "mask": np.array([1, 0])}), r"its leaf \['mask'\] holds int"),
         (with_param([np.ones(2), jax.random.key(0)]), r"its leaf \[1\] holds key"),
@@ -121,6 +128,19 @@ def test_a_guide_that_cannot_fit_params():
     with pytest.raises(drey.ModelError, match="can't fit the parameter 'w'"):
         drey.fit(with_param(1.0), guide="pathfinder", **QUICK)
     assert drey.fit(with_param(np.arange(3)), guide="pathfinder", params="fixed", **QUICK).params == {}
+
+
+@pytest.mark.parametrize("guide", ["pathfinder", "laplace"])
+def test_a_param_that_the_density_does_not_use_is_ignored(guide):
+    """random_eqx_module leaves such a param."""
+
+    def model():
+        weights = numpyro.param("net$params", {"w": np.ones(2), "steps": np.arange(2)})
+        weights = {**weights, "w": numpyro.sample("w", dist.Normal(0, 1).expand([2]))}
+        numpyro.sample("y", dist.Normal(weights["w"].sum(), 1), obs=3.0)
+
+    fit = drey.fit(model, guide=guide, **QUICK)
+    assert list(fit) == ["w"] and fit.params == {}
 
 
 def test_mutable_state():
