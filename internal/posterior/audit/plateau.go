@@ -85,9 +85,9 @@ func massesBeyond(points []point) []float64 {
 
 // median returns the point that best halves the mass beyond start.
 func median(beyond []float64, start int) int {
-	best := start
+	best, half := start, float64(beyond[start]/2)
 	for i := start; i < len(beyond); i++ {
-		if math.Abs(beyond[i]-beyond[start]/2) < math.Abs(beyond[best]-beyond[start]/2) {
+		if math.Abs(beyond[i]-half) < math.Abs(beyond[best]-half) {
 			best = i
 		}
 	}
