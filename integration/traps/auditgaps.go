@@ -10,7 +10,7 @@ import (
 // This file has the reported targets whose mass an earlier search for modes overlooked.
 
 // narrowLengthScale is a Gaussian process in its own eigenbasis, with a trend and a band of higher frequencies. The mode that
-// takes the band for noise is negligible. The other is narrow in the length scale, and lies behind a deep valley.
+// takes the band for noise is usually negligible. The other is narrow in the length scale, and lies behind a deep valley.
 func narrowLengthScale(r *rand.Rand) problem {
 	band := 150 + 60*r.Float64()
 	k := generate(500, func(i int) float64 { return float64(i + 1) })
