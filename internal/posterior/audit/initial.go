@@ -103,12 +103,27 @@ func inTurn(modes []*optimum, n int) (chosen []*optimum) {
 func byMass(modes []*optimum, n int) (chosen []*optimum) {
 	chains := map[*optimum]int{}
 	claim := func(o *optimum) float64 { return o.logMass + o.preference - numeric.Log(float64(2*chains[o]+1)) }
-	for i := 0; i < n && len(modes) > 0; i++ {
+	for range n {
 		next := slices.MaxFunc(modes, func(a, b *optimum) int { return cmp.Compare(claim(a), claim(b)) })
 		chains[next]++
 		chosen = append(chosen, next)
 	}
 	return chosen
+}
+
+// chainModes returns the mode in which each of n chains without a map starts, or nil if they are dispersed.
+func (s *search) chainModes(n int) []*optimum {
+	modes := s.startingModes()
+	isOptimum := func(o *optimum) bool { return !o.isPlateau }
+	switch {
+	case modes == nil:
+		return nil
+	case s.incomplete(): // even the heaviest may be negligible, so R-hat must show that there are many
+		return inTurn(s.found, n)
+	case len(s.found) == 1 && len(modes) > 1 && !slices.ContainsFunc(modes[1:], isOptimum):
+		return nil // no other optimum can trap a chain, and only dispersed ones let R-hat judge the plateaus
+	}
+	return byMass(modes, n)
 }
 
 // draws returns a point from each of some modes, in the coordinates of the structure. The density and its gradient are
@@ -145,11 +160,7 @@ func (a *Audit) InitialPositions(n int) ([][]float64, error) {
 // dispersed. Each has the values of the latent sites, row-major.
 func (a *Audit) InitialValues(n int) (starts []map[string][]float64, err error) {
 	s := a.search
-	modes := byMass(s.startingModes(), n)
-	if modes != nil && s.incomplete() { // even the heaviest may be negligible, so R-hat must show that there are many
-		modes = inTurn(s.found, n)
-	}
-	points := s.draws(modes, 1)
+	points := s.draws(s.chainModes(n), 1)
 	if points == nil || s.Err != nil {
 		return nil, s.Err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // TestStartsOnPlateaus has a scale with a flat tail, which no map follows and the Hessian hardly sees. Its
-// two plateaus have 9 % of the mass, so a pilot chain starts on each.
+// two plateaus have 9 % of the mass, so a pilot chain starts on each. Chains without a map stay dispersed.
 func TestStartsOnPlateaus(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
 		u := c.Sample("scale", dist.LogNormal(1, 100)).Log()
@@ -28,7 +28,7 @@ func TestStartsOnPlateaus(t *testing.T) {
 		t.Errorf("the variances are %v", variances)
 	}
 	inMode := slices.DeleteFunc(slices.Clone(starts), func(position []float64) bool { return math.Abs(position[0]-1) > 4 })
-	if len(starts) != 4 || len(inMode) != 2 || !multimodal {
+	if len(starts) != 4 || len(inMode) != 2 || !multimodal || testmodels.Must(a.InitialValues(4)) != nil {
 		t.Errorf("the starts are %v", starts)
 	}
 }
