@@ -32,7 +32,7 @@ class Task:
         self.evaluator: blackbox.Evaluator | None = None  # of a black box
         self.diagnosed = True  # whether the summary's warnings are issued
         self.interrupted = False  # whether Ctrl-C came, and the run kept its draws instead of raising
-        self.caller_raises = False  # whether the caller then raises KeyboardInterrupt, in the place of any warning
+        self.caller_raises = False  # whether the caller then raises KeyboardInterrupt, instead of any warning
         self.display = display or displays.display(given.get("progress", True))
 
     def check(self) -> Check | None:

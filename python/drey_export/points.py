@@ -20,7 +20,7 @@ class Param(ImproperUniform):
 
 
 class Points(Messenger):
-    """The model with a latent site in the place of each of some params, which are params.Fitted by name.
+    """The model with a latent site replacing each of some params, which are params.Fitted by name.
 
     origins has their first values on unconstrained space.
     """

@@ -63,7 +63,7 @@ func (t *table) remedy() string {
 		name := t.currentMetadata()
 		if name == "" {
 			name = "CURRENT.metadata.json"
-			caveat = "\nThe folder does not show which metadata file is current: ask the table's catalog, and put its metadata location in the place of " + name
+			caveat = "\nThe folder does not show which metadata file is current: ask the table's catalog, and give its metadata location instead of " + name
 		}
 		source = child(t.root, "metadata/"+name)
 	}

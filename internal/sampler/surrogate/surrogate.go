@@ -15,7 +15,7 @@ import (
 // Of returns a model's bundle with the rows of its largest plate replaced by an expansion. table has the rows if they are
 // streamed, and is otherwise nil. threads is the number of threads for the passes. known is the expansion of a resumed run,
 // or nil. start is the unconstrained position at which the search for the centre begins; nil means the origin. warn, if
-// not nil, is told why the kernel can't pay on a new expansion.
+// not nil, receives the reason why the kernel can't pay on a new expansion.
 func Of(
 	ctx context.Context, eng engine.Engine, r *bundle.Reduced, table shards.Table, threads int,
 	known *bundle.Expansion, start []float64, warn func(error),
