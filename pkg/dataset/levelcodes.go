@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/text/dates"
+	"github.com/drey-sampler/drey/internal/text/numeral"
 )
 
 // levelCodes maps labels to the indices of levels.
@@ -38,14 +39,12 @@ func (c levelCodes) has(label string) bool {
 // wholeNumber returns the label of the number that a text such as 2.0 denotes.
 func wholeNumber(text string) (label string, ok bool) {
 	label, ok = strings.CutSuffix(text, ".0")
-	return label, ok && isDigits(strings.TrimPrefix(label, "-"))
+	return label, ok && numeral.IsDigits(strings.TrimPrefix(label, "-"))
 }
-
-func isDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
 // withoutLeadingZeros returns a label of digits as a number, and any other as it is.
 func withoutLeadingZeros(label string) string {
-	if !isDigits(label) {
+	if !numeral.IsDigits(label) {
 		return label
 	}
 	last := len(label) - 1

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/format/datafile/column"
-	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 	"github.com/drey-sampler/drey/internal/format/lakehouse"
+	"github.com/drey-sampler/drey/internal/text/numeral"
 )
 
 // noPartition is Hive's folder value for null.
@@ -93,7 +93,7 @@ func plainPartitions(name string, texts []string) (c Column, known []string) {
 // folder's name does not say whether its writer had numbers or text, so a note reports the choice.
 func typedPartitions(name string, texts []string) Column {
 	about := "column " + name + " of the data is in the names of folders, "
-	if i := slices.IndexFunc(texts, delimited.IsCode); i >= 0 {
+	if i := slices.IndexFunc(texts, numeral.IsCode); i >= 0 {
 		c, _ := plainPartitions(name, texts)
 		if c.Strings == nil {
 			c.About = about + "and is read as text, since " + column.Quote(texts[i]) + " has a leading zero"

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/text/numeral"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -37,7 +38,7 @@ const codesLine = "codes as factors"
 
 // hasCodes reports whether declared text has an integer with leading zeros, such as 01010, and only numbers otherwise.
 func hasCodes(a dataset.Array) bool {
-	return a.Declared.Is(dataset.DeclaredText) && slices.ContainsFunc(a.Called, isCode)
+	return a.Declared.Is(dataset.DeclaredText) && slices.ContainsFunc(a.Called, numeral.IsCode)
 }
 
 // notingCodes returns the formula with codesLine, if a run with these columns needs it.
@@ -83,11 +84,6 @@ func WithVectors(data model.Data) model.Data {
 		}
 	}
 	return data
-}
-
-// isCode reports whether a text is an integer with leading zeros.
-func isCode(text string) bool {
-	return len(text) > 1 && text[0] == '0' && strings.Trim(text, "0123456789") == ""
 }
 
 func isNumber(text string) bool { return areNumbers([]string{text}) }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/numeral"
 )
 
 // Format is how a column writes its dates: one of the constants, or the name of a Unit. Runs store it.
@@ -38,7 +40,7 @@ func readingsOf(text string) (r readings, short bool) {
 		return none, false
 	}
 	days, err := Days(text, DayMonth)
-	if err == nil && len(text) > 4 && isDigits(text[:4]) { // the year comes first
+	if err == nil && len(text) > 4 && numeral.IsDigits(text[:4]) { // the year comes first
 		return readings{days, days, days}, false
 	}
 	other, otherErr := Days(text, MonthDay)
@@ -61,12 +63,10 @@ func (r readings) distinct() (days []float64) {
 
 const digits = "0123456789"
 
-func isDigits(text string) bool { return text != "" && strings.Trim(text, digits) == "" }
-
 // hasDecimalComma reports whether a text is a number such as 3021,5, which Days would take for May 3021.
 func hasDecimalComma(text string) bool {
 	whole, fraction, _ := strings.Cut(strings.Trim(text, "- "), ",")
-	return isDigits(whole) && isDigits(fraction)
+	return numeral.IsDigits(whole) && numeral.IsDigits(fraction)
 }
 
 // Meanings returns the dates that a text can mean, as Text writes them. It returns nil if the text is no date.

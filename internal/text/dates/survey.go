@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/text/numeral"
 )
 
 // Survey infers from all cells of a column whether they are dates, and in which format. It keeps only counts, maxima
@@ -98,7 +100,7 @@ func (s *Survey) LikelyLabels() bool {
 
 // IsSeason reports whether a text names two consecutive years, as 2008/09 and 2016-17 do.
 func IsSeason(text string) bool {
-	if len(text) != len("2008/09") || !isDigits(text[:4]) || (text[4] != '/' && text[4] != '-') {
+	if len(text) != len("2008/09") || !numeral.IsDigits(text[:4]) || (text[4] != '/' && text[4] != '-') {
 		return false
 	}
 	return twoDigits(text[5:]) == (twoDigits(text[2:4])+1)%100

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/datafile/column"
+	"github.com/drey-sampler/drey/internal/text/numeral"
 )
 
 // textKind is the narrowest type that fits all cells of a column so far. The values are in order of widening.
@@ -169,7 +170,7 @@ func (p *chunk) fastRow(c *splitter) int {
 			}
 		case textFloat:
 			x, end := column.ScanFloat(text, p.mark)
-			if end > 1 && text[0] == '0' && IsCode(text[:end]) {
+			if end > 1 && text[0] == '0' && numeral.IsCode(text[:end]) {
 				end = 0
 			}
 			if next = afterMark(text, end, mark); next > 0 {
@@ -216,12 +217,12 @@ func (p *chunk) cell(k, line int, s string) {
 	kind := p.kinds[k]
 	switch kind {
 	case textInt:
-		if x, end := column.ScanInt(s); end > 0 && end == len(s) && !IsCode(s) {
+		if x, end := column.ScanInt(s); end > 0 && end == len(s) && !numeral.IsCode(s) {
 			p.cols[k].i64 = append(p.cols[k].i64, x)
 			return
 		}
 	case textFloat:
-		if x, end := column.ScanFloat(s, p.mark); end > 0 && end == len(s) && !IsCode(s) {
+		if x, end := column.ScanFloat(s, p.mark); end > 0 && end == len(s) && !numeral.IsCode(s) {
 			p.cols[k].f64 = append(p.cols[k].f64, x)
 			return
 		}
@@ -239,11 +240,6 @@ func (p *chunk) cell(k, line int, s string) {
 			p.errs[k] = cellError{p.rows, line, err}
 		}
 	}
-}
-
-// IsCode reports whether s is an integer with leading zeros, such as 01010, which may be a label.
-func IsCode(s string) bool {
-	return len(s) > 1 && s[0] == '0' && s[1]-'0' <= 9 && strings.Trim(s, "0123456789") == ""
 }
 
 func (p *chunk) missing(k, line int, cell string) {
@@ -279,7 +275,7 @@ func (p *chunk) number(k int, s string) error {
 	if p.table.comma && hasDecimalMark(s, ',') {
 		s = strings.Replace(s, ",", ".", 1)
 	}
-	if p.kinds[k] == textInt && !IsCode(cell) {
+	if p.kinds[k] == textInt && !numeral.IsCode(cell) {
 		if x, err := strconv.ParseInt(s, 10, 64); err == nil {
 			c.i64 = append(c.i64, x)
 			return nil
@@ -288,7 +284,7 @@ func (p *chunk) number(k int, s string) error {
 		}
 	}
 	x, err := column.ParseFloat(s)
-	if other || IsCode(cell) {
+	if other || numeral.IsCode(cell) {
 		err = strconv.ErrSyntax
 	}
 	if errors.Is(err, strconv.ErrRange) {

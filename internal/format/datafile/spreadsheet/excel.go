@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 	"github.com/drey-sampler/drey/internal/text/message"
+	"github.com/drey-sampler/drey/internal/text/numeral"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -397,7 +398,7 @@ func (x *excel) sheet(place string) ([]SheetRow, error) {
 func IsNonCanonical(text string) bool {
 	x, err := column.ParseFloat(text)
 	a, ok := column.ParseAmount(text)
-	if err != nil || !ok || delimited.IsCode(text) {
+	if err != nil || !ok || numeral.IsCode(text) {
 		return false
 	}
 	_, either, _ := a.DecimalMark()
