@@ -203,7 +203,7 @@ func (c *crossValidation) byFolds(ctx context.Context, v *Validation) (err error
 		return err
 	}
 	e.Refits = &loo.Refits{Method: v.method(), Column: cmp.Or(v.By, v.Time)}
-	if e.Refits.Fold, e.Refits.Count, err = v.assign(c.model, e); err != nil {
+	if e.Refits.Fold, e.Refits.Count, err = v.assign(c.model, c.run.Info.DroppedRows, e); err != nil {
 		return err
 	}
 	heldOut, inSample := make([]float64, len(e.Elements)), []float64(nil)

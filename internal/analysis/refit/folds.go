@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -127,7 +128,7 @@ func (c *column) times(name string) ([]float64, error) {
 }
 
 // keys returns the group or the time of each observation. A row may have several observations.
-func (v *Validation) keys(m prepared.Model, e *loo.Estimate) ([]float64, error) {
+func (v *Validation) keys(m prepared.Model, dropped *store.DroppedRows, e *loo.Estimate) ([]float64, error) {
 	name, size, rows := cmp.Or(v.By, v.Time), tensor.NumElements(e.Rows()), 1
 	if len(e.Rows()) > 0 {
 		rows = e.Rows()[0]
@@ -137,8 +138,9 @@ func (v *Validation) keys(m prepared.Model, e *loo.Estimate) ([]float64, error) 
 		return nil, err
 	}
 	if n := c.len(); n != rows && n != size {
-		if m.Dropped != nil {
-			return nil, fitted.Invalidf("%s has %d values, and the model has %d rows, because it %s: remove those from the file", name, n, rows, m.Dropped.Note())
+		if dropped != nil && n == dropped.Of {
+			return nil, fitted.Invalidf("%s has %d values, and the model has %d rows, because it %s: remove those from the table",
+				name, n, rows, (*model.DroppedRows)(dropped).Note())
 		}
 		return nil, fitted.Invalidf("%s has %d values, and %s has %d rows: want one for each", name, n, e.Site.Name, rows)
 	}
@@ -177,7 +179,7 @@ func perGroup(values []float64, g *loo.Groups, name string) (out []float64, _ er
 }
 
 // assign returns the fold of each observation, and the number of folds.
-func (v *Validation) assign(m prepared.Model, e *loo.Estimate) (fold []int, folds int, err error) {
+func (v *Validation) assign(m prepared.Model, dropped *store.DroppedRows, e *loo.Estimate) (fold []int, folds int, err error) {
 	n := len(e.Elements)
 	if v.By == "" && v.Time == "" {
 		if folds = cmp.Or(v.Folds, min(defaultFolds, n)); folds > n {
@@ -185,7 +187,7 @@ func (v *Validation) assign(m prepared.Model, e *loo.Estimate) (fold []int, fold
 		}
 		return deal(n, folds, v.Seed), folds, nil
 	}
-	keys, err := v.keys(m, e)
+	keys, err := v.keys(m, dropped, e)
 	if err != nil {
 		return nil, 0, err
 	}
