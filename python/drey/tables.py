@@ -55,6 +55,15 @@ def collect(value: Any) -> Any:
     return pa.concat_tables([pa.table(batch) for batch in batches]) if batches else schema.empty_table()
 
 
+def integer_types(value: Any) -> dict[str, Any]:
+    """Returns the Arrow types of a data frame's integer columns, which are sent as floats if they have nulls."""
+    if not (_is_frame(value) and _has_pyarrow()):
+        return {}
+    import pyarrow as pa
+
+    return {field.name: field.type for field in _as_arrow(value).schema if pa.types.is_integer(field.type)}
+
+
 def is_instance(value: Any, module: str, name: str) -> bool:
     """Is isinstance for a class of a library that need not be installed, and is slow to import."""
     return isinstance(value, getattr(sys.modules.get(module), name, ()))
@@ -87,11 +96,7 @@ def _batches(table: Any) -> _Batches:
     if not _has_pyarrow():
         raise InputError(f"data: a {type(table).__name__} needs PyArrow 16 or later: pip install --upgrade pyarrow")
     if _is_frame(table):
-        if is_instance(table, "pandas", "DataFrame"):
-            table = arrow_columns.from_pandas(table)
-        elif is_instance(table, "polars", "DataFrame"):
-            table = arrow_columns.from_polars(table)
-        table = arrow_columns.with_frame_rules(table)
+        table = arrow_columns.with_frame_rules(_as_arrow(table))
         yield table.schema
         yield table
     elif is_instance(table, "polars", "LazyFrame"):
@@ -100,6 +105,12 @@ def _batches(table: Any) -> _Batches:
         reader = _reader(table)
         yield reader.schema
         yield from reader
+
+
+def _as_arrow(frame: Any) -> Any:
+    if is_instance(frame, "pandas", "DataFrame"):
+        return arrow_columns.from_pandas(frame)
+    return arrow_columns.from_polars(frame) if is_instance(frame, "polars", "DataFrame") else frame
 
 
 def _lazy_frame_batches(query: Any) -> _Batches:

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
-from drey import flags
+from drey import flags, tables
 from drey.errors import InputError, briefly
 from drey.results import frames
 from drey.results.commands import Commands
@@ -424,7 +424,9 @@ class _Analyses:
             typed = frames.needs_types(rows.get("data"), rows.get("keep"))
             table = os.path.join(scratch, "table.parquet" if typed else "table.csv")
             self._call("drawing predictions", "predict", to=table, out=os.path.join(scratch, "draws"), **rows)
-            return frames.read_parquet(table) if typed else frames.predictions(table, rows.get("data"))
+            if not typed:
+                return frames.predictions(table, rows.get("data"))
+            return frames.read_parquet(table, tables.integer_types(rows.get("keep_from", rows.get("data"))))
 
     def _plots_fitted_rows(self, kind: str, x: str | None, sites: list[str] | None) -> bool:
         """Reports whether a plot shows predictions of the fitted rows, which have to be drawn first."""

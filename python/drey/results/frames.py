@@ -53,9 +53,13 @@ def needs_types(data: Any, keep: Any) -> bool:
     return has_columns and importlib.util.find_spec("pyarrow") is not None
 
 
-def read_parquet(path: str) -> DataFrame:
-    """Reads a prediction table. Text is parsed as by read_csv, unless the user's table declares it as text."""
+def read_parquet(path: str, integers: Mapping[str, Any]) -> DataFrame:
+    """Reads a prediction table. Text is parsed as by read_csv, unless the user's table declares it as text.
+
+    integers has the Arrow types of the columns that are integers in the user's table.
+    """
     import pyarrow as pa
+    import pyarrow.compute as pc
     import pyarrow.parquet as pq
 
     pd = pandas()
@@ -64,6 +68,8 @@ def read_parquet(path: str) -> DataFrame:
         table = file.read()
     columns = {}
     for name, column in zip(table.column_names, table.columns, strict=True):
+        if name in integers and pa.types.is_floating(column.type):
+            column = pc.if_else(pc.is_nan(column), None, column).cast(integers[name])
         if pa.types.is_integer(column.type) and column.null_count:  # floats would round long keys
             nullable = str(column.type).replace("uint", "UInt").replace("int", "Int")
             columns[name] = pd.Series(column.to_pylist(), dtype=nullable)

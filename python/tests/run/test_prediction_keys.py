@@ -133,6 +133,14 @@ def test_data_frames_of_predictions(post: Any, table: Any) -> None:
         assert (first["hash"], first["code"], str(first["zoned"])) == (2**64 - 1, "007", "2024-03-31 14:30:01+02:00")
 
 
+def test_integer_keys_with_nulls_stay_integers(post: Any, table: Any) -> None:
+    narrow = table.select(["tiny", "count", "x", "y"])
+    for got in post.prediction_table(narrow), post.prediction_table(keep=["tiny", "count"], keep_from=narrow):
+        assert (str(got["tiny"].dtype), str(got["count"].dtype)) == ("Int8", "UInt32")
+        assert got["count"][0] == 2**32 - 1
+        assert got["tiny"].isna().sum() >= 8
+
+
 def test_rows_with_earlier_predictions(post: Any, capfd: pytest.CaptureFixture[str]) -> None:
     got = post.prediction_table(pa.table({"x": [1.0], "y_mean": [-7.0]}))
     assert (got["y_mean"][0], round(got["y_mean.1"][0])) == (-7, 3)
