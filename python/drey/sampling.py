@@ -95,13 +95,13 @@ def run(todo: task.Task) -> Posterior:
     """Runs a task here, or on the cluster that its options name."""
     with displays.shown(todo.display):
         check = todo.check()
-        there = todo.command == "run" and todo.options.get("cluster") is not None
+        there = todo.options.get("cluster") is not None
         if check is not None and not there and _can_start_unchecked(todo):
             result = _sample(todo, lambda: check.before(defer=True))
         else:
             if check is not None:
                 check.before(defer=not there)
-            submitted = there and any(todo.options.get(name) is not None for name in SUBMIT_OPTIONS)
+            submitted = there and todo.command == "run" and any(todo.options.get(name) is not None for name in SUBMIT_OPTIONS)
             result = sample_submitted(todo) if submitted else _sample(todo)
     if check is not None:
         check.after(result, todo.directory)

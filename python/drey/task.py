@@ -191,7 +191,7 @@ def prior(todo: Task) -> Posterior:
     if todo.origin is not None and "prior" in todo.origin.draws:
         told = program.read(todo.model)
         if "prior" in told.get("unavailable", {}):
-            return held.from_prior(todo.origin, told["model"])
+            return held.from_prior(todo.origin, told["model"], todo.options.get("seed"), todo.options.get("draws"))
     path = tempfile.mkdtemp(prefix="drey-")
     try:
         outcome = process.run(todo.arguments("--prior", f"--out={os.path.join(path, 'prior')}"))

@@ -50,9 +50,9 @@ class Held(Posterior):
         return Summary({"parameters": parameters}, prob)
 
 
-def from_prior(origin: Origin, model: str) -> Held:
+def from_prior(origin: Origin, model: str, seed: int | None, draws: int | None) -> Held:
     """Returns draws from the prior of a model in Python that has no run, as many as the program makes."""
-    seed, chains, draws = secrets.randbits(32), 4, 1000
+    seed, chains, draws = secrets.randbits(32) if seed is None else int(seed), 4, int(draws or 1000)
     run = {
         "model": model,
         "seed": seed,

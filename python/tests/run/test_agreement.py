@@ -263,7 +263,8 @@ def test_nothing_is_submitted_unchecked(monkeypatch):
         numpyro.factor("cut", jnp.where(numpyro.sample("x", dist.Normal(0, 1)) > 50, 0, -jnp.inf))
 
     monkeypatch.setattr(drey.cluster, "_submit", lambda _: pytest.fail("the run was submitted"))
-    for call in (drey.submit, drey.sample):
+    monkeypatch.setattr(drey.sampling, "_sample", lambda *_: pytest.fail("the run was started"))
+    for call in (drey.submit, drey.sample, drey.fit):
         with pytest.raises(UncheckedModelWarning, match="near the initial values: no point has a finite log density"):
             call(model, cluster="unused", progress=False)
 

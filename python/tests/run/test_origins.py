@@ -130,6 +130,15 @@ def test_prior():
     assert set(before["prior_predictive"]) == {"obs"} and "posterior" not in before
 
 
+def test_prior_in_python_takes_seed_and_draws():
+    pm = pytest.importorskip("pymc", reason="skipped: no PyMC")
+    with pm.Model() as model:  # only NumPy can draw it
+        pm.CustomDist("x", logp=lambda x: -x * x / 2, random=lambda rng=None, size=None: rng.normal(size=size))
+    first, again = (drey.prior(model, seed=3, draws=7, progress=False) for _ in range(2))
+    assert isinstance(first, drey.results.held.Held) and first["x"].shape == (4, 7)
+    np.testing.assert_array_equal(first["x"], again["x"])
+
+
 def test_bambi():
     """Its intercept is that where the covariates are 0, which PyMC's model has where they have their means."""
     bambi = pytest.importorskip("bambi", reason="skipped: no bambi")
