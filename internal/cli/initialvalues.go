@@ -71,6 +71,7 @@ func (c *command) warmStart(ctx context.Context, r *runFlags, cfg plan.Config, m
 		return cfg, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
+	m.Notice = c.notes(r.output)
 	if cfg, err = refit.WarmStart(cfg, m, d); err != nil {
 		return cfg, usage("--like %s: %w", r.like, err)
 	}
