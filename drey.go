@@ -37,7 +37,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// Data maps the names of a model's columns to their values: a number, a bool, or a nested slice of them.
+// Data maps the names of a model's columns to their values: a number, a bool, a string, or a nested slice of them.
 type Data = model.Data
 
 // Main is the main function of a program with one model: it runs the command line and exits. The commands and flags are

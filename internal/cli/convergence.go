@@ -23,7 +23,7 @@ func addRequireConvergence(f *pflag.FlagSet, required *bool) {
 	f.BoolVar(required, "require-convergence", false, fmt.Sprintf("exit with status %d if the run fails a convergence diagnostic", ExitNotConverged))
 }
 
-// checkConvergence implements --require-convergence, with the verdict that drey ls shows.
+// checkConvergence implements --require-convergence, by the label of the run's verdict.
 func checkConvergence(s *results.Summary) error { return checkLabel(s.Verdict().Label()) }
 
 // checkLabel is checkConvergence for the label of a final verdict.

@@ -101,8 +101,8 @@ func (c *command) pullFromCluster(ctx context.Context, f *clusterFlags, conn *cl
 	return nil
 }
 
-// checkPulled records the checks of a finished run, if its model is available. A cluster stores none, and readers such as the
-// dashboard show only those that are stored.
+// checkPulled records the checks of a finished run, if its model is available. A cluster may have stored none, and readers
+// such as the dashboard show only those that are stored.
 func (c *command) checkPulled(ctx context.Context, dir string) error {
 	stored, err := store.ReadRun(dir)
 	if err != nil || stored.State != store.Done {

@@ -78,7 +78,7 @@ func (v *Validation) findColumn(m prepared.Model, rows int) (*column, error) {
 	if v.Data != nil {
 		return nil, fitted.Invalidf("--data has no column %q%s", name, spelling.DidYouMean(name, names))
 	}
-	return nil, fitted.Invalidf("the run has no column %q%s: it keeps only those that its model reads; pass the data file with --data FILE",
+	return nil, fitted.Invalidf("the run has no column %q, since it keeps only those that its model reads: pass the data file with --data FILE%s",
 		name, spelling.DidYouMean(name, names))
 }
 

@@ -16,7 +16,7 @@ import (
 
 // cannotStream fails the current statement.
 func cannotStream(reason string) {
-	values.Exceed("the rows exceed the memory limit, and this statement can't be streamed: %s", reason)
+	values.Exceed("the rows exceed the memory limit or --stream-rows is yes, and this statement can't be streamed: %s", reason)
 }
 
 // hasRows reports whether the first dimension of v is that of the streamed rows.
