@@ -252,8 +252,7 @@ golden: ## rewrite golden files; commit a difference only if you can explain it
 	go test $$(grep -rl --include='*_test.go' 'flag.Bool("update"' . | xargs -n 1 dirname | sort -u) -update
 
 fuzz: ## each fuzz test for FUZZTIME
-	@grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z0-9]*' . | sed 's/:func / /' | while read -r file name; do \
-		go test "$$(dirname "$$file")" -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) || exit 1; done
+	sh scripts/fuzz.sh $(FUZZTIME)
 
 sbc: ## simulation-based calibration and its planted bugs: 20 minutes
 	go run ./internal/dev/gotest -timeout 2h ./integration/sbc/... -simulations 1000

@@ -48,7 +48,7 @@ def gradients(records: list[Record]) -> tuple[str, str]:
 
 def large(records: list[Record]) -> tuple[str, str]:
     ratios = [match.speed_up for match in tables.complete(records).values() if match.ratios()]
-    return f"{speed_ups(ratios)} on {len(ratios)} models", "the faster of two settings of nutpie or CmdStan"
+    return f"{speed_ups(ratios)} on {len(ratios)} models", "nutpie or CmdStan, whichever was faster in pilot runs"
 
 
 def tall(records: list[Record]) -> tuple[str, str]:
