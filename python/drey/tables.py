@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import weakref
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Collection, Generator, Mapping
 from contextlib import closing
 from typing import Any
 
@@ -55,13 +55,19 @@ def collect(value: Any) -> Any:
     return pa.concat_tables([pa.table(batch) for batch in batches]) if batches else schema.empty_table()
 
 
-def integer_types(value: Any) -> dict[str, Any]:
-    """Returns the Arrow types of a data frame's integer columns, which are sent as floats if they have nulls."""
+def integer_types(value: Any, names: Collection[str] | None = None) -> dict[str, Any]:
+    """Returns the Arrow types of a data frame's integer columns, which are sent as floats if they have nulls.
+
+    With names, only those columns are considered.
+    """
     if not (_is_frame(value) and _has_pyarrow()):
         return {}
     import pyarrow as pa
 
-    return {field.name: field.type for field in _as_arrow(value).schema if pa.types.is_integer(field.type)}
+    if names is not None and is_instance(value, "pandas", "DataFrame"):  # its other columns may be slow to convert
+        value = value.loc[:, [str(name) in names for name in value.columns]]
+    fields = (field for field in _as_arrow(value).schema if names is None or field.name in names)
+    return {field.name: field.type for field in fields if pa.types.is_integer(field.type)}
 
 
 def is_instance(value: Any, module: str, name: str) -> bool:

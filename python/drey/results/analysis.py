@@ -426,7 +426,9 @@ class _Analyses:
             self._call("drawing predictions", "predict", to=table, out=os.path.join(scratch, "draws"), **rows)
             if not typed:
                 return frames.predictions(table, rows.get("data"))
-            return frames.read_parquet(table, tables.integer_types(rows.get("keep_from", rows.get("data"))))
+            if rows.get("keep"):  # the other columns are the model's, even if the user's table has their names
+                return frames.read_parquet(table, tables.integer_types(rows["keep_from"], rows["keep"]))
+            return frames.read_parquet(table, tables.integer_types(rows.get("data")))
 
     def _plots_fitted_rows(self, kind: str, x: str | None, sites: list[str] | None) -> bool:
         """Reports whether a plot shows predictions of the fitted rows, which have to be drawn first."""

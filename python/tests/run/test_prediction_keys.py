@@ -135,10 +135,26 @@ def test_data_frames_of_predictions(post: Any, table: Any) -> None:
 
 def test_integer_keys_with_nulls_stay_integers(post: Any, table: Any) -> None:
     narrow = table.select(["tiny", "count", "x", "y"])
-    for got in post.prediction_table(narrow), post.prediction_table(keep=["tiny", "count"], keep_from=narrow):
+    kept = post.prediction_table(keep=["tiny", "count"], keep_from=narrow)
+    for got in post.prediction_table(narrow), post.prediction_table(narrow, keep=[]), kept:
         assert (str(got["tiny"].dtype), str(got["count"].dtype)) == ("Int8", "UInt32")
         assert got["count"][0] == 2**32 - 1
         assert got["tiny"].isna().sum() >= 8
+
+
+def test_only_kept_columns_become_integers() -> None:
+    """exp(log(8)) is no whole number, and neither is a prediction with the name of a column that is one."""
+    outcomes = [4, 8, 5, 7, 9, 11]
+    keys = pd.array([1, None, 3, 4, 5, 6], dtype="Int64")
+    frame = pd.DataFrame({"id": keys, "x": range(6), "y": outcomes, "y_median": 5})
+    post = drey.sample("log(y) ~ x", data=frame, **QUICK)
+    for source in frame, pa.table(frame):
+        got = post.prediction_table(keep="id", keep_from=source)
+        assert got["id"].equals(frame["id"])
+        np.testing.assert_allclose(got["y"], outcomes)
+        assert got["y_median"][5] > got["y_median"][0]
+        both = post.prediction_table(keep="y_median", keep_from=source)
+        assert (list(both["y_median"]), list(both["y_median.1"])) == ([5] * 6, list(got["y_median"]))
 
 
 def test_rows_with_earlier_predictions(post: Any, capfd: pytest.CaptureFixture[str]) -> None:
