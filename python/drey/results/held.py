@@ -52,7 +52,8 @@ class Held(Posterior):
 
 def from_prior(origin: Origin, model: str, seed: int | None, draws: int | None) -> Held:
     """Returns draws from the prior of a model in Python that has no run, as many as the program makes."""
-    seed, chains, draws = secrets.randbits(32) if seed is None else int(seed), 4, int(draws or 1000)
+    seed = secrets.randbits(32) if seed is None else _whole_number("seed", seed, least=0)
+    chains, draws = 4, 1000 if draws is None else _whole_number("draws", draws, least=1)
     run = {
         "model": model,
         "seed": seed,
@@ -62,6 +63,13 @@ def from_prior(origin: Origin, model: str, seed: int | None, draws: int | None) 
         "created": datetime.now(timezone.utc).isoformat(),
     }
     return Held(dict(zip(("prior", "prior_predictive"), origin.prior((chains, draws), seed), strict=True)), run)
+
+
+def _whole_number(name: str, value: Any, least: int) -> int:
+    """Checks an option that the program, which checks the others, never sees."""
+    if not (str(value).isdecimal() and int(value) >= least):
+        raise InputError(f"{name}={value!r}: want a whole number of at least {least}")
+    return int(value)
 
 
 class _InMemory(Groups):

@@ -137,6 +137,9 @@ def test_prior_in_python_takes_seed_and_draws():
     first, again = (drey.prior(model, seed=3, draws=7, progress=False) for _ in range(2))
     assert isinstance(first, drey.results.held.Held) and first["x"].shape == (4, 7)
     np.testing.assert_array_equal(first["x"], again["x"])
+    for name, value in ("draws", 0), ("draws", -1), ("draws", 2.9), ("seed", -1):
+        with pytest.raises(drey.InputError, match=f"{name}={value}: want a whole number"):
+            drey.prior(model, progress=False, **{name: value})
 
 
 def test_bambi():
