@@ -7,7 +7,8 @@ failed=
 for test in $(grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z0-9]*' . | sed 's/:func /:/'); do
 	name=${test#*:}
 	for attempt in 1 2 3; do
-		output=$(go test "$(dirname "${test%:*}")" -run '^$' -fuzz "^$name\$" -fuzztime "$1" 2>&1)
+		# By default Go spends up to a minute on shrinking each input that reaches new code, and tries no others meanwhile.
+		output=$(go test "$(dirname "${test%:*}")" -run '^$' -fuzz "^$name\$" -fuzztime "$1" -fuzzminimizetime 20x 2>&1)
 		status=$?
 		printf '%s\n' "$output"
 		# Before Go 1.27, the end of the time can itself be reported as a failure: go.dev/issue/75804.
