@@ -146,10 +146,12 @@ func (d *Decision) codePoints(c *fields.Coder) {
 		width = len(d.Points[0])
 	}
 	c.Int(&d.FirstPoint)
-	if c.Int(&width); width == 0 {
+	if c.Int(&width); width > 0 {
+		fields.List(c, &d.Points, math.MaxInt32, func(p *[]float64) { c.Floats(p, width) })
+	}
+	if width == 0 || len(d.Points) == 0 {
 		c.Fail(errors.New("its points are empty"))
 	}
-	fields.List(c, &d.Points, math.MaxInt32, func(p *[]float64) { c.Floats(p, width) })
 }
 
 // check returns an error unless the windows are contiguous and all numbers are valid.

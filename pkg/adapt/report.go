@@ -69,24 +69,14 @@ const (
 // number of recent draws, u32, and their positions and gradients. See sharedBit for what may follow.
 func AppendReports(dst []byte, reports []Report) []byte {
 	c := fields.Writer(dst)
-	version, n := uint32(reportVersion), len(reports)
+	whole, n := versionOfReports(reports), len(reports)
+	version := whole &^ sharedBit
+	c.U32(&whole)
+	c.Int(&n)
 	var l lengths
-	var shared []float64
 	if n > 0 {
 		r := &reports[0]
 		l = lengths{r.dimension(), len(r.Positions.M2), len(r.Gradients.Mean), len(r.Gradients.M2)}
-		if r.Decided {
-			version = hostMetricVersion
-		}
-		if len(r.RecentPositions) > 0 { // only the first chains report them
-			version = recentVersion
-		}
-		shared = r.Shared
-	}
-	whole := withShared(version, shared)
-	c.U32(&whole)
-	c.Int(&n)
-	if n > 0 {
 		l.code(c, version)
 	}
 	for i := range reports {
@@ -95,6 +85,19 @@ func AppendReports(dst []byte, reports []Report) []byte {
 	codeRecent(c, reports, version)
 	codeShared(c, whole, n, func(i int) *[]float64 { return &reports[i].Shared })
 	return c.Out
+}
+
+// versionOfReports returns the lowest version that can encode the reports, with sharedBit if they need it.
+func versionOfReports(reports []Report) uint32 {
+	switch {
+	case len(reports) == 0:
+		return reportVersion
+	case len(reports[0].RecentPositions) > 0: // only the first chains report them
+		return withShared(recentVersion, reports[0].Shared)
+	case reports[0].Decided:
+		return withShared(hostMetricVersion, reports[0].Shared)
+	}
+	return withShared(reportVersion, reports[0].Shared)
 }
 
 // ParseReports decodes what AppendReports wrote. It returns an error for corrupt data or an unknown version.
@@ -106,9 +109,15 @@ func ParseReports(b []byte) ([]Report, error) {
 	if version < reportVersion || version > recentVersion {
 		return nil, fmt.Errorf("reports have version %d, this program reads %d to %d", version, reportVersion, recentVersion)
 	}
+	end := func(reports []Report) ([]Report, error) {
+		if versionOfReports(reports) != whole {
+			c.Fail(fmt.Errorf("version %d does not match their content", version))
+		}
+		return reports, c.End("reports")
+	}
 	n := 0
 	if c.Int(&n); n == 0 {
-		return nil, c.End("reports")
+		return end(nil)
 	}
 	var l lengths
 	l.code(c, version)
@@ -125,7 +134,7 @@ func ParseReports(b []byte) ([]Report, error) {
 	}
 	codeRecent(c, reports, version)
 	codeShared(c, whole, n, func(i int) *[]float64 { return &reports[i].Shared })
-	return reports, c.End("reports")
+	return end(reports)
 }
 
 func codeRecent(c *fields.Coder, reports []Report, version uint32) {
