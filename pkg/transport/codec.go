@@ -20,6 +20,9 @@ type codec struct {
 	where string // field name prefix within list elements
 	doc   []Field
 	sum   *sum // if not nil, hashes the output incrementally so that buf stays small
+
+	omitted []func(*codec) // the empty optional fields since the last that was written
+	padding bool           // those are being written, because a later one is not empty
 }
 
 // sum accumulates the digest and length of the output.
@@ -250,7 +253,8 @@ func (c *codec) digest(name string, v *Digest) {
 const silent = "; with what follows absent where it says nothing"
 
 // more visits optional trailing fields, added to a message after its release. They are encoded only if says returns
-// true, so messages without them keep their original encoding.
+// true, so messages without them keep their original encoding, or if later ones are encoded, which would otherwise be
+// read in their place.
 func (c *codec) more(says func() bool, visit func(*codec)) {
 	switch {
 	case c.mode == describing:
@@ -261,8 +265,17 @@ func (c *codec) more(says func() bool, visit func(*codec)) {
 				f.Form += silent
 			}
 		}
-	case c.mode == writing && says():
+	case c.mode == writing && c.padding:
 		visit(c)
+	case c.mode == writing && says():
+		c.padding = true
+		for _, earlier := range c.omitted {
+			earlier(c)
+		}
+		c.omitted, c.padding = nil, false
+		visit(c)
+	case c.mode == writing:
+		c.omitted = append(c.omitted, visit)
 	case c.mode == reading && c.err == nil && len(c.buf) > 0:
 		if visit(c); c.err == nil && !says() && len(c.buf) == 0 { // otherwise they pad for a later field
 			c.fail("its end", "optional fields are present but empty")

@@ -282,6 +282,26 @@ func TestFieldsOfLaterVersions(t *testing.T) {
 	}
 }
 
+// TestOptionalFieldAfterEmptyOnes checks that such a field is not read as one of those before it.
+func TestOptionalFieldAfterEmptyOnes(t *testing.T) {
+	command := sample(52).(*Runs).Command
+	for _, m := range []Message{
+		&Runs{Command: command, People: true},
+		&Runs{Command: command, Details: true, Verdicts: true},
+		&Status{Command: command, Run: "r1", Request: true},
+		&Workers{Command: command, Ended: true, Classes: true},
+		&RunList{Phases: []RunPhase{{"r1", "warmup", 0}}},
+	} {
+		b, err := Encode(m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if back, err := Decode(b); err != nil || !reflect.DeepEqual(back, m) {
+			t.Errorf("%+v is read as %+v, %v", m, back, err)
+		}
+	}
+}
+
 // TestFieldsThatCameLater: they are written where they say something, and nowhere else.
 func TestFieldsThatCameLater(t *testing.T) {
 	for n, m := range later() {
