@@ -110,9 +110,6 @@ func ModelOf[D any](name, about string, fn func(*model.Context, D), data func() 
 	return Model{Name: name, About: about, Data: data, New: f.New, NewOfParts: f.NewOfParts, Function: &f}
 }
 
-// Streams are a command's output streams. Progress goes to Err.
-type Streams struct{ Out, Err io.Writer }
-
 // Main runs the process's command line and returns its exit status. The first interrupt or termination signal shuts the
 // command down gracefully, and the second kills it.
 func Main(p *Program, args []string) int {
@@ -159,7 +156,7 @@ func (p *Program) useLine(command string) string {
 
 // Run runs a command line and returns its exit status. Errors are written to s.Err.
 func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
-	c := &command{Program: p, Streams: s, began: time.Now()}
+	c := &command{Program: p, Streams: s.serialised(), began: time.Now()}
 	c.reading = c.retrying(ctx)
 	err := c.interruptible(ctx, func() (err error) {
 		defer func() {

@@ -19,7 +19,7 @@ const stopTimeout = 2 * time.Second
 // the default credentials. done receives the completed fraction. An interrupted run is stopped, since nobody would
 // download it.
 func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cfg plan.Config, m prepared.Model, done func(share float64)) error {
-	c := &command{Program: p, Streams: s}
+	c := &command{Program: p, Streams: s.serialised()}
 	cluster := c.cluster()
 	cluster.url, cluster.certs, cluster.output.quiet = url, certs, true
 	return cluster.connect(ctx, func(conn *client.Client) error {
