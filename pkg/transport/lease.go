@@ -36,7 +36,7 @@ func (m *Register) fields(c *codec) {
 	c.text("Host", &m.Host, 4*MaxToken)
 	c.u32("Slots", &m.Slots)
 	c.u32("Width", &m.Width)
-	c.more(func() bool { return m.Features != "" || m.Node != "" }, func(c *codec) { c.text("Features", &m.Features, maxFeatures*MaxToken) })
+	c.more(func() bool { return m.Features != "" }, func(c *codec) { c.text("Features", &m.Features, maxFeatures*MaxToken) })
 	c.more(func() bool { return m.Node != "" }, func(c *codec) { c.text("Node", &m.Node, 4*MaxToken) })
 }
 

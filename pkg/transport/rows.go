@@ -39,10 +39,9 @@ func (m *Sharers) fields(c *codec) {
 	c.u32("Held", &m.Held)
 	c.u32("Of", &m.Of)
 	c.f64("Rate", &m.Rate)
-	measured := func() bool { return m.Seconds != 0 || m.Busy != 0 || m.Summed > 0 || m.Overdue != "" }
-	c.more(func() bool { return m.All || m.Pass != "" || measured() }, func(c *codec) { c.flag("All", &m.All) })
-	c.more(func() bool { return m.Pass != "" || measured() }, func(c *codec) { c.text("Pass", &m.Pass, maxPass) })
-	c.more(measured, func(c *codec) {
+	c.more(func() bool { return m.All }, func(c *codec) { c.flag("All", &m.All) })
+	c.more(func() bool { return m.Pass != "" }, func(c *codec) { c.text("Pass", &m.Pass, maxPass) })
+	c.more(func() bool { return m.Seconds != 0 || m.Busy != 0 || m.Summed > 0 || m.Overdue != "" }, func(c *codec) {
 		c.f64("Seconds", &m.Seconds)
 		c.f64("Busy", &m.Busy)
 		c.u32("Summed", &m.Summed)

@@ -31,7 +31,7 @@ func (m *Status) fields(c *codec) {
 	m.Command.visit(c)
 	c.run("Run", &m.Run)
 	c.more(func() bool { return m.Phase }, func(c *codec) { c.flag("Phase", &m.Phase) })
-	c.more(func() bool { return m.Request || m.Verdict }, func(c *codec) {
+	c.more(func() bool { return m.Request }, func(c *codec) {
 		c.flag("Request", &m.Request)
 		c.flag("Attached", &m.Attached)
 	})
@@ -180,8 +180,7 @@ func (m *RunStatus) fields(c *codec) {
 		c.u64("Committed", &l.Committed)
 		c.u64("Behind", &l.Behind)
 	})
-	hasRequest := func() bool { return len(m.Request) > 0 || len(m.Verdict) > 0 }
-	hasPhase := func() bool { return m.Phase != "" || m.Expected > 0 || hasRequest() }
+	hasPhase := func() bool { return m.Phase != "" || m.Expected > 0 || len(m.Request) > 0 || len(m.Verdict) > 0 }
 	c.more(func() bool { return m.TimingDependent || m.Compile > 0 || hasPhase() }, func(c *codec) {
 		c.flag("TimingDependent", &m.TimingDependent)
 		list(c, "Late", &m.Late, maxSteps, func(c *codec, l *LateStatus) {
@@ -189,11 +188,11 @@ func (m *RunStatus) fields(c *codec) {
 			c.u32("Included", &l.Included)
 			list(c, "Excluded", &l.Excluded, maxListed, func(c *codec, p *PackID) { c.pack("Pack", p) })
 		})
-		c.more(func() bool { return m.Compile > 0 || hasPhase() }, func(c *codec) { c.f64("Compile", &m.Compile) })
+		c.more(func() bool { return m.Compile > 0 }, func(c *codec) { c.f64("Compile", &m.Compile) })
 		c.more(hasPhase, func(c *codec) {
 			c.text("Phase", &m.Phase, MaxName)
 			c.u64("Expected", &m.Expected)
-			c.more(hasRequest, func(c *codec) { c.bytes("Request", &m.Request, MaxMessage) })
+			c.more(func() bool { return len(m.Request) > 0 }, func(c *codec) { c.bytes("Request", &m.Request, MaxMessage) })
 			c.more(func() bool { return len(m.Verdict) > 0 }, func(c *codec) { c.bytes("Verdict", &m.Verdict, MaxMessage) })
 		})
 	})
@@ -356,14 +355,13 @@ func (m *RunList) fields(c *codec) {
 			c.text("Verdict", &x.Verdict, MaxToken)
 		})
 	})
-	hasPhases := func() bool { return len(m.Phases) > 0 || len(m.Verdicts) > 0 }
-	c.more(func() bool { return len(m.Stalls) > 0 || hasPhases() }, func(c *codec) {
+	c.more(func() bool { return len(m.Stalls) > 0 }, func(c *codec) {
 		list(c, "Stalls", &m.Stalls, maxRuns, func(c *codec, s *RunStall) {
 			c.run("Run", &s.Run)
 			c.text("Notice", &s.Notice, maxText)
 		})
 	})
-	c.more(hasPhases, func(c *codec) {
+	c.more(func() bool { return len(m.Phases) > 0 }, func(c *codec) {
 		list(c, "Phases", &m.Phases, maxRuns, func(c *codec, p *RunPhase) {
 			c.run("Run", &p.Run)
 			c.text("Text", &p.Text, MaxName)
@@ -409,8 +407,8 @@ func (m *Workers) fields(c *codec) {
 	m.Command.visit(c)
 	c.more(func() bool { return m.Ended || m.About || m.Notes }, func(c *codec) {
 		c.flag("Ended", &m.Ended)
-		c.more(func() bool { return m.About || m.Notes }, func(c *codec) { c.flag("About", &m.About) })
-		c.more(func() bool { return m.Classes || m.Notes }, func(c *codec) { c.flag("Classes", &m.Classes) })
+		c.more(func() bool { return m.About }, func(c *codec) { c.flag("About", &m.About) })
+		c.more(func() bool { return m.Classes }, func(c *codec) { c.flag("Classes", &m.Classes) })
 		c.more(func() bool { return m.Notes }, func(c *codec) { c.flag("Notes", &m.Notes) })
 		c.more(func() bool { return m.Notes && m.Nodes }, func(c *codec) { c.flag("Nodes", &m.Nodes) })
 	})
@@ -479,7 +477,7 @@ func (m *WorkerList) fields(c *codec) {
 	c.more(func() bool { return m.Version != "" || m.Autoscales || len(m.Classes) > 0 || noted() }, func(c *codec) {
 		c.text("Version", &m.Version, maxText)
 		c.flag("Autoscales", &m.Autoscales)
-		c.more(func() bool { return len(m.Classes) > 0 || noted() }, func(c *codec) {
+		c.more(func() bool { return len(m.Classes) > 0 }, func(c *codec) {
 			list(c, "Classes", &m.Classes, maxWorkers, func(c *codec, x *ClassFeatures) {
 				c.text("Class", &x.Class, maxText)
 				c.features(&x.Features)
@@ -580,7 +578,7 @@ func (m *Heartbeat) fields(c *codec) {
 		c.u64("Draws", &p.Draws)
 		c.u64("Divergences", &p.Divergences)
 	})
-	introduces := func() bool { return m.Host != "" || m.Slots > 0 || m.Leaving || len(m.Warmups) > 0 }
+	introduces := func() bool { return m.Host != "" || m.Slots > 0 || m.Leaving }
 	c.more(func() bool { return len(m.Compiled) > 0 || introduces() }, func(c *codec) {
 		list(c, "Compiled", &m.Compiled, maxLeases, func(c *codec, x *Compilation) {
 			c.run("Run", &x.Run)
