@@ -149,7 +149,7 @@ func (d *Decision) codePoints(c *fields.Coder) {
 	if c.Int(&width); width > 0 {
 		fields.List(c, &d.Points, math.MaxInt32, func(p *[]float64) { c.Floats(p, width) })
 	}
-	if width == 0 || len(d.Points) == 0 {
+	if len(d.Points) == 0 {
 		c.Fail(errors.New("its points are empty"))
 	}
 }
