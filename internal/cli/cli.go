@@ -183,7 +183,7 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 		c.jsonLog.Error("exiting", "reason", err.Error(), "status", ExitFailed, "stack", string(broken.stack))
 		return ExitFailed
 	case errors.As(err, &broken):
-		p.printCrash(s.Err, broken)
+		p.printCrash(c.Err, broken)
 		return ExitFailed
 	}
 	status := statusOf(err)
@@ -196,7 +196,7 @@ func (p *Program) Run(ctx context.Context, args []string, s Streams) int {
 	case jsonMessages():
 		c.reportError(err, status)
 	default:
-		p.printError(s.Err, err)
+		p.printError(c.Err, err)
 	}
 	return status
 }
