@@ -103,7 +103,7 @@ func Explain(s Storage, selected Selection, isEmpty bool, cause error) error {
 	case len(t.live) == 0:
 		return t.noRowsError(selected)
 	case !isEmpty:
-		return fmt.Errorf("%w\n%s is a Delta table. %s", cause, t.root, t.remedy())
+		return fmt.Errorf("%w\n%s is a Delta table. %s", cause, t.root, t.remedy(selected.Path))
 	case selected.Kind == Pattern:
 		return cause
 	}

@@ -41,11 +41,14 @@ var readers = map[format]reader{
 	},
 }
 
+func (t *table) isRoot(given string) bool {
+	return strings.TrimSuffix(given, "/") == t.root || (!objectstore.IsURL(given) && absolute(given) == t.root)
+}
+
 // subject begins a message about a path in the table.
 func (t *table) subject(given string) string {
-	isRoot := strings.TrimSuffix(given, "/") == t.root || (!objectstore.IsURL(given) && absolute(given) == t.root)
 	switch {
-	case !isRoot:
+	case !t.isRoot(given):
 		return fmt.Sprintf("%s: is in the %s table %s", given, t.format, t.root)
 	case t.format == iceberg:
 		return fmt.Sprintf("%s: is an %s table", given, t.format)
@@ -54,11 +57,11 @@ func (t *table) subject(given string) string {
 }
 
 func (t *table) refusal(given, why string) error {
-	return fmt.Errorf("%s, and %s. %s", t.subject(given), why, t.remedy())
+	return fmt.Errorf("%s, and %s. %s", t.subject(given), why, t.remedy(given))
 }
 
 // remedy returns the commands that pipe the table's current rows to drey.
-func (t *table) remedy() string {
+func (t *table) remedy(given string) string {
 	e, source := readers[t.format], t.root
 	caveat := ""
 	if t.format == iceberg {
@@ -69,7 +72,10 @@ func (t *table) remedy() string {
 		}
 		source = child(t.root, "metadata/"+name)
 	}
-	// Only close marks the end of the stream, so drey refuses the rows of a reader that has failed.
+	if !t.isRoot(given) {
+		caveat += "\nThis reads the whole table. To fit only some partitions, filter its rows"
+	}
+	// Only close marks the end of the stream, so drey notes that rows may be missing if the reader has failed.
 	const write = "w = pa.ipc.new_stream(sys.stdout.buffer, rows.schema); [w.write(b) for b in rows]; w.close()"
 	script := fmt.Sprintf("import sys, %s, pyarrow as pa; %s; %s", e.imports, e.rows, write)
 	return fmt.Sprintf("%s. For example:\n  pip install --upgrade %s pyarrow\n  python -c \"%s\" %s | drey run MODEL --data -%s",
