@@ -36,7 +36,8 @@ func (in *Inputs) LoadRows(ctx context.Context, m prepared.Model) (prepared.Mode
 	case in.loaded != nil:
 		return m.Subset(in.loaded), nil
 	case m.File.Whole:
-		return m, Invalidf("%s streamed the rows of a program file, which can't load them: export the model with its rows", in.Name)
+		return m, Invalidf("%s streamed the rows of a program file, which can't load them: export the model with its rows, "+
+			"or in Python give the model all its rows instead of data=", in.Name)
 	case m.Rows.Len() > in.Capacity(m):
 		return m, Invalidf("%s has %w", in.Name, ErrTooManyRows)
 	}
