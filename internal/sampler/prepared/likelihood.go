@@ -56,7 +56,7 @@ func (m Model) SameData(run *store.Run) error {
 		if m.Rows == nil {
 			digest = m.digest()
 		} else if sum, err := m.Rows.sum(); err != nil {
-			return err
+			return m.readError(err)
 		} else {
 			digest = sum
 		}

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 
@@ -78,10 +79,18 @@ func (m Model) First() (Model, error) {
 	}
 	first, err := m.Rows.table.Read(context.Background(), 0)
 	if err != nil {
-		return m, err
+		return m, m.readError(err)
 	}
 	m.Model, m.Rows = m.Over(first.Columns), nil
 	return m, nil
+}
+
+// readError adds the names of modified files to an error from reading the rows, because they are its likely cause.
+func (m Model) readError(err error) error {
+	if m.ChangedFiles == "" || errors.Is(err, context.Canceled) {
+		return err
+	}
+	return fmt.Errorf("%s since the fit: %w", m.ChangedFiles, err)
 }
 
 // Clone returns the same rows without a prepared copy, for use beside r, which may be nil.
@@ -121,7 +130,7 @@ func (r *Rows) prepare(m Model, cfg plan.Config) (_ shards.Table, err error) {
 	}
 	digests, err := readAll(ctx, r.passes, cfg.Threads())
 	if err != nil {
-		return nil, errors.Join(err, r.Close())
+		return nil, errors.Join(m.readError(err), r.Close())
 	}
 	r.digest = digestOfShards(digests)
 	if source := r.Source(); source != nil {
