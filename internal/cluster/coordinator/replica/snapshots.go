@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft's requests may be late or repeated. This file makes that harmless for a follower that catches up from a snapshot.
+// Raft's requests may be late or repeated. This file makes that harmless for a follower whose log begins with a snapshot.
 
 // position identifies a log entry and, by Raft's log matching property, all entries before it.
 type position struct{ index, term uint64 }
@@ -31,7 +31,6 @@ func (r *Replica) has(committed position) bool {
 // configuration, and ignore the later ones in the log until a restart.
 func (t *peerTransport) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (reply any, err error) {
 	r := t.replica
-	defer func() { t.snapshot = r.lastSnapshot() }()
 	if !r.has(position{request.LastLogIndex, request.LastLogTerm}) {
 		return t.deliver(rpc)
 	}
@@ -50,14 +49,23 @@ func (t *peerTransport) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnaps
 	return &raft.InstallSnapshotResponse{Term: term, Success: request.Term >= term}, err
 }
 
-// matchSnapshot waives the consistency check for entries that directly follow the follower's snapshot, since they pass
-// it. Once the log extends beyond the snapshot, hashicorp/raft looks for their predecessor only in the log, and refuses
-// them. After one lost reply, the leader would thus resend the snapshot and those entries in an endless loop.
+// matchSnapshot removes the entries that the follower's snapshot covers, and waives the consistency check for the rest.
+// They pass it, since a snapshot holds only committed entries, which every later leader has. hashicorp/raft looks for
+// entries and their predecessor only in the log, and refuses them once that is compacted. After one lost reply, the leader
+// would thus resend its snapshot and those entries in an endless loop.
 func matchSnapshot(request *raft.AppendEntriesRequest, snapshot position) {
-	if snapshot.index == 0 || snapshot != (position{request.PrevLogEntry, request.PrevLogTerm}) {
+	if snapshot.index == 0 || request.PrevLogEntry > snapshot.index {
 		return
 	}
-	request.PrevLogEntry, request.PrevLogTerm = 0, 0
-	lastSent := snapshot.index + uint64(len(request.Entries))
+	covered := min(snapshot.index-request.PrevLogEntry, uint64(len(request.Entries)))
+	lastCovered := position{request.PrevLogEntry + covered, request.PrevLogTerm}
+	if covered > 0 {
+		lastCovered.term = request.Entries[covered-1].Term
+	}
+	if lastCovered.index == snapshot.index && lastCovered.term != snapshot.term {
+		return
+	}
+	lastSent := request.PrevLogEntry + uint64(len(request.Entries))
 	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastSent) // later entries may be a former leader's
+	request.PrevLogEntry, request.PrevLogTerm, request.Entries = 0, 0, request.Entries[covered:]
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -58,5 +59,63 @@ func TestRepeatsAroundSnapshot(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestRepeatsBeforeOwnSnapshot: a follower takes a snapshot and compacts its log, while the leader has missed its replies.
+// It must accept every range of entries that the leader may repeat, and append the new ones among them.
+func TestRepeatsBeforeOwnSnapshot(t *testing.T) {
+	const compacted = 6
+	g := interruptedJoin(t, map[string]int{"c3": 0})
+	leader, follower := g.members["c2"], g.members["c3"]
+	if err := follower.Start(); err != nil {
+		t.Fatal(err)
+	}
+	from := raft.Server{ID: raft.ServerID(leader.ID()), Address: leader.transport.LocalAddr()}
+	accepts := func(previous, last, term uint64) bool {
+		t.Helper()
+		request := &raft.AppendEntriesRequest{
+			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from.ID), Addr: []byte(from.Address)},
+			Term:      3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: compacted,
+		}
+		for index := previous + 1; index <= last; index++ {
+			entry := &raft.Log{Index: index, Term: term, Type: raft.LogBarrier}
+			if index == 1 {
+				entry.Type, entry.Data = raft.LogConfiguration, raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{from}})
+			}
+			request.Entries = append(request.Entries, entry)
+		}
+		var reply raft.AppendEntriesResponse
+		if err := leader.transport.AppendEntries(raft.ServerID(follower.ID()), follower.transport.LocalAddr(), request, &reply); err != nil {
+			t.Fatal(err)
+		}
+		return reply.Success
+	}
+	if !accepts(0, compacted, 2) {
+		t.Fatal("the first entries are refused")
+	}
+	config := follower.raft.ReloadableConfig()
+	config.TrailingLogs = 0
+	if err := follower.raft.ReloadConfig(config); err != nil {
+		t.Fatal(err)
+	}
+	for start := time.Now(); follower.lastSnapshot().index < compacted; time.Sleep(5 * time.Millisecond) {
+		if err := follower.raft.Snapshot().Error(); time.Since(start) > patience { // it fails until entries are applied
+			t.Fatalf("the follower takes no snapshot: %v", err)
+		}
+	}
+
+	if accepts(compacted-1, compacted+1, 3) {
+		t.Error("entries that contradict the snapshot are accepted")
+	}
+	for last := uint64(1); last <= compacted+2; last++ {
+		for previous := range last {
+			if !accepts(previous, last, 2) {
+				t.Errorf("entries %d to %d are refused", previous+1, last)
+			}
+			if got, want := follower.raft.LastIndex(), max(last, compacted); got != want {
+				t.Fatalf("after entries %d to %d the log ends at %d, want %d", previous+1, last, got, want)
+			}
+		}
 	}
 }

@@ -11,9 +11,8 @@ import (
 // mishandle: see votes.go and snapshots.go.
 type peerTransport struct {
 	*raft.NetworkTransport
-	replica  *Replica
-	inbox    chan raft.RPC
-	snapshot position // of the snapshot that Raft last started from or received; used only by forward
+	replica *Replica
+	inbox   chan raft.RPC
 
 	ctx        context.Context // ends on Close
 	cancel     context.CancelFunc
@@ -47,7 +46,6 @@ func (t *peerTransport) Consumer() <-chan raft.RPC { return t.inbox }
 func (t *peerTransport) forward() {
 	select {
 	case <-t.replica.started:
-		t.snapshot = t.replica.lastSnapshot()
 	case <-t.ctx.Done():
 		return
 	}
@@ -68,7 +66,7 @@ func (t *peerTransport) handle(rpc raft.RPC) (reply any, err error) {
 	case *raft.RequestVoteRequest:
 		t.substituteIncoming(&request.RPCHeader)
 	case *raft.AppendEntriesRequest:
-		matchSnapshot(request, t.snapshot)
+		matchSnapshot(request, t.replica.lastSnapshot())
 	case *raft.InstallSnapshotRequest:
 		return t.receiveSnapshot(rpc, request)
 	}
