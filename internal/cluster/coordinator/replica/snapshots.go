@@ -12,27 +12,34 @@ import (
 // position identifies a log entry and, by Raft's log matching property, all entries before it.
 type position struct{ index, term uint64 }
 
-// lastSnapshot returns the last entry of Raft's latest snapshot, or zero if it has none.
-func (r *Replica) lastSnapshot() position {
-	stats := r.raft.Stats() // always decimal numbers
+// lastSnapshot returns the last entry of the follower's furthest snapshot, or zero if it has none. Raft's own record moves
+// back when it finishes a snapshot after it has installed a later one.
+func (t *peerTransport) lastSnapshot() position {
+	stats := t.replica.raft.Stats() // always decimal numbers
 	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
 	term, _ := strconv.ParseUint(stats["last_snapshot_term"], 10, 64)
-	return position{index, term}
+	if index > t.snapshot.index {
+		t.snapshot = position{index, term}
+	}
+	return t.snapshot
 }
 
 // has reports whether a committed entry is in this coordinator's log or snapshot.
-func (r *Replica) has(committed position) bool {
+func (t *peerTransport) has(committed position) bool {
 	var entry raft.Log
-	inLog := r.store.GetLog(committed.index, &entry) == nil && entry.Term == committed.term
-	return inLog || committed.index <= r.lastSnapshot().index
+	inLog := t.replica.store.GetLog(committed.index, &entry) == nil && entry.Term == committed.term
+	return inLog || committed.index <= t.lastSnapshot().index
 }
 
 // receiveSnapshot installs a snapshot, or only acknowledges it if it holds nothing new. hashicorp/raft would adopt its
 // configuration, and ignore the later ones in the log until a restart.
 func (t *peerTransport) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnapshotRequest) (reply any, err error) {
-	r := t.replica
-	if !r.has(position{request.LastLogIndex, request.LastLogTerm}) {
-		return t.deliver(rpc)
+	if last := (position{request.LastLogIndex, request.LastLogTerm}); !t.has(last) {
+		reply, err = t.deliver(rpc)
+		if installed, ok := reply.(*raft.InstallSnapshotResponse); ok && installed.Success {
+			t.snapshot = last
+		}
+		return reply, err
 	}
 	// A sender that stalls must not block Close.
 	drained := make(chan error, 1)
@@ -45,7 +52,7 @@ func (t *peerTransport) receiveSnapshot(rpc raft.RPC, request *raft.InstallSnaps
 	case <-t.ctx.Done():
 		err = raft.ErrTransportShutdown
 	}
-	term := r.raft.CurrentTerm()
+	term := t.replica.raft.CurrentTerm()
 	return &raft.InstallSnapshotResponse{Term: term, Success: request.Term >= term}, err
 }
 

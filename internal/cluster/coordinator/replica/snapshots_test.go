@@ -2,7 +2,9 @@ package replica
 
 import (
 	"bytes"
+	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -62,60 +64,141 @@ func TestRepeatsAroundSnapshot(t *testing.T) {
 	}
 }
 
+// scriptedLeader sends requests of term 3 to a follower whose log was empty.
+type scriptedLeader struct {
+	t                *testing.T
+	sender, follower *Replica
+}
+
+func newScriptedLeader(t *testing.T) scriptedLeader {
+	g := interruptedJoin(t, nil)
+	return scriptedLeader{t, g.members["c2"], g.members["c3"]}
+}
+
+func (l scriptedLeader) header() raft.RPCHeader {
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(l.sender.ID()), Addr: []byte(l.sender.transport.LocalAddr())}
+}
+
+func (l scriptedLeader) configuration() []byte {
+	alone := raft.Server{ID: raft.ServerID(l.sender.ID()), Address: l.sender.transport.LocalAddr()}
+	return raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{alone}})
+}
+
+// appends sends the committed entries after previous up to last, all of one term, and reports whether they are accepted.
+func (l scriptedLeader) appends(previous, last, term uint64) bool {
+	l.t.Helper()
+	request := &raft.AppendEntriesRequest{RPCHeader: l.header(), Term: 3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: last}
+	for index := previous + 1; index <= last; index++ {
+		entry := &raft.Log{Index: index, Term: term, Type: raft.LogBarrier}
+		if index == 1 {
+			entry.Type, entry.Data = raft.LogConfiguration, l.configuration()
+		}
+		request.Entries = append(request.Entries, entry)
+	}
+	var reply raft.AppendEntriesResponse
+	if err := l.sender.transport.AppendEntries(raft.ServerID(l.follower.ID()), l.follower.transport.LocalAddr(), request, &reply); err != nil {
+		l.t.Fatal(err)
+	}
+	return reply.Success
+}
+
+// install sends a snapshot that ends with an entry of term 2.
+func (l scriptedLeader) install(last uint64) {
+	l.t.Helper()
+	state := new(coordinator.Machine).Encode()
+	request := &raft.InstallSnapshotRequest{
+		RPCHeader: l.header(), SnapshotVersion: raft.SnapshotVersionMax, Term: 3, LastLogIndex: last, LastLogTerm: 2,
+		Configuration: l.configuration(), ConfigurationIndex: 1, Size: int64(len(state)),
+	}
+	var reply raft.InstallSnapshotResponse
+	err := l.sender.transport.InstallSnapshot(raft.ServerID(l.follower.ID()), l.follower.transport.LocalAddr(), request, &reply, bytes.NewReader(state))
+	if err != nil || !reply.Success {
+		l.t.Fatalf("the snapshot is refused: %v", err)
+	}
+}
+
+// startFollower starts the follower, and returns once it has applied the entries up to last.
+func (l scriptedLeader) startFollower(last uint64) {
+	l.t.Helper()
+	if err := l.follower.Start(); err != nil {
+		l.t.Fatal(err)
+	}
+	if !l.appends(0, last, 2) {
+		l.t.Fatal("the first entries are refused")
+	}
+	for start := time.Now(); l.follower.raft.Stats()["fsm_pending"] != "0"; time.Sleep(time.Millisecond) {
+		if time.Since(start) > patience {
+			l.t.Fatal("the first entries are not applied")
+		}
+	}
+}
+
 // TestRepeatsBeforeOwnSnapshot: a follower takes a snapshot and compacts its log, while the leader has missed its replies.
 // It must accept every range of entries that the leader may repeat, and append the new ones among them.
 func TestRepeatsBeforeOwnSnapshot(t *testing.T) {
 	const compacted = 6
-	g := interruptedJoin(t, map[string]int{"c3": 0})
-	leader, follower := g.members["c2"], g.members["c3"]
-	if err := follower.Start(); err != nil {
-		t.Fatal(err)
-	}
-	from := raft.Server{ID: raft.ServerID(leader.ID()), Address: leader.transport.LocalAddr()}
-	accepts := func(previous, last, term uint64) bool {
-		t.Helper()
-		request := &raft.AppendEntriesRequest{
-			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from.ID), Addr: []byte(from.Address)},
-			Term:      3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: compacted,
-		}
-		for index := previous + 1; index <= last; index++ {
-			entry := &raft.Log{Index: index, Term: term, Type: raft.LogBarrier}
-			if index == 1 {
-				entry.Type, entry.Data = raft.LogConfiguration, raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{from}})
-			}
-			request.Entries = append(request.Entries, entry)
-		}
-		var reply raft.AppendEntriesResponse
-		if err := leader.transport.AppendEntries(raft.ServerID(follower.ID()), follower.transport.LocalAddr(), request, &reply); err != nil {
-			t.Fatal(err)
-		}
-		return reply.Success
-	}
-	if !accepts(0, compacted, 2) {
-		t.Fatal("the first entries are refused")
-	}
-	config := follower.raft.ReloadableConfig()
+	leader := newScriptedLeader(t)
+	leader.startFollower(compacted)
+	follower := leader.follower.raft
+	config := follower.ReloadableConfig()
 	config.TrailingLogs = 0
-	if err := follower.raft.ReloadConfig(config); err != nil {
+	if err := errors.Join(follower.ReloadConfig(config), follower.Snapshot().Error()); err != nil {
 		t.Fatal(err)
 	}
-	for start := time.Now(); follower.lastSnapshot().index < compacted; time.Sleep(5 * time.Millisecond) {
-		if err := follower.raft.Snapshot().Error(); time.Since(start) > patience { // it fails until entries are applied
-			t.Fatalf("the follower takes no snapshot: %v", err)
-		}
-	}
-
-	if accepts(compacted-1, compacted+1, 3) {
+	if leader.appends(compacted-1, compacted+1, 3) {
 		t.Error("entries that contradict the snapshot are accepted")
 	}
 	for last := uint64(1); last <= compacted+2; last++ {
 		for previous := range last {
-			if !accepts(previous, last, 2) {
+			if !leader.appends(previous, last, 2) {
 				t.Errorf("entries %d to %d are refused", previous+1, last)
 			}
-			if got, want := follower.raft.LastIndex(), max(last, compacted); got != want {
+			if got, want := follower.LastIndex(), max(last, compacted); got != want {
 				t.Fatalf("after entries %d to %d the log ends at %d, want %d", previous+1, last, got, want)
 			}
 		}
+	}
+}
+
+// hookedSnapshots calls a function before it creates a snapshot.
+type hookedSnapshots struct {
+	raft.SnapshotStore
+	before func(index uint64)
+}
+
+func (s hookedSnapshots) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, changed uint64, via raft.Transport) (raft.SnapshotSink, error) {
+	s.before(index)
+	return s.SnapshotStore.Create(v, index, term, c, changed, via)
+}
+
+// TestRepeatsAfterSlowSnapshot: a follower finishes its own snapshot after it has installed a later one. It must still
+// accept a repeat of the entries after the later one, and not install that again.
+func TestRepeatsAfterSlowSnapshot(t *testing.T) {
+	const own, installed = 6, 10
+	leader := newScriptedLeader(t)
+	writing, release := make(chan struct{}), make(chan struct{})
+	var installs atomic.Int32
+	leader.follower.snapshots = hookedSnapshots{leader.follower.snapshots, func(index uint64) {
+		if index == installed {
+			installs.Add(1)
+			return
+		}
+		close(writing)
+		<-release
+	}}
+	leader.startFollower(own)
+	slow := leader.follower.raft.Snapshot()
+	<-writing
+	leader.install(installed)
+	accepted := leader.appends(installed, installed+1, 2)
+	close(release)
+	if err := slow.Error(); err != nil || !accepted {
+		t.Fatalf("the follower's snapshot: %v; the entry is accepted: %v", err, accepted)
+	}
+	if !leader.appends(installed, installed+1, 2) {
+		t.Error("the repeated entry is refused")
+	}
+	if leader.install(installed); installs.Load() != 1 {
+		t.Error("the repeated snapshot is installed")
 	}
 }

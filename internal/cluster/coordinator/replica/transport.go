@@ -11,8 +11,9 @@ import (
 // mishandle: see votes.go and snapshots.go.
 type peerTransport struct {
 	*raft.NetworkTransport
-	replica *Replica
-	inbox   chan raft.RPC
+	replica  *Replica
+	inbox    chan raft.RPC
+	snapshot position // the furthest that lastSnapshot has seen or Raft has installed; used only by forward
 
 	ctx        context.Context // ends on Close
 	cancel     context.CancelFunc
@@ -66,7 +67,7 @@ func (t *peerTransport) handle(rpc raft.RPC) (reply any, err error) {
 	case *raft.RequestVoteRequest:
 		t.substituteIncoming(&request.RPCHeader)
 	case *raft.AppendEntriesRequest:
-		matchSnapshot(request, t.replica.lastSnapshot())
+		matchSnapshot(request, t.lastSnapshot())
 	case *raft.InstallSnapshotRequest:
 		return t.receiveSnapshot(rpc, request)
 	}
