@@ -69,7 +69,7 @@ func (c *cluster) runMember(p *process) {
 	p.replica.Store(r)
 	id := transport.PartyID(r.ID())
 	cfg := shell.Config{Name: id, Machine: audited{r, p.disk, &c.history}, Membership: r, OnLead: func() { c.elected(p) }, Log: log}
-	sh := c.newShell(p, cfg, &sink.Group{Name: id, Transport: p.network, Members: shell.Parties(r)})
+	sh := c.newShell(p, cfg, &sink.Group{Name: id, Transport: p.network, Members: shell.Parties(r), CaughtUp: r.CaughtUp})
 	c.running.Go(func() { check(shell.Join(p.ctx, p.network, r, r.ID(), self.Addr, log)) })
 	check(sh.Follow(p.ctx, r))
 	p.replica.Store(nil)

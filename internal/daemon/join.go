@@ -43,7 +43,7 @@ func (c *process) shell(r *replica.Replica, t transport.Transport, log *slog.Log
 	}
 	cfg.Autoscales = c.Scale != ""
 	if len(c.Peers) > 1 {
-		keeps.Group = &sink.Group{Name: cfg.Name, Transport: t, Members: shell.Parties(r)}
+		keeps.Group = &sink.Group{Name: cfg.Name, Transport: t, Members: shell.Parties(r), CaughtUp: r.CaughtUp}
 		cfg.Membership = r
 	}
 	if c.limits != nil {

@@ -15,6 +15,8 @@ type Group struct {
 	Transport transport.Transport
 	// Members returns the names of the voters, including this coordinator if it votes.
 	Members func() []transport.PartyID
+	// CaughtUp reports whether this coordinator has had the leader's whole log since it started.
+	CaughtUp func() bool
 }
 
 // Grouped reports whether the sink belongs to a group, in which case Replicate must be running.
@@ -25,8 +27,8 @@ func (g *Group) others() []transport.PartyID {
 	return slices.DeleteFunc(slices.Clone(g.Members()), func(m transport.PartyID) bool { return m == g.Name })
 }
 
-// votes reports whether this coordinator is a voter.
-func (g *Group) votes() bool { return slices.Contains(g.Members(), g.Name) }
+// votes reports whether this coordinator is known to be a voter. An old disk says so even if it has been replaced since.
+func (g *Group) votes() bool { return g.CaughtUp() && slices.Contains(g.Members(), g.Name) }
 
 // Limits on replication to other coordinators.
 const (

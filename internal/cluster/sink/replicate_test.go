@@ -109,6 +109,7 @@ type trio struct {
 	logger *slog.Logger // to log, of all three: one handler keeps their lines apart
 	blocks []*transport.Block
 	voters func() []transport.PartyID
+	behind atomic.Bool                                   // the coordinators have not heard from a leader yet
 	link   func(transport.Transport) transport.Transport // wraps a coordinator's connection; nil leaves it unchanged
 }
 
@@ -165,7 +166,7 @@ func (g *trio) open(name transport.PartyID) *sink.Sink {
 		Figures: true,
 		Path:    func(transport.RunID) string { return g.path(name) }, Log: g.logger.With("coordinator", string(name)),
 		Inputs: g.bus.Connect().Objects(transport.Inputs),
-		Group:  &sink.Group{Name: name, Transport: link, Members: g.voters},
+		Group:  &sink.Group{Name: name, Transport: link, Members: g.voters, CaughtUp: func() bool { return !g.behind.Load() }},
 	})
 	if err != nil {
 		g.t.Fatal(err)
@@ -401,6 +402,27 @@ func TestNewVoterLacksBlock(t *testing.T) {
 		if _, err := g.Commit(t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
 			t.Error(err)
 		}
+		time.Sleep(time.Minute)
+		stop()
+		if strings.Contains(g.log.String(), "all draws replicated") {
+			t.Errorf("the block is missing, but the log says:\n%s", &g.log)
+		}
+	})
+}
+
+// TestOldDiskLacksBlock checks the same for a coordinator that returns with an old disk, which lists it as a voter and
+// has all draws of its outdated ledger.
+func TestOldDiskLacksBlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newTrio(t, 5, 10)
+		g.behind.Store(true)
+		stop := g.keep(g.open("a"))
+		time.Sleep(10 * time.Second)
+		b := g.blocks[0]
+		if _, err := g.Commit(t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
+			t.Error(err)
+		}
+		g.behind.Store(false)
 		time.Sleep(time.Minute)
 		stop()
 		if strings.Contains(g.log.String(), "all draws replicated") {

@@ -17,6 +17,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -56,6 +57,7 @@ type Replica struct {
 	transport raft.Transport
 	started   chan struct{} // closed once raft is set
 	raft      *raft.Raft
+	caughtUp  atomic.Bool // a leader has sent the end of its log
 
 	mu    sync.Mutex         // guards the field below
 	known raft.Configuration // the configuration on disk before Start
@@ -183,6 +185,7 @@ func (r *Replica) config() *raft.Config {
 	}
 	conf.ElectionTimeout, conf.LeaderLeaseTimeout = conf.HeartbeatTimeout, conf.HeartbeatTimeout
 	conf.SnapshotThreshold, conf.TrailingLogs = snapshotEvery, trailingLogs
+	conf.MaxAppendEntries = maxAppendEntries
 	if r.cfg.Env.Tune != nil {
 		r.cfg.Env.Tune(conf)
 	}

@@ -7,6 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// maxAppendEntries is how many entries a leader of any version sends in one request, unless its log ends before.
+const maxAppendEntries = 64
+
 // peerTransport is Raft's transport between coordinators. It adjusts the requests that hashicorp/raft 1.7.3 would
 // mishandle: see votes.go and snapshots.go.
 type peerTransport struct {
@@ -67,11 +70,23 @@ func (t *peerTransport) handle(rpc raft.RPC) (reply any, err error) {
 	case *raft.RequestVoteRequest:
 		t.substituteIncoming(&request.RPCHeader)
 	case *raft.AppendEntriesRequest:
-		matchSnapshot(request, t.lastSnapshot())
+		return t.receiveEntries(rpc, request)
 	case *raft.InstallSnapshotRequest:
 		return t.receiveSnapshot(rpc, request)
 	}
 	return t.deliver(rpc)
+}
+
+// receiveEntries appends entries, and notes when they are the last of the leader's log.
+func (t *peerTransport) receiveEntries(rpc raft.RPC, request *raft.AppendEntriesRequest) (reply any, err error) {
+	isHeartbeat := request.PrevLogEntry == 0 && len(request.Entries) == 0
+	endsLog := !isHeartbeat && len(request.Entries) < maxAppendEntries
+	matchSnapshot(request, t.lastSnapshot())
+	reply, err = t.deliver(rpc)
+	if appended, ok := reply.(*raft.AppendEntriesResponse); ok && appended.Success && endsLog {
+		t.replica.caughtUp.Store(true)
+	}
+	return reply, err
 }
 
 // deliver returns Raft's reply to a request.

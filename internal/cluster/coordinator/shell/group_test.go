@@ -107,7 +107,7 @@ func (g *group) follow(name string, r *replica.Replica) {
 	link := g.bus.Connect()
 	s, err := sink.New(sink.Config{
 		Path: func(run transport.RunID) string { return g.path(name, run) }, Files: store.Options{FS: shelltest.Unsynced{}}, Figures: true, Log: log,
-		Group: &sink.Group{Name: id, Transport: link, Members: shell.Parties(r)},
+		Group: &sink.Group{Name: id, Transport: link, Members: shell.Parties(r), CaughtUp: r.CaughtUp},
 	})
 	if err != nil {
 		g.t.Fatal(err)
