@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -102,6 +103,8 @@ func TestFullVolume(t *testing.T) {
 			large := schools{seed: 27, draws: 20000}
 			old := large.submit(t, u)
 			coordinator.says(t, "compacted a run's files")
+			reviewed := regexp.MustCompile(`msg="job finished" .*job=` + old + `_[0-9a-f]+ `) // a download waits for the review
+			await(t, "the run is reviewed", func() bool { return reviewed.MatchString(coordinator.out.String()) })
 			worker.signal(t, syscall.SIGSTOP)
 			s := schools{seed: 26, draws: 2000}
 			run := s.submit(t, u)
