@@ -245,6 +245,7 @@ func (k *member) syncLoop(ctx context.Context) {
 		}
 		if !said && k.sink.cfg.Group.votes() {
 			passesAsVoter++
+			audit = audit || passesAsVoter <= 2 // a run that an outdated ledger had settled may have been extended
 		}
 		runs, whole := k.view.Runs(), true
 		for _, run := range runs {

@@ -431,6 +431,30 @@ func TestOldDiskLacksBlock(t *testing.T) {
 	})
 }
 
+// TestOldDiskLacksExtension: the old disk's ledger shows a run as finished, which has been extended since.
+func TestOldDiskLacksExtension(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newTrio(t, 5, 10)
+		g.behind.Store(true)
+		g.end()
+		stop := g.keep(g.open("a"))
+		time.Sleep(10500 * time.Millisecond)
+		g.mu.Lock()
+		g.ending = sink.Ending{}
+		g.mu.Unlock()
+		b := g.blocks[0]
+		if _, err := g.Commit(t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
+			t.Error(err)
+		}
+		g.behind.Store(false)
+		time.Sleep(2 * time.Minute)
+		stop()
+		if strings.Contains(g.log.String(), "all draws replicated") {
+			t.Errorf("the block is missing, but the log says:\n%s", &g.log)
+		}
+	})
+}
+
 // backups stands for a coordinator's objects, which the sink only asks about.
 type backups struct {
 	sink.Backups

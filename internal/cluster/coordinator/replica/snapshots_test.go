@@ -68,11 +68,12 @@ func TestRepeatsAroundSnapshot(t *testing.T) {
 type scriptedLeader struct {
 	t                *testing.T
 	sender, follower *Replica
+	ahead            uint64 // how many entries it has committed beyond those that it sends
 }
 
 func newScriptedLeader(t *testing.T) scriptedLeader {
 	g := interruptedJoin(t, nil)
-	return scriptedLeader{t, g.members["c2"], g.members["c3"]}
+	return scriptedLeader{t: t, sender: g.members["c2"], follower: g.members["c3"]}
 }
 
 func (l scriptedLeader) header() raft.RPCHeader {
@@ -87,7 +88,7 @@ func (l scriptedLeader) configuration() []byte {
 // appends sends the committed entries after previous up to last, all of one term, and reports whether they are accepted.
 func (l scriptedLeader) appends(previous, last, term uint64) bool {
 	l.t.Helper()
-	request := &raft.AppendEntriesRequest{RPCHeader: l.header(), Term: 3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: last}
+	request := &raft.AppendEntriesRequest{RPCHeader: l.header(), Term: 3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: last + l.ahead}
 	for index := previous + 1; index <= last; index++ {
 		entry := &raft.Log{Index: index, Term: term, Type: raft.LogBarrier}
 		if index == 1 {

@@ -79,8 +79,9 @@ func (t *peerTransport) handle(rpc raft.RPC) (reply any, err error) {
 
 // receiveEntries appends entries, and notes when they are the last of the leader's log.
 func (t *peerTransport) receiveEntries(rpc raft.RPC, request *raft.AppendEntriesRequest) (reply any, err error) {
-	isHeartbeat := request.PrevLogEntry == 0 && len(request.Entries) == 0
-	endsLog := !isHeartbeat && len(request.Entries) < maxAppendEntries
+	// A heartbeat names no entry. After a long backoff, a short request may end where the log did before it.
+	lastSent := request.PrevLogEntry + uint64(len(request.Entries))
+	endsLog := lastSent > 0 && lastSent >= request.LeaderCommitIndex && len(request.Entries) < maxAppendEntries
 	matchSnapshot(request, t.lastSnapshot())
 	reply, err = t.deliver(rpc)
 	if appended, ok := reply.(*raft.AppendEntriesResponse); ok && appended.Success && endsLog {

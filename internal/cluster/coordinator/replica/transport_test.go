@@ -62,15 +62,17 @@ func TestCaughtUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
-		what               string
-		previous, last     uint64
-		accepted, caughtUp bool
+		what                  string
+		previous, last, ahead uint64
+		accepted, caughtUp    bool
 	}{
-		{"a heartbeat", 0, 0, true, false},
-		{"entries after a gap", maxAppendEntries, maxAppendEntries + 1, false, false},
-		{"a full request", 0, maxAppendEntries, true, false},
-		{"an empty request at the end", maxAppendEntries, maxAppendEntries, true, true},
+		{"a heartbeat", 0, 0, 0, true, false},
+		{"entries after a gap", maxAppendEntries, maxAppendEntries + 1, 0, false, false},
+		{"a full request", 0, maxAppendEntries, 0, true, false},
+		{"a short request before the end", maxAppendEntries, maxAppendEntries, 1, true, false},
+		{"an empty request at the end", maxAppendEntries, maxAppendEntries, 0, true, true},
 	} {
+		leader.ahead = step.ahead
 		accepted := leader.appends(step.previous, step.last, 2)
 		if caughtUp := leader.follower.CaughtUp(); accepted != step.accepted || caughtUp != step.caughtUp {
 			t.Errorf("%s: accepted %v, caught up %v", step.what, accepted, caughtUp)
