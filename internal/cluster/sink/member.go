@@ -237,6 +237,8 @@ func (k *member) syncLoop(ctx context.Context) {
 	defer ticker.Stop()
 	var audited time.Time
 	said := false
+	// A non-voter's ledger may be far behind, and a pass fetches the blocks that the previous one saw.
+	const passesNeeded = 2
 	passesAsVoter := 0
 	for {
 		audit := time.Since(audited) >= auditInterval
@@ -245,7 +247,7 @@ func (k *member) syncLoop(ctx context.Context) {
 		}
 		if !said && k.sink.cfg.Group.votes() {
 			passesAsVoter++
-			audit = audit || passesAsVoter <= 2 // a run that an outdated ledger had settled may have been extended
+			audit = audit || passesAsVoter <= passesNeeded // a run that an outdated ledger had settled may have been extended
 		}
 		runs, whole := k.view.Runs(), true
 		for _, run := range runs {
@@ -257,8 +259,7 @@ func (k *member) syncLoop(ctx context.Context) {
 			}
 		}
 		lacksObjects := func(run transport.RunID) bool { return !k.backups.BackedUp(ctx, run) }
-		// A non-voter's ledger may be far behind, and a pass fetches the blocks that the previous one saw.
-		if !said && whole && len(runs) > 0 && passesAsVoter >= 2 && !slices.ContainsFunc(runs, lacksObjects) {
+		if !said && whole && len(runs) > 0 && passesAsVoter >= passesNeeded && !slices.ContainsFunc(runs, lacksObjects) {
 			said = true
 			k.sink.cfg.Log.Info("all draws replicated", "runs", len(runs))
 		}

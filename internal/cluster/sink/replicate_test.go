@@ -384,6 +384,23 @@ func TestAllIsHere(t *testing.T) {
 
 func (d *decided) Refused(context.Context, *transport.Block, error) {}
 
+// commitUnstoredBlock adds a block to the ledger that no coordinator has.
+func (g *trio) commitUnstoredBlock() {
+	g.t.Helper()
+	b := g.blocks[0]
+	if _, err := g.Commit(g.t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
+		g.t.Error(err)
+	}
+}
+
+// checkNotReplicated fails if a coordinator has reported all draws replicated. They must have stopped.
+func (g *trio) checkNotReplicated() {
+	g.t.Helper()
+	if strings.Contains(g.log.String(), "all draws replicated") {
+		g.t.Errorf("the block is missing, but the log says:\n%s", &g.log)
+	}
+}
+
 // TestNewVoterLacksBlock checks that a coordinator that learns of a block just before its promotion does not report all
 // draws replicated without it. An operator would then discard what may be the only copy.
 func TestNewVoterLacksBlock(t *testing.T) {
@@ -398,15 +415,10 @@ func TestNewVoterLacksBlock(t *testing.T) {
 		}
 		stop := g.keep(g.open("a"))
 		time.Sleep(1500 * time.Millisecond)
-		b := g.blocks[0]
-		if _, err := g.Commit(t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
-			t.Error(err)
-		}
+		g.commitUnstoredBlock()
 		time.Sleep(time.Minute)
 		stop()
-		if strings.Contains(g.log.String(), "all draws replicated") {
-			t.Errorf("the block is missing, but the log says:\n%s", &g.log)
-		}
+		g.checkNotReplicated()
 	})
 }
 
@@ -418,16 +430,11 @@ func TestOldDiskLacksBlock(t *testing.T) {
 		g.behind.Store(true)
 		stop := g.keep(g.open("a"))
 		time.Sleep(10 * time.Second)
-		b := g.blocks[0]
-		if _, err := g.Commit(t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
-			t.Error(err)
-		}
+		g.commitUnstoredBlock()
 		g.behind.Store(false)
 		time.Sleep(time.Minute)
 		stop()
-		if strings.Contains(g.log.String(), "all draws replicated") {
-			t.Errorf("the block is missing, but the log says:\n%s", &g.log)
-		}
+		g.checkNotReplicated()
 	})
 }
 
@@ -442,16 +449,11 @@ func TestOldDiskLacksExtension(t *testing.T) {
 		g.mu.Lock()
 		g.ending = sink.Ending{}
 		g.mu.Unlock()
-		b := g.blocks[0]
-		if _, err := g.Commit(t.Context(), []transport.LedgerEntry{{Lease: b.Lease, Digest: b.Digest}}); err != nil {
-			t.Error(err)
-		}
+		g.commitUnstoredBlock()
 		g.behind.Store(false)
 		time.Sleep(2 * time.Minute)
 		stop()
-		if strings.Contains(g.log.String(), "all draws replicated") {
-			t.Errorf("the block is missing, but the log says:\n%s", &g.log)
-		}
+		g.checkNotReplicated()
 	})
 }
 

@@ -72,7 +72,6 @@ func matchSnapshot(request *raft.AppendEntriesRequest, snapshot position) {
 	if lastCovered.index == snapshot.index && lastCovered.term != snapshot.term {
 		return
 	}
-	lastSent := request.PrevLogEntry + uint64(len(request.Entries))
-	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastSent) // later entries may be a former leader's
+	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastSent(request)) // later entries may be a former leader's
 	request.PrevLogEntry, request.PrevLogTerm, request.Entries = 0, 0, request.Entries[covered:]
 }

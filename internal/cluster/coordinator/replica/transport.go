@@ -80,14 +80,19 @@ func (t *peerTransport) handle(rpc raft.RPC) (reply any, err error) {
 // receiveEntries appends entries, and notes when they are the last of the leader's log.
 func (t *peerTransport) receiveEntries(rpc raft.RPC, request *raft.AppendEntriesRequest) (reply any, err error) {
 	// A heartbeat names no entry. After a long backoff, a short request may end where the log did before it.
-	lastSent := request.PrevLogEntry + uint64(len(request.Entries))
-	endsLog := lastSent > 0 && lastSent >= request.LeaderCommitIndex && len(request.Entries) < maxAppendEntries
+	last := lastSent(request)
+	endsLog := last > 0 && last >= request.LeaderCommitIndex && len(request.Entries) < maxAppendEntries
 	matchSnapshot(request, t.lastSnapshot())
 	reply, err = t.deliver(rpc)
 	if appended, ok := reply.(*raft.AppendEntriesResponse); ok && appended.Success && endsLog {
 		t.replica.caughtUp.Store(true)
 	}
 	return reply, err
+}
+
+// lastSent returns the index of a request's last entry or, if it has none, of the entry that they would follow.
+func lastSent(request *raft.AppendEntriesRequest) uint64 {
+	return request.PrevLogEntry + uint64(len(request.Entries))
 }
 
 // deliver returns Raft's reply to a request.
