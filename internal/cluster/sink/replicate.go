@@ -15,7 +15,7 @@ type Group struct {
 	Transport transport.Transport
 	// Members returns the names of the voters, including this coordinator if it votes.
 	Members func() []transport.PartyID
-	// CaughtUp reports whether this coordinator has had the leader's whole log since it started.
+	// CaughtUp reports whether this coordinator has applied the leader's whole log since it started.
 	CaughtUp func() bool
 }
 

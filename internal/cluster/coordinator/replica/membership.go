@@ -19,10 +19,6 @@ func (r *Replica) Members() []string {
 	return voterIDs(membersOf(future.Configuration()))
 }
 
-// CaughtUp reports whether this coordinator leads, or has received a leader's whole log since it started. Until then
-// Members and View may be as old as its disk.
-func (r *Replica) CaughtUp() bool { return r.caughtUp.Load() || r.raft.State() == raft.Leader }
-
 // voterIDs returns the IDs of the members that vote.
 func voterIDs(group []Member) []string {
 	var out []string

@@ -57,7 +57,7 @@ type Replica struct {
 	transport raft.Transport
 	started   chan struct{} // closed once raft is set
 	raft      *raft.Raft
-	caughtUp  atomic.Bool // a leader has sent the end of its log
+	catchUp   catchUp
 
 	mu    sync.Mutex         // guards the field below
 	known raft.Configuration // the configuration on disk before Start
@@ -251,6 +251,7 @@ func (r *Replica) Lead() (term uint64, err error) {
 	if err := r.raft.Barrier(0).Error(); err != nil {
 		return 0, r.translateError(err)
 	}
+	r.catchUp.finish()
 	return r.raft.CurrentTerm(), nil
 }
 
@@ -295,6 +296,8 @@ func awaitFuture(f raft.Future, most time.Duration) error {
 
 // fsm adapts the state machine to raft.FSM.
 type fsm struct {
+	lastCommand atomic.Uint64 // the index of the last command that Apply has finished
+
 	mu      sync.Mutex // guards machine
 	machine *coordinator.Machine
 }
@@ -307,7 +310,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.machine.Apply(cmd)
+	result := f.machine.Apply(cmd)
+	f.lastCommand.Store(l.Index)
+	return result
 }
 
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {

@@ -12,14 +12,19 @@ import (
 // position identifies a log entry and, by Raft's log matching property, all entries before it.
 type position struct{ index, term uint64 }
 
+// recordedSnapshot returns the last entry of the snapshot that Raft last took or restored, or zero if there is none.
+func (r *Replica) recordedSnapshot() position {
+	stats := r.raft.Stats() // always decimal numbers
+	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
+	term, _ := strconv.ParseUint(stats["last_snapshot_term"], 10, 64)
+	return position{index, term}
+}
+
 // lastSnapshot returns the last entry of the follower's furthest snapshot, or zero if it has none. Raft's own record moves
 // back when it finishes a snapshot after it has installed a later one.
 func (t *peerTransport) lastSnapshot() position {
-	stats := t.replica.raft.Stats() // always decimal numbers
-	index, _ := strconv.ParseUint(stats["last_snapshot_index"], 10, 64)
-	term, _ := strconv.ParseUint(stats["last_snapshot_term"], 10, 64)
-	if index > t.snapshot.index {
-		t.snapshot = position{index, term}
+	if recorded := t.replica.recordedSnapshot(); recorded.index > t.snapshot.index {
+		t.snapshot = recorded
 	}
 	return t.snapshot
 }

@@ -68,7 +68,8 @@ func TestRepeatsAroundSnapshot(t *testing.T) {
 type scriptedLeader struct {
 	t                *testing.T
 	sender, follower *Replica
-	ahead            uint64 // how many entries it has committed beyond those that it sends
+	ahead            int64  // how many entries it has committed beyond those that it sends
+	command          uint64 // the index of its only command, or 0
 }
 
 func newScriptedLeader(t *testing.T) scriptedLeader {
@@ -85,14 +86,17 @@ func (l scriptedLeader) configuration() []byte {
 	return raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{alone}})
 }
 
-// appends sends the committed entries after previous up to last, all of one term, and reports whether they are accepted.
+// appends sends the entries after previous up to last, all of one term, and reports whether they are accepted.
 func (l scriptedLeader) appends(previous, last, term uint64) bool {
 	l.t.Helper()
-	request := &raft.AppendEntriesRequest{RPCHeader: l.header(), Term: 3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: last + l.ahead}
+	request := &raft.AppendEntriesRequest{RPCHeader: l.header(), Term: 3, PrevLogEntry: previous, PrevLogTerm: term, LeaderCommitIndex: uint64(int64(last) + l.ahead)}
 	for index := previous + 1; index <= last; index++ {
 		entry := &raft.Log{Index: index, Term: term, Type: raft.LogBarrier}
-		if index == 1 {
+		switch index {
+		case 1:
 			entry.Type, entry.Data = raft.LogConfiguration, l.configuration()
+		case l.command:
+			entry.Type, entry.Data = raft.LogCommand, coordinator.EncodeCommand(&coordinator.Tick{Term: term})
 		}
 		request.Entries = append(request.Entries, entry)
 	}

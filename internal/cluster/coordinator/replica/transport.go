@@ -85,7 +85,7 @@ func (t *peerTransport) receiveEntries(rpc raft.RPC, request *raft.AppendEntries
 	matchSnapshot(request, t.lastSnapshot())
 	reply, err = t.deliver(rpc)
 	if appended, ok := reply.(*raft.AppendEntriesResponse); ok && appended.Success && endsLog {
-		t.replica.caughtUp.Store(true)
+		t.replica.catchUp.received(last)
 	}
 	return reply, err
 }

@@ -54,28 +54,3 @@ func TestFollowerCatchesUpAfterRefusals(t *testing.T) {
 	}
 	g.agree()
 }
-
-// TestCaughtUp: only entries that a follower accepts, and that end the leader's log, show that it is up to date.
-func TestCaughtUp(t *testing.T) {
-	leader := newScriptedLeader(t)
-	if err := leader.follower.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for _, step := range []struct {
-		what                  string
-		previous, last, ahead uint64
-		accepted, caughtUp    bool
-	}{
-		{"a heartbeat", 0, 0, 0, true, false},
-		{"entries after a gap", maxAppendEntries, maxAppendEntries + 1, 0, false, false},
-		{"a full request", 0, maxAppendEntries, 0, true, false},
-		{"a short request before the end", maxAppendEntries, maxAppendEntries, 1, true, false},
-		{"an empty request at the end", maxAppendEntries, maxAppendEntries, 0, true, true},
-	} {
-		leader.ahead = step.ahead
-		accepted := leader.appends(step.previous, step.last, 2)
-		if caughtUp := leader.follower.CaughtUp(); accepted != step.accepted || caughtUp != step.caughtUp {
-			t.Errorf("%s: accepted %v, caught up %v", step.what, accepted, caughtUp)
-		}
-	}
-}
