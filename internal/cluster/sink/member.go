@@ -240,6 +240,8 @@ func (k *member) syncLoop(ctx context.Context) {
 	// A non-voter's ledger may be far behind, and a pass fetches the blocks that the previous one saw.
 	const passesNeeded = 2
 	passesAsVoter := 0
+	// The runs found complete after those passes. One that an outdated ledger had settled may have been extended.
+	confirmed := map[transport.RunID]bool{}
 	for {
 		audit := time.Since(audited) >= auditInterval
 		if audit {
@@ -247,19 +249,22 @@ func (k *member) syncLoop(ctx context.Context) {
 		}
 		if !said && k.sink.cfg.Group.votes() {
 			passesAsVoter++
-			audit = audit || passesAsVoter <= passesNeeded // a run that an outdated ledger had settled may have been extended
 		}
-		runs, whole := k.view.Runs(), true
+		runs, confirming := k.view.Runs(), !said && passesAsVoter > 0
 		for _, run := range runs {
 			if ctx.Err() != nil {
 				return
 			}
-			if audit || !k.sink.isSettled(run) {
-				whole = k.syncRun(ctx, run) && whole
+			if audit || !k.sink.isSettled(run) || confirming && !confirmed[run] {
+				complete := k.syncRun(ctx, run)
+				if confirming {
+					confirmed[run] = complete && passesAsVoter >= passesNeeded
+				}
 			}
 		}
+		lacksDraws := func(run transport.RunID) bool { return !confirmed[run] }
 		lacksObjects := func(run transport.RunID) bool { return !k.backups.BackedUp(ctx, run) }
-		if !said && whole && len(runs) > 0 && passesAsVoter >= passesNeeded && !slices.ContainsFunc(runs, lacksObjects) {
+		if confirming && !slices.ContainsFunc(runs, lacksDraws) && !slices.ContainsFunc(runs, lacksObjects) {
 			said = true
 			k.sink.cfg.Log.Info("all draws replicated", "runs", len(runs))
 		}

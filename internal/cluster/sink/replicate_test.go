@@ -25,6 +25,8 @@ import (
 // decided is a fake of a group's committed state: a ledger that accepts, from anyone, every block that follows its
 // predecessor.
 type decided struct {
+	noRuns bool // the group has no run yet
+
 	mu       sync.Mutex // guards the fields below
 	manifest *transport.Manifest
 	lineages [][]transport.Digest
@@ -33,7 +35,12 @@ type decided struct {
 
 const run transport.RunID = "run"
 
-func (d *decided) Runs() []transport.RunID { return []transport.RunID{run} }
+func (d *decided) Runs() []transport.RunID {
+	if d.noRuns {
+		return nil
+	}
+	return []transport.RunID{run}
+}
 
 func (d *decided) Manifest(context.Context, transport.RunID) (*transport.Manifest, error) {
 	return d.manifest, nil
@@ -438,22 +445,49 @@ func TestOldDiskLacksBlock(t *testing.T) {
 	})
 }
 
-// TestOldDiskLacksExtension: the old disk's ledger shows a run as finished, which has been extended since.
+// TestOldDiskLacksExtension: the old disk's ledger shows a run as finished, which has been extended since. The coordinator
+// may be unable to open the run when it first checks it again.
 func TestOldDiskLacksExtension(t *testing.T) {
+	for name, locked := range map[string]time.Duration{"unlocked": 0, "locked": 5 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				g := newTrio(t, 5, 10)
+				g.behind.Store(true)
+				g.end()
+				stop := g.keep(g.open("a"))
+				time.Sleep(10500 * time.Millisecond)
+				lock, err := store.OpenBlocks(g.path("a"), int(g.manifest.Packs()), store.Options{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				g.mu.Lock()
+				g.ending = sink.Ending{}
+				g.mu.Unlock()
+				g.commitUnstoredBlock()
+				g.behind.Store(false)
+				time.Sleep(locked)
+				if err := lock.Close(); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(2 * time.Minute)
+				stop()
+				g.checkNotReplicated()
+			})
+		})
+	}
+}
+
+// TestNoRunsAreReplicated: an operator who replaces a disk waits for the message, also in a group without runs.
+func TestNoRunsAreReplicated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newTrio(t, 5, 10)
-		g.behind.Store(true)
-		g.end()
+		g.noRuns = true
 		stop := g.keep(g.open("a"))
-		time.Sleep(10500 * time.Millisecond)
-		g.mu.Lock()
-		g.ending = sink.Ending{}
-		g.mu.Unlock()
-		g.commitUnstoredBlock()
-		g.behind.Store(false)
-		time.Sleep(2 * time.Minute)
+		time.Sleep(10 * time.Second)
 		stop()
-		g.checkNotReplicated()
+		if !strings.Contains(g.log.String(), `msg="all draws replicated" coordinator=a runs=0`) {
+			t.Errorf("it does not report all draws replicated:\n%s", &g.log)
+		}
 	})
 }
 
