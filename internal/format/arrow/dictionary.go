@@ -67,8 +67,15 @@ func (a *Array) IsNullEntry(k int) bool {
 	return found
 }
 
-// dictionary reads a dictionary batch, which replaces a dictionary or is a delta to it.
+// dictionary reads a dictionary batch.
 func (r *Reader) dictionary(message, body []byte) error {
+	return r.readDictionary(message, func(batch table, of *Type) (Array, error) {
+		return r.Schema.loader(batch, message, body, r.room).array(of)
+	})
+}
+
+// readDictionary replaces a dictionary, or adds a delta to it. load returns the values in the message's record batch.
+func (r *Reader) readDictionary(message []byte, load func(batch table, of *Type) (Array, error)) error {
 	head, err := messageHeader(message, dictionaryMessage)
 	if err != nil {
 		return err
@@ -80,7 +87,7 @@ func (r *Reader) dictionary(message, body []byte) error {
 		return fmt.Errorf("dictionary %d belongs to no column", number)
 	}
 	of.Indices = nil
-	a, err := r.Schema.loader(t, message, body, r.room).array(of)
+	a, err := load(t, of)
 	if err != nil {
 		return fmt.Errorf("dictionary %d: %w", number, err)
 	}
@@ -95,10 +102,13 @@ func (r *Reader) dictionary(message, body []byte) error {
 	return nil
 }
 
-// add appends values without changing the arrays that share the dictionary. Struct, list and null values are ignored:
+// hasEntries reports whether a dictionary's values of this type are kept. Struct, list and null values are ignored:
 // no caller needs them, and a corrupt file may claim any number.
+func (t *Type) hasEntries() bool { return t.Bits > 0 || t.IsText() }
+
+// add appends values without changing the arrays that share the dictionary.
 func (d *dictionary) add(a Array) error {
-	if a.Type.Bits == 0 && !a.Type.IsText() {
+	if !a.Type.hasEntries() {
 		return nil
 	}
 	d.words, d.other, d.gaps = slices.Clip(d.words), slices.Clip(d.other), slices.Clip(d.gaps)

@@ -184,11 +184,28 @@ func (s *Stream) dictionary(message []byte, size int64) error {
 	if err := s.options.Room(size); err != nil {
 		return err
 	}
-	body, err := s.read(size)
-	if err != nil {
-		return err
+	return s.known.readDictionary(message, func(batch table, of *Type) (Array, error) {
+		return s.entries(s.Schema.loader(batch, message, nil, nil), of, size)
+	})
+}
+
+// entries reads a dictionary's values like a record batch, so that an overlong string is refused before it is in memory.
+func (s *Stream) entries(l *loader, of *Type, size int64) (Array, error) {
+	l.outlines = true
+	outline, err := l.array(of)
+	if err != nil || !of.hasEntries() {
+		return outline, cmp.Or(err, s.skip(size))
 	}
-	return s.known.dictionary(message, body)
+	all := make([]int, len(l.extents))
+	for k := range all {
+		all[k] = k
+	}
+	if err := s.body(l, all, size); err != nil {
+		return Array{}, err
+	}
+	values, err := s.slice(&outline, 0, outline.Len)
+	s.held = nil // the values may alias it
+	return values, err
 }
 
 // batch makes a record batch, whose body has the given size, the current one.

@@ -176,6 +176,33 @@ func TestLongValue(t *testing.T) {
 	}
 }
 
+// recordingSpill keeps all that was ever written to it.
+type recordingSpill struct {
+	memorySpill
+	written []byte
+}
+
+func (r *recordingSpill) WriteAt(b []byte, at int64) (int, error) {
+	r.written = append(r.written, b...)
+	return r.memorySpill.WriteAt(b, at)
+}
+
+// TestLargeDictionary: a dictionary that exceeds the bytes held goes to the spill too, where a long value can be refused.
+func TestLargeDictionary(t *testing.T) {
+	data, spill := stream(t, "dictionaries"), new(recordingSpill)
+	o := Options{Spill: spill, Room: func(int64) error { return nil }}
+	var got bytes.Buffer
+	if _, err := write(t.Context(), &got, bufio.NewReader(bytes.NewReader(data)), o, 0); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Contains(spill.written, []byte("zy")) {
+		t.Error("the spill never had the first two levels")
+	}
+	if want, _, _ := spooled(t, data, nil, heldBytes); !bytes.Equal(got.Bytes(), want) {
+		t.Error("the spill changes the file")
+	}
+}
+
 // TestDamage checks that changed bytes cause no panic, and that some are noticed.
 func TestDamage(t *testing.T) {
 	data, random, noticed := stream(t, "batches"), rand.New(rand.NewPCG(1, 2)), 0
