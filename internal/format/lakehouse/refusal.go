@@ -11,7 +11,7 @@ import (
 )
 
 // StreamAdvice says how a table that drey can't read itself gets to it.
-const StreamAdvice = "Pass the table as an Arrow stream: on standard input with --data -, " +
+const StreamAdvice = "Pass the table as an Arrow stream: through a pipe with --data -, " +
 	"or in Python as a data frame, a LazyFrame, a DuckDB relation or any object with __arrow_c_stream__"
 
 // reader is how Python reads a table.
