@@ -126,7 +126,7 @@ func (b *Bound) number(raws map[string]*raw, use purpose) error {
 func (b *Bound) noteLevels(set groupSet, names []string, raws map[string]*raw, use purpose) {
 	var notes []string
 	first := set.columns[0]
-	if !set.levelsInTag(b.Fields) {
+	if !set.levelsInTag() {
 		notes = append(notes, alikeNote(first.name, names))
 	}
 	notes = append(notes, equalNumbersNote(first.name, names), first.raw.declared.sharedLabelNote(first.name, names))

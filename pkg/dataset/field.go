@@ -36,6 +36,8 @@ type Field struct {
 	Missing string   // the fill value for missing elements; "" for none
 	Scaling Scaling
 	Tagged  bool // declared by a Go struct tag, so errors may suggest changes to the Go code as well as the data
+	// OpenLevels says that Levels only gives an order, so that predictions may add new groups after them.
+	OpenLevels bool `json:"-"`
 	// Declared is the file's declaration of a Groups column, if the model was built from it. A run stores it with its
 	// data, so that it rebuilds the same model.
 	Declared *Declaration `json:"-"`

@@ -22,11 +22,13 @@ type groupSet struct {
 	name    string   // the column's, that of groups=, or the int field that index= names
 	size    int      // number of groups; -1 means as many as occur
 	levels  []string // the levels in order, if the model declares them
+	open    bool     // new groups may follow levels
+	tagged  bool     // see Field.Tagged
 	columns []groupColumn
 }
 
 // levelsInTag reports whether the author of a Go model listed the levels. Those of other front ends come from the data.
-func (s groupSet) levelsInTag(fields []Field) bool { return s.levels != nil && fields[0].Tagged }
+func (s groupSet) levelsInTag() bool { return s.levels != nil && s.tagged }
 
 type groupColumn struct {
 	name  string
@@ -84,11 +86,11 @@ func groupSets(fields []Field, raws map[string]*raw, statics map[string]int) []g
 		}
 		i := slices.IndexFunc(all, func(s groupSet) bool { return s.name == name })
 		if i < 0 {
-			i, all = len(all), append(all, groupSet{name: name, size: f.limit(statics)})
+			i, all = len(all), append(all, groupSet{name: name, size: f.limit(statics), open: true, tagged: f.Tagged})
 		}
 		all[i].columns = append(all[i].columns, groupColumn{f.Name, r, new(occurrences)})
 		if f.Levels != nil {
-			all[i].levels = f.Levels
+			all[i].levels, all[i].open = f.Levels, all[i].open && f.OpenLevels
 		}
 		if f.Kind == Groups || r.texts != nil || r.groups != nil {
 			named[name] = true
@@ -107,14 +109,25 @@ func (s groupSet) number() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.lookUp(names); err != nil && s.levels != nil {
-		const remedy = ": levels= of the model's field has them all"
-		return nil, &message.Error{Kind: message.UnknownLevel, Err: err, GoRemedy: remedy}
-	} else if err != nil {
-		err = message.Errorf("%w; predictions can draw new ones from the model (--new-groups)", err)
-		return nil, &message.Error{Kind: message.NewGroup, Err: err}
+	if err := s.lookUp(names); err != nil {
+		return nil, s.withRemedy(err)
 	}
 	return names, nil
+}
+
+// withRemedy adds advice to the error for an unknown label.
+func (s groupSet) withRemedy(err error) error {
+	isFitted := slices.ContainsFunc(s.columns, func(c groupColumn) bool { return c.raw.groups != nil && c.raw.texts != nil })
+	switch {
+	case s.levels == nil || isFitted && s.open:
+		err = message.Errorf("%w; predictions can draw new ones from the model (--new-groups)", err)
+		return &message.Error{Kind: message.NewGroup, Err: err}
+	case isFitted && !s.tagged:
+		err = message.Errorf("%w; this column is not just a grouping factor, so it can't have new levels: "+
+			"remove those rows, or fit again with all levels in --levels", err)
+		return &message.Error{Kind: message.UnknownLevel, Err: err}
+	}
+	return &message.Error{Kind: message.UnknownLevel, Err: err, GoRemedy: ": levels= of the model's field has them all"}
 }
 
 // nameBySpelling labels the set's numeric columns as written in the file, where that matters.
@@ -157,7 +170,8 @@ func (s groupSet) sorted(labels map[groupKey]string) []string {
 
 // names returns the levels in order: those of the model or a stored run, or else those found in the columns.
 func (s groupSet) names() ([]string, error) {
-	if s.levels != nil {
+	grows := slices.ContainsFunc(s.columns, func(c groupColumn) bool { return c.raw.grows })
+	if s.levels != nil && !(s.open && grows) {
 		return s.levels, nil
 	}
 	var first []string

@@ -38,7 +38,7 @@ func SortGroups(names, categories []string) {
 // whoever sorted the names in another program has listed the values in that order. It is "" otherwise.
 func orderNote(set groupSet, names []string, fields []Field, raws map[string]*raw) string {
 	first := set.columns[0]
-	if first.raw.size() == len(names) || slices.IsSorted(names) || set.levelsInTag(fields) ||
+	if first.raw.size() == len(names) || slices.IsSorted(names) || set.levelsInTag() ||
 		!slices.ContainsFunc(names, func(name string) bool { return digitsOf(name) != name }) {
 		return ""
 	}

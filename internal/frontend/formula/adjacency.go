@@ -37,6 +37,7 @@ func (b *builder) bindAreas(responses []*response) {
 			b.setLevels(c, g.Areas(), f.at)
 			b.noteAreas(c)
 		}
+		c.closeLevels()
 		if unknown := slices.DeleteFunc(slices.Clone(c.levels), g.Has); len(unknown) > 0 {
 			fail(f.at, "%s", g.lacks(c, unknown))
 		}

@@ -221,9 +221,12 @@ func (b *builder) groupingFactor(by ...*node) *column {
 // fixedLevels is groupingFactor for a factor with fixed effects: new data cannot add levels to it.
 func (b *builder) fixedLevels(n *node) *column {
 	c := b.groupingFactor(n)
-	c.field.Levels = c.levels
+	c.closeLevels()
 	return c
 }
+
+// closeLevels keeps new data from adding levels to a factor.
+func (c *column) closeLevels() { c.field.Levels, c.field.OpenLevels = c.levels, false }
 
 // level returns the index of a named level of a column.
 func (b *builder) level(c *column, n *node) int {

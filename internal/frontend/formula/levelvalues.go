@@ -13,7 +13,10 @@ import (
 // was stored without a column's declaration has neither, and keeps the ranks of the levels that it was fitted with.
 
 // rely records that the model depends on the column's declaration, so that a run stores it.
-func (c *column) rely() { c.field.Levels, c.field.Declared = c.levels, c.data.Declared }
+func (c *column) rely() {
+	c.closeLevels()
+	c.field.Declared = c.data.Declared
+}
 
 // perLevel returns the expression that gives each row the number of its level.
 func (c *column) perLevel(numbers []float64) expr {
@@ -101,7 +104,7 @@ func (c *column) yesIndicator() expr {
 	if len(c.levels) != 2 || yes < 0 {
 		return nil
 	}
-	if c.field.Levels = c.levels; yes == 0 {
+	if c.closeLevels(); yes == 0 {
 		return method(c.expr(), "Eq", 0).then("Float")
 	}
 	return method(c.expr(), "Float")

@@ -234,7 +234,7 @@ func didYouMean(name string, data model.Data) string {
 // fieldOf decides whether the model sees a column as a factor, dates or numbers. A run's copy of its data gets the same
 // field as the original.
 func fieldOf(u *columnUse, c *column) dataset.Field {
-	f := dataset.Field{Name: u.name, Optional: u.isResponse && !u.needed, Levels: u.levels, Index: u.sharedIndex}
+	f := dataset.Field{Name: u.name, Optional: u.isResponse && !u.needed, Levels: u.levels, OpenLevels: true, Index: u.sharedIndex}
 	a, date := c.data, holdsDates(u, c)
 	switch {
 	case u.isAlwaysFactor():

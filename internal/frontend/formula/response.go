@@ -42,7 +42,7 @@ func (b *builder) inspect(o *response) {
 	default:
 		b.require(o.column.expr(), o.node, o.family.support, "a response of family "+o.family.name())
 	}
-	o.column.field.Levels = o.column.levels
+	o.column.closeLevels()
 	o.spread() // fails for a constant response
 	b.checkFamilyTerms(o)
 	b.chooseBaseline(o)
