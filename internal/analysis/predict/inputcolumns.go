@@ -29,6 +29,7 @@ type inputs struct {
 	data  *NewData // nil for a run's own rows
 	keys  *keys    // nil without Options.Keep
 	typed *cursor  // over the columns of data whose files declare their types
+	text  []string // see spelledFactors
 	notef func(format string, args ...any)
 	noted bool // the omitted columns
 
@@ -37,6 +38,13 @@ type inputs struct {
 
 // next returns the columns for the following rows. data are those rows as the model has read them.
 func (in *inputs) next(data datafile.Columns, rows int) ([]Column, error) {
+	columns, err := in.read(data, rows)
+	spelledAsText(columns, in.text)
+	return columns, err
+}
+
+// read is next, with the types that the columns have without the model.
+func (in *inputs) read(data datafile.Columns, rows int) ([]Column, error) {
 	switch {
 	case in.keys != nil:
 		kept, err := in.keys.next(data, rows)
@@ -255,36 +263,12 @@ func dataColumn(col *datafile.Column, rows int) (Column, bool) {
 	}
 	if !isText && (transform == nil || !transform.Date) {
 		c.Values, c.Text, c.integer = fitted.Original(col), nil, col.I64 != nil
-		c.restoreDigits(col)
+		c.restoreSpelling(col)
 	}
 	return c, true
 }
 
 func isInteger(x float64) bool { return x == math.Trunc(x) && math.Abs(x) < exactIntegers }
-
-// restoreDigits gives long identifiers that were read as floats their exact cells. Those beyond 64 bits become text.
-func (c *Column) restoreDigits(col *datafile.Column) {
-	if col.Spelled == nil || !slices.ContainsFunc(col.F64, func(x float64) bool { return math.Abs(x) >= exactIntegers }) {
-		return
-	}
-	spelled, err := col.Spelled()
-	if err != nil {
-		return
-	}
-	cells, fits := slices.Clone(spelled), true
-	for i := range cells {
-		if math.IsNaN(col.F64[i]) {
-			cells[i] = ""
-		} else if strings.Trim(cells[i], "+-0123456789") != "" {
-			return
-		} else if _, err := strconv.ParseInt(cells[i], 10, 64); err != nil {
-			fits = false
-		}
-	}
-	if c.Cells, c.integer = cells, fits; !fits {
-		c.Text, c.Values = cells, nil
-	}
-}
 
 // columnsOfData returns data from Go as columns, in the order of their names.
 func columnsOfData(data model.Data) (out datafile.Columns) {

@@ -80,7 +80,7 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 	}
 	m.Notice = func(line string) { run.Notef("%s", line) }
 	p := &Predictions{Role: store.PosteriorPredictive, Fitted: m, Predicted: m, columns: columnsOf(run.Inputs), notef: run.Notef}
-	p.inputs = &inputs{data: o.Data, notef: run.Notef}
+	p.inputs = &inputs{data: o.Data, text: spelledFactors(m), notef: run.Notef}
 	if p.inputs.keys, err = openKeys(run, m, o); err != nil {
 		return nil, err
 	}
@@ -205,7 +205,6 @@ func Existing(draws *fitted.Run, data *NewData) (*Predictions, error) {
 		return nil, err
 	}
 	p := &Predictions{Draws: draws.Draws, Role: draws.Role(), columns: columnsOf(owner), notef: draws.Notef}
-	p.inputs = &inputs{data: data, notef: draws.Notef}
 	if bound := p.columns; data != nil && data.Read == nil {
 		p.columns = func() (datafile.Columns, error) {
 			columns, err := bound()
@@ -214,8 +213,11 @@ func Existing(draws *fitted.Run, data *NewData) (*Predictions, error) {
 	} else if data != nil {
 		p.columns = data.Read
 	}
-	p.Fitted, err = cmp.Or(parent, draws.Inputs).Traceable()
-	return p, err
+	if p.Fitted, err = cmp.Or(parent, draws.Inputs).Traceable(); err != nil {
+		return nil, err
+	}
+	p.inputs = &inputs{data: data, text: spelledFactors(p.Fitted), notef: draws.Notef}
+	return p, nil
 }
 
 // Replicate returns posterior predictive draws of a run's own rows: those it has, or else new ones that last until the

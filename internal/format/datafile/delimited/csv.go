@@ -192,7 +192,7 @@ func (t *TextTable) settleOverflows() {
 
 // columns returns the columns that were read. reopen, if not nil, returns the same rows again, for Column.Spelled.
 func (t *TextTable) columns(reopen func() (NextRow, ChunkSource)) column.Columns {
-	out := make(column.Columns, 0, len(t.cols))
+	out, texts := make(column.Columns, 0, len(t.cols)), &speller{table: t, open: reopen}
 	for k := range t.cols {
 		if t.kinds[k] == textUnread {
 			continue
@@ -207,7 +207,7 @@ func (t *TextTable) columns(reopen func() (NextRow, ChunkSource)) column.Columns
 			return fmt.Sprintf("column %s, row %d (line %d)", c.Name, t.above+i+1, t.lines.line(i))
 		}
 		if c.F64 != nil && reopen != nil {
-			c.Spelled = t.speller(k, reopen)
+			c.Spelled = texts.add(k)
 		}
 		if c.Strings != nil {
 			c.FromWorkbook = t.Workbook
@@ -232,21 +232,4 @@ func (t *TextTable) columns(reopen func() (NextRow, ChunkSource)) column.Columns
 		out = append(out, column.Column{Shape: []int{0}, F64: []float64{}, Err: fmt.Errorf("%s: a column has no name", t.Path)})
 	}
 	return out
-}
-
-// speller returns the Spelled function of column k, which calls open and reads the text again.
-func (t *TextTable) speller(k int, open func() (NextRow, ChunkSource)) func() ([]string, error) {
-	return func() ([]string, error) {
-		again := *t
-		again.Open, again.cols, again.gaps = open, make(column.Columns, len(t.cols)), make([]gap, len(t.gaps))
-		again.kinds = slices.Repeat([]textKind{textUnread}, len(t.kinds))
-		again.kinds[k] = textWords
-		if err := again.scan(); err != nil {
-			return nil, err
-		}
-		if again.rows != t.rows {
-			return nil, fmt.Errorf("%s: the file changed while it was read", t.Path)
-		}
-		return column.UnsignZeros(again.cols[k].Strings), nil
-	}
 }
