@@ -200,12 +200,13 @@ func (s *Stream) entries(l *loader, of *Type, size int64) (Array, error) {
 	for k := range all {
 		all[k] = k
 	}
+	// The values may alias held, and outlive many batches, so they get a buffer of their own size.
+	defer func(ofBatches []byte) { s.held = ofBatches }(s.held[:0])
+	s.held = nil
 	if err := s.body(l, all, size); err != nil {
 		return Array{}, err
 	}
-	values, err := s.slice(&outline, 0, outline.Len)
-	s.held = nil // the values may alias it
-	return values, err
+	return s.slice(&outline, 0, outline.Len)
 }
 
 // batch makes a record batch, whose body has the given size, the current one.
