@@ -129,6 +129,7 @@ func (b *builder) autoregressive(o *response, in familyInputs) expr {
 	if time == nil {
 		fail(a["time"].at, "%s() takes a column of times, not %s", n.name, a["time"])
 	}
+	time.field.OpenLevels = false // a time that --levels lacks has no place in their order
 	var by *column
 	groups, latest := make([]float64, b.rows), map[float64]float64{}
 	if a["gr"] != nil {
