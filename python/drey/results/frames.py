@@ -17,6 +17,9 @@ _DATE = r"\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d)?"
 _ESCAPED = r"^'(?=[=+\-@\t\r])"
 """The apostrophe that keeps a spreadsheet from taking a CSV cell for a formula."""
 
+_PADDED = r"^0\d|\.\d*0$"
+"""A leading or trailing zero. The program writes none in a number of its own, so this is a level such as 01010 or 1.10."""
+
 
 def pandas() -> Any:
     """Returns the module pandas. Call it before long work whose result needs it."""
@@ -40,7 +43,11 @@ def read_csv(path: str) -> DataFrame:
 def predictions(path: str, data: Any) -> DataFrame:
     """Reads a prediction table. If the rows came from a data frame, they keep its index and its column types."""
     table = read_csv(path)
-    if isinstance(data, pandas().DataFrame) and len(data) == len(table):
+    if data is None:
+        for name, cells in pandas().read_csv(path, dtype=str, keep_default_na=False, na_values=[""]).items():
+            if table[name].dtype.kind in "iuf" and cells.str.contains(_PADDED, na=False).any():
+                table[name] = cells
+    elif isinstance(data, pandas().DataFrame) and len(data) == len(table):
         table.index = data.index
         for name in table.columns.intersection(data.columns):
             table[name] = data[name].array

@@ -184,3 +184,11 @@ def test_durations_are_converted_to_the_fitted_unit() -> None:
     table = drey.formula("y ~ wait", rows, **QUICK).prediction_table(new)
     assert table["y_mean"][0] == pytest.approx(6.05, abs=0.1)
     assert table["wait"][0] == dt.timedelta(seconds=3)
+
+
+@pytest.mark.parametrize("keys", [["1.10", "1.1", "2.5", "2.50"], ["01010", "02020", "80331", "80333"]])
+def test_fitted_rows_keep_levels_that_look_like_numbers(keys):
+    rows = {"key": keys, "y": [1.0, 2.0, 4.0, 30.0], "x": [0.5, 20.0, 3.0, 4.0]}
+    table = drey.formula("y ~ x + (1 | key)", rows, **QUICK).prediction_table()
+    assert list(table["key"]) == keys
+    assert list(table["x"]) == rows["x"]
