@@ -124,7 +124,7 @@ func (s groupSet) withRemedy(err error) error {
 		return &message.Error{Kind: message.NewGroup, Err: err}
 	case isFitted && !s.tagged:
 		err = message.Errorf("%w; this column is not just a grouping factor, so it can't have new levels: "+
-			"remove those rows, or fit again with all levels in --levels", err)
+			"remove those rows, or add the new ones to --levels and fit again", err)
 		return &message.Error{Kind: message.UnknownLevel, Err: err}
 	}
 	return &message.Error{Kind: message.UnknownLevel, Err: err, GoRemedy: ": levels= of the model's field has them all"}

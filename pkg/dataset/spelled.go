@@ -66,6 +66,9 @@ func (r *raw) nameBySpelling(known []string, matters, grows bool) {
 		name, ok := names[r.key(i)]
 		if !ok {
 			spelled, label := r.spelling(i), r.label(i)
+			if other := withOtherMark(spelled, r.at(i)); !exists[spelled] && exists[other] {
+				spelled = other
+			}
 			if name = label; exists[spelled] || matters && (grows || !exists[label]) {
 				name = spelled
 			}
@@ -76,6 +79,17 @@ func (r *raw) nameBySpelling(known []string, matters, grows bool) {
 	if r.spelled = nil; differs {
 		r.texts, r.floats, r.ints = texts, nil, nil
 	}
+}
+
+// withOtherMark returns a spelling of x with a decimal point instead of a decimal comma, or the reverse.
+func withOtherMark(text string, x float64) string {
+	pointed := strings.Replace(text, ",", ".", 1)
+	if value, ok := decimalValue(pointed); !ok || value != x { // the mark separates thousands
+		return text
+	} else if pointed != text {
+		return pointed
+	}
+	return strings.Replace(text, ".", ",", 1)
 }
 
 // equalNumbersNote warns if two levels of a column are numerically equal, such as 01 and 1. It returns "" otherwise.

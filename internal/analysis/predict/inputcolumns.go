@@ -29,17 +29,19 @@ type inputs struct {
 	data  *NewData // nil for a run's own rows
 	keys  *keys    // nil without Options.Keep
 	typed *cursor  // over the columns of data whose files declare their types
-	text  []string // see spelledFactors
 	notef func(format string, args ...any)
 	noted bool // the omitted columns
 
+	spelled        spelledFactors
 	notedNamesakes bool
 }
 
 // next returns the columns for the following rows. data are those rows as the model has read them.
 func (in *inputs) next(data datafile.Columns, rows int) ([]Column, error) {
 	columns, err := in.read(data, rows)
-	spelledAsText(columns, in.text)
+	for i := range columns {
+		in.spelled.makeText(&columns[i])
+	}
 	return columns, err
 }
 

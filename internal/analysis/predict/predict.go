@@ -80,7 +80,7 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 	}
 	m.Notice = func(line string) { run.Notef("%s", line) }
 	p := &Predictions{Role: store.PosteriorPredictive, Fitted: m, Predicted: m, columns: columnsOf(run.Inputs), notef: run.Notef}
-	p.inputs = &inputs{data: o.Data, text: spelledFactors(m), notef: run.Notef}
+	p.inputs = &inputs{data: o.Data, spelled: spelledFactorsOf(m), notef: run.Notef}
 	if p.inputs.keys, err = openKeys(run, m, o); err != nil {
 		return nil, err
 	}
@@ -216,7 +216,7 @@ func Existing(draws *fitted.Run, data *NewData) (*Predictions, error) {
 	if p.Fitted, err = cmp.Or(parent, draws.Inputs).Traceable(); err != nil {
 		return nil, err
 	}
-	p.inputs = &inputs{data: data, text: spelledFactors(p.Fitted), notef: draws.Notef}
+	p.inputs = &inputs{data: data, spelled: spelledFactorsOf(p.Fitted), notef: draws.Notef}
 	return p, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // restoreSpelling gives a column of numbers the cells that its file has.
@@ -61,26 +62,36 @@ func (c *Column) restoreDigits(values []float64, spelled []string) {
 	}
 }
 
-// spelledFactors returns the normalised names of a model's factors that have a level such as 1.10, which a numeric column
-// can't hold.
-func spelledFactors(m prepared.Model) (names []string) {
+// spelledFactors are a model's factors with a level such as 1.10, which a numeric column can't hold. It has their decimal
+// marks, by their normalised names.
+type spelledFactors map[string]string
+
+func spelledFactorsOf(m prepared.Model) spelledFactors {
 	isSpelled := func(level string) bool {
 		text, x := withDecimalPoint(level)
 		return math.Abs(x) < exactIntegers && text != strconv.FormatFloat(x, 'f', -1, 64)
 	}
+	marks := spelledFactors{}
 	for _, c := range m.Columns {
-		if slices.ContainsFunc(c.Groups, isSpelled) {
-			names = append(names, formula.NormalisedName(c.Name))
+		if i := slices.IndexFunc(c.Groups, isSpelled); i >= 0 && strings.Contains(c.Groups[i], ",") {
+			marks[formula.NormalisedName(c.Name)] = ","
+		} else if i >= 0 {
+			marks[formula.NormalisedName(c.Name)] = "."
 		}
 	}
-	return names
+	return marks
 }
 
-// spelledAsText makes the named columns text, unless their file declares a type.
-func spelledAsText(columns []Column, names []string) {
-	for i := range columns {
-		if c := &columns[i]; c.stored == nil && c.Text == nil && slices.Contains(names, formula.NormalisedName(c.Name)) {
-			c.Text, c.Values, c.integer = c.Cells, nil, false
+// makeText gives a column of such a factor the text of its levels, unless its file declares a type.
+func (f spelledFactors) makeText(c *Column) {
+	mark, ok := f[formula.NormalisedName(c.Name)]
+	if !ok || c.stored != nil || c.Text != nil {
+		return
+	}
+	c.Text, c.Values, c.integer = slices.Clone(c.Cells), nil, false
+	for i, cell := range c.Cells {
+		if c.Text[i] = strings.Replace(cell, ".", mark, 1); c.Text[i] != cell {
+			c.Cells[i] = store.CSVCell(c.Text[i])
 		}
 	}
 }
