@@ -18,7 +18,7 @@ _ESCAPED = r"^'(?=[=+\-@\t\r])"
 """The apostrophe that keeps a spreadsheet from taking a CSV cell for a formula."""
 
 _PADDED = r"^0\d|\.\d*0$"
-"""A leading or trailing zero. The program writes none in a number of its own, so this is a level such as 01010 or 1.10."""
+"""A level such as 01010 or 1.10. The program pads no number of its own with zeros."""
 
 
 def pandas() -> Any:
