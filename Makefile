@@ -183,7 +183,7 @@ draft-release: ## upload the files of make release to a draft of the release TAG
 		SHA256SUMS $$(cut -d ' ' -f 3 SHA256SUMS)
 
 vulncheck: ## known vulnerabilities in the code that drey calls; needs vuln.go.dev
-	go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 . ./cmd/... ./pkg/...
+	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 . ./cmd/... ./pkg/...
 
 lint-workflows: ## check the hosted workflows with actionlint
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"go/types"
 	"regexp"
@@ -241,11 +242,15 @@ func (s *surface) format(t types.Type) string {
 	return strings.ReplaceAll(types.TypeString(types.Unalias(t), nil), module+"/", "")
 }
 
+// movedTypes maps types of the standard library to their names in drey's releases, which have become aliases of them.
+var movedTypes = map[string]string{"encoding/json/jsontext.Value": "encoding/json.RawMessage"}
+
 func (s *surface) formatNamed(t *types.Named) string {
 	name := s.names[t.Obj()]
 	switch {
 	case !ours(t.Obj()):
 		name = qualified(t.Obj())
+		name = cmp.Or(movedTypes[name], name)
 	case name == "":
 		name = "hidden"
 	}

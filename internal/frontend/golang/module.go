@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,7 +17,7 @@ import (
 )
 
 const (
-	goDirective = "1.26.0" // the same as drey's own
+	goDirective = "1.27.0" // the same as drey's own
 	// replacedVersion is the go command's placeholder version for a module that is replaced by a directory.
 	replacedVersion = "v0.0.0-00010101000000-000000000000"
 )
@@ -96,85 +94,6 @@ const reservedNames = `all archive arena bufio builtin bytes cmd cmp compress co
 	encoding errors expvar flag fmt go hash html image index internal io iter log main maps math mime net os path plugin
 	reflect regexp runtime simd slices sort std strconv strings structs sync syscall testing text time tool unicode unique
 	unsafe vendor weak work`
-
-// UseEmbeddedSource makes the package buildable if its go.mod replaces drey by a directory that no longer exists: a
-// deleted clone, a cleaned cache, or a path on a colleague's machine. The package is then built with source, this
-// program's own copy, through a substitute for go.mod (go build -modfile). The user's files are not changed.
-func (p *Package) UseEmbeddedSource(source fs.FS, notes io.Writer) error {
-	if p.module == "" || source == nil {
-		return nil
-	}
-	file, missing := missingSource(p.module)
-	if missing == "" {
-		return nil
-	}
-	dir, err := Unpack(source)
-	if err != nil || dir == missing {
-		return err
-	}
-	substitute, err := p.cachedDir("modfile")
-	if err != nil {
-		return err
-	}
-	if err := writeSubstitute(substitute, file, p.module, dir); err != nil {
-		return err
-	}
-	p.modfile = filepath.Join(substitute, "go.mod")
-	_, err = fmt.Fprintf(notes, "Note: go.mod expects drey's source in %s, which does not exist. Using this drey's own copy. "+
-		"To make that permanent: go mod edit -replace %s && go get .\n", missing, modfile.AutoQuote(build.ModulePath+"="+dir))
-	return err
-}
-
-// missingSource returns the go.mod of a module and the directory by which it replaces drey, or "" if that exists or drey
-// is not replaced. Errors in go.mod are left for the go command to report.
-func missingSource(module string) (*modfile.File, string) {
-	file, err := readGoMod(module)
-	if err != nil || exists(filepath.Join(module, "vendor", "modules.txt")) {
-		return nil, ""
-	}
-	for _, r := range file.Replace {
-		if r.Old.Path != build.ModulePath || r.New.Version != "" {
-			continue
-		}
-		dir := filepath.FromSlash(r.New.Path)
-		if !filepath.IsAbs(dir) {
-			dir = filepath.Join(module, dir)
-		}
-		if !isModuleRoot(dir) {
-			return file, dir
-		}
-	}
-	return nil, ""
-}
-
-// writeSubstitute writes a copy of a module's go.mod that replaces drey by sourceDir, and the union of both go.sum files.
-func writeSubstitute(into string, file *modfile.File, module, sourceDir string) error {
-	if err := file.AddReplace(build.ModulePath, "", sourceDir, ""); err != nil {
-		return err
-	}
-	file.Cleanup()
-	goSum, err := os.ReadFile(filepath.Join(sourceDir, "go.sum"))
-	if err != nil {
-		return err
-	}
-	theirs, err := os.ReadFile(filepath.Join(module, "go.sum"))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return errors.Join(
-		replaceFile(filepath.Join(into, "go.sum"), slices.Concat(goSum, theirs)),
-		replaceFile(filepath.Join(into, "go.mod"), modfile.Format(file.Syntax)),
-	)
-}
-
-// replaceFile writes a file atomically, since a concurrent build may be reading it.
-func replaceFile(path string, content []byte) error {
-	staging := fmt.Sprintf("%s.%d", path, os.Getpid())
-	if err := os.WriteFile(staging, content, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(staging, path)
-}
 
 func readGoMod(dir string) (*modfile.File, error) {
 	path := filepath.Join(dir, "go.mod")

@@ -14,7 +14,7 @@ type Package struct {
 	Dir    string // absolute
 	file   string // "" for all files
 	module string // root of the module, or ""
-	// modfile is a substitute for the module's go.mod, or "". See UseEmbeddedSource.
+	// modfile is a substitute for the module's go.mod, or "". See AdaptModule.
 	modfile string
 }
 

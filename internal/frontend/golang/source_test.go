@@ -87,7 +87,7 @@ func TestSourceIsGone(t *testing.T) {
 				t.Fatal(err)
 			}
 			var notes bytes.Buffer
-			if err := p.UseEmbeddedSource(tinySource(c.embedded), &notes); err != nil {
+			if err := p.AdaptModule(tinySource(c.embedded), &notes); err != nil {
 				t.Fatal(err)
 			}
 			built, err := p.Build(t.Context(), true, &notes)
@@ -98,6 +98,64 @@ func TestSourceIsGone(t *testing.T) {
 				t.Errorf("the program printed %q (%v), want %q", out, err, c.embedded)
 			}
 			if strings.Contains(notes.String(), "go mod edit -replace") != c.note {
+				t.Errorf("notes: %q", &notes)
+			}
+			if now, err := os.ReadFile(filepath.Join(dir, "go.mod")); err != nil || !bytes.Equal(now, goMod) {
+				t.Errorf("go.mod has changed (%v):\n%s", err, now)
+			}
+		})
+	}
+}
+
+// TestSourceIsUpdated: a model still builds after its clone of drey has raised a requirement, and go.mod is unchanged.
+func TestSourceIsUpdated(t *testing.T) {
+	module := func(goVersion, library string) []byte {
+		return []byte("module " + build.ModulePath + "\n\ngo " + goVersion + "\n\nrequire example.org/library " + library + "\n")
+	}
+	for _, c := range []struct {
+		name, goVersion, library string
+		note                     bool
+	}{{"unchanged", "1.26.0", "v1.0.0", false}, {"newer Go", goDirective, "v1.0.0", true}, {"newer library", "1.26.0", "v1.1.0", true}} {
+		t.Run(c.name, func(t *testing.T) {
+			useEmptyCache(t)
+			dir, clone, source := t.TempDir(), t.TempDir(), tinySource("clone")
+			source["go.mod"].Data = module("1.26.0", "v1.0.0")
+			if err := os.CopyFS(clone, source); err != nil {
+				t.Fatal(err)
+			}
+			goMod, _, err := ReplacingModule(dir, clone)
+			if err != nil {
+				t.Fatal(err)
+			}
+			goMod = append(goMod, "replace example.org/library => ./library\n"...)
+			main := "package main\n\nimport (\n_ \"example.org/library\"\n\"" + build.ModulePath + "\"\n)\n\nfunc main() { print(drey.Word) }\n"
+			if err := os.CopyFS(dir, fstest.MapFS{
+				"go.mod":             {Data: goMod},
+				"main.go":            {Data: []byte(main)},
+				"library/go.mod":     {Data: []byte("module example.org/library\n")},
+				"library/library.go": {Data: []byte("package library\n")},
+			}); err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(filepath.Join(clone, "go.mod"), module(c.goVersion, c.library), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			p, _, err := Open(dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var notes bytes.Buffer
+			if err := p.AdaptModule(tinySource("embedded"), &notes); err != nil {
+				t.Fatal(err)
+			}
+			built, err := p.Build(t.Context(), true, &notes)
+			if err != nil {
+				t.Fatalf("%v\n%s", err, &notes)
+			}
+			if out, err := exec.Command(built.path).CombinedOutput(); err != nil || string(out) != "clone" {
+				t.Errorf("the program printed %q (%v), want clone", out, err)
+			}
+			if strings.Contains(notes.String(), "go mod tidy") != c.note {
 				t.Errorf("notes: %q", &notes)
 			}
 			if now, err := os.ReadFile(filepath.Join(dir, "go.mod")); err != nil || !bytes.Equal(now, goMod) {

@@ -32,12 +32,12 @@ def _linux(processor: str) -> tuple[str, ...]:
     return f"manylinux_2_17_{processor}", f"manylinux2014_{processor}", f"musllinux_1_1_{processor}"
 
 
-# Go 1.25 and later need macOS 12 (https://go.dev/doc/go1.25#darwin).
+# Go 1.27 and later need macOS 13 (https://go.dev/doc/go1.27#darwin).
 MACHINES = {
     "linux/amd64": Machine("linux", "amd64", _linux("x86_64")),
     "linux/arm64": Machine("linux", "arm64", _linux("aarch64")),
-    "darwin/amd64": Machine("darwin", "amd64", ("macosx_12_0_x86_64",)),
-    "darwin/arm64": Machine("darwin", "arm64", ("macosx_12_0_arm64",)),
+    "darwin/amd64": Machine("darwin", "amd64", ("macosx_13_0_x86_64",)),
+    "darwin/arm64": Machine("darwin", "arm64", ("macosx_13_0_arm64",)),
     "windows/amd64": Machine("windows", "amd64", ("win_amd64",)),
 }
 """The machines that drey is released for."""

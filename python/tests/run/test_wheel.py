@@ -37,7 +37,7 @@ def test_installed_wheel(tmp_path):
     ("machine", "ending"),
     [
         ("linux/arm64", "-py3-none-manylinux_2_17_aarch64.manylinux2014_aarch64.musllinux_1_1_aarch64.whl"),
-        ("darwin/arm64", "-py3-none-macosx_12_0_arm64.whl"),
+        ("darwin/arm64", "-py3-none-macosx_13_0_arm64.whl"),
         ("windows/amd64", "-py3-none-win_amd64.whl"),
     ],
 )
