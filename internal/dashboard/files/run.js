@@ -148,7 +148,7 @@ export function run(main, id, trouble) {
       remove: () => order({ do: 'remove' }, 'Remove this run?', ['Its draws are permanently deleted from all coordinators.'], 'Remove'),
     };
     const names = { stop: 'Stop', resume: 'Resume', extend: 'Draw more', remove: 'Remove' };
-    list(buttons, may ? r.orders : [], (k) => k, (k) => h('button', { type: 'button', onclick: () => can[/** @type {keyof can} */ (k)]() }, names[/** @type {keyof names} */ (k)]), () => {});
+    list(buttons, may ? r.orders : [], (k) => k, (k) => h('button', { type: 'button', onclick: () => can[/** @type {keyof typeof can} */ (k)]() }, names[/** @type {keyof typeof names} */ (k)]), () => {});
   }
 
   /** Hides the cards that have nothing to show for this run. @param {any} r */
