@@ -9,8 +9,8 @@ import (
 
 // TestPage checks that the tables of docs/benchmarks.md and README.md are those of records.jsonl.
 func TestPage(t *testing.T) {
-	if exec.Command("python3", "-c", "import sys; sys.exit(sys.version_info < (3, 10))").Run() != nil {
-		require.Skip(t, "python", "no python3 of version 3.10 or later")
+	if exec.Command("python3", "-c", "import sys; sys.exit(sys.version_info < (3, 13))").Run() != nil {
+		require.Skip(t, "python", "no python3 of version 3.13 or later")
 	}
 	cmd := exec.Command("python3", "-B", "-m", "unittest", "bench.runner.tests.test_page", "bench.runner.tests.test_critical_path")
 	cmd.Dir = ".."

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Makes bench/.venv, the Python environment of the peers, with the exact versions of requirements.txt. Running it again
 # does nothing until that file changes. Without Python or a package index it says so and succeeds.
-# PYTHON names the interpreter to use (default: python3.11, else python3). DREY_REQUIRE=peers makes a skip a failure.
+# PYTHON names the interpreter to use (default: Python 3.11). DREY_REQUIRE=peers makes a skip a failure.
 set -u
 case $0 in */*) cd "${0%/*}/.." ;; *) cd .. ;; esac || exit 1
 venv=.venv
@@ -18,11 +18,7 @@ if [ -f "$stamp" ] && cmp -s peers/requirements.txt "$stamp"; then
 	exit 0
 fi
 
-python=${PYTHON:-}
-for candidate in python3.11 python3; do
-	[ -n "$python" ] || ! command -v "$candidate" >/dev/null 2>&1 || python=$candidate
-done
-[ -n "$python" ] || skip "neither python3.11 nor python3 is on the path"
+python=${PYTHON:-$(sh ../python/interpreter.sh 3.11)} || skip "requirements.txt is resolved for Python 3.11"
 "$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null || skip "$python does not run or is older than Python 3.11"
 
 rm -f "$stamp"

@@ -29,7 +29,7 @@ def from_python(peer: str, job: Job) -> Sample:
 def loops(job: Job) -> Sample:
     program, data = peers.stan_files(job)
     binary = job.scratch / "loops"
-    flags = ["-O3", "-mavx2", "-ffp-contract=off"]  # drey has no fused multiply-add either
+    flags = ["-std=gnu23", "-O3", "-mavx2", "-ffp-contract=off"]  # drey has no fused multiply-add either
     subprocess.run(["cc", *flags, "-o", binary, simulated.HERE / "loops.c", "-lm"], check=True)
     sizes = [value for value in json.loads(Path(data).read_text()).values() if isinstance(value, int)]
     usage = process.run([binary, Path(program).stem, *sizes], job.limit)

@@ -19,7 +19,7 @@ from bench.structured.posteriors import BENCH, RSCRIPT, NotInstalled
 from bench.structured.simulate import Array
 
 SOURCES = BENCH / "tall"
-C_FLAGS = ("-O3", "-mavx2", "-ffp-contract=off", "-fno-math-errno")  # no fused multiply-add, like drey
+C_FLAGS = ("-std=gnu23", "-O3", "-mavx2", "-ffp-contract=off", "-fno-math-errno")  # no fused multiply-add, like drey
 LANES = 8  # the chains of sample.c
 
 

@@ -14,7 +14,7 @@ from drey.errors import InputError
 _BATCH_ROWS = 1 << 16
 """A resource bound: both processes hold one batch in memory."""
 
-_Batches = Generator[Any, None, None]
+_Batches = Generator[Any]
 """Yields a schema, and then PyArrow tables or record batches that have it."""
 
 _started: weakref.WeakSet[Any] = weakref.WeakSet()
