@@ -24,9 +24,9 @@ type Curve struct {
 // BNN has two hidden layers of 5 units.
 func BNN(c *model.Context, d Curve) {
 	f := network.Module(c, "net", network.Normal(1.0), d.X, func(s *ml.Scope, x *graph.Node) *graph.Node {
-		x = graph.Tanh(layers.Dense(s.In("first"), x, false, 5))
-		x = graph.Tanh(layers.Dense(s.In("second"), x, false, 5))
-		return layers.Dense(s.In("third"), x, false, 1)
+		x = graph.Tanh(layers.NewDense(s.In("first"), x, 5).Done())
+		x = graph.Tanh(layers.NewDense(s.In("second"), x, 5).Done())
+		return layers.NewDense(s.In("third"), x, 1).Done()
 	})
 	precision := c.Sample("precision", dist.Gamma(3, 1))
 	c.Plate("row", d.X.Dim(0)).Observe("y", dist.Normal(f.Squeeze(1), precision.Rsqrt()), d.Y)

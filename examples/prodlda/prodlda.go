@@ -35,7 +35,9 @@ func (d Corpus) documents(c *model.Context) *model.Context {
 func ProdLDA(c *model.Context, d Corpus) {
 	document := d.documents(c)
 	shares := document.Sample("log_theta", dist.ToEvent(dist.Expand(dist.Normal(0, 1), d.Topics), 1)).Softmax(1)
-	logits := network.Params(c, "decoder", shares, func(s *ml.Scope, x *graph.Node) *graph.Node { return layers.Dense(s, x, false, d.Counts.Dim(1)) })
+	logits := network.Params(c, "decoder", shares, func(s *ml.Scope, x *graph.Node) *graph.Node {
+		return layers.NewDense(s, x, d.Counts.Dim(1)).Done()
+	})
 	counts := document.Rows(d.Counts)
 	document.Observe("words", dist.MultinomialLogits(counts.Sum(1), logits), counts)
 }
@@ -44,7 +46,7 @@ func ProdLDA(c *model.Context, d Corpus) {
 func Encoder(c *model.Context, d Corpus) {
 	document := d.documents(c)
 	out := network.Params(c, "encoder", document.Rows(d.Counts).Float().Log1p(), func(s *ml.Scope, x *graph.Node) *graph.Node {
-		return layers.Dense(s.In("out"), graph.Softplus(layers.Dense(s.In("hidden"), x, true, hidden)), true, 2*d.Topics)
+		return layers.NewDense(s.In("out"), graph.Softplus(layers.NewDense(s.In("hidden"), x, hidden).WithBias(true).Done()), 2*d.Topics).WithBias(true).Done()
 	})
 	document.Sample("log_theta", dist.ToEvent(dist.Normal(out.Slice(1, 0, d.Topics), out.Slice(1, d.Topics, 2*d.Topics).Softplus()), 1))
 }

@@ -29,7 +29,7 @@ const (
 // Network returns a network with one hidden layer and the given number of outputs.
 func Network(results int) func(*ml.Scope, *graph.Node) *graph.Node {
 	return func(s *ml.Scope, x *graph.Node) *graph.Node {
-		return layers.Dense(s.In("out"), graph.Softplus(layers.Dense(s.In("hidden"), x, true, hidden)), true, results)
+		return layers.NewDense(s.In("out"), graph.Softplus(layers.NewDense(s.In("hidden"), x, hidden).WithBias(true).Done()), results).WithBias(true).Done()
 	}
 }
 

@@ -55,7 +55,7 @@ func TestNetworks(t *testing.T) {
 	dense := map[string]any{"net/a/dense/weights": weights(2, 4), "net/a/dense/biases": weights(4)}
 	first := func(x tensor.Value) tensor.Value { return x.MatMul(weights(2, 4)).Add(weights(4)) }
 	layer := func(f func(*graph.Node) *graph.Node) func(*ml.Scope, *graph.Node) *graph.Node {
-		return func(s *ml.Scope, x *graph.Node) *graph.Node { return f(layers.Dense(s.In("a"), x, true, 4)) }
+		return func(s *ml.Scope, x *graph.Node) *graph.Node { return f(layers.NewDense(s.In("a"), x, 4).WithBias(true).Done()) }
 	}
 	for name, c := range map[string]struct {
 		given map[string]any
@@ -103,7 +103,7 @@ func TestParams(t *testing.T) {
 	f, err := tensor.Trace("test", tensor.F64, []tensor.Param{{Name: "x", DType: tensor.F64, Shape: []int{3, 2}}}, func(a []tensor.Value) (first []tensor.Value) {
 		trace := model.Record(func(c *model.Context) {
 			out := Params(c, "net", a[0], func(s *ml.Scope, x *graph.Node) *graph.Node {
-				return graph.Softplus(layers.Dense(s, norm.LayerNorm(s, x, -1).Done(), true, 400))
+				return graph.Softplus(layers.NewDense(s, norm.LayerNorm(s, x, -1).Done(), 400).WithBias(true).Done())
 			})
 			if op := out.Node().Op; op != a[0].Softplus().Node().Op {
 				t.Errorf("the softplus ends in %s", op)
@@ -147,8 +147,10 @@ func TestAttention(t *testing.T) {
 // TestMissing: what drey lacks, and what GoMLX refuses, are errors that name the network.
 func TestMissing(t *testing.T) {
 	for want, build := range map[string]func(*ml.Scope, *graph.Node) *graph.Node{
-		"FFT":  func(_ *ml.Scope, x *graph.Node) *graph.Node { return graph.RealFFT(x) },
-		"rank": func(s *ml.Scope, x *graph.Node) *graph.Node { return layers.Dense(s, graph.ReduceAllSum(x), true, 2) },
+		"FFT": func(_ *ml.Scope, x *graph.Node) *graph.Node { return graph.RealFFT(x) },
+		"rank": func(s *ml.Scope, x *graph.Node) *graph.Node {
+			return layers.NewDense(s, graph.ReduceAllSum(x), 2).WithBias(true).Done()
+		},
 	} {
 		_, _, err := outputs(t, nil, build, func(x tensor.Value) tensor.Value { return x })
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), `network "net"`) || !strings.Contains(err.Error(), "network_test.go:") {
