@@ -124,7 +124,7 @@ func (e *ended) Error() string { return fmt.Sprintf("exit status %d", e.status) 
 // or else by executing the package's standalone program.
 func (c *command) ofPackage(ctx context.Context, p userPackage) error {
 	quiet := outputFlags{quiet: slices.ContainsFunc(p.args, func(a string) bool { return a == "--quiet" || a == "--json" || strings.HasPrefix(a, "--progress") })}
-	if err := p.AdaptModule(c.Source, c.Err); err != nil {
+	if err := p.AdaptModule(ctx, c.Source, c.Err); err != nil {
 		return err
 	}
 	for whole := false; ; whole = true {

@@ -87,7 +87,7 @@ func TestSourceIsGone(t *testing.T) {
 				t.Fatal(err)
 			}
 			var notes bytes.Buffer
-			if err := p.AdaptModule(tinySource(c.embedded), &notes); err != nil {
+			if err := p.AdaptModule(t.Context(), tinySource(c.embedded), &notes); err != nil {
 				t.Fatal(err)
 			}
 			built, err := p.Build(t.Context(), true, &notes)
@@ -114,8 +114,13 @@ func TestSourceIsUpdated(t *testing.T) {
 	}
 	for _, c := range []struct {
 		name, goVersion, library string
-		note                     bool
-	}{{"unchanged", "1.26.0", "v1.0.0", false}, {"newer Go", goDirective, "v1.0.0", true}, {"newer library", "1.26.0", "v1.1.0", true}} {
+		workspace, note          bool
+	}{
+		{name: "unchanged", goVersion: "1.26.0", library: "v1.0.0"},
+		{name: "newer Go", goVersion: goDirective, library: "v1.0.0", note: true},
+		{name: "newer library", goVersion: "1.26.0", library: "v1.1.0", note: true},
+		{name: "workspace", goVersion: goDirective, library: "v1.1.0", workspace: true},
+	} {
 		t.Run(c.name, func(t *testing.T) {
 			useEmptyCache(t)
 			dir, clone, source := t.TempDir(), t.TempDir(), tinySource("clone")
@@ -137,6 +142,11 @@ func TestSourceIsUpdated(t *testing.T) {
 			}); err != nil {
 				t.Fatal(err)
 			}
+			if c.workspace {
+				if err := os.WriteFile(filepath.Join(dir, "go.work"), []byte("go 1.26.0\n\nuse .\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
 			if err := os.WriteFile(filepath.Join(clone, "go.mod"), module(c.goVersion, c.library), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -145,7 +155,7 @@ func TestSourceIsUpdated(t *testing.T) {
 				t.Fatal(err)
 			}
 			var notes bytes.Buffer
-			if err := p.AdaptModule(tinySource("embedded"), &notes); err != nil {
+			if err := p.AdaptModule(t.Context(), tinySource("embedded"), &notes); err != nil {
 				t.Fatal(err)
 			}
 			built, err := p.Build(t.Context(), true, &notes)

@@ -1,14 +1,17 @@
 package golang
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	goversion "go/version"
 	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/semver"
@@ -21,7 +24,7 @@ import (
 //
 // The directory may be gone: a deleted clone, a cleaned cache, or a path on a colleague's machine. Then embedded, this
 // program's own copy of the source, takes its place. Or it is a clone that was updated, and has newer requirements.
-func (p *Package) AdaptModule(embedded fs.FS, notes io.Writer) error {
+func (p *Package) AdaptModule(ctx context.Context, embedded fs.FS, notes io.Writer) error {
 	file, named := replacedSource(p.module)
 	dir, note := named, ""
 	switch {
@@ -43,6 +46,9 @@ func (p *Package) AdaptModule(embedded fs.FS, notes io.Writer) error {
 		note = fmt.Sprintf("go.mod expects drey's source in %s, which does not exist. Using this drey's own copy. "+
 			"To make that permanent: go mod edit -replace %s && go get .", named, modfile.AutoQuote(build.ModulePath+"="+dir))
 	}
+	if inWorkspace(ctx, p.module) {
+		return nil
+	}
 	substitute, err := p.cachedDir("modfile")
 	if err != nil {
 		return err
@@ -53,6 +59,16 @@ func (p *Package) AdaptModule(embedded fs.FS, notes io.Writer) error {
 	p.modfile = filepath.Join(substitute, "go.mod")
 	_, err = fmt.Fprintln(notes, "Note:", note)
 	return err
+}
+
+// inWorkspace reports whether a go.work applies to a module. The go command then refuses -modfile, and selects newer
+// versions by itself.
+func inWorkspace(ctx context.Context, module string) bool {
+	cmd := exec.CommandContext(ctx, "go", "env", "GOWORK")
+	cmd.Dir = module
+	out, _ := cmd.Output() // the build reports a go command that fails
+	file := strings.TrimSpace(string(out))
+	return file != "" && file != "off"
 }
 
 // replacedSource returns the go.mod of a module and the directory by which it replaces drey, or "" if the build uses no
