@@ -425,7 +425,7 @@ class _Analyses:
             table = os.path.join(scratch, "table.parquet" if typed else "table.csv")
             self._call("drawing predictions", "predict", to=table, out=os.path.join(scratch, "draws"), **rows)
             if not typed:
-                return frames.predictions(table, rows.get("data"))
+                return frames.predictions(table, rows.get("data"), rows.get("keep"))
             if rows.get("keep"):  # the other columns are the model's, even if the user's table has their names
                 return frames.read_parquet(table, tables.integer_types(rows["keep_from"], rows["keep"]))
             return frames.read_parquet(table, tables.integer_types(rows.get("data")))

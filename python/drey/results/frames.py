@@ -17,9 +17,6 @@ _DATE = r"\d{4}-\d\d-\d\d(?: \d\d:\d\d:\d\d)?"
 _ESCAPED = r"^'(?=[=+\-@\t\r])"
 """The apostrophe that keeps a spreadsheet from taking a CSV cell for a formula."""
 
-_PADDED = r"^0\d|\.\d*0$"
-"""A level such as 01010 or 1.10. The program pads no number of its own with zeros."""
-
 
 def pandas() -> Any:
     """Returns the module pandas. Call it before long work whose result needs it."""
@@ -40,18 +37,28 @@ def read_csv(path: str) -> DataFrame:
     return table
 
 
-def predictions(path: str, data: Any) -> DataFrame:
+def predictions(path: str, data: Any, keep: Any) -> DataFrame:
     """Reads a prediction table. If the rows came from a data frame, they keep its index and its column types."""
     table = read_csv(path)
-    if data is None:
-        for name, cells in pandas().read_csv(path, dtype=str, keep_default_na=False, na_values=[""]).items():
-            if table[name].dtype.kind in "iuf" and cells.str.contains(_PADDED, na=False).any():
-                table[name] = cells
-    elif isinstance(data, pandas().DataFrame) and len(data) == len(table):
+    as_written = data is not None or bool(keep)
+    for name, cells in pandas().read_csv(path, dtype=str, keep_default_na=False, na_values=[""]).items():
+        if table[name].dtype.kind in "iuf" and _are_labels(cells, table[name], as_written):
+            table[name] = cells
+    if isinstance(data, pandas().DataFrame) and len(data) == len(table):
         table.index = data.index
         for name in table.columns.intersection(data.columns):
             table[name] = data[name].array
     return table
+
+
+def _are_labels(cells: Any, numbers: Any, as_written: bool) -> bool:
+    """Reports whether cells such as 01010 or 1.10 are labels, and not the numbers that they spell.
+
+    The program pads no number of its own with zeros. But a user's column is as written, and may have a price of 9.90.
+    """
+    if as_written:
+        return bool(cells.str.contains(r"^0\d", na=False).any() or cells.nunique() > numbers.nunique())
+    return bool(cells.str.contains(r"^0\d|\.\d*0$", na=False).any())
 
 
 def needs_types(data: Any, keep: Any) -> bool:

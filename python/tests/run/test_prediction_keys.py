@@ -192,3 +192,14 @@ def test_fitted_rows_keep_levels_that_look_like_numbers(keys):
     table = drey.formula("y ~ x + (1 | key)", rows, **QUICK).prediction_table()
     assert list(table["key"]) == keys
     assert list(table["x"]) == rows["x"]
+
+
+def test_prices_and_keys_without_pyarrow(tmp_path, monkeypatch):
+    monkeypatch.setattr("drey.results.frames.needs_types", lambda data, keep: False)
+    path = tmp_path / "rows.csv"
+    path.write_text("sku,y,x,price\n1.10,1,1.50,9.90\n1.1,2,2,5.25\n2.5,4,3,3.00\n2.50,3,4,1.75\n")
+    fit = drey.formula("y ~ x + (1 | sku)", str(path), **QUICK)
+    for table in fit.prediction_table(keep=["sku", "x", "price"]), fit.prediction_table(str(path)):
+        assert list(table["sku"]) == ["1.10", "1.1", "2.5", "2.50"]
+        assert list(table["x"]) == [1.5, 2, 3, 4]
+        assert list(table["price"]) == [9.9, 5.25, 3, 1.75]
