@@ -55,7 +55,9 @@ func TestNetworks(t *testing.T) {
 	dense := map[string]any{"net/a/dense/weights": weights(2, 4), "net/a/dense/biases": weights(4)}
 	first := func(x tensor.Value) tensor.Value { return x.MatMul(weights(2, 4)).Add(weights(4)) }
 	layer := func(f func(*graph.Node) *graph.Node) func(*ml.Scope, *graph.Node) *graph.Node {
-		return func(s *ml.Scope, x *graph.Node) *graph.Node { return f(layers.NewDense(s.In("a"), x, 4).WithBias(true).Done()) }
+		return func(s *ml.Scope, x *graph.Node) *graph.Node {
+			return f(layers.NewDense(s.In("a"), x, 4).WithBias(true).Done())
+		}
 	}
 	for name, c := range map[string]struct {
 		given map[string]any
