@@ -46,6 +46,7 @@ func baseImage(t *testing.T) v1.Image {
 		t.Fatal(err)
 	}
 	paths := regexp.MustCompile(`/\S+`).FindAllString(output(t, exec.Command("ldd", library)), -1)
+	paths = append(paths, "/etc/ld.so.cache") // for libraries outside the loader's own folders, such as a newer GCC's
 	archive := output(t, exec.Command("tar", append([]string{"--create", "--dereference"}, paths...)...))
 	layer, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(archive)), nil })
 	if err != nil {
