@@ -5,6 +5,7 @@ set -eu
 command -v uv >/dev/null || { echo "uv is not installed: pip install uv" >&2; exit 1; }
 cd "$(dirname "$0")/../../.."
 examples=$PWD/python/tests/extras/examples.py
+export UV_PYTHON="${UV_PYTHON:-$(sh python/interpreter.sh "$(cat .python-version)")}"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
