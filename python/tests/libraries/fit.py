@@ -53,11 +53,13 @@ def statistics(posterior):
     import arviz as az
 
     posterior = posterior.transpose("chain", "draw", ...)
+    mean, sd = posterior.mean(("chain", "draw")), posterior.std(("chain", "draw"))
     columns = {
-        "mean": posterior.mean(("chain", "draw")),
-        "sd": posterior.std(("chain", "draw")),
+        "mean": mean,
+        "sd": sd,
         "mcse_mean": az.mcse(posterior, method="mean"),
-        "mcse_sd": az.mcse(posterior, method="sd"),
+        # The delta method, as in later versions of ArviZ. 0.19 assumes normal draws, which is too small for a scale.
+        "mcse_sd": az.mcse((posterior - mean) ** 2, method="mean") / (2 * sd),
         "ess": az.ess(posterior, method="bulk"),
     }
     return {
