@@ -25,6 +25,9 @@ func ParseGraph(text string) (*Graph, error) {
 	if first < 0 {
 		return nil, errors.New("the file is empty")
 	}
+	for i, line := range lines {
+		lines[i] = strings.TrimRight(line, "\r") // or a name that spans lines would lose one on each reading
+	}
 	var l listing
 	var err error
 	if n, ok := areaCount(lines[first]); ok {

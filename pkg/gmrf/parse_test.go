@@ -88,6 +88,7 @@ func FuzzParseGraph(f *testing.F) {
 		f.Add(files[0])
 	}
 	f.Add("\v")
+	f.Add("c\n\xc3,b\n\"\x7f\x80\nA, c\r\r\r\r\r\n\xa6")
 	f.Fuzz(func(t *testing.T, text string) {
 		g, err := ParseGraph(text)
 		if err != nil {
