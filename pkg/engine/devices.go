@@ -1,6 +1,9 @@
 package engine
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // ErrOutOfMemory matches, by errors.Is, the errors that say that a program does not fit in its device's memory. Compile,
 // NewSession, Put and Run can return one. A smaller program may then succeed.
@@ -45,4 +48,27 @@ func NewSessionOn(x Executable, device int) (Session, error) {
 		return p.NewSessionOn(device)
 	}
 	return x.NewSession()
+}
+
+// Usage counts what an engine's sessions have done on one device.
+type Usage struct {
+	Calls           int64         // of Session.Run
+	BytesToDevice   int64         // including the zeros with which a session begins
+	BytesFromDevice int64         // by Get and Kept
+	Busy            time.Duration // wall time during which at least one call ran; copies don't count
+}
+
+// Metered is an Engine that counts its use of each device. An engine that copies arrays to a runtime in the host's memory,
+// as XLA does on a CPU, counts that as one device.
+type Metered interface {
+	Engine
+
+	// Usage returns the counts of each device since the engine was opened or forked.
+	Usage() []Usage
+
+	// Fork returns an engine on the same devices whose counts start at zero, and also add to this engine's.
+	Fork() Engine
+
+	// MemoryInUse returns the bytes that this process holds on a device, which is an index into Usage.
+	MemoryInUse(device int) int64
 }

@@ -75,6 +75,8 @@ type Run struct {
 	Warmup      *Warmed   `json:"warmup,omitempty"`   // nil until warmup ends
 	MadeBy      []Maker   `json:"made_by,omitempty"`  // the versions that produced the draws, in order; empty if there was only one
 	Segments    int       `json:"segments,omitempty"` // segment count of a finished run without a ledger
+	// Device is zero unless the run used XLA, and in runs from before it was recorded.
+	Device DeviceUsage `json:"device,omitzero"`
 	// Defaults says, by key in Settings, why each default that depends on the run was chosen.
 	Defaults map[string]string `json:"defaults,omitempty"`
 	// SubsampleOf is the size of the plate that Settings.Subsample names. It is 0 without subsampling and in older
@@ -222,6 +224,14 @@ type Seconds struct {
 	Warmup   Float `json:"warmup"`
 	Sampling Float `json:"sampling"`
 	Total    Float `json:"total"`
+}
+
+// DeviceUsage counts what one run did on the devices of an XLA engine. Each count is a sum over the devices.
+type DeviceUsage struct {
+	Calls           int64 `json:"calls"` // of compiled programs
+	BytesToDevice   int64 `json:"bytes_to_device"`
+	BytesFromDevice int64 `json:"bytes_from_device"`
+	BusySeconds     Float `json:"busy_seconds"` // wall time during which at least one of the run's calls ran on a device
 }
 
 // RunCounts are totals over all chains.

@@ -39,6 +39,7 @@ func (s *Source) Draws(ctx context.Context, d results.Draws, dir string) (result
 	run := *d.Run()
 	run.Files, run.Schema, run.State, run.Digest = nil, store.Schema{Sites: sites}, store.Running, e.density.Digest()
 	run.Cluster, run.Error, run.Warmup, run.MadeBy, run.StoppedAfter, run.Segments = "", "", nil, nil, "", 0
+	run.Device = store.DeviceUsage{}
 	run.Seconds, run.Counts, run.Created = store.Seconds{}, store.RunCounts{}, time.Now().UTC().Format(time.RFC3339)
 	run.SetChecks(&store.Run{})
 	run.ModeSearch = nil

@@ -62,6 +62,10 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 	if run.Schema.SampleStats && len(run.Weights) > 0 {
 		weights = run.Weights
 	}
+	var device any
+	if run.Device != (store.DeviceUsage{}) {
+		device = run.Device
+	}
 	ebfmi := make([]store.Float, len(s.EBFMI))
 	for i, x := range s.EBFMI {
 		ebfmi[i] = store.Float(x)
@@ -82,7 +86,7 @@ func (s *Summary) MarshalJSON() ([]byte, error) {
 		{"surrogate", corrected}, {"subsampled", subsampled}, {"fit", fit},
 		{"tempering", tempered}, {"superchains", superchains}, {"halving", halving}, {"mode_search", s.modeSearchObject()}, {"lockstep", s.lockstepObject()},
 		{"kernel", run.Settings.Kernel}, {"thin", run.Settings.Thin}, {"plan", plan}, {"solver_check", solverCheck},
-		{"checks", s.checksObject()}, {"all_clear", allClear}, {"table", table}, {"jumps", s.jumpsObject()},
+		{"checks", s.checksObject()}, {"all_clear", allClear}, {"table", table}, {"jumps", s.jumpsObject()}, {"device", device},
 	} {
 		if f.value == nil { // does not apply to this run
 			continue

@@ -17,10 +17,10 @@ type blockStore interface {
 	DropStates() error
 }
 
-// timedStore records the elapsed time in the run's description on every update, and periodically with the ledger.
+// timedStore records the elapsed time and the use of devices in the run's description on every update, and periodically with the ledger.
 type timedStore struct {
 	blockStore
-	seconds func() store.Seconds
+	record func(*store.Run)
 
 	mu    sync.Mutex // guards the field below
 	noted time.Time
@@ -29,8 +29,8 @@ type timedStore struct {
 // timingInterval is the minimum interval between timing updates. The ledger is written once a second.
 const timingInterval = time.Second / 2
 
-func newTimedStore(k blockStore, seconds func() store.Seconds) *timedStore {
-	return &timedStore{blockStore: k, seconds: seconds, noted: time.Now()}
+func newTimedStore(k blockStore, record func(*store.Run)) *timedStore {
+	return &timedStore{blockStore: k, record: record, noted: time.Now()}
 }
 
 // Update changes the run's description.
@@ -40,7 +40,7 @@ func (k *timedStore) Update(change func(*store.Run)) error {
 	k.mu.Unlock()
 	return k.blockStore.Update(func(r *store.Run) {
 		change(r)
-		r.Seconds = k.seconds()
+		k.record(r)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -19,6 +20,7 @@ import (
 type monitor struct {
 	plan    *prepared.Sampler
 	before  store.Seconds                 // timings of earlier sessions
+	used    store.DeviceUsage             // likewise
 	started chan struct{}                 // closed once the program is compiled
 	chains  []atomic.Pointer[chain.Chain] // nil until the worker loads the chain
 	firsts  []atomic.Int64                // transitions done in earlier sessions
@@ -34,8 +36,8 @@ type monitor struct {
 
 var _ worker.Watcher = (*monitor)(nil)
 
-func newMonitor(p *prepared.Sampler, before store.Seconds) *monitor {
-	return &monitor{plan: p, before: before, started: make(chan struct{}), chains: make([]atomic.Pointer[chain.Chain], p.Config.Chains), firsts: make([]atomic.Int64, p.Config.Chains)}
+func newMonitor(p *prepared.Sampler, before store.Seconds, used store.DeviceUsage) *monitor {
+	return &monitor{plan: p, before: before, used: used, started: make(chan struct{}), chains: make([]atomic.Pointer[chain.Chain], p.Config.Chains), firsts: make([]atomic.Int64, p.Config.Chains)}
 }
 
 // earlierSeconds returns the timings of a run's earlier sessions.
@@ -112,6 +114,12 @@ func (w *monitor) status(i int) (s chain.Status, ok bool) {
 
 // first returns how many transitions a chain had when the worker loaded it.
 func (w *monitor) first(i int) int64 { return w.firsts[i].Load() }
+
+// record writes the timings and the use of devices so far into a run's description.
+func (w *monitor) record(run *store.Run) {
+	run.Seconds = w.seconds()
+	run.Device = engines.AddUsage(w.used, engines.Usage(w.plan.Engine))
+}
 
 // seconds returns the run's timings so far. The wall time of the chains is split between warmup and sampling in
 // proportion to the time that they spent in each.

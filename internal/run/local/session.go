@@ -67,9 +67,9 @@ type session struct {
 // newSession returns a run that has not started yet.
 func newSession(p *prepared.Sampler, k blockStore, m shell.Machine, events func(Progress)) *session {
 	run := k.Run()
-	w := newMonitor(p, earlierSeconds(&run, m))
+	w := newMonitor(p, earlierSeconds(&run, m), run.Device)
 	return &session{
-		plan: p, blocks: newTimedStore(k, w.seconds), cuts: &partialBlocks{blocks: k}, machine: m, progress: newProgressReporter(events), monitor: w,
+		plan: p, blocks: newTimedStore(k, w.record), cuts: &partialBlocks{blocks: k}, machine: m, progress: newProgressReporter(events), monitor: w,
 		storeErr: make(chan error, 1), drawBytes: run.Schema.RowBytes(),
 	}
 }

@@ -29,6 +29,7 @@ func Built() error { return nil }
 type Engine struct {
 	*connection
 	programs cache
+	meters   []*meter // one for each device
 }
 
 var _ engine.Engine = (*Engine)(nil)
@@ -63,7 +64,7 @@ func Open(platform string, cfg Config) (engine.Engine, error) {
 		}
 		dir = filepath.Join(dir, "programs")
 	}
-	return &Engine{c, cache{dir}}, nil
+	return &Engine{connection: c, programs: cache{dir}, meters: newMeters(len(c.devices.used), nil)}, nil
 }
 
 // Describe describes the engine that Open returns.
@@ -281,7 +282,7 @@ func (e *Engine) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, err)
 	}
-	x := &executable{f: f, donate: slices.Clone(opt.Donate), devices: e.devices}
+	x := &executable{f: f, donate: slices.Clone(opt.Donate), devices: e.devices, meters: e.meters}
 	if x.program, err = e.programWithGraphs(module, options); err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Name, locate(err, module))
 	}
@@ -315,6 +316,7 @@ type executable struct {
 	program *pjrt.Executable
 	memory  pjrt.Memory
 	devices *devices
+	meters  []*meter
 }
 
 // Close frees the program on the device.

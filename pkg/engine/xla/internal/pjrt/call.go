@@ -23,6 +23,7 @@ type Call struct {
 	holder     []int     // the input that an output becomes, -1: none
 	kept       []int64   // inputs that are not donated
 	aside      []uintptr // of each output that Keep has set aside
+	moved      func(to, from int)
 }
 
 // array is what the device is told of an input or output.
@@ -35,13 +36,14 @@ type array struct {
 // NewCall prepares a call of the program with buffers of zeros. After each Run the inputs of donate become its outputs;
 // the program's text says that it may write the one over the other.
 func (x *Executable) NewCall(in, out []tensor.Param, donate []engine.Donation) (*Call, error) {
-	return x.NewCallOn(0, in, out, donate)
+	return x.NewCallOn(0, in, out, donate, func(int, int) {})
 }
 
-// NewCallOn is NewCall on one of the devices that the client uses.
-func (x *Executable) NewCallOn(device int, in, out []tensor.Param, donate []engine.Donation) (*Call, error) {
+// NewCallOn is NewCall on one of the devices that the client uses. It reports the bytes of each copy to or from the device to
+// moved, which must be safe for concurrent use.
+func (x *Executable) NewCallOn(device int, in, out []tensor.Param, donate []engine.Donation, moved func(to, from int)) (*Call, error) {
 	k := &Call{
-		device: x.client.devices[device],
+		device: x.client.devices[device], moved: moved,
 		client: x.client, executable: x.x, in: arrays(in), out: arrays(out), inputs: make([]uintptr, len(in)), outputs: make([]uintptr, len(out)),
 		donated: none(len(in)), holder: none(len(out)), aside: make([]uintptr, len(out)),
 	}
@@ -98,12 +100,14 @@ func (k *Call) toDevice(a *array, data []byte) (uintptr, error) {
 		_ = k.free(args.buffer) // the first error is the one to report
 		return 0, err
 	}
+	k.moved(len(data), 0)
 	return args.buffer, nil
 }
 
 // toHost copies a buffer to dst.
 func (k *Call) toHost(a *array, buffer uintptr, dst []byte) error {
 	p := k.client.plugin
+	k.moved(0, len(dst))
 	if a.isVector() {
 		if done, err := p.readInPlace(buffer, dst); done || err != nil {
 			return err

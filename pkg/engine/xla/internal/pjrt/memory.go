@@ -88,6 +88,13 @@ func (c *Client) MemoryLimit() int64 {
 	return least
 }
 
+// MemoryInUse returns the bytes that the allocator of one of the devices in use has handed out, if it says.
+func (c *Client) MemoryInUse(device int) (bytes int64, known bool) {
+	args := deviceMemoryArgs{head: headOf[deviceMemoryArgs](), device: c.devices[device]}
+	err := c.plugin.call(c.plugin.api.deviceMemoryStats, unsafe.Pointer(&args))
+	return args.inUse, err == nil
+}
+
 // errorCodeArgs is PJRT_Error_GetCode_Args.
 type errorCodeArgs struct {
 	head

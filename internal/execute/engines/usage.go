@@ -1,0 +1,32 @@
+package engines
+
+import (
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/store"
+)
+
+// Usage returns an engine's counts, summed over its devices. They are zero unless it is an engine.Metered.
+func Usage(e engine.Engine) (sum store.DeviceUsage) {
+	metered, ok := e.(engine.Metered)
+	if !ok {
+		return sum
+	}
+	for _, u := range metered.Usage() {
+		sum = AddUsage(sum, store.DeviceUsage{
+			Calls:           u.Calls,
+			BytesToDevice:   u.BytesToDevice,
+			BytesFromDevice: u.BytesFromDevice,
+			BusySeconds:     store.Float(u.Busy.Seconds()),
+		})
+	}
+	return sum
+}
+
+// AddUsage returns the sum of two counts.
+func AddUsage(a, b store.DeviceUsage) store.DeviceUsage {
+	a.Calls += b.Calls
+	a.BytesToDevice += b.BytesToDevice
+	a.BytesFromDevice += b.BytesFromDevice
+	a.BusySeconds += b.BusySeconds
+	return a
+}
