@@ -129,6 +129,17 @@ test-xla: ## install XLA's CPU plugin and run the XLA tests
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./pkg/tensor/linalg ./integration/xla
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster ./integration/kubernetes
 
+# One case of each kind that is quick to compile. CASES=. runs them all.
+GPU_BENCH = $(or $(PYTHON),python3) -B -m bench.gpu --engine xla:cpu --tiny --out bin/gpu-bench
+.PHONY: test-gpu-bench
+test-gpu-bench: build ## bench/gpu at tiny sizes on XLA's CPU plugin; needs NumPyro and BlackJAX; CASES=REGEX selects others
+	bin/$(DREY) xla install cpu --yes && rm -rf bin/gpu-bench
+	$(or $(PYTHON),python3) -B -m unittest -qb bench.gpu.tests.test_agreement bench.gpu.tests.test_session
+	$(GPU_BENCH) right --only '$(or $(CASES),million|kernel/nuts|replay|python|streamed/default|fit/laplace)'
+	$(GPU_BENCH) step --only '$(or $(CASES),schools/8/(drey|numpyro.graphs))'
+	$(GPU_BENCH) fit --only '$(or $(CASES),schools/(drey|wasm|numpyro/cold|blackjax/cold))'
+	$(GPU_BENCH) report
+
 test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler
 	CGO_ENABLED=1 go run ./internal/dev/gotest ./pkg/engine/xla/internal/...
 

@@ -14,23 +14,20 @@ from bench.gpu import models
 
 import drey
 
-JAX_DEVICE_VARIABLES = ("JAX_PLATFORMS", "XLA_PYTHON_CLIENT_", "XLA_CLIENT_")  # prefixes
-PREALLOCATED = 0.99  # of JAX's own limit; the pool is rounded
+ALLOCATOR_VARIABLES = ("XLA_PYTHON_CLIENT_", "XLA_CLIENT_")  # prefixes; JAX reads them when it opens a device
 
 
 def main(engine: str, directory: str) -> None:
     for name in list(os.environ):
-        if name.startswith(JAX_DEVICE_VARIABLES):
+        if name.startswith(ALLOCATOR_VARIABLES):
             del os.environ[name]
     numpyro.enable_x64()
     model = models.build("tennis", 0.01)
     data = jax.block_until_ready(jax.device_put(model.data))
     device = jax.devices()[0]
     memory = device.memory_stats() or {}
-    if engine == "xla:cuda":
-        is_held = device.platform == "gpu" and memory["pool_bytes"] >= PREALLOCATED * memory["bytes_limit"]
-        if not is_held:
-            sys.exit(f"JAX has not preallocated a GPU: it has {device} with {memory}")
+    if engine == "xla:cuda" and device.platform != "gpu":
+        sys.exit(f"JAX holds no GPU: its device is {device}")
 
     options = {"kernel": "nuts", "chains": 8, "warmup": 300, "draws": 500, "progress": False}
     drey.sample(model.function, **data, **options, engine=engine, seed=1, dir=Path(directory, "engine"))

@@ -1,7 +1,9 @@
 """Child processes that end with the block that started them, and never outlast a deadline."""
 
 import contextlib
+import itertools
 import os
+import re
 import signal
 import subprocess
 import time
@@ -9,7 +11,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-TAIL = 2000  # characters of standard error that a record keeps
+EXCERPT = 2000  # characters from each end of standard error: a crash has its cause first, and an error last
+PROGRESS = re.compile(r'\{"event":"(progress|stage","text":"[^"]*)')  # drey repeats these ten times a second
 POLL_SECONDS = 0.1
 
 
@@ -19,6 +22,17 @@ class Failure(Exception):
 
 class OutOfTime(Exception):
     """A deadline passed."""
+
+
+def excerpt(errors: str) -> str:
+    """Shortens a process's standard error. Of repeated lines or progress events it keeps the last."""
+
+    def topic(line: str) -> str:
+        event = PROGRESS.match(line)
+        return event[1] if event else line
+
+    text = "\n".join(list(lines)[-1] for _, lines in itertools.groupby(errors.strip().splitlines(), topic))
+    return text if len(text) <= 2 * EXCERPT else f"{text[:EXCERPT]}\n…\n{text[-EXCERPT:]}"
 
 
 @dataclass
@@ -33,8 +47,8 @@ class Child:
     def output(self) -> str:
         return self.output_file.read_text(errors="replace")
 
-    def error_tail(self) -> str:
-        return self.error_file.read_text(errors="replace")[-TAIL:]
+    def errors(self) -> str:
+        return self.error_file.read_text(errors="replace")
 
     def finish(self, allowed: Sequence[int] = (0,)) -> str:
         """Waits for the process to end with one of the allowed statuses, and returns its standard output."""

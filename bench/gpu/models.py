@@ -173,7 +173,7 @@ def gp(rng: Generator, size: float) -> Model:
 def volatility(rng: Generator, size: float) -> Model:
     """Stochastic volatility: the log scale of Student-t returns is a random walk."""
     days = scaled(size, 3000)
-    true_log_scale = np.cumsum(rng.normal(0, 0.05, days))
+    true_log_scale = rng.normal(0, 0.05, days).cumsum()
 
     def model(y: Any) -> None:
         step = sample("step", dist.Exponential(20))

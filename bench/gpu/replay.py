@@ -21,7 +21,6 @@ CHAINS = 8
 ENDLESS = ("--kernel=nuts", "--warmup=100", "--draws=1000000", "--exclude=r_a,r_b")
 MORE_DRAWS = 20  # that each chain stores before a kill, and after it
 LISTING_SECONDS = 0.5  # between two calls of drey ls
-INTERRUPTED = 130  # the exit status after SIGINT
 PORTS = range(21400, 21500)
 
 
@@ -84,7 +83,7 @@ def resume(task: Task) -> None:
 
     def interrupt(child: Child, directory: Path) -> dict[str, Array]:
         child.process.send_signal(signal.SIGINT)
-        child.finish(allowed=(INTERRUPTED,))
+        child.finish(allowed=(runs.INTERRUPTED,))
         runs.description(directory, task.options.engine)
         return runs.sites(task, directory, "--stats")
 

@@ -10,6 +10,7 @@ from bench.gpu.session import Task
 from bench.runner import diagnostics
 from bench.structured.simulate import Array
 
+INTERRUPTED = 130  # the exit status after SIGINT
 TINY_SIZE = 0.002  # of the models, with --tiny: 2,000 rows instead of a million
 
 # The most that one of the runs that share the GPU may take. They allocate on demand, and need far less.

@@ -15,7 +15,7 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, TypeAlias, TypeVar
+from typing import TypeAlias, TypeVar
 
 from bench.gpu import children, records
 from bench.gpu.children import Child, Failure, OutOfTime
@@ -189,13 +189,13 @@ class Task:
     def record(self) -> None:
         """Ends the case: kills its processes, appends its record, and removes its files."""
         self.cleanup.close()
-        tails = {child.error_file.stem: tail for child in self.children if (tail := child.error_tail().strip())}
-        for label, tail in tails.items():
-            self.session.log(f"{self.name} {label} wrote:\n{tail}")
-        record: dict[str, Any] = {"part": self.options.part, "case": self.name, "status": self.status}
+        errors = {child.error_file.stem: text for child in self.children if (text := children.excerpt(child.errors()))}
+        for label, text in errors.items():
+            self.session.log(f"{self.name} {label} wrote:\n{text}")
+        record: Record = {"part": self.options.part, "case": self.name, "status": self.status}
         record |= self.facts
-        if self.status != Status.OK and tails:
-            record["stderr"] = tails
+        if self.status != Status.OK and errors:
+            record["stderr"] = errors
         record["case_seconds"] = round(self.elapsed, 1)
         record["tiny"] = self.options.tiny
         record["date"] = datetime.datetime.now(datetime.UTC).isoformat(timespec="seconds")

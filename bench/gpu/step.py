@@ -4,24 +4,23 @@ Both run in f64 with a diagonal mass matrix, and with so small a step size that 
 """
 
 import json
-import math
+import signal
 from collections.abc import Callable
 from functools import partial
 from itertools import product
 
 from bench.gpu import peers, runs
-from bench.gpu.records import Record
+from bench.gpu.children import Child
 from bench.gpu.session import Preparation, Session, Task
 
 STEP_SIZE = 1e-7
 TREE_DEPTH = 5
-STEPS_PER_DRAW = 2**TREE_DEPTH - 1
 
 NUMPYRO_SECONDS = 0.5
-# drey's time of sampling includes its first call and the upload of the data, so it is measured for longer.
-DREY_SECONDS = 3.0
-TINY_SHARE = 0.05  # of both, with --tiny
-MAX_STORED_DRAWS = 500_000  # of all chains: summarising more would take longer than sampling them
+DREY_SECONDS = 3  # longer, because its time of sampling includes the first call
+TINY_SECONDS = 1  # the least that --max-time takes
+LEAST_STEPS = 10 * 2**TREE_DEPTH  # so that the unfinished draw at the end is less than a tenth of them
+ENDLESS = 1_000_000  # draws
 
 # drey stores one small site, since NumPyro stores none.
 SAVED_SITES = {
@@ -47,54 +46,60 @@ ROUNDS = [
 ]
 
 
-def duration(task: Task, seconds: float) -> float:
-    return seconds * TINY_SHARE if task.options.tiny else seconds
-
-
-def prepare_numpyro(model: str, chains: int, tool: str, expected: list[float], task: Task) -> Callable[[], None]:
-    """Leaves a process waiting with its compiled program. Its time for a step is appended to `expected`."""
+def prepare_numpyro(model: str, chains: int, tool: str, task: Task) -> Callable[[], None]:
+    """Leaves a process waiting with its compiled program."""
     task.facts |= {"model": model, "chains": chains, "tool": tool, "precision": "f64"}
     environment = peers.environment(task, tool) | {"XLA_PYTHON_CLIENT_PREALLOCATE": "false"}
-    arguments = [model, runs.model_size(task), chains, STEP_SIZE, TREE_DEPTH, duration(task, NUMPYRO_SECONDS)]
+    arguments = [model, runs.model_size(task), chains, STEP_SIZE, TREE_DEPTH, NUMPYRO_SECONDS]
     child = task.python("step_numpyro", *arguments, environment=environment)
     child.wait_for(lambda: "ready" in child.output())
 
     def measure() -> None:
         child.close_input()
         task.facts |= json.loads(child.finish().splitlines()[-1])
-        expected.append(task.facts["step_seconds"])
 
     return measure
 
 
-def prepare_drey(model: str, chains: int, expected: list[float], task: Task) -> Callable[[], None]:
-    """Makes a run of one draw. The measurement extends it, with the compiled programs from the cache."""
+def has_drawn(child: Child) -> bool:
+    """Reads the progress events of a run. Libraries write other lines among them."""
+    lines = child.errors().split("\n")[:-1]
+    return any(json.loads(line).get("share") for line in lines if line.startswith("{"))
+
+
+def prepare_drey(model: str, chains: int, task: Task) -> Callable[[], None]:
+    """Interrupts a run once it samples. The measurement extends it, with the compiled programs from the cache.
+
+    The run has the default number of draws, because a shorter one would keep shorter blocks when it is extended.
+    """
     task.facts |= {"model": model, "chains": chains, "tool": "drey"}
     directory = task.directory / "run"
     sampler = ["--kernel=nuts", "--metric=diag", f"--step-size={STEP_SIZE}", f"--max-tree-depth={TREE_DEPTH}"]
-    lengths = [f"--chains={chains}", f"--batch={chains}", "--warmup=0", "--draws=1", f"--save={SAVED_SITES[model]}"]
-    flags = [f"--engine={task.options.engine}", "--seed=1", "--json", "--quiet", *task.options.drey_flags]
-    program = runs.program_file(task, model)
-    first: Record = json.loads(task.drey("run", program, *sampler, *lengths, *flags, "--out", directory).finish())
-    task.facts["compile_seconds"] = first["seconds"]["compile"]
+    pack = [f"--chains={chains}", f"--batch={chains}", "--warmup=0", f"--save={SAVED_SITES[model]}"]
+    flags = [f"--engine={task.options.engine}", "--seed=1", "--progress=json", *task.options.drey_flags]
+    child = task.drey("run", runs.program_file(task, model), *sampler, *pack, *flags, "--out", directory)
+    child.wait_for(lambda: child.process.poll() is not None or has_drawn(child))
+    child.process.send_signal(signal.SIGINT)
+    child.finish(allowed=(0, runs.INTERRUPTED))
+    prepared = runs.description(directory, task.options.engine)
+    task.facts |= {"compile_seconds": prepared["seconds"]["compile"], "batch": prepared["settings"]["batch"]}
 
     def measure() -> None:
-        target = duration(task, DREY_SECONDS)
-        most_draws = MAX_STORED_DRAWS // chains
-        step_seconds = min(expected, default=first["seconds"]["sampling"] / STEPS_PER_DRAW)
-        before = first
+        target = TINY_SECONDS if task.options.tiny else DREY_SECONDS
+        limit = target
+        after = prepared
         while True:
-            draws = min(most_draws, math.ceil(target / (step_seconds * STEPS_PER_DRAW)))
-            after = json.loads(task.drey("extend", directory, f"--draws={draws}", "--json", "--quiet").finish())
-            seconds = after["seconds"]["sampling"] - before["seconds"]["sampling"]
-            steps = (after["leapfrogs"] - before["leapfrogs"]) / chains
-            step_seconds = seconds / steps
-            if seconds >= target / 2 or draws == most_draws:
-                break
             before = after
-        task.facts |= runs.summary_facts(after)
-        task.facts |= {"step_seconds": step_seconds, "steps_per_draw": steps / draws, "timed_seconds": seconds}
-        task.facts["batch"] = runs.description(directory, task.options.engine)["settings"]["batch"]
+            extension = [f"--draws={ENDLESS}", f"--max-time={limit}s", "--json", "--quiet"]
+            summary = json.loads(task.drey("extend", directory, *extension).finish())
+            after = runs.description(directory, task.options.engine)
+            seconds = after["seconds"]["sampling"] - before["seconds"]["sampling"]
+            steps = (after["counts"]["leapfrogs"] - before["counts"]["leapfrogs"]) / chains
+            if seconds >= target / 2 and steps >= LEAST_STEPS:
+                break
+            limit *= 2  # loading the programs counts towards it
+        task.facts |= runs.summary_facts(summary)
+        task.facts |= {"step_seconds": seconds / steps, "timed_seconds": seconds, "timed_steps": steps}
 
     return measure
 
@@ -103,8 +108,7 @@ def measure(session: Session) -> None:
     for combinations in ROUNDS:
         cases: dict[str, Preparation] = {}
         for model, chains in combinations:
-            expected: list[float] = []  # NumPyro comes first, and its time sets the length of drey's run
+            cases[f"{model}/{chains}/drey"] = partial(prepare_drey, model, chains)
             for tool in ("numpyro", "numpyro" + peers.GRAPHS):
-                cases[f"{model}/{chains}/{tool}"] = partial(prepare_numpyro, model, chains, tool, expected)
-            cases[f"{model}/{chains}/drey"] = partial(prepare_drey, model, chains, expected)
+                cases[f"{model}/{chains}/{tool}"] = partial(prepare_numpyro, model, chains, tool)
         session.run_in_turn(cases)
