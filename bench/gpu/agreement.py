@@ -1,6 +1,6 @@
 """Tests whether two runs have the same posterior means and standard deviations, within Monte Carlo error.
 
-Each difference is divided by its standard error, and is then nearly standard normal if the runs agree. By Bonferroni's
+Each difference is divided by its standard error, and is then nearly Student's t if the runs agree. By Bonferroni's
 inequality, the largest exceeds the threshold with a probability of at most FALSE_ALARM, however they are correlated.
 """
 
@@ -15,6 +15,10 @@ from bench.structured.simulate import Array
 from scipy import special
 
 FALSE_ALARM = 1e-4  # of one case, so the 40 cases of a part raise one in 250 runs
+
+# A sum of autocorrelations over M lags of N draws has about N / 2M degrees of freedom, and M is at most about five
+# autocorrelation times.
+ESS_PER_FREEDOM = 10
 
 # Chains that have not mixed have large standard errors, and would agree with anything.
 MAX_R_HAT = 1.05  # as in drey doctor --bench
@@ -41,8 +45,9 @@ def moments(draws: Array) -> Moments:
         return Moments(np.array([mean, sd]), errors, float(ess.min()), float(estimators.r_hat(x).max()))
 
 
-def threshold(comparisons: int) -> float:
-    return float(-special.ndtri(FALSE_ALARM / (2 * comparisons)))
+def threshold(comparisons: int, ess: float) -> float:
+    """Takes the ESS of both runs together, which says how well their standard errors are known."""
+    return float(-special.stdtrit(ess / ESS_PER_FREEDOM, FALSE_ALARM / (2 * comparisons)))
 
 
 def check(draws: Array, reference: Array, facts: Record) -> None:
@@ -55,7 +60,7 @@ def check(draws: Array, reference: Array, facts: Record) -> None:
             raise Failure(f"{name} has not mixed: R-hat {run.r_hat:.3f}, ESS {run.ess:.0f}")
     differences = np.abs(ours.values - theirs.values) / np.hypot(ours.errors, theirs.errors)
     worst = np.unravel_index(differences.argmax(), differences.shape)
-    limit = threshold(differences.size)
+    limit = threshold(differences.size, ours.ess + theirs.ess)
     facts |= {"comparisons": differences.size, "difference": rounded(differences[worst]), "threshold": rounded(limit)}
     if not differences[worst] <= limit:
         raise Failure(

@@ -80,10 +80,11 @@ def kernel_comparison(kernel: str) -> Comparison:
     return Comparison(KERNEL_MODELS.get(kernel, "eight-schools"), flags, {"kernel": kernel})
 
 
-def precision_comparison(precision: str) -> Comparison:
+def precision_comparison(precision: str, tiny: bool) -> Comparison:
     """`mixed` needs over 1,024 rows to differ from f64, and sums by level change their form above 256 levels."""
     flags = [f"--precision={precision}", "--kernel=nuts", "--chains=8", "--warmup=200", "--draws=300"]
-    return Comparison(formulas.crossed(6000, 300), flags, {"precision": precision})
+    formula = formulas.regression(1500) if tiny else formulas.crossed(6000, 300)
+    return Comparison(formula, flags, {"precision": precision})
 
 
 def million_rows(task: Task) -> None:
@@ -111,7 +112,7 @@ def python_beside_jax(task: Task) -> None:
     agreement.check(draws[0], draws[1], task.facts)
 
 
-def cases(kernels: Sequence[str]) -> dict[str, Check]:
+def cases(kernels: Sequence[str], tiny: bool) -> dict[str, Check]:
     """Lists the cases, the most important first."""
     kernel_cases = {f"kernel/{kernel}": kernel_comparison(kernel) for kernel in kernels}
     streamed = ["--stream-rows=yes", *FEW_CHAINS]
@@ -128,7 +129,7 @@ def cases(kernels: Sequence[str]) -> dict[str, Check]:
         "python": python_beside_jax,
         "streamed/default": Comparison(ROWS, streamed, is_streamed),
         "streamed/hmcecs": Comparison(ROWS, [*streamed, "--kernel=hmcecs"], is_streamed),
-        **{f"precision/{name}": precision_comparison(name) for name in ("f64", "mixed", "f32")},
+        **{f"precision/{name}": precision_comparison(name, tiny) for name in ("f64", "mixed", "f32")},
         **{
             f"fit/{guide}": Comparison("eight-schools", [f"--guide={guide}", *flags], verb="fit")
             for guide, flags in (("normal", ["--steps=2000"]), ("multivariate", ["--steps=2000"]), ("laplace", []))
@@ -138,4 +139,4 @@ def cases(kernels: Sequence[str]) -> dict[str, Check]:
 
 
 def measure(session: Session) -> None:
-    session.run_concurrently(cases(session.kernels))
+    session.run_concurrently(cases(session.kernels, session.options.tiny))
