@@ -45,12 +45,21 @@ func Lower(platform string, f *tensor.Func) (*tensor.Func, error) {
 // about as long as launching a kernel.
 const mostSelected = 1 << 20
 
+// mostSelectedRows is the largest number of vectors of which a select rewrites all to replace one: the checkpoints of the
+// deepest tree of NUTS. A buffer of draws has more, unless it exceeds mostSelected.
+const mostSelectedRows = 20
+
 // forAccelerator replaces instructions that need a kernel of their own by ones that fuse with their neighbours.
 func forAccelerator(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool) {
-	if n.Op == tensor.OpScatter && in[1].Dim(0) == 1 && in[0].Size() <= mostSelected {
-		return []tensor.Value{selectRow(in[0], in[1], in[2], n.Attr.Axis)}, true
+	if n.Op != tensor.OpScatter || in[1].Dim(0) != 1 || in[0].Size() > mostSelected {
+		return nil, false
 	}
-	return nil, false
+	x, idx, row := in[0], in[1], in[2]
+	isScalar := row.Size() == idx.Size() // in each lane
+	if !isScalar && x.Dim(n.Attr.Axis) > mostSelectedRows {
+		return nil, false
+	}
+	return []tensor.Value{selectRow(x, idx, row, n.Attr.Axis)}, true
 }
 
 // selectRow is x.Scatter(axis, idx, row) for one index per lane.

@@ -22,9 +22,9 @@ func TestLowered(t *testing.T) {
 	for _, w := range []struct {
 		platform string
 		groups   int
-		form     lower.Form
-	}{{lower.CUDA, 12, lower.OneHot}, {lower.CUDA, 400, lower.Segments}, {lower.TPU, 400, lower.OneHot}} {
-		if got := lower.Choose(w.platform, rows, w.groups, true); got != w.form {
+		form     string
+	}{{lower.CUDA, 12, "one-hot"}, {lower.CUDA, 4000, "fixed-point"}, {lower.TPU, 400, "one-hot"}} {
+		if got := lower.Choose(w.platform, rows, w.groups, true); got.String() != w.form {
 			t.Fatalf("%s, %d groups: %s, want %s", w.platform, w.groups, got, w.form)
 		}
 		f, err := tensor.Trace("groups", tensor.F64, []tensor.Param{

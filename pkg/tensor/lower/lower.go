@@ -11,12 +11,11 @@
 // by device and shape, which of three forms takes its place:
 //
 //   - Scatter: it stays.
-//   - OneHot: a product with the matrix [rows, targets] of ones where a row belongs to a target. For few targets.
-//   - Segments: the rows in order of their targets, by a look-up, and sums over pieces of them. For many targets.
+//   - OneHot: a product with the matrix [rows, targets] of ones where a row belongs to a target. For small matrices.
+//   - Fixed point: the rows are rounded to integers, which a GPU adds atomically. For many targets or rows.
 //
-// OneHot and Segments need an index that is known before the loop of a sampler, as data are: simplify.Exact moves the
-// matrix, or the order and the pieces, out of the loop. NaN and infinities spread to all targets of a lane by OneHot; the
-// gradient that has them in one element belongs to a divergence all the same.
+// Where the index is known before the loop of a sampler, as data are, simplify.Exact moves the matrix, or the counts of the
+// targets' rows, out of the loop. On a GPU, a scatter that replaces several rows becomes a look-up, so that nothing is sorted.
 //
 // # Linear algebra
 //
@@ -30,7 +29,11 @@
 // rounding errors along in a second f32, pair by pair, and is put together in f64 at the end.
 package lower
 
-import "github.com/drey-sampler/drey/pkg/tensor"
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
 
 // Platforms that For knows, as XLA's plugins name them.
 const (
@@ -65,6 +68,10 @@ func (l *lowering) rule(n *tensor.Node, in []tensor.Value) ([]tensor.Value, bool
 	switch n.Op {
 	case tensor.OpScatterAdd:
 		out = l.scatterAdd(n, in)
+	case tensor.OpScatter:
+		if l.platform == CUDA && in[1].Dim(0) > 1 && in[0].Size() > 0 && in[0].Size() <= math.MaxInt32 {
+			out = gatheredScatter(in[0], in[1], in[2], n.Attr.Axis)
+		}
 	case tensor.OpReduceSum:
 		if l.platform == TPU {
 			out = compensatedSum(n, in[0])

@@ -66,9 +66,9 @@ func TestChoose(t *testing.T) {
 	}{
 		{CPU, 919, 85, true, Scatter}, {CPU, 500_000, 10_000, true, Scatter},
 		{"wasm", 500_000, 85, true, Scatter},
-		{CUDA, 919, 85, true, OneHot}, {CUDA, 17, 256, true, OneHot}, {CUDA, 500_000, 256, true, OneHot},
-		{CUDA, 16, 4, true, Scatter}, {CUDA, 919, 85, false, Scatter},
-		{CUDA, 919, 257, true, Segments}, {CUDA, 500_000, 10_000, true, Segments}, {CUDA, 1 << 20, 200, true, Segments},
+		{CUDA, 919, 85, true, OneHot}, {CUDA, 2, 4, false, OneHot}, {CUDA, 1024, 1024, true, OneHot},
+		{CUDA, 1, 4, true, Scatter},
+		{CUDA, 1025, 1024, true, fixedPoint}, {CUDA, 500_000, 10_000, false, fixedPoint}, {CUDA, 1 << 20, 2, true, fixedPoint},
 		{TPU, 919, 85, true, OneHot}, {TPU, 10_000, 10_000, true, OneHot},
 		{TPU, 500_000, 10_000, true, Scatter}, {TPU, 919, 85, false, Scatter},
 	} {
@@ -90,7 +90,7 @@ func close(got, want []float64, n int) bool {
 }
 
 // TestForms: both forms have the sums of a scatter-add for any index, also one out of range, sorted, or the same for all rows,
-// at every number of rows at which Segments has another number of rounds, along every axis.
+// with one accumulator for each target and with several.
 func TestForms(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 0))
 	for _, n := range []int{1, 2, 31, 32, 33, 100, 1024, 1025, 3000} {
@@ -105,11 +105,11 @@ func TestForms(t *testing.T) {
 				params := []tensor.Param{{Name: "rows", DType: tensor.F64, Shape: []int{n, 2}}, {Name: "idx", DType: tensor.I32, Shape: []int{n}}}
 				f := mustTrace(t, params, func(v []tensor.Value) []tensor.Value {
 					return []tensor.Value{
-						tensor.Zeros(tensor.F64, targets, 2).ScatterAdd(0, v[1], v[0]), oneHotSums(v[0], v[1], targets), segmentSums(v[0], v[1], targets),
+						tensor.Zeros(tensor.F64, targets, 2).ScatterAdd(0, v[1], v[0]), oneHotSums(v[0], v[1], targets), fixedPointSums(v[0], v[1], targets),
 					}
 				})
 				got := mustRun(t, f, random(r, tensor.F64, 0, n, 2), idx)
-				for k, form := range []Form{OneHot, Segments} {
+				for k, form := range []Form{OneHot, fixedPoint} {
 					if !close(got[1+k], got[0], n) {
 						t.Errorf("%s, %d rows into %d targets, index %s: %v, want %v", form, n, targets, name, got[1+k], got[0])
 					}
@@ -123,7 +123,7 @@ func TestForms(t *testing.T) {
 func TestAxes(t *testing.T) {
 	r := rand.New(rand.NewPCG(2, 0))
 	for axis := range 3 {
-		for _, targets := range []int{5, fewTargets + 1} {
+		for _, targets := range []int{5, largestOnGPU/40 + 1} {
 			shape, rows := []int{3, 4, 2}, []int{3, 4, 2}
 			shape[axis], rows[axis] = targets, 40
 			params := []tensor.Param{
@@ -141,7 +141,7 @@ func TestAxes(t *testing.T) {
 // TestGradientOfLookUp: the gradient of a hierarchical sum, lowered either way, agrees with central differences.
 func TestGradientOfLookUp(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 0))
-	for _, groups := range []int{9, fewTargets + 10} {
+	for _, groups := range []int{9, 1500} {
 		const n = 700
 		params := []tensor.Param{
 			{Name: "theta", DType: tensor.F64, Shape: []int{groups}}, {Name: "group", DType: tensor.I32, Shape: []int{n}}, {Name: "y", DType: tensor.F64, Shape: []int{n}},
@@ -169,9 +169,9 @@ func TestGradientOfLookUp(t *testing.T) {
 	}
 }
 
-// TestKnownIndex: what depends on the index alone leaves the loop, and a form is not taken for an index that changes in it.
+// TestKnownIndex: what depends on the index alone leaves the loop, and an index that changes in it has its sums too.
 func TestKnownIndex(t *testing.T) {
-	const n, targets = 400, 300
+	const n, targets = 1200, 900
 	params := []tensor.Param{
 		{Name: "x", DType: tensor.F64, Shape: []int{targets}}, {Name: "idx", DType: tensor.I32, Shape: []int{n}}, {Name: "ticks", DType: tensor.I32},
 	}
@@ -195,7 +195,7 @@ func TestKnownIndex(t *testing.T) {
 			}
 		}
 	}
-	if inside[tensor.OpArgsort]+inside[tensor.OpCumsum]+inside[tensor.OpScatterAdd] > 0 || inside[tensor.OpTake] > 6 {
+	if inside[tensor.OpScatterAdd] != 1 || inside[tensor.OpCall] != 1 { // the integers and their largest exponents
 		t.Errorf("in the loop are %v", inside)
 	}
 	r := rand.New(rand.NewPCG(4, 0))
@@ -204,8 +204,11 @@ func TestKnownIndex(t *testing.T) {
 		t.Errorf("%v, want %v", got, want)
 	}
 	moving := loop(func(idx, turn tensor.Value) tensor.Value { return idx.Add(turn).Rem(targets) })
-	if _, changed, err := For(CUDA, moving); changed || err != nil {
-		t.Errorf("a scatter whose index changes in the loop was rewritten (%v)", err)
+	if got, want := mustRun(t, mustLower(t, CUDA, moving), in...), mustRun(t, moving, in...); !close(got[0], want[0], 5*n) {
+		t.Errorf("with an index that changes: %v, want %v", got, want)
+	}
+	if _, changed, err := For(TPU, moving); changed || err != nil {
+		t.Errorf("on a TPU, a scatter whose index changes in the loop was rewritten (%v)", err)
 	}
 }
 

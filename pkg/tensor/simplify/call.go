@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -26,6 +27,9 @@ type inlinedCall struct {
 // call inlines a call, unless the current region has an equal one.
 func (g *graph) call(n *tensor.Node) []*node {
 	body, in := n.Regions[0], g.getAll(n.In)
+	if scattermax.Is(n) { // it stays whole, as a node without regions
+		return []*node{g.intern(n.Op, n.Attr, in[0].dtype, in[0].shape, in...)}
+	}
 	k := callKey{region: g.cur, name: n.Attr.Name, arguments: g.key(n.Op, n.Attr, n.DType, in)}
 	if earlier, ok := g.calls[k]; ok && (matching{}).regions(earlier.body, body) {
 		return earlier.results

@@ -3,6 +3,7 @@ package simplify
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -86,6 +87,9 @@ func (e *emitter) node(n *node, r *region) {
 		return
 	case tensor.OpWhile, tensor.OpCond, tensor.OpScan:
 		e.control(n, r)
+		return
+	case tensor.OpCall: // no other call is left
+		n.setValue(r, scattermax.Of(n.in[0].value(), n.in[1].value(), n.in[2].value()))
 		return
 	}
 	e.in = e.in[:0]

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -76,6 +77,10 @@ func (w *writer) scan(n *tensor.Node) {
 
 // call prints a composite whose decomposition is the function's body and whose attributes name its derivatives.
 func (w *writer) call(n *tensor.Node) {
+	if scattermax.Is(n) {
+		w.scatter(n)
+		return
+	}
 	attrs := "name = " + quote(n.Attr.Name)
 	if c := n.Attr.Custom; c != nil {
 		attrs += w.m.derivative("vjp", c.VJP) + w.m.derivative("jvp", c.JVP)

@@ -20,7 +20,8 @@ func takeSizes(n *tensor.Node) []int {
 	return s
 }
 
-// scatter prints a scatter of whole rows; with lanes the last axes are batching dimensions.
+// scatter prints a scatter of whole rows; with lanes the last axes are batching dimensions. n may also be a call of
+// scattermax.Of.
 func (w *writer) scatter(n *tensor.Node) {
 	x, idx, axis := n.In[0], n.In[1], n.Attr.Axis
 	r, lanes := x.Rank(), idx.Rank()-1
@@ -31,15 +32,18 @@ func (w *writer) scatter(n *tensor.Node) {
 	}
 	// A Scatter stands in the decomposition that has dropped all but one of equal indices.
 	sorted, unique := ordered(idx)
-	replace, t, in := n.Op == tensor.OpScatter, typeText(n.DType, nil), w.operands(n.In)
+	replace, t, in := n.Op == tensor.OpScatter, typeText(x.DType(), nil), w.operands(n.In)
 	w.line(`%s = "stablehlo.scatter"(%s) <{indices_are_sorted = %t, scatter_dimension_numbers = #stablehlo.scatter<update_window_dims = [%s], inserted_window_dims = [%d], %s`+
 		`scatter_dims_to_operand_dims = [%d], index_vector_dim = %d>, unique_indices = %t}> ({`, w.define(n.Results()[0]), in, sorted && !replace, ints(window), axis, batching, axis, idx.Rank(), unique || replace)
-	if replace {
+	switch {
+	case replace:
 		a, b := w.fresh(), w.fresh()
 		w.line("^bb0(%s: %s, %s: %s):", a, t, b, t)
 		w.line("  stablehlo.return %s : %s", b, t)
-	} else {
+	case n.Op == tensor.OpScatterAdd:
 		w.fold("stablehlo.add", t)
+	default:
+		w.fold("stablehlo.maximum", t)
 	}
 	w.line("}) : %s", w.types(n))
 }
