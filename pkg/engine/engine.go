@@ -98,4 +98,11 @@ type Keeper interface {
 	// Kept copies what the last Keep has set aside of a result to dst. One goroutine may call it while another uses the
 	// session, but for Keep and Close.
 	Kept(result int, dst []byte) error
+
+	// Lend returns what the last Keep has set aside of a result, for Borrow. It may be called whenever Kept may.
+	Lend(result int) any
+
+	// Borrow makes what a session on the same device has lent the elements of a parameter, without copying them. The
+	// parameter must not be donated. It holds them until the lender's next Keep or Close.
+	Borrow(param int, lent any) error
 }

@@ -177,3 +177,5 @@ type detachedKeeper struct {
 
 func (s detachedKeeper) Keep(results []int) error          { return s.keeper.Keep(results) }
 func (s detachedKeeper) Kept(result int, dst []byte) error { return s.keeper.Kept(result, dst) }
+func (s detachedKeeper) Lend(result int) any               { return s.keeper.Lend(result) }
+func (s detachedKeeper) Borrow(param int, lent any) error  { return s.keeper.Borrow(param, lent) }

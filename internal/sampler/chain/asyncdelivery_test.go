@@ -73,6 +73,10 @@ func (s *keepingSession) Kept(result int, dst []byte) error {
 	return nil
 }
 
+func (s *keepingSession) Lend(result int) any { return s.aside[result] }
+
+func (s *keepingSession) Borrow(param int, lent any) error { return s.Put(param, lent.([]byte)) }
+
 func (s *keepingSession) went() {
 	select {
 	case s.gone <- struct{}{}:

@@ -36,6 +36,7 @@ type drawBuffers struct {
 	values    [][]byte // per site, and then the log Jacobians after deferJacobian
 	sizes     []int    // element size per site
 	batch     Batch    // one lane's draws
+	chunkBuffers
 
 	look       func(result int, buffer []byte) ([]byte, error) // reads a result of the session
 	results    []int                                           // results of the run program that hold draws
@@ -66,22 +67,27 @@ func (r *drawBuffers) init(p *Program, run engine.Session) {
 		}
 		b.Stats = append(b.Stats, stat)
 	}
+	rows := p.transformRows()
 	for i, s := range p.sites {
 		size := tensor.ParseDType(s.DType).Size()
-		all := make([]byte, lanes*n*size*tensor.NumElements(s.Shape))
+		all := make([]byte, lanes*rows*size*tensor.NumElements(s.Shape))
 		r.values, r.sizes, b.Values = append(r.values, all), append(r.sizes, size), append(b.Values, all)
-		if lanes > 1 {
+		if lanes > 1 && p.chunk == 0 {
 			b.Values[i] = make([]byte, len(all)/lanes)
 		}
 	}
 	if p.defersJacobian() {
-		r.values = append(r.values, make([]byte, lanes*n*tensor.F64.Size()))
-	}
-	if len(r.values) > 0 {
-		r.positions, r.results = make([]byte, lanes*l.size(l.positions)), append(r.results, l.positions)
+		r.values = append(r.values, make([]byte, lanes*rows*tensor.F64.Size()))
 	}
 	r.look = func(result int, buffer []byte) ([]byte, error) { return engine.Look(run, result, buffer) }
 	r.keeper, _ = run.(engine.Keeper)
+	if len(r.values) == 0 {
+		return
+	}
+	r.results = append(r.results, l.positions)
+	if p.chunk == 0 || r.keeper == nil {
+		r.positions = make([]byte, lanes*l.size(l.positions))
+	}
 }
 
 // drain delivers the buffered draws to the sink, lane by lane, and empties the buffers. Delivery may still be in
@@ -142,13 +148,20 @@ func (w *Worker) planDelivery() {
 
 // deliver reads the first count rows of all lanes, and sends the planned deliveries to the sink.
 func (w *Worker) deliver(look func(result int, buffer []byte) ([]byte, error), count int) error {
-	if err := w.readAll(look, count); err != nil {
+	if err := w.readStats(look); err != nil {
+		return err
+	}
+	if w.p.chunk > 0 && len(w.rows.values) > 0 {
+		return w.deliverChunks(look)
+	}
+	if err := w.readValues(look, count); err != nil {
 		return err
 	}
 	b := &w.rows.batch
 	for _, h := range w.rows.deliveries {
 		b.Chain, b.Warmup, b.Len, b.First = h.chain, h.warmup, h.rows, h.first
-		w.readLane(b, h.lane)
+		w.readLaneStats(b, h.lane)
+		w.readLaneValues(b, h.lane)
 		if err := w.sink.Append(b); err != nil {
 			return err
 		}
@@ -156,11 +169,10 @@ func (w *Worker) deliver(look func(result int, buffer []byte) ([]byte, error), c
 	return nil
 }
 
-// readAll reads the statistics of the first count rows of all lanes, and constrains their positions.
-func (w *Worker) readAll(look func(result int, buffer []byte) ([]byte, error), count int) error {
-	l, r := w.p.layout, &w.rows
-	var err error
-	for i, at := range l.stats {
+// readStats reads the statistics of all lanes.
+func (w *Worker) readStats(look func(result int, buffer []byte) ([]byte, error)) (err error) {
+	r := &w.rows
+	for i, at := range w.p.layout.stats {
 		if at < 0 {
 			continue
 		}
@@ -168,13 +180,19 @@ func (w *Worker) readAll(look func(result int, buffer []byte) ([]byte, error), c
 			return err
 		}
 	}
+	return nil
+}
+
+// readValues constrains the positions of the first count rows of all lanes.
+func (w *Worker) readValues(look func(result int, buffer []byte) ([]byte, error), count int) (err error) {
+	l, r := w.p.layout, &w.rows
 	if len(r.values) == 0 {
 		return nil
 	}
 	if r.positions, err = look(l.positions, r.positions); err != nil {
 		return err
 	}
-	if err := r.transform(w.transform, count); err != nil {
+	if err := r.transform(w.transform, transformPositions, r.positions, count); err != nil {
 		return err
 	}
 	if w.p.defersJacobian() {
@@ -183,8 +201,8 @@ func (w *Worker) readAll(look func(result int, buffer []byte) ([]byte, error), c
 	return nil
 }
 
-// readLane extracts one lane's draws from what readAll has read.
-func (w *Worker) readLane(b *Batch, lane int) {
+// readLaneStats extracts one lane's statistics from what readStats has read.
+func (w *Worker) readLaneStats(b *Batch, lane int) {
 	l, r, n := w.p.layout, &w.rows, w.lanes.width
 	for i, at := range l.stats {
 		if at < 0 {
@@ -199,6 +217,11 @@ func (w *Worker) readLane(b *Batch, lane int) {
 			gatherLane(b.Stats[i][:b.Len*has.Size()], r.stats[i], lane, n, has.Size())
 		}
 	}
+}
+
+// readLaneValues extracts one lane's values from what readValues has computed.
+func (w *Worker) readLaneValues(b *Batch, lane int) {
+	r, n := &w.rows, w.lanes.width
 	if n == 1 {
 		copy(b.Values, r.values)
 		return
@@ -215,9 +238,9 @@ func widen(dst, raw []byte, step int) {
 	}
 }
 
-// transform maps the first count unconstrained positions to site values.
-func (r *drawBuffers) transform(s engine.Session, count int) error {
-	if err := s.Put(transformPositions, r.positions); err != nil {
+// transform sets one parameter of the transform program, and maps count rows of unconstrained positions to site values.
+func (r *drawBuffers) transform(s engine.Session, param int, data []byte, count int) error {
+	if err := s.Put(param, data); err != nil {
 		return err
 	}
 	binary.LittleEndian.PutUint32(r.count[:], uint32(count))

@@ -17,7 +17,12 @@ func (p *Program) compileFunc(f *tensor.Func, perLane func(param int) bool, opt 
 	if err != nil {
 		return nil, err
 	}
-	return compiled.Compile(p.engine, f, p.columns, opt, func(f *tensor.Func) (*tensor.Func, error) {
+	return compiled.Compile(p.engine, f, p.columns, opt, p.batching(first, perLane))
+}
+
+// batching returns the rewrite of compileFunc, for a program whose columns begin at the parameter first.
+func (p *Program) batching(first int, perLane func(param int) bool) compiled.Rewrite {
+	return func(f *tensor.Func) (*tensor.Func, error) {
 		defer runtime.Gosched() // simplifying and compiling each take milliseconds, so yield the core in between
 		f, err := tile.Sums(f, p.cfg.tiles)
 		if err != nil || p.cfg.Batch <= 0 {
@@ -28,5 +33,5 @@ func (p *Program) compileFunc(f *tensor.Func, perLane func(param int) bool, opt 
 			batched[i] = perLane(i)
 		}
 		return vectorize(p.engine, f, p.cfg.Batch, batched, !p.cfg.stagesDensity(p.bundle))
-	})
+	}
 }

@@ -39,12 +39,28 @@ func (x *interleaver) put(s engine.Session, param int, d tensor.DType, chains []
 	return s.Put(param, all)
 }
 
-// putPart writes part k of the chains' state, if they have it.
+// putPart writes part k of the chains' state, if any has it. The lanes of the others get a copy, on which no draw depends.
 func (x *interleaver) putPart(s engine.Session, param int, d tensor.DType, chains []*Chain, k int) error {
-	if first(chains).parts[k] == nil {
+	spare := anyPart(chains, k)
+	if spare == nil {
 		return nil
 	}
-	return x.put(s, param, d, chains, func(c *Chain) []byte { return c.parts[k] })
+	return x.put(s, param, d, chains, func(c *Chain) []byte {
+		if c.parts[k] == nil {
+			return spare
+		}
+		return c.parts[k]
+	})
+}
+
+// anyPart returns part k of the first chain that has it, or nil.
+func anyPart(chains []*Chain, k int) []byte {
+	for _, c := range chains {
+		if c != nil && c.parts[k] != nil {
+			return c.parts[k]
+		}
+	}
+	return nil
 }
 
 // putIndices writes the chains' global indices.
@@ -65,9 +81,9 @@ func (x *interleaver) putNumbers(s engine.Session, param int, chains []*Chain, o
 	return s.Put(param, all)
 }
 
-// getPart reads part k of the state of the non-nil chains, if they have it.
+// getPart reads part k of the state of the chains that have it.
 func (x *interleaver) getPart(s engine.Session, result int, d tensor.DType, chains []*Chain, k int) error {
-	part := first(chains).parts[k]
+	part := anyPart(chains, k)
 	if part == nil {
 		return nil
 	}

@@ -49,11 +49,8 @@ func (l *layout) limit(params []int, to lifetime) {
 	}
 }
 
-// holds reports whether a chain of this program has part k of its state at a given stage. The chains of a batch have all
-// parts, since their lanes are copied together.
-func (c Config) holds(l *layout, k int, running, warm bool) bool {
-	return c.Batch > 0 || l.lifetimes[k].covers(running, warm)
-}
+// holds reports whether a chain has part k of its state at a given stage.
+func (l *layout) holds(k int, running, warm bool) bool { return l.lifetimes[k].covers(running, warm) }
 
 // covers reports whether a lifetime includes a given stage.
 func (t lifetime) covers(running, warm bool) bool {
@@ -64,7 +61,7 @@ func (t lifetime) covers(running, warm bool) bool {
 func (c *Chain) resize() {
 	l, running, warm := c.p.layout, c.isRunning(), c.Warm()
 	for k, i := range l.state {
-		if !c.p.cfg.holds(l, k, running, warm) {
+		if !l.holds(k, running, warm) {
 			c.parts[k] = nil
 		} else if c.parts[k] == nil {
 			c.parts[k] = make([]byte, l.size(i))

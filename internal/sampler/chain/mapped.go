@@ -43,7 +43,10 @@ func (p *Program) compileStart(f *tensor.Func, perLane func(param int) bool, opt
 // compileTransform is compileFunc for the transform program. A device keeps it, since the host could not keep up with
 // its draws. So does the run's own engine if the watchdog may have to end a loop.
 func (p *Program) compileTransform(f *tensor.Func, perLane func(param int) bool, opt engine.Options) (*compiled.Func, error) {
-	if !p.mappedOnXLA() || isAccelerator(p.engine) || p.bundle.Constrain.Body.Contains(tensor.OpWhile) {
+	if p.chunk > 0 {
+		return p.compilePicking(f, perLane)
+	}
+	if !p.mappedOnXLA() || p.bundle.Constrain.Body.Contains(tensor.OpWhile) {
 		return p.compileFunc(f, perLane, opt)
 	}
 	return p.compileOnHost(f, perLane, opt)

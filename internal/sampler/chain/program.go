@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -43,7 +44,8 @@ type Program struct {
 	staged         *stagedDensity   // nil unless the host evaluates the whole density
 	replicas       pass.ParallelMap // nil without concurrent replicas
 	runner         *pass.Runner     // the same, if this program owns it
-	capacity       int
+	capacity       int              // rows of the buffers of draws
+	chunk          int              // rows that a device constrains at a time; 0 without one
 }
 
 // Compile compiles the programs for a model's bundle and its data columns. starts has one entry for all chains, or one
@@ -83,6 +85,9 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	if cfg.Batch > 0 {
 		rows := min(max(packDraws/cfg.Batch, packCapacity), maxCapacity)
 		p.capacity = max(1, min(rows, packBytes/(8*width*cfg.Batch)))
+	}
+	if onDevice(eng) {
+		p.capacity, p.chunk = deviceBuffers(engine.DevicesOf(eng), p.capacity, 8*max(1, width)*p.lanes())
 	}
 	t, err := newTracer(b, cfg, len(columns), p.capacity, cfg.Batch > 0 && eng.Name() == rematerializingEngine)
 	if err != nil {
@@ -134,6 +139,9 @@ const (
 
 // lanes returns the number of chains that the programs compute at a time.
 func (p *Program) lanes() int { return max(1, p.cfg.Batch) }
+
+// transformRows returns the number of rows that the transform program takes.
+func (p *Program) transformRows() int { return cmp.Or(p.chunk, p.capacity) }
 
 // A compiler is compileFunc or one of its variants.
 type compiler func(f *tensor.Func, perLane func(param int) bool, opt engine.Options) (*compiled.Func, error)
@@ -189,7 +197,7 @@ func (p *Program) compile(t *tracer, keep []int, starts []Start) error {
 		}
 		p.starters[s.Init] = newStarter(f, p, given, job(p.compileStart, f, apart, engine.Options{Seldom: true}))
 	}
-	transform, err := t.transform(keep)
+	transform, err := t.transform(keep, p.transformRows())
 	if err != nil {
 		return err
 	}

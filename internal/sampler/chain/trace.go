@@ -173,7 +173,7 @@ func (t *tracer) start(begin *tensor.Func, k *traced) (*tensor.Func, error) {
 		ok = ok.And(density.Abs().Lt(maxInitialDensity).Or(v[startAttempt].Convert(tensor.I32).Ge(strictStarts)))
 		out := []tensor.Value{ok, position}
 		for part, i := range k.layout.state {
-			if !t.cfg.holds(k.layout, part, false, false) {
+			if !k.layout.holds(part, false, false) {
 				chain[i] = ok // a placeholder, which is not read
 			}
 			out, names = append(out, chain[i]), append(names, init.Out[i].Name)
@@ -192,14 +192,14 @@ func (t *tracer) start(begin *tensor.Func, k *traced) (*tensor.Func, error) {
 // transform traces the program that constrains positions to site values: (positions f[capacity, D], rows i32, old
 // values [capacity, shape…] of each site…, columns…) → the values of each site, with the first rows replaced. keep
 // selects results of Bundle.Constrain.
-func (t *tracer) transform(keep []int) (*tensor.Func, error) {
+func (t *tracer) transform(keep []int, capacity int) (*tensor.Func, error) {
 	constrain := t.bundle.Constrain
 	params := []tensor.Param{
-		{Name: "positions", DType: constrain.Float, Shape: []int{t.capacity, constrain.In[0].Shape[0]}}, {Name: "rows", DType: tensor.I32},
+		{Name: "positions", DType: constrain.Float, Shape: []int{capacity, constrain.In[0].Shape[0]}}, {Name: "rows", DType: tensor.I32},
 	}
 	for _, i := range keep {
 		p := constrain.Out[i]
-		params = append(params, tensor.Param{Name: "value:" + p.Name, DType: p.DType, Shape: append([]int{t.capacity}, p.Shape...)})
+		params = append(params, tensor.Param{Name: "value:" + p.Name, DType: p.DType, Shape: append([]int{capacity}, p.Shape...)})
 	}
 	n := len(params)
 	f, err := tensor.Trace("transform", constrain.Float, append(params, t.columns...), func(v []tensor.Value) []tensor.Value {

@@ -244,11 +244,14 @@ func (w *Worker) restore() error {
 // save reads the members' states from the session, whose buffers must be empty.
 func (w *Worker) save() error {
 	l := w.p.layout
-	if w.singleLane() { // which parts the chain has depends on this one
-		if err := w.run.Get(l.running, w.lead.part(l.running)); err != nil {
-			return err
+	running := l.part(l.running) // which parts a chain has depends on this one
+	if err := w.lanes.getPart(w.run, l.running, l.dtype(running), w.members, running); err != nil {
+		return err
+	}
+	for _, c := range w.members {
+		if c != nil {
+			c.resize()
 		}
-		w.lead.resize()
 	}
 	for k, i := range l.state {
 		if w.lead.Warm() && slices.Contains(l.adapt, i) { // constant after warmup

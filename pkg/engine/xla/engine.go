@@ -354,7 +354,7 @@ func (s *session) Keep(results []int) error {
 		if i < 0 || i >= len(s.f.Out) || !s.call.Donates(i) {
 			return fmt.Errorf("%s: keep: result %d is not donated to a parameter", s.f.Name, i)
 		}
-		if err := s.explain("keep", s.call.Keep(i, engine.SizeOf(s.f.Out[i]))); err != nil {
+		if err := s.explain("keep", s.call.Keep(i)); err != nil {
 			return err
 		}
 	}
@@ -370,6 +370,27 @@ func (s *session) Kept(result int, dst []byte) error {
 		return fmt.Errorf("%s: result %d was not kept", s.f.Name, result)
 	}
 	return s.explain("kept", s.call.Kept(result, dst))
+}
+
+// loan is what session.Lend returns.
+type loan struct {
+	from   *session
+	result int
+}
+
+// Lend implements engine.Keeper.
+func (s *session) Lend(result int) any { return loan{s, result} }
+
+// Borrow implements engine.Keeper.
+func (s *session) Borrow(param int, lent any) error {
+	l, ok := lent.(loan)
+	if !ok || l.from.device != s.device || !l.from.call.IsKept(l.result) {
+		return fmt.Errorf("%s: borrow: parameter %d is not offered a kept result on its device", s.f.Name, param)
+	}
+	if err := engine.CheckPut(s.f, param, engine.SizeOf(l.from.f.Out[l.result])); err != nil {
+		return err
+	}
+	return s.explain("borrow", s.call.Borrow(param, l.from.call, l.result))
 }
 
 func (s *session) explain(what string, err error) error {

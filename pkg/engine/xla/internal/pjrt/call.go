@@ -17,7 +17,8 @@ type Call struct {
 	executable uintptr
 	device     uintptr
 	in, out    []array
-	inputs     []uintptr // buffers
+	inputs     []uintptr // buffers; 0: zeros, which the first Run makes
+	borrowed   []bool    // by input: another Call owns the buffer
 	outputs    []uintptr // likewise; 0: none yet
 	donated    []int     // the output that an input's memory is given to, -1: none
 	holder     []int     // the input that an output becomes, -1: none
@@ -30,6 +31,7 @@ type Call struct {
 type array struct {
 	kind int32
 	dims []int64
+	size int    // in bytes
 	form layout // on this side: the last axis is the minor one, whatever the device prefers
 }
 
@@ -45,7 +47,7 @@ func (x *Executable) NewCallOn(device int, in, out []tensor.Param, donate []engi
 	k := &Call{
 		device: x.client.devices[device], moved: moved,
 		client: x.client, executable: x.x, in: arrays(in), out: arrays(out), inputs: make([]uintptr, len(in)), outputs: make([]uintptr, len(out)),
-		donated: none(len(in)), holder: none(len(out)), aside: make([]uintptr, len(out)),
+		donated: none(len(in)), holder: none(len(out)), aside: make([]uintptr, len(out)), borrowed: make([]bool, len(in)),
 	}
 	for _, d := range donate {
 		k.donated[d.In], k.holder[d.Out] = d.Out, d.In
@@ -53,12 +55,6 @@ func (x *Executable) NewCallOn(device int, in, out []tensor.Param, donate []engi
 	for i, to := range k.donated {
 		if to < 0 {
 			k.kept = append(k.kept, int64(i))
-		}
-	}
-	for i, p := range in {
-		if err := k.Put(i, make([]byte, engine.SizeOf(p))); err != nil {
-			_ = k.Destroy() // the first error is the one to report
-			return nil, err
 		}
 	}
 	return k, nil
@@ -72,6 +68,7 @@ func arrays(params []tensor.Param) []array {
 			a.dims = append(a.dims, int64(d))
 			order[axis] = int64(len(order) - 1 - axis)
 		}
+		a.size = engine.SizeOf(p)
 		a.kind, a.form.head, a.form.tiled.size = bufferTypes[p.DType], headOf[layout](), unsafe.Sizeof(a.form.tiled)
 		a.form.tiled.minorToMajor, a.form.tiled.rank = unsafe.Pointer(unsafe.SliceData(order)), uintptr(len(order))
 	}
@@ -138,7 +135,29 @@ func (k *Call) Put(input int, data []byte) error {
 	if err != nil {
 		return err
 	}
-	return k.replace(&k.inputs[input], made)
+	return k.setInput(input, made, false)
+}
+
+// Borrow makes an output that another call has set aside an input, which must not be donated.
+func (k *Call) Borrow(input int, from *Call, output int) error {
+	return k.setInput(input, from.aside[output], true)
+}
+
+// setInput gives an input another buffer, and frees the old one unless it was borrowed.
+func (k *Call) setInput(input int, buffer uintptr, borrowed bool) error {
+	if k.borrowed[input] {
+		k.inputs[input] = 0
+	}
+	k.borrowed[input] = borrowed
+	return k.replace(&k.inputs[input], buffer)
+}
+
+// fill gives an input zeros, unless it has a buffer. Most inputs get their elements first, and so cross only once.
+func (k *Call) fill(input int) error {
+	if k.inputs[input] != 0 {
+		return nil
+	}
+	return k.Put(input, make([]byte, k.in[input].size))
 }
 
 // replace puts a buffer in the place of another, which it frees.
@@ -169,6 +188,11 @@ func (k *Call) execute() error {
 
 // Run executes the program and waits for it.
 func (k *Call) Run() error {
+	for i := range k.inputs {
+		if err := k.fill(i); err != nil {
+			return err
+		}
+	}
 	for i := range k.outputs {
 		if err := k.replace(&k.outputs[i], 0); err != nil {
 			return err
@@ -206,14 +230,10 @@ func (k *Call) Get(output int, dst []byte) error {
 }
 
 // Keep sets an output aside that is donated to an input, which gets the buffer that was aside, of zeros at first.
-func (k *Call) Keep(output int, size int) error {
+func (k *Call) Keep(output int) error {
 	in := k.holder[output]
-	if k.aside[output] == 0 {
-		made, err := k.toDevice(&k.in[in], make([]byte, size))
-		if err != nil {
-			return err
-		}
-		k.aside[output] = made
+	if err := k.fill(in); err != nil {
+		return err
 	}
 	k.inputs[in], k.aside[output] = k.aside[output], k.inputs[in]
 	return nil
@@ -236,6 +256,11 @@ func (k *Call) Donates(output int) bool { return k.holder[output] >= 0 }
 // Destroy frees the device's memory. Destroying twice is allowed.
 func (k *Call) Destroy() error {
 	var first error
+	for i, borrowed := range k.borrowed {
+		if borrowed {
+			k.inputs[i] = 0
+		}
+	}
 	for _, list := range [][]uintptr{k.inputs, k.outputs, k.aside} {
 		for i := range list {
 			if err := k.replace(&list[i], 0); err != nil && first == nil {
