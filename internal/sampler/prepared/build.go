@@ -17,9 +17,8 @@ func (b *builder) build() (err error) {
 	if b.Run, err = b.likelihood(); err != nil {
 		return err
 	}
-	if b.unmapped = b.Run; b.Run.Parts > 1 {
-		b.Facts.Parts = b.Run.Parts
-	}
+	b.unmapped = b.Run
+	b.whole = b.base
 	if len(b.Starts) != b.Config.Chains { // the plan has chosen the chains, which then start alike
 		b.Starts = slices.Repeat(b.Starts[:1], b.Config.Chains)
 	}
@@ -35,16 +34,38 @@ func (b *builder) build() (err error) {
 		}
 	}
 	if b.UsesMap {
-		return b.applyMap()
+		if err := b.chooseMap(); err != nil {
+			return err
+		}
 	}
-	inits := map[*tensor.Func]*tensor.Func{b.Bundle.Init: b.Run.Init}
-	for i, start := range b.Starts {
+	b.modelStarts = b.Starts
+	return b.sample(b.unmapped)
+}
+
+// sample sets Run and Starts for a form of the model, in the coordinates of the transport map if there is one. That has the
+// chains' starts, and ignores given values.
+func (p *Sampler) sample(form *model.Reduced) (err error) {
+	p.Run = form
+	p.Facts.Parts = 0
+	if form.Parts > 1 {
+		p.Facts.Parts = form.Parts
+	}
+	if p.fitted != nil {
+		if p.Run, err = p.fitted.Apply(form); err != nil {
+			return fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
+		}
+		p.Starts = slices.Repeat([]chain.Start{{Init: p.Run.Init, Given: p.modelStarts[0].Given}}, len(p.modelStarts))
+		return nil
+	}
+	p.Starts = slices.Clone(p.modelStarts)
+	inits := map[*tensor.Func]*tensor.Func{p.Bundle.Init: form.Init}
+	for i, start := range p.Starts {
 		if inits[start.Init] == nil {
-			if inits[start.Init], err = b.Run.Take(start.Init); err != nil {
+			if inits[start.Init], err = form.Take(start.Init); err != nil {
 				return err
 			}
 		}
-		b.Starts[i].Init = inits[start.Init]
+		p.Starts[i].Init = inits[start.Init]
 	}
 	return nil
 }
@@ -90,8 +111,8 @@ func (b *builder) arrangeRows() (run *model.Reduced, err error) {
 	return run, nil
 }
 
-// applyMap moves Run into the coordinates of the transport map. That has the chains' starts, and ignores given values.
-func (b *builder) applyMap() (err error) {
+// chooseMap sets the transport map, which this run has fitted or which is stored.
+func (b *builder) chooseMap() (err error) {
 	fitted := b.maps[b.Attempt]
 	if b.Config.Stored || b.Config.HasSavedMap() {
 		fitted, err = b.storedMap()
@@ -104,10 +125,7 @@ func (b *builder) applyMap() (err error) {
 	if b.sampledModes = fitted.Modes(); b.sampledModes != nil && (b.Form != plan.InChains || !b.Config.Traits().FitsMap || b.usesGibbs()) {
 		return &plan.InputError{Err: message.New("the saved map joins several modes: sample with --kernel split and --share-rows no, without --gibbs")}
 	}
-	if b.Run, err = fitted.Apply(b.Run); err != nil {
-		return fmt.Errorf("the model has changed since: the run's transport map does not fit it: %w", err)
-	}
-	b.Starts = slices.Repeat([]chain.Start{{Init: b.Run.Init, Given: b.Starts[0].Given}}, len(b.Starts))
+	b.fitted = fitted
 	return nil
 }
 

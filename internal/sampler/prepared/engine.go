@@ -128,7 +128,11 @@ func (p *Sampler) use(platform, why string) error {
 	if err != nil {
 		return err
 	}
-	*p = *p.on(eng)
+	q, err := p.on(eng)
+	if err != nil {
+		return err
+	}
+	*p = *q
 	p.notify(why)
 	return nil
 }

@@ -12,8 +12,11 @@ import (
 // faster. If XLA cannot compile or run it, the run stays on wasm and the notice says why. XLA keeps compiled programs on
 // disk, so the run does not compile them again.
 func (p *Sampler) trySampler(eng engine.Engine, c *engineChoice) {
-	trial := p.on(eng)
-	step, err := trial.stepSeconds()
+	trial, err := p.on(eng)
+	var step float64
+	if err == nil {
+		step, err = trial.stepSeconds()
+	}
 	if err != nil {
 		p.notify(unusable(eng.Name(), err))
 		return
@@ -37,12 +40,15 @@ func unusable(name string, why error) string {
 }
 
 // on returns a copy of the sampler for an XLA engine.
-func (p *Sampler) on(eng engine.Engine) *Sampler {
+func (p *Sampler) on(eng engine.Engine) (*Sampler, error) {
 	q := *p
 	q.Engine, q.Plan = eng, p.OnXLA()
 	q.Chain.HalveSteps = q.Config.HalveSteps
+	if err := q.suitEngine(); err != nil {
+		return nil, err
+	}
 	q.setBatch()
-	return &q
+	return &q, nil
 }
 
 // stepSeconds compiles the sampler as a worker would, and returns its time per chain and leapfrog step.

@@ -70,7 +70,10 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if p.Chain.Batch > 0 {
 		rows, seconds = max(rows, min(packRows, maxPackBytes/row)), packSeconds
 	}
-	transition := plan.TypicalSteps * p.GradientSeconds() * float64(width)
+	if p.onDevice() {
+		rows, seconds = max(rows, deviceBlockRows(row)), packSeconds
+	}
+	transition := p.drawSeconds(width, p.onDevice())
 	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
 	if p.Config.IsVariational() { // each of its warmup transitions has many steps
 		warm = int(min(seconds/transition*plan.TypicalSteps*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))

@@ -47,6 +47,9 @@ type Sampler struct {
 
 	given        plan.Config         // before defaults were resolved
 	unmapped     *model.Reduced      // Run without its transport map
+	whole        *model.Reduced      // the model before its rows and subjects were arranged
+	fitted       *transportmap.Map   // nil if the chains have none
+	modelStarts  []chain.Start       // Starts for Bundle
 	arranged     bool                // Run has sorted and split rows
 	divided      bool                // Run has subjects in parts
 	modes        []bundle.Mode       // what findModes found
@@ -112,7 +115,7 @@ func NewWith(jobs task.Runner, cfg plan.Config, m Model) (_ *Sampler, err error)
 // execute makes the plan, and builds its programs.
 func (b *builder) execute() error {
 	defer b.noteOvertime()()
-	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, b.configureChains} {
+	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, b.suitEngine, b.configureChains} {
 		if err := step(); err != nil {
 			return err
 		}

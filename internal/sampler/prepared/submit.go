@@ -100,6 +100,12 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	}
 	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
 	workers, lanes := p.chooseWorkers(cfg.Engine, opts)
+	onDevice := isDevice(workers.Engine) || (opts.Devices > 0 && lanes)
+	if onDevice {
+		if err := p.suitDevice(); err != nil {
+			return nil, nil, err
+		}
+	}
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, nil, err
@@ -112,7 +118,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 		width = p.Batch
 	}
 	packs := (cfg.Chains + width - 1) / width
-	drawSeconds := plan.TypicalSteps * p.GradientSeconds() * float64(width*cfg.Thin)
+	drawSeconds := p.drawSeconds(width, onDevice) * float64(cfg.Thin)
 	size := func(draws int) int { return clusterBlock(draws, packs, drawSeconds, p.Config.ShareRows == plan.Yes) }
 	c := partition{width: width,
 		warm:  size(max(cfg.Warmup, cfg.Draws)), // few draws do not justify many warmup blocks, each of which costs a disk write
@@ -164,6 +170,11 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 func (p Member) Submission(engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
 	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
+	if isDevice(engine) || opts.Devices > 0 {
+		if err := p.suitDevice(); err != nil {
+			return nil, nil, err
+		}
+	}
 	return p.submission(p.Outlined, engine, c, opts)
 }
 
