@@ -216,7 +216,7 @@ func (c *command) worker() *cobra.Command {
 			if err := errors.Join(requirePositive(cmd.Flags(), "slots", cfg.Slots), requirePositive(cmd.Flags(), "batch", cfg.Batch), gpuMemoryRange(cmd.Flags(), cfg.GPUMemory), asUsage(cfg.Validate())); err != nil {
 				return err
 			}
-			if err := c.needEngine(cmd.Context(), cfg.Engine); err != nil {
+			if err := c.needWorkerEngine(cmd.Context(), cfg.Engine); err != nil {
 				return err
 			}
 			err = c.gracefully(func() error { return c.Daemons.Worker(remote.WithExamples(cmd.Context(), c.example), cfg) })

@@ -70,7 +70,9 @@ func engineLines(r probe.Report) []string {
 	} else {
 		out = append(out, "does not work: "+r.Problem)
 	}
-	if r.Plugin != "" {
+	if r.Wheel != "" {
+		out = append(out, fmt.Sprintf("plugin %s, of %s", r.Plugin, r.Wheel))
+	} else if r.Plugin != "" {
 		out = append(out, "plugin "+r.Plugin)
 	}
 	if r.Advice != "" {

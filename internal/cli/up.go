@@ -60,7 +60,7 @@ func checkWorkerFlags(cmd *cobra.Command, want provision.Crew) error {
 }
 
 func (c *command) upLocal(ctx context.Context, name string, want provision.Crew) error {
-	if err := c.needEngine(ctx, want.Engine); err != nil {
+	if err := c.needWorkerEngine(ctx, want.Engine); err != nil {
 		return err
 	}
 	_, daemon, err := selfCommand()

@@ -48,7 +48,7 @@ func (c *command) upSlurm() *cobra.Command {
 }
 
 func (c *command) startSlurm(ctx context.Context, name string, want provision.Tasks) error {
-	if err := c.needEngine(ctx, want.Crew.Engine); err != nil { // the nodes share this machine's files
+	if err := c.needWorkerEngine(ctx, want.Crew.Engine); err != nil { // the nodes share this machine's files
 		return err
 	}
 	program, daemon, err := selfCommand()

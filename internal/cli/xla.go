@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/system/pythonenv"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
@@ -61,6 +63,7 @@ func (c *command) installPlugin(ctx context.Context, platform, from string, yes 
 		return err
 	}
 	if !yes {
+		c.mentionFound(platform, in.Dir)
 		c.describeInstall(release, from, in.Dir)
 		if err := c.confirm("Install it?"); err != nil {
 			return err
@@ -72,6 +75,15 @@ func (c *command) installPlugin(ctx context.Context, platform, from string, yes 
 	}
 	_, err = fmt.Fprintf(c.Out, "%s is installed; drey doctor checks whether it works here\n", path)
 	return err
+}
+
+// mentionFound names the plugin that drey uses without an installation in dir, such as JAX's.
+func (c *command) mentionFound(platform, dir string) {
+	path, err := plugin.Find(platform)
+	if err != nil || strings.HasPrefix(path, dir+string(filepath.Separator)) || os.Getenv(plugin.Variable) != "" {
+		return
+	}
+	_, _ = fmt.Fprintf(c.Err, "drey run needs no installation here: it finds %s\n", path)
 }
 
 // releaseOf returns the pinned release, or only the platform for a user's own plugin.
@@ -119,6 +131,12 @@ func ask(in io.Reader, out io.Writer, question string, declined error) error {
 	return declined
 }
 
+// needWorkerEngine is needEngine for a command that is a worker, or starts some. They don't look in Python environments.
+func (c *command) needWorkerEngine(ctx context.Context, engine string) error {
+	pythonenv.SetForWorkers(true)
+	return c.needEngine(ctx, engine)
+}
+
 // needEngine offers to install an engine's missing plugin, if there is a terminal. Other problems are reported when the
 // engine is opened.
 func (c *command) needEngine(ctx context.Context, engine string) error {
@@ -136,6 +154,7 @@ func (c *command) needEngine(ctx context.Context, engine string) error {
 	if !errors.As(err, &missing) {
 		return nil
 	}
-	_, _ = fmt.Fprintf(c.Err, "--engine %s needs a plugin that is not installed.\n", engine)
+	passedOver := strings.TrimPrefix(err.Error(), missing.Error())
+	_, _ = fmt.Fprintf(c.Err, "--engine %s needs a plugin that is not installed%s.\n", engine, passedOver)
 	return c.installPlugin(ctx, missing.Platform, "", false)
 }

@@ -29,7 +29,8 @@ var outsideDigest = []string{
 	// These read finished draws.
 	"internal/analysis", "internal/posterior/audit/tails",
 	// These compute no numbers of a run.
-	"internal/system/cachedir", "internal/system/concurrent", "internal/system/freemem", "internal/system/memo", "internal/version",
+	"internal/system/cachedir", "internal/system/concurrent", "internal/system/freemem", "internal/system/memo",
+	"internal/system/pythonenv", "internal/version",
 }
 
 // goList returns the words that go list prints in the module's root.

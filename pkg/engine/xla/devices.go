@@ -25,6 +25,7 @@ var (
 type devices struct {
 	engine.Devices
 	virtual bool // Memory is enforced here, since the plugin knows nothing of it
+	grows   bool // the allocator takes its memory region by region: see regionBytes
 
 	mu   sync.Mutex // guards the field below
 	used []int64    // planned bytes on each device
@@ -33,7 +34,7 @@ type devices struct {
 // useDevices makes a client use all GPUs or TPU cores of the first one's kind: other kinds need other machine code, which
 // gives other bits. A CPU is no device, unless VirtualVariable says so.
 func useDevices(client *pjrt.Client, platform string, found []pjrt.Device) (*devices, error) {
-	d := &devices{virtual: platform == lower.CPU}
+	d := &devices{virtual: platform == lower.CPU, grows: platform == lower.CUDA}
 	var indices []int
 	for i, x := range found {
 		if x.Kind == found[0].Kind {
@@ -99,8 +100,13 @@ func (d *devices) give(device int, bytes int64) {
 func (e *Engine) Devices() engine.Devices { return e.devices.Devices }
 
 // SessionBytes implements engine.Sized with the compiler's plan for the parameters, results and temporaries. It is 0 if
-// the plugin does not report one.
-func (x *executable) SessionBytes() int64 { return x.memory.Bytes() }
+// the plugin does not report one. On a GPU the temporaries, which are one allocation, count as the region that they take.
+func (x *executable) SessionBytes() int64 {
+	if x.devices.grows {
+		return x.residentBytes() + regionBytes(x.memory.Temporary)
+	}
+	return x.memory.Bytes()
+}
 
 // residentBytes returns what a session holds between runs. XLA allocates the temporaries for each run.
 func (x *executable) residentBytes() int64 { return x.memory.Bytes() - x.memory.Temporary }

@@ -15,7 +15,7 @@ type Config struct {
 	// Programs is the directory of compiled programs; "" is drey/xla/programs in the user's cache directory.
 	Programs string
 	// GPUMemory is the part of each GPU's memory that may be taken, as it is needed: 0 to 1; 0: DefaultGPUMemory. The first engine of a plugin
-	// that a process opens has its say.
+	// that a process opens has its say. It is lowered to what is free at that time.
 	GPUMemory float64
 }
 
@@ -30,6 +30,7 @@ const VirtualVariable = "DREY_XLA_VIRTUAL_DEVICES"
 type Info struct {
 	Name       string            // of the engine: xla:cpu, xla:cuda or xla:tpu
 	Plugin     string            // its path
+	Wheel      string            // that it comes from, such as "jax-cuda13-pjrt 0.11.2"; "" if that is not known
 	API        string            // version of the PJRT API
 	Version    string            // of the platform's runtime, as the plugin names it
 	Build      string            // of the plugin

@@ -4,15 +4,11 @@ package xla
 
 import (
 	"fmt"
-	"hash/crc32"
-	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
@@ -33,22 +29,6 @@ type Engine struct {
 }
 
 var _ engine.Engine = (*Engine)(nil)
-
-// connection is a client of a plugin: one a plugin and process.
-type connection struct {
-	client   *pjrt.Client
-	devices  *devices
-	platform string
-	info     Info
-	kind     string // of the device
-	flags    string // of XLA's compiler
-	graphs   graphProbe
-}
-
-var (
-	connecting  sync.Mutex
-	connections = map[string]*connection{}
-)
 
 // Open returns the engine of a platform (cpu, cuda or tpu); "" is that of plugin.Best. A
 // *plugin.MissingError says that there is none.
@@ -76,114 +56,6 @@ func Describe(platform string, cfg Config) (Info, error) {
 	return c.info, nil
 }
 
-func connect(platform string, cfg Config) (*connection, error) {
-	expected, path, err := platform, cfg.Plugin, error(nil)
-	switch {
-	case path != "":
-	case platform == "":
-		expected, path, err = plugin.Best()
-	default:
-		path, err = plugin.Find(platform)
-	}
-	if err != nil {
-		return nil, err
-	}
-	connecting.Lock()
-	defer connecting.Unlock()
-	key := path + "\x00" + os.Getenv(VirtualVariable)
-	c := connections[key]
-	if c == nil {
-		if c, err = dial(path, expected, cfg.GPUMemory); err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		connections[key] = c
-	}
-	if platform != "" && platform != c.platform {
-		return nil, fmt.Errorf("%s is a plugin for %s, not for %s", path, c.platform, platform)
-	}
-	return c, nil
-}
-
-// logVariable is how XLA's C++ code is told which of its log lines to print: 2 and up are errors.
-const logVariable = "TF_CPP_MIN_LOG_LEVEL"
-
-// load loads a plugin with the compiler flags for a platform, and returns those flags.
-func load(path, platform string) (p pjrt.Plugin, flags string, err error) {
-	if os.Getenv(logVariable) == "" {
-		if err := os.Setenv(logVariable, "2"); err != nil {
-			return p, "", err
-		}
-	}
-	flags = compilerFlags(platform, userFlags())
-	if err := os.Setenv(flagsVariable, flags); err != nil {
-		return p, "", err
-	}
-	p, err = pjrt.Load(path)
-	return p, flags, err
-}
-
-// dial loads a plugin, which is expected to be for a platform, "" where that is not known.
-func dial(path, platform string, gpuMemory float64) (*connection, error) {
-	p, flags, err := load(path, platform)
-	if err != nil {
-		return nil, err
-	}
-	switch {
-	case platform != "cuda":
-		gpuMemory = 0
-	case gpuMemory == 0:
-		gpuMemory = DefaultGPUMemory
-	}
-	client, err := p.NewClient(gpuMemory)
-	if err != nil {
-		return nil, err
-	}
-	platform, version, devices, err := client.Describe()
-	if err != nil {
-		return nil, err
-	}
-	attributes, err := p.Attributes()
-	if err != nil {
-		return nil, err
-	}
-	major, minor := p.Version()
-	c := &connection{client: client, platform: platform, kind: devices[0].Kind, flags: flags}
-	if c.devices, err = useDevices(client, platform, devices); err != nil {
-		return nil, err
-	}
-	build, err := identify(path)
-	if err != nil {
-		return nil, err
-	}
-	c.info = Info{Name: Prefix + platform, Plugin: path, API: fmt.Sprintf("%d.%d", major, minor), Version: version, Build: build, Attributes: attributes}
-	for _, d := range devices {
-		c.info.Devices = append(c.info.Devices, d.Kind)
-	}
-	return c, nil
-}
-
-// identify tells the builds of a plugin apart, whose API and platform do not say which one they are: by the file's size and
-// a sum of its ends, which hold the places of everything between them.
-func identify(path string) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return "", err
-	}
-	const end = 1 << 16
-	h := crc32.NewIEEE()
-	for _, at := range []int64{0, max(0, info.Size()-end)} {
-		if _, err := io.Copy(h, io.NewSectionReader(f, at, end)); err != nil {
-			return "", err
-		}
-	}
-	return fmt.Sprintf("%x-%08x", info.Size(), h.Sum32()), nil
-}
-
 // compilerOptions keep the meaning of a program: no arithmetic that ignores NaN, no wider or narrower intermediate results,
 // and on GPUs no operation whose result depends on the order in which threads come. Those for CPUs make loops faster, too.
 func compilerOptions(platform, path string) []pjrt.Option {
@@ -201,15 +73,6 @@ func compilerOptions(platform, path string) []pjrt.Option {
 		return append(out, toolkitOptions(path)...)
 	}
 	return nil
-}
-
-// toolkitOptions name the directory beside the CUDA plugin where NVIDIA's wheels put ptxas and libdevice, if it exists.
-func toolkitOptions(path string) []pjrt.Option {
-	toolkit := filepath.Join(filepath.Dir(path), "..", "..", "nvidia", "cu13")
-	if _, err := os.Stat(toolkit); err != nil {
-		return nil
-	}
-	return []pjrt.Option{{Name: "xla_gpu_cuda_data_dir", Value: toolkit}}
 }
 
 // analysed makes XLA look at what each turn of a loop reads and writes before it copies what the loop carries: one chain of eight schools
@@ -249,6 +112,9 @@ func (e *Engine) Name() string { return e.info.Name }
 // Version names what can change a bit of a result: the plugin's compiler and the device.
 func (e *Engine) Version() string {
 	parts := []string{e.Name(), "PJRT " + e.info.API, e.info.Version, "build " + e.info.Build, e.kind}
+	if e.info.Wheel != "" {
+		parts = slices.Insert(parts, 1, e.info.Wheel)
+	}
 	for _, k := range slices.Sorted(maps.Keys(e.info.Attributes)) {
 		parts = append(parts, k+" "+e.info.Attributes[k])
 	}

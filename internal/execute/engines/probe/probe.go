@@ -29,7 +29,7 @@ func All(ctx context.Context) []Report {
 	}
 	for _, platform := range slices.Backward(plugin.Platforms) {
 		r := inSubprocess(ctx, platform)
-		if platform == "cuda" {
+		if platform == "cuda" && !r.isCUDA12() { // which compiles for older GPUs too
 			r.checkGPUs(listGPUs(ctx))
 		}
 		reports = append(reports, r)
@@ -44,6 +44,7 @@ type Report struct {
 	Version string   `json:"version,omitempty"`
 	Devices []string `json:"devices,omitempty"`
 	Plugin  string   `json:"plugin,omitempty"`
+	Wheel   string   `json:"wheel,omitempty"` // that the plugin comes from, with its version
 	Problem string   `json:"problem,omitempty"`
 	Advice  string   `json:"advice,omitempty"`
 }
@@ -60,9 +61,9 @@ func inSubprocess(ctx context.Context, platform string) Report {
 	}
 	path, err := plugin.Find(platform)
 	if err != nil {
-		return unavailable(platform, err)
+		return r.unavailable(platform, err)
 	}
-	r.Plugin = path
+	r.Plugin, r.Wheel = path, plugin.WheelOf(path)
 	self, err := os.Executable()
 	if err != nil {
 		r.Problem = err.Error()
@@ -78,11 +79,11 @@ func inSubprocess(ctx context.Context, platform string) Report {
 		err = json.Unmarshal(out, &r)
 	}
 	if ctx.Err() == context.DeadlineExceeded {
-		r.Problem, r.Advice = fmt.Sprintf("its plugin has found no device within %s", timeout), advice(platform)
+		r.Problem, r.Advice = fmt.Sprintf("its plugin has found no device within %s", timeout), r.needs(platform)
 	} else if err != nil {
 		stderr := strings.TrimSpace(problems.String())
 		r.Problem = fmt.Sprintf("its plugin fails: %v: %s", err, stderr[strings.LastIndexByte(stderr, '\n')+1:])
-		r.Advice = advice(platform)
+		r.Advice = r.needs(platform)
 	}
 	return r
 }
@@ -91,33 +92,42 @@ func inSubprocess(ctx context.Context, platform string) Report {
 func Platform(platform string) Report {
 	info, err := xla.Describe(platform, xla.Config{})
 	if err != nil {
-		return unavailable(platform, err)
+		path, _ := plugin.Find(platform) // err says so if there is none
+		return Report{Name: xla.Prefix + platform, Plugin: path, Wheel: plugin.WheelOf(path)}.unavailable(platform, err)
 	}
 	return Report{
 		Name: info.Name, Works: true, Version: fmt.Sprintf("PJRT %s, %s, build %s", info.API, info.Version, info.Build),
-		Devices: info.Devices, Plugin: info.Plugin,
+		Devices: info.Devices, Plugin: info.Plugin, Wheel: info.Wheel,
 	}
 }
 
-func unavailable(platform string, err error) Report {
-	r := Report{Name: xla.Prefix + platform, Problem: err.Error()}
+// unavailable returns the report with the error for which its engine does not work.
+func (r Report) unavailable(platform string, err error) Report {
+	r.Problem = err.Error()
 	var missing *plugin.MissingError
 	if errors.As(err, &missing) {
-		r.Problem = "no plugin is installed"
+		r.Problem = "no plugin is installed" + strings.TrimPrefix(r.Problem, missing.Error()) // and why one was passed over
 		r.Advice = fmt.Sprintf("drey xla install %s fetches it", platform)
+		if platform == "cuda" {
+			r.Advice += ", or activate a Python environment that has jax[cuda]"
+		}
 	}
-	if needs := advice(platform); needs != "" {
+	if needs := r.needs(platform); needs != "" {
 		r.Advice = strings.TrimPrefix(r.Advice+"; "+needs, "; ")
 	}
 	return r
 }
 
-// advice says what a platform needs besides its plugin.
-func advice(platform string) string {
-	switch platform {
-	case "cuda":
+func (r Report) isCUDA12() bool { return strings.HasPrefix(r.Wheel, "jax-cuda12-") }
+
+// needs says what a platform needs besides its plugin.
+func (r Report) needs(platform string) string {
+	switch {
+	case r.isCUDA12():
+		return "it needs an NVIDIA GPU and a driver for CUDA 12 (525 or later)"
+	case platform == "cuda":
 		return "it needs an NVIDIA GPU and a driver for CUDA 13 (580 or later)"
-	case "tpu":
+	case platform == "tpu":
 		return "it needs a TPU VM of Google Cloud"
 	}
 	return ""

@@ -43,8 +43,9 @@ func Dir() (string, error) {
 	return dir, nil
 }
 
-// Find returns the path of the plugin for a platform: that of Variable, one in the directories of DirVariable, or the
-// installed one. Otherwise the error is a *MissingError, or says what is wrong with the variable.
+// Find returns the path of the plugin for a platform: that of Variable, one in the directories of DirVariable, the
+// installed one, or JAX's CUDA plugin in the calling or activated Python environment. Otherwise the error matches
+// *MissingError, or says what is wrong with the variable.
 func Find(platform string) (string, error) {
 	if !slices.Contains(Platforms, platform) {
 		return "", fmt.Errorf("unknown platform %q (want %s)", platform, strings.Join(Platforms, ", "))
@@ -61,6 +62,19 @@ func Find(platform string) (string, error) {
 			return found[len(found)-1], nil // of several versions the last by name
 		}
 	}
+	path, err := findInstalled(platform)
+	if err == nil || platform != "cuda" {
+		return path, err
+	}
+	path, notInPython := inPython()
+	if notInPython == nil || errors.As(err, new(*MissingError)) {
+		return path, notInPython
+	}
+	return "", err
+}
+
+// findInstalled returns the path of the plugin that Install has put in Dir.
+func findInstalled(platform string) (string, error) {
 	dir, err := Dir()
 	if err != nil {
 		return "", err
@@ -79,15 +93,38 @@ func Find(platform string) (string, error) {
 func Best() (platform, path string, err error) { return best(os.DirFS("/")) }
 
 func best(machine fs.FS) (platform, path string, err error) {
+	if named := os.Getenv(Variable); named != "" {
+		platform = platformOf(named)
+		path, err = Find(platform)
+		return platform, path, err
+	}
+	var lacking error // about the fastest device, whose plugin is the one to offer
 	for _, platform := range Platforms {
 		path, err := Find(platform)
-		var missing *MissingError
-		if !errors.As(err, &missing) && (os.Getenv(Variable) != "" || present(machine, platform)) { // present reads many files
+		isMissing := errors.As(err, new(*MissingError))
+		switch {
+		case isMissing && platform == "tpu", !present(machine, platform): // the search for a TPU reads many files
+		case !isMissing:
 			return platform, path, err
+		case lacking == nil:
+			lacking = err
 		}
 	}
-	return "", "", &MissingError{"cpu"}
+	return "", "", lacking
 }
+
+// platformOf returns the platform that a plugin's file name suggests, or else the first of Platforms.
+func platformOf(path string) string {
+	for _, platform := range Platforms {
+		if strings.Contains(filepath.Base(path), platform) {
+			return platform
+		}
+	}
+	return Platforms[0]
+}
+
+// Present reports whether this machine has a device of a platform that this process may use.
+func Present(platform string) bool { return present(os.DirFS("/"), platform) }
 
 // googleVendor and tpuDevices are how TPUs show on the PCI bus, generations 2 to 7. Source: JAX, jax/_src/hardware_utils.py.
 const googleVendor = "0x1ae0"
@@ -98,6 +135,9 @@ var tpuDevices = []string{"0x0027", "0x005e", "0x0062", "0x0063", "0x006f", "0x0
 func present(machine fs.FS, platform string) bool {
 	switch platform {
 	case "cuda":
+		if visible, ok := os.LookupEnv("CUDA_VISIBLE_DEVICES"); ok && (visible == "" || strings.HasPrefix(visible, "-")) {
+			return false
+		}
 		return matches(machine, "dev/nvidia[0-9]*") || matches(machine, "dev/dxg") // the second in WSL
 	case "tpu":
 		return matches(machine, "dev/accel[0-9]*") || hasTPU(machine)

@@ -33,9 +33,8 @@ func TestBest(t *testing.T) {
 		{"gpu without its plugin", gpu, []string{"tpu", "cpu"}, "cpu"}, {"bare with TPU's alone", bare, []string{"tpu"}, ""}, {"nothing", gpu, nil, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			t.Setenv(Variable, "")
+			isolate(t)
 			t.Setenv(DirVariable, plugins(t, c.installed))
-			t.Setenv("XDG_CACHE_HOME", t.TempDir())
 			platform, path, err := best(c.machine)
 			var missing *MissingError
 			if platform != c.want || c.want == "" && !errors.As(err, &missing) || c.want != "" && (err != nil || filepath.Base(path) != "pjrt_c_api_"+c.want+"_plugin.so") {
@@ -49,8 +48,8 @@ func TestBest(t *testing.T) {
 func TestBestIsTheVariables(t *testing.T) {
 	mine := filepath.Join(plugins(t, []string{"cpu"}), "pjrt_c_api_cpu_plugin.so")
 	t.Setenv(Variable, mine)
-	if _, path, err := best(bare); err != nil || path != mine {
-		t.Errorf("best gives %q, %v, want %q", path, err, mine)
+	if platform, path, err := best(bare); err != nil || path != mine || platform != "cpu" {
+		t.Errorf("best gives %q for %s, %v, want %q", path, platform, err, mine)
 	}
 }
 

@@ -55,3 +55,15 @@ func Text(at, n uintptr) string {
 	}
 	return strings.Clone(unsafe.String((*byte)(Pointer(at)), n))
 }
+
+// OnOneThread gives f a function like Call, all of whose calls are made by the same thread of C's. It is for libraries
+// that keep a state for each thread.
+func OnOneThread(f func(call func(fn uintptr, a unsafe.Pointer, b uintptr) uintptr)) error {
+	t, _, err := attach()
+	if err != nil {
+		return err
+	}
+	defer t.detach()
+	f(t.do)
+	return nil
+}
