@@ -138,10 +138,10 @@ def _require(*modules: str) -> None:
 
 @contextmanager
 def running() -> Iterator[None]:
-    """Within it a NumPyro model may run in Python. JAX keeps the user's x64 mode, on which its random numbers depend."""
-    from drey_export import array_cache
+    """Within it a NumPyro model may run in Python, on the CPU. JAX keeps the user's x64 mode, on which its random numbers depend."""
+    from drey_export import array_cache, host
 
-    with _tracing, array_cache.bypassed():
+    with _tracing, host.on_cpu(), array_cache.bypassed():
         yield
 
 

@@ -7,6 +7,7 @@ import os
 import queue
 import signal
 import subprocess
+import sys
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -159,6 +160,12 @@ def run(
     return outcome
 
 
+def _plugin_path() -> str:
+    """Lists the directories from which this interpreter would import JAX's plugins. The program looks for the CUDA plugin there."""
+    directories = (os.path.abspath(entry) for entry in sys.path if isinstance(entry, str))
+    return os.pathsep.join(d for d in directories if os.path.isdir(os.path.join(d, "jax_plugins")))
+
+
 def _start(arguments: Sequence[str], environment: Mapping[str, str]) -> subprocess.Popen[bytes]:
     try:
         return subprocess.Popen(
@@ -167,7 +174,7 @@ def _start(arguments: Sequence[str], environment: Mapping[str, str]) -> subproce
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env={**os.environ, **_ENVIRONMENT, **environment},
+            env={**os.environ, **_ENVIRONMENT, "DREY_PYTHON_PATH": _plugin_path(), **environment},
         )
     except OSError as e:
         raise Error(f"drey's program does not start: {e}") from None

@@ -9,7 +9,7 @@ import sys
 import jax
 import numpy as np
 
-from drey_export import ExportError, numpyro_model
+from drey_export import ExportError, host, numpyro_model
 
 
 def main(argv=None):
@@ -26,7 +26,8 @@ def main(argv=None):
         jax.config.update("jax_enable_x64", False)
     try:
         kwargs = _read(options.data) if options.data else {}
-        model = _find(options.model)
+        with host.on_demand():  # its module may make arrays
+            model = _find(options.model)
         numpyro_model(model, (), kwargs, options.output, name=options.name, precision=options.precision, drawn=options.drawn)
     except ExportError as e:
         print(f"drey-export: {e}", file=sys.stderr)

@@ -3,13 +3,14 @@
 import jax.numpy as jnp
 from numpyro.distributions.util import sum_rightmost
 
-from drey_export import array_cache, betainc, circulant, constraint, file, index_guards, indices, sampled_indices, widening
+from drey_export import array_cache, betainc, circulant, constraint, file, host, index_guards, indices, sampled_indices, widening
 from drey_export import layout as _layout  # log_density has a parameter of that name
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, tracing
 from drey_export.lowering import spec
 
 
+@host.on_cpu()
 @array_cache.bypassed()
 def log_density(
     f,

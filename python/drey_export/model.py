@@ -12,7 +12,7 @@ from numpyro.infer import init_to_uniform
 from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy, unconstrain_fn
 
 from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole, widening
-from drey_export import array_cache, numpyro_fingerprint, params, reuse
+from drey_export import array_cache, host, numpyro_fingerprint, params, reuse
 from drey_export import minibatches as subsampled
 from drey_export.arguments import Arguments
 from drey_export.conditional import Conditional
@@ -25,6 +25,7 @@ from drey_export.points import Points
 from drey_export.predict import WHICH, Draws, key_of
 
 
+@host.on_cpu()
 @array_cache.bypassed()
 def numpyro_model(
     model,

@@ -11,7 +11,7 @@ import jax.numpy as jnp
 import numpy as np
 
 from drey_export import betainc, checks, constants, conversions, file, index_guards, indices, layout, observations, sampled_indices, samplers, special, whole
-from drey_export import data_inputs, pymc_fingerprint, reuse, solver_tolerances
+from drey_export import data_inputs, host, pymc_fingerprint, reuse, solver_tolerances
 from drey_export import initvals as starts
 from drey_export.errors import ExportError, located, tracing
 from drey_export.lowering import spec
@@ -35,6 +35,7 @@ _EXPORTER = os.path.dirname(__file__) + os.sep
 _NOT_SUMMED = "in PyMC the model has to do that, with pymc.Mixture for labels or pymc_extras.marginalize"
 
 
+@host.on_cpu()
 def pymc_model(
     model, path="model.drey", *, name=None, precision="f64", shifts=None, without=(), drawn=(), initvals=(), transformed=False, predictive=True,
     calibration=False,

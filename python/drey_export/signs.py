@@ -13,7 +13,7 @@ import jax
 import numpy as np
 from jax.interpreters import mlir
 
-from drey_export import factorisations, rules
+from drey_export import factorisations, host, rules
 
 # A dependence on any one sign, or product of signs, goes unnoticed in a trial with probability 1/2.
 _TRIALS = 30
@@ -52,7 +52,7 @@ def matter(density: Callable[..., Any], position: Any, columns: Sequence[Any]) -
 
     traced = jax.jit(density).trace(position, *columns)
     flips = {getattr(jax.lax.linalg, f"{name}_p"): flipped(name) for name in _VECTORS}
-    compiled = rules.lower(traced, jax.default_backend(), flips).compile()
+    compiled = rules.lower(traced, host.platform(), flips).compile()
     for radius in (1, 0.3, 0.1):  # the density may be undefined far from the origin
         at = random.uniform(-radius, radius, position.shape).astype(position.dtype)
         values = np.array([np.asarray(compiled(at, *columns)) for _ in range(_TRIALS)])
