@@ -5,7 +5,8 @@ type Plan struct {
 	// Summary is the line that the run prints when it starts, after "plan: ".
 	Summary string    `json:"summary"`
 	Facts   PlanFacts `json:"facts"`
-	// Choices are those of the likelihood, map, kernel, metric, warmup and thinning, in that order.
+	// Choices are those of the likelihood, map, kernel, metric, warmup and thinning, in that order. A last one, gpu,
+	// says why a GPU was not used.
 	Choices []PlanChoice `json:"choices"`
 	// WithoutEffect lists the settings that were given, and that the chosen kernel does not use.
 	WithoutEffect []PlanAlternative `json:"without_effect,omitempty"`

@@ -77,6 +77,8 @@ type Run struct {
 	Segments    int       `json:"segments,omitempty"` // segment count of a finished run without a ledger
 	// Device is zero unless the run used XLA, and in runs from before it was recorded.
 	Device DeviceUsage `json:"device,omitzero"`
+	// Packing is nil unless a device of this machine has run the chains, and in runs from before it was recorded.
+	Packing *Packing `json:"packing,omitempty"`
 	// Defaults says, by key in Settings, why each default that depends on the run was chosen.
 	Defaults map[string]string `json:"defaults,omitempty"`
 	// SubsampleOf is the size of the plate that Settings.Subsample names. It is 0 without subsampling and in older
@@ -136,6 +138,12 @@ type Run struct {
 	Verdict json.RawMessage `json:"verdict,omitempty"`
 
 	changed bool // run.json does not match its digest
+}
+
+// Packing says how a pack's work was divided to fit in a device's memory. Each packing rounds differently.
+type Packing struct {
+	Chains int `json:"chains"`          // advanced at a time
+	Tiles  int `json:"tiles,omitempty"` // in which long sums over rows are computed; 0 means whole
 }
 
 // StopRule holds the thresholds at which a run was to end before it had all its draws. Zero stands for the default.

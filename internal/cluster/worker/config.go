@@ -50,6 +50,11 @@ type Config struct {
 	InLoop func(error)
 	// Notice, if not nil, receives a line when a pack is split to fit in a device's memory.
 	Notice func(line string)
+	// Packing is the one with which a resumed run has made its draws. It is kept even if a larger one fits now. The zero
+	// value means none.
+	Packing chain.Packing
+	// Packed, if not nil, receives each packing before a device makes draws with it. An error fails the run.
+	Packed func(chain.Packing) error
 	// Idle is how long the worker may be idle before it exits. 0 means forever.
 	Idle time.Duration
 	// Share lets the workers of a cluster split passes over a run's rows between them (data parallelism).

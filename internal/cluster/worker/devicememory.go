@@ -53,6 +53,22 @@ func (m *packings) forget(run transport.RunID) {
 	delete(m.limit, run)
 }
 
+// firstPacking returns the largest packing to try for packs whose batch size is given, as in chain.Config.
+func (w *worker) firstPacking(batch int) chain.Packing {
+	if kept := w.cfg.Packing; kept.Batch > 0 {
+		return chain.Packing{Batch: min(batch, kept.Batch), Tiles: kept.Tiles}
+	}
+	return chain.Packing{Batch: batch}
+}
+
+// reportPacking passes the packing of a run's program to Config.Packed.
+func (w *worker) reportPacking(r *run) error {
+	if w.cfg.Packed == nil || !w.onDevice() {
+		return nil
+	}
+	return w.cfg.Packed(r.program.Packing())
+}
+
 // afterOutOfMemory discards the program of a run whose device ran out of memory, and returns the error with which the
 // lease ends. It returns other errors unchanged.
 func (w *worker) afterOutOfMemory(r *run, err error) error {

@@ -145,7 +145,7 @@ func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
 		r.batchSize = chain.BatchWidth(r.job.Columns, r.batchSize)
 	}
-	wanted := w.packings.atMost(r.id, chain.Packing{Batch: r.batchSize})
+	wanted := w.packings.atMost(r.id, w.firstPacking(r.batchSize))
 	cfg, r.batchSize, r.tiles = cfg.With(wanted), wanted.Batch, wanted.Tiles
 	var told string
 	if about, err := store.ParseDescription(manifest.About); err == nil { // otherwise there is no run directory whose schema the draws must match
@@ -192,7 +192,7 @@ func (w *worker) compileSampler(r *run, cfg chain.Config, told string, wanted ch
 		r.batchSize, r.tiles = got.Batch, got.Tiles
 		w.notify(r, fmt.Sprintf("%s: running %s, to fit in the %s of a device", w.cfg.Engine.Name(), got, phrase.Bytes(engine.DevicesOf(w.cfg.Engine).Memory)))
 	}
-	return nil
+	return w.reportPacking(r)
 }
 
 // notCompiled marks XLA's failure to compile a run that names no engine, which the coordinator then gives to wasm workers.

@@ -410,6 +410,7 @@ func (r *session) worker() worker.Config {
 		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, prepared.MaxPacks), Uncommitted: r.pending(&state.Spec),
 		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
 		Own: true, Stored: r.objects != nil && !r.hasLiveDiagnostics(), Notice: p.Config.Notice, Admit: r.admit,
-		Log: slog.New(slog.DiscardHandler),
+		Log:     slog.New(slog.DiscardHandler),
+		Packing: r.storedPacking(), Packed: r.recordPacking,
 	}
 }

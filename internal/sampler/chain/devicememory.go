@@ -25,7 +25,8 @@ const (
 	// The number of tiles grows by tileGrowth up to maxTiles. Each is an iteration of a loop within every gradient.
 	tileGrowth = 4
 	maxTiles   = 64
-	// usablePercent of a device's memory is planned. The rest is for code, libraries' workspaces and fragmentation.
+	// usablePercent of a device's memory is planned. The rest is for code, libraries' workspaces and the gaps
+	// between small arrays. The engine counts the gaps that a program's temporaries leave (engine.Sized).
 	usablePercent = 90
 )
 
@@ -124,7 +125,7 @@ func tooLarge(why error, d engine.Devices, b *bundle.Bundle) error {
 	if d.Memory > 0 {
 		has = fmt.Sprintf(", and a device has %s", phrase.Bytes(d.Memory))
 	}
-	return fmt.Errorf("%w: %v%s: try %s, a larger --gpu-memory, or --engine wasm", engine.ErrOutOfMemory, why, has, remedy)
+	return fmt.Errorf("%w: %v%s: try %s, a larger --gpu-memory if no other process holds the rest, or --engine wasm", engine.ErrOutOfMemory, why, has, remedy)
 }
 
 // roundBytes returns the memory of a RoundSession; 0 without a lockstep warmup. XLA keeps compiled programs on disk, so

@@ -97,6 +97,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	about.Files, about.State, about.Error, about.Warmup = nil, store.Running, "", nil // so that a run whose log is lost is resubmitted unchanged
 	about.Seconds, about.Counts, about.Evidence, about.Verdict = store.Seconds{}, store.RunCounts{}, nil, nil
 	about.Device = store.DeviceUsage{}
+	about.Packing = nil
 	about.Schema.Sites = nil // the store's own description lists them
 	var err error
 	if m.About, err = json.Marshal(about); err != nil {
