@@ -45,6 +45,9 @@ func (p *Plan) Record() *store.Plan {
 	if c.AutoChains {
 		r.Choices = append(r.Choices, p.chainsChoice())
 	}
+	if p.UnusedGPU != "" {
+		r.Choices = append(r.Choices, store.PlanChoice{Topic: "gpu", Value: "unused", Reason: p.UnusedGPU})
+	}
 	if fit := f.Maps[Multilevel]; fit != nil {
 		r.Facts.MapGradients = fit.Gradients
 	}

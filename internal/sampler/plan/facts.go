@@ -29,11 +29,11 @@ type Facts struct {
 
 	Fit settings.Fit // of a variational fit, completed by package svi
 
-	// XLA says that the chains will run on XLA, Accelerator that they may, if it measures faster, and Device that they
-	// will on a GPU or TPU of this machine. The number of cores is no fact: only AutoChains lets it change the draws.
-	XLA, Accelerator, Device bool
-	// MayUseDevice says that the engine is left to drey, and that a GPU or TPU may measure faster.
-	MayUseDevice bool
+	// XLA says that the chains will run on XLA, and Device that they will on a GPU or TPU of this machine. The number of
+	// cores is no fact: only AutoChains lets it change the draws. Nor is a plugin that is merely installed.
+	XLA, Device bool
+	// XLATrial says that this is the second plan of a run whose engine is left to drey: the one that is timed on XLA.
+	XLATrial bool
 
 	Starts int // the length of a list of initial values, if AutoChains must follow it; otherwise 0
 
@@ -45,6 +45,10 @@ type Facts struct {
 	Separation *Separation
 	Expansion  *Expansion
 }
+
+// forXLA reports whether the rows are laid out for XLA, whose lanes are chains already, and which computes a gradient
+// best as one program.
+func (f *Facts) forXLA() bool { return f.XLA || f.XLATrial }
 
 // A Measurement is the work that yields one of the costly facts.
 type Measurement int

@@ -125,7 +125,7 @@ func (p *Plan) sharingPossible() error {
 // sharingPays reports whether a gradient is slow enough to split. On XLA it stays one program.
 func (p *Plan) sharingPays() bool {
 	f := &p.Facts
-	return !f.CustomGradient && !f.Accelerator && !f.Loops.Adaptive && f.GradientSeconds >= pass.MinSharedSeconds
+	return !f.CustomGradient && !f.forXLA() && !f.Loops.Adaptive && f.GradientSeconds >= pass.MinSharedSeconds
 }
 
 // chooseReference chooses the distribution that SMC particles start from.

@@ -29,6 +29,8 @@ type Plan struct {
 	StartsAtMode, MetricFromMode bool
 
 	Reasons map[string]string // for the defaults that were chosen, by key in run.json
+	// UnusedGPU says why the chains don't run on this machine's GPU; "" if they do, or if it has none.
+	UnusedGPU string
 
 	noMap                     error // why UsesMap is false
 	given                     Config

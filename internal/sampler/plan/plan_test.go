@@ -90,7 +90,7 @@ func all(edits ...edit) edit {
 }
 
 func initialValues(_ *Facts, c *Config) { c.Init.Text = []byte(`{"a": 1}`) }
-func onXLA(f *Facts, _ *Config)         { f.XLA, f.Accelerator = true, true }
+func onXLA(f *Facts, _ *Config)         { f.XLA = true }
 
 // cases states every decision. want has the kernel, the form of the likelihood, the metric and the warmup, and then whatever
 // is unusual. measured lists the costly facts that the plan needs, in order.

@@ -43,8 +43,7 @@ func (p *Plan) movesInStep() bool { return p.UsesMap && p.Form == SharedRows && 
 func (p *Plan) suitsLanes() bool {
 	f := &p.Facts
 	isTall := f.Rows >= max(manyRows, minRowsPerParameter*f.Dimension)
-	onWasm := !f.XLA && !f.MayUseDevice // XLA's lanes are chains already. For a CPU, a run with a map never chooses it
-	return isTall && onWasm && p.canMoveInStep() && !f.CustomGradient && !f.Loops.Adaptive
+	return isTall && !f.forXLA() && p.canMoveInStep() && !f.CustomGradient && !f.Loops.Adaptive
 }
 
 // lanesPay reports whether that holds for the chains of this plan.

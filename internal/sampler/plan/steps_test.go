@@ -25,7 +25,7 @@ func TestSteps(t *testing.T) {
 		"few, asked for":     {all(crossed, rows(20_000), set("share-rows", Yes)), "shared rows, f32, thin 2"},
 		"refused":            {all(tall, set("share-rows", No)), "all rows, , thin 1"},
 		"inseparable":        {all(tall, inseparable), "all rows, , thin 1"},
-		"XLA is installed":   {all(tall, func(f *Facts, _ *Config) { f.Accelerator = true }), "shared rows, f32, thin 1"},
+		"tried on XLA":       {all(tall, func(f *Facts, _ *Config) { f.XLATrial = true }), "all rows, , thin 1"},
 		"on XLA":             {all(tall, onXLA), "all rows, , thin 1"},
 		"no map":             {all(tall, set("kernel", "nuts")), "all rows, , thin 1"},
 		"inaccurate forces":  {all(tall, checked(ForceCheck{SquareError: 0.1})), "shared rows, full, thin 1"},

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -127,10 +126,4 @@ func (b *builder) chooseMap() (err error) {
 	}
 	b.fitted = fitted
 	return nil
-}
-
-// mayUseDevice reports whether engines.Auto may yet choose a GPU or TPU.
-func (b *builder) mayUseDevice() bool {
-	platform, installed := accelerator()
-	return b.given.Engine == engines.Auto && installed && platform != "cpu"
 }

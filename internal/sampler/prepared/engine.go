@@ -1,8 +1,11 @@
 package prepared
 
 import (
+	"errors"
 	"fmt"
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
@@ -11,37 +14,161 @@ import (
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
 
-// ChooseEngine resolves engines.Auto, and warns through Config.Notice if the engine is slow on this machine.
+// ChooseEngine resolves engines.Auto. It tells Config.Notice what it has measured, why a GPU stays unused, and whether the
+// engine is slow on this machine.
 func (p *Sampler) ChooseEngine() error {
-	err := p.choose()
-	if slow := engines.Slow(p.Engine.Name()); slow != "" && err == nil {
+	v, err := p.choose()
+	p.xlaPlan = nil // it keeps the measurements alive
+	if err != nil {
+		return err
+	}
+	p.adopt(v)
+	if slow := engines.Slow(p.Engine.Name()); slow != "" {
 		p.notify(slow)
 	}
-	return err
+	return nil
 }
 
-// choose switches a run with engines.Auto to XLA, and sets the pack width, if a plugin is installed and a short
-// benchmark finds it faster than wasm. It reports the outcome to Config.Notice. It measures nothing without a plugin,
-// or if wasm would finish before XLA has compiled. A run whose data exceed wasm's memory goes to XLA.
-func (p *Sampler) choose() error {
+// engineVerdict is the outcome of the choice between wasm and XLA.
+type engineVerdict struct {
+	onXLA *Sampler // nil if the run keeps its engine
+	why   string
+	// obvious says that nothing was measured. A notice on every such run would be noise, unless a GPU stays idle.
+	obvious bool
+}
+
+// obviously is the verdict for a run that keeps its engine without a measurement.
+func obviously(why string) engineVerdict { return engineVerdict{why: why, obvious: true} }
+
+// adopt applies a verdict, and reports it.
+func (p *Sampler) adopt(v engineVerdict) {
+	before := p.Record()
+	if v.onXLA != nil {
+		*p = *v.onXLA
+		p.xlaPlan = nil
+	}
+	var reasons []string
+	if !v.obvious {
+		reasons = append(reasons, v.why)
+	}
+	p.UnusedGPU = p.whyNoGPU(v)
+	askedForCPU := p.Config.Engine != engines.Auto && p.Config.Engine != engines.XLA
+	if p.UnusedGPU != "" && !askedForCPU {
+		reasons = append(slices.DeleteFunc(reasons, func(why string) bool { return why == p.UnusedGPU }), "the GPU is unused: "+p.UnusedGPU)
+	}
+	if len(reasons) > 0 {
+		p.notify(EngineLabel + p.Engine.Name() + ": " + strings.Join(reasons, "; "))
+	}
+	if after := p.Record(); after != nil && after.Summary != before.Summary {
+		p.notify(PlanLabel + after.Summary)
+	}
+}
+
+// hasGPU reports whether this machine has an NVIDIA GPU. Tests replace it.
+var hasGPU = func() bool { return plugin.Present("cuda") }
+
+// whyNoGPU returns plan.Plan.UnusedGPU, once the verdict has been applied.
+func (p *Sampler) whyNoGPU(v engineVerdict) string {
+	platform, _ := engines.XLAPlatform(p.Engine.Name())
+	if onDevice := p.onXLA() && platform != "cpu"; onDevice || !hasGPU() {
+		return ""
+	}
+	if given := p.Config.Engine; given != engines.Auto && given != engines.XLA {
+		return "the engine " + given + " was given"
+	}
+	if err := xla.Built(); err != nil {
+		return err.Error()
+	}
+	_, err := plugin.Find("cuda")
+	if missing := new(plugin.MissingError); errors.As(err, &missing) {
+		passedOver := strings.TrimPrefix(err.Error(), missing.Error())
+		return "it needs XLA's plugin: run drey xla install cuda, or use a Python environment that has jax[cuda]" + passedOver
+	} else if err != nil {
+		return err.Error()
+	}
+	if best, _ := accelerator(); best == "cpu" {
+		return plugin.Variable + " names a plugin for CPUs"
+	}
+	return v.why
+}
+
+// choose moves a run with engines.Auto to XLA if a plugin is installed and a short benchmark finds it faster than wasm. It
+// measures nothing without a plugin, or if wasm would finish before XLA has compiled. A run whose data exceed wasm's
+// memory goes to XLA. p itself stays as it is.
+func (p *Sampler) choose() (engineVerdict, error) {
 	platform, ok := accelerator()
-	if p.Config.Engine != engines.Auto || !ok {
-		return nil
+	switch {
+	case p.Config.Engine != engines.Auto || !ok:
+		return obviously("there is no choice"), nil
+	case p.HasSequentialMap():
+		return obviously("the transport map has sequential solves, which suit a CPU"), nil
+	case platform == "cpu" && p.UsesMap:
+		return obviously("on a CPU, XLA compiles a map for longer than wasm samples with it"), nil
+	case platform == "cpu" && p.divided:
+		return obviously("wasm divides the subjects among the cores"), nil
 	}
-	// On a CPU, XLA compiles a map for longer than wasm samples with it.
-	if (p.UsesMap && platform == "cpu") || p.HasSequentialMap() {
-		return nil
+	if p.Form == plan.SharedRows && !p.Facts.OutOfCore { // XLA's plan would have the rows in the chains
+		if c := p.estimate(platform, p.Facts.GradientSeconds); c.hopeless() {
+			return obviously(c.whyUntimed()), nil
+		}
+	} else if c := p.estimate(platform, workOf(p.Run.LogDensity.Body).seconds(p.Facts.Loops)); c.hopeless() {
+		return obviously(p.whyHopeless(c)), nil
 	}
-	if platform == "cpu" && p.arranged && p.Form == plan.InChains && (p.divided || p.Config.Chains <= fewChains) {
-		return nil
+	q, err := p.forXLA()
+	if err != nil {
+		return unusable(xla.Prefix+platform, err), nil
 	}
-	threads := min(p.Config.Threads(), p.Config.Chains)
+	if platform == "cpu" && q.arranged && q.Form == plan.InChains && q.Config.Chains <= fewChains {
+		return obviously("XLA needs many chains to fill a CPU's vectors"), nil
+	}
+	most := workOf(q.Run.LogDensity.Body)
+	bound := most.seconds(q.Facts.Loops)
+	c := q.estimate(platform, bound)
+	if c.hopeless() {
+		return obviously(q.whyHopeless(c)), nil
+	}
+	if platform == "cpu" {
+		c.minRatio = max(c.minRatio, most.algebra/bound)
+	}
+	threads := min(q.Config.Threads(), q.Config.Chains)
+	seconds, err := chain.GradientSeconds(q.Engine, q.Run.Bundle, q.Run.Columns, max(1, q.Chain.Batch), threads, math.Inf(1))
+	switch {
+	case err == nil:
+		c.wasm = seconds
+	case watchdog.ErrorIn(err) != nil: // the chains may never come near the origin
+		return obviously("a loop of the model may be endless, and only wasm can interrupt it"), nil
+	case q.Form == p.Form: // otherwise wasm's own plan does not hold the rows in one program, and the bound stands
+		eng, failure := xla.Open(platform, engines.XLAConfig(q.Config.GPUMemory))
+		if failure != nil {
+			return engineVerdict{}, failure
+		}
+		moved, failure := q.on(eng)
+		return engineVerdict{onXLA: moved, why: err.Error()}, failure
+	}
+	if platform == "cpu" && q.Config.Chains <= fewChains && isFineGrained(q.Run.LogDensity.Body) {
+		return obviously("XLA needs many chains to fill a CPU's vectors"), nil
+	}
+	if data := bytesOf(q.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
+		why := fmt.Sprintf("with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data))
+		return engineVerdict{why: why}, nil
+	}
+	return p.compare(q, c), nil
+}
+
+// estimate returns the cost model of a run, given the time of a gradient on one core with wasm.
+func (p *Sampler) estimate(platform string, gradient float64) *engineChoice {
+	threads := float64(min(p.Config.Threads(), p.Config.Chains))
 	warmup, sampling := p.Config.ExpectedTransitions()
-	c := engineChoice{platform: platform, leapfrogs: plan.TypicalSteps * float64(p.Config.Chains) * (warmup + sampling)}
-	each := float64(p.Bundle.Manifest.Dimension) / float64(threads)
-	c.wasmOverhead = plan.OverheadSeconds * each
+	each := float64(p.Bundle.Manifest.Dimension) / threads
+	c := &engineChoice{
+		platform:     platform,
+		leapfrogs:    plan.TypicalSteps * float64(p.Config.Chains) * (warmup + sampling),
+		wasm:         gradient / threads,
+		wasmOverhead: plan.OverheadSeconds * each,
+	}
 	if p.Config.Pooled() {
 		c.waits = (barrierSlowdown - 1) * plan.TypicalSteps * float64(p.Config.Chains) * warmup
 	}
@@ -50,52 +177,36 @@ func (p *Sampler) choose() error {
 	} else {
 		c.xlaOverhead = plan.DeviceStepSeconds / float64(p.Config.Chains)
 	}
-	most := workOf(p.Run.LogDensity.Body)
-	bound := most.seconds(p.Facts.Loops)
-	if c.wasm = bound / float64(threads); c.hopeless() {
-		return nil // stay quiet: a notice on every short run would be noise
-	}
-	if platform == "cpu" {
-		c.minRatio = max(c.minRatio, most.algebra/bound)
-	}
-	var err error
-	if c.wasm, err = chain.GradientSeconds(p.Engine, p.Run.Bundle, p.Run.Columns, max(1, p.Chain.Batch), threads, math.Inf(1)); err != nil {
-		if watchdog.ErrorIn(err) != nil { // the chains may never come near the origin, and wasm can interrupt them
-			return nil
-		}
-		name := xla.Prefix + platform
-		return p.use(platform, fmt.Sprintf(EngineLabel+"%s: %v", name, err))
-	}
-	if platform == "cpu" && p.Config.Chains <= fewChains && isFineGrained(p.Run.LogDensity.Body) {
-		return nil
-	}
-	if data := bytesOf(p.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
-		p.notify(fmt.Sprintf(EngineLabel+"wasm: with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data)))
-		return nil
-	}
-	p.compare(&c)
-	return nil
+	return c
 }
 
-// compare benchmarks XLA unless it is hopeless. On a CPU, where it rarely wins, the gradient alone is tried first, which
-// compiles much sooner than the sampler.
-func (p *Sampler) compare(c *engineChoice) {
+// whyHopeless says why XLA can't win by an estimate from the chains' own program.
+func (p *Sampler) whyHopeless(c *engineChoice) string {
+	if usesPasses(p.Config) {
+		return fmt.Sprintf("the rows are summed in passes, for which drey does not time a device; --engine %s%s uses it", xla.Prefix, c.platform)
+	}
+	return c.whyUntimed()
+}
+
+// compare benchmarks the sampler q on XLA against p on wasm, unless that is hopeless. On a CPU, where XLA rarely wins, the
+// gradient alone is tried first, which compiles much sooner than the sampler.
+func (p *Sampler) compare(q *Sampler, c *engineChoice) engineVerdict {
 	if c.hopeless() {
-		p.notify(c.whyWasm())
-		return
+		return engineVerdict{why: c.whyWasm()}
 	}
 	eng, err := xla.Open(c.platform, engines.XLAConfig(p.Config.GPUMemory))
 	if err == nil && c.platform == "cpu" {
-		if err = p.measure(eng, c); err == nil && !c.xlaFaster(c.pack.seconds) {
-			p.notify(c.whyWasm())
-			return
+		if err = q.measure(eng, c); err == nil && !c.xlaFaster(c.pack.seconds) {
+			return engineVerdict{why: c.whyWasm()}
 		}
 	}
-	if err != nil {
-		p.notify(unusable(xla.Prefix+c.platform, err))
-		return
+	if err == nil {
+		q, err = q.on(eng)
 	}
-	p.trySampler(eng, c)
+	if err != nil {
+		return unusable(xla.Prefix+c.platform, err)
+	}
+	return p.trySampler(q, c)
 }
 
 // EngineLabel begins the notice that says which engine was chosen, and why.
@@ -120,21 +231,6 @@ func (p *Sampler) measure(eng engine.Engine, c *engineChoice) error {
 	seconds, err := chain.GradientSeconds(eng, p.Run.Bundle, p.Run.Columns, width, threads, maxFirstCallRatio*float64(threads)*c.wasm)
 	c.pack = packSpeed{width, seconds}
 	return err
-}
-
-// use switches the run to an XLA engine.
-func (p *Sampler) use(platform, why string) error {
-	eng, err := xla.Open(platform, engines.XLAConfig(p.Config.GPUMemory))
-	if err != nil {
-		return err
-	}
-	q, err := p.on(eng)
-	if err != nil {
-		return err
-	}
-	*p = *q
-	p.notify(why)
-	return nil
 }
 
 func (p *Sampler) notify(line string) {

@@ -146,6 +146,7 @@ func pairModel(t *testing.T) Model {
 // auto plans a run of a small model with engines.Auto and returns the notices.
 func auto(t *testing.T) (engine string, notices []string) {
 	t.Helper()
+	t.Setenv("CUDA_VISIBLE_DEVICES", "") // an unused GPU has a notice
 	cfg := plan.DefaultConfig()
 	cfg.Warmup, cfg.Draws = 50, 50
 	cfg.Notice = func(line string) { notices = append(notices, line) }
@@ -220,9 +221,7 @@ func TestAutoWithXLA(t *testing.T) {
 		t.Errorf("measured %+v", c.pack)
 	}
 	p.Config.Batch = 3
-	if err := p.use("cpu", ""); err != nil {
-		t.Fatal(err)
-	}
+	p.adopt(engineVerdict{onXLA: p.on(eng)})
 	run, _, err := p.Describe()
 	if err != nil {
 		t.Fatal(err)

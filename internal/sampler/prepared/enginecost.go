@@ -61,25 +61,31 @@ func (c *engineChoice) xlaFaster(gradient float64) bool {
 // hopeless reports whether XLA loses even with its fastest possible gradient.
 func (c *engineChoice) hopeless() bool { return !c.xlaFaster(c.minRatio * c.wasm) }
 
-// whyWasm is the notice for a run that stays on wasm without a trial of XLA's sampler.
+// whyUntimed says why a device is hopeless by the estimate alone.
+func (c *engineChoice) whyUntimed() string {
+	why := "the run is too short to repay compilation"
+	if c.onWasm() > deviceCompileSeconds/advantage {
+		why = "launching the kernels of each step would take about as long as wasm needs for it"
+	}
+	return fmt.Sprintf("%s; --engine %s%s uses it anyway", why, xla.Prefix, c.platform)
+}
+
+// whyWasm says why a run stays on wasm without a trial of XLA's sampler.
 func (c *engineChoice) whyWasm() string {
-	wasm := fmt.Sprintf(EngineLabel+"wasm: a gradient takes %s per chain on wasm", duration(c.wasm))
+	wasm := fmt.Sprintf("a gradient takes %s per chain on wasm", duration(c.wasm))
 	if c.hopeless() {
 		return fmt.Sprintf("%s and the run about %s: XLA would not finish sooner", wasm, duration(c.onWasm()))
 	}
 	return fmt.Sprintf("%s, %s%s in packs of %d %s", wasm, xla.Prefix, c.platform, c.pack.width, duration(c.pack.seconds))
 }
 
-// verdict reports whether XLA wins, given the times of both samplers, and the notice. Compilation no longer counts,
+// verdict reports whether XLA wins, given the times of both samplers, and why. Compilation no longer counts,
 // since the trial has paid for it.
 func (c *engineChoice) verdict() (xlaWins bool, why string) {
 	name := xla.Prefix + c.platform
 	measured := fmt.Sprintf("a step of the sampler takes %s per chain on wasm, and %s on %s in packs of %d",
 		duration(c.wasmStep), duration(c.step.seconds), name, c.step.width)
-	if (c.leapfrogs+c.waits)*c.step.seconds < advantage*c.leapfrogs*c.wasmStep {
-		return true, fmt.Sprintf(EngineLabel+"%s: %s", name, measured)
-	}
-	return false, EngineLabel + "wasm: " + measured
+	return (c.leapfrogs+c.waits)*c.step.seconds < advantage*c.leapfrogs*c.wasmStep, measured
 }
 
 // duration formats seconds with three significant digits.

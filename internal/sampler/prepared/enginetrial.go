@@ -3,40 +3,75 @@ package prepared
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
 )
 
-// trySampler compiles the run's sampler for an XLA engine, times it against wasm's, and switches the run if it is
-// faster. If XLA cannot compile or run it, the run stays on wasm and the notice says why. XLA keeps compiled programs on
-// disk, so the run does not compile them again.
-func (p *Sampler) trySampler(eng engine.Engine, c *engineChoice) {
-	trial, err := p.on(eng)
-	var step float64
-	if err == nil {
-		step, err = trial.stepSeconds()
+// offerXLAPlan sets xlaPlan. A run whose engine is left to drey is planned for wasm, so that a plugin changes nothing unless
+// the run moves to it. But the forms that divide a gradient among cores are slow on XLA, which therefore gets a second
+// plan from the same measurements. It is made only if the run is long enough for a trial.
+func (b *builder) offerXLAPlan() error {
+	if _, ok := accelerator(); !ok || b.given.Engine != engines.Auto || b.given.Cluster != nil {
+		return nil
 	}
+	starts := slices.Clone(b.Starts) // build changes them
+	b.xlaPlan = func() (*Sampler, error) {
+		facts := b.facts
+		facts.XLATrial = true
+		second, err := plan.Decide(b.given, facts)
+		isSame := second.Form == b.Form && !b.divided
+		if err != nil || second.Next != plan.Nothing || isSame { // what the measurements had opened is closed by now
+			return b.Sampler, nil
+		}
+		x := *b
+		x.Sampler = new(*b.Sampler)
+		x.Plan, x.Starts, x.wholeBatches = second, slices.Clone(starts), true
+		x.xlaPlan, x.arranged, x.divided = nil, false, false
+		if len(b.given.Transport.Text) == 0 { // a flow's density is not arranged
+			x.inChains = x.arrangeRows
+		}
+		if err := x.build(); err != nil {
+			return nil, err
+		}
+		x.Run.Manifest.Modes = b.Run.Manifest.Modes
+		return x.Sampler, x.configureChains()
+	}
+	return nil
+}
+
+// forXLA returns the sampler that is tried on XLA, which may be p itself. Its engine is still wasm.
+func (p *Sampler) forXLA() (*Sampler, error) {
+	if p.xlaPlan == nil {
+		return p, nil
+	}
+	return p.xlaPlan()
+}
+
+// trySampler compiles a sampler with an XLA engine, and times it against p on wasm. If XLA cannot compile or run it, wasm
+// wins. XLA keeps compiled programs on disk, so the run does not compile them again.
+func (p *Sampler) trySampler(trial *Sampler, c *engineChoice) engineVerdict {
+	step, err := trial.stepSeconds()
 	if err != nil {
-		p.notify(unusable(eng.Name(), err))
-		return
+		return unusable(trial.Engine.Name(), err)
 	}
 	if c.wasmStep, err = p.stepSeconds(); err != nil {
-		*p = *trial
-		p.notify(fmt.Sprintf(EngineLabel+"%s: %v", eng.Name(), err))
-		return
+		return engineVerdict{onXLA: trial, why: err.Error()}
 	}
 	c.step = packSpeed{trial.Batch, step}
 	faster, why := c.verdict()
 	if faster {
-		*p = *trial
+		return engineVerdict{onXLA: trial, why: why}
 	}
-	p.notify(why)
+	return engineVerdict{why: why}
 }
 
-// unusable is the notice for an XLA engine that fails.
-func unusable(name string, why error) string {
-	return fmt.Sprintf(EngineLabel+"wasm, because %s cannot run this model here: %v", name, why)
+// unusable is the verdict on an XLA engine that fails.
+func unusable(name string, why error) engineVerdict {
+	return engineVerdict{why: fmt.Sprintf("%s cannot run this model here: %v", name, why)}
 }
 
 // on returns a copy of the sampler for an XLA engine.

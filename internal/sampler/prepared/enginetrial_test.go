@@ -36,7 +36,7 @@ func TestTrySampler(t *testing.T) {
 		says  string
 		wins  bool
 	}{
-		{device{refusal: errors.New("ptxas refuses sm_70")}, 0, "wasm, because xla:cpu cannot run this model here: ptxas refuses sm_70", false},
+		{device{refusal: errors.New("ptxas refuses sm_70")}, 0, "auto: wasm: xla:cpu cannot run this model here: ptxas refuses sm_70", false},
 		{device{}, 1e9, "auto: wasm: a step of the sampler takes", false},
 		{device{}, -1, "on xla:cpu in packs of 2", true},
 	} {
@@ -47,7 +47,7 @@ func TestTrySampler(t *testing.T) {
 			t.Fatal(err)
 		}
 		choice := &engineChoice{platform: "cpu", leapfrogs: 1, waits: c.waits}
-		p.trySampler(c.device, choice)
+		p.adopt(p.trySampler(p.on(c.device), choice))
 		if !strings.Contains(said, c.says) || c.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
 			t.Errorf("%q and %+v, want %q", said, choice, c.says)
 		}

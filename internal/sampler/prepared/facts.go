@@ -24,7 +24,7 @@ func (b *builder) deriveFacts() (err error) {
 	if b.base, err = b.target(); err != nil {
 		return err
 	}
-	b.wholeBatches = b.onXLA() || c.Lanes || b.mayUseDevice()
+	b.wholeBatches = b.onXLA() || c.Lanes
 	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.Rows.prepare(m, *c) })
 	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
@@ -50,9 +50,7 @@ func (b *builder) deriveFacts() (err error) {
 	f.DataBytes, f.SufficientStatistics = int64(bytesOf(b.base.Read)), len(b.base.Sums) > 0
 	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
-	_, installed := accelerator()
-	f.XLA, f.Accelerator = b.onXLA() || c.Lanes, b.onXLA() || installed && c.Engine == engines.Auto
-	f.MayUseDevice = b.mayUseDevice()
+	f.XLA = b.onXLA() || c.Lanes
 	platform, xla := engines.XLAPlatform(b.Engine.Name())
 	f.Device = xla && platform != "cpu"
 	f.Mixed = m.Precision() == model.Mixed

@@ -44,6 +44,7 @@ type Sampler struct {
 	Trace  store.Float // seconds spent tracing
 
 	posterior func() (*density.Density, error) // see Posterior
+	xlaPlan   func() (*Sampler, error)         // see offerXLAPlan; nil if the run's own plan serves on XLA
 
 	given        plan.Config         // before defaults were resolved
 	unmapped     *model.Reduced      // Run without its transport map
@@ -115,7 +116,7 @@ func NewWith(jobs task.Runner, cfg plan.Config, m Model) (_ *Sampler, err error)
 // execute makes the plan, and builds its programs.
 func (b *builder) execute() error {
 	defer b.noteOvertime()()
-	for _, step := range []func() error{b.deriveFacts, b.decide, b.build, b.findModes, b.suitEngine, b.configureChains} {
+	for _, step := range []func() error{b.deriveFacts, b.decide, b.offerXLAPlan, b.build, b.findModes, b.suitEngine, b.configureChains} {
 		if err := step(); err != nil {
 			return err
 		}

@@ -1,0 +1,142 @@
+package prepared
+
+import (
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/system/pythonenv"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// withGPU pretends that the machine has a GPU. Its plugin, if it has one, does not load.
+func withGPU(t *testing.T, hasPlugin bool) {
+	t.Helper()
+	if err := xla.Built(); err != nil {
+		t.Skip(err)
+	}
+	was := hasGPU
+	hasGPU = func() bool { return true }
+	t.Cleanup(func() { hasGPU = was })
+	for _, name := range append([]string{plugin.Variable, plugin.DirVariable, pythonenv.PathVariable}, pythonenv.PrefixVariables...) {
+		t.Setenv(name, "")
+	}
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	t.Setenv("HOME", t.TempDir())
+	if hasPlugin {
+		path := filepath.Join(t.TempDir(), "xla_cuda_plugin.so")
+		if err := os.WriteFile(path, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv(plugin.Variable, path)
+	}
+}
+
+// TestUnusedGPU checks the reason in the plan, and that it is a notice too unless the user has chosen the engine.
+func TestUnusedGPU(t *testing.T) {
+	for _, c := range []struct {
+		hasPlugin bool
+		engine    string
+		says      string
+		change    func(*Sampler)
+	}{
+		{false, "auto", "run drey xla install cuda, or use a Python environment that has jax[cuda]", nil},
+		{true, "auto", "the run is too short to repay compilation; --engine xla:cuda", nil},
+		{true, "auto", "launching the kernels", func(p *Sampler) { p.Config.Draws = 1e9 }},
+		{true, "auto", "the rows are summed in passes", func(p *Sampler) { p.Config.ShareRows = plan.Yes }},
+		{true, "auto", "sequential solves", func(p *Sampler) {
+			p.UsesMap, p.Facts.Maps[p.Attempt] = true, &plan.MapFit{LoopSteps: 1e6}
+		}},
+		{true, "wasm", "the engine wasm was given", nil},
+	} {
+		t.Run(c.says, func(t *testing.T) {
+			withGPU(t, c.hasPlugin)
+			cfg, said := plan.DefaultConfig(), ""
+			cfg.Engine, cfg.Kernel, cfg.Chains, cfg.Notice = c.engine, "nuts", 4, func(line string) { said += line }
+			p, err := New(cfg, pairModel(t))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c.change != nil {
+				c.change(p)
+			}
+			if err := p.ChooseEngine(); err != nil {
+				t.Fatal(err)
+			}
+			recorded := slices.ContainsFunc(p.Record().Choices, func(x store.PlanChoice) bool { return x.Topic == "gpu" && strings.Contains(x.Reason, c.says) })
+			if noticed := strings.Contains(said, "the GPU is unused: "+p.UnusedGPU); !recorded || noticed != (c.engine == "auto") {
+				t.Errorf("the reason is %q, and the notices are %q", p.UnusedGPU, said)
+			}
+		})
+	}
+}
+
+// logisticModel is a regression with an intercept and a slope.
+func logisticModel(t *testing.T, rows int) Model {
+	t.Helper()
+	x, y := make([]float64, rows), make([]float64, rows)
+	for i := range x {
+		x[i], y[i] = math.Sin(float64(i)), float64(i%3/2)
+	}
+	m, err := model.NewIn(model.F64, "m", func(k *model.Context, d struct{ X, Y tensor.Value }) {
+		a, b := k.Sample("a", dist.Normal(0, 1)), k.Sample("b", dist.Normal(0, 1))
+		k.Plate("row", rows).Observe("y", dist.BernoulliLogits(a.Add(d.X.Mul(b))), d.Y)
+	}, model.Data{"x": x, "y": y})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Model{Model: m}
+}
+
+// TestSlowGradientIsShared checks that a plugin does not keep wasm from sharing a slow gradient among its cores.
+func TestSlowGradientIsShared(t *testing.T) {
+	withGPU(t, true)
+	cfg := plan.DefaultConfig()
+	cfg.Kernel, cfg.Reduce, cfg.DryRun = "nuts", false, true
+	p, err := New(cfg, logisticModel(t, 3_000_000))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if q, err := p.forXLA(); err != nil || p.Form != plan.SharedRows || q.Form != plan.InChains {
+		t.Errorf("the plan for wasm has %s; XLA has another: %t (%v)", p.Form, q != p, err)
+	}
+}
+
+// TestSecondPlan checks that a run whose chains share passes on wasm has its rows in the chains on XLA, under the same
+// transport map, and that the trial can time both.
+func TestSecondPlan(t *testing.T) {
+	withGPU(t, true)
+	cfg, said := plan.DefaultConfig(), ""
+	cfg.Kernel, cfg.Chains, cfg.Draws, cfg.Seed = "split", 2, 100_000, new(uint64(1))
+	cfg.Notice = func(line string) { said += line + "\n" }
+	p, err := New(cfg, logisticModel(t, 100_000))
+	if err != nil {
+		t.Fatal(err)
+	}
+	q, err := p.forXLA()
+	if err != nil {
+		t.Fatal(err)
+	}
+	sameMap := q.UsesMap && slices.Equal(q.Config.Map.Text, p.Config.Map.Text)
+	if p.Form != plan.SharedRows || q.Form != plan.InChains || q.Run.Surrogate != nil || !sameMap {
+		t.Fatalf("the plans are %q and %q", p.Record().Summary, q.Record().Summary)
+	}
+	if err := p.ChooseEngine(); err != nil || p.Form != plan.SharedRows || !strings.Contains(p.UnusedGPU, "xla:cuda cannot run this model here") {
+		t.Errorf("with a plugin that does not load: %s, %q, %v", p.Form, p.UnusedGPU, err)
+	}
+	choice := &engineChoice{platform: "cuda", leapfrogs: 1, waits: -1} // XLA wins, whatever the times
+	p.adopt(p.trySampler(q.on(device{}), choice))
+	timed := choice.wasmStep > 0 && choice.step.seconds > 0 && !math.IsInf(choice.wasmStep, 0)
+	if !timed || !p.onXLA() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
+		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engine.Name(), choice, said)
+	}
+}
