@@ -68,7 +68,7 @@ def set_up(task: Task) -> None:
         plugin = Path(str(metadata.distribution(PLUGIN_PACKAGE).locate_file(PLUGIN_FILE)))
         session.environment.setdefault(PLUGIN_VARIABLE, str(plugin))
         engine = diagnose_engine(task)
-    session.machine["drey"] = engine["drey"]
+    session.machine["drey"] = engine["drey"].removeprefix("drey ")
     if not engine["works"]:
         raise Failure(f"{task.options.engine} does not work: {engine.get('problem')}. {engine.get('advice', '')}")
     session.machine["plugin"] = engine["version"]

@@ -37,7 +37,7 @@ def right_table(cases: Sequence[Record]) -> str:
 
 
 def step_table(cases: Sequence[Record]) -> str:
-    """NumPyro's time is the better of those with and without loops in CUDA graphs."""
+    """The speed-up is over the better of NumPyro's times, with and without loops in CUDA graphs."""
     by_name = {record["case"]: record for record in cases}
 
     def seconds(record: Record) -> float:

@@ -59,16 +59,24 @@ LENGTH = ("--chains=16", "--warmup=300", "--draws=300")
 FEW_CHAINS = ("--chains=8", "--draws=200")
 ROWS = formulas.regression(20_000)
 
-# A kernel samples eight schools with LENGTH, unless it needs another model, or other flags to mix.
-KERNEL_MODELS: dict[str, str | Formula] = {"hmcecs": ROWS, "surrogate": ROWS, "mixedhmc": "toy-mixture"}
+# A kernel samples eight schools with LENGTH, unless it needs another model, or other flags to mix or be quick.
+KERNEL_MODELS: dict[str, str | Formula] = {
+    "hmcecs": ROWS,
+    "surrogate": ROWS,
+    "mixedhmc": "toy-mixture",
+    "elliptical": formulas.regression(50),
+}
+NORMAL_PRIORS = [f"--prior={name} ~ Normal(0, 1)" for name in ("Intercept", "x", "w")]
 JITTERED = (*LENGTH, "--trajectory-length=2", "--trajectory-jitter=0.5")
 KERNEL_FLAGS = {
     "hmc": JITTERED,
     "mixedhmc": JITTERED,
     "mala": (*LENGTH, "--thin=10"),
     "barker": (*LENGTH, "--thin=10"),
-    "elliptical": (*LENGTH, "--thin=10"),
-    "sa": (*LENGTH, "--thin=10"),
+    "elliptical": (*LENGTH, "--thin=3", *NORMAL_PRIORS),
+    "sa": (*LENGTH, "--thin=3"),
+    "tempering": (*LENGTH, "--replicas=4"),
+    "smc": (*LENGTH, "--population=200"),
     "lockstep": ("--chains=16", "--draws=300"),
     "hmcecs": FEW_CHAINS,
     "surrogate": FEW_CHAINS,
