@@ -26,7 +26,7 @@ func stackSums(f *tensor.Func) (*tensor.Func, error) {
 			if i == 0 {
 				g.stacked = g.operands(env).Sum(n.Attr.Axis + 1)
 			}
-			return []tensor.Value{g.stacked.Slice(0, i, i+1).Squeeze(0)}, true
+			return []tensor.Value{g.result(i)}, true
 		})
 	})
 }
@@ -47,6 +47,13 @@ func (g *sumGroup) operands(env tensor.Env) tensor.Value {
 		out = tensor.Select(which.Eq(i+1), env[sum.In[0]].BroadcastTo(shape...), out)
 	}
 	return out
+}
+
+// result returns sum i of the group. It adds zeros to it, because XLA would turn a slice of a sum into a sum of a slice,
+// with a kernel of its own.
+func (g *sumGroup) result(i int) tensor.Value {
+	which := tensor.In(g.stacked, tensor.Iota(tensor.I32, 0, g.stacked.Shape()...))
+	return tensor.Select(which.Eq(i), g.stacked, tensor.ZerosLike(g.stacked)).Sum(0)
 }
 
 // mostStacked bounds the sums of a group, since each element of the stack may compute all their operands.

@@ -38,12 +38,6 @@ func isGuarded(n *tensor.Node) bool {
 	return n.Op == tensor.OpPow || n.Op == tensor.OpConvert && n.DType.IsFloat() && n.In[0].DType() == tensor.Bool
 }
 
-// isSumOfFloats reports whether a slice of v needs a guard. The simplifier makes it a sum of a slice, and so would launch a
-// kernel for each of the sums that a GPU's program has stacked.
-func isSumOfFloats(v tensor.Value) bool {
-	return v.Node().Op == tensor.OpReduceSum && v.DType().IsFloat()
-}
-
 // seenThrough reports whether the simplifier would join n with what makes its operand i.
 func seenThrough(n *tensor.Node, i int) bool {
 	from := origin(n.In[i])

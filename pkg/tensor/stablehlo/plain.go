@@ -112,9 +112,6 @@ func (w *writer) structural(n *tensor.Node) {
 		}
 		w.emit(n, "stablehlo.reverse %s, dims = [%s] : %s", in, ints(a.Axes), typeOf(n.In[0]))
 	case tensor.OpSlice:
-		if isSumOfFloats(n.In[0]) {
-			in = w.guard(n.In[0], in)
-		}
 		w.emit(n, "stablehlo.slice %s [%s] : %s", in, bounds(a), types)
 	case tensor.OpDynamicSlice:
 		w.emit(n, "stablehlo.dynamic_slice %s, sizes = [%s] : %s", w.starts(n), ints(a.Shape), types)
