@@ -64,6 +64,7 @@ func TestDeviceRules(t *testing.T) {
 					}
 				}
 				checkRange(t, p)
+				checkWaste(t, p)
 				if kernelLimits[r] > 0 && p.role() == samplerRole {
 					walk(p.Body, 0, func(n *tensor.Node, loops int) {
 						if n.Op == tensor.OpWhile && loops > 0 {
@@ -74,6 +75,27 @@ func TestDeviceRules(t *testing.T) {
 			}
 		})
 	}
+}
+
+// checkWaste checks that a GPU sorts only where the program itself does, and that no step rewrites the buffer of positions.
+func checkWaste(t *testing.T, p emitted) {
+	sorts := p.Body.Contains(tensor.OpSort) || p.Body.Contains(tensor.OpArgsort)
+	if !sorts && strings.Contains(p.module(t, "cuda"), "stablehlo.sort") {
+		t.Errorf("%s for cuda sorts", p.Name)
+	}
+	if p.role() != samplerRole {
+		return
+	}
+	buffer := p.In[slices.IndexFunc(p.In, func(in tensor.Param) bool { return in.Name == "Buffers.Positions" })]
+	f, err := xlaengine.Lower("cuda", p.Func)
+	if err != nil {
+		t.Fatal(err)
+	}
+	walk(f.Body, 0, func(n *tensor.Node, _ int) {
+		if n.Op == tensor.OpSelect && n.DType == buffer.DType && slices.Equal(n.Shape, buffer.Shape) {
+			t.Errorf("%s for cuda selects among buffers of positions", p.Name)
+		}
+	})
 }
 
 // checkRange checks that a TPU can represent the constants of a program.
@@ -113,13 +135,14 @@ func (s standIn) Compile(f *tensor.Func, opt engine.Options) (engine.Executable,
 // firstSite collects the draws of the first site, by chain.
 type firstSite struct {
 	mu    sync.Mutex
+	size  int // of a draw, in bytes
 	draws [][]byte
 }
 
 func (s *firstSite) Append(b *chain.Batch) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.draws[b.Chain] = append(s.draws[b.Chain], b.Values[0]...)
+	s.draws[b.Chain] = append(s.draws[b.Chain], b.Values[0][:b.Len*s.size]...)
 	return nil
 }
 
@@ -140,6 +163,8 @@ func warmupDraws(t *testing.T, e engine.Engine, p *prepared.Sampler) [][]byte {
 	}
 	defer w.Close()
 	chains, sink := make([]*chain.Chain, p.Batch), &firstSite{draws: make([][]byte, p.Batch)}
+	site := program.Sites()[0]
+	sink.size = tensor.ParseDType(site.DType).Size() * tensor.NumElements(site.Shape)
 	for i := range chains {
 		chains[i] = program.NewChain(i, p.Starts[0])
 	}

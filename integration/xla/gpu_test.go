@@ -1,11 +1,9 @@
 package xla_test
 
 import (
-	"cmp"
 	"errors"
-	"os"
-	"os/exec"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
@@ -25,6 +23,9 @@ const gpuChains = 64
 
 // kernelLimits bound the kernels of a leapfrog step after warmup.
 var kernelLimits = map[deviceRun]int{{"eight-schools", "nuts"}: 25, {"radon", "nuts"}: 25}
+
+// numpyroFactor bounds the kernels and bytes of a step, as multiples of NumPyro's. drey's step also starts and stores a draw.
+const numpyroFactor = 1.5
 
 // onlyForDevices leaves a test to make test-devices.
 func onlyForDevices(t *testing.T) {
@@ -49,8 +50,15 @@ func openTarget(t *testing.T, description string) *xlaengine.Target {
 	return target
 }
 
-// compileFor compiles a module, and returns its thunks and its planned memory in bytes.
-func compileFor(t *testing.T, target *xlaengine.Target, module string, plain bool) (*thunk, int64) {
+// dumped is a compiled program, as XLA's dump has it.
+type dumped struct {
+	*thunk
+	computations
+}
+
+// compileFor compiles a module, and returns its dump and its planned memory in bytes. The compiler must not add a sort, as it
+// does to make a scatter of floats deterministic.
+func compileFor(t *testing.T, target *xlaengine.Target, module string, plain bool) (dumped, int64) {
 	t.Helper()
 	dump := t.TempDir()
 	memory, err := target.Compile(module, dump, plain)
@@ -60,7 +68,11 @@ func compileFor(t *testing.T, target *xlaengine.Target, module string, plain boo
 	if memory <= 0 || memory > target.Memory {
 		t.Errorf("%d bytes are planned, and the GPU has %d", memory, target.Memory)
 	}
-	return readThunks(t, dump), memory
+	program := dumped{readThunks(t, dump), readComputations(t, dump)}
+	if program.sorts() && !strings.Contains(module, "stablehlo.sort") {
+		t.Error("the compiled program sorts")
+	}
+	return program, memory
 }
 
 func logStep(t *testing.T, who string, step iteration, memory int64) {
@@ -87,7 +99,7 @@ func TestGPU(t *testing.T) {
 							case samplerRole:
 								checkStep(t, r, thunks.mainLoop().cost(), memory)
 							case "climb", "round":
-								checkRound(t, thunks, memory)
+								checkRound(t, thunks.thunk, memory)
 							}
 						})
 					}
@@ -144,18 +156,9 @@ func TestGPUManyRows(t *testing.T) {
 // TestGPUNumPyro compares with NumPyro's vectorised NUTS, compiled by the same plugin with XLA's default options.
 func TestGPUNumPyro(t *testing.T) {
 	target := openTarget(t, gpus[0].description)
-	python := cmp.Or(os.Getenv("PYTHON"), "python3")
-	if err := exec.Command(python, "-c", "import numpyro").Run(); err != nil {
-		require.Skip(t, "python", "set PYTHON to an interpreter that has NumPyro")
-	}
 	for _, name := range []string{"eight-schools", "radon"} {
 		t.Run(name, func(t *testing.T) {
-			script := exec.Command(python, "testdata/numpyro_nuts.py", name, strconv.Itoa(gpuChains))
-			script.Stderr, script.Env = os.Stderr, append(os.Environ(), "XLA_FLAGS=", "JAX_PLATFORMS=cpu")
-			module, err := script.Output()
-			if err != nil {
-				t.Fatal(err)
-			}
+			module := python(t, "integration/xla/testdata/numpyro_nuts.py", name, strconv.Itoa(gpuChains))
 			thunks, theirMemory := compileFor(t, target, string(module), true)
 			theirs := thunks.mainLoop().mainLoop().mainLoop().cost() // draws, doublings, leaves
 			logStep(t, "NumPyro", theirs, theirMemory)
@@ -166,8 +169,8 @@ func TestGPUNumPyro(t *testing.T) {
 				thunks, memory := compileFor(t, target, p.module(t, "cuda"), false)
 				ours := thunks.mainLoop().cost()
 				logStep(t, "drey", ours, memory)
-				if ours.host >= theirs.host || ours.kernels >= theirs.kernels || memory >= theirMemory {
-					t.Error("drey does not need fewer round trips, kernels and bytes than NumPyro")
+				if ours.host >= theirs.host || memory >= theirMemory || float64(ours.kernels) > numpyroFactor*float64(theirs.kernels) {
+					t.Error("drey needs no fewer round trips or bytes than NumPyro, or many more kernels")
 				}
 			}
 		})

@@ -1,4 +1,7 @@
-"""Prints the StableHLO of NumPyro's vectorised NUTS: numpyro_nuts.py EXAMPLE CHAINS, from integration/xla."""
+"""Prints the StableHLO of NumPyro's vectorised NUTS: numpyro_nuts.py MODEL CHAINS, from the repository's root.
+
+The model is an example, or one of bench/gpu, whose data are then arguments of the program.
+"""
 
 import json
 import re
@@ -9,10 +12,11 @@ import jax
 import jax.numpy as jnp
 import numpyro
 import numpyro.distributions as dist
+from bench.gpu import models
 from numpyro.infer import MCMC, NUTS
 
 numpyro.enable_x64()
-EXAMPLES = Path("../../examples")
+EXAMPLES = Path("examples")
 
 
 def eight_schools() -> None:
@@ -34,8 +38,11 @@ def radon() -> None:
     numpyro.sample("obs", dist.Normal(level, sigma), obs=jnp.array(data["y"]))
 
 
-def run(key: jax.Array) -> object:
-    model = {"eight-schools": eight_schools, "radon": radon}[sys.argv[1]]
+example = {"eight-schools": eight_schools, "radon": radon}.get(sys.argv[1])
+model, data = (example, {}) if example else models.build(sys.argv[1], 1.0)
+
+
+def run(key: jax.Array, data: dict[str, jax.Array]) -> object:
     mcmc = MCMC(
         NUTS(model),
         num_warmup=1000,
@@ -44,11 +51,11 @@ def run(key: jax.Array) -> object:
         chain_method="vectorized",
         progress_bar=False,
     )
-    mcmc.run(key)
+    mcmc.run(key, **data)
     return mcmc.get_samples()
 
 
-module = jax.jit(run).trace(jax.random.PRNGKey(0)).lower(lowering_platforms=("cuda",)).as_text()
+module = jax.jit(run).trace(jax.random.PRNGKey(0), data).lower(lowering_platforms=("cuda",)).as_text()
 # The plugin may be older than JAX and lack fma. A product and a sum fuse into the same kernel.
 FMA = r"%(\w+) = stablehlo\.fma (\S+), (\S+), (\S+) : (\S+)"
 print(re.sub(FMA, r"%product\1 = stablehlo.multiply \2, \3 : \5\n%\1 = stablehlo.add %product\1, \4 : \5", module))
