@@ -10,6 +10,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 
@@ -149,16 +150,23 @@ func identify(path string) (string, error) {
 	return fmt.Sprintf("%x-%08x", info.Size(), h.Sum32()), nil
 }
 
-// toolkitOptions name the directory beside the CUDA plugin where NVIDIA's wheels put ptxas and libdevice. Without ptxas,
-// that directory has only libraries, and XLA looks for the machine's own toolkit, as it does for JAX.
+// toolkitOptions tell XLA where ptxas and libdevice are: in NVIDIA's wheels beside the CUDA plugin, or else in the toolkit
+// that is on PATH. XLA's own search follows, which has CUDA_HOME and /usr/local/cuda but finds no libdevice by PATH.
 func toolkitOptions(path string) []pjrt.Option {
-	name := "cu13"
+	wheel := "cu13"
 	if filepath.Base(filepath.Dir(path)) == "xla_cuda12" {
-		name = "cuda_nvcc"
+		wheel = "cuda_nvcc"
 	}
-	toolkit := filepath.Join(filepath.Dir(path), "..", "..", "nvidia", name)
-	if _, err := os.Stat(filepath.Join(toolkit, "bin", "ptxas")); err != nil {
-		return nil
+	toolkits := []string{filepath.Join(filepath.Dir(path), "..", "..", "nvidia", wheel)}
+	if ptxas, err := exec.LookPath("ptxas"); err == nil {
+		if ptxas, err = filepath.EvalSymlinks(ptxas); err == nil {
+			toolkits = append(toolkits, filepath.Dir(filepath.Dir(ptxas)))
+		}
 	}
-	return []pjrt.Option{{Name: "xla_gpu_cuda_data_dir", Value: toolkit}}
+	for _, toolkit := range toolkits { // the wheels of the libraries make the same directory without these
+		if _, err := os.Stat(filepath.Join(toolkit, "nvvm", "libdevice", "libdevice.10.bc")); err == nil {
+			return []pjrt.Option{{Name: "xla_gpu_cuda_data_dir", Value: toolkit}}
+		}
+	}
+	return nil
 }

@@ -69,25 +69,35 @@ func TestPlansForRegions(t *testing.T) {
 	}
 }
 
-// TestToolkitOptions checks that the wheels' directory is named only if it has the compiler, and is that of the plugin's CUDA.
+// TestToolkitOptions checks that a directory is named only if it has the compiler's files, and is for the plugin's CUDA.
 func TestToolkitOptions(t *testing.T) {
-	for _, c := range []struct{ plugin, file, want string }{
-		{"xla_cuda13", "cu13/bin/ptxas", "cu13"},
-		{"xla_cuda13", "cu13/lib/libcublas.so.13", ""},
-		{"xla_cuda12", "cuda_nvcc/bin/ptxas", "cuda_nvcc"},
-		{"xla_cuda12", "cu13/bin/ptxas", ""},
+	const libdevice, cublas = "/nvvm/libdevice/libdevice.10.bc", "nvidia/cu13/lib/libcublas.so.13"
+	for _, c := range []struct {
+		plugin string
+		files  []string
+		want   string
+	}{
+		{"xla_cuda13", []string{"nvidia/cu13" + libdevice, "local/bin/ptxas", "local" + libdevice}, "nvidia/cu13"},
+		{"xla_cuda13", []string{cublas, "local/bin/ptxas", "local" + libdevice}, "local"},
+		{"xla_cuda13", []string{cublas, "local/bin/ptxas"}, ""},
+		{"xla_cuda12", []string{"nvidia/cuda_nvcc" + libdevice}, "nvidia/cuda_nvcc"},
+		{"xla_cuda12", []string{"nvidia/cu13" + libdevice}, ""},
 	} {
-		site := t.TempDir()
-		file := filepath.Join(site, "nvidia", c.file)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, nil, 0o600)); err != nil {
+		root, err := filepath.EvalSymlinks(t.TempDir())
+		for _, name := range c.files {
+			file := filepath.Join(root, name)
+			err = errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, nil, 0o700))
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
+		t.Setenv("PATH", filepath.Join(root, "local", "bin"))
 		got := ""
-		for _, o := range toolkitOptions(filepath.Join(site, "jax_plugins", c.plugin, "xla_cuda_plugin.so")) {
-			got = strings.TrimPrefix(o.Value.(string), filepath.Join(site, "nvidia")+"/")
+		for _, o := range toolkitOptions(filepath.Join(root, "jax_plugins", c.plugin, "xla_cuda_plugin.so")) {
+			got = strings.TrimPrefix(o.Value.(string), root+"/")
 		}
 		if got != c.want {
-			t.Errorf("%s with %s: the toolkit is %q, want %q", c.plugin, c.file, got, c.want)
+			t.Errorf("%s with %s: the toolkit is %q, want %q", c.plugin, c.files, got, c.want)
 		}
 	}
 }
