@@ -1,8 +1,8 @@
 """Keeps JAX off the GPU while drey exports or checks a model.
 
-JAX starts all its backends at its first computation, even one for the CPU, and its GPU backend then takes three quarters of
-the memory that drey's sampler needs. So a backend that starts here allocates on demand, and drey's own computations go to the CPU.
-The user's default device, platforms and environment stay as they were.
+JAX starts all its backends at its first computation, even one for the CPU, and its GPU backend then takes three
+quarters of the memory that drey's sampler needs. So a backend that starts here allocates on demand, and drey's own
+computations go to the CPU. The user's default device, platforms and environment stay as they were.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _PREALLOCATE = "XLA_PYTHON_CLIENT_PREALLOCATE"
 
 @contextmanager
 def on_demand() -> Iterator[None]:
-    """A backend that starts within it does not preallocate, unless the user has chosen that. JAX reads the variable once."""
+    """A backend that starts within it does not preallocate, unless the user has chosen that."""
     if _PREALLOCATE in os.environ:
         yield
         return
@@ -54,7 +54,7 @@ def platform() -> str:
 
 @contextmanager
 def on_cpu() -> Iterator[None]:
-    """Within it, this thread's computations run on the CPU, except on arrays that the user has committed to a device."""
+    """Within it, this thread's computations run on the CPU, except on arrays that are committed to a device."""
     cpu = _cpu()
     if cpu is None or cpu == jax.local_devices()[0]:  # a default device is part of the key of JAX's caches
         yield

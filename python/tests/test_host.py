@@ -1,6 +1,6 @@
 """An export leaves the GPU to drey's sampler, and the user's JAX as it was.
 
-A plugin of the test's own stands in for CUDA's: it reads the same variable at the same time, and has the default device.
+A plugin of the test's own stands in for CUDA's: it reads the same variable at that time, and has the default device.
 """
 
 from __future__ import annotations
@@ -37,9 +37,12 @@ from jax_plugins import standin
 on_import, on_cpu = standin.preallocate, []
 jax.config.update("jax_enable_x64", True)
 
+def is_on(backend):
+    return jnp.ones(2).device.client is jax.devices(backend)[0].client
+
 def model():
     with jax.ensure_compile_time_eval():
-        on_cpu.append(jnp.ones(2).device.client is jax.devices("cpu")[0].client)
+        on_cpu.append(is_on("cpu"))
     numpyro.sample("x", dist.Normal())
 
 with tempfile.TemporaryDirectory() as folder:
@@ -52,7 +55,7 @@ print(json.dumps({
     "on_import": on_import,
     "preallocate": standin.preallocate,
     "on_cpu": all(on_cpu),
-    "afterwards": [os.getenv("XLA_PYTHON_CLIENT_PREALLOCATE"), jnp.ones(2).device.client is jax.devices("standin")[0].client],
+    "afterwards": [os.getenv("XLA_PYTHON_CLIENT_PREALLOCATE"), is_on("standin")],
     "path": process._plugin_path().split(os.pathsep),
 }))
 """
