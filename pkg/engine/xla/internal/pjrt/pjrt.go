@@ -19,7 +19,10 @@ import (
 const oldestMinor = 81
 
 // Plugin is a loaded plugin.
-type Plugin struct{ api *api }
+type Plugin struct {
+	api  *api
+	loss *loss
+}
 
 var (
 	loading sync.Mutex
@@ -37,7 +40,7 @@ func Load(path string) (Plugin, error) {
 	if err != nil {
 		return Plugin{}, fmt.Errorf("the plugin is not loaded: %w", err)
 	}
-	p := Plugin{(*api)(dl.Pointer(dl.Call(get, nil, 0)))}
+	p := Plugin{api: (*api)(dl.Pointer(dl.Call(get, nil, 0))), loss: new(loss)}
 	if major, minor := p.Version(); major != 0 || minor < oldestMinor {
 		return Plugin{}, fmt.Errorf("the plugin has version %d.%d of the PJRT API, drey needs 0.%d or a later 0.N", major, minor, oldestMinor)
 	}
@@ -53,8 +56,12 @@ func (p Plugin) Version() (major, minor int) {
 	return int(p.api.version.major), int(p.api.version.minor)
 }
 
-// call calls a function of the API, and returns what the plugin says if it fails.
+// call calls a function of the API, and returns what the plugin says if it fails. Once a device is lost it begins
+// nothing new, not even to free memory. It still awaits events, since a copy that has begun may use Go's memory.
 func (p Plugin) call(fn uintptr, args unsafe.Pointer) error {
+	if lost := p.loss.earlier(); lost != nil && fn != p.api.eventAwait {
+		return lost
+	}
 	failed := dl.Call(fn, args, 0)
 	if failed == 0 {
 		return nil
@@ -67,7 +74,7 @@ func (p Plugin) call(fn uintptr, args unsafe.Pointer) error {
 	}
 	d := handleArgs{head: headOf[handleArgs](), object: failed}
 	dl.Call(p.api.errorDestroy, unsafe.Pointer(&d), 0)
-	return err
+	return p.loss.classify(err)
 }
 
 // of calls a function of an object, and returns the other one that it may give.
