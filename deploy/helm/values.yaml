@@ -65,16 +65,17 @@ workers:
     priorityClass: ""
   cuda: # its default image is the common one with -cuda after the tag: drey image --engine xla:cuda --tag TAG-cuda builds it
     max: 0
-    resources:
-      requests: {cpu: "1", memory: 8Gi}
+    resources: # a pack at once for each GPU. Ephemeral storage holds compiled programs, and rows that don't fit in memory
+      requests: {cpu: "1", memory: 8Gi, ephemeral-storage: 10Gi}
       limits: {memory: 8Gi, nvidia.com/gpu: 1}
     engine: xla:cuda
+    nodeSelector: {} # GKE Autopilot requires one, such as {cloud.google.com/gke-accelerator: nvidia-l4}
     tolerations:
       - {key: nvidia.com/gpu, operator: Exists, effect: NoSchedule}
   tpu: # likewise with -tpu
     max: 0
     resources:
-      requests: {cpu: "1", memory: 8Gi}
+      requests: {cpu: "1", memory: 8Gi, ephemeral-storage: 10Gi}
       limits: {memory: 8Gi, google.com/tpu: 1}
     engine: xla:tpu
     nodeSelector: {cloud.google.com/gke-tpu-accelerator: tpu-v5-lite-podslice, cloud.google.com/gke-tpu-topology: 1x1}

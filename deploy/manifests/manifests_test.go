@@ -3,6 +3,7 @@ package manifests
 import (
 	"cmp"
 	"flag"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -23,11 +24,19 @@ func release(c *Cluster) *helm.Release {
 	limits := map[string]any{"memory": Quantity(memory)}
 	name := strings.TrimPrefix(strings.TrimPrefix(w.Component(), "worker"), "-")
 	if name == "" || name == "xla" {
-		limits = requests
+		limits = maps.Clone(requests)
+	}
+	if w.EphemeralMiB > 0 {
+		requests["ephemeral-storage"] = Quantity(w.EphemeralMiB)
 	}
 	group := map[string]any{"max": w.Max, "engine": cmp.Or(w.Engine, "auto"), "resources": map[string]any{"requests": requests, "limits": limits}}
 	ownRepository, ownTag, _ := strings.Cut(cmp.Or(w.Image, c.Image), ":")
 	group["image"] = map[string]any{"repository": ownRepository, "tag": ownTag}
+	selector := map[string]any{}
+	for key, value := range w.NodeSelector {
+		selector[key] = value
+	}
+	group["nodeSelector"] = selector
 	workers := map[string]any{"cpu": map[string]any{"max": 0}}
 	workers[cmp.Or(name, "cpu")] = group
 	coordinators := map[string]any{"count": c.Coordinators}
@@ -66,7 +75,8 @@ func rendered(t *testing.T, c *Cluster, workers bool) string {
 // TestFiles: the files are what the chart makes.
 func TestFiles(t *testing.T) {
 	words := Cluster{Name: nameWord, Namespace: namespaceWord, Image: imageWord, PullSecret: secretWord, Coordinators: 1, Volume: volumeWord}
-	words.Workers = Workers{Max: 9999, Engine: engineWord, Cores: 8888, MemoryMiB: 77770}
+	words.Workers = Workers{Max: 9999, Engine: engineWord, Cores: 8888, MemoryMiB: 77770, EphemeralMiB: 66660}
+	words.Workers.NodeSelector = map[string]string{selectorWord: selectorWord}
 	words.StoragePort, _ = strconv.Atoi(portWord)
 	several := words
 	several.Coordinators = 3
@@ -95,6 +105,15 @@ func TestOf(t *testing.T) {
 		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: Workers{Max: 2, Engine: "xla:cpu", Image: "a.org/drey:2", Cores: 2, MemoryMiB: 1500}},
 		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: Workers{Max: 2, Engine: "xla:tpu", MemoryMiB: 2048}},
 		{Name: "name", Namespace: "image", Image: "registry.example.org/team/drey:2.0", PullSecret: "pull", StoragePort: 443, Coordinators: 3, Workers: Workers{Max: 1, Engine: "xla:cuda"}},
+		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: Workers{
+			Max: 2, Engine: "xla:cuda", EphemeralMiB: 1500, NodeSelector: map[string]string{"spot": "true", "CLUSTER": "8888", "empty": ""},
+		}},
+		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: Workers{
+			Max: 2, Engine: "xla:tpu", NodeSelector: map[string]string{"cloud.google.com/gke-tpu-accelerator": "tpu-v6e-slice"},
+		}},
+		{Name: "drey", Namespace: "default", Image: "drey:1", Coordinators: 1, Workers: Workers{
+			Max: 2, EphemeralMiB: 2048, NodeSelector: map[string]string{"pool": "large"},
+		}},
 	} {
 		before, objects := Of(&c)
 		var first, others []string
@@ -123,6 +142,16 @@ func TestStorageCredentials(t *testing.T) {
 		}
 		if !slices.Contains(strings.Split(Components, ","), c.Workers.Component()) {
 			t.Errorf("Components lacks %s", c.Workers.Component())
+		}
+	}
+}
+
+// TestEphemeralStorage: workers with a device request it by default, and the others don't.
+func TestEphemeralStorage(t *testing.T) {
+	for engine, want := range map[string]bool{"auto": false, "xla:cpu": false, "xla:cuda": true, "xla:tpu": true} {
+		_, objects := Of(&Cluster{Name: "drey", Image: "drey:1", Workers: Workers{Max: 1, Engine: engine}})
+		if strings.Contains(objects, "ephemeral-storage") != want || strings.Contains(objects, "ephemeral-storage: 10Gi") != want {
+			t.Errorf("the workers of %s request 10Gi: want %t", engine, want)
 		}
 	}
 }

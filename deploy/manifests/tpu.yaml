@@ -31,8 +31,9 @@ spec:
       imagePullSecrets:
         - name: "PULLSECRET"
       nodeSelector:
-        cloud.google.com/gke-tpu-accelerator: tpu-v5-lite-podslice
-        cloud.google.com/gke-tpu-topology: 1x1
+        "SELECTOR": "SELECTOR"
+        "cloud.google.com/gke-tpu-accelerator": "tpu-v5-lite-podslice"
+        "cloud.google.com/gke-tpu-topology": "1x1"
       tolerations: # of a node that is lost, for little longer than the others wait for its workers
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
@@ -71,6 +72,7 @@ spec:
               memory: 77770Mi
             requests:
               cpu: "8888"
+              ephemeral-storage: 66660Mi
               memory: 77770Mi
           envFrom:
             - secretRef:

@@ -30,6 +30,8 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       imagePullSecrets:
         - name: "PULLSECRET"
+      nodeSelector:
+        "SELECTOR": "SELECTOR"
       tolerations: # of a node that is lost, for little longer than the others wait for its workers
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
         - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 30}
@@ -65,6 +67,7 @@ spec:
               memory: 77770Mi
             requests:
               cpu: "8888"
+              ephemeral-storage: 66660Mi
               memory: 77770Mi
           envFrom:
             - secretRef:

@@ -324,6 +324,8 @@ var badInput = []struct {
 	{"up k8s --memory 4", 2, []string{"--memory", "16Gi"}},
 	{"up k8s --volume-size big", 2, []string{"--volume-size", "16Gi"}},
 	{"up k8s --gpu --engine wasm", 2, []string{"--gpu", "leave one"}},
+	{"up k8s --gpu --node-selector nvidia-l4", 2, []string{"--node-selector", "KEY=VALUE"}},
+	{"up k8s --gpu --ephemeral-storage 10", 2, []string{"--ephemeral-storage", "16Gi"}},
 	{"up k8s --engine xla", 2, []string{"--engine", "xla:cuda"}},
 	{"up k8s --gpu --image drey:2 --base-image base:1", 2, []string{"--base-image", "leave one"}},
 	{"image --base-image base:1", 2, []string{"--base-image", "--engine"}},

@@ -31,7 +31,7 @@ var objectName = regexp.MustCompile(`^[a-z0-9.-]*$`)
 
 func (c *command) upKubernetes() *cobra.Command {
 	name, where, want := provision.KubernetesName, provision.Where{}, provision.Options{}
-	memory, volume := "", ""
+	memory, ephemeral, volume := "", "", ""
 	cmd := &cobra.Command{
 		Use: "k8s [flags]", Short: "Create a cluster on Kubernetes, or join an existing one", Args: arguments(),
 		Long: "Create a cluster in kubectl's current context, and wait until it is ready. " +
@@ -72,6 +72,12 @@ func (c *command) upKubernetes() *cobra.Command {
 			if want.MemoryMiB, err = mebibytes("memory", memory); err != nil {
 				return err
 			}
+			if want.EphemeralMiB, err = mebibytes("ephemeral-storage", ephemeral); err != nil {
+				return err
+			}
+			if _, err := provision.ParseNodeSelector(want.NodeSelector); err != nil {
+				return usage("--node-selector %q: %v", want.NodeSelector, err)
+			}
 			volumeMiB, err := mebibytes("volume-size", volume)
 			if err != nil {
 				return err
@@ -93,6 +99,8 @@ func (c *command) upKubernetes() *cobra.Command {
 	f.Var(&choiceFlag{&want.Engine, imageEngines()}, "engine", "compute backend of the workers (default: as before, or auto)")
 	f.IntVar(&want.Cores, "cores", 0, "CPUs of each worker (default: as before, or 1)")
 	f.StringVar(&memory, "memory", "", "`size` of each worker's memory (default: as before, or 1Gi for each core, or 8Gi with XLA)")
+	f.StringVar(&ephemeral, "ephemeral-storage", "", "`size` of the disk space that each worker requests on its node (default: as before, or 10Gi with a GPU or TPU)")
+	f.StringVar(&want.NodeSelector, "node-selector", "", "`labels` of the workers' nodes, as KEY=VALUE with commas between, or "+provision.NoSelector+" (default: as before)")
 	f.StringVar(&volume, "volume-size", "", "`size` of each coordinator's volume, which holds all draws (default: as before, or "+manifests.DefaultVolume+")")
 	addRegistryFlag(f, &want.Registry)
 	addBaseImageFlag(f, &want.BaseImage)

@@ -136,7 +136,9 @@ func (k *Kubernetes) ensureImage(ctx context.Context, p Publisher, all nodes, wa
 	k.Built = true
 	if plugin != "" {
 		k.XLAImage.Plugin = plugin
-		k.XLAImage.Name, err = k.buildImage(ctx, p, all, ImageRequest{Registry: want.Registry, Plugin: plugin, Base: k.BaseImage}, progress)
+		architectures := all.selected(k.Group().NodeSelector).withDevice(plugin).architectures()
+		r := ImageRequest{Registry: want.Registry, Plugin: plugin, Base: k.BaseImage, Architectures: architectures}
+		k.XLAImage.Name, err = k.buildImage(ctx, p, all, r, progress)
 	}
 	return err
 }

@@ -44,6 +44,9 @@ type Options struct {
 	Volume    string `json:"volume,omitempty"`     // size of each coordinator's, as a Kubernetes quantity
 	BaseImage string `json:"base_image,omitempty"` // of an XLAImage
 
+	EphemeralMiB int64  `json:"ephemeral_mib,omitempty"` // storage that each worker requests on its node
+	NodeSelector string `json:"node_selector,omitempty"` // of the workers, as ParseNodeSelector takes it
+
 	Registry   string `json:"-"`                     // where to push a new image
 	PullSecret string `json:"pull_secret,omitempty"` // name of a Secret with the nodes' credentials for the registry
 

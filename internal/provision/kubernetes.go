@@ -130,11 +130,13 @@ func (k *Kubernetes) update(want Options) {
 		k.Engine = ""
 	}
 	if k.Group().Component() != before.Component() { // what suited one kind of worker may not suit another
-		k.Cores, k.MemoryMiB = 0, 0
+		k.Cores, k.MemoryMiB, k.EphemeralMiB, k.NodeSelector = 0, 0, 0, ""
 	}
 	k.Workers = cmp.Or(want.Workers, k.Workers, defaultWorkers)
 	k.Cores = cmp.Or(want.Cores, k.Cores)
 	k.MemoryMiB = cmp.Or(want.MemoryMiB, k.MemoryMiB)
+	k.EphemeralMiB = cmp.Or(want.EphemeralMiB, k.EphemeralMiB)
+	k.NodeSelector = cmp.Or(want.NodeSelector, k.NodeSelector)
 	k.Volume = cmp.Or(want.Volume, k.Volume)
 	k.BaseImage = cmp.Or(want.BaseImage, k.BaseImage)
 	k.PullSecret = cmp.Or(want.PullSecret, k.PullSecret)
@@ -153,7 +155,11 @@ func (k *Kubernetes) engine() string {
 
 // Group returns the workers of a cluster that this machine has made.
 func (k *Kubernetes) Group() *manifests.Workers {
-	return &manifests.Workers{Max: k.Workers, Engine: k.engine(), Image: k.XLAImage.Name, Cores: k.Cores, MemoryMiB: k.MemoryMiB}
+	labels, _ := ParseNodeSelector(k.NodeSelector) // the command has checked it
+	return &manifests.Workers{
+		Max: k.Workers, Engine: k.engine(), Image: k.XLAImage.Name, Cores: k.Cores, MemoryMiB: k.MemoryMiB,
+		EphemeralMiB: k.EphemeralMiB, NodeSelector: labels,
+	}
 }
 
 // manifests returns the cluster's objects in two parts: those that must complete first, and the rest.
@@ -250,7 +256,7 @@ func (k *Kubernetes) pollUntil(ctx context.Context, app, text string, told func(
 		if err := k.get(ctx, &pods, "pods", "--selector=app.kubernetes.io/name="+app+",app.kubernetes.io/component notin ("+manifests.Components+")"); err != nil {
 			return err
 		}
-		if why = pods.Waiting(); !strings.Contains(why, "Image") {
+		if why = pods.Waiting(func() kube.Events { return k.podEvents(ctx) }); !strings.Contains(why, "Image") {
 			image = time.Now()
 		} else if time.Since(image) > imageTimeout {
 			return fmt.Errorf("the nodes can't get the image: %s. --registry pushes one to a registry that they can reach, "+
@@ -263,6 +269,12 @@ func (k *Kubernetes) pollUntil(ctx context.Context, app, text string, told func(
 			return context.Cause(ctx)
 		}
 	}
+}
+
+// podEvents returns the events about pods, or none if the user may not list them.
+func (k *Kubernetes) podEvents(ctx context.Context) (events kube.Events) {
+	_ = k.get(ctx, &events, "events", "--field-selector="+kube.PodEventSelector)
+	return events
 }
 
 // fetchCredentials downloads the client credentials from the cluster.

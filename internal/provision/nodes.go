@@ -5,6 +5,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/provision/kube"
 )
 
 // node is a Kubernetes node, reduced to the fields used here.
@@ -55,13 +57,26 @@ func (all nodes) schedulable() (out nodes) {
 	return out
 }
 
-// deviceResources names the devices of XLA's platforms, as the chart requests them.
-var deviceResources = map[string]string{"cuda": "nvidia.com/gpu", "tpu": "google.com/tpu"}
+// selected returns the nodes that have some labels, or all if none has, as when their pool is empty.
+func (all nodes) selected(labels map[string]string) nodes {
+	out := slices.DeleteFunc(slices.Clone(all), func(n node) bool {
+		for key, value := range labels {
+			if n.Metadata.Labels[key] != value {
+				return true
+			}
+		}
+		return false
+	})
+	if len(out) == 0 {
+		return all
+	}
+	return out
+}
 
 // withDevice returns the nodes that have a device of an XLA platform, or all if none has.
 func (all nodes) withDevice(platform string) (out nodes) {
 	for _, n := range all {
-		if count := n.Status.Capacity[deviceResources[platform]]; count != "" && count != "0" {
+		if count := n.Status.Capacity[kube.DeviceResources[platform]]; count != "" && count != "0" {
 			out = append(out, n)
 		}
 	}

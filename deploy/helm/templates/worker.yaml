@@ -43,7 +43,7 @@ spec:
       {{- end }}
       {{- with $w.nodeSelector }}
       nodeSelector:
-        {{- toYaml . | nindent 8 }}
+        {{- include "drey.strings" . | trim | nindent 8 }}
       {{- end }}
       tolerations: # of a node that is lost, for little longer than the others wait for its workers
         - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 30}

@@ -82,14 +82,27 @@ func (d *deployment) group() (g group, ok bool, err error) {
 	if engine := flagValue(c.Args, "--engine"); engine != "" && engine != "auto" {
 		g.engine = engine
 	}
-	g.slots = 1
-	if g.engine == "wasm" {
-		g.slots = cpus(c.Resources.Limits["cpu"])
-	}
+	g.slots = slotsOf(g.engine, c.Resources.Limits)
 	if slots, _ := strconv.Atoi(flagValue(c.Args, "--slots")); slots > 0 {
 		g.slots = slots
 	}
 	return g, err == nil, err
+}
+
+// slotsOf returns the slots that a worker with an engine has by default, given its container's limits: one for each CPU on
+// wasm, and one for each device on XLA. Kubernetes requires a limit for every device that a container requests.
+func slotsOf(engine string, limits map[string]string) int {
+	if engine == "wasm" {
+		return cpus(limits["cpu"])
+	}
+	slots := 1
+	for platform, resource := range kube.DeviceResources {
+		if engine == "xla" || engine == "xla:"+platform {
+			devices, _ := strconv.Atoi(limits[resource])
+			slots = max(slots, devices)
+		}
+	}
+	return slots
 }
 
 // flagValue returns the last value of a flag among some arguments, or "".

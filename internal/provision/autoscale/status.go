@@ -53,9 +53,9 @@ func (s *Scaler) Coming(engine string) (text string, stuck bool) {
 // explain returns the status of a group that is to have a number of workers.
 func (s *Scaler) explain(ctx context.Context, g *group, pods []kube.Pod, want int) status {
 	reasons := reasonsOf(pods, s.lastPass, kube.Events{})
-	if slices.ContainsFunc(reasons, func(r kube.Reason) bool { return r.Starting }) {
+	if slices.ContainsFunc(reasons, kube.Reason.NeedsEvents) {
 		var events kube.Events
-		if s.api.Get(ctx, kube.Core, kube.PodWarnings, &events) == nil { // the Role of an older chart forbids it
+		if s.api.Get(ctx, kube.Core, kube.PodEvents, &events) == nil { // the Role of an older chart forbids it
 			reasons = reasonsOf(pods, s.lastPass, events)
 		}
 	}

@@ -8,10 +8,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/drey-sampler/drey/internal/text/screen"
 )
+
+// DeviceResources names the devices of XLA's platforms, as the chart requests them.
+var DeviceResources = map[string]string{"cuda": "nvidia.com/gpu", "tpu": "google.com/tpu"}
 
 // Pods is a pod list.
 type Pods struct {
@@ -79,31 +83,20 @@ func (all Conditions) Get(kind string) Condition {
 	return Condition{}
 }
 
-// Events is a list of the warnings about pods.
-type Events struct {
-	Items []event `json:"items"`
-}
-
-type event struct {
-	About struct {
-		Name string `json:"name"`
-	} `json:"involvedObject"`
-	Reason  string    `json:"reason"`
-	Message string    `json:"message"`
-	Last    time.Time `json:"lastTimestamp"`
-}
-
-// PodWarnings is the path of Events.
-const PodWarnings = "events?fieldSelector=type%3DWarning%2CinvolvedObject.kind%3DPod"
-
 // A Reason says why a pod is not running, or was lately killed.
 type Reason struct {
 	Pod, Node string
 	Code      string // Kubernetes' own, such as CrashLoopBackOff
 	Detail    string
-	// Starting says that the pod's status shows nothing wrong. Only an event can.
+	// Starting says that nothing is known to be wrong: the pod's status shows nothing, or its node is on its way.
 	Starting bool
 }
+
+// unschedulable is the code of a pod for which no node has room.
+const unschedulable = "Unschedulable"
+
+// NeedsEvents reports whether events can change a reason that was found without them.
+func (r Reason) NeedsEvents() bool { return r.Starting || r.Code == unschedulable }
 
 const (
 	// recent is how long a kill or an eviction is reported after its pod runs again. It outlasts the leases that were lost.
@@ -122,10 +115,13 @@ func (p *Pod) HasEnded() bool {
 // Reason returns why the pod is not running at a time, or false if there is nothing to say. events may be empty.
 func (p *Pod) Reason(now time.Time, events Events) (Reason, bool) {
 	r := p.reason(now)
-	if r.Starting {
+	switch {
+	case r.Starting:
 		if e := p.lastWarning(now, events); e != nil {
 			r = Reason{Code: e.Reason, Detail: e.Message}
 		}
+	case r.Code == unschedulable:
+		r = cmp.Or(p.scaleUp(now, events), r)
 	}
 	r.Pod, r.Node = p.Metadata.Name, p.Spec.Node
 	return r, r.Code != ""
@@ -192,18 +188,6 @@ func (p *Pod) disruption(now time.Time) Reason {
 
 func isRecent(t, now time.Time) bool { return t.IsZero() || now.Sub(t) < recent }
 
-func (p *Pod) lastWarning(now time.Time, events Events) (last *event) {
-	for i := range events.Items {
-		e := &events.Items[i]
-		isOver := e.Reason == "FailedScheduling" && p.Spec.Node != ""
-		isEarly := e.Reason == "Unhealthy" && now.Sub(p.Metadata.Created) < probeGrace
-		if e.About.Name == p.Metadata.Name && !isOver && !isEarly && (last == nil || e.Last.After(last.Last)) {
-			last = e
-		}
-	}
-	return last
-}
-
 // describe gives the exit status, and the error with which the process ended.
 func (t *termination) describe() string {
 	text := fmt.Sprintf("exit status %d", t.ExitCode)
@@ -269,13 +253,21 @@ func Describe(reasons []Reason) string {
 	return strings.Join(append(stuck, starting...), "; ")
 }
 
-// Waiting describes the pods that something keeps from running. It returns "" if there are none.
-func (all *Pods) Waiting() string {
+// Waiting describes the pods that something keeps from running, or whose node is on its way. It returns "" if there are none.
+// It calls events only if a pod has no node.
+func (all *Pods) Waiting(events func() Events) string {
+	events = sync.OnceValue(events)
 	var reasons []Reason
 	for i := range all.Items {
-		if r, ok := all.Items[i].Reason(time.Now(), Events{}); ok && !r.Starting {
-			reasons = append(reasons, r)
+		p := &all.Items[i]
+		r, ok := p.Reason(time.Now(), Events{})
+		if !ok || r.Starting {
+			continue
 		}
+		if r.NeedsEvents() {
+			r, _ = p.Reason(time.Now(), events())
+		}
+		reasons = append(reasons, r)
 	}
 	return Describe(reasons)
 }
