@@ -17,15 +17,20 @@ import (
 	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/run/remote"
 	"github.com/drey-sampler/drey/internal/system/freemem"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )
 
 // RunWorker runs a worker until ctx ends or the cluster drains it. Neither is an error, and the worker releases its
-// leases first. If a computation cannot be interrupted, the process is replaced by a new instance of itself.
+// leases first. If a computation cannot be interrupted or the device fails, the process is replaced by a new instance of itself.
 func RunWorker(ctx context.Context, cfg config.Worker) error {
 	err := runWorker(ctx, cfg)
-	if errors.Is(err, worker.ErrStuck) {
+	lostDevice := errors.As(err, new(*engine.DeviceLostError))
+	if errors.Is(err, worker.ErrStuck) || (lostDevice && !cfg.WithCoordinator) {
+		if ctx.Err() != nil { // the new process would not know of the signal
+			return nil
+		}
 		cfg.Log.Warn("restarting the worker", "reason", err.Error())
 		return fmt.Errorf("%w, and the worker cannot restart: %w", err, restart())
 	}
@@ -84,6 +89,9 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	}
 	w := worker.Config{
 		Name: name, Host: host, Node: cfg.Node, Version: cfg.Version, Slots: slots, Width: cfg.Batch, Engine: engine, Lanes: lanes, Share: true, Memory: cfg.Memory, Idle: cfg.Idle, Verify: verify(&cfg.Common), Log: log,
+	}
+	if engines.Devices(engine) > 0 {
+		w.Devices = deviceName(host, os.Getenv)
 	}
 	w.Compute = remote.Compute
 	w.MemoryLimit, w.Restartable = memoryForRuns(cfg.MaxMemory), true

@@ -26,6 +26,8 @@ type Register struct {
 	Features string
 	// Node is the machine under a worker whose Host is a container. It is empty otherwise, and in earlier versions.
 	Node string
+	// Devices identifies its GPUs or TPU chips, across restarts. It is empty if it has none, and in earlier versions.
+	Devices string
 }
 
 func (m *Register) fields(c *codec) {
@@ -38,6 +40,7 @@ func (m *Register) fields(c *codec) {
 	c.u32("Width", &m.Width)
 	c.more(func() bool { return m.Features != "" }, func(c *codec) { c.text("Features", &m.Features, maxFeatures*MaxToken) })
 	c.more(func() bool { return m.Node != "" }, func(c *codec) { c.text("Node", &m.Node, 4*MaxToken) })
+	c.more(func() bool { return m.Devices != "" }, func(c *codec) { c.text("Devices", &m.Devices, 16*MaxToken) })
 }
 
 func (c *codec) features(v *[]string) {

@@ -113,7 +113,7 @@ func sample(t Type) Message {
 	case *LeaseReply:
 		m.Moved, m.Features = nil, nil
 	case *Register:
-		m.Features, m.Node = "", ""
+		m.Features, m.Node, m.Devices = "", "", ""
 	case *Sharers:
 		*m = Sharers{Command: m.Command, Run: m.Run, Held: m.Held, Of: m.Of, Rate: m.Rate}
 	case *SharerList:

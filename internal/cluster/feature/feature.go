@@ -78,7 +78,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, DataFiles, TypedFiles, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps}
+	out := []string{CompactCheckpoints, DataFiles, TypedFiles, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps, LostDevices}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}

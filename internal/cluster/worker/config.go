@@ -25,6 +25,7 @@ type Config struct {
 	Name    transport.PartyID // of the worker
 	Host    string            // host name, for display
 	Node    string            // the machine, if Host is a container on it
+	Devices string            // as in transport.Register
 	Version string            // of drey
 	Slots   int               // packs advanced concurrently: the number of cores, or of the engine's devices
 	Width   int               // largest pack it accepts, in chains; 0 means any

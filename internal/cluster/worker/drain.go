@@ -36,7 +36,9 @@ func (w *worker) shutDown(ctx context.Context, reason string) {
 	}
 	w.halted.Store(true)
 	w.awaitAll(leases, begin.Add(drainTimeout), settled)
-	w.release(ctx, w.held(), reason)
+	leases = w.held() // first, so that a lease that the loss ends meanwhile is in one of the two lists
+	w.reportDeviceLoss(ctx)
+	w.release(ctx, leases, reason)
 }
 
 // awaitAll waits until a condition holds for every live lease, or until a deadline.
@@ -51,7 +53,7 @@ func (w *worker) reportEnd(l *lease) {
 	cause := context.Cause(l.ctx)
 	args := []any{"run", l.Run, "pack", l.Pack, "epoch", l.Epoch, "reason", cause}
 	var f failed
-	if !errors.As(cause, &f) {
+	if !errors.As(cause, &f) || isDeviceLoss(cause) { // shutDown reports the loss
 		w.cfg.Log.Info("lease ended", args...)
 		return
 	}

@@ -40,7 +40,7 @@ func newLive(t *testing.T) *live {
 		t.Fatal(err)
 	}
 	ctx, end := context.WithCancel(context.Background())
-	l := &live{real: &real{t, bus, t.TempDir(), bus.Connect()}, ctx: ctx}
+	l := &live{real: &real{t: t, bus: bus, dir: t.TempDir(), client: bus.Connect()}, ctx: ctx}
 	t.Cleanup(func() {
 		end()
 		l.parts.Wait()

@@ -22,6 +22,8 @@ type lease struct {
 	compact        bool     // the coordinator's version reads compact checkpoints
 	avoidsTroubles bool     // the coordinator supports feature.Troubles
 
+	countsLostDevices bool // the coordinator supports feature.LostDevices
+
 	mu           sync.Mutex       // guards the fields below
 	expiry       *time.Timer      // expires the lease
 	deadline     time.Time        // when it expires

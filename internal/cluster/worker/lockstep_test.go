@@ -143,7 +143,7 @@ func (x lockstepRun) on(t *testing.T, before, during func(*crew)) (c *crew) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		c = &crew{real: &real{t, bus, t.TempDir(), bus.Connect()}, members: map[string]member{}, tasks: map[string]int{}}
+		c = &crew{real: &real{t: t, bus: bus, dir: t.TempDir(), client: bus.Connect()}, members: map[string]member{}, tasks: map[string]int{}}
 		ctx, end := context.WithCancel(t.Context())
 		var finish func()
 		c.ctx, finish = context.WithCancel(ctx)

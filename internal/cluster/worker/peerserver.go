@@ -224,6 +224,7 @@ func (g *peerServer) open(ctx context.Context, x *servedRun) (*run, answerFunc, 
 // manage keeps a run open until it has been idle for a while or has failed.
 func (g *peerServer) manage(ctx context.Context, key servedKey, x *servedRun) {
 	r, answer, err := g.open(ctx, x)
+	g.w.noteDeviceLoss(key.run, err)
 	if shortage, ok := errors.AsType[transport.Shortage](err); ok { // it concerns this run, and not its source
 		g.w.troubles.record(string(key.run), x.grant.Lease, &trouble.Error{Kind: trouble.Memory, Cause: "it lacks the memory", Err: shortage})
 	} else {
@@ -312,6 +313,7 @@ func (g *peerServer) serve(ctx context.Context, key servedKey, input []byte) ([]
 		g.w.cfg.Log.Info("running warmup tasks for a peer", "run", r.id)
 	}
 	output, err := x.answer(ctx, input)
+	g.w.noteDeviceLoss(r.id, err)
 	if watchdog.ErrorIn(err) != nil || g.w.troubleOf(err) != nil { // it must be opened again
 		g.w.runs.discard(r)
 		x.mu.Lock()

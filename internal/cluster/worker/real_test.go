@@ -36,6 +36,7 @@ type real struct {
 	bus    *memory.Bus
 	dir    string
 	client transport.Transport
+	shell  *shell.Shell // set by coordinate
 }
 
 // coordinate runs a coordinator until ctx ends.
@@ -54,6 +55,7 @@ func (r *real) coordinate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.shell = sh
 	return sh.Alone(ctx)
 }
 
@@ -79,7 +81,7 @@ func (r *real) submit(cfg plan.Config, m prepared.Model) transport.RunID {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	reply, err := transport.Ask[*transport.Submitted](ctx, r.client, &transport.Submit{Command: transport.Command{Party: "client", Incarnation: 1, Sequence: 1}, Manifest: p})
+	reply, err := transport.Ask[*transport.Submitted](ctx, r.client, &transport.Submit{Command: nextCommand(), Manifest: p})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -174,7 +176,7 @@ func TestCluster(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				r := &real{t, bus, t.TempDir(), bus.Connect()}
+				r := &real{t: t, bus: bus, dir: t.TempDir(), client: bus.Connect()}
 				ctx, end := context.WithCancel(t.Context())
 				done := make(chan error, 1)
 				go func() { done <- r.coordinate(ctx) }()

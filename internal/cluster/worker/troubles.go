@@ -210,8 +210,9 @@ func (w *worker) recallTrouble(ctx context.Context, g *transport.Grant) *trouble
 }
 
 // handOver gives up all work on an open run if an error of it is a trouble. It is called where the error arises, since
-// samplers and jobs may turn an error into a result.
+// samplers and jobs may turn an error into a result. After the loss of the device it gives up all work.
 func (w *worker) handOver(ctx context.Context, r *run, g *transport.Grant, err error) {
+	w.noteDeviceLoss(r.id, err)
 	if w.troubleOf(err) == nil {
 		return
 	}

@@ -42,7 +42,7 @@ func TestLargeStates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &real{t, bus, t.TempDir(), bus.Connect()}
+		r := &real{t: t, bus: bus, dir: t.TempDir(), client: bus.Connect()}
 		ctx, end := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- r.coordinate(ctx) }()

@@ -32,6 +32,7 @@ type worker struct {
 	packings    packings
 	counters    counters
 	troubles    troubles
+	loss        deviceLoss
 	getsWeights atomic.Bool    // the coordinator has shown that it supports feature.Weights
 	signals     signals        // wakes the background loops
 	halted      atomic.Bool    // interrupts blocks in progress
@@ -70,6 +71,8 @@ func signal(c chan struct{}) {
 // Run leases and samples packs until ctx ends or the coordinator drains the worker. It then releases its leases within
 // five seconds and returns nil. It returns an error if it cannot start, because the configuration is invalid or the
 // coordinator rejects the worker. It waits for a coordinator that does not respond, for at most Config.Idle.
+//
+// If the engine loses its device, the worker drains itself and returns the engine.DeviceLostError.
 func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err := cfg.Validate(); err != nil {
 		return err
@@ -112,7 +115,14 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if w.stuck.Load() && ctx.Err() == nil {
 		return ErrStuck
 	}
-	return errors.Join(w.slots.clearIdle(), w.runs.end(), w.programs.close())
+	freeing := errors.Join(w.slots.clearIdle(), w.runs.end(), w.programs.close())
+	switch lost := w.loss.cause(); {
+	case lost == nil && !isDeviceLoss(freeing):
+		return freeing
+	case reason == lostReason && ctx.Err() == nil:
+		return lost
+	}
+	return nil // it was asked to exit, and the end of the process frees the device
 }
 
 func newWorker(t transport.Transport, cfg Config) (*worker, error) {
@@ -175,10 +185,14 @@ func (w *worker) register(ctx context.Context) error {
 	_, err := retry(ctx, func(ctx context.Context) (*transport.Done, error) {
 		m := &transport.Register{
 			Command: w.command(), Class: w.class, Engine: w.cfg.Engine.Name(), Drey: w.cfg.Version, Host: w.cfg.Host, Slots: uint32(w.cfg.Slots),
-			Width: uint32(w.cfg.Width), Features: strings.Join(features, ","), Node: w.cfg.Node,
+			Width: uint32(w.cfg.Width), Features: strings.Join(features, ","), Node: w.cfg.Node, Devices: w.cfg.Devices,
 		}
 		done, err := ask[*transport.Done](ctx, w, m)
-		if transport.KindOf(err) == transport.Corrupt && m.Node != "" { // older coordinators cannot decode the node
+		if transport.KindOf(err) == transport.Corrupt && m.Devices != "" { // older coordinators cannot decode the devices
+			m.Devices = ""
+			done, err = ask[*transport.Done](ctx, w, m)
+		}
+		if transport.KindOf(err) == transport.Corrupt && m.Node != "" { // nor the node
 			m.Node = ""
 			done, err = ask[*transport.Done](ctx, w, m)
 		}
@@ -218,6 +232,7 @@ func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.
 	l := newLease(ctx, g, asked, time.Duration(reply.DurationMillis)*time.Millisecond, func() { signal(w.signals.acquire) })
 	l.adopt, l.compact = slices.Contains(reply.Moved, g.Lease.Run), slices.Contains(reply.Features, feature.CompactCheckpoints)
 	l.avoidsTroubles = slices.Contains(reply.Features, feature.Troubles)
+	l.countsLostDevices = slices.Contains(reply.Features, feature.LostDevices)
 	w.mu.Lock()
 	if i := slices.IndexFunc(w.leases, func(x *lease) bool { return x.Run == l.Run }); i >= 0 {
 		l.backlog = w.leases[i].backlog
@@ -257,8 +272,13 @@ func (w *worker) runLease(l *lease) {
 	signal(w.signals.acquire)
 }
 
-// failureOf returns the cause of a lease that an error ends, and remembers a trouble.
+// failureOf returns the cause of a lease that an error ends, and remembers a trouble or the loss of the device.
 func (w *worker) failureOf(l *lease, err error) error {
+	if isDeviceLoss(err) {
+		w.loss.keep(l)
+		w.noteDeviceLoss(l.Run, err)
+		return err
+	}
 	if errors.As(err, new(unfit)) || l.ctx.Err() != nil {
 		return err
 	}

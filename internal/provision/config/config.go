@@ -183,6 +183,10 @@ type Worker struct {
 
 	Idle time.Duration // exit after being idle this long; 0 means never
 
+	// WithCoordinator says that the process also runs the coordinator, which counts the devices that a run ruins. The worker
+	// then returns the engine.DeviceLostError instead of restarting the process.
+	WithCoordinator bool
+
 	GradientTime time.Duration // as in worker.Config; no flag sets it
 }
 

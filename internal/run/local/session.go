@@ -335,7 +335,7 @@ func (r *session) follow(ctx context.Context, ends transport.Subscription) (stor
 			state, err = store.Failed, errors.New(end.Reason)
 		}
 	case err = <-broken:
-		state = store.Failed
+		state, err = store.Failed, explainLostDevice(err, r.plan.Config.Dir)
 	case err = <-r.storeErr:
 		state = store.Failed
 		// The worker need not wait for the ledger to take its last blocks.

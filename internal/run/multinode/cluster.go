@@ -22,6 +22,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/phrase"
+	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -197,13 +198,30 @@ func (l *Leader) withCluster(ctx context.Context, f func(context.Context, *clien
 	case <-running.Done():
 		return context.Cause(running)
 	case port := <-ports:
-		worker := watched(ctx, "worker", func(ctx context.Context) error { return l.work(ctx, l.term, net.JoinHostPort(loopback, port), log) })
+		worker := watched(ctx, "worker", func(ctx context.Context) error { return l.workOrLead(ctx, port, log) })
 		err = l.withFollowers(running, hosts, port, worker, f)
 	}
 	if err != nil && running.Err() != nil {
 		return context.Cause(running)
 	}
 	return err
+}
+
+// workOrLead runs the leader's own worker. If its device fails, the task goes on as the coordinator of the others: a restart
+// would forget that failure, and a run that ruins every device would never end.
+func (l *Leader) workOrLead(ctx context.Context, port string, log *os.File) error {
+	cfg := l.Workers
+	cfg.WithCoordinator = true
+	err := l.work(ctx, cfg, l.term, net.JoinHostPort(loopback, port), log)
+	if !errors.As(err, new(*engine.DeviceLostError)) {
+		return err
+	}
+	if l.term.count(workersDir) == 0 {
+		return fmt.Errorf("%w; no other task has a worker, and the same command continues the run in %s", err, l.Dir)
+	}
+	l.Note(fmt.Sprintf("task %d leaves the sampling to the others: %v", l.Task.Rank, err))
+	<-ctx.Done()
+	return nil
 }
 
 // coordinate runs the coordinator, and sends its port once it is ready.

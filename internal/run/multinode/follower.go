@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
@@ -130,7 +131,7 @@ func (f *follower) obey(ctx context.Context, s *status, alive bool) (err error) 
 				return err
 			}
 			defer os.Remove(mark)
-			return f.work(ctx, f.term, address, f.log)
+			return f.work(ctx, f.Workers, f.term, address, f.log)
 		})
 	case f.worker != nil && f.worker.hasEnded():
 		return f.worker.err
@@ -176,8 +177,7 @@ func reach(ctx context.Context, addresses []string) (string, error) {
 }
 
 // work runs this task's worker until ctx ends.
-func (j *Job) work(ctx context.Context, t term, address string, log *os.File) (err error) {
-	cfg := j.Workers
+func (j *Job) work(ctx context.Context, cfg config.Worker, t term, address string, log *os.File) (err error) {
 	cfg.NATS, cfg.Log = "tls://"+address, slog.New(slog.NewTextHandler(log, nil))
 	if cfg.Credentials, err = auth.Load(t.path(certsDir, string(auth.Worker))); err != nil {
 		return err

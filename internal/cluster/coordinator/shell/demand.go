@@ -139,7 +139,7 @@ func (s *Shell) Load(ctx context.Context) (load Load, leads bool) {
 			d = s.stages.between(r.Run, runs)
 		}
 		d.Engines = s.groups.engines(ctx, r)
-		load.Demands = append(load.Demands, used.limit(d, bounds))
+		load.Demands = append(load.Demands, s.placement.Load().withReplacements(r.Run, used.limit(d, bounds), workers))
 		for _, h := range s.workers.holdings(transport.RunID(r.Run)).Workers {
 			if h.Held > 0 {
 				load.Summing = append(load.Summing, s.workers.info(coordinator.WorkerID(h.Worker)).host)

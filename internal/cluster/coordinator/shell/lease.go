@@ -57,6 +57,7 @@ func (d *leaseService) register(ctx context.Context, m *transport.Register) (tra
 			*i = workerInfo{}
 		}
 		i.host, i.node, i.slots, i.registered = m.Host, m.Node, m.Slots, true
+		i.devices = m.Devices
 		i.features = strings.FieldsFunc(m.Features, func(c rune) bool { return c == ',' })
 	})
 	if out.Code == coordinator.OK {
@@ -351,6 +352,9 @@ func (d *leaseService) release(ctx context.Context, m *transport.Release) (trans
 		leases = append(leases, leaseID(l))
 	}
 	if err := d.failAfterOutage(ctx, m); err != nil {
+		return nil, err
+	}
+	if err := d.failAfterLostDevice(ctx, m); err != nil {
 		return nil, err
 	}
 	if !m.Failed || d.fallsBack(m) || d.repairs(ctx, m) {

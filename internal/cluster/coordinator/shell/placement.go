@@ -38,6 +38,8 @@ type history struct {
 	excluded    []coordinator.WorkerID // those that cannot compile it (fallback.go)
 	notCompiled string                 // the last one's reason
 
+	lostDevices []lostDevice // since the run was submitted or resumed (lostdevices.go)
+
 	losses []loss                       // since the run last committed a block
 	round  int                          // number of losses ever counted
 	joined map[coordinator.WorkerID]int // the round in which a worker last got a pack
@@ -178,7 +180,7 @@ func (p *placement) restrict(worker coordinator.WorkerID, in *coordinator.Schedu
 	for run, claim := range in.Claims {
 		t := p.trouble(run, worker)
 		switch {
-		case slices.Contains(t.excluded, worker) || p.avoids(run, worker, claim.Job):
+		case slices.Contains(t.excluded, worker) || p.avoids(run, worker, claim.Job) || p.leavesOutDevice(run, worker):
 			claim.Fit = coordinator.Unfit
 		case t.tooLargeFor(limit):
 			if p.verdict(run) == "" { // otherwise it is granted once more, since only a lease can fail a run
@@ -240,6 +242,9 @@ func (p *placement) trouble(run coordinator.RunID, worker coordinator.WorkerID) 
 
 // verdict returns why a run must fail, or "".
 func (p *placement) verdict(run coordinator.RunID) string {
+	if text := p.deviceVerdict(run); text != "" {
+		return text
+	}
 	t := p.trouble(run, "")
 	if len(t.losses) >= maxLosses || len(t.memoryLosses()) >= maxMemoryLosses {
 		if text, stuck := p.started(); stuck {
@@ -319,12 +324,16 @@ func (t trouble) lost() string {
 	return text
 }
 
-// notice says how memory, lost workers or a failed compilation hold up a run, or returns "".
+// notice says how memory, lost workers, a broken device or a failed compilation hold up a run, or returns "".
 func (p *placement) notice(run coordinator.RunID, leases int) string {
-	t := p.trouble(run, "")
+	t, device := p.trouble(run, ""), p.deviceNote(run)
 	switch {
 	case len(t.losses) >= suspectLosses:
 		return t.lost()
+	case device != "" && leases > 0:
+		return device
+	case device != "":
+		return device + ": the run waits for another worker; drey stop and drey resume try that device again"
 	case t.notCompiled != "" && (leases > 0 || !t.anyone):
 		return "other workers take over, because " + t.notCompiled
 	case !t.anyone || leases > 0:

@@ -25,6 +25,7 @@ type registry struct {
 type workerInfo struct {
 	host     string
 	node     string // as in transport.Register
+	devices  string // likewise
 	slots    uint32
 	memory   uint64  // bytes that it has for runs; 0 if unknown
 	capacity uint32  // total packs it accepts, as of its last lease request

@@ -95,7 +95,9 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.JobResult:
 		return r.jobResult(ctx, m.Run)
 	case *transport.Sharers:
-		list := r.workers.sharers(m)
+		list := r.workers.sharers(m, func(w coordinator.WorkerID) bool {
+			return r.leases.placement.leavesOutDevice(coordinator.RunID(m.Run), w)
+		})
 		r.leases.relieve(ctx, m)
 		return list, nil
 	case *transport.Holdings:

@@ -26,8 +26,8 @@ const maxSharers = 16
 const maxListedSharers = 256
 
 // sharers records which of a run's rows a worker holds, and returns the workers it may share passes with: live workers
-// of its replay class, whose sums have the same bits.
-func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
+// of its replay class, whose sums have the same bits, except those that are left out of the run.
+func (r *registry) sharers(m *transport.Sharers, isLeftOut func(coordinator.WorkerID) bool) *transport.SharerList {
 	r.update(m.Command.Party, func(i *workerInfo) {
 		if m.All {
 			return
@@ -52,7 +52,7 @@ func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
 	if m.Overdue != "" {
 		r.overdue(m.Run, transport.PartyID(m.Overdue))
 	}
-	out := r.group(m)
+	out := r.group(m, isLeftOut)
 	if slices.Contains(r.info(coordinator.WorkerID(m.Command.Party)).features, feature.Weights) { // others can't decode them
 		for _, w := range out.Workers {
 			out.Weights = append(out.Weights, r.info(coordinator.WorkerID(w.Worker)).weight())
@@ -62,7 +62,7 @@ func (r *registry) sharers(m *transport.Sharers) *transport.SharerList {
 }
 
 // group lists the workers that a request asks for.
-func (r *registry) group(m *transport.Sharers) *transport.SharerList {
+func (r *registry) group(m *transport.Sharers, isLeftOut func(coordinator.WorkerID) bool) *transport.SharerList {
 	workers := r.list(false).Workers
 	self := slices.IndexFunc(workers, func(w transport.WorkerSummary) bool { return w.Worker == m.Command.Party })
 	out := &transport.SharerList{}
@@ -73,7 +73,7 @@ func (r *registry) group(m *transport.Sharers) *transport.SharerList {
 	for i, w := range workers {
 		if i == self {
 			at = len(out.Workers)
-		} else if w.Class != workers[self].Class || w.Draining || w.Lost() {
+		} else if w.Class != workers[self].Class || w.Draining || w.Lost() || isLeftOut(coordinator.WorkerID(w.Worker)) {
 			continue
 		}
 		out.Workers = append(out.Workers, transport.Sharer{Worker: w.Worker, Slots: max(1, w.Slots)})

@@ -102,6 +102,8 @@ type Shell struct {
 	groups *workerGroups
 	waits  *waitClocks
 	stages lastStages
+
+	placement atomic.Pointer[placement] // of the latest term
 }
 
 // New returns a shell, which is inactive until Lead is called.
@@ -242,6 +244,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 	passing := &tempObjects{states: map[coordinator.Tenure][]transport.Digest{}}
 	people := &quotaPolicy{view: t.View, catalog: s.catalog, limits: s.cfg.Limits}
 	places := &placement{view: t.View, workers: s.workers, coming: s.cfg.Coming, began: t.began, runs: map[coordinator.RunID]*history{}}
+	s.placement.Store(places)
 	reports := &reportBuffer{view: t.View, bus: bus, backups: s.backups, maxInline: s.cfg.MaxInline, log: log, held: map[blockKey]*report{}}
 	r := &leaderTerm{
 		Shell: s, proposer: t, out: out, temp: passing, reports: reports,

@@ -76,7 +76,8 @@ func (p *placement) able(run coordinator.RunID) []coordinator.WorkerState {
 	p.view(func(m *coordinator.Machine) { all, eligible = m.Workers(), m.EligibleWorkers(run) })
 	t := p.trouble(run, "")
 	return slices.DeleteFunc(p.workers.alive(all, p.began), func(w coordinator.WorkerState) bool {
-		return !slices.Contains(eligible, w.Worker) || slices.Contains(t.excluded, w.Worker) || t.tooLargeFor(p.workers.info(w.Worker).memory)
+		return !slices.Contains(eligible, w.Worker) || slices.Contains(t.excluded, w.Worker) || t.tooLargeFor(p.workers.info(w.Worker).memory) ||
+			p.leavesOutDevice(run, w.Worker)
 	})
 }
 
