@@ -266,8 +266,8 @@ func TestFieldsOfLaterVersions(t *testing.T) {
 		skipped bool
 	}{
 		{sample(13), []byte{7}, true},
-		{register, []byte{0, 0, 0, 0, 0, 0, 0, 0, 7}, true}, // no Features, no Node
-		{later()[56], []byte{0, 0, 0, 0, 7, 7}, true},       // no Warmups
+		{register, []byte{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 7}, true}, // no Features, Node or Devices
+		{later()[56], []byte{0, 0, 0, 0, 7, 7}, true},                   // no Warmups
 		{later()[42], []byte{7}, false},
 		{sample(20), []byte{7}, false},
 	} {
