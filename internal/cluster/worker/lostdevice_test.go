@@ -273,6 +273,9 @@ func TestDeviceFailsInSharedWork(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			gpus := []*gpu{{name: "a"}, {name: "b"}}
 			g := gpus[fault.worker]
+			if fault.worker == 1 { // with a pack of its own, the peer would also notice the loss through that
+				g.request = askForNoPacks
+			}
 			c := fault.run.on(t, func(c *crew) {
 				if g.fails = always; fault.method != "" {
 					g.fails = once(fault.method, 1, fault.after)
@@ -289,6 +292,13 @@ func TestDeviceFailsInSharedWork(t *testing.T) {
 			}
 		})
 	}
+}
+
+func askForNoPacks(m transport.Sealed, next func() ([]byte, error)) ([]byte, error) {
+	if _, ok := m.(*transport.Lease); ok {
+		return nil, errDead
+	}
+	return next()
 }
 
 func takeShardTime(ctx context.Context, n int) error {
