@@ -120,7 +120,7 @@ func (x *executable) NewSessionOn(device int) (engine.Session, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
 	}
-	c, err := x.program.NewCallOn(device, x.f.In, x.f.Out, x.donate, x.meters[device].moved)
+	c, err := x.program.NewCallOn(device, x.f.In, x.f.Out, x.donate, x.meters.of[device].moved)
 	if err != nil {
 		x.devices.give(device, x.residentBytes())
 		return nil, fmt.Errorf("%s: session: %w", x.f.Name, err)
@@ -134,7 +134,7 @@ func (s *session) Run() error {
 		return s.explain("run", err)
 	}
 	defer s.x.devices.give(s.device, s.x.memory.Temporary)
-	meter := s.x.meters[s.device]
+	meter := s.x.meters.of[s.device]
 	meter.begin()
 	defer meter.end()
 	return s.explain("run", s.call.Run())

@@ -25,7 +25,7 @@ func Built() error { return nil }
 type Engine struct {
 	*connection
 	programs cache
-	meters   []*meter // one for each device
+	meters   *meters
 }
 
 var _ engine.Engine = (*Engine)(nil)
@@ -44,7 +44,7 @@ func Open(platform string, cfg Config) (engine.Engine, error) {
 		}
 		dir = filepath.Join(dir, "programs")
 	}
-	return &Engine{connection: c, programs: cache{dir}, meters: newMeters(len(c.devices.used), nil)}, nil
+	return &Engine{connection: c, programs: cache{dir}, meters: newMeters(len(c.devices.used))}, nil
 }
 
 // Describe describes the engine that Open returns.
@@ -182,7 +182,7 @@ type executable struct {
 	program *pjrt.Executable
 	memory  pjrt.Memory
 	devices *devices
-	meters  []*meter
+	meters  *meters
 }
 
 // Close frees the program on the device.

@@ -23,16 +23,15 @@ type meter struct {
 	since   time.Time // when running last rose from 0
 }
 
-// newMeters returns a meter for each device. parents is nil, or has one for each.
-func newMeters(devices int, parents []*meter) []*meter {
-	meters := make([]*meter, devices)
-	for i := range meters {
-		meters[i] = new(meter)
-		if parents != nil {
-			meters[i].parent = parents[i]
-		}
+// meters holds an engine's meter of each device. Behind a pointer, it keeps Engine comparable.
+type meters struct{ of []*meter }
+
+func newMeters(devices int) *meters {
+	all := &meters{of: make([]*meter, devices)}
+	for i := range all.of {
+		all.of[i] = new(meter)
 	}
-	return meters
+	return all
 }
 
 // moved counts bytes that were copied to and from the device.
@@ -83,8 +82,8 @@ func (m *meter) read() engine.Usage {
 
 // Usage implements engine.Metered.
 func (e *Engine) Usage() []engine.Usage {
-	usage := make([]engine.Usage, len(e.meters))
-	for i, m := range e.meters {
+	usage := make([]engine.Usage, len(e.meters.of))
+	for i, m := range e.meters.of {
 		usage[i] = m.read()
 	}
 	return usage
@@ -93,7 +92,10 @@ func (e *Engine) Usage() []engine.Usage {
 // Fork implements engine.Metered.
 func (e *Engine) Fork() engine.Engine {
 	fork := *e
-	fork.meters = newMeters(len(e.meters), e.meters)
+	fork.meters = newMeters(len(e.meters.of))
+	for i, parent := range e.meters.of {
+		fork.meters.of[i].parent = parent
+	}
 	return &fork
 }
 
