@@ -64,6 +64,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	if err != nil {
 		return err
 	}
+	registry.WatchDevices(engine)
 	if slow := engines.Slow(engine.Name()); slow != "" {
 		log.Warn(slow)
 	}
