@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
@@ -28,6 +29,10 @@ type Posterior struct {
 	rows   Data       // the new rows that the draws predict, or nil
 
 	estimates atomic.Pointer[[]byte] // see fitted.Host.Estimates
+
+	sampledHere  bool      // its first summary is then a stage of the run
+	firstSummary sync.Once // sets summaryTime
+	summaryTime  time.Duration
 
 	mu  sync.Mutex // guards what follows
 	err error
@@ -204,6 +209,7 @@ func (p *Posterior) SummaryWith(prob float64) *Summary {
 	if !(prob > 0 && prob < 1) {
 		panic(fmt.Sprintf("drey: a summary with intervals of probability %v: want more than 0 and less than 1", prob))
 	}
+	began := time.Now()
 	s, err := results.Summarise(p.draws, prob)
 	if err == nil {
 		s.StoreVerdict(p.draws)
@@ -212,6 +218,13 @@ func (p *Posterior) SummaryWith(prob float64) *Summary {
 	if err != nil {
 		p.note(err)
 		return &Summary{source: &results.Summary{Run: p.draws.Run(), Prob: prob}}
+	}
+	if p.sampledHere {
+		p.firstSummary.Do(func() {
+			p.summaryTime = time.Since(began)
+			results.StoreSummaryTime(p.draws, p.summaryTime)
+		})
+		s.CountTime(p.summaryTime)
 	}
 	return newSummary(s)
 }

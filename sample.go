@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
@@ -158,7 +159,7 @@ func (s *settings) data(given Data, run *plan.Config) (source.Request, error) {
 }
 
 func (s *settings) bindAndSample(ctx context.Context, unbound source.Model, given Data) (*Posterior, error) {
-	cfg := plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice}
+	cfg := plan.Config{Run: s.config, Funnel: s.funnel, Notice: s.notice, Began: time.Now()}
 	// The posterior may read streamed rows again after ctx has ended.
 	reading, interrupt := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { interrupt(context.Cause(ctx)) })()
@@ -181,7 +182,9 @@ func (s *settings) bindAndSample(ctx context.Context, unbound source.Model, give
 	if draws == nil {
 		return nil, err
 	}
-	return newPosterior(draws, m), err
+	p := newPosterior(draws, m)
+	p.sampledHere = true
+	return p, err
 }
 
 // source returns the base name of the file that load reads, "" if it reads none.

@@ -73,13 +73,14 @@ func TestXLAMixedEngines(t *testing.T) {
 	}
 }
 
-// TestXLAWorkerIsRecorded checks that a default run on an XLA worker has a transport map, and names that worker's engine.
+// TestXLAWorkerIsRecorded checks that a default run on an XLA worker has a transport map, and names that worker's engine. It
+// has the planner's timings, the reviewer's, and the worker's use of its device.
 func TestXLAWorkerIsRecorded(t *testing.T) {
 	require.SlowXLA(t)
 	u, _, _ := open(t)
 	deviceWorker(t, u, "1")
 	summary := u.must(t, "run", "eight-schools", "--cluster", u.cluster, "--seed", "1", "--json", "--out", filepath.Join(t.TempDir(), "run"))
-	for _, want := range []string{`"engine": ?"xla:cpu"`, `"kernel": ?"split"`} {
+	for _, want := range []string{`"engine": ?"xla:cpu"`, `"kernel": ?"split"`, `"map":`, `"checks": ?[0-9]`, `"summary": ?[0-9]`, `"calls": ?[1-9]`} {
 		if !regexp.MustCompile(want).MatchString(summary) {
 			t.Errorf("the summary lacks %s:\n%s", want, summary)
 		}

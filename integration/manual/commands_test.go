@@ -67,8 +67,12 @@ func TestPages(t *testing.T) {
 // varying is what differs from one run to the next: a time, or a number in a time.
 var varying = regexp.MustCompile(`[0-9][0-9.e+]* (s|ms|ESS/s)\b`)
 
+// stageTimes is the line of a summary that only a slow run has.
+var stageTimes = regexp.MustCompile(`(?ms)^Time: .*? s\.\n`)
+
 // matches reports whether a page shows what a command printed.
 func matches(shown, printed string) bool {
+	printed = stageTimes.ReplaceAllString(printed, "")
 	plain := func(s string) string { return "\n" + strings.Trim(varying.ReplaceAllString(s, "N $1"), "\n") + "\n" }
 	pattern := regexp.QuoteMeta(plain(shown))
 	pattern = strings.ReplaceAll(pattern, "\n…\n", "\n(?:.*\n)*") // lines
@@ -89,6 +93,7 @@ func TestMatches(t *testing.T) {
 		{"a+\n", "aa\n", false},
 		{"done in 0.18 s\n", "done in 12 s\n", true},
 		{"done in 0.18 s\n", "done in vain\n", false},
+		{"a\nb\n", "a\nTime: map 8.5 s,\nsampling 3.0 s.\nb\n", true},
 		{"a\n…\n", "a\n", true},
 		{"a\n…\n", "a\nb\nc\n", true},
 		{"a\n…\nd\n", "a\nb\nc\n", false},

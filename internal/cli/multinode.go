@@ -103,7 +103,7 @@ func (c *command) sampleAsLeader(ctx context.Context, l *multinode.Leader, r mul
 	}
 	r.Report = func(ctx context.Context, p *prepared.Sampler) error {
 		return c.withCheckedRun(ctx, l.Dir, p, func(r *fitted.Run) error {
-			return c.report(r.Draws, l.Dir, summaryOptions{prob: o.intervals, outputFlags: o})
+			return c.report(r.Draws, l.Dir, summaryOptions{prob: o.intervals, outputFlags: o, endsRun: true})
 		})
 	}
 	r.Open = func(ctx context.Context) error {

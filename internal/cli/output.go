@@ -148,11 +148,13 @@ type summaryOptions struct {
 	to       string // spreadsheet to write; "" prints a table
 	more     int    // lines that follow the summary on the screen
 	view     summary.View
+	endsRun  bool // this command has sampled, so the summary's time counts as the run's
 }
 
 // report prints the summary of a run.
 func (c *command) report(d results.Draws, dir string, how summaryOptions) error {
 	defer concurrent.Stage("summary")()
+	began := time.Now()
 	end := c.busy(how.outputFlags, "summarising the draws")
 	run := c.host("summary").Wrap(d, prepared.Model{})
 	run.Dir = cmp.Or(run.Dir, dir)
@@ -173,6 +175,11 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 		return err
 	}
 	s.StoreVerdict(d)
+	if how.endsRun {
+		took := time.Since(began)
+		s.CountTime(took)
+		results.StoreSummaryTime(d, took)
+	}
 	c.outcome = strings.Join(append([]string{summary.About(s) + ", in " + cmp.Or(how.run, dir) + ": " + progress.VerdictText(s.Verdict())}, summary.Notes(s)...), "\n")
 	if err := c.printSummary(s, d, dir, how); err != nil || !how.requireConvergence {
 		return err

@@ -94,6 +94,7 @@ func (c *command) continueRun(ctx context.Context, name, verb string, o outputFl
 // continueModel is continueRun once the model is open.
 func (c *command) continueModel(ctx context.Context, at runLocation, verb string, m prepared.Model, o outputFlags, more local.ContinueOptions) error {
 	show, dir := c.display(o), at.dir
+	more.Began = c.began
 	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, at.run))
 	if stored, err := store.ReadRun(dir); err == nil {
 		if notice := prepared.VersionNotice(stored, verb == "extend"); notice != "" {

@@ -266,5 +266,5 @@ func (c *command) finish(ctx context.Context, r *local.Result, cause error, dir 
 		return fmt.Errorf("the run was stopped after %s without draws%s; to continue: %s resume %s",
 			run.StoppedAfter, chainsWithoutDraws(r.Draws), c.call(), place)
 	}
-	return c.reportSaved(ctx, r.Draws, dir, place, summaryOptions{prob: o.intervals, outputFlags: o})
+	return c.reportSaved(ctx, r.Draws, dir, place, summaryOptions{prob: o.intervals, outputFlags: o, endsRun: true})
 }

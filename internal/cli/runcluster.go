@@ -97,7 +97,7 @@ func (c *command) reportFromCluster(ctx context.Context, cluster *clusterFlags, 
 	if c.download.checked {
 		planned = nil
 	}
-	how, place := summaryOptions{prob: o.intervals, outputFlags: o}, out.at
+	how, place := summaryOptions{prob: o.intervals, outputFlags: o, endsRun: true}, out.at
 	if out.at != out.dir {
 		how.run, how.latest, place = string(id), false, fmt.Sprintf("%s at %s", id, natsclient.Redacted(cluster.address()))
 		c.note(fmt.Sprintf("the draws stay on the cluster, because %s can't be written here: %s pull %s DIR downloads them", runsDir, c.Name, id))

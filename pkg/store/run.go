@@ -225,23 +225,6 @@ type Input struct {
 // Settings are the choices of a run that its draws depend on, and which of its sites are kept.
 type Settings = settings.Settings
 
-// Seconds are wall-clock durations.
-type Seconds struct {
-	Trace    Float `json:"trace"`
-	Compile  Float `json:"compile"`
-	Warmup   Float `json:"warmup"`
-	Sampling Float `json:"sampling"`
-	Total    Float `json:"total"`
-}
-
-// DeviceUsage counts what one run did on the devices of an XLA engine. Each count is a sum over the devices.
-type DeviceUsage struct {
-	Calls           int64 `json:"calls"` // of compiled programs
-	BytesToDevice   int64 `json:"bytes_to_device"`
-	BytesFromDevice int64 `json:"bytes_from_device"`
-	BusySeconds     Float `json:"busy_seconds"` // wall time during which at least one of the run's calls ran on a device
-}
-
 // RunCounts are totals over all chains.
 type RunCounts struct {
 	Leapfrogs       int64 `json:"leapfrogs"` // of sampling

@@ -90,6 +90,7 @@ var messageTypes = map[Type]func() Message{
 	88: func() Message { return new(Troubles) },
 	89: func() Message { return new(Derive) },
 	90: func() Message { return new(ReadFile) }, 91: func() Message { return new(Chunk) },
+	92: func() Message { return new(Costs) },
 }
 
 // typeNumbers is the inverse of messageTypes.

@@ -49,6 +49,9 @@ const DeclaredTypes = "declared_types"
 // rows has a choice of this name.
 const ExactRows = "exact rows"
 
+// Costs is a coordinator's ability to record transport.Costs.
+const Costs = "costs"
+
 // Jobs is the ability to compute the jobs of package task for submitters of the same version. It depends on a worker's
 // configuration, and so is not among Own.
 const Jobs = "jobs"
@@ -78,7 +81,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, DataFiles, TypedFiles, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps, LostDevices}
+	out := []string{CompactCheckpoints, DataFiles, TypedFiles, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps, LostDevices, Costs}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}

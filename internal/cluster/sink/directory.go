@@ -196,7 +196,8 @@ func (d *directory) block(b *transport.Block, c *transport.Content) (store.Block
 
 // end records the outcome of a run with the given target of draws per chain. The caller holds mu.
 func (d *directory) end(ctx context.Context, l View, id transport.RunID, e Ending, draws uint64) error {
-	if d.state == e.State && d.blocks.Run().Seconds == e.Seconds { // otherwise it was extended and has ended again
+	recorded := d.blocks.Run().Seconds
+	if d.state == e.State && recorded == withChains(recorded, e) { // otherwise it was extended and has ended again
 		return nil
 	}
 	counts, err := d.blocks.Counts()
@@ -207,7 +208,8 @@ func (d *directory) end(ctx context.Context, l View, id transport.RunID, e Endin
 		e.Warmup.Modes = l.WarmupModes(ctx, id)
 	}
 	err = d.blocks.Update(func(run *store.Run) {
-		run.State, run.Error, run.Counts, run.Seconds, run.Warmup, run.MadeBy = e.State, e.Error, counts, e.Seconds, e.Warmup, e.MadeBy
+		run.State, run.Error, run.Counts, run.Warmup, run.MadeBy = e.State, e.Error, counts, e.Warmup, e.MadeBy
+		run.Seconds = withChains(run.Seconds, e)
 		run.StoppedAfter = e.StoppedAfter
 		recordEngine(run, e.Classes)
 		run.Settings.Draws = max(run.Settings.Draws, int(draws)) // it may have been extended

@@ -38,10 +38,11 @@ func (s *Sink) snapshot(ctx context.Context, l View, run transport.RunID, only *
 			s.cfg.Log.Warn("serving a run without its checks", "run", string(run), "reason", err.Error())
 		}
 	}
+	s.recordCosts(ctx, run)
 	o.Only = excerptOf(only)
 	o.Amend = func(r *store.Run) {
 		if r.State == store.Running {
-			r.Seconds, r.Warmup, r.MadeBy = ending.Seconds, ending.Warmup, ending.MadeBy
+			r.Seconds, r.Warmup, r.MadeBy = withChains(r.Seconds, ending), ending.Warmup, ending.MadeBy
 			recordEngine(r, ending.Classes)
 		}
 		if checks != nil {
@@ -58,7 +59,7 @@ func (s *Sink) bringUpToDate(ctx context.Context, l View, run transport.RunID) (
 		return ending, err
 	}
 	stored, unread := store.ReadRun(s.cfg.Path(run))
-	isRecorded := unread == nil && stored.State == ending.State && stored.Seconds == ending.Seconds && uint64(stored.Settings.Draws) >= ledger.Draws
+	isRecorded := unread == nil && stored.State == ending.State && stored.Seconds == withChains(stored.Seconds, ending) && uint64(stored.Settings.Draws) >= ledger.Draws
 	if isRecorded && store.HasLedger(s.cfg.Path(run)) {
 		return ending, nil
 	}

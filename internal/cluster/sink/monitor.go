@@ -88,6 +88,7 @@ func (s source) Review(ctx context.Context, run transport.RunID) (checks *store.
 }
 
 func (s source) SaveChecks(ctx context.Context, run transport.RunID, checks *store.Run) error {
+	s.sink.recordCosts(ctx, run) // the time of those checks
 	return s.sink.amend(ctx, run, func(r *store.Run) { r.SetChecks(checks) }, func(dir string) error { return store.SaveChecks(dir, checks) })
 }
 

@@ -102,6 +102,7 @@ type Sink struct {
 	exports       exports
 	downloads     downloads
 	monitor       *monitor.Monitor
+	costs         pendingCosts
 
 	mu           sync.Mutex // guards the fields below
 	runs         map[transport.RunID]*directory
@@ -267,6 +268,7 @@ func (s *Sink) Note(ctx context.Context, l View, run transport.RunID) error {
 		if err != nil {
 			return err
 		}
+		s.recordCosts(ctx, run)
 		over, err := d.flushLedger(ctx, l, run, s.cfg.Group != nil)
 		if over {
 			s.drop(run, d)

@@ -112,7 +112,7 @@ func (s *sharing) open(threads int) error {
 		return nil
 	}
 	j := s.run.job
-	own, err := pass.NewPass(s.run.watchdog.Engine(s.w.cfg.Engine), j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
+	own, err := pass.NewPass(s.run.watchdog.Engine(s.run.engine.engine), j.Bundle.Surrogate, j.Columns, j.Config.Rows, threads)
 	if err != nil {
 		return err
 	}

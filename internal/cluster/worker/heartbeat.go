@@ -59,6 +59,9 @@ func (w *worker) sendHeartbeats(ctx context.Context) error {
 	for sequence := uint64(0); ; sequence++ {
 		w.reportMemory(ctx, &told)
 		w.reportTroubles(ctx, &troubles)
+		for e, run := range w.runs.engines() { // a peer publishes no blocks
+			w.reportUsage(ctx, run, e)
+		}
 		select {
 		case <-ctx.Done():
 			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)

@@ -120,6 +120,9 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 		return nil, err
 	}
 	w.cfg.Log.Info("job computed", "run", r.id, "kind", call.Kind, "seconds", time.Since(began).Seconds())
+	if call.Kind == task.Review {
+		w.sendCosts(l.ctx, &transport.Costs{Run: call.Planner.Run, CheckNanos: uint64(time.Since(began))})
+	}
 	content, err := task.Content(result)
 	if err != nil {
 		return nil, err

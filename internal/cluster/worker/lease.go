@@ -49,8 +49,9 @@ type outgoingBlock struct {
 	resent   bool      // it has been published before
 	doubted  time.Time // when the bus may have lost it; zero if there is no sign of that since it was last sent
 	warmup   bool
-	first    uint64 // index of its first draw
-	onCommit func() // if not nil, called once the block is committed
+	first    uint64     // index of its first draw
+	onCommit func()     // if not nil, called once the block is committed
+	engine   *runEngine // that made it; nil for a job's result
 }
 
 // newLease returns the lease for a grant that was requested at the time asked.

@@ -25,6 +25,7 @@ type cachedProgram struct {
 	program  func() (*chain.Program, error)
 	starts   []chain.Start      // the initialisations that program was compiled for
 	watchdog *watchdog.Watchdog // the one that program was compiled for
+	engine   *runEngine         // likewise
 	users    int
 }
 
@@ -65,7 +66,7 @@ func (a *programCache) acquire(r *run, told string, compile func() (*chain.Progr
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	k := &cachedProgram{key: key, size: r.manifest.Program.Size, program: sync.OnceValues(compile), starts: r.job.Starts, watchdog: r.watchdog}
+	k := &cachedProgram{key: key, size: r.manifest.Program.Size, program: sync.OnceValues(compile), starts: r.job.Starts, watchdog: r.watchdog, engine: r.engine}
 	if i := slices.IndexFunc(a.entries, func(k *cachedProgram) bool { return k.key == key }); i >= 0 {
 		k = a.entries[i]
 		a.entries = slices.Delete(a.entries, i, i+1)

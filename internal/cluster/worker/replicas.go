@@ -24,7 +24,7 @@ type replicaMap struct {
 
 // shareReplicas compiles the trajectories of a run whose job has been loaded, and starts recruiting peers for them.
 func (w *worker) shareReplicas(r *run, g *transport.Grant) (*replicaMap, error) {
-	own, err := chain.NewReplicaRunner(r.watchdog.Engine(w.cfg.Engine), r.job.Bundle, r.job.Columns, w.passThreads())
+	own, err := chain.NewReplicaRunner(r.watchdog.Engine(r.engine.engine), r.job.Bundle, r.job.Columns, w.passThreads())
 	if err != nil {
 		return nil, err
 	}

@@ -47,6 +47,7 @@ type run struct {
 	parts          int                // as in store.PlanFacts
 	tiles          int                // as in chain.Packing
 	watchdog       *watchdog.Watchdog // of its programs; leases and peers hold it while they want results
+	engine         *runEngine         // compiles its programs; nil for a pure job
 	footprint      footprint
 	parsed         parsedDecision
 
@@ -142,6 +143,7 @@ const largeSlot = 64 << 20
 func (w *worker) compileRun(r *run, g *transport.Grant) (err error) {
 	cfg, manifest := r.job.Config, r.manifest
 	r.watchdog = w.newWatchdog(r.job)
+	r.engine = newRunEngine(w.cfg.Engine)
 	if r.batchSize = int(manifest.Width); !w.cfg.Lanes && r.job.Bundle.Surrogate == nil { // with a surrogate, chains share passes over the rows
 		r.batchSize = chain.BatchWidth(r.job.Columns, r.batchSize)
 	}
@@ -214,7 +216,7 @@ func (r *run) spread() int { return r.job.Config.ConcurrentReplicas(r.job.Bundle
 
 // program sets a run's program, from the cache or by compiling it.
 func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
-	watched := r.watchdog.Engine(w.cfg.Engine)
+	watched := r.watchdog.Engine(r.engine.engine)
 	compile := func() (p *chain.Program, err error) {
 		begin := time.Now()
 		err = chain.Guard(func() (err error) {
@@ -239,6 +241,7 @@ func (w *worker) program(r *run, cfg chain.Config, told string) (err error) {
 	p, err := k.program()
 	if err == nil {
 		r.program, r.job.Starts, r.watchdog = p.WithDataAndSeed(r.job.Bundle, r.job.Columns, cfg.Seed), k.starts, k.watchdog
+		r.engine = k.engine
 	}
 	return err
 }

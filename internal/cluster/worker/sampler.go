@@ -180,7 +180,7 @@ func (w *worker) block(l *lease, p *pack, at *cursor, previous transport.Digest)
 			return nil, err
 		}
 	}
-	x := &outgoingBlock{warmup: !at.sampling(), first: at.first}
+	x := &outgoingBlock{warmup: !at.sampling(), first: at.first, engine: p.run.engine}
 	content, err := w.enclose(l, x, p.run, made.content)
 	if err != nil {
 		return nil, err

@@ -28,6 +28,7 @@ func (w *worker) send(l *lease) error {
 		if again {
 			w.cfg.Log.Warn("resending a block", "run", l.Run, "pack", l.Pack, "epoch", l.Epoch, "block", next.block.Index)
 		}
+		w.reportUsage(l.ctx, l.Run, next.engine) // first, since the block may end the run
 		if err := w.publish(l, next, again); err != nil {
 			return err
 		}

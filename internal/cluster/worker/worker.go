@@ -19,25 +19,26 @@ import (
 
 // worker is the state of a worker process.
 type worker struct {
-	cfg         Config
-	class       string
-	loopTimeout time.Duration
-	transport   transport.Transport
-	commands    commands
-	runs        *runs
-	programs    programCache
-	slots       *slots
-	peers       peerServer
-	memory      memory
-	packings    packings
-	counters    counters
-	troubles    troubles
-	loss        deviceLoss
-	getsWeights atomic.Bool    // the coordinator has shown that it supports feature.Weights
-	signals     signals        // wakes the background loops
-	halted      atomic.Bool    // interrupts blocks in progress
-	stuck       atomic.Bool    // a call of the engine does not return
-	holds       sync.WaitGroup // counts the leases' goroutines
+	cfg          Config
+	class        string
+	loopTimeout  time.Duration
+	transport    transport.Transport
+	commands     commands
+	runs         *runs
+	programs     programCache
+	slots        *slots
+	peers        peerServer
+	memory       memory
+	packings     packings
+	counters     counters
+	troubles     troubles
+	loss         deviceLoss
+	refusesCosts atomic.Bool    // the last grant came from a coordinator without feature.Costs
+	getsWeights  atomic.Bool    // the coordinator has shown that it supports feature.Weights
+	signals      signals        // wakes the background loops
+	halted       atomic.Bool    // interrupts blocks in progress
+	stuck        atomic.Bool    // a call of the engine does not return
+	holds        sync.WaitGroup // counts the leases' goroutines
 
 	mu           sync.Mutex // guards the fields below
 	leases       []*lease
@@ -233,6 +234,7 @@ func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.
 	l.adopt, l.compact = slices.Contains(reply.Moved, g.Lease.Run), slices.Contains(reply.Features, feature.CompactCheckpoints)
 	l.avoidsTroubles = slices.Contains(reply.Features, feature.Troubles)
 	l.countsLostDevices = slices.Contains(reply.Features, feature.LostDevices)
+	w.refusesCosts.Store(!slices.Contains(reply.Features, feature.Costs))
 	w.mu.Lock()
 	if i := slices.IndexFunc(w.leases, func(x *lease) bool { return x.Run == l.Run }); i >= 0 {
 		l.backlog = w.leases[i].backlog

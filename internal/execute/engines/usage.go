@@ -12,7 +12,7 @@ func Usage(e engine.Engine) (sum store.DeviceUsage) {
 		return sum
 	}
 	for _, u := range metered.Usage() {
-		sum = AddUsage(sum, store.DeviceUsage{
+		sum = sum.Add(store.DeviceUsage{
 			Calls:           u.Calls,
 			BytesToDevice:   u.BytesToDevice,
 			BytesFromDevice: u.BytesFromDevice,
@@ -20,13 +20,4 @@ func Usage(e engine.Engine) (sum store.DeviceUsage) {
 		})
 	}
 	return sum
-}
-
-// AddUsage returns the sum of two counts.
-func AddUsage(a, b store.DeviceUsage) store.DeviceUsage {
-	a.Calls += b.Calls
-	a.BytesToDevice += b.BytesToDevice
-	a.BytesFromDevice += b.BytesFromDevice
-	a.BusySeconds += b.BusySeconds
-	return a
 }

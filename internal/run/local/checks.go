@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
@@ -20,6 +21,7 @@ func recordChecks(ctx context.Context, p *prepared.Sampler, w *store.BlockWriter
 	if before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
 	}
+	began := time.Now()
 	d, err := results.OpenOwn(w.Dir())
 	if err != nil {
 		return err
@@ -30,7 +32,10 @@ func recordChecks(ctx context.Context, p *prepared.Sampler, w *store.BlockWriter
 	if err := d.Close(); err != nil || ctx.Err() != nil { // the next summary repeats interrupted checks
 		return err
 	}
-	return w.Update(func(run *store.Run) { run.SetChecks(checked) })
+	return w.Update(func(run *store.Run) {
+		run.SetChecks(checked)
+		run.Seconds.Checks += secondsSince(began)
+	})
 }
 
 // recordEvidence adds the bridge sampling estimate to the description of a finished run. See recordChecks for
@@ -39,10 +44,14 @@ func recordEvidence(p *prepared.Sampler, w *store.BlockWriter, before *store.Run
 	if !p.HasEvidence() || before.State == store.Done && before.Settings.Draws >= w.Run().Settings.Draws {
 		return nil
 	}
+	began := time.Now()
 	d, err := results.OpenOwn(w.Dir())
 	if err != nil {
 		return err
 	}
 	e := evidence.Estimate(p, d)
-	return errors.Join(d.Close(), w.Update(func(run *store.Run) { run.Evidence = e }))
+	return errors.Join(d.Close(), w.Update(func(run *store.Run) {
+		run.Evidence = e
+		run.Seconds.Checks += secondsSince(began)
+	}))
 }

@@ -118,7 +118,7 @@ func (w *monitor) first(i int) int64 { return w.firsts[i].Load() }
 // record writes the timings and the use of devices so far into a run's description.
 func (w *monitor) record(run *store.Run) {
 	run.Seconds = w.seconds()
-	run.Device = engines.AddUsage(w.used, engines.Usage(w.plan.Engine))
+	run.Device = w.used.Add(engines.Usage(w.plan.Engine))
 }
 
 // seconds returns the run's timings so far. The wall time of the chains is split between warmup and sampling in
@@ -131,7 +131,9 @@ func (w *monitor) seconds() store.Seconds {
 	if ended.IsZero() {
 		ended = now
 	}
-	out := store.Seconds{Trace: w.plan.Trace, Compile: store.Float(took.Seconds()), Total: store.Float(now.Sub(w.plan.Began).Seconds())}
+	out := w.plan.Seconds
+	out.Compile = store.Float(took.Seconds())
+	out.Total = store.Float(now.Sub(w.plan.Began).Seconds())
 	if !began.IsZero() {
 		rounds := time.Duration(w.roundsTime.Load()).Seconds()
 		all := max(0, ended.Sub(began).Seconds()-rounds)
@@ -147,5 +149,5 @@ func (w *monitor) seconds() store.Seconds {
 		}
 		out.Warmup += store.Float(rounds)
 	}
-	return addSeconds(w.before, out)
+	return w.before.Add(out)
 }

@@ -42,11 +42,14 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 		return nil, err
 	}
 	chosen := Stage(cfg.Stage, "choosing the engine")
+	choosing := time.Now()
 	err = p.ChooseEngine()
+	p.Seconds.Engine = secondsSince(choosing)
 	chosen()
 	if err != nil {
 		return nil, err
 	}
+	copying := time.Now()
 	run, copies, err := p.Describe()
 	if err != nil {
 		return nil, err
@@ -55,6 +58,7 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 		return nil, err
 	}
 	if cfg.Dir == "" {
+		p.Seconds.Read += secondsSince(copying)
 		mem := results.NewMemory(run)
 		blocks := newMemoryBlocks(mem, p.Packs())
 		session := newSession(p, blocks, new(coordinator.Volatile), events)
@@ -62,10 +66,12 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 		state, err := session.run(ctx, &run)
 		result := &Result{mem, state}
 		if err == nil {
+			checking := time.Now()
 			fitted.Checker{}.Check(ctx, p, mem)
 			diagnoseSolvers(p, result)
 			diagnoseRejections(ctx, p, mem, blocks)
 			mem.Run().Evidence = evidence.Estimate(p, mem)
+			mem.Run().Seconds.Checks = secondsSince(checking)
 		}
 		return result, check.ExplainStart(p, p.Starts, *p.Config.Seed, err)
 	}
@@ -79,6 +85,7 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 	if err != nil {
 		return nil, errors.Join(err, d.flush(), w.Close())
 	}
+	p.Seconds.Read += secondsSince(copying)
 	return runOnDisk(ctx, p, runFiles{w, j, d}, events)
 }
 
@@ -120,6 +127,7 @@ type ContinueOptions struct {
 	MaxTime         time.Duration                         // as in plan.Config, counted from now
 	Stage           func(text string, took time.Duration) // likewise
 	LiveDiagnostics bool                                  // likewise
+	Began           time.Time                             // likewise
 }
 
 // Continue implements Resume and Extend.
@@ -138,6 +146,7 @@ func Continue(ctx context.Context, dir string, more ContinueOptions, m prepared.
 	if err != nil {
 		return nil, err
 	}
+	opening := time.Now()
 	d := newDisk(nil, dir)
 	if err := d.syncAll(); err != nil { // a killed process may have left unsynced files
 		return nil, err
@@ -151,6 +160,7 @@ func Continue(ctx context.Context, dir string, more ContinueOptions, m prepared.
 		p.Config.Draws = int(state.Draws)
 	}
 	p.Config.Draws += more.Draws
+	p.Seconds.Read += secondsSince(opening)
 	return runOnDisk(ctx, p, runFiles{w, j, d}, events)
 }
 
@@ -163,6 +173,7 @@ func (e *changedError) Unwrap() error { return e.error }
 func Replan(dir string, run *store.Run, more ContinueOptions, m prepared.Model) (*prepared.Sampler, error) {
 	cfg := plan.ConfigOf(run)
 	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.LiveDiagnostics = dir, more.MaxTime, more.Stage, more.LiveDiagnostics
+	cfg.Began = more.Began
 	if err := prepared.ReadDocuments(&cfg, dir, run); err != nil {
 		return nil, err
 	}
@@ -212,7 +223,5 @@ func runOnDisk(ctx context.Context, p *prepared.Sampler, f runFiles, events func
 	return result, check.ExplainStart(p, p.Starts, *p.Config.Seed, cause)
 }
 
-// addSeconds adds the timings of two sessions of a run.
-func addSeconds(a, b store.Seconds) store.Seconds {
-	return store.Seconds{Trace: a.Trace + b.Trace, Compile: a.Compile + b.Compile, Warmup: a.Warmup + b.Warmup, Sampling: a.Sampling + b.Sampling, Total: a.Total + b.Total}
-}
+// secondsSince returns the time since a stage began.
+func secondsSince(began time.Time) store.Float { return store.Float(time.Since(began).Seconds()) }

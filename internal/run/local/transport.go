@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/engines"
@@ -47,6 +48,7 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m prepared.Model) (_ p
 		return cfg, err
 	}
 	defer Stage(cfg.Stage, "learning a flow")()
+	began := time.Now()
 	if cfg.Seed == nil {
 		if cfg.Seed, err = prepared.DrawSeed(); err != nil {
 			return cfg, err
@@ -57,6 +59,7 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m prepared.Model) (_ p
 	if cfg.Transport, note, err = trainFlow(ctx, cfg, m); err != nil {
 		return cfg, message.Errorf("--transport %s: %w", plan.Learn, err)
 	}
+	cfg.FlowTime = time.Since(began)
 	if tell != nil {
 		tell("transport: " + note)
 	}

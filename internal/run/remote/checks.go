@@ -50,12 +50,20 @@ func AwaitReview(ctx context.Context, conn *client.Client, run transport.RunID, 
 
 // CompleteChecks makes and stores the checks that a downloaded run lacks. planned is nil if the cluster has made the plan or
 // the checks.
-func CompleteChecks(ctx context.Context, r *fitted.Run, planned *prepared.Sampler) error {
-	if planned != nil {
-		return r.RecordChecks(ctx, fitted.Checker{}, planned)
+func CompleteChecks(ctx context.Context, r *fitted.Run, planned *prepared.Sampler) (err error) {
+	began := time.Now()
+	switch {
+	case planned != nil:
+		err = r.RecordChecks(ctx, fitted.Checker{}, planned)
+	case r.EnsureChecks(ctx):
+		err = store.SaveChecks(r.Dir, r.Draws.Run())
+	default:
+		return context.Cause(ctx)
 	}
-	if r.EnsureChecks(ctx) {
-		return store.SaveChecks(r.Dir, r.Draws.Run())
+	if err != nil {
+		return err
 	}
-	return context.Cause(ctx)
+	took := store.Float(time.Since(began).Seconds())
+	r.Draws.Run().Seconds.Checks += took
+	return store.AddCosts(r.Dir, store.Seconds{Checks: took}, store.DeviceUsage{})
 }

@@ -169,9 +169,11 @@ func (p *planner) verify() error {
 
 // plan plans the run and submits it.
 func (p *planner) plan(ctx context.Context, r *request.Request) error {
+	began := time.Now()
 	if err := p.bind(ctx, r); err != nil {
 		return err
 	}
+	p.Config.Began = began
 	about, current, err := p.conn.About(ctx)
 	if err != nil {
 		return err

@@ -74,6 +74,8 @@ type Config struct {
 	Context context.Context // if not nil, cancelling it interrupts the search for modes and the fit of a transport map
 
 	Began time.Time // start of the run's total time; default now
+	// FlowTime is how long --transport learn has taken since then.
+	FlowTime time.Duration
 	// Stage, if not nil, is called a few times per second with the current preparation step and its duration, once
 	// preparation has taken a second. text may have two lines, and is empty when preparation ends.
 	Stage func(text string, took time.Duration)

@@ -57,9 +57,12 @@ func (b *builder) delegate() error {
 	}
 	spec := task.Spec{Kind: task.Audit, Args: args, Rows: b.Model.Rows.Source(), RowCount: b.facts.Rows}
 	mayTryMap := b.facts.Structure == nil && (b.given.Kernel == plan.KernelAuto || b.given.Traits().FitsMap)
+	stage := plan.SearchModes
 	if b.TriesMap || mayTryMap {
 		spec.Kind = task.Fit
+		stage = plan.FitMap // with the search, since a job's result must not depend on a clock
 	}
+	defer b.timeStage(stage)()
 	if spec.Rows == nil && b.assumingOneOptimum() != nil {
 		spec.Companion = task.BlockMap
 	}

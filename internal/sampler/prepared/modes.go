@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/jumps"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -32,6 +33,7 @@ func (b *builder) findModes() error {
 	if !b.HasEvidence() || b.searchesLater() || dim > jumps.MaxDim || b.densityUnavailable() != nil {
 		return nil
 	}
+	defer b.timeStage(plan.SearchModes)()
 	audited, err := b.auditedModes()
 	if err != nil {
 		return err

@@ -85,6 +85,7 @@ func (b *builder) portable() *Portable {
 		}
 	}
 	x.Config.Began = time.Time{}
+	x.Config.FlowTime = 0
 	x.Config.Workers = b.given.Threads() // the plan must not see the worker's
 	for _, c := range b.Model.Columns {
 		x.Columns = append(x.Columns, model.Column{Name: c.Name, DType: c.DType, Shape: c.Shape, Bytes: c.Bytes, Groups: c.Groups, Reach: c.Below()})

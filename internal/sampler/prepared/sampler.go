@@ -41,7 +41,8 @@ type Sampler struct {
 	Chain  chain.Config
 	Batch  int // chains per pack
 	Began  time.Time
-	Trace  store.Float // seconds spent tracing
+	// Seconds are those of the stages before compilation.
+	Seconds store.Seconds
 
 	posterior func() (*density.Density, error) // see Posterior
 	xlaPlan   func() (*Sampler, error)         // see offerXLAPlan; nil if the run's own plan serves on XLA
@@ -108,7 +109,7 @@ func NewWith(jobs task.Runner, cfg plan.Config, m Model) (_ *Sampler, err error)
 		return nil, err
 	}
 	m.releaseGarbage()
-	p.Began, p.Trace = cmp.Or(cfg.Began, traced), store.Float(time.Since(traced).Seconds())
+	b.finishSeconds(traced)
 	p.announce()
 	return p, nil
 }
@@ -180,8 +181,12 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	if p.Bundle, err = compileWith(m.Model, cfg, values.given(0)); err != nil {
 		return nil, err
 	}
+	reading := time.Now()
 	if p.Bundle, err = m.specialise(cfg, p.Bundle); err != nil {
 		return nil, err
+	}
+	if m.Rows != nil {
+		p.Seconds.ReadRows = store.Float(time.Since(reading).Seconds())
 	}
 	if err := checkData(p.Bundle, m); err != nil {
 		return nil, err
@@ -207,6 +212,7 @@ func (b *builder) decide() (err error) {
 
 // measure makes the measurement that the plan is waiting for, in this process.
 func (b *builder) measure() error {
+	defer b.timeStage(b.Next)()
 	measurements := map[plan.Measurement]func() error{
 		plan.AnalyseStructure: b.analyseStructure,
 		plan.SearchModes:      b.searchModes,

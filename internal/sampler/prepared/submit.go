@@ -110,6 +110,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	if err != nil {
 		return nil, nil, err
 	}
+	run.Seconds = p.Seconds
 	width := packWidth(cfg.Chains, cfg.Batch, workers.Slots, lanes)
 	if opts.Devices > 0 && cfg.Batch == 0 {
 		width = max(width, balancedWidth(cfg.Chains, acceleratorPack, opts.Devices))

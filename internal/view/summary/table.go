@@ -62,6 +62,9 @@ func Table(w io.Writer, s *results.Summary, v View) error {
 	if line := lossLine(s.Fit); line != "" {
 		below = append(below, screen.Cut(line, columns))
 	}
+	if parts := timeParts(s.Run); parts != nil && v.Place != "" {
+		below = append(below, screen.Fill(parts, columns)...)
+	}
 	below = append(below, screen.Fill(about(s, &v), columns)...)
 	var rows selection
 	if s.Draws > 0 {

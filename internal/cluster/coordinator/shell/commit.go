@@ -154,7 +154,7 @@ func describeWarmup(w *store.Warmed, decisions []*transport.Decision) {
 }
 
 // seconds converts a run's durations. Some workers compile while others sample, so the longest compile time overlaps
-// the other phases. Tracing is not included.
+// the other phases. The plan and the checks are not included.
 func seconds(t coordinator.Times) store.Seconds {
 	of := func(ms uint64) store.Float { return store.Float(float64(ms) / 1000) }
 	return store.Seconds{Compile: of(t.Compile), Warmup: of(t.Warmup), Sampling: of(t.Sampling), Total: of(t.Idle + t.Warmup + t.Sampling)}

@@ -414,6 +414,9 @@ func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 		if use, ok := m.(*transport.MemoryUse); ok {
 			d.placement.reported(use)
 		}
+		if costs, ok := m.(*transport.Costs); ok {
+			d.addCosts(costs)
+		}
 		if t, ok := m.(*transport.Troubles); ok {
 			d.workers.update(t.Worker, func(i *workerInfo) { i.troubles, i.troublesSeen = t.Sources, time.Now() })
 		}
@@ -432,6 +435,15 @@ func (d *leaseService) watchHeartbeats(ctx context.Context) error {
 				}
 			}
 		}
+	}
+}
+
+// addCosts passes a worker's report to the sink, unless its run has been removed.
+func (d *leaseService) addCosts(costs *transport.Costs) {
+	known := false
+	d.proposer.View(func(m *coordinator.Machine) { _, known = m.Run(coordinator.RunID(costs.Run)) })
+	if known {
+		d.sink.AddCosts(costs)
 	}
 }
 
