@@ -137,7 +137,7 @@ test-gpu-bench: build ## bench/gpu at tiny sizes on XLA's CPU plugin; needs NumP
 	$(or $(PYTHON),python3) -B -m unittest -qb bench.gpu.tests.test_agreement bench.gpu.tests.test_session
 	$(GPU_BENCH) right --only '$(or $(CASES),million|kernel/nuts|replay|python|streamed/default|fit/laplace)'
 	$(GPU_BENCH) step --only '$(or $(CASES),schools/8/(drey|numpyro.graphs))'
-	$(GPU_BENCH) fit --only '$(or $(CASES),schools/(drey|wasm|numpyro/cold|blackjax/cold))'
+	$(GPU_BENCH) fit --limit 300 --only '$(or $(CASES),schools/(drey|wasm|numpyro/cold|blackjax/cold))'
 	$(GPU_BENCH) report
 
 test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler
