@@ -39,7 +39,7 @@ import (
 //go:embed tensor/grad/*[^t].go
 //go:embed tensor/linalg/*[^t].go
 //go:embed tensor/loops/*[^s]t.go tensor/loops/*[^t].go
-//go:embed tensor/lower/*[^t].go
+//go:embed tensor/lower/*[^s]t.go tensor/lower/*[^t].go
 //go:embed tensor/markov/*[^e]st.go tensor/markov/*[^t].go
 //go:embed tensor/mixed/*[^t].go
 //go:embed tensor/reduce/*[^s]t.go tensor/reduce/*[^t].go

@@ -25,7 +25,7 @@ PORTS = range(21400, 21500)
 
 
 def arguments(task: Task) -> list[object]:
-    """Above 256 levels, a GPU's sums by level would depend on the order of its threads unless drey prevented that."""
+    """Above 2**20 rows times levels, a GPU's sums by level are atomic additions, whose order must not count."""
     formula = formulas.crossed(1500, 10) if task.options.tiny else formulas.crossed(20_000, 300)
     flags = [f"--engine={task.options.engine}", f"--chains={CHAINS}", f"--batch={CHAINS}", "--seed=1"]
     return [*formula.arguments(task), *flags]

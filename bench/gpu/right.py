@@ -89,7 +89,7 @@ def kernel_comparison(kernel: str) -> Comparison:
 
 
 def precision_comparison(precision: str, tiny: bool) -> Comparison:
-    """`mixed` needs over 1,024 rows to differ from f64, and sums by level change their form above 256 levels."""
+    """`mixed` needs over 1,024 rows to differ from f64, and sums by level are atomic above 2**20 rows times levels."""
     flags = [f"--precision={precision}", "--kernel=nuts", "--chains=8", "--warmup=200", "--draws=300"]
     formula = formulas.regression(1500) if tiny else formulas.crossed(6000, 300)
     return Comparison(formula, flags, {"precision": precision})

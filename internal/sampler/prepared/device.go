@@ -61,8 +61,8 @@ func (p *Sampler) drawSeconds(width int, onDevice bool) float64 {
 	return plan.TypicalSteps * step
 }
 
-// blockSpeedup is a lower bound on a device's speed, as a multiple of the bound on wasm. A step over a million rows took an
-// H200 a thousandth of that bound, and the cheapest cards have a tenth of its memory's bandwidth.
+// blockSpeedup is a lower bound on a device's speed, as a multiple of the bound on wasm. It is a tenth of the plan's
+// estimate, for cards with slow f64: a block that takes too long delays checkpoints, and one that is too short costs little.
 const blockSpeedup = 100
 
 // deviceBlockRows returns the most draws of each chain in a device's block, given the bytes of a draw of all chains.

@@ -221,7 +221,11 @@ func TestAutoWithXLA(t *testing.T) {
 		t.Errorf("measured %+v", c.pack)
 	}
 	p.Config.Batch = 3
-	p.adopt(engineVerdict{onXLA: p.on(eng)})
+	moved, err := p.on(eng)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.adopt(engineVerdict{onXLA: moved})
 	run, _, err := p.Describe()
 	if err != nil {
 		t.Fatal(err)
