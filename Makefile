@@ -146,10 +146,11 @@ test-cgo: ## the calls of XLA's plugin from programs that have C code; after mak
 test-stablehlo: ## the StableHLO that drey writes, run by the JAX of PYTHON
 	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestXLA$$' ./pkg/tensor/stablehlo
 
-test-devices: ## install XLA's CUDA plugin (3.8 GB), and compile all kernels for an A100 and an H100, without a GPU
+test-devices: ## install XLA's CUDA plugin (4 GB), compile for GPUs without one, and run all kernels on the CPU plugin
 	go run ./cmd/drey xla install cuda --yes
 	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestGPU ./integration/xla
 	DREY_REQUIRE=devices go run ./internal/dev/gotest -timeout 2h -v -run TestDevice ./integration/xla
+	DREY_XLA_VIRTUAL_DEVICES=1 go run ./internal/dev/gotest -timeout 2h -v -run TestEngine ./integration/kernels -engine xla:cpu
 
 test-python: ## the Python package's tests; needs JAX, NumPyro and pytest
 	sh python/test.sh
@@ -281,7 +282,7 @@ samplers: ## a million draws at each reference parameter of each distribution, a
 	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
 
 # The released commits, as in docs/internals/releases.md.
-RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 852b757d
+RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 852b757d 242cea85
 RELEASED = $(RELEASE:%=bin/releases/%/drey)
 
 bin/releases/%/drey:
