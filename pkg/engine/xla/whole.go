@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -17,7 +18,7 @@ var apart = []tensor.Op{tensor.OpSort, tensor.OpArgsort, tensor.OpScatter, tenso
 // isWhole reports whether XLA's compiler for CPUs can make one kernel of a program. It else makes one of each few instructions
 // outside of loops, which takes it longer, and then starts them one after another.
 func isWhole(f *tensor.Func) bool {
-	isApart := func(n *tensor.Node) bool { return slices.Contains(apart, n.Op) }
+	isApart := func(n *tensor.Node) bool { return slices.Contains(apart, n.Op) || scattermax.Is(n) }
 	return smallest(f.In) >= 0 && len(f.Out) > 0 && !contains(f.Body, isApart)
 }
 
