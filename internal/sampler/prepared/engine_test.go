@@ -221,11 +221,7 @@ func TestAutoWithXLA(t *testing.T) {
 		t.Errorf("measured %+v", c.pack)
 	}
 	p.Config.Batch = 3
-	moved, err := p.on(eng)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.adopt(engineVerdict{onXLA: moved})
+	p.adopt(engineVerdict{onXLA: movedTo(t, p, eng)})
 	run, _, err := p.Describe()
 	if err != nil {
 		t.Fatal(err)

@@ -134,7 +134,7 @@ func TestSecondPlan(t *testing.T) {
 		t.Errorf("with a plugin that does not load: %s, %q, %v", p.Form, p.UnusedGPU, err)
 	}
 	choice := &engineChoice{platform: "cuda", leapfrogs: 1, waits: -1} // XLA wins, whatever the times
-	p.adopt(p.trySampler(q.on(device{}), choice))
+	p.adopt(p.trySampler(movedTo(t, q, device{}), choice))
 	timed := choice.wasmStep > 0 && choice.step.seconds > 0 && !math.IsInf(choice.wasmStep, 0)
 	if !timed || !p.onXLA() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
 		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engine.Name(), choice, said)

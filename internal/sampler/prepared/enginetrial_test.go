@@ -47,7 +47,7 @@ func TestTrySampler(t *testing.T) {
 			t.Fatal(err)
 		}
 		choice := &engineChoice{platform: "cpu", leapfrogs: 1, waits: c.waits}
-		p.adopt(p.trySampler(p.on(c.device), choice))
+		p.adopt(p.trySampler(movedTo(t, p, c.device), choice))
 		if !strings.Contains(said, c.says) || c.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
 			t.Errorf("%q and %+v, want %q", said, choice, c.says)
 		}
@@ -55,4 +55,14 @@ func TestTrySampler(t *testing.T) {
 			t.Errorf("%s: %s in %d packs of %d, halving %s", said, p.Engine.Name(), p.Slots(), p.Batch, p.Chain.HalveSteps)
 		}
 	}
+}
+
+// movedTo returns a copy of a sampler for an XLA engine.
+func movedTo(t *testing.T, p *Sampler, eng engine.Engine) *Sampler {
+	t.Helper()
+	q, err := p.on(eng)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return q
 }
