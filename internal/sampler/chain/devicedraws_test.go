@@ -32,6 +32,10 @@ func TestDrawsFromDevice(t *testing.T) {
 		batch  int
 	}{{keepingEngine{t: t}, 3}, {wasm.Engine{}, 3}, {wasm.Engine{}, 0}} {
 		f := config(onDevice{c.engine}, c.batch)
+		rebound := *f // as a worker does with a program from its cache
+		rebound.program = f.program.WithSeed(f.config.Seed)
+		t.Cleanup(func() { rebound.program.Close() })
+		f = &rebound
 		x, w := f.fleet(t, chains), f.worker(t)
 		for _, pack := range x.packs(max(1, c.batch)) {
 			finishPack(t, w, pack, draws, time.Hour, x)

@@ -35,7 +35,7 @@ func (p *Program) with(columns [][]byte) *Program {
 	}
 	q := &Program{
 		cfg: p.cfg, bundle: p.bundle, engine: p.engine, sites: p.sites, statistics: p.statistics, windows: p.windows,
-		layout: p.layout, starters: map[*tensor.Func]*starter{}, first: p.first, capacity: p.capacity, columns: columns,
+		layout: p.layout, starters: map[*tensor.Func]*starter{}, first: p.first, capacity: p.capacity, chunk: p.chunk, columns: columns,
 	}
 	q.refresher.trace, q.run, q.transform = p.refresher.trace, p.run.WithData(columns), p.transform.WithData(columns)
 	q.tuner = newTuner(q, nil, p.tuner.exe.WithData(columns))
