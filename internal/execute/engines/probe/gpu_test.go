@@ -22,3 +22,13 @@ func TestCheckGPUs(t *testing.T) {
 		}
 	}
 }
+
+func TestOutdated(t *testing.T) {
+	for wheel, want := range map[string]bool{
+		"jax-cuda13-pjrt 0.12.0.1": true, "jax-cuda12-pjrt 0.11.2": true, "jax-cuda13-pjrt 0.12.2": false, "xla-cpu-pjrt 0.0.1": false, "": false,
+	} {
+		if advice := outdated(wheel); (advice != "") != want {
+			t.Errorf("%q: the advice is %q", wheel, advice)
+		}
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/system/pythonenv"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
@@ -97,8 +98,21 @@ func Platform(platform string) Report {
 	}
 	return Report{
 		Name: info.Name, Works: true, Version: fmt.Sprintf("PJRT %s, %s, build %s", info.API, info.Version, info.Build),
-		Devices: info.Devices, Plugin: info.Plugin, Wheel: info.Wheel,
+		Devices: info.Devices, Plugin: info.Plugin, Wheel: info.Wheel, Advice: outdated(info.Wheel),
 	}
+}
+
+// soundScatters is the first version of the CUDA plugin that does not read beyond the indices of a small scatter (openxla/xla
+// 6997c1a7).
+const soundScatters = "0.12.2"
+
+// outdated advises to replace an older CUDA plugin, given its wheel as plugin.WheelOf names it. It is "" for any other.
+func outdated(wheel string) string {
+	project, version, _ := strings.Cut(wheel, " ")
+	if !strings.HasPrefix(project, "jax-cuda") || !pythonenv.IsOlder(version, soundScatters) {
+		return ""
+	}
+	return "before " + soundScatters + " the plugin can read beyond an array: drey xla install cuda fetches a newer one"
 }
 
 // unavailable returns the report with the error for which its engine does not work.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/system/pythonenv"
@@ -59,7 +57,7 @@ func inPython() (string, error) {
 			}
 			version := pythonenv.Version(site, l.project)
 			switch {
-			case version != "" && isOlder(version, oldestJAX):
+			case version != "" && pythonenv.IsOlder(version, oldestJAX):
 				passedOver = fmt.Errorf("%w; %s has %s %s, and drey needs %s or later: upgrade JAX there", missing, site, l.project, version, oldestJAX)
 			case pythonenv.ForWorkers():
 				return "", fmt.Errorf("%w; a worker uses the plugin of a Python environment only with %s=%s", missing, Variable, path)
@@ -72,20 +70,4 @@ func inPython() (string, error) {
 		return "", passedOver
 	}
 	return "", missing
-}
-
-// isOlder compares two versions by their leading numbers, so that 0.11.2.dev1 counts as 0.11.2.
-func isOlder(a, b string) bool {
-	numbers := func(version string) (out []int) {
-		for part := range strings.SplitSeq(version, ".") {
-			digits := len(part) - len(strings.TrimLeft(part, "0123456789"))
-			n, err := strconv.Atoi(part[:digits])
-			if err != nil {
-				break
-			}
-			out = append(out, n)
-		}
-		return out
-	}
-	return slices.Compare(numbers(a), numbers(b)) < 0
 }
