@@ -130,7 +130,7 @@ test-xla: ## install XLA's CPU plugin and run the XLA tests
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster ./integration/kubernetes
 
 # One case of each kind that is quick to compile. CASES=. runs them all.
-GPU_BENCH = $(or $(PYTHON),python3) -B -m bench.gpu --engine xla:cpu --tiny --out bin/gpu-bench
+GPU_BENCH = DREY_XLA_VIRTUAL_DEVICES=1 $(or $(PYTHON),python3) -B -m bench.gpu --engine xla:cpu --tiny --out bin/gpu-bench
 .PHONY: test-gpu-bench
 test-gpu-bench: build ## bench/gpu at tiny sizes on XLA's CPU plugin; needs NumPyro and BlackJAX; CASES=REGEX selects others
 	bin/$(DREY) xla install cpu --yes && rm -rf bin/gpu-bench
