@@ -196,7 +196,8 @@ func TestChainsAreABatch(t *testing.T) {
 // TestSubsamplesStayOnDevice checks that HMCECS gathers its subsamples on the device: once its first audit has loaded
 // the shards, 15 draws copy only positions to it, for audits and to be constrained.
 func TestSubsamplesStayOnDevice(t *testing.T) {
-	const drawBuffer = 2 * 1024 * 4 * 8 // chains × capacity × parameters × bytes
+	const drawBuffer = 2 * 1024 * 4 * 8 // chains × capacity × parameters × bytes; metered sessions can't lend it
+	const picks = 2 * 128 * 4           // chains × rows of a chunk × bytes
 	cfg := onVirtual(t, "1x100MB")
 	cfg.Kernel, cfg.Chains, cfg.Warmup, cfg.Adapt = string(chain.HMCECS), 2, 20, plan.AdaptPerChain
 	p, e := meteredPlan(t, cfg, 20_000)
@@ -215,7 +216,7 @@ func TestSubsamplesStayOnDevice(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if copied := e.bytes.Load(); !chains[1].Done(30) || copied > drawBuffer+1000 {
+	if copied := e.bytes.Load(); !chains[1].Done(30) || copied > drawBuffer+picks+1000 {
 		t.Errorf("%d bytes were copied to the device", copied)
 	}
 	if err := errors.Join(w.Close(), program.Close()); err != nil {

@@ -42,8 +42,8 @@ func TestUsage(t *testing.T) {
 	}
 	for name, e := range map[string]engine.Metered{"the fork": fork, "its parent": parent} {
 		got := e.Usage()
-		// The zeros of the session, the Put, and the zeros of the first Keep go to the device.
-		want := engine.Usage{Calls: 2, BytesToDevice: 3 * size, BytesFromDevice: 2 * size, Busy: got[1].Busy}
+		// Only the Put goes to the device: no call reads the zeros of the session or of Keep.
+		want := engine.Usage{Calls: 2, BytesToDevice: size, BytesFromDevice: 2 * size, Busy: got[1].Busy}
 		if got[0] != (engine.Usage{}) || got[1] != want {
 			t.Errorf("%s: %+v, want nothing and %+v", name, got, want)
 		}
