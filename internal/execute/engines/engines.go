@@ -38,12 +38,15 @@ func Names() []string {
 	return names
 }
 
-// XLAPlatform returns the platform of an XLA engine, or "" for plain XLA. ok is false for other engines.
+// XLAPlatform returns the platform of an XLA engine, or "" for plain XLA and for other engines, for which ok is false.
 func XLAPlatform(engine string) (platform string, ok bool) {
 	if engine == XLA {
 		return "", true
 	}
-	return strings.CutPrefix(engine, xla.Prefix)
+	if platform, ok = strings.CutPrefix(engine, xla.Prefix); !ok {
+		return "", false
+	}
+	return platform, true
 }
 
 // EmulatesF64 reports whether an engine runs on a TPU, which has no f64 arithmetic of its own.

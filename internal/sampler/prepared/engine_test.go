@@ -26,21 +26,21 @@ func TestWinner(t *testing.T) {
 		width int
 		says  string
 	}{
-		"a short run":                  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.2e-6}, 0, "auto: wasm: a gradient takes 200 ns per chain on wasm and the run about 11.2 ms"},
+		"a short run":                  {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.2e-6}, 0, "a gradient takes 200 ns per chain on wasm and the run about 11.2 ms"},
 		"many chains of a small model": {engineChoice{leapfrogs: leapfrogs(10_000, 2000), platform: "cpu", xlaOverhead: 2e-6, wasm: 0.1e-6}, 0, "not finish sooner"},
 		"64 chains of a large dense one": {
 			engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{64, 95e-6}},
 			64, "",
 		},
-		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "auto: wasm: a gradient"},
+		"four of it": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 11e-6, wasm: 250e-6, pack: packSpeed{2, 300e-6}}, 0, "xla:cpu in packs of 2"},
 		"a small Gaussian process": {
 			engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", xlaOverhead: 1e-6, wasm: 200e-6, minRatio: 0.85}, 0, "and the run about 11.2 s: XLA would not finish sooner",
 		},
 		"a warmup in which chains wait for each other": {
-			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "auto: wasm",
+			engineChoice{leapfrogs: leapfrogs(64, 2000), waits: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 120e-6}}, 0, "xla:cpu in packs of 64",
 		},
-		"nearly a tie":             {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "auto: wasm"},
-		"what compiling costs":     {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "auto: wasm"},
+		"nearly a tie":             {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cpu", wasm: 250e-6, pack: packSpeed{64, 224e-6}}, 0, "xla:cpu in packs of 64"},
+		"what compiling costs":     {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cpu", wasm: 30e-6, pack: packSpeed{4, 10e-6}}, 0, "not finish sooner"},
 		"a GPU":                    {engineChoice{leapfrogs: leapfrogs(64, 2000), platform: "cuda", wasm: 10e-3, pack: packSpeed{64, 30e-6}}, 64, ""},
 		"a GPU, and a run of 17 s": {engineChoice{leapfrogs: leapfrogs(4, 2000), platform: "cuda", wasm: 300e-6}, 0, "not finish sooner"},
 		"a GPU and a short run":    {engineChoice{leapfrogs: leapfrogs(4, 20), platform: "cuda", wasm: 1e-3}, 0, "not finish sooner"},
