@@ -44,8 +44,6 @@ var below = map[string][]string{
 
 	"pkg/transport":        {"internal/system", "internal/settings", "pkg/fields", "pkg/scalar"},
 	"pkg/tensor/stablehlo": {"internal/compiler"},
-	"pkg/tensor/simplify":  {"internal/compiler/scattermax"},
-	"pkg/tensor/lower":     {"internal/compiler/scattermax"},
 	"pkg/tensor/solve":     {"internal/compiler"},
 
 	"pkg/engine/native":                 {"pkg/lanes"},
@@ -171,7 +169,7 @@ var foreign = map[string][]string{
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
-var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/compiler/scattermax", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
+var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}

@@ -7,18 +7,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // apart are what XLA's compiler for CPUs takes for calls of libraries, or makes loops of that it can have in no kernel with others.
-var apart = []tensor.Op{tensor.OpSort, tensor.OpArgsort, tensor.OpScatter, tensor.OpScatterAdd, tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve}
+// The only call that simplifying leaves is a scatter of maxima, in a GPU's program that is tested on a CPU.
+var apart = []tensor.Op{tensor.OpSort, tensor.OpArgsort, tensor.OpScatter, tensor.OpScatterAdd, tensor.OpCall, tensor.OpCholesky, tensor.OpCholeskyVJP, tensor.OpTriangularSolve}
 
 // isWhole reports whether XLA's compiler for CPUs can make one kernel of a program. It else makes one of each few instructions
 // outside of loops, which takes it longer, and then starts them one after another.
 func isWhole(f *tensor.Func) bool {
-	isApart := func(n *tensor.Node) bool { return slices.Contains(apart, n.Op) || scattermax.Is(n) }
+	isApart := func(n *tensor.Node) bool { return slices.Contains(apart, n.Op) }
 	return smallest(f.In) >= 0 && len(f.Out) > 0 && !contains(f.Body, isApart)
 }
 

@@ -5,8 +5,8 @@ package lower
 // largest term likewise fixes the unit before the terms are rounded to it.
 
 import (
-	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/internal/scattermax"
 )
 
 // The layout of an f64. A number with the biased exponent e is less than 2^(e - bias + 1).

@@ -3,8 +3,8 @@ package lower
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/internal/scattermax"
 )
 
 // Form is a way to add rows to the elements of an array by index.

@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/internal/scattermax"
 )
 
 // This file eliminates repeated calls, such as the decomposition behind both eigenvalues_sym(a) and

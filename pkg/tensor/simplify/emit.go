@@ -3,8 +3,8 @@ package simplify
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/internal/scattermax"
 )
 
 // emit traces the placed nodes as a Func like f. Of the parameters at index from and above, it has only those in kept.
