@@ -45,6 +45,10 @@ const TypedFiles = "typed data files"
 // DeclaredTypes is a key of store.Run.Defaults in the runs that need TypedFiles.
 const DeclaredTypes = "declared_types"
 
+// DeltaSchemas is the ability to take the columns of a shards.Source from the schemas in its list of files. It is also a key of
+// store.Run.Defaults in the runs that need it.
+const DeltaSchemas = "delta_schemas"
+
 // ExactRows is the ability to leave the rows that are evaluated exactly out of a subsample. The plan of a run with such
 // rows has a choice of this name.
 const ExactRows = "exact rows"
@@ -81,7 +85,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, DataFiles, TypedFiles, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps, LostDevices, Costs}
+	out := []string{CompactCheckpoints, DataFiles, TypedFiles, DeltaSchemas, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps, LostDevices, Costs}
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}
@@ -119,6 +123,9 @@ func Needs(kernel string, run *store.Run) []string {
 	}
 	if run.Defaults[DeclaredTypes] != "" {
 		out = append(out, TypedFiles)
+	}
+	if run.Defaults[DeltaSchemas] != "" {
+		out = append(out, DeltaSchemas)
 	}
 	for _, s := range run.Schema.Stats {
 		out = append(out, Statistic(s.Name))

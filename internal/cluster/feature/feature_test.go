@@ -76,6 +76,16 @@ func TestTypedFiles(t *testing.T) {
 	}
 }
 
+func TestDeltaSchemas(t *testing.T) {
+	older := append(Assumed(""), DataFiles, TypedFiles)
+	for key, want := range map[string]bool{"delta_schemas": true, DeclaredTypes: false} {
+		run := &store.Run{Defaults: map[string]string{key: "a reason"}}
+		if got := slices.Contains(Missing(Needs("svi", run), older), DeltaSchemas); got != want {
+			t.Errorf("with %s: missing is %v, want %v", key, got, want)
+		}
+	}
+}
+
 // TestNames checks that no name has changed, which would keep runs from the workers of other versions.
 func TestNames(t *testing.T) {
 	if unknown := Missing(append(Assumed(""), Lockstep()...), Own()); len(unknown) > 0 {

@@ -77,6 +77,7 @@ func TestDeltaCheckpoints(t *testing.T) {
 			}
 		}
 	}
+	checkTable(t, "parts", "n day", "day", "integers 1|2")
 	if _, err := FingerprintOf("continued"); err != nil { // as a Slurm job does first
 		t.Error(err)
 	}

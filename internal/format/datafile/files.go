@@ -11,15 +11,15 @@ import (
 
 // readParts reads a table that is split over several files. Parquet files are read one column at a time, so that only
 // that column is in memory twice.
-func (o Options) readParts(path string, paths []string) (Columns, error) {
-	files, err := o.openColumns(path, paths)
+func (o Options) readParts(path string, paths []string, l layout) (Columns, error) {
+	files, err := o.openColumns(path, paths, l)
 	if err != nil {
 		return nil, err
 	}
-	folders := o.partitionsOf(paths)
+	folders := l.folders
 	var names []string
 	for _, f := range files {
-		for _, name := range slices.Concat(f.names, folders.columns.Names()) {
+		for _, name := range slices.Concat(f.names(), folders.columns.Names()) {
 			if !slices.Contains(names, name) {
 				names = append(names, name)
 			}
@@ -55,39 +55,66 @@ func (o Options) readParts(path string, paths []string) (Columns, error) {
 
 // columnFile is a file whose columns are taken one at a time.
 type columnFile struct {
-	names   []string
+	path    string
+	sources []source
 	rows    int
 	parquet *columnar.ParquetFile // nil for another format
 	parsed  Columns               // of another format
 }
 
 // openColumns opens the files of the table at path, if it fits in memory.
-func (o Options) openColumns(path string, paths []string) ([]columnFile, error) {
+func (o Options) openColumns(path string, paths []string, l layout) ([]columnFile, error) {
 	footers, err := o.footers(paths)
 	if err != nil {
 		return nil, err
 	}
-	if err := limit.CheckSize(path, o.sizeOf(paths, footers, false)); err != nil {
+	if err := limit.CheckSize(path, o.sizeOf(paths, footers, l, false)); err != nil {
 		return nil, err
 	}
 	files := make([]columnFile, len(paths))
 	for i, f := range footers {
+		var own []string
 		if f == nil {
 			files[i].parsed, err = o.readFile(paths[i])
-			files[i].names, files[i].rows = files[i].parsed.Names(), files[i].parsed.Rows()
+			own, files[i].rows = files[i].parsed.Names(), files[i].parsed.Rows()
 		} else {
 			files[i].parquet, err = o.prefetched(f)
-			files[i].names, files[i].rows = f.Names(), f.RowsBefore(len(f.Groups))
+			own, files[i].rows = f.Names(), f.RowsBefore(len(f.Groups))
 		}
 		if err != nil {
 			return nil, err
 		}
+		files[i].path, files[i].sources = paths[i], l.schemas[i].sources(own)
 	}
 	return files, nil
 }
 
-// take returns the named column, if the file has it, and keeps no reference to it.
-func (f *columnFile) take(name string) (out Columns, err error) {
+func (f *columnFile) names() (names []string) {
+	for _, s := range f.sources {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// take returns the named column, if the file contributes it, and keeps no reference to it.
+func (f *columnFile) take(name string) (Columns, error) {
+	i := slices.IndexFunc(f.sources, func(s source) bool { return s.Name == name })
+	if i < 0 {
+		return nil, nil
+	}
+	from := f.sources[i]
+	if from.isConstant {
+		return column.Finish(f.path, Columns{from.read(f.path, nil, 0, f.rows)}, nil)
+	}
+	stored, err := f.takeStored(from.stored)
+	if err != nil {
+		return nil, err
+	}
+	return Columns{from.read(f.path, stored, 0, f.rows)}, nil
+}
+
+// takeStored is take for a name in the file.
+func (f *columnFile) takeStored(name string) (out Columns, err error) {
 	if p := f.parquet; p != nil {
 		return column.Finish(p.Path, p.Columns(0, len(p.Groups), []string{name}), nil)
 	}

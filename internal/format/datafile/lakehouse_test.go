@@ -77,6 +77,7 @@ func writeLake(t *testing.T) {
 		"vectors":      `{"add": ` + vector + `} {"remove": {"path": "a.parquet"}}`,
 		"restored":     `{"add": ` + vector + `} {"add": {"path": "a.parquet"}} {"remove": ` + vector + `}`,
 		"clone":        `{"add": {"path": "s3://other/b.parquet"}}`,
+		"escaping":     `{"add": {"path": "../plain/data/day=1/a.parquet"}}`,
 		"aliased":      `{"remove": {"path": "file:/aliased/a.parquet"}}`,
 	} {
 		maps.Copy(files, map[string]string{
@@ -142,7 +143,7 @@ func TestReplacedRowsAreNeverRead(t *testing.T) {
 		"survey/data/a.parquet":      "[1]",
 		"under":                      "[1 2]",
 		"under/*":                    "[1 2]",
-		"regrouped":                  "its file _g=a/a.parquet is skipped as hidden. Pass the table as an Arrow stream",
+		"regrouped":                  "[1]",
 		"beside":                     "[1]",
 		"hudi":                       "is a Hudi table",
 		"hudi/2024":                  "in the Hudi table",
@@ -175,8 +176,8 @@ func TestReplacedRowsAreNeverRead(t *testing.T) {
 		"incomplete/day=2":           "its file day=2/a.parquet is missing",
 		"incomplete/day=1":           "[1]",
 		"incomplete/day=[13]/*":      "[1]",
-		"prefixes":                   "is a Delta table. Pass the table",
-		"prefixes/*/*.parquet":       "its partition column day is not in the names of its folders",
+		"prefixes":                   "[1]",
+		"prefixes/*/*.parquet":       "[1]",
 		"cleaned":                    "its checkpoint of version 5 is damaged",
 		"renamed":                    "column mapping",
 		"renamed/a.parquet":          "column mapping",
@@ -188,6 +189,7 @@ func TestReplacedRowsAreNeverRead(t *testing.T) {
 		"vectors/a.parquet":          "deletion vectors",
 		"restored":                   "[1]",
 		"clone":                      "absolute paths",
+		"escaping":                   "outside its folder",
 		"aliased":                    "absolute paths",
 	} {
 		for _, place := range []string{"", "s3://lake/", "gs://lake/"} {

@@ -237,6 +237,27 @@ func (l *listing) Names(dir, prefix string) (names []string, err error) {
 	return names, err
 }
 
+// Exists implements lakehouse.Storage.
+func (l *listing) Exists(url string) (bool, error) {
+	l.mu.Lock()
+	_, isListed := l.objects[url]
+	l.mu.Unlock()
+	if isListed {
+		return true, nil
+	}
+	object, err := objectstore.Stat(l.ctx, url)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return false, nil
+	case errors.Is(err, objectstore.ErrUnavailable):
+		return false, l.noted(err)
+	case err != nil:
+		return false, err
+	}
+	l.add(object)
+	return true, nil
+}
+
 // ReadFile implements lakehouse.Storage.
 func (l *listing) ReadFile(url string) ([]byte, error) {
 	l.mu.Lock()

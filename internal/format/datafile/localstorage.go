@@ -3,7 +3,9 @@ package datafile
 // This file lists the files of a table on this machine.
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -158,6 +160,15 @@ func (localStorage) Names(dir, prefix string) (names []string, err error) {
 		}
 	}
 	return names, err
+}
+
+// Exists implements lakehouse.Storage.
+func (localStorage) Exists(path string) (bool, error) {
+	_, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // ReadFile implements lakehouse.Storage.

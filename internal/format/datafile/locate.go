@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"regexp"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func (o Options) locate(path string) (_ Options, _ []string, err error) {
 			return o, nil, err
 		}
 	}
-	o.listing = p.listing
+	o.listing, o.versions = p.listing, p.Versions
 	return o, slices.Clone(p.parts), nil
 }
 
@@ -65,17 +66,23 @@ func (o Options) find(path string) (_ *Pinned, err error) {
 			err = noFiles(path, "all its files are empty")
 		}
 	}
-	if cause := (notATable{}); errors.As(err, &cause) {
-		err = lakehouse.Explain(s, selected, cause.isEmpty, err)
+	p := &Pinned{listing: o.listing}
+	hasVanished := errors.Is(err, fs.ErrNotExist) && selected.Kind != lakehouse.File // as VACUUM removes empty folders
+	if errors.As(err, new(notATable)) || hasVanished {
+		p.parts, p.Versions, err = lakehouse.Unlisted(s, selected, naturalOrder, err)
+		if o.Unchecked {
+			p.Versions = nil
+		}
+		return p, err
 	}
 	if err != nil {
 		return nil, err
 	}
-	p := &Pinned{parts: selected.Files, listing: o.listing}
-	slices.SortFunc(p.parts, func(a, b string) int { return strings.Compare(sortKey(a), sortKey(b)) })
+	p.parts = selected.Files
+	slices.SortFunc(p.parts, naturalOrder)
 	switch {
 	case !o.Unchecked:
-		p.parts, p.Versions, err = lakehouse.Current(s, selected)
+		p.parts, p.Versions, err = lakehouse.Current(s, selected, naturalOrder)
 	case selected.Kind != lakehouse.File:
 		p.parts, err = lakehouse.AsInEarlierRuns(s, p.parts)
 	}
@@ -104,13 +111,10 @@ func checkScheme(path string) error {
 }
 
 // notATable is the error for a folder or a pattern that gives no files, or gives other folders than partitions.
-type notATable struct {
-	error
-	isEmpty bool
-}
+type notATable struct{ error }
 
 func noFiles(path, why string) error {
-	return notATable{error: fmt.Errorf("%s: %s", path, why), isEmpty: true}
+	return notATable{error: fmt.Errorf("%s: %s", path, why)}
 }
 
 func strayFolder(path, name string) error {
@@ -128,6 +132,8 @@ func withPartitions(list func(skips func(name string) bool) ([]string, error)) (
 		return lakehouse.IsHidden(name) && !isPartition
 	})
 }
+
+func naturalOrder(a, b string) int { return strings.Compare(sortKey(a), sortKey(b)) }
 
 // sortKey pads the numbers in a name to 20 digits, so that part-10 sorts after part-2.
 func sortKey(name string) string {

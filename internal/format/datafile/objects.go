@@ -70,6 +70,9 @@ type Objects struct {
 	Versions []lakehouse.Version `json:"delta_versions,omitempty"`
 }
 
+// HasSchema reports whether a Delta log gives the columns of some of the files. x may be nil.
+func (x *Objects) HasSchema() bool { return x != nil && len(withSchemas(x.Versions)) > 0 }
+
 // Objects returns the table's files, or nil if they are local.
 func (t *Table) Objects() *Objects { return t.objects }
 
@@ -87,7 +90,7 @@ func List(ctx context.Context, url string) (objects []objectstore.Object, err er
 
 // Open opens the table, for as long as ctx lasts.
 func (x *Objects) Open(ctx context.Context) (*Table, error) {
-	o := Options{Sheet: x.Sheet, Decimal: x.Decimal, ByPart: !x.WholeColumns, listing: newListing(ctx)}
+	o := Options{Sheet: x.Sheet, Decimal: x.Decimal, ByPart: !x.WholeColumns, listing: newListing(ctx), versions: x.Versions}
 	o.Unchecked, o.Untyped = !x.Checked, !x.Typed
 	return o.openFiles(o.listing.add(x.Files...), x.Split)
 }

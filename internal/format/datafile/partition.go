@@ -23,12 +23,16 @@ type partitions struct {
 	columns Columns // one element per file
 }
 
-// partitionsOf returns the partition columns of some files.
-func (o Options) partitionsOf(files []string) partitions {
+// partitionsOf returns the partition columns of some files. The folders within a Delta table that has a schema mean nothing.
+func (o Options) partitionsOf(files []string, schemas map[int]*fileSchema) partitions {
 	var names []string
 	values := map[string][]*string{} // by name, for each file
 	for i, file := range files {
-		for dir := filepath.Dir(file); ; dir = filepath.Dir(dir) {
+		dir := filepath.Dir(file)
+		for k := 0; schemas[i] != nil && k < schemas[i].Depth && dir != filepath.Dir(dir); k++ {
+			dir = filepath.Dir(dir)
+		}
+		for ; ; dir = filepath.Dir(dir) {
 			name, value, ok := lakehouse.Partition(filepath.Base(dir))
 			if !ok {
 				break

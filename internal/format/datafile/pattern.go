@@ -19,11 +19,14 @@ func Glob(pattern string) ([]string, error) {
 		return nil, err
 	}
 	files := slices.DeleteFunc(slices.Clone(matches), isFolder)
-	current, _, err := lakehouse.Current(s, lakehouse.Selection{Path: pattern, Kind: lakehouse.Pattern, Files: files})
+	current, _, err := lakehouse.Current(s, lakehouse.Selection{Path: pattern, Kind: lakehouse.Pattern, Files: files}, strings.Compare)
 	if err != nil {
 		return nil, err
 	}
 	folders := slices.DeleteFunc(matches, func(match string) bool { return !isFolder(match) })
+	current = slices.DeleteFunc(current, func(file string) bool { // a log also names the files in a folder that matches
+		return slices.ContainsFunc(folders, func(dir string) bool { return strings.HasPrefix(file, dir+string(filepath.Separator)) })
+	})
 	return slices.Sorted(slices.Values(append(current, folders...))), nil
 }
 

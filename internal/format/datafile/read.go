@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile/column"
 	"github.com/drey-sampler/drey/internal/format/datafile/delimited"
 	"github.com/drey-sampler/drey/internal/format/datafile/limit"
+	"github.com/drey-sampler/drey/internal/format/lakehouse"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
 
@@ -64,8 +65,9 @@ type Options struct {
 	// Spool, if not nil, has the data, and the path only names them. Receive sets it.
 	Spool *Spool
 
-	pipe    *pipe    // that Receive has opened, with another format than an Arrow stream
-	listing *listing // set by locate for a URL
+	pipe     *pipe               // that Receive has opened, with another format than an Arrow stream
+	listing  *listing            // set by locate for a URL
+	versions []lakehouse.Version // set by locate
 }
 
 // Read is like the function Read, with options.
@@ -83,8 +85,12 @@ func (o Options) Read(path string) (_ Columns, err error) {
 		return nil, err
 	}
 	defer o.listing.watch()(&err)
+	split := parts != nil
+	if !split && len(withSchemas(o.versions)) > 0 {
+		parts = []string{path}
+	}
 	if parts != nil {
-		cols, err := o.readParts(path, parts)
+		cols, err := o.readParts(path, parts, o.layoutOf(parts, split))
 		return cols.FromFiles(len(parts)), err
 	}
 	cols, err := o.readSingle(path)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/bound"
 	"github.com/drey-sampler/drey/internal/format/datafile/columnar"
@@ -30,18 +31,20 @@ func (o Options) size(path string, parsed bool) (_ int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return o.sizeOf(paths, footers, parsed), nil
+	return o.sizeOf(paths, footers, o.layoutOf(paths, true), parsed), nil
 }
 
 // sizeOf is Size for files with the given footers, or MinSize unless parsed is set.
-func (o Options) sizeOf(paths []string, footers []*columnar.ParquetFile, parsed bool) (size int64) {
-	folders, _ := o.split(o.partitionsOf(paths).columns.Names())
+func (o Options) sizeOf(paths []string, footers []*columnar.ParquetFile, l layout, parsed bool) (size int64) {
+	folders, _ := o.split(l.folders.columns.Names())
 	growth := 0.0 // of the first text file
 	for i, path := range paths {
 		if f := footers[i]; f != nil {
-			used, _ := o.split(f.Names())
-			size = limit.AddSizes(size, f.Size(f.Groups, used))
-			size = limit.AddSizes(size, limit.ValueBytes*int64(len(folders))*int64(f.RowsBefore(len(f.Groups))))
+			used := slices.DeleteFunc(l.schemas[i].sources(f.Names()), func(s source) bool { return o.Uses != nil && !o.Uses(s.Name) })
+			stored := storedNames(used)
+			constants := len(folders) + len(used) - len(stored)
+			size = limit.AddSizes(size, f.Size(f.Groups, stored))
+			size = limit.AddSizes(size, limit.ValueBytes*int64(constants)*int64(f.RowsBefore(len(f.Groups))))
 			continue
 		}
 		onDisk, mode, err := o.stat(path)

@@ -68,13 +68,11 @@ func (o Options) openFiles(paths []string, split bool) (_ *Table, err error) {
 	t := &Table{like: map[string]*Column{}, floats: map[string]bool{}, texts: map[string]bool{}, errs: map[string]error{},
 		truths: map[truthKey]*[2]string{}, tallies: map[string]column.Tally{}, examples: map[string][]column.Example{}, byPart: o.ByPart, uses: o.Uses}
 	t.units, t.untyped = map[string]column.TimeUnits{}, o.Untyped
-	var folders partitions
-	if split {
-		folders = o.partitionsOf(paths)
-	}
+	l := o.layoutOf(paths, split)
 	if o.listing != nil {
 		t.listing = o.listing
 		t.objects = &Objects{Split: split, Sheet: o.Sheet, Decimal: o.Decimal, WholeColumns: !o.ByPart, Checked: !o.Unchecked, Typed: !o.Untyped}
+		t.objects.Versions = withSchemas(o.versions)
 		for _, path := range paths {
 			t.objects.Files = append(t.objects.Files, o.listing.objects[path])
 		}
@@ -92,7 +90,8 @@ func (o Options) openFiles(paths []string, split bool) (_ *Table, err error) {
 		if err := f.Heads.CheckNames(path); err != nil {
 			return nil, err
 		}
-		folders.widen(&f, i)
+		l.schemas[i].conform(&f)
+		l.folders.widen(&f, i)
 		for i := range f.Rows {
 			t.parts = append(t.parts, tablePart{len(t.files), i})
 		}
@@ -179,14 +178,17 @@ func (o Options) filesAt(path string) (Options, []string, error) {
 }
 
 // Files returns the files that Read would read for a path, a folder or a pattern. All must exist and have a known
-// extension or none, and there must be no partition columns.
+// extension or none, and they must hold the table's columns themselves.
 func Files(path string) ([]string, error) {
 	if objectstore.IsURL(path) {
 		return nil, message.Errorf("%s is in object storage, where runs can read it: pass it as --data", path)
 	}
-	_, paths, err := Options{}.filesAt(path)
-	if folders := (Options{}).partitionsOf(paths); len(folders.columns) > 0 && !slices.Equal(paths, []string{path}) {
-		return nil, fmt.Errorf("%s: the column %s is in the names of its folders, and only files are stored: write the table into one file", path, folders.columns[0].Name)
+	o, paths, err := Options{}.filesAt(path)
+	if err == nil {
+		err = o.checkSelfContained(path, paths)
+	}
+	if err != nil {
+		return nil, err
 	}
 	for _, path := range paths {
 		if _, err := (Options{}).formatAt(path); err != nil {
@@ -196,7 +198,7 @@ func Files(path string) ([]string, error) {
 			return nil, fmt.Errorf("%s: no such file", path)
 		}
 	}
-	return paths, err
+	return paths, nil
 }
 
 // unifySchemas collects the columns of all files and reconciles their types.

@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/parquet"
 )
 
-// action has the fields that say which files are a table's rows.
+// action has the fields that say which files are a table's rows, and which columns it has.
 type action struct {
 	Add, Remove *fileAction
 	Protocol    *protocol
@@ -26,6 +26,13 @@ type action struct {
 }
 
 type fileAction struct {
+	fileID
+	PartitionValues map[string]string // "" is null
+}
+
+// fileID identifies a logical file. It includes the vector, because a commit that deletes rows adds and removes the same
+// path, in either order.
+type fileID struct {
 	Path           string // a URI, usually relative to the table
 	DeletionVector deletionVector
 }
@@ -68,7 +75,20 @@ const maxGroupValues = 1 << 24
 // actionRow is an action that is being assembled from its columns.
 type actionRow struct {
 	action
-	keys, values map[int]string // of the configuration, by position
+	configuration, partitionValues textMap
+}
+
+// textMap holds the keys and the values of a map, by position. A null value is absent.
+type textMap struct{ keys, values map[int]string }
+
+func (m *textMap) addKey(x scalar)   { m.keys = with(m.keys, x.position, x.text) }
+func (m *textMap) addValue(x scalar) { m.values = with(m.values, x.position, x.text) }
+
+func (m *textMap) joined() (out map[string]string) {
+	for position, key := range m.keys {
+		out = with(out, key, m.values[position])
+	}
+	return out
 }
 
 // scalar is a value of a leaf column.
@@ -95,8 +115,10 @@ var actionFields = map[string]func(*actionRow, scalar){
 		m := orNew(&r.MetaData)
 		m.PartitionColumns = append(m.PartitionColumns, x.text)
 	},
-	"metaData.configuration.key":   func(r *actionRow, x scalar) { r.keys = with(r.keys, x.position, x.text) },
-	"metaData.configuration.value": func(r *actionRow, x scalar) { r.values = with(r.values, x.position, x.text) },
+	"metaData.configuration.key":   func(r *actionRow, x scalar) { r.configuration.addKey(x) },
+	"metaData.configuration.value": func(r *actionRow, x scalar) { r.configuration.addValue(x) },
+	"add.partitionValues.key":      func(r *actionRow, x scalar) { r.partitionValues.addKey(x) },
+	"add.partitionValues.value":    func(r *actionRow, x scalar) { r.partitionValues.addValue(x) },
 }
 
 // orNew returns *p, which it allocates if it is nil.
@@ -159,9 +181,11 @@ func decodeParquetActions(content []byte, take func(action)) error {
 }
 
 func (r *actionRow) complete() action {
-	for position, key := range r.keys {
-		m := orNew(&r.MetaData)
-		m.Configuration = with(m.Configuration, key, r.values[position])
+	if r.MetaData != nil {
+		r.MetaData.Configuration = r.configuration.joined()
+	}
+	if r.Add != nil {
+		r.Add.PartitionValues = r.partitionValues.joined()
 	}
 	return r.action
 }

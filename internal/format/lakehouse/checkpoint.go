@@ -69,7 +69,7 @@ type damage struct{ error }
 
 // restore returns the state of the table at a checkpoint.
 func (t *table) restore(c checkpoint) (*replay, error) {
-	r := &replay{files: map[fileAction]bool{}}
+	r := &replay{files: map[fileID]map[string]string{}}
 	var sidecars []string
 	take := func(a action) {
 		if a.Sidecar != nil { // it may be a full URI, but is always in sidecarFolder

@@ -1,9 +1,10 @@
 package lakehouse
 
-// This file reduces the files that a path or a pattern selects to those with current rows.
+// This file finds the files with current rows that a path or a pattern selects. A listing only shows which tables these
+// belong to. A Delta table's log then says which files to read, so a writer may commit at any time.
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -33,165 +34,204 @@ const (
 type Version struct {
 	Table   string `json:"table"` // its absolute path or its URL
 	Version int64  `json:"version"`
+	// Columns is the table's schema, and Parts are its selected files. Without them, as in the runs of earlier releases, the
+	// columns are those of the files and of their folders' names.
+	Columns []Field `json:"columns,omitempty"`
+	Parts   []Part  `json:"parts,omitempty"`
 }
 
-// Current returns the selected files, in their order, without those whose rows a table has replaced, and the versions of
-// their tables. It is an error if that can't be decided, if none is left, or if the selection lacks a file that its table
-// says it should have.
-func Current(s Storage, selected Selection) (current []string, versions []Version, err error) {
+// Current returns the selected files with current rows, sorted by compare, and the versions of their tables. They include
+// those that a Delta log has within the selection and that the listing lacks. It is an error if the current files can't be
+// decided, if there are none, or if one is missing.
+func Current(s Storage, selected Selection, compare func(a, b string) int) ([]string, []Version, error) {
 	f := newFinder(s, selected.Kind)
-	var first *table
-	present := map[*table]map[string]bool{}
-	scopes := map[*table]map[scope]bool{}
+	c := newCollection(selected)
 	for _, file := range selected.Files {
 		m, err := f.memberOf(file)
+		if err == nil {
+			err = c.add(file, m)
+		}
 		if err != nil {
 			return nil, nil, err
 		}
-		t := m.table
-		if t == nil {
-			current = append(current, file)
-			continue
-		}
-		live, err := t.isLive(m.name, selected)
-		if err != nil {
-			return nil, nil, err
-		}
-		if live {
-			current = append(current, file)
-		}
-		if first == nil {
-			first = t
-		}
-		if present[t] == nil {
-			present[t], scopes[t] = map[string]bool{}, map[scope]bool{}
-		}
-		present[t][m.name] = true
-		if selected.Kind != File && !m.linked {
-			scopes[t][scopeOf(selected, file, m.name)] = true
-		}
 	}
-	byRoot := func(a, b *table) int { return strings.Compare(a.root, b.root) }
-	for _, t := range slices.SortedFunc(maps.Keys(scopes), byRoot) {
-		if err := t.checkComplete(selected.Path, scopes[t], present[t]); err != nil {
-			return nil, nil, err
-		}
-	}
-	if len(current) == 0 && first != nil {
-		return nil, nil, first.noRowsError(selected)
-	}
-	for _, t := range slices.SortedFunc(maps.Keys(present), byRoot) {
-		versions = append(versions, Version{Table: t.root, Version: t.version})
-	}
-	return current, versions, nil
+	return c.finish(compare)
 }
 
-// Explain returns the error for a folder or a pattern that does not list the files of a plain table: it has none, if isEmpty
-// is set, or else other folders than partitions. That is cause, unless the selection is in a table of these formats.
-func Explain(s Storage, selected Selection, isEmpty bool, cause error) error {
+// Unlisted is Current for a folder or a pattern whose listing has failed with cause. Only a Delta log can make up for that.
+// In a table of another format the error names the format, and elsewhere it is cause.
+func Unlisted(s Storage, selected Selection, compare func(a, b string) int, cause error) ([]string, []Version, error) {
 	dir := selected.Path
 	for selected.Kind == Pattern && IsPattern(dir) && Parent(dir) != dir {
 		dir = Parent(dir)
 	}
-	m, err := newFinder(s, File).memberOf(child(dir, "any.parquet"))
+	probe := child(dir, "any.parquet")
+	m, err := newFinder(s, File).memberOf(probe)
 	t := m.table
 	switch {
 	case t == nil || err != nil:
-		return cause
+		return nil, nil, cause
 	case t.problem != "":
-		return t.refusal(selected.Path, t.problem)
+		return nil, nil, t.refusal(selected.Path, t.problem)
 	case len(t.live) == 0:
-		return t.noRowsError(selected)
-	case !isEmpty:
-		return fmt.Errorf("%w\n%s is a Delta table. %s", cause, t.root, t.remedy(selected.Path))
-	case selected.Kind == Pattern:
-		return cause
+		return nil, nil, t.noRowsError(selected)
 	}
-	folder := elements(path.Dir(m.name))
-	within := scope{pattern: wildcards.Replace(strings.Join(folder, "/")), depth: len(folder)}
-	return cmp.Or(t.checkComplete(selected.Path, map[scope]bool{within: true}, nil), cause)
+	c := newCollection(selected)
+	within := scope{mount: mountOf(probe, m.name)}
+	folder := elements(wildcards.Replace(path.Dir(m.name)))
+	below := elements(selected.Path)[len(elements(dir)):] // of a pattern
+	if _, ok := ParseRecursive(selected.Path); ok && selected.Kind == Pattern {
+		within.recursive, below = selected.Path, nil
+	}
+	within.pattern, within.depth = strings.Join(slices.Concat(folder, below), "/"), len(folder)+len(below)
+	c.scopes[t] = map[scope]bool{within: true}
+	files, versions, err := c.finish(compare)
+	if len(c.files) == 0 && errors.As(err, new(noRows)) {
+		err = cause
+	}
+	return files, versions, err
 }
 
-const hasDeletionVectors = "some rows of its files are deleted, by deletion vectors"
+// collection gathers the current files of a selection.
+type collection struct {
+	selected Selection
+	files    []located
+	scopes   map[*table]map[scope]bool // has a key for each table that was found
+}
 
-// isLive reports whether a file, by its name in the table, has current rows and only those.
-func (t *table) isLive(name string, selected Selection) (bool, error) {
+// located is a file, by a path in the manner of the selection's.
+type located struct {
+	path string
+	member
+}
+
+func newCollection(selected Selection) *collection {
+	return &collection{selected: selected, scopes: map[*table]map[scope]bool{}}
+}
+
+// add takes a listed file if it is current.
+func (c *collection) add(file string, m member) error {
+	t := m.table
+	if t == nil {
+		c.files = append(c.files, located{path: file})
+		return nil
+	}
 	if t.problem != "" {
-		return false, t.refusal(selected.Path, t.problem)
+		return t.refusal(c.selected.Path, t.problem)
 	}
-	file, live := t.live[name]
-	if file.hasDeletions {
-		return false, t.refusal(selected.Path, hasDeletionVectors)
+	state, isLive := t.live[m.name]
+	if state.hasDeletions {
+		return t.refusal(c.selected.Path, hasDeletionVectors)
 	}
-	if !live || selected.Kind == File { // a single file has no partition columns
-		return live, nil
+	if isLive {
+		c.files = append(c.files, located{path: file, member: m})
 	}
-	for _, column := range t.partitionColumns {
-		if !inFolderOf(name, column) {
-			return false, t.refusal(selected.Path, fmt.Sprintf("its partition column %s is not in the names of its folders", column))
-		}
+	if c.scopes[t] == nil {
+		c.scopes[t] = map[scope]bool{}
 	}
-	return true, nil
-}
-
-// inFolderOf reports whether a file is in a partition folder of the column.
-func inFolderOf(name, column string) bool {
-	return slices.ContainsFunc(strings.Split(path.Dir(name), "/"), func(folder string) bool {
-		got, _, ok := Partition(folder)
-		return ok && strings.EqualFold(got, column)
-	})
-}
-
-// checkComplete returns an error if a live file within one of the scopes is not present.
-func (t *table) checkComplete(given string, scopes map[scope]bool, present map[string]bool) error {
-	for _, name := range slices.Sorted(maps.Keys(t.live)) {
-		if present[name] {
-			continue
-		}
-		for s := range scopes {
-			if !s.includes(name) {
-				continue
-			}
-			if t.live[name].hasDeletions { // restoring the file would not help
-				return t.refusal(given, hasDeletionVectors)
-			}
-			if t.exists(name) {
-				return t.refusal(given, fmt.Sprintf("its file %s is skipped as hidden", name))
-			}
-			return fmt.Errorf("%s, and its file %s is missing: restore that file, or copy the whole table again", t.subject(given), name)
-		}
+	if c.selected.Kind != File && !m.linked {
+		c.scopes[t][scopeOf(c.selected, file, m.name)] = true
 	}
 	return nil
 }
 
-// exists reports whether the table is known to have a file of this name.
-func (t *table) exists(name string) bool {
-	base := path.Base(name)
-	names, _ := t.storage.Names(Parent(child(t.root, name)), base) // either answer leads to an error
-	return slices.Contains(names, base)
+// finish returns the result of Current.
+func (c *collection) finish(compare func(a, b string) int) (files []string, versions []Version, err error) {
+	tables := slices.SortedFunc(maps.Keys(c.scopes), func(a, b *table) int { return strings.Compare(a.root, b.root) })
+	for _, t := range tables {
+		if err := c.addUnlisted(t); err != nil {
+			return nil, nil, err
+		}
+		versions = append(versions, Version{Table: t.root, Version: t.version, Columns: t.columns})
+	}
+	if len(c.files) == 0 && len(tables) > 0 {
+		return nil, nil, tables[0].noRowsError(c.selected)
+	}
+	slices.SortStableFunc(c.files, func(a, b located) int { return compare(a.path, b.path) })
+	for i, file := range c.files {
+		files = append(files, file.path)
+		if t := file.table; t != nil && t.columns != nil {
+			v := &versions[slices.Index(tables, t)]
+			v.Parts = append(v.Parts, t.part(file.name, i, c.selected.Kind))
+		}
+	}
+	return files, versions, nil
 }
+
+// addUnlisted takes the other live files of a table that are within the selection. A writer creates a file before it commits
+// it, so each must exist by now.
+func (c *collection) addUnlisted(t *table) error {
+	taken := map[member]bool{}
+	for _, file := range c.files {
+		taken[member{table: file.table, name: file.name}] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(t.live)) {
+		m := member{table: t, name: name}
+		if taken[m] {
+			continue
+		}
+		var paths []string
+		for s := range c.scopes[t] {
+			if file, ok := s.pathOf(name); ok {
+				paths = append(paths, file)
+			}
+		}
+		if paths == nil {
+			continue
+		}
+		if t.live[name].hasDeletions {
+			return t.refusal(c.selected.Path, hasDeletionVectors)
+		}
+		file := slices.Min(paths)
+		exists, err := t.storage.Exists(file)
+		if err != nil {
+			return err
+		}
+		if !exists {
+			return fmt.Errorf("%s, and its file %s is missing: restore that file, or copy the whole table again", t.subject(c.selected.Path), name)
+		}
+		c.files = append(c.files, located{path: file, member: m})
+	}
+	return nil
+}
+
+const hasDeletionVectors = "some rows of its files are deleted, by deletion vectors"
+
+// noRows is the error for a selection in which a table has no current file.
+type noRows struct{ error }
 
 func (t *table) noRowsError(selected Selection) error {
 	if len(t.live) == 0 {
 		return fmt.Errorf("%s, and all rows of the table are deleted, or none were written", t.subject(selected.Path))
 	}
-	return fmt.Errorf("%s, whose current version has no rows there: name the table's folder, or move a file of your own out of it", t.subject(selected.Path))
+	return noRows{fmt.Errorf("%s, whose current version has no rows there: name the table's folder, or move a file of your own out of it", t.subject(selected.Path))}
 }
 
 // scope describes the names in a table that a folder or a pattern would select, if their files existed.
 type scope struct {
 	pattern string // of path.Match, for the leading elements of a name
 	depth   int    // the number of those elements
-	// recursive is the selection's pattern if that has **, and otherwise "". The rest of a name then continues the path outer,
-	// which must give a file that it selects.
-	recursive, outer string
+	// recursive is the selection's pattern if that has **, and otherwise "". It must select the path of a name.
+	recursive string
+	mount
 }
 
-// scopeOf returns the scope of a selection, given one of its files and that file's name in the table. The path and the
-// name are aligned at their ends, since the path may begin above the table, inside it, or with a symbolic link.
+// mount says how the paths of a selection lead to the names in a table: the path outer is the table's folder inner.
+type mount struct{ outer, inner string }
+
+// mountOf aligns a file's path and its name at their ends, since the path may begin above the table, inside it, or with a
+// symbolic link.
+func mountOf(file, name string) mount {
+	for name != "." && filepath.Base(file) == path.Base(name) {
+		file, name = Parent(file), path.Dir(name)
+	}
+	return mount{outer: file, inner: name}
+}
+
+// scopeOf returns the scope of a selection, given one of its files and that file's name in the table.
 func scopeOf(selected Selection, file, name string) scope {
 	if _, ok := ParseRecursive(selected.Path); ok && selected.Kind == Pattern {
-		return recursiveScope(selected.Path, elements(file), elements(name))
+		return scope{recursive: selected.Path, mount: mountOf(file, name)}
 	}
 	given, names := elements(selected.Path), elements(name)
 	below := len(elements(file)) - len(given) // folders and the file below what the path itself names
@@ -203,15 +243,7 @@ func scopeOf(selected Selection, file, name string) scope {
 			names[i] = given[at]
 		}
 	}
-	return scope{pattern: strings.Join(names, "/"), depth: len(names)}
-}
-
-// recursiveScope is scopeOf for a pattern with **, given the elements of the file's path and of its name.
-func recursiveScope(pattern string, outer, inner []string) scope {
-	for len(outer) > 0 && len(inner) > 0 && outer[len(outer)-1] == inner[len(inner)-1] {
-		outer, inner = outer[:len(outer)-1], inner[:len(inner)-1]
-	}
-	return scope{pattern: wildcards.Replace(strings.Join(inner, "/")), depth: len(inner), recursive: pattern, outer: strings.Join(outer, "/")}
+	return scope{pattern: strings.Join(names, "/"), depth: len(names), mount: mountOf(file, name)}
 }
 
 // wildcards escapes a name for path.Match.
@@ -222,14 +254,17 @@ func elements(p string) []string {
 	return slices.DeleteFunc(strings.Split(path.Clean(filepath.ToSlash(p)), "/"), func(e string) bool { return e == "." || e == "" })
 }
 
-func (s scope) includes(name string) bool {
+// pathOf returns the path by which the selection has the file of a name, or false if that is outside the scope.
+func (s scope) pathOf(name string) (file string, ok bool) {
 	names := strings.Split(name, "/")
-	if len(names) < s.depth {
-		return false
+	rest, isMounted := strings.CutPrefix(name, s.inner+"/")
+	if len(names) < s.depth || (!isMounted && s.inner != ".") {
+		return "", false
 	}
-	matches, _ := path.Match(s.pattern, strings.Join(names[:s.depth], "/")) // the pattern has matched a file, so is valid
-	if r, ok := ParseRecursive(s.recursive); ok && matches {
-		return r.Selects(path.Join(s.outer, path.Join(names[s.depth:]...)))
+	file = child(s.outer, rest)
+	ok, _ = path.Match(s.pattern, strings.Join(names[:s.depth], "/")) // the listing has checked the pattern
+	if r, isRecursive := ParseRecursive(s.recursive); isRecursive && ok {
+		ok = r.Selects(file)
 	}
-	return matches
+	return file, ok
 }

@@ -4,13 +4,12 @@ package lakehouse
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 )
 
 const deltaLog = "_delta_log"
@@ -39,17 +38,19 @@ var readerFeatures = []string{
 
 // snapshot is the current version of a Delta table.
 type snapshot struct {
-	version          int64
-	live             map[string]liveFile // by name in the table
-	partitionColumns []string
+	version int64
+	live    map[string]liveFile // by name in the table
+	columns []Field             // nil if the log has no schema
 }
 
-type liveFile struct{ hasDeletions bool }
+type liveFile struct {
+	hasDeletions    bool
+	partitionValues map[string]string
+}
 
 // replay is the state of a table after some commits.
 type replay struct {
-	// files has the vector in its keys, because a commit that deletes rows adds and removes the same path, in either order.
-	files    map[fileAction]bool
+	files    map[fileID]map[string]string // with their partition values
 	protocol protocol
 	metaData metaData
 	// removedElsewhere is an absolute path that was removed without having been added. It may be a live file's other name.
@@ -62,7 +63,11 @@ func (t *table) readLog(names []string) error {
 	newest := versionOf(names[len(names)-1])
 	absent := newest // the last version without a commit, or -1
 	for ; absent >= 0; absent-- {
-		if _, found := slices.BinarySearch(names, commitName(absent)); !found {
+		if _, found := slices.BinarySearch(names, commitName(absent)); found {
+			continue
+		}
+		// A listing is not atomic, and can miss a commit that is made meanwhile although it shows a later one.
+		if exists, _ := t.storage.Exists(child(t.root, deltaLog+"/"+commitName(absent))); !exists {
 			break
 		}
 	}
@@ -110,17 +115,17 @@ func (r *replay) apply(a action) {
 	}
 	if a.Remove != nil {
 		file := a.Remove.decoded()
-		if !r.files[file] && isAbsolute(file.Path) {
+		if _, isLive := r.files[file]; !isLive && isAbsolute(file.Path) {
 			r.removedElsewhere = file.Path
 		}
 		delete(r.files, file)
 	}
 	if a.Add != nil {
-		r.files[a.Add.decoded()] = true
+		r.files[a.Add.decoded()] = a.Add.PartitionValues
 	}
 }
 
-func (f fileAction) decoded() fileAction {
+func (f fileID) decoded() fileID {
 	f.Path = unescape(f.Path)
 	return f
 }
@@ -131,10 +136,11 @@ var absoluteURI = regexp.MustCompile(`^([a-zA-Z][a-zA-Z0-9+.-]*:)?/`)
 func isAbsolute(path string) bool { return absoluteURI.MatchString(path) }
 
 func (r *replay) snapshot(version int64) snapshot {
-	s := snapshot{version: version, live: map[string]liveFile{}, partitionColumns: r.metaData.PartitionColumns}
-	for file := range r.files {
+	s := snapshot{version: version, live: map[string]liveFile{}}
+	s.columns, _ = r.metaData.columns() // see problem
+	for file, values := range r.files {
 		hasDeletions := s.live[file.Path].hasDeletions || file.DeletionVector != deletionVector{}
-		s.live[file.Path] = liveFile{hasDeletions: hasDeletions}
+		s.live[file.Path] = liveFile{hasDeletions: hasDeletions, partitionValues: values}
 	}
 	return s
 }
@@ -149,42 +155,17 @@ func (r *replay) problem() string {
 			return fmt.Sprintf("it needs the reader feature %s, which drey lacks", feature)
 		}
 	}
-	if r.metaData.mapsColumns() {
-		return "its files have other column names than the table (column mapping)"
+	if _, problem := r.metaData.columns(); problem != "" {
+		return problem
 	}
 	elsewhere := r.removedElsewhere
 	for file := range r.files {
-		if isAbsolute(file.Path) {
+		if isAbsolute(file.Path) || !filepath.IsLocal(file.Path) {
 			elsewhere = max(elsewhere, file.Path)
 		}
 	}
 	if elsewhere != "" {
-		return "its log names files by absolute paths, such as " + elsewhere
+		return "its log names files by absolute paths or outside its folder, such as " + elsewhere
 	}
 	return ""
-}
-
-// mapsColumns reports whether a column may have another name in the files than in the table.
-func (m *metaData) mapsColumns() bool {
-	mode := strings.ToLower(m.Configuration["delta.columnMapping.mode"])
-	if mode == "" || mode == "none" {
-		return false
-	}
-	var schema struct {
-		Fields []struct {
-			Name     string
-			Metadata struct {
-				PhysicalName string `json:"delta.columnMapping.physicalName"`
-			}
-		}
-	}
-	if mode != "name" || json.Unmarshal([]byte(m.SchemaString), &schema) != nil {
-		return true
-	}
-	for _, field := range schema.Fields {
-		if field.Metadata.PhysicalName != field.Name {
-			return true
-		}
-	}
-	return false
 }

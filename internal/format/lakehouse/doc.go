@@ -2,6 +2,6 @@
 // and updated rows on disk, in files that only their metadata tell from the current ones, so reading every Parquet file
 // in a folder would bring those rows back.
 //
-// [Current] filters the files of a Delta table by its log and its checkpoints. Any other such table, and a Delta table that needs more
+// [Current] takes the files and the columns of a Delta table from its log. Any other such table, and a Delta table that needs more
 // than that, is refused with a command that streams its current rows to drey.
 package lakehouse

@@ -19,7 +19,9 @@ import (
 type Storage interface {
 	// Names returns the sorted names of the files in a folder that begin with prefix. A missing folder has none.
 	Names(dir, prefix string) ([]string, error)
-	// ReadFile returns the content of a file that Names has returned.
+	// Exists reports whether there is a file now, even if an earlier listing lacked it.
+	Exists(path string) (bool, error)
+	// ReadFile returns the content of a file that Names or Exists has found.
 	ReadFile(path string) ([]byte, error)
 }
 

@@ -35,7 +35,7 @@ type dataReference struct {
 	Typed bool `json:"typed,omitempty"`
 	// Spooled says that the data came as an Arrow stream, and that Path is the name of the run's own copy.
 	Spooled bool `json:"spooled,omitempty"`
-	// Versions are those of the Delta tables that Files were taken from. They are only a record: the log is not read again.
+	// Versions are those of the Delta tables that Files were taken from. They hold the schemas, so the log is not read again.
 	Versions []lakehouse.Version `json:"delta_versions,omitempty"`
 	// Files are what later commands open. Earlier runs have none, and list Path again.
 	Files []objectstore.Object `json:"files,omitempty"`

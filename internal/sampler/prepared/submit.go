@@ -191,6 +191,9 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 		if files.Objects.Typed {
 			run.Defaults[declaredTypes] = "the workers read the files' columns and partitions in their declared types"
 		}
+		if files.Objects.HasSchema() {
+			run.Defaults[deltaSchemas] = "the workers take the columns from the Delta table's schema"
+		}
 	}
 	if wanted == engines.Auto {
 		wanted = ""
@@ -248,6 +251,9 @@ const readByWorkers = "read_by_workers"
 
 // declaredTypes is feature.DeclaredTypes, which does the same for versions that read partition values by other rules.
 const declaredTypes = "declared_types"
+
+// deltaSchemas is feature.DeltaSchemas, which does the same for versions that ignore a Delta table's schema.
+const deltaSchemas = "delta_schemas"
 
 // clusterReasons returns a copy of the reasons for a run's defaults, with those that differ on a cluster replaced.
 func clusterReasons(local map[string]string, engine string) map[string]string {

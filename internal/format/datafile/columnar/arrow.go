@@ -70,7 +70,7 @@ func newArrowTable(schema *arrow.Schema) *arrowTable {
 	seen := map[string]bool{}
 	for i := range schema.Fields {
 		f := &schema.Fields[i]
-		if pandasIndex(f.Name) {
+		if IsPandasIndex(f.Name) {
 			continue
 		}
 		if seen[f.Name] {
@@ -89,8 +89,8 @@ func newArrowTable(schema *arrow.Schema) *arrowTable {
 	return t
 }
 
-// pandasIndex reports whether name is that of a column in which pandas stores an unnamed index.
-func pandasIndex(name string) bool {
+// IsPandasIndex reports whether name is that of a column in which pandas stores an unnamed index.
+func IsPandasIndex(name string) bool {
 	return strings.HasPrefix(name, "__index_level_") && strings.HasSuffix(name, "__")
 }
 

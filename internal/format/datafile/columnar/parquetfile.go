@@ -67,7 +67,7 @@ func ParseParquet(path string, data []byte) (column.Columns, error) {
 // Names returns the names of the columns.
 func (f *ParquetFile) Names() (names []string) {
 	for i := range f.Leaves {
-		if name := f.Leaves[i].Path[0]; !pandasIndex(name) {
+		if name := f.Leaves[i].Path[0]; !IsPandasIndex(name) {
 			names = append(names, name)
 		}
 	}
@@ -90,7 +90,7 @@ func (f *ParquetFile) Columns(from, to int, names []string) (cols column.Columns
 	seen := map[string]bool{}
 	for i := range f.Leaves {
 		name := f.Leaves[i].Path[0]
-		if pandasIndex(name) || !isAmong(names, name) {
+		if IsPandasIndex(name) || !isAmong(names, name) {
 			continue
 		}
 		if seen[name] {
