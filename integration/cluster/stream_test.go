@@ -133,8 +133,9 @@ func TestUnfinishedStreamLeavesNothing(t *testing.T) {
 	if out := m.piped(t, bytes.NewReader(unfinished[:len(unfinished)-1]), 2, args...); !strings.Contains(out, "cut off: after row 190000") {
 		t.Errorf("within a batch: %s", out)
 	}
-	for _, memory := range []string{"1MB", "1GB"} { // the format allows this end; the first streams the rows
-		out := m.piped(t, bytes.NewReader(unfinished), 0, "check", "y ~ x", "--memory", memory)
+	for _, memory := range []string{"1MB", "1GB"} { // the first streams the rows
+		m.piped(t, bytes.NewReader(unfinished), 0, "check", "y ~ x", "--memory", memory, "--allow-unmarked-stream")
+		out := m.piped(t, bytes.NewReader(unfinished), 2, "check", "y ~ x", "--memory", memory)
 		if !strings.Contains(strings.Join(strings.Fields(out), " "), "ends after row 200000 without its end-of-stream marker") {
 			t.Errorf("--memory %s, without the marker: %s", memory, out)
 		}

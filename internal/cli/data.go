@@ -40,6 +40,7 @@ func (d *dataFile) add(f *pflag.FlagSet, what string) {
 	f.StringVar(&d.path, "data", "", what)
 	f.StringVar(&d.how.Sheet, "sheet", "", "`name` of the worksheet or R data frame, if --data has several")
 	f.Var(&choiceFlag{&d.how.Decimal, []string{datafile.Comma, datafile.Point}}, "decimal", "decimal separator in --data, if it is ambiguous")
+	f.BoolVar(&d.how.AllowUnmarked, "allow-unmarked-stream", false, "accept an Arrow stream without its end marker")
 }
 
 func (d dataFile) read() (model.Data, error) { return source.ReadData(d.path, d.how) }

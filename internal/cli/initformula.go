@@ -34,7 +34,8 @@ func (c *command) formulaFiles(dir, formula string, file dataFile) (files map[st
 	}
 	var own []byte
 	table = filepath.Base(file.path)
-	whole := !datafile.IsPipe(file.path) && file.how.Sheet == "" && file.how.Decimal == "" // a single file that needs no reading options
+	needsOptions := file.how.Sheet != "" || file.how.Decimal != "" || file.how.AllowUnmarked
+	whole := !datafile.IsPipe(file.path) && !needsOptions // a single file that can be copied
 	if whole {
 		own, err = os.ReadFile(file.path)
 		whole = err == nil

@@ -18,7 +18,7 @@ _OWN = {"out": "dir=", "json": "", "quiet": "progress=False", "prob": "summary(p
 _HERE = frozenset({"dir", "progress"})
 """Options that are this package's own."""
 
-FILE_OPTIONS = frozenset({"data", "sheet", "decimal"})
+FILE_OPTIONS = frozenset({"data", "sheet", "decimal", "allow_unmarked_stream"})
 """Options of models that read a file: the data of a Python model are its arguments."""
 
 

@@ -44,6 +44,8 @@ def has_same_shapes(options: Mapping[str, Any], path: str) -> bool:
         return False
     memory = _SPARE_BYTES + _BYTES_PER_VALUE * sum(math.prod(shape) for shape in shapes)
     reading = [f"--{name}={options[name]}" for name in ("sheet", "decimal") if options.get(name)]
+    if options.get("allow_unmarked_stream"):
+        reading.append("--allow-unmarked-stream")
     return process.run(["check", path, f"--data={os.fspath(data)}", f"--memory={memory}", *reading]).status == 0
 
 

@@ -12,6 +12,8 @@ import (
 type File struct {
 	Schema *Schema
 	Rows   []int // of each batch
+	// IsUnmarked says that the file is a stream that lacks the end-of-stream marker.
+	IsUnmarked bool
 
 	r       io.ReaderAt
 	size    int64
@@ -83,6 +85,7 @@ func (f *File) stream() error {
 	for at := int64(0); ; {
 		next, err := f.take(at)
 		if errors.Is(err, io.EOF) && f.Schema != nil {
+			f.IsUnmarked = at == f.size
 			return nil
 		}
 		if err != nil {

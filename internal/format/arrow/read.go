@@ -14,6 +14,8 @@ const Magic = "ARROW1"
 // Reader reads the record batches of a file or stream in memory. Arrays alias that memory unless they are compressed.
 type Reader struct {
 	Schema *Schema
+	// IsUnmarked says that Next has reached the end of a stream that lacks the end-of-stream marker.
+	IsUnmarked bool
 
 	data         []byte
 	batches      []int // the offsets of a file's unread batches
@@ -143,6 +145,7 @@ func (r *Reader) Next() (b *Batch, err error) {
 		r.batches = r.batches[1:]
 	}
 	for message == nil {
+		r.IsUnmarked = len(r.stream) == 0
 		if message, body, err = next(&r.stream); err != nil {
 			return nil, err
 		}

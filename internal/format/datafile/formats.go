@@ -50,7 +50,7 @@ func (o Options) formatByName(path string) (fileFormat, error) {
 	case ".npz":
 		k.parse = columnar.ParseNPZ
 	case ".arrow", ".feather", ".ipc":
-		k.parse = columnar.ParseArrow
+		k.parse = o.arrow().Parse
 	case ".parquet", ".pq":
 		k.parse = columnar.ParseParquet
 	case ".xlsx", ".xlsm":
@@ -92,7 +92,7 @@ func (o Options) parserOf(data []byte) func(path string, data []byte) (Columns, 
 	case begins(parquetMagic):
 		return columnar.ParseParquet
 	case begins("ARROW1"), begins("\xff\xff\xff\xff"):
-		return columnar.ParseArrow
+		return o.arrow().Parse
 	case begins(columnar.NPYMagic):
 		return columnar.ParseNPY
 	case begins("PK") && bytes.Contains(data, []byte("xl/workbook.xml")):
@@ -126,6 +126,10 @@ func (k fileFormat) columns(path string, data []byte) (Columns, error) {
 	}
 	cols, err := k.parse(path, data)
 	return column.Finish(path, cols, err)
+}
+
+func (o Options) arrow() columnar.ArrowOptions {
+	return columnar.ArrowOptions{AllowUnmarked: o.AllowUnmarked}
 }
 
 func (o Options) parseCSV(path string, data []byte) (Columns, error) {

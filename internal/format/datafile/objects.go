@@ -92,5 +92,6 @@ func List(ctx context.Context, url string) (objects []objectstore.Object, err er
 func (x *Objects) Open(ctx context.Context) (*Table, error) {
 	o := Options{Sheet: x.Sheet, Decimal: x.Decimal, ByPart: !x.WholeColumns, listing: newListing(ctx), versions: x.Versions}
 	o.Unchecked, o.Untyped = !x.Checked, !x.Typed
+	o.AllowUnmarked = true // whoever made the table has checked these versions of its files
 	return o.openFiles(o.listing.add(x.Files...), x.Split)
 }

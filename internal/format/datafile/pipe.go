@@ -148,12 +148,12 @@ func (o Options) Receive(path string) (_ Options, _ string, err error) {
 	}
 	ctx := cmp.Or(o.Context, context.Background())
 	defer context.AfterFunc(ctx, func() { _ = p.Close() })() // ends a read of a named pipe
-	o.Spool, err = p.spool(ctx, o.Uses)
+	o.Spool, err = p.spool(ctx, o)
 	return o, p.name, cmp.Or(context.Cause(ctx), err)
 }
 
 // spool reads an Arrow stream.
-func (p *pipe) spool(ctx context.Context, uses func(string) bool) (s *Spool, err error) {
+func (p *pipe) spool(ctx context.Context, o Options) (s *Spool, err error) {
 	dir, err := scratch.Dir()
 	if err != nil {
 		return nil, p.explain(err)
@@ -176,7 +176,7 @@ func (p *pipe) spool(ctx context.Context, uses func(string) bool) (s *Spool, err
 		return (&limit.Budget{Path: "a dictionary or a run of long rows", Free: limit.FreeMemory()}).Take(size)
 	}
 	out := io.NewOffsetWriter(file, 0)
-	how := spool.Options{Uses: uses, Spill: spill, Room: budget}
+	how := spool.Options{Uses: o.Uses, Spill: spill, Room: budget}
 	isUnmarked := false
 	if !p.isHeld { // whose end is an interrupt
 		how.Unmarked = func() { isUnmarked = true }
@@ -194,9 +194,8 @@ func (p *pipe) spool(ctx context.Context, uses func(string) bool) (s *Spool, err
 	if s, err = OpenSpool(p.name, file, size); err != nil {
 		return nil, err
 	}
-	if isUnmarked {
-		s.file.About = fmt.Sprintf("%s: the Arrow stream ends after row %d without its end-of-stream marker, so rows are missing if the "+
-			"program that writes it has failed; closing its writer adds the marker", p.name, s.file.RowsBefore(len(s.file.Groups)))
+	if isUnmarked && !o.AllowUnmarked {
+		return nil, columnar.UnmarkedError(p.name, s.file.RowsBefore(len(s.file.Groups)))
 	}
 	for _, x := range omitted {
 		c := Column{Name: x.Name}

@@ -42,6 +42,8 @@ func Read(path string) (Columns, error) { return Options{}.Read(path) }
 type Options struct {
 	Sheet   string // the worksheet to read, or the data frame of an R file
 	Decimal string // the decimal mark of text tables, Comma or Point; the other separates thousands
+	// AllowUnmarked accepts an Arrow stream, in a pipe or a file, that lacks its end-of-stream marker.
+	AllowUnmarked bool
 	// ByPart makes a Table infer the numbers of each part from its own rows, and spell Booleans as the last row does. It
 	// is for the runs of earlier releases.
 	ByPart bool

@@ -129,7 +129,7 @@ func (o Options) openPart(path string, footer *columnar.ParquetFile) (column.Fil
 	case !mode.IsRegular():
 		return column.File{}, ErrWhole
 	case ends(".arrow", ".feather", ".ipc"):
-		return columnar.OpenArrow(path, o.readerAt(path), size)
+		return o.arrow().Open(path, o.readerAt(path), size)
 	case kind.text && !kind.zipped && size >= int64(delimited.LargeText):
 		if f, err := delimited.OpenText(path, o.readerAt(path), size, o.Decimal); !errors.Is(err, delimited.ErrNotStreamable) {
 			return f, err

@@ -75,7 +75,7 @@ func (t *table) remedy(given string) string {
 	if !t.isRoot(given) {
 		caveat += "\nThis reads the whole table. To fit only some partitions, filter its rows"
 	}
-	// Only close marks the end of the stream, so drey notes that rows may be missing if the reader has failed.
+	// Only close marks the end of the stream, so drey refuses the rows if the reader has failed.
 	const write = "w = pa.ipc.new_stream(sys.stdout.buffer, rows.schema); [w.write(b) for b in rows]; w.close()"
 	script := fmt.Sprintf("import sys, %s, pyarrow as pa; %s; %s", e.imports, e.rows, write)
 	return fmt.Sprintf("%s. For example:\n  pip install --upgrade %s pyarrow\n  python -c \"%s\" %s | drey run MODEL --data -%s",

@@ -197,6 +197,7 @@ func (p *placement) address() request.Data {
 		Single:  in.Run != nil,
 		Survey:  in.Survey,
 	}
+	d.AllowUnmarked = in.Options.AllowUnmarked
 	inBucket, folder := objectstore.IsURL(in.Path), p.Terms.Folder
 	switch {
 	case inBucket && folder == "":

@@ -71,7 +71,7 @@ func (r *Request) locate(ctx context.Context, own func() (model.Data, error), pa
 	}
 	d := &r.Data
 	in := source.Request{
-		Options:    datafile.Options{Sheet: d.Sheet, Decimal: d.Decimal, Context: ctx},
+		Options:    datafile.Options{Sheet: d.Sheet, Decimal: d.Decimal, AllowUnmarked: d.AllowUnmarked || r.Listed != nil, Context: ctx},
 		Load:       own,
 		Name:       d.File,
 		StreamRows: cfg.StreamRows,

@@ -59,7 +59,10 @@ type Data struct {
 
 	Sheet   string `json:"sheet,omitempty"`
 	Decimal string `json:"decimal,omitempty"`
-	Memory  int64  `json:"memory,omitempty"` // as in settings.Run
+	// AllowUnmarked is as in datafile.Options.
+	AllowUnmarked bool `json:"allow_unmarked_stream,omitempty"`
+
+	Memory int64 `json:"memory,omitempty"` // as in settings.Run
 	// Free is the submitter's free memory. It takes the place of the planner's in the choice to stream.
 	Free int64 `json:"free_memory,omitempty"`
 	// Single is false for one of the runs of --each, whose rows drey streams only if they exceed the memory.

@@ -23,6 +23,7 @@ func bindOutOfCore(build PartsModel, path string, how datafile.Options, memory i
 	ref := referenceTo(path, how)
 	rules := ref.options(how.Context)
 	rules.Pinned, rules.Spool = how.Pinned, how.Spool
+	rules.AllowUnmarked = how.AllowUnmarked
 	return ref.bind(rules, build, memory, passes)
 }
 

@@ -146,6 +146,7 @@ func damagedSpool(err error) error {
 // reopen finds the files of the run in dir.
 func (ref dataReference) reopen(ctx context.Context, dir string) (f *Files, err error) {
 	f = &Files{Path: ref.Path, Options: ref.options(ctx)}
+	f.Options.AllowUnmarked = true // the fit has accepted these files, and the digest of its rows shows any loss
 	if ref.Spooled {
 		f.Path = filepath.Join(dir, prepared.SpoolFile)
 		if f.Options.Spool, err = datafile.OpenSpoolFile(f.Path); err != nil {

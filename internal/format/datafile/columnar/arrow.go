@@ -11,10 +11,29 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/internal/format/datafile/column"
 	"github.com/drey-sampler/drey/internal/format/datafile/limit"
+	"github.com/drey-sampler/drey/internal/text/message"
 )
 
 // ParseArrow reads an Arrow IPC file or stream, including the output of Encode.
 func ParseArrow(path string, data []byte) (column.Columns, error) {
+	return ArrowOptions{}.Parse(path, data)
+}
+
+// ArrowOptions say how Arrow files are read.
+type ArrowOptions struct {
+	// AllowUnmarked accepts a stream without the end-of-stream marker. The format allows that, but it is also what a writer
+	// leaves if it dies between two batches.
+	AllowUnmarked bool
+}
+
+// UnmarkedError returns the refusal of a stream that ends after some rows without the marker.
+func UnmarkedError(path string, rows int) error {
+	return message.Errorf("%s: the Arrow stream ends after row %d without its end-of-stream marker, so the program that writes it may "+
+		"have failed: close its writer, or pass --allow-unmarked-stream if these are all the rows", path, rows)
+}
+
+// Parse is ParseArrow with options.
+func (o ArrowOptions) Parse(path string, data []byte) (column.Columns, error) {
 	room := &limit.Budget{Path: path, Free: limit.FreeMemory()}
 	r, err := arrow.Open(data, room.Take)
 	if err != nil {
@@ -31,6 +50,9 @@ func ParseArrow(path string, data []byte) (column.Columns, error) {
 			return nil, arrowError(path, "damaged Arrow file", err)
 		}
 		t.add(b)
+	}
+	if r.IsUnmarked && !o.AllowUnmarked {
+		return nil, UnmarkedError(path, t.rows)
 	}
 	cols, err := t.columns()
 	if err != nil {

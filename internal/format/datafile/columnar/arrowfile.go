@@ -11,12 +11,19 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile/limit"
 )
 
-// OpenArrow returns an Arrow file as a sequence of record batches.
-func OpenArrow(path string, r io.ReaderAt, size int64) (column.File, error) {
+// Open returns an Arrow file as a sequence of record batches.
+func (o ArrowOptions) Open(path string, r io.ReaderAt, size int64) (column.File, error) {
 	room := func(size int64) error { return limit.CheckSize(path, size) }
 	f, err := arrow.OpenFile(r, size, room)
 	if err != nil {
 		return column.File{}, arrowError(path, "not an Arrow file", err)
+	}
+	if f.IsUnmarked && !o.AllowUnmarked {
+		rows := 0
+		for _, n := range f.Rows {
+			rows += n
+		}
+		return column.File{}, UnmarkedError(path, rows)
 	}
 	if _, copied := f.Schema.Meta.Get(copyKey); copied { // a run's copy: a single row
 		return column.File{}, column.ErrWhole

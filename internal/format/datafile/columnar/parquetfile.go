@@ -2,7 +2,6 @@ package columnar
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -21,7 +20,6 @@ import (
 type ParquetFile struct {
 	*parquet.File
 	Path   string
-	About  string                  // a note for each column: see column.Column
 	fields map[string]*arrow.Field // see arrowFields
 }
 
@@ -43,7 +41,7 @@ func OpenParquet(path string, r io.ReaderAt, size int64) (*ParquetFile, error) {
 func (f *ParquetFile) Reading(r io.ReaderAt) *ParquetFile {
 	file := f.File.Reading(r)
 	file.Texts = nil
-	return &ParquetFile{File: file, Path: f.Path, About: f.About, fields: f.fields}
+	return &ParquetFile{File: file, Path: f.Path, fields: f.fields}
 }
 
 // FooterBytes estimates the memory of the result of Reading.
@@ -111,7 +109,6 @@ func (f *ParquetFile) Columns(from, to int, names []string) (cols column.Columns
 			c.PlaceInFile = column.RowPlace(name, c.Shape, p.before)
 			c.MarkNulls(p.before)
 			applyTextRule(&c, f.fields[name])
-			c.About = cmp.Or(f.About, c.About)
 		}
 		cols = append(cols, c)
 	}
