@@ -15,12 +15,12 @@ import (
 )
 
 // InUnits returns data with its durations in the given units, which are by column. Plain numbers stay as they are. A
-// column that can't be converted becomes an error.
+// column that can't be converted becomes an error, and one without a fitted unit gets a note.
 func InUnits(data model.Data, units map[string]string) model.Data {
-	if len(units) == 0 {
-		return data
+	out := maps.Clone(data)
+	if len(units) > 0 {
+		out = withDurationNotes(data)
 	}
-	out := withDurationNotes(data)
 	for name, x := range out {
 		unit := unitFor(name, units)
 		switch x := x.(type) {
@@ -77,7 +77,12 @@ func unitFor(name string, units map[string]string) string {
 // inUnit returns a dataset.Array or an error.
 func inUnit(name string, a dataset.Array, unit string) any {
 	_, own := column.ParseDurationNote(a.Note)
-	if own == "" || unit == "" || own == unit {
+	if own == "" || own == unit {
+		return a
+	}
+	if unit == "" {
+		a.Note = column.DurationNote(name, own) + ", and are not converted, since the run records no unit for them: " +
+			"cast them to the unit of the fitted rows if that differs, or fit the model again"
 		return a
 	}
 	var ok bool
