@@ -176,6 +176,19 @@ func TestTrendWithRandomIntercept(t *testing.T) {
 	}
 }
 
+// TestLatentSeries: times within the data have the series' values, and others are refused.
+func TestLatentSeries(t *testing.T) {
+	f := newTable(48).fit(t, "y ~ rw1(pen)")
+	intercept, last := f.site("Intercept", 0), f.site("rw1(pen)", 11)
+	f.equal("the last time", f.last(false, values{"pen": 11}), func(d int) float64 { return intercept[d] + last[d] })
+	f.refuses(values{"pen": 12}, "pen=12 is beyond the times of the data")
+	f.refuses(values{"pen": -1}, "pen=-1 is beyond the times of the data")
+	_, err := effects.Average(t.Context(), f.draws, f.m, []effects.Change{{Add: values{"pen": 1}}}, effects.Method{})
+	if !errors.Is(err, effects.ErrChange) {
+		t.Errorf("a step later in all rows: %v", err)
+	}
+}
+
 // TestLogLink: random slopes, an offset and weights.
 func TestLogLink(t *testing.T) {
 	data := newTable(48)

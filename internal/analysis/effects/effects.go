@@ -101,10 +101,15 @@ func compute(ctx context.Context, run *fitted.Run, o Options, adjust func(*grid)
 		return nil, err
 	}
 	g, err := newGrid(sample, o)
-	if err == nil {
-		err = adjust(&g)
-	}
 	if err != nil {
+		return nil, err
+	}
+	for _, site := range run.Draws.Run().Schema.Sites {
+		if seriesSteps(sample.Model, site.Coords, g.of.Name) > 0 {
+			g.step = 0 // it would move the last rows beyond the series
+		}
+	}
+	if err := adjust(&g); err != nil {
 		return nil, err
 	}
 	if survivals, err := survivalsOf(sample.Model, o.Times, o.Scale, false); err != nil {

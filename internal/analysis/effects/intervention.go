@@ -55,6 +55,9 @@ func newIntervention(m *model.Model, b *model.Bundle, changes []Change, fittedGr
 	if err := in.resolveGroups(); err != nil {
 		return nil, changeError{err}
 	}
+	if err := in.checkSeries(); err != nil {
+		return nil, changeError{err}
+	}
 	for i := range in.groupings {
 		g := &in.groupings[i]
 		g.zeroed = !fittedGroups && !slices.ContainsFunc(g.columns, in.isSet)
