@@ -71,6 +71,8 @@ func Source(p *syntax.Program, name string) ([]byte, error) {
 	for _, f := range w.functions.list {
 		body += f.text
 	}
+	helpers := helpersOf(body)
+	body += helpers
 	uses := func(pkg string) bool { return regexp.MustCompile(`\b` + path.Base(pkg) + `\.[A-Z]`).MatchString(body) }
 	imports := fmt.Sprintf("%q\n", module)
 	if uses("math") {
@@ -80,6 +82,9 @@ func Source(p *syntax.Program, name string) ([]byte, error) {
 		if uses(pkg) {
 			imports += fmt.Sprintf("%q\n", module+"/pkg/"+pkg)
 		}
+	}
+	if helpers != "" {
+		imports += fmt.Sprintf("%q\n", module+"/pkg/tensor/special")
 	}
 	return format.Source(fmt.Appendf(nil, "package main\n\nimport (\n%s)\n\n%sfunc main() { drey.Main(%s) }\n", imports, body, model))
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
+	"github.com/drey-sampler/drey/pkg/tensor/special"
 )
 
 // CountsData is the data, with one field per variable.
@@ -31,6 +32,27 @@ func Counts(c *model.Context, d CountsData) {
 	eta = eta.Add(cuts.At(1).Sub(cuts.At(0)).Add(tensor.Mul(0.1, tensor.Iota(tensor.I32, 0, d.Town.Dim(0)).Add(1).Float())))
 	c.Plate("N", d.Town.Dim(0)).Observe("sold", dist.NegativeBinomial2(eta.Exp(), phi), d.Sold)
 	c.Factor("line 33", phi.Neg().Div(d.Town.Dim(0)))
+	c.Factor("line 34", stanLbeta(tensor.Mul(1e+15, phi), tensor.Lift(2.5)).Add(stanLchoose(tensor.Mul(1e+15, tau), tensor.Lift(3.0))).Add(stanLbeta(tensor.Lift(2.0), tensor.Lift(float64(d.Town.Dim(0))))))
 	ratio := b.Exp()
 	c.Deterministic("ratio", ratio)
+}
+
+// stanLchoose returns the log binomial coefficient.
+func stanLchoose(n, k tensor.Value) tensor.Value {
+	log := stanLbeta(n.Sub(k).Add(1.0), k.Add(1.0)).Add(n.Log1p()).Neg()
+	isZero := k.Eq(0.0).Or(k.Eq(n)) // exactly, but with the derivatives of log
+	return log.Sub(tensor.Select(isZero, log.StopGradient(), 0.0))
+}
+
+// stanLbeta returns log B(x, y). The log Γ of a large argument would cancel against that of the sum, so their
+// difference comes from Stirling's series.
+func stanLbeta(x, y tensor.Value) tensor.Value {
+	ordered := x.Lt(y)
+	low, high := tensor.Select(ordered, x, y), tensor.Select(ordered, y, x)
+	sum := x.Add(y)
+	logX, logY := x.Lgamma(), y.Lgamma()
+	rise := high.Sub(0.5).Mul(low.Div(high).Log1p()).Add(low.Mul(sum.Log().Sub(1.0)))
+	rise = rise.Add(special.StirlingError(sum).Sub(special.StirlingError(high)))
+	large := high.Ge(special.StirlingFrom).And(low.Gt(0.0))
+	return tensor.Select(large, tensor.Select(ordered, logX, logY).Sub(rise), logX.Add(logY).Sub(sum.Lgamma()))
 }

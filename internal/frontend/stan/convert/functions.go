@@ -85,7 +85,7 @@ func (w *writer) define(f *syntax.Function, types []string) int {
 		own.emit("return %s", own.result(code{text: notANumber}))
 	}
 	name := "stan" + exported(f.Name) // fresh reserves this prefix
-	for slices.ContainsFunc(all.list, func(g function) bool { return g.name == name }) {
+	for name == lbetaName || name == lchooseName || slices.ContainsFunc(all.list, func(g function) bool { return g.name == name }) {
 		name += "_"
 	}
 	text := fmt.Sprintf("// %[1]s is %[2]s of the program.\nfunc %[1]s(%[3]s) tensor.Value {\n%[4]s\n}\n\n", name, f.Name, strings.Join(args, ", "), strings.Join(withoutUnused(own.lines), "\n"))

@@ -22,7 +22,7 @@ var (
 		"log1m_exp": "@1.Expm1().Neg().Log()", "step": "@1.Ge(0).Float()", "int_step": "@1.Gt(0).Float()", "is_nan": "@1.IsNaN().Float()", "to_int": "@1.Trunc()",
 		"pow": "@1.Pow($2)", "fmax": "@1.Max($2)", "fmin": "@1.Min($2)", "max 2": "@1.Max($2)", "min 2": "@1.Min($2)", "atan2": "@1.Atan2($2)", "fmod": "@1.Rem($2)",
 		"log_sum_exp 2": "@1.LogAddExp($2)", "log_diff_exp": "@2.Sub($1).Expm1().Neg().Log().Add($1)", "log_mix 3": "@1.Log().Add($2).LogAddExp(@1.Neg().Log1p().Add($3))",
-		"lchoose": "@1.Add(1).Lgamma().Sub(@2.Add(1).Lgamma()).Sub(@1.Sub($2).Add(1).Lgamma())", "lbeta": "@1.Lgamma().Add(@2.Lgamma()).Sub(@1.Add($2).Lgamma())",
+		"lchoose": lchooseName + "(@1, @2)", "lbeta": lbetaName + "(@1, @2)",
 		"pi": "tensor.Lift(math.Pi)", "e": "tensor.Lift(math.E)", "not_a_number": notANumber, "positive_infinity": "tensor.Lift(math.Inf(1))", "negative_infinity": "tensor.Lift(math.Inf(-1))",
 	}
 	// containers are the functions of whole vectors and matrices. #1 is the first argument as a Go int.

@@ -31,6 +31,7 @@ model {
     sold[n] ~ neg_binomial_2_log(eta, phi);
   }
   target += -phi / N;
+  target += lbeta(1e15 * phi, 2.5) + lchoose(1e15 * tau, 3) + lbeta(2, N);
 }
 generated quantities {
   real ratio = exp(b);
