@@ -12,9 +12,9 @@ from typing import Any
 import jax
 import jax.numpy as jnp
 
-# Stirling's series for log Γ (DLMF 5.11.1). From _LARGE on, the next term is below 3e-17.
+# Stirling's series for log Γ (DLMF 5.11.1). From LARGE on, the next term is below 3e-17.
 _STIRLING = (1 / 12, -1 / 360, 1 / 1260, -1 / 1680, 1 / 1188, -691 / 360360, 1 / 156)
-_LARGE = 10.0
+LARGE = 10.0
 
 
 @contextmanager
@@ -36,13 +36,13 @@ def compact() -> Iterator[None]:
 def betaln(a: Any, b: Any) -> Any:
     """Returns log |B(a, b)|. For large q, log Γ(q) - log Γ(p + q) would cancel, so it uses Stirling's series."""
     p, q = jnp.where(a <= b, a, b), jnp.where(a <= b, b, a)
-    large = (q >= _LARGE) & (p > 0)
-    x, y = jnp.where(large, p, 1), jnp.where(large, q, _LARGE)  # so that the unused branch has a finite gradient
-    series = _remainder(y) - _remainder(x + y) + x - x * jnp.log(x + y) - (y - 0.5) * jnp.log1p(x / y)
+    large = (q >= LARGE) & (p > 0)
+    x, y = jnp.where(large, p, 1), jnp.where(large, q, LARGE)  # so that the unused branch has a finite gradient
+    series = remainder(y) - remainder(x + y) + x - x * jnp.log(x + y) - (y - 0.5) * jnp.log1p(x / y)
     return jax.lax.lgamma(p) + jnp.where(large, series, jax.lax.lgamma(q) - jax.lax.lgamma(p + q))
 
 
-def _remainder(x: Any) -> Any:
+def remainder(x: Any) -> Any:
     """Returns log Γ(x) - (x - 1/2) log x + x - log(2π) / 2."""
     inverse = 1 / x
     square, total = inverse * inverse, _STIRLING[-1]

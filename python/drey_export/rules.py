@@ -1,4 +1,4 @@
-"""How drey lowers the primitives for which JAX's own rules call a library or write a needlessly large program."""
+"""How drey lowers the primitives for which JAX's own rules call a library, are inexact or write a large program."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import numpy as np
 from jax.extend.mlir.dialects import chlo
 from jax.interpreters import mlir
 
-from drey_export import factorisations
+from drey_export import betainc, factorisations
 
 # drey has these special functions as single operations; JAX 0.12 expands some into hundreds.
 SPECIAL = ("lgamma", "digamma", "erf", "erfc", "erf_inv", "bessel_i1e")
@@ -34,6 +34,7 @@ def of(jaxpr: Any) -> dict[Any, Any]:
     rules = {getattr(jax.lax, f"{name}_p"): _single(getattr(chlo, name)) for name in SPECIAL}
     for name in ("lu", "qr", "eigh", "svd"):
         rules[getattr(jax.lax.linalg, f"{name}_p")] = mlir.lower_fun(getattr(factorisations, name))
+    rules[jax.lax.regularized_incomplete_beta_p] = mlir.lower_fun(betainc.betainc, multiple_results=False)
     for eqn in equations(jaxpr):
         if eqn.primitive.name == "pure_callback":  # JAX does not export the primitive
             rules[eqn.primitive] = mlir.lower_fun(_failed_check)

@@ -10,13 +10,30 @@ import pytest
 import scipy.special
 import scipy.stats
 
-from drey_export import ExportError, betainc, circulant, jacobi, polya_gamma, pymc_model, samplers, special
+from drey_export import ExportError, betainc, circulant, jacobi, polya_gamma, pymc_model, rules, samplers, special
 from fixtures.distributions import polya_gamma_series
 
 
 def slope(f, x, step=1e-5):
     """The derivative with respect to log x."""
     return (f(x * np.exp(step)) - f(x * np.exp(-step))) / (2 * step)
+
+
+def test_betainc_as_exported() -> None:
+    """Against SciPy. The fraction's first terms cancel, which amplifies rounding errors by up to the larger shape."""
+    shapes = [1e-8, 0.5, 1.0, 9.9, 10.0, 60.0, 3000.0, 1e7, 1e10]
+    a, b, u = np.array(list(itertools.product(shapes, shapes, [1e-12, 0.01, 0.499, 0.6, 0.99]))).T
+    x = np.clip(scipy.special.betaincinv(a, b, u), 1e-200, 1 - 1e-9)
+    traced = jax.jit(jax.lax.betainc).trace(a, b, x)
+    exported = rules.lower(traced, "cpu", rules.of(traced.jaxpr.jaxpr)).compile()
+    error = abs(exported(a, b, x) - (value := scipy.special.betainc(a, b, x)))
+    scale = np.where(x < (a + 1) / (a + b + 2), value, 1)  # above the mean it is 1 minus a tail, as in JAX
+    assert np.all(error <= (1e-12 + 1e-15 * np.maximum(a, b)) * scale + 1e-300)
+    edges = np.array(list(itertools.product([-1, 0, 2, np.nan], [0, 3, np.inf], [-1, 0, 0.5, 1, np.nan]))).T
+    np.testing.assert_allclose(betainc.betainc(*edges), jax.lax.betainc(*edges), rtol=1e-12)
+    # By symmetry ∂I/∂a = -∂I/∂b at the middle, where the normal limit gives -1 / (2√(πa)).
+    slopes = betainc.partials(*np.array([[1e7], [1e7], [0.5]]))
+    np.testing.assert_allclose(np.ravel(slopes) * 2 * np.sqrt(np.pi * 1e7), [-1, 1], rtol=1e-6)
 
 
 def test_betainc_gradient():
