@@ -158,7 +158,8 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet) {
 			n++
 		}
 	})
-	if n < longList {
+	hasSections := n >= longList && !flags.SortFlags // the alphabet would put flags under the wrong headings
+	if !hasSections {
 		b.WriteString("Flags:\n")
 	}
 	first := true
@@ -167,7 +168,7 @@ func writeFlags(b *strings.Builder, flags *pflag.FlagSet) {
 			return
 		}
 		title := headings[f.Name]
-		if n >= longList && (title != "" || first) {
+		if hasSections && (title != "" || first) {
 			title = cmp.Or(title, "Flags")
 			if !first {
 				b.WriteByte('\n')
