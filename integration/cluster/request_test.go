@@ -212,6 +212,31 @@ func TestKeyOfChangedBucket(t *testing.T) {
 	}
 }
 
+// TestKeyOfDeadRun: a repeated submission does not pass for a success if its run will never have draws.
+func TestKeyOfDeadRun(t *testing.T) {
+	u, _, _ := open(t)
+	laptop := machineAt(t, u, smallRows(t, 100))
+	repeat := func(reason string, submit ...string) {
+		t.Helper()
+		id := strings.TrimSpace(laptop.must(t, submit...))
+		if _, err := laptop.command(t, "watch", id).Output(); err == nil {
+			t.Fatalf("run %s has succeeded", id)
+		}
+		if said := laptop.exits(t, 1, submit...); !strings.Contains(said, reason) || !strings.Contains(said, "resume "+id) {
+			t.Errorf("the repeated command said:\n%s", said)
+		}
+		for _, list := range []string{laptop.must(t, "ls"), laptop.must(t, "ls", "--json")} {
+			looksFine := strings.Contains(list, "100 %") || strings.Contains(list, `"progress":1`)
+			if !strings.Contains(list, reason) || looksFine || strings.Contains(list, "no room") {
+				t.Errorf("drey ls said:\n%s", list)
+			}
+		}
+	}
+	repeat("(--max-wait)", "submit", "eight-schools", "--detach", "--key", "impatient", "--max-wait", "1s")
+	laptop.worker(t, u)
+	repeat("discount", "submit", "q ~ h + discount", "--data", s3("rows"), "--detach", "--key", "nightly")
+}
+
 func TestPasswordIsNotStored(t *testing.T) {
 	u, _, _ := open(t)
 	said := machineAt(t, u, noStorage(t)).exits(t, 2, "submit", "q ~ h", "--data", "s3://ann:hunter2@team/rows", "--detach")

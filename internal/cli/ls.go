@@ -101,7 +101,7 @@ type runLine struct {
 	Bytes       uint64      `json:"bytes"`
 	By          string      `json:"submitted_by,omitempty"`
 	Place       uint32      `json:"place,omitempty"`  // position in the queue for workers; 1 is next
-	Notice      string      `json:"notice,omitempty"` // what a stalled run, or one that lacks workers, is waiting for
+	Notice      string      `json:"notice,omitempty"` // what a run is waiting for, or why its plan has failed
 	RHat        store.Float `json:"r_hat"`            // the largest; null if unknown
 	ESS         store.Float `json:"ess"`              // the smallest; likewise
 	Convergence string      `json:"convergence"`      // see verdict.Verdict.Label

@@ -184,7 +184,7 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 	if err := c.printSummary(s, d, dir, how); err != nil || !how.requireConvergence {
 		return err
 	}
-	return checkConvergence(s)
+	return checkConvergence(s.Verdict())
 }
 
 // fitView fits the table to the output. A file or a pipe gets all rows. The null device gets a screenful, since nobody reads

@@ -140,14 +140,36 @@ func (c *command) submitModel(ctx context.Context, m *Model, flags *submitFlags)
 		if _, err = fmt.Fprintln(c.Out, id); err != nil {
 			return err
 		}
-		if s, err := conn.Status(ctx, id); err == nil {
-			c.warnOfFindings(s)
-			if s.Notice != "" { // says what the run is waiting for
-				_, _ = fmt.Fprintf(c.Err, "%s: %s\n", id, s.Notice)
-			}
+		s, err := c.checkSubmitted(ctx, conn, placed)
+		if err == nil && s.Notice != "" { // says what the run is waiting for
+			_, _ = fmt.Fprintf(c.Err, "%s: %s\n", id, s.Notice)
 		}
-		return nil
+		return err
 	})
+}
+
+// checkSubmitted warns of the findings of a run that has been placed, and returns its status. It returns an error if the run
+// has ended without a result, unless that is a new run's failure: the exit status would then depend on a race.
+func (c *command) checkSubmitted(ctx context.Context, conn *client.Client, placed *remote.Placed) (*transport.RunStatus, error) {
+	id := placed.Run
+	s, err := conn.Status(ctx, id)
+	switch {
+	case err != nil && placed.Existed:
+		return nil, fmt.Errorf("run %s has this key, but its state is unknown: %w", id, err)
+	case err != nil: // the cluster has the run, and a retry would start another
+		return &transport.RunStatus{}, nil
+	}
+	c.warnOfFindings(s)
+	if err := remote.Expired(s); err != nil || !placed.Existed {
+		return s, err
+	}
+	switch {
+	case s.State == transport.Failed:
+		return s, fmt.Errorf("run %s failed: %s\nto try again: %s resume %[1]s; to free its key: %[3]s rm %[1]s", id, s.Error, c.Name)
+	case s.State == transport.Stopped && s.Committed == 0:
+		return s, c.stoppedWithoutDraws(id)
+	}
+	return s, nil
 }
 
 // warnOfFindings reports what is wrong with a run that has just been submitted, such as a mode that its plan has found.
@@ -176,8 +198,8 @@ func (c *command) submitEach(ctx context.Context, m *Model, flags *submitFlags, 
 			placed, err := c.place(ctx, conn, m, flags.run, order)
 			if err = errors.Join(err, placed.Close()); err == nil {
 				_, err = fmt.Fprintf(c.Out, "%s\t%s\n", placed.Run, file)
-				if s, unknown := conn.Status(ctx, placed.Run); unknown == nil {
-					c.warnOfFindings(s)
+				if _, ended := c.checkSubmitted(ctx, conn, placed); ended != nil {
+					problems = append(problems, fmt.Errorf("%s: %w", file, ended))
 				}
 			}
 			if err != nil && (ctx.Err() != nil || transport.KindOf(err) == transport.Refused) { // the other files would fail too

@@ -31,8 +31,8 @@ func (c *command) watch() *cobra.Command {
 				if err != nil || !requireConvergence {
 					return err
 				}
-				if v.Label() != "" && v.Pending == "" {
-					return checkLabel(v.Label())
+				if v.Final && v.State() != verdict.NotChecked {
+					return checkConvergence(v)
 				}
 				f.output.json = asJSON
 				return c.checkConvergenceOnCluster(cmd.Context(), f, conn, r.Run)
@@ -76,9 +76,13 @@ func (c *command) follow(ctx context.Context, conn *client.Client, run transport
 	case err != nil:
 		return err
 	case last.State == transport.Stopped && last.Committed == 0:
-		return fmt.Errorf("run %s was stopped without draws; to continue: %s resume %s", run, c.Name, run)
+		return c.stoppedWithoutDraws(run)
 	}
 	return nil
+}
+
+func (c *command) stoppedWithoutDraws(run transport.RunID) error {
+	return fmt.Errorf("run %s was stopped without draws; to continue: %s resume %s", run, c.Name, run)
 }
 
 // followToVerdict is follow, but then waits while the cluster checks the run, and returns the verdict that it shows last.

@@ -93,7 +93,7 @@ const (
 type traits struct {
 	kind      Kind
 	title     string
-	label     string // "" if --require-convergence ignores it
+	label     string // "" if Label ignores it
 	transient bool   // more draws may remove it
 	harmless  bool   // the draws are those of the posterior all the same
 }
@@ -180,8 +180,8 @@ func (v *Verdict) Remove(some func(Kind) bool) {
 	v.Reasons = slices.DeleteFunc(slices.Clone(v.Reasons), func(r Reason) bool { return some(r.Kind) })
 }
 
-// Label returns the word that --require-convergence acts on, and that JSON has under "convergence". It covers the
-// diagnostics of the draws and the search for modes, but not the checks that follow sampling. It is "" unless v is Final.
+// Label returns the word that JSON has under "convergence". Unlike State, it covers only the diagnostics of the draws and
+// the search for modes, and not the checks that follow sampling. It is "" unless v is Final.
 func (v Verdict) Label() string {
 	if !v.Final || v.Draws == 0 {
 		return ""

@@ -140,6 +140,15 @@ func TestMissingChecks(t *testing.T) {
 	}
 }
 
+// TestListOfUncheckedRun: the zero Verdict is not taken for one that had no room.
+func TestListOfUncheckedRun(t *testing.T) {
+	list := &transport.RunList{Runs: make([]transport.RunSummary, 1)}
+	SetList(list, []Verdict{{}})
+	if v := OfList(list, 0); v.Pending != "" || v.State() != NotChecked {
+		t.Errorf("got %+v", v)
+	}
+}
+
 // TestLongList: the runs whose verdicts have no room keep their labels, and do not look converged because of them.
 func TestLongList(t *testing.T) {
 	const runs = 2048

@@ -45,6 +45,9 @@ func SetList(list *transport.RunList, all []Verdict) {
 		if v.State() == Converged && v.Final && len(v.Reasons) == 0 { // its label says as much
 			continue
 		}
+		if string(text) == omitted { // the zero Verdict, which an empty entry means too
+			continue
+		}
 		if room -= len(text); room < 0 {
 			text = []byte(omitted)
 		}

@@ -136,6 +136,7 @@ def _run(todo: task.Task, folder: str, table: str) -> dict[str, list[str]]:
     outcome = process.run(todo.arguments("--each", "--quiet", f"--data={pattern}", f"--out={table}"), receive)
     if outcome.was_interrupted():
         raise KeyboardInterrupt
-    if not os.path.exists(table):  # the status is also non-zero if only some fits failed
+    # The status is also non-zero if only some fits failed.
+    if outcome.status == process.NOT_CONVERGED or not os.path.exists(table):
         raise todo.error(outcome)
     return problems

@@ -19,6 +19,8 @@ from drey.errors import Error, InputError
 
 USAGE = 2
 """Exit status of the program where it was called wrongly."""
+NOT_CONVERGED = 3
+"""Exit status of the program where require_convergence has failed a run."""
 INTERRUPTED = 130
 """Exit status of the program that was interrupted."""
 

@@ -122,7 +122,13 @@ run_here <- function(job) {
     return(start_run(job, c(flags, paste0("--out=", job$run)), show, cores = job$cores))
   }
   job$display$note(paste(if (is_complete(record)) "Reading the finished run in" else "Resuming the run in", job$dir))
-  call_drey(c("resume", flags, as_flags(only(job$options, "max_time")), "--", job$run), show, cores = job$cores)
+  resumed <- call_drey(
+    c("resume", flags, as_flags(only(job$options, "max_time")), "--", job$run), show,
+    cores = job$cores
+  )
+  required <- as_flags(only(job$options, "require_convergence")) # drey resume lacks that flag
+  if (length(required) > 0) call_drey(c("summary", "--json", required, "--", job$run), cores = job$cores)
+  resumed
 }
 
 is_complete <- function(record) identical(record$state, "done") && is.null(record$stopped_after)

@@ -63,9 +63,17 @@ func Follow(ctx context.Context, conn *client.Client, run transport.RunID, show 
 		return nil, explainFailure(ctx, conn, fmt.Errorf("run %s failed: %s", run, last.Error))
 	}
 	if err == nil && waitedTooLong(last) {
-		return nil, fmt.Errorf("run %s was stopped: %s; drey resume %[1]s continues it", run, last.Error)
+		return nil, Expired(last)
 	}
 	return last, err
+}
+
+// Expired returns the error of a run that the coordinator has stopped for --max-wait, and nil for any other.
+func Expired(s *transport.RunStatus) error {
+	if !waitedTooLong(s) {
+		return nil
+	}
+	return fmt.Errorf("run %s was stopped: %s; drey resume %[1]s continues it", s.Run, s.Error)
 }
 
 // PlanError is the error of a request whose plan has failed.

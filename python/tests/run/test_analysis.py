@@ -157,6 +157,8 @@ def test_sample_each(data):
     assert list(grouped.index.unique("dataset")) == ["Enns, Nord", "Linz"]
     with pytest.raises(drey.InputError, match="chains=0"):
         drey.sample_each("y ~ price", sets, chains=0)
+    with pytest.raises(drey.Error, match="did not converge"):
+        drey.sample_each("y ~ price", data.groupby("shop"), require_convergence=True, **QUICK | {"draws": 20})
 
 
 @pytest.mark.filterwarnings("ignore::drey.warnings.DataSetWarning")

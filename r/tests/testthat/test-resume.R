@@ -73,6 +73,16 @@ test_that("a directory is used only by the call that made it", {
   expect_true(is_file(path))
 })
 
+test_that("require_convergence also fails a finished run that is read again", {
+  dir <- tempfile()
+  on.exit(unlink(dir, recursive = TRUE))
+  for (attempt in 1:2) {
+    expect_error(
+      observe(drey::sample(coin, tosses, dir = dir, draws = 20, require_convergence = TRUE)), "did not converge"
+    )
+  }
+})
+
 # If this fails, the directories that users have kept are refused.
 test_that("a stored request of format 1 still matches its call", {
   job <- list(command = "run", code = coin, data = tosses, init = 0.5, options = list(seed = 1, chains = 4))

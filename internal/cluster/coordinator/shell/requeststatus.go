@@ -168,7 +168,8 @@ func (d *statusService) streamsRows(ctx context.Context, run transport.RunID) bo
 	return err == nil && about(s.manifest).Settings.StreamRows == settings.Yes
 }
 
-// addRequests adds to a list the phases of the requests that lack a run, what those wait for, and why runs are paused.
+// addRequests adds to a list the phases of the requests that lack a run, what those wait for or why they have failed,
+// and why runs are paused.
 func (d *statusService) addRequests(ctx context.Context, out *transport.RunList, entries []listedRun, m *transport.Runs) {
 	room := stallBytes
 	for _, x := range entries {
@@ -181,6 +182,11 @@ func (d *statusService) addRequests(ctx context.Context, out *transport.RunList,
 				out.Phases = append(out.Phases, transport.RunPhase{Run: q.id, Text: phase})
 			}
 			notice = d.stalls.noticeOf(q.current(q.plan).id)
+		case q.lacksRun() && q.planState() == transport.Failed:
+			if status, err := d.planStatus(ctx, q); err == nil {
+				firstLine, _, _ := strings.Cut(status.Error, "\n")
+				notice = shortened(firstLine, maxNotice)
+			}
 		case q.lacksRun():
 			notice = d.waitedTooLong(ctx, q.plan.id)
 		}

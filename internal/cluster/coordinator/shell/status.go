@@ -233,9 +233,13 @@ func (d *statusService) list(ctx context.Context, request *transport.Runs) (tran
 			out.People = append(out.People, x)
 		}
 		if details {
+			done := d.progress(&line, s.manifest, &state)
+			if isPlan && line.State == transport.Failed { // its job has ended, but nothing was sampled
+				done = 0
+			}
 			out.Details = append(out.Details, transport.RunDetails{
 				Model:    strings.ToValidUTF8(about.Model[:min(len(about.Model), transport.MaxName)], ""),
-				Progress: d.progress(&line, s.manifest, &state), Workers: holders(&state), Bytes: d.sink.Size(line.Run) + inputBytes(s),
+				Progress: done, Workers: holders(&state), Bytes: d.sink.Size(line.Run) + inputBytes(s),
 			})
 		}
 	}
