@@ -122,6 +122,59 @@ func TestRefitsAreExact(t *testing.T) {
 	}
 }
 
+type spectrum struct {
+	X tensor.Value `drey:"x"`
+	Y tensor.Value `drey:"y"`
+}
+
+// TestRefitsFindTheModes fits one line to a spectrum with two, and compares K-fold with quadrature. Dispersed chains stay at
+// the weaker line, or at none. The fold with the top of the stronger line moves the mass to the weaker one.
+func TestRefitsFindTheModes(t *testing.T) {
+	const width, noise = 0.3, 0.5
+	line := func(x, peak float64) float64 { return math.Exp(-math.Pow((x-peak)/width, 2) / 2) }
+	var x, y, fold []float64
+	for i := range 81 {
+		at := -2 + float64(i)/20
+		x, y = append(x, at), append(y, 3*line(at, -1)+2*line(at, 1))
+		if math.Abs(at+1) < 1.1*width {
+			fold = append(fold, 2)
+		} else {
+			fold = append(fold, float64(i%2))
+		}
+	}
+	post := succeeded(drey.Sample(t.Context(), func(c *model.Context, d spectrum) {
+		z := d.X.Sub(c.Sample("peak", dist.Normal(0, 1))).Div(width)
+		c.Plate("row", d.Y.Dim(0)).Observe("y", dist.Normal(z.Mul(z).Mul(-0.5).Exp().Mul(3), noise), d.Y)
+	}, drey.Data{"x": x, "y": y}, drey.Name("spectrum"), drey.Seed(testseed.Shift(1))))(t)
+	got := succeeded(post.KFold(t.Context(), drey.KFoldOptions{By: "fold", Values: fold}))(t)
+	if got.UnconvergedRefits > 0 {
+		t.Error(got)
+	}
+	likelihood := func(i int, peak float64) float64 {
+		return math.Exp(-math.Pow((y[i]-3*line(x[i], peak))/noise, 2)/2) / (noise * math.Sqrt(2*math.Pi))
+	}
+	for i := range y {
+		var mass, sum, squares float64
+		for peak := -3.0; peak < 3; peak += 0.005 {
+			weight := math.Exp(-peak * peak / 2)
+			for k := range y {
+				if fold[k] != fold[i] {
+					weight *= likelihood(k, peak)
+				}
+			}
+			own := likelihood(i, peak)
+			mass += weight
+			sum += weight * own
+			squares += weight * own * own
+		}
+		const ess = 400 // that of a run that has converged
+		want, mcse := math.Log(sum/mass), math.Sqrt(max(0, squares*mass/(sum*sum)-1)/ess)
+		if o := got.Observations[i]; !(math.Abs(o.ELPD-want) < 4*mcse+1e-6) {
+			t.Errorf("%s: %.3f, want %.3f ± %.3f", o.Name, o.ELPD, want, mcse)
+		}
+	}
+}
+
 // TestLeaveFutureOutOfSeries splits one observed series into steps, whose innovations follow normalMean.
 func TestLeaveFutureOutOfSeries(t *testing.T) {
 	innovations, y := []float64{1.2, -0.3, 2.1, 0.8, 1.9, 2.6}, []float64{0}

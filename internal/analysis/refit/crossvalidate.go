@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -155,6 +156,7 @@ func (c *crossValidation) open(method loo.Method) (err error) {
 	if c.model, c.config, err = Inputs(r); err != nil {
 		return err
 	}
+	c.config.OwnModes = !c.config.Stored && hasSeveralOptima(r.Info)
 	if err = Check(c.config, c.model); err == nil {
 		c.source, err = loo.FromModel(c.model, r.Info)
 	}
@@ -171,6 +173,13 @@ func (c *crossValidation) open(method loo.Method) (err error) {
 		return fmt.Errorf("%s: %w", r.Name, err)
 	}
 	return nil
+}
+
+// hasSeveralOptima reports whether a run's audit has found optima in which dispersed chains could stay. Each refit then needs
+// an audit of its own. The run's draws would not do as starts: the held-out rows may be what makes their mode the heaviest.
+func hasSeveralOptima(run *store.Run) bool {
+	found := run.ModeSearch
+	return len(run.SampledModes) > 0 || (found != nil && (found.Optima > 1 || len(found.Others) > 0))
 }
 
 // replaceUnreliable replaces the PSIS estimates with a high Pareto k by exact ones.

@@ -94,6 +94,7 @@ func (b Batch) Run(ctx context.Context, pool Pool) error {
 	defer runtime.KeepAlive(make([]byte, ballast))
 	cfg := b.Config
 	cfg.SkipPriorCheck, cfg.Save, cfg.Exclude, cfg.SaveWarmup = true, nil, nil, false
+	cfg.Context = ctx // for the audits of OwnModes
 	return pool(ctx, cfg, b.Fits, func(f Fitter) error {
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)

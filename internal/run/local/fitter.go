@@ -102,7 +102,7 @@ func compileLazily(p *prepared.Sampler) *lazyProgram {
 	}), p.Starts}
 }
 
-// prepare returns the plan of a model, and its cached program; nil if the cache is full.
+// prepare returns the plan of a model, and its cached program; nil if the cache is full, or no other plan can use it.
 func (f *Fitter) prepare(bind func() (prepared.Model, error)) (p prepared.Member, _ *lazyProgram, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,7 +113,7 @@ func (f *Fitter) prepare(bind func() (prepared.Model, error)) (p prepared.Member
 	if p, err = f.series.Plan(m); err != nil {
 		return p, nil, err
 	}
-	if f.compiled[p.Code] == nil && len(f.compiled) < prepared.MaxCached {
+	if p.Code != "" && f.compiled[p.Code] == nil && len(f.compiled) < prepared.MaxCached {
 		f.compiled[p.Code] = compileLazily(p.Sampler)
 	}
 	return p, f.compiled[p.Code], nil

@@ -67,7 +67,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 		return nil, err
 	}
 	f := &Fitter{conn: conn, fleet: fleet{about, current, build.Drey()}, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
-	f.terms.MaxWait = maxWait
+	f.terms.MaxWait, f.terms.NoJumps = maxWait, f.fleet.noJumps()
 	if err := CheckMaxWait(f.terms, about); err != nil {
 		return nil, err
 	}

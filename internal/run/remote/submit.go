@@ -56,11 +56,14 @@ func consult(ctx context.Context, conn *client.Client, cfg plan.Config, terms pr
 	terms.NoSplitHalving = workers.lacks(feature.SplitHalving)
 	// An earlier coordinator refuses a manifest with a setting that it doesn't know.
 	terms.NoStepPrecision = workers.lacks(feature.StepPrecision) || workers.Version != workers.own
-	terms.NoJumps = workers.lacks(feature.ModeJumps) || workers.Version != workers.own
+	terms.NoJumps = workers.noJumps()
 	terms.NoDataFiles = workers.lacks(feature.DataFiles) || workers.lacks(feature.TypedFiles)
 	terms.By = Submitter()
 	return workers, terms, err
 }
+
+// noJumps reports whether the workers or the coordinator may not know jumps between modes.
+func (f fleet) noJumps() bool { return f.lacks(feature.ModeJumps) || f.Version != f.own }
 
 // planJobs returns the runner for the jobs of a plan. stage and notice may be nil.
 func planJobs(

@@ -11,17 +11,20 @@ import (
 
 // This file requests the search for modes, and lets chains without a transport map use its result.
 
-// requestAudit asks for the audit of every new MCMC run. The data sets of a Series each get their own, when they run.
+// requestAudit asks for the audit of every new MCMC run. Data sets that share a plan each get their own, when they run.
 func (p *Plan) requestAudit() {
 	c, f := &p.given, &p.Facts
 	switch {
-	case c.Stored || c.DryRun || c.Series || c.IsVariational() || f.Dimension == 0:
+	case c.Stored || c.DryRun || c.sharesPrograms() || c.IsVariational() || f.Dimension == 0:
 	case f.Structure == nil:
 		p.Next = cmp.Or(p.Next, AnalyseStructure)
 	case f.Audit == nil:
 		p.Next = cmp.Or(p.Next, SearchModes)
 	}
 }
+
+// sharesPrograms reports whether the plan's programs serve several data sets.
+func (c *Config) sharesPrograms() bool { return c.Series && !c.OwnModes }
 
 // AuditBudget returns the budget on a density with the given GradientSeconds. A longer run than the default has no larger one.
 func (p *Plan) AuditBudget(gradientSeconds float64) audit.Budget {

@@ -94,6 +94,8 @@ type Config struct {
 
 	DryRun bool // plan without sampling or optimising, so that the choices which need that stay open
 	Series bool // the plan serves many data sets, so its programs must not depend on the modes of any one
+	// OwnModes lifts that limit of a Series: each data set gets its own audit, starts and transport map, as a single run does.
+	OwnModes bool
 
 	Stored   bool   // the settings come from a stored run, whose defaults are already resolved
 	StoredIn string // the directory from which its documents were read

@@ -119,7 +119,7 @@ func (p *Plan) mapPossible() error {
 		f.Unsearchable,
 		unless(!f.Gibbs, "the model is sampled in Gibbs blocks"),
 		unless(f.F64 || f.Mixed, "it needs the precision f64 or mixed"),
-		unless(!c.Series, "each data set would need its own"),
+		unless(!c.sharesPrograms(), "each data set would need its own"),
 		unless(len(c.Transport.Text) == 0, "a fitted guide was given instead"),
 		unless(len(c.InverseMassMatrix.Text) == 0, "the given inverse mass matrix is in the model's coordinates"),
 		unless(!p.auto() || c.StepSize == 0, "the given step size is in the model's coordinates"),

@@ -24,7 +24,7 @@ type Series struct {
 type Member struct {
 	*Sampler
 	Outlined store.Run // the result of Outline
-	Code     string    // equal for members whose chains can share compiled programs
+	Code     string    // equal for members whose chains can share compiled programs; "" if they share none
 }
 
 // traced is a plan that serves all data sets with one signature.
@@ -59,7 +59,8 @@ func NewSeries(cfg plan.Config) *Series {
 }
 
 // Plan checks a model's data and returns their plan. It gives the same draws as New, with three exceptions: rounding
-// differs if the data are small and Reduce is set, and there are no mode jumps and no transport maps.
+// differs if the data are small and Reduce is set, and without plan.Config.OwnModes there are no mode jumps and no
+// transport maps.
 func (s *Series) Plan(m Model) (Member, error) {
 	t, err := s.trace(m)
 	if err != nil {
@@ -90,6 +91,14 @@ func (s *Series) Plan(m Model) (Member, error) {
 
 // trace returns the plan of an earlier model that differs only in its column values, or else a new plan.
 func (s *Series) trace(m Model) (*traced, error) {
+	if s.cfg.OwnModes {
+		p, err := New(s.cfg, m)
+		if err != nil {
+			return nil, err
+		}
+		outlined, err := p.Outline()
+		return &traced{Member: Member{Sampler: p, Outlined: outlined}}, err
+	}
 	cfg, small := s.cfg, bytesOf(m.Columns) <= smallData
 	cfg.Reduce = cfg.Reduce && !small
 	signature, alike := m.Signature()
