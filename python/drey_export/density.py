@@ -3,7 +3,7 @@
 import jax.numpy as jnp
 from numpyro.distributions.util import sum_rightmost
 
-from drey_export import array_cache, betainc, circulant, constraint, file, host, index_guards, indices, sampled_indices, widening
+from drey_export import array_cache, betainc, circulant, constraint, file, host, index_guards, indices, negative_binomial, sampled_indices, widening
 from drey_export import layout as _layout  # log_density has a parameter of that name
 from drey_export.arguments import Arguments
 from drey_export.errors import ExportError, tracing
@@ -38,7 +38,7 @@ def log_density(
     name = name or getattr(f, "__name__", "model")
     file.check_name(name)
     export = _Density(f, layout, data, deterministic, precision)
-    with tracing(), betainc.differentiable(), circulant.in_real_numbers():
+    with tracing(), betainc.differentiable(), circulant.in_real_numbers(), negative_binomial.stable():
         programs, outputs = export.trace_programs(forward_mode_differentiation)
     sites = export.sites(outputs)
     with widening.x64(precision == "f64"):

@@ -11,7 +11,7 @@ from numpyro.distributions import biject_to
 from numpyro.infer import init_to_uniform
 from numpyro.infer.util import compute_log_probs, constrain_fn, potential_energy, unconstrain_fn
 
-from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, observations, sampled_indices, whole, widening
+from drey_export import betainc, circulant, constraint, enumeration, file, index_guards, indices, layout, negative_binomial, observations, sampled_indices, whole, widening
 from drey_export import array_cache, host, numpyro_fingerprint, params, reuse
 from drey_export import minibatches as subsampled
 from drey_export.arguments import Arguments
@@ -99,7 +99,7 @@ def numpyro_model(
     if points.origins:
         places = Places(points)
         trace = outline(places, args, kwargs) or _trace(places, args, kwargs)
-    with tracing(), betainc.differentiable(), circulant.in_real_numbers():
+    with tracing(), betainc.differentiable(), circulant.in_real_numbers(), negative_binomial.stable():
         export, notes = _divided(partial(_Model, points, trace, arguments, float_dtype), trace, places, drawn)
         if plates and (discrete := [*export.discrete, *export.whole]):  # NumPyro would scale the terms inside their sums
             notes.append(subsampled.ALL_ROWS.format(discrete[0]))

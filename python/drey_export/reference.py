@@ -1,7 +1,7 @@
 """The log density and gradient of a model as NumPyro and JAX compute them, for drey.agreement to compare with.
 
 The quick evaluation shares nothing with the export, except for handlers that let a model run which NumPyro would
-refuse. The careful one also shares its widening.
+refuse, and the negative binomial that NumPyro gets wrong. The careful one also shares its widening.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from numpyro import handlers
 from numpyro.distributions import biject_to
 from numpyro.infer import util
 
-from drey_export import constraint, enumeration, index_guards, jaxpr_hash, lowering, rules, widening
+from drey_export import constraint, enumeration, index_guards, jaxpr_hash, lowering, negative_binomial, rules, widening
 from drey_export.density import declared
 from drey_export.messengers import Comparable, DefaultKey, Places, SteadyCarry
 from drey_export.params import unflattened
@@ -59,7 +59,8 @@ class _InJax:
 
     @functools.cached_property
     def _traced(self) -> Any:
-        return lowering.pruned(jax.make_jaxpr(self._log_density)(np.zeros(self._dimension), self._params))
+        with negative_binomial.stable():
+            return lowering.pruned(jax.make_jaxpr(self._log_density)(np.zeros(self._dimension), self._params))
 
     @functools.cached_property
     def quick(self) -> Evaluator:

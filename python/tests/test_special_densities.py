@@ -10,7 +10,18 @@ import pytest
 import scipy.special
 import scipy.stats
 
-from drey_export import ExportError, betainc, circulant, jacobi, polya_gamma, pymc_model, rules, samplers, special
+from drey_export import (
+    ExportError,
+    betainc,
+    circulant,
+    jacobi,
+    negative_binomial,
+    polya_gamma,
+    pymc_model,
+    rules,
+    samplers,
+    special,
+)
 from fixtures.distributions import polya_gamma_series
 
 
@@ -34,6 +45,20 @@ def test_betainc_as_exported() -> None:
     # By symmetry ∂I/∂a = -∂I/∂b at the middle, where the normal limit gives -1 / (2√(πa)).
     slopes = betainc.partials(*np.array([[1e7], [1e7], [0.5]]))
     np.testing.assert_allclose(np.ravel(slopes) * 2 * np.sqrt(np.pi * 1e7), [-1, 1], rtol=1e-6)
+
+
+@pytest.mark.parametrize("k", [0.01, 2.5, 300.0, 1e18, 1e37])
+def test_negative_binomial(k: float) -> None:
+    """From 1e18 on it is Poisson's distribution to all digits, and the slope in log k is 0."""
+    y, mean = np.array([0, 1, 40, 900]), 55.0
+    want = scipy.stats.nbinom.logpmf(y, k, k / (k + mean)) if k < 1e18 else scipy.stats.poisson.logpmf(y, mean)
+    forms = (lambda k: dist.NegativeBinomial2(mean, k), lambda k: dist.NegativeBinomialLogits(k, jnp.log(mean / k)))
+    own = dist.GammaPoisson.log_prob
+    with negative_binomial.stable():
+        for form in forms:
+            assert np.allclose(form(k).log_prob(y), want, rtol=1e-8)
+            assert k < 1e18 or abs(k * jax.grad(lambda k, form=form: form(k).log_prob(y).sum())(k)) < 1e-6
+    assert dist.GammaPoisson.log_prob is own
 
 
 def test_betainc_gradient():

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
-	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // What a model's score of an observation is: a density or the probability of an event, times a weight. Scores of
@@ -54,7 +54,8 @@ func (s *Source) scoring(e *Estimate) (scoring, error) {
 	if out.mass != nil || info == nil {
 		return out, err
 	}
-	switch measure := measureOf(info); {
+	distribution := strings.ToLower(info.Distribution)
+	switch measure := density.MeasureOf(info); {
 	case measure == bundle.Probability:
 		out.mass = slices.Repeat([]float64{1}, rows)
 	case strings.HasPrefix(info.Distribution, "Hurdle") && len(e.Observed) == rows:
@@ -64,31 +65,12 @@ func (s *Source) scoring(e *Estimate) (scoring, error) {
 				out.mass[i] = 1
 			}
 		}
-	case containsAny(info.Distribution, "Censored", "Marked"):
+	case strings.Contains(distribution, "censored"), strings.Contains(distribution, "marked"):
 		out.someMass = true
 	case measure == bundle.Density:
 		out.mass = make([]float64, rows)
 	}
 	return out, err
-}
-
-// measureOf infers the measure of a site from its manifest, which is all that a program file or the run of an earlier
-// version has. It returns "" for distributions that may have point masses.
-func measureOf(s *model.SiteInfo) bundle.Measure {
-	switch {
-	case s.Kind != model.Observed || s.Distribution == "":
-		return s.Measure
-	case containsAny(s.Constraint, "integer", "0 or 1", "counts", "multinomial"), s.Constraint == "" && !strings.HasPrefix(s.DType, "f"):
-		return bundle.Probability // PyMC states no support, but its discrete variables have integer types
-	case containsAny(s.Distribution, "mixture", "inflated", "extended", "custom", "delta", "unit"), containsAny(s.Constraint, "dependent"):
-		return ""
-	}
-	return bundle.Density
-}
-
-// containsAny reports whether a text has one of the parts, ignoring case.
-func containsAny(text string, parts ...string) bool {
-	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(strings.ToLower(text), strings.ToLower(part)) })
 }
 
 // scoreMismatch describes how the scores of the same observations differ in kind, or returns "". rows and otherRows

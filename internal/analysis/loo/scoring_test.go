@@ -3,6 +3,7 @@ package loo
 import (
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -11,7 +12,7 @@ import (
 // TestMeasureOfManifest checks what is inferred from the sites of program files and of earlier runs.
 func TestMeasureOfManifest(t *testing.T) {
 	check := func(name, support, dtype string, want bundle.Measure) {
-		if got := measureOf(&model.SiteInfo{Kind: model.Observed, Distribution: name, Constraint: support, DType: dtype}); got != want {
+		if got := density.MeasureOf(&model.SiteInfo{Kind: model.Observed, Distribution: name, Constraint: support, DType: dtype}); got != want {
 			t.Errorf("%s, %q, %s: %q, want %q", name, support, dtype, got, want)
 		}
 	}

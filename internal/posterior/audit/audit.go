@@ -63,6 +63,7 @@ type Audit struct {
 	search  *search
 	opened  []*marginal.Density
 	tall    tallState
+	counts  *countTerms
 
 	onlyScreened bool
 }
@@ -70,7 +71,7 @@ type Audit struct {
 // Run searches for the modes. It fails only if the engine does, or on cancellation. The caller closes the result.
 func Run(ctx context.Context, target Target, o Options) (*Audit, error) {
 	defer concurrent.Stage("audit")()
-	a := &Audit{ctx: ctx, target: target, options: o}
+	a := &Audit{ctx: ctx, target: target, options: o, counts: newCountTerms(target)}
 	if err := a.run(); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
@@ -146,6 +147,7 @@ func (a *Audit) newSearch(run *bundle.Reduced, budget Budget) {
 		seed:         a.options.Seed,
 		budget:       budget,
 		passes:       a.tall.exact,
+		counts:       a.counts,
 		onSubsample:  run == a.target.Subsample,
 		lacksRows:    run == a.target.Subsample && a.target.MayLackRows,
 		correlations: structure.Correlations(&run.Manifest),
@@ -185,7 +187,7 @@ func (a *Audit) Close() error {
 	if a == nil {
 		return nil
 	}
-	return errors.Join(a.closeOpened(), a.tall.close(), a.target.Close())
+	return errors.Join(a.closeOpened(), a.counts.close(), a.tall.close(), a.target.Close())
 }
 
 func (a *Audit) closeOpened() (err error) {

@@ -86,12 +86,14 @@ func (a *Audit) WithMass(positions [][]float64) (kept [][]float64, _ error) {
 	return kept, s.Err
 }
 
-// addUnconfirmed records a mode at an offset from the heaviest, in the coordinates of the structure.
+// addUnconfirmed records a mode at an offset from the heaviest, in the coordinates of the structure, unless it is an artefact.
 func (s *search) addUnconfirmed(offset []float64, logOdds float64) {
 	best := s.found[0]
 	offset = vec.Permuted(offset, s.Order)
 	g := *best.Normal
 	g.Theta = vec.Plus(g.Theta, 1, offset[:len(g.Theta)])
 	g.Mean = vec.Plus(g.Mean, 1, offset[len(g.Theta):])
-	s.unconfirmed = append(s.unconfirmed, best.beside(&g, logOdds))
+	if !s.isArtefact(best.Normal, &g) {
+		s.unconfirmed = append(s.unconfirmed, best.beside(&g, logOdds))
+	}
 }

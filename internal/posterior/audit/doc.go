@@ -4,7 +4,8 @@
 // Candidate modes come from dispersed starts (starts.go), from the profile of each global parameter (profile.go,
 // coefficients.go, plateau.go), from scans along single parameters (axisscan.go, localscan.go), and from the caller, as
 // the ends of pilot chains do. All are then merged and weighed in one way, with the local parameters integrated out
-// (merge.go), and named by the stored parameters in which they differ (describe.go).
+// (merge.go), unless the density is numerically wrong there (artefacts.go), and named by the stored parameters in which
+// they differ (describe.go).
 // Package tails looks for mass beyond the draws, once there are any.
 //
 // The work comes in rounds of tasks. A task is a pure function of the density, its number and the modes that were known

@@ -10,7 +10,7 @@ var (
 
 // FirstMode returns the mode to which the origin leads, as a guess.
 func FirstMode(ctx context.Context, target Target, o Options) *Guess {
-	a := &Audit{ctx: ctx, target: target, options: o}
+	a := &Audit{ctx: ctx, target: target, options: o, counts: newCountTerms(target)}
 	defer a.Close()
 	if err := a.openAsAllRows(o.Budget); err != nil {
 		panic(err)

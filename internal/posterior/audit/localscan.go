@@ -62,7 +62,7 @@ func (s *search) scanLocals(g *marginal.Normal) []localMode {
 	if s.passes != nil && !s.onSubsample {
 		found = risingOnAllRows(p.On(s.passes), g, found)
 	}
-	return confirm(p, g, found)
+	return s.withoutArtefacts(g, confirm(p, g, found))
 }
 
 // risingOnAllRows returns the modes towards which the density of all rows rises somewhere. A subsample's linear correction

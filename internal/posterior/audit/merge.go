@@ -77,6 +77,9 @@ func (s *search) settle(m *marginal.Mode) (last *optimum) {
 		if !numeric.IsFinite(o.logMass) || s.isRoundingError(o) {
 			break
 		}
+		if len(s.found) > 0 && s.matters(o) && s.isArtefact(s.found[0].Normal, o.Normal) {
+			break
+		}
 		if flips == 0 && len(s.found) > 0 && s.onSameHill(s.found[0], o) {
 			return s.found[0].keepHigher(o)
 		}

@@ -34,7 +34,7 @@ func (s *search) addPlateau(o *optimum, p profile) {
 	if !isOpenEnded && s.hasOptimumOn(o, p, p.points[start].distance, logOdds(centre)) {
 		return
 	}
-	if odds := logOdds(centre); odds > modemass.Negligible {
+	if odds := logOdds(centre); odds > modemass.Negligible && !s.isArtefact(o.Normal, p.points[centre].Normal) {
 		plateau := o.beside(p.points[centre].Normal, odds)
 		plateau.isPlateau = true
 		o.plateaus = append(o.plateaus, plateau)

@@ -88,7 +88,7 @@ func (s *search) followPeaks(o *optimum, peaks []point) {
 		guesses = append(guesses, peak.Normal)
 	}
 	for i, reached := range s.follow(guesses) {
-		if reached == nil && peaks[i].Value > minRise && s.found[0] == o {
+		if reached == nil && peaks[i].Value > minRise && s.found[0] == o && !s.isArtefact(o.Normal, guesses[i]) {
 			peak := o.beside(guesses[i], math.NaN())
 			peak.isPeak = true
 			s.unconfirmed = append(s.unconfirmed, peak)

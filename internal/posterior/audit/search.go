@@ -25,7 +25,8 @@ type search struct {
 	budget       Budget
 	passes       *marginal.Density // all rows of tall data; otherwise nil
 	onSubsample  bool
-	repeatBudget int   // if positive, it bounds profiles that only repeat those of a subsample
+	repeatBudget int // if positive, it bounds profiles that only repeat those of a subsample
+	counts       *countTerms
 	correlations []int // the elements of the position that belong to correlation matrices
 
 	found       []*optimum // the heaviest first

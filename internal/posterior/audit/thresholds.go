@@ -26,6 +26,19 @@ const (
 	flankRange, coefficientShare = 10_000, 8
 )
 
+// Artefacts of rounding.
+const (
+	// A log probability above maxLogProbability is wrong. Derived: sound formulas lose 10⁻¹⁶ of their largest term, and the
+	// constants of an export from float32 lose 10⁻⁷.
+	maxLogProbability = 0.01
+	// Slopes are compared over the share slopeStep of the way to a candidate. Derived: that is at most a fifth of a standard
+	// deviation at lastProbe, over which a slope is nearly monotone.
+	slopeStep = 1e-3
+	// A slope that is off by maxSlopeMismatch over that whole way could make a negligible mode the heaviest. Over a step it is an
+	// error of 0.01 in the log density, which must also be mismatchRatio times that at a trusted point, as a solver's is not.
+	maxSlopeMismatch, mismatchRatio = 10, 100
+)
+
 // The rest are tuned. Each names what fails at a lower and a higher value: a test of this package, a target of
 // integration/traps, or a model of the benchmarks. A side that is not named has no known case.
 
