@@ -15,7 +15,6 @@ import (
 //	go test ./internal/dev/lint -run TestEmbedPatterns -update
 //
 //go:embed internal/compiler/meter/*[^t].go
-//go:embed internal/compiler/scattermax/*[^t].go
 //go:embed internal/compiler/sliding/*[^t].go
 //go:embed internal/compiler/solver/*[^s]t.go internal/compiler/solver/*[^t].go
 //go:embed internal/compiler/subjects/*[^s]t.go internal/compiler/subjects/*[^t].go

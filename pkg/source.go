@@ -37,6 +37,7 @@ import (
 //go:embed tensor/eval/*[^s]t.go tensor/eval/*[^t].go
 //go:embed tensor/expand/*[^s]t.go tensor/expand/*[^t].go
 //go:embed tensor/grad/*[^t].go
+//go:embed tensor/internal/scattermax/*[^t].go
 //go:embed tensor/linalg/*[^t].go
 //go:embed tensor/loops/*[^s]t.go tensor/loops/*[^t].go
 //go:embed tensor/lower/*[^s]t.go tensor/lower/*[^t].go
