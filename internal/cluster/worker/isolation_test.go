@@ -254,3 +254,7 @@ func (s hangingSession) Run() error {
 
 func (hangingSession) Keep([]int) error       { return errors.ErrUnsupported }
 func (hangingSession) Kept(int, []byte) error { return errors.ErrUnsupported }
+func (hangingSession) Lend(int) any           { return nil }
+func (hangingSession) Borrow(int, any) error  { return nil }
+
+var _ engine.Keeper = hangingSession{} // which the watchdog detaches
