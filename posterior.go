@@ -142,9 +142,6 @@ func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Optio
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	if err := (predict.KeyRules{NewGroups: s.newGroups}).Check(m, data); err != nil {
-		return nil, fmt.Errorf("drey: %w", err)
-	}
 	rows := predict.NewRows{Draw: s.newGroups}
 	if rows.Model.Model, err = m.WithRows(predict.InUnits(data, units), s.newGroups); err != nil {
 		return nil, fmt.Errorf("drey: %w", err)

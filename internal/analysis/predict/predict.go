@@ -163,9 +163,6 @@ func (p *Predictions) bind(o Options) (*NewRows, error) {
 			return nil, fitted.Invalidf("--data %s: %w", o.Data.Name, err)
 		}
 	}
-	if err := (KeyRules{NewGroups: o.NewGroups, IsBlock: p.stream != nil}).Check(m, data); err != nil {
-		return nil, fitted.Invalid(err)
-	}
 	p.Role, p.columns = store.Predictions, func() (datafile.Columns, error) { return columns, nil }
 	p.Predicted = prepared.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
 	if p.Predicted.Model, err = m.WithRows(InUnits(data, p.units), o.NewGroups); err != nil {
