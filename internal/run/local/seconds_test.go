@@ -61,9 +61,9 @@ func TestStagesOfARun(t *testing.T) {
 	}
 }
 
-// TestDeviceUsage checks that two equal runs of one process each count their own bytes, which include their draws, and that an
+// TestXLADeviceUsage checks that two equal runs of one process each count their own bytes, which include their draws, and that an
 // extension adds to the counts and to the time of the checks.
-func TestDeviceUsage(t *testing.T) {
+func TestXLADeviceUsage(t *testing.T) {
 	if err := xla.Built(); err != nil {
 		require.Skip(t, "xla", err.Error())
 	}
