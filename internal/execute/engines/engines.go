@@ -49,6 +49,15 @@ func XLAPlatform(engine string) (platform string, ok bool) {
 	return platform, true
 }
 
+// IsDevice reports whether a name is that of a GPU's or a TPU's engine.
+func IsDevice(name string) bool {
+	platform, _ := XLAPlatform(name)
+	return platform != "" && platform != "cpu"
+}
+
+// OnDevice reports whether an engine's sessions have their memory on a device, which may be a virtual one.
+func OnDevice(e engine.Engine) bool { return IsDevice(e.Name()) || Devices(e) > 0 }
+
 // EmulatesF64 reports whether an engine runs on a TPU, which has no f64 arithmetic of its own.
 func EmulatesF64(engine string) bool {
 	platform, _ := XLAPlatform(engine)

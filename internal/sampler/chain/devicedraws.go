@@ -31,9 +31,6 @@ const (
 // transformPicks is the parameter of a device's transform program that follows the positions and the number of rows.
 const transformPicks = transformValues
 
-// onDevice reports whether an engine's sessions have their memory on a device.
-func onDevice(eng engine.Engine) bool { return isAccelerator(eng) || engine.DevicesOf(eng).Count > 0 }
-
 // deviceBuffers returns the rows of a device's buffers and of a chunk, given the capacity on a CPU and the bytes of a row
 // of all lanes.
 func deviceBuffers(d engine.Devices, capacity, rowBytes int) (_, chunk int) {

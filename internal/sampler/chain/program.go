@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -86,14 +87,14 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 		rows := min(max(packDraws/cfg.Batch, packCapacity), maxCapacity)
 		p.capacity = max(1, min(rows, packBytes/(8*width*cfg.Batch)))
 	}
-	if onDevice(eng) {
+	if engines.OnDevice(eng) {
 		p.capacity, p.chunk = deviceBuffers(engine.DevicesOf(eng), p.capacity, 8*max(1, width)*p.lanes())
 	}
 	t, err := newTracer(b, cfg, len(columns), p.capacity, cfg.Batch > 0 && eng.Name() == rematerializingEngine)
 	if err != nil {
 		return nil, err
 	}
-	t.accelerator = isAccelerator(eng)
+	t.accelerator = engines.IsDevice(eng.Name())
 	if p.defersJacobian() {
 		jacobian, err := t.deferJacobian()
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -77,7 +78,7 @@ func (p *Program) traceRound(program lockstep.Program) (*tensor.Func, error) {
 	name := [...]string{lockstep.Climb: "lockstep_climb", lockstep.Trajectory: "lockstep_round"}[program]
 	return tensor.Trace(name, float, append(in, target.LogDensity.In[1:]...), func(v []tensor.Value) []tensor.Value {
 		e := p.bundle.Manifest.DataEnv(v[roundTask+1:])
-		e.Accelerator = isAccelerator(p.engine)
+		e.Accelerator = engines.IsDevice(p.engine.Name())
 		k := rng.Key{Seed: v[roundSeed], Rolled: p.cfg.Batch > 0 && p.engine.Name() == rematerializingEngine}
 		return []tensor.Value{shape.Trace(program, k, target, e, v[roundShared], v[roundTask])}
 	})

@@ -3,6 +3,7 @@ package chain
 import (
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -42,15 +43,10 @@ func BatchWidth(columns []dataset.Column, chains int) int {
 // forDevice rewrites f for the engine's device. On a GPU or TPU, the forward algorithm of a hidden Markov model becomes
 // a parallel (associative) scan.
 func forDevice(eng engine.Engine, f *tensor.Func) (*tensor.Func, error) {
-	if !isAccelerator(eng) {
+	if !engines.IsDevice(eng.Name()) {
 		return f, nil
 	}
 	return markov.Abreast(f)
-}
-
-// isAccelerator reports whether an engine runs on a GPU or TPU.
-func isAccelerator(eng engine.Engine) bool {
-	return strings.HasPrefix(eng.Name(), "xla:") && eng.Name() != "xla:cpu"
 }
 
 // vectorize maps f over lanes in the form that suits the engine. Each lane gets the same bits as a single chain.
@@ -58,7 +54,7 @@ func isAccelerator(eng engine.Engine) bool {
 func vectorize(eng engine.Engine, f *tensor.Func, width int, batched []bool, hasRows bool) (*tensor.Func, error) {
 	var err error
 	switch {
-	case isAccelerator(eng):
+	case engines.IsDevice(eng.Name()):
 		f, err = vmap.Predicated(f, width, batched)
 	case strings.HasPrefix(eng.Name(), "xla") || !hasRows:
 		f, err = vmap.Of(f, width, batched)

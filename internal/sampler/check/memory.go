@@ -15,7 +15,7 @@ import (
 // Memory returns an error if one gradient of a plan needs more than the given bytes of free memory. It allocates none
 // of them. A plan for a GPU or TPU always passes, because its arrays are on the device.
 func Memory(p *prepared.Sampler, free int64) error {
-	if platform, xla := engines.XLAPlatform(p.Engine.Name()); xla && platform != "cpu" {
+	if engines.IsDevice(p.Engine.Name()) {
 		return nil
 	}
 	need, largest := compiled.PeakBytes(p.Run.Bundle.LogDensity.Body)

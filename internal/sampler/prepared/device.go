@@ -5,7 +5,6 @@ package prepared
 import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // A block ends with all chains waiting for the slowest, and with their states crossing to the host. On a device it therefore has
@@ -16,20 +15,9 @@ const (
 	maxDeviceBytes = 256 << 20
 )
 
-// isDevice reports whether the engine of a name is a GPU's or a TPU's.
-func isDevice(name string) bool {
-	platform, _ := engines.XLAPlatform(name)
-	return platform != "" && platform != "cpu"
-}
-
-// onDevice reports whether the chains of a local run are on a device, which may be a virtual one.
-func (p *Sampler) onDevice() bool {
-	return isDevice(p.Engine.Name()) || engine.DevicesOf(p.Engine).Count > 0
-}
-
 // suitEngine calls suitDevice if the chains of a local run are on one.
 func (p *Sampler) suitEngine() error {
-	if !p.onDevice() {
+	if !engines.OnDevice(p.Engine) {
 		return nil
 	}
 	return p.suitDevice()

@@ -72,8 +72,7 @@ var hasGPU = func() bool { return plugin.Present("cuda") }
 
 // whyNoGPU returns plan.Plan.UnusedGPU, once the verdict has been applied.
 func (p *Sampler) whyNoGPU(v engineVerdict) string {
-	platform, _ := engines.XLAPlatform(p.Engine.Name())
-	if onDevice := p.onXLA() && platform != "cpu"; onDevice || !hasGPU() {
+	if engines.IsDevice(p.Engine.Name()) || !hasGPU() {
 		return ""
 	}
 	if given := p.Config.Engine; given != engines.Auto && given != engines.XLA {

@@ -51,8 +51,7 @@ func (b *builder) deriveFacts() (err error) {
 	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
 	f.XLA = b.onXLA() || c.Lanes
-	platform, xla := engines.XLAPlatform(b.Engine.Name())
-	f.Device = xla && platform != "cpu"
+	f.Device = engines.IsDevice(b.Engine.Name())
 	f.Mixed = m.Precision() == model.Mixed
 	if c.AutoChains {
 		f.Starts = listedStarts(c.Init)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -70,10 +71,11 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if p.Chain.Batch > 0 {
 		rows, seconds = max(rows, min(packRows, maxPackBytes/row)), packSeconds
 	}
-	if p.onDevice() {
+	onDevice := engines.OnDevice(p.Engine)
+	if onDevice {
 		rows, seconds = max(rows, deviceBlockRows(row)), packSeconds
 	}
-	transition := p.drawSeconds(width, p.onDevice())
+	transition := p.drawSeconds(width, onDevice)
 	warm, draws := int(min(seconds/transition, math.MaxInt32)), int(min(seconds/transition/float64(p.Config.Thin), math.MaxInt32))
 	if p.Config.IsVariational() { // each of its warmup transitions has many steps
 		warm = int(min(seconds/transition*plan.TypicalSteps*float64(p.Config.Warmup)/float64(p.Config.Steps), math.MaxInt32))

@@ -100,7 +100,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	}
 	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
 	workers, lanes := p.chooseWorkers(cfg.Engine, opts)
-	onDevice := isDevice(workers.Engine) || (opts.Devices > 0 && lanes)
+	onDevice := engines.IsDevice(workers.Engine) || (opts.Devices > 0 && lanes)
 	if onDevice {
 		if err := p.suitDevice(); err != nil {
 			return nil, nil, err
@@ -171,7 +171,7 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 func (p Member) Submission(engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
 	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
-	if isDevice(engine) || opts.Devices > 0 {
+	if engines.IsDevice(engine) || opts.Devices > 0 {
 		if err := p.suitDevice(); err != nil {
 			return nil, nil, err
 		}
