@@ -48,7 +48,7 @@ def kernel_names(task: Task) -> list[str]:
 def set_up(task: Task) -> None:
     """Makes the engine work in the session's environment, and fills in the session's description of the machine.
 
-    drey may find the plugin of this Python's JAX by itself, as in an activated environment. Otherwise it is told.
+    drey may find the plugin of this Python's JAX by itself, as in an activated environment. Otherwise its path is set.
     """
     session = task.session
     is_cuda = task.options.engine == "xla:cuda"

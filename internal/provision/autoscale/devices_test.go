@@ -36,7 +36,7 @@ func TestDeviceSlots(t *testing.T) {
 	}
 }
 
-// TestNodeAutoscaler checks what a run is told of a pod that waits for a node.
+// TestNodeAutoscaler checks a run's notice about a pod that waits for a node.
 func TestNodeAutoscaler(t *testing.T) {
 	const (
 		unscheduled = `"status": {"phase": "Pending", "conditions": [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable",

@@ -22,7 +22,7 @@ import (
 func withGPU(t *testing.T, hasPlugin bool) {
 	t.Helper()
 	if err := xla.Built(); err != nil {
-		t.Skip(err)
+		t.Skipf("skipped: this build has no XLA: %v", err)
 	}
 	was := hasGPU
 	hasGPU = func() bool { return true }

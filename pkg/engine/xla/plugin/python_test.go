@@ -89,6 +89,6 @@ func TestPassedOver(t *testing.T) {
 	expect("only with " + Variable + "=" + path)
 	t.Setenv(Variable, path)
 	if platform, got, err := best(gpu); err != nil || platform != "cuda" || got != path {
-		t.Errorf("a worker that is told: %s for %s, %v", got, platform, err)
+		t.Errorf("a worker with the variable set: %s for %s, %v", got, platform, err)
 	}
 }
