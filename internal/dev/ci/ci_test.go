@@ -35,6 +35,7 @@ func TestVerdicts(t *testing.T) {
 		{"a skip is listed", []string{records("a", "skip")}, "", `\nskipped +[\d.]+ +0 +0 +1 (?s:.*)never run: a: no GPU\n$`},
 		{"a later step runs it", []string{records("a", "skip"), records("a", "pass")}, "", `in total\n$`},
 		{"an earlier step ran it", []string{records("a", "pass"), records("a", "skip")}, "", `in total\n$`},
+		{"a failed test comes last", []string{records("a", "fail"), records("b", "skip")}, "", `never run: b: .*\nfailed: a no GPU\n$`},
 		{"a script skips", []string{"echo skipped: no R >&2"}, "", `never run: .*: skipped: no R\n$`},
 		{"damaged outcomes", []string{`echo x >"$DREY_OUTCOMES"`}, "1 of 1 steps failed", `\nFAILED`},
 	} {

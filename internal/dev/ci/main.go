@@ -4,7 +4,8 @@
 //	ci -release FILE [-group NAME] [-for DURATION] STEP...
 //
 // A step is a shell command, such as "make test". It has the machine to itself, unless it ends with "&": two such steps
-// run at a time. A step that fails doesn't stop the others. After the table come the tests that no step ran.
+// run at a time. A step that fails doesn't stop the others. After the table come the tests that no step ran, and
+// those that failed.
 //
 // With -release, the steps in FILE follow those of the arguments. Each step's result is kept, and a step runs only if it
 // has not passed with today's inputs. A test that no step ran is then a failure.
@@ -64,6 +65,7 @@ func runAll(w io.Writer, steps []step) error {
 	})
 	printTable(w, results, time.Since(start))
 	printNeverRun(w, results)
+	printFailed(w, results)
 	return failures(results)
 }
 

@@ -106,3 +106,14 @@ func printNeverRun(w io.Writer, results []result) int {
 	}
 	return len(lines)
 }
+
+// printFailed lists the tests that failed. Their own output may lie thousands of lines earlier, where a service cuts the log.
+func printFailed(w io.Writer, results []result) {
+	for _, r := range results {
+		for _, t := range r.Tests {
+			if t.Result == outcome.Fail {
+				fmt.Fprintln(w, "failed:", t.Name, t.Reason)
+			}
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -74,8 +75,11 @@ func (p *report) event(e *event) {
 // end records the outcome of a test or package, and prints its output if that is of interest.
 func (p *report) end(e *event, key string) {
 	t := outcome.Test{Name: key, Result: outcome.Result(e.Action)}
-	if t.Result == outcome.Skip {
+	switch t.Result {
+	case outcome.Skip:
 		t.Reason = reason(p.output[key])
+	case outcome.Fail:
+		t.Reason = lastMessage(p.output[key])
 	}
 	if e.Test != "" {
 		p.tests = append(p.tests, t)
@@ -150,3 +154,18 @@ func reason(output []string) string {
 	}
 	return "no reason given"
 }
+
+// lastMessage returns the beginning of the last message of a test, on one line. It is empty if only a subtest has failed.
+func lastMessage(output []string) string {
+	var message string
+	for _, line := range output {
+		if beginsMessage.MatchString(line) {
+			message = line
+		} else if message != "" && !strings.HasPrefix(strings.TrimSpace(line), "--- ") {
+			message += line
+		}
+	}
+	return fmt.Sprintf("%.500s", strings.Join(strings.Fields(message), " "))
+}
+
+var beginsMessage = regexp.MustCompile(`^\s*\w+\.go:\d+: `)

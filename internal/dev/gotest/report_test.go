@@ -42,3 +42,10 @@ func TestReport(t *testing.T) {
 		t.Errorf("recorded %v, %v; want the 7 tests twice, with %v", got, err, skip)
 	}
 }
+
+func TestLastMessage(t *testing.T) {
+	output := []string{"=== RUN   TestA\n", "    a_test.go:3: a log\n", "    a_test.go:9: got\n", "        2\n", "--- FAIL: TestA (0.00s)\n"}
+	if got := lastMessage(output); got != "a_test.go:9: got 2" {
+		t.Errorf("got %q", got)
+	}
+}

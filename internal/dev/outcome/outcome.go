@@ -28,7 +28,7 @@ const (
 type Test struct {
 	Name   string `json:"name"` // with its package or file
 	Result Result `json:"result"`
-	Reason string `json:"reason,omitempty"` // of a skip
+	Reason string `json:"reason,omitempty"` // of a skip, or of a Go test's failure
 }
 
 // Append adds tests to the file at path, which it creates if necessary.
