@@ -189,6 +189,12 @@ func slowRun(out string, draws int) []string {
 
 const frequentCheckpoints = "DREY_STORAGE_CHECKPOINT=100ms"
 
+// hasDraws reports whether a stored run has a draw of each chain. The status of drey summary doesn't say: it is 0 in warmup too.
+func (m *machine) hasDraws(t *testing.T, run string) bool {
+	out, err := m.command(t, "export", run, "--format", "csv").Output()
+	return err == nil && strings.Count(string(out), "\n") > 1
+}
+
 // loseAt starts a command on a new machine, and kills it at the first request for which last holds. last is also given
 // the number of checkpoints that are complete.
 func (s *seaweed) loseAt(t *testing.T, last func(r *http.Request, checkpoints int64) bool, args ...string) {
@@ -235,7 +241,7 @@ func testCheckpoints(t *testing.T, s *seaweed) {
 	} {
 		s.loseAt(t, func(r *http.Request, checkpoints int64) bool {
 			return checkpoints >= 2 && r.Method == step.method && strings.HasSuffix(r.URL.Path, step.suffix) &&
-				(!step.sampling || m.command(t, "summary", run).Run() == nil)
+				(!step.sampling || m.hasDraws(t, run))
 		}, args...)
 		if listed := m.must(t, "ls", s3("checkpoints")); !strings.Contains(listed, "checkpoint ") {
 			t.Errorf("lost at %v; drey ls:\n%s", step, listed)
@@ -264,7 +270,7 @@ func testRepeatedCommand(t *testing.T, s *seaweed) {
 	m, run := s.machine(t), s3("repeated/run")
 	args := append(slowRun(run, endless), "--resume")
 	s.loseAt(t, func(_ *http.Request, checkpoints int64) bool {
-		return checkpoints >= 2 && m.command(t, "summary", run).Run() == nil
+		return checkpoints >= 2 && m.hasDraws(t, run)
 	}, args...)
 	kept := m.must(t, "export", run, "--format", "csv")
 	out, err := m.command(t, append(slices.Clip(args), "--target-accept", "0.9")...).CombinedOutput()
