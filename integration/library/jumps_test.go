@@ -88,6 +88,16 @@ func TestJumpsFindSmallBasins(t *testing.T) {
 	checkShare(t, "the narrow peak", 4, inThird, 0.2)
 }
 
+// TestJumpsFindNeedle has half of its mass in a narrow mode, which lies far off the line through the other two.
+func TestJumpsFindNeedle(t *testing.T) {
+	p := samplePeaks(t, []peak{{0.5, -252, -86.6, 2.8}, {0.11, 55.3, -245.9, 17.8}, {0.39, -180.5, -250.3, 16.9}})
+	var inNeedle []bool
+	for _, y := range slices.Concat(p.Draws("y").Chains()...) {
+		inNeedle = append(inNeedle, y > -120)
+	}
+	checkShare(t, "the needle", 4, inNeedle, 0.5)
+}
+
 // TestJumpsCombineLocalModes has two effects with two modes each. The search meets only three of the four combinations.
 func TestJumpsCombineLocalModes(t *testing.T) {
 	effects := func(c *model.Context, _ struct{}) {

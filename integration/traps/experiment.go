@@ -81,7 +81,7 @@ func (e *experiment) fill(ctx context.Context, c *cell) error {
 			e.printf("%s: %v\n", c, c.err)
 			return nil
 		}
-		suspect := c.route.name != byNUTS && 2*c.tally().wrongSilent >= len(c.runs)
+		suspect := !c.route.isPlainNUTS() && 2*c.tally().wrongSilent >= len(c.runs)
 		if e.sampled && suspect && len(c.runs) < suspectSeeds {
 			c.wanted = max(c.wanted, len(c.runs)+1)
 		}

@@ -10,8 +10,6 @@ import (
 	"gonum.org/v1/gonum/stat"
 	"gonum.org/v1/gonum/stat/distuv"
 
-	"github.com/drey-sampler/drey/integration/exact"
-	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -28,6 +26,8 @@ func reportedTargets() []target {
 		target{name: "smooth-minor-mode", simulate: seasonalSmooth, routes: "default,chains-16"},
 		simulated("narrow-length-scale", narrowLengthScale),
 		simulated("occupancy-plateau", occupancyPlateau),
+		simulated("three-clusters", threeClusters),
+		simulated("spectral-peak", spectralPeak),
 		simulated("rare-cell", rareCell(300_000, [2]float64{1, 1}, "interaction")),
 		simulated("rare-reference-cell", rareCell(40_000, [2]float64{0, 0}, "intercept")),
 	)
@@ -54,10 +54,7 @@ func withinBetween(r *rand.Rand) problem {
 		inStan:  func() problem { return withinBetweenInStan(y, x, a, b, group) },
 		truths: func() []truth {
 			const reach = 0.15 // ten posterior standard deviations
-			median := slopeOfContrasts(y, x).quantiles()[len(probabilities)/2]
-			near := func(x float64) float64 { return below(reach)(math.Abs(x - median)) }
-			quantity := sampling.Quantity{Name: fmt.Sprintf("x within %v of %.3f", reach, median), Site: "x", Of: near}
-			return []truth{{exact.Truth{Quantity: quantity, Mean: 1}, true}}
+			return surelyNear("x", slopeOfContrasts(y, x).quantiles()[len(probabilities)/2], reach)()
 		},
 	}
 }

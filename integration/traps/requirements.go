@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -36,12 +37,12 @@ func check(cells []*cell) error {
 			failed = append(failed, fmt.Errorf("%s: %w", c, c.err))
 		case c.mustBeRight() && t.right < t.runs():
 			failed = append(failed, fmt.Errorf("%s: right in only %d of %d runs", c, t.right, t.runs()))
-		case c.target.kind == reported && c.route.name != byNUTS && t.wrongSilent > 0:
+		case c.target.kind == reported && !c.route.isPlainNUTS() && t.wrongSilent > 0:
 			failed = append(failed, fmt.Errorf("%s: silently wrong in %d of %d runs, want none", c, t.wrongSilent, t.runs()))
 		}
 	}
 	for _, g := range slices.Concat(groupBy(cells, byKindAndRoute), groupBy(cells, byRoute)) {
-		if t := total(g.cells); g.cells[0].route.name != byNUTS && tooManyAlarms(t.falseAlarms, t.healthy) {
+		if t := total(g.cells); !g.cells[0].route.isPlainNUTS() && tooManyAlarms(t.falseAlarms, t.healthy) {
 			failed = append(failed, fmt.Errorf("%s: a false alarm in %d of %d healthy runs, more than %g %%",
 				g.name, t.falseAlarms, t.healthy, 100*mostFalseAlarms))
 		}
@@ -93,8 +94,9 @@ func (x comparison) String() string {
 // is, its sums are tested: they show a small excess that is spread over many targets.
 func excesses(table []*cell) (out []comparison) {
 	for _, all := range groupBy(table, byRoute) {
-		for _, reference := range []string{byDefault, byNUTS} {
-			if name := all.cells[0].route.name; name == reference || name == byNUTS {
+		own := all.cells[0].route
+		for _, reference := range []string{byDefault, cmp.Or(own.baseline, byNUTS)} {
+			if own.name == reference || own.isPlainNUTS() {
 				continue
 			}
 			for _, level := range []func(*cell) string{(*cell).String, byKindAndRoute, byRoute} {

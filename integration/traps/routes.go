@@ -26,10 +26,12 @@ type route struct {
 	compilesOnce bool
 	// fewDraws says that a low ESS or a high R-hat is no false alarm.
 	fewDraws bool
+	// baseline names the route of plain NUTS with which it is compared, unless that is byNUTS.
+	baseline string
 }
 
 // The names of the references, with which the other routes are compared.
-const byDefault, byNUTS = "default", "nuts"
+const byDefault, byNUTS, byNUTSInUnits = "default", "nuts", "units-nuts"
 
 var routes = []route{
 	{name: byDefault, sample: inProcess, taken: hasChains(4), compilesOnce: true},
@@ -38,6 +40,8 @@ var routes = []route{
 	{name: "slopes", bind: withPart(slopesPart), sample: inProcess, taken: hasSite("sd_part_group")},
 	{name: "smooth", bind: withPart(smoothPart), sample: inProcess, taken: hasSite("part_weights")},
 	{name: "rows", bind: withManyRows, sample: inProcess, taken: readsManyRows},
+	{name: "units", bind: inUnits, sample: inProcess, taken: hasOtherUnits, baseline: byNUTSInUnits},
+	{name: byNUTSInUnits, settings: plainNUTS, bind: inUnits, sample: inProcess, taken: hasOtherUnits},
 	{name: "short", settings: shortRun, sample: inProcess, taken: isShort, fewDraws: true},
 	{name: "chains-2", settings: twoChains, sample: inProcess, taken: hasChains(2), compilesOnce: true},
 	{name: "mixed", precision: model.Mixed, sample: inProcess, taken: isMixed},
@@ -54,6 +58,8 @@ var routes = []route{
 func routeNamed(name string) route {
 	return routes[slices.IndexFunc(routes, func(r route) bool { return r.name == name })]
 }
+
+func (r route) isPlainNUTS() bool { return r.name == byNUTS || r.name == byNUTSInUnits }
 
 func (r route) config() plan.Config {
 	if r.settings == nil {

@@ -15,7 +15,7 @@ import (
 func TestEveryRoute(t *testing.T) {
 	for _, r := range routes {
 		t.Run(r.name, func(t *testing.T) {
-			if o := measured(t, named(t, "lognormal"), r, 101, 1).runs[0]; o.wrong {
+			if o := measured(t, named(t, "normal-sample-50"), r, 101, 1).runs[0]; o.wrong {
 				t.Error(o.worst)
 			}
 		})
@@ -74,7 +74,7 @@ func TestEveryCellBinds(t *testing.T) {
 func TestSampleOfRoutes(t *testing.T) {
 	var quick []string
 	for _, r := range routes {
-		if !slices.Contains([]string{byNUTS, "rows", "xla"}, r.name) {
+		if !slices.Contains([]string{byNUTS, byNUTSInUnits, "rows", "xla"}, r.name) {
 			quick = append(quick, r.name)
 		}
 	}

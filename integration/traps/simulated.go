@@ -30,6 +30,7 @@ type problem struct {
 	data          model.Data
 	truths        func() []truth // nil if only warnings are checked
 	inStan        func() problem // the same posterior as a Stan program, if the model is not one; may be nil
+	needsOrigin   bool           // the density is 0 far from it
 	table         *part          // the same posterior in Go, which can stream its rows; nil unless there are manyRows
 }
 
@@ -105,6 +106,13 @@ func stanProblem(program string, data model.Data, truths func() []truth) problem
 func negative(site string, p float64) func() []truth {
 	quantity := sampling.Quantity{Name: site + " < 0", Site: site, Of: below(0)}
 	return func() []truth { return []truth{{exact.Truth{Quantity: quantity, Mean: p}, true}} }
+}
+
+// surelyNear returns the truth that all the mass of a site's first element lies within a reach of some value.
+func surelyNear(site string, value, reach float64) func() []truth {
+	near := func(x float64) float64 { return below(reach)(math.Abs(x - value)) }
+	quantity := sampling.Quantity{Name: fmt.Sprintf("%s within %v of %.3f", site, reach, value), Site: site, Of: near}
+	return func() []truth { return []truth{{exact.Truth{Quantity: quantity, Mean: 1}, true}} }
 }
 
 // symmetric returns the truth of a site whose first element is as likely to be negative as positive.

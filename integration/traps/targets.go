@@ -114,14 +114,20 @@ func separateModes() []target {
 	)
 }
 
+func hardWall() target {
+	t := withNuisance("hard-wall", "x ~ std_normal(); if (x < -1) target += negative_infinity();", func(x float64) float64 {
+		if x < -1 {
+			return math.Inf(-1)
+		}
+		return logNormal(x, 1)
+	})
+	t.fixed.needsOrigin = true
+	return t
+}
+
 func walls() []target {
 	return ofKind(wall,
-		withNuisance("hard-wall", "x ~ std_normal(); if (x < -1) target += negative_infinity();", func(x float64) float64 {
-			if x < -1 {
-				return math.Inf(-1)
-			}
-			return logNormal(x, 1)
-		}),
+		hardWall(),
 		withNuisance("steep-wall", "x ~ std_normal(); target += log_inv_logit(100 * x);", func(x float64) float64 {
 			return logNormal(x, 1) - math.Log1p(math.Exp(-100*x))
 		}),

@@ -51,7 +51,7 @@ func TargetWithCut(run *bundle.Reduced) audit.Target {
 
 // AuditOptions are those of a run that stores all sites, with a shifted seed and about the default budget.
 func AuditOptions(run *bundle.Reduced, seed uint64) audit.Options {
-	budget := audit.Budget{Stage: 20_000, Optional: 4000}
+	budget := audit.Budget{Stage: 20_000, Optional: 4000, Scouts: 50_000}
 	o := audit.Options{Seed: testseed.Shift(seed), Budget: budget, SubsampleBudget: budget}
 	for _, site := range run.Manifest.Kept() {
 		o.Sites = append(o.Sites, store.Site{Name: site.Name, Shape: site.Shape, Kind: store.Latent})

@@ -29,8 +29,10 @@ type Budget struct {
 	Stage int
 	// Optional bounds each part that is left out where it is costly: the starts beyond a few, and the scans of coefficients.
 	Optional int
-	// Wider bounds the further searches before chains jump between modes, if it exceeds Stage.
-	Wider int
+	// Scouts bounds the chains that search beyond the range of the starts.
+	Scouts int
+	// StayNear keeps them between the starts and the known modes, for a density that can be very slow elsewhere.
+	StayNear bool
 	// Total is 0 unless there are many rows. It then bounds the screen that follows Options.First, and what is repeated on all
 	// rows after the search of a subsample. Any sign of a second mode lifts it.
 	Total int

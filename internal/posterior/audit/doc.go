@@ -1,9 +1,10 @@
 // Package audit looks for posterior mass that chains may miss. It depends on the posterior alone, so every sampler gets
 // the same one: see docs/adr/0091-one-audit.md.
 //
-// Candidate modes come from dispersed starts (starts.go), from the profile of each global parameter (profile.go,
-// coefficients.go, plateau.go), from scans along single parameters (axisscan.go, localscan.go), and from the caller, as
-// the ends of pilot chains do. All are then merged and weighed in one way, with the local parameters integrated out
+// Candidate modes come from dispersed starts (starts.go), from short chains of slice sampling (scouts.go), from the profile of
+// each global parameter (profile.go, coefficients.go, plateau.go), from scans along single parameters (axisscan.go,
+// localscan.go), and from the caller, as the ends of pilot chains do.
+// All are then merged and weighed in one way, with the local parameters integrated out
 // (merge.go), unless the density is numerically wrong there (artefacts.go), and named by the stored parameters in which
 // they differ (describe.go).
 // Package tails looks for mass beyond the draws, once there are any.

@@ -19,6 +19,7 @@ type optimum struct {
 	height, logMass float64            // the bound at the mode, and Laplace's approximation of its integral
 	preference      float64            // added to logMass in the ranking
 	hits            int                // dispersed searches that ended here
+	scouts          int                // that ended here, if a scout has found it
 	local           []localMode        // the other modes of single elements of x
 	plateaus        []*optimum         // on its profiles
 	meanFields      []*marginal.Normal // the optima of the mean-field bound that have led here

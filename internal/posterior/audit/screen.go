@@ -56,7 +56,28 @@ func (a *Audit) screen() (leads []*marginal.Normal, passed bool) {
 		}
 		s.addPlateau(o, p)
 	}
+	leads = append(leads, s.screenScouts(o, min(end-s.Count, s.budget.Total/scoutShare))...)
 	return leads, len(leads) == 0 && len(o.plateaus) == 0
+}
+
+// screenScouts sends scouts with the scales of a mode, and returns the last states that lie behind a valley.
+func (s *search) screenScouts(o *optimum, budget int) (leads []*marginal.Normal) {
+	s.Limited(max(0, budget), func() {
+		leads = marginal.CollectUntil(s, fewScouts, budget, func(s *search, i int) *marginal.Normal {
+			r, at := stream(s.seed, i, 4), *o.Normal
+			at.Theta = slices.Clone(o.Theta)
+			free := s.coefficients(o)
+			for j, start := range marginal.Uniforms(r, len(free)) {
+				at.Theta[free[j]] = start
+			}
+			s.wander(o, at.Theta, free, scoutSweeps, r)
+			if s.crossesValley(&at, o.Normal) && s.Err == nil {
+				return &at
+			}
+			return nil
+		})
+	})
+	return slices.DeleteFunc(leads, func(at *marginal.Normal) bool { return at == nil })
 }
 
 // peaksBehindValleys is peaks without the slight rise beside a mode that is inexact.
@@ -104,7 +125,9 @@ func (s *search) screenStarts(o *optimum) (leads []*marginal.Normal) {
 		apart bool
 	}
 	for _, e := range marginal.Collect(s, MinStarts, func(s *search, i int) end {
-		at := s.DispersedAround(stream(s.seed, i, 0), o.Normal, i == 0)
+		d := s.dispersal(i)
+		d.HoldScales = true
+		at := s.Dispersed(stream(s.seed, i, 0), d)
 		return end{at, at != nil && s.crossesValley(at, o.Normal)}
 	}) {
 		s.starts++

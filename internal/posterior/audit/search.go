@@ -33,6 +33,7 @@ type search struct {
 	unconfirmed []*optimum // modes for which there is evidence, but in which no search has ended
 
 	starts            int  // dispersed ones so far
+	scouts            int  // sent so far
 	converged, failed int  // searches from those
 	coarse            bool // a profile was cut short, a candidate could not be followed, or there are no Hessians
 	fewAxes           bool // some coefficients were not scanned
@@ -102,6 +103,7 @@ func (s *search) explore(given [][]float64) {
 	s.disperse()
 	s.scan()
 	s.memo = nil
+	s.scout(fewScouts, s.budget.Scouts)
 }
 
 // scan looks around the heaviest mode where dispersed starts rarely lead, until that finds no heavier one.
@@ -156,17 +158,27 @@ func (s *search) ascend(guess *marginal.Normal) *marginal.Mode {
 	if !numeric.IsFinite(at.Value) {
 		return s.unlessCut(s.Search(guess, s.isKnown))
 	}
-	rising := true
-	for i := 0; rising && i < maxAscent; i++ {
-		if s.isKnown(at.Normal) {
-			return &marginal.Mode{Normal: at.Normal}
-		}
-		at, rising = ascent.Step(at, searchGain)
-	}
-	if light := s.basin(at.Normal); light != nil && !light.Saddle && !rising {
+	at, known := s.rise(ascent, at)
+	if known {
 		return s.unlessCut(&marginal.Mode{Normal: at.Normal})
 	}
 	return s.unlessCut(s.Climb(at.Normal, s.isKnown))
+}
+
+// rise steps uphill from a point, and reports whether that has ended in a known mode.
+func (s *search) rise(ascent *marginal.Ascent, at marginal.Point) (_ marginal.Point, known bool) {
+	if !numeric.IsFinite(at.Value) {
+		return at, false
+	}
+	rising := true
+	for i := 0; rising && i < maxAscent; i++ {
+		if s.isKnown(at.Normal) {
+			return at, true
+		}
+		at, rising = ascent.Step(at, searchGain)
+	}
+	light := s.basin(at.Normal)
+	return at, light != nil && !light.Saddle && !rising
 }
 
 // unlessCut returns m, or nil if the search for it has reached its limit. It may then be no mode.

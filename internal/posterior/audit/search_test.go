@@ -213,14 +213,19 @@ func TestManyFactorsKeepBothSigns(t *testing.T) {
 	testmodels.CheckSecondMode(t, modesOf(t, run, s, 1), "mu", 0, -0.05, 0.5)
 }
 
-// TestPeakAtWallIsReported has nearly all its mass against a wall, where no search can converge.
+// TestPeakAtWallIsReported has nearly all its mass against a wall, where no search from afar can converge.
 func TestPeakAtWallIsReported(t *testing.T) {
 	run := testmodels.RunOf(func(c *model.Context) {
 		u := c.Sample("scale", dist.LogNormal(0, 100)).Log()
 		ramp := tensor.Select(u.Lt(9.0), u.Sub(5.5).Mul(3000.0), math.Inf(-1))
 		c.Factor("prior", dist.Normal(0, 1).LogProb(u).LogAddExp(ramp))
 	})
-	modes := modesOf(t, run, testmodels.FirstGlobal(1, 0), 1)
+	target, o := testmodels.Target(run, testmodels.FirstGlobal(1, 0)), testmodels.AuditOptions(run, 1)
+	if modes := recordOf(t, target, o); len(modes.Others) != 1 || !(modes.Others[0].Parameters[0].Main > 8000) {
+		t.Errorf("a scout should reach the wall: got %+v", modes)
+	}
+	o.Budget.Scouts = 0
+	modes := recordOf(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), o)
 	if len(modes.Others) != 1 || !math.IsNaN(float64(modes.Others[0].LogMassRatio)) || !(modes.Others[0].Parameters[0].Value > 200) {
 		t.Errorf("got %+v", modes)
 	}

@@ -58,8 +58,13 @@ func (a *Audit) Separate(starts int) (_ *Separation, err error) {
 		return nil, errMeanField
 	}
 	modes, err := a.separateOptima()
-	if err == nil && s.searchWider(modes) {
-		modes, err = a.separateOptima()
+	if err == nil { // jumps end the warning that would have led the user to further modes
+		optima := len(s.found)
+		s.scout(s.scouts+scoutsBeforeJumps, max(s.budget.Stage, 2*s.budget.Scouts))
+		s.coarse = s.coarse || s.needsMoreScouts()
+		if len(s.found) > optima {
+			modes, err = a.separateOptima()
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -92,7 +97,7 @@ func (a *Audit) Separate(starts int) (_ *Separation, err error) {
 // separateOptima returns at least two optima with mass, beginning with the audit's first.
 func (a *Audit) separateOptima() ([]*optimum, error) {
 	s := a.search
-	modes := slices.DeleteFunc(slices.Clone(s.found), func(o *optimum) bool { return o != s.found[0] && (o.Saddle || !s.matters(o)) })
+	modes := s.heavy()
 	flips := s.localFlips(modes)
 	if len(modes)+len(flips) > MaxSampledModes {
 		return nil, errManyModes

@@ -43,7 +43,7 @@ func TestUserStartsSuffice(t *testing.T) {
 		t.Errorf("without starts, got %+v", modes)
 	}
 	o.Starts = [][]float64{{51}, {51.1}, {51}, {48}}
-	if modes := recordOf(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), o); audit.Dominant(modes) || modes.Searches != 0 {
+	if modes := recordOf(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), o); audit.Dominant(modes) || modes.NotMade != "" {
 		t.Errorf("got %+v", modes)
 	}
 }

@@ -44,15 +44,29 @@ type searchEnd struct {
 	meanField *marginal.Normal // a new optimum of the mean-field bound on its way, or nil
 }
 
-// fromDispersed is task i of such a round. Modes often differ only in a sign, so some starts have the opposite signs of
-// the heaviest.
-func (s *search) fromDispersed(i int) searchEnd {
-	var avoid *marginal.Normal
-	if (s.starts+i)%(2*MinStarts) == 0 {
-		avoid = s.found[0].Normal
+// dispersal describes start i. Modes often differ only in a sign, so some starts have the opposite signs of the heaviest. In
+// other units, the counterpart is a start on the mode's far side.
+func (s *search) dispersal(i int) (d marginal.Dispersal) {
+	switch {
+	case i%(2*MinStarts) == 0:
+		d.AvoidSigns = true
+	case i%2 == 0 || s.staysNear():
+		return d
+	case i == 1:
+		d.Reflect = 1
+	default:
+		d.Reflect = 0.5
 	}
-	guess := memoised(s, taskKey{name: "start", index: s.starts + i, from: avoid}, func() *marginal.Normal {
-		return s.Dispersed(stream(s.seed, s.starts+i, 0), avoid)
+	d.Known = s.found[0].Normal
+	return d
+}
+
+// fromDispersed is task i of such a round.
+func (s *search) fromDispersed(i int) searchEnd {
+	i += s.starts
+	d := s.dispersal(i)
+	guess := memoised(s, taskKey{name: "start", index: i, from: d.Known}, func() *marginal.Normal {
+		return s.Dispersed(stream(s.seed, i, 0), d)
 	})
 	if guess == nil {
 		return searchEnd{}

@@ -17,6 +17,23 @@ const (
 	maxModes, maxDifferences = 8, 3
 )
 
+// Scouts.
+const (
+	// There are fewScouts if all return to the only mode, and otherwise manyScouts. Before chains jump, scoutsBeforeJumps follow.
+	// Resource bounds: a small model's last ones take about as long as the rest of its run.
+	fewScouts, manyScouts, scoutsBeforeJumps = 32, 256, 1024
+	// A round has scoutsPerRound. Later ones can stop where those did.
+	scoutsPerRound = 16
+	// A scout from Stan's range makes scoutSweeps. Tuned on the traps three-clusters and spectral-peak, and on three with narrow modes.
+	scoutSweeps = 6
+	// The starts around known modes have scoutRanges, which double from half their separation. Tuned on TestJumpsReachAllModes.
+	scoutRanges = 5
+	// A slice's interval grows by the factor sliceGrowth up to maxStepsOut times, and shrinks up to maxShrinks times. Resource bounds.
+	sliceGrowth, maxStepsOut, maxShrinks = 4, 10, 12
+	// An optimum that is lower than a scout's own mode by scoutDrop is not weighed. It would need e¹⁹ times the volume to matter.
+	scoutDrop = 25
+)
+
 // Profiles of coefficients.
 const (
 	// Each side is probed at flankProbe standard deviations. Derived: a normal density has then fallen clearly below
@@ -123,6 +140,8 @@ const (
 const (
 	// Its lines get 1/lineShare of what the mode and the starts have left. A resource bound.
 	lineShare = 3
+	// Its scouts get 1/scoutShare of its budget, if that is left. A resource bound.
+	scoutShare = 8
 	// Below a variance inflation factor of leastInflation, a coefficient's regression line is nearly its axis. A resource bound.
 	leastInflation = 2
 	// The profile of a log scale with a standard deviation above weakDeviation stays near the mode's height, so the screen gives it no slack.

@@ -63,7 +63,7 @@ func (p *Problem) FindMode() *Mode {
 		starts = lastResortStarts
 	}
 	for range starts {
-		guess := p.Dispersed(p.Random, nil)
+		guess := p.Dispersed(p.Random, Dispersal{})
 		if guess == nil {
 			break
 		}

@@ -59,7 +59,7 @@ func TestStartsHaveGradients(t *testing.T) {
 		t.Fatalf("the origin has %+v", e)
 	}
 	for range 20 {
-		if m := p.Search(p.Dispersed(p.Random, nil), nil); m == nil || !m.Within([]float64{-1}, 0.5) {
+		if m := p.Search(p.Dispersed(p.Random, marginal.Dispersal{}), nil); m == nil || !m.Within([]float64{-1}, 0.5) {
 			t.Fatalf("got %+v", m)
 		}
 	}

@@ -11,8 +11,10 @@ import (
 // This file leads from a dispersed start, or the user's, to a guess from which a search can begin.
 
 const (
-	// startRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
-	startRadius = 2
+	// StartRadius bounds each element of a start, as in Stan, and of u in a chain's first state.
+	StartRadius = 2
+	// Beyond farLocation, an element is not likely to be a logarithm or a logit, for which twice its value would be absurd.
+	farLocation = 10
 	// startAttempts points are tried for a finite density, as in Stan.
 	startAttempts = 100
 	// The settings of Rprop. In that many steps an element can move by hundreds, or find a scale of 10⁻⁶.
@@ -29,7 +31,7 @@ func (e evaluation) IsFinite() bool {
 func Uniforms(r vec.Random, n int) []float64 {
 	at := make([]float64, n)
 	for i := range at {
-		at[i] = startRadius * (float64(2*r.Float64()) - 1)
+		at[i] = StartRadius * (float64(2*r.Float64()) - 1)
 	}
 	return at
 }
@@ -86,32 +88,38 @@ func (p *Problem) GuessAt(point []float64) *Normal {
 	return g
 }
 
-// Dispersed returns a guess that Rprop has moved from a uniformly distributed start, or nil if no such start has a finite
-// density and gradient. If avoid is not nil, the first start that it tries has the opposite of its signs.
-func (p *Problem) Dispersed(r vec.Random, avoid *Normal) *Normal { return p.disperse(r, avoid, nil) }
-
-// DispersedAround is Dispersed with the transformed elements of θ held at those of g, whose signs it may avoid.
-func (p *Problem) DispersedAround(r vec.Random, g *Normal, avoidSigns bool) *Normal {
-	if avoidSigns {
-		return p.disperse(r, g, g.Theta)
-	}
-	return p.disperse(r, nil, g.Theta)
+// A Dispersal says how a start differs from Stan's, by a known mode. The zero value changes nothing.
+type Dispersal struct {
+	Known *Normal
+	// AvoidSigns gives the first start that is tried the opposite of the mode's signs.
+	AvoidSigns bool
+	// HoldScales keeps the transformed elements of θ at the mode's.
+	HoldScales bool
+	// Reflect is the probability that a location which lies far from 0 is reflected about the mode. All starts would
+	// otherwise approach it from the same side.
+	Reflect float64
 }
 
-// disperse implements both. held is nil, or has the values of the transformed elements.
-func (p *Problem) disperse(r vec.Random, avoid *Normal, held []float64) *Normal {
+// Dispersed returns a guess that Rprop has moved from a uniformly distributed start, or nil if no such start has a finite
+// density and gradient.
+func (p *Problem) Dispersed(r vec.Random, d Dispersal) *Normal {
 	k := len(p.Transformed)
+	var known []float64
+	if d.Known != nil {
+		known = slices.Concat(d.Known.Theta, d.Known.Mean)
+	}
 	for attempt := range startAttempts {
 		at := Uniforms(r, len(p.Order))
-		if avoid != nil && attempt == 0 {
-			for i, v := range slices.Concat(avoid.Theta, avoid.Mean) {
-				at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
-			}
-		}
 		steps := slices.Repeat([]float64{rpropFirstStep}, len(at))
-		for i, value := range held {
-			if p.Transformed[i] {
-				at[i], steps[i] = value, 0
+		for i, v := range known {
+			isScale := i < k && p.Transformed[i]
+			switch {
+			case isScale && d.HoldScales:
+				at[i], steps[i] = v, 0
+			case d.AvoidSigns && attempt == 0:
+				at[i] = math.Copysign(max(math.Abs(at[i]), 1), -v)
+			case d.Reflect > 0 && !isScale && math.Abs(v) > farLocation && r.Float64() < d.Reflect:
+				at[i] = float64(2*v) - at[i]
 			}
 		}
 		if p.At(at[:k], at[k:]).IsFinite() {

@@ -34,11 +34,11 @@ func (p *Plan) AuditBudget(gradientSeconds float64) audit.Budget {
 		affordable := p.Facts.Loops.Affordable(maxAuditSeconds, p.hostSeconds(gradientSeconds))
 		stage = min(stage, p.attemptBudget(p.given.transitions(), gradientSeconds), affordable)
 	}
-	wider := int(widerSeconds / p.hostSeconds(gradientSeconds))
+	scouts := max(min(stage, optional), int(scoutSeconds/p.hostSeconds(gradientSeconds)))
 	if p.Facts.Loops.Adaptive { // far from the mode, a solver can take a thousand times as long
-		optional, wider = 0, 0
+		optional, scouts = 0, min(stage, leastOptional)
 	}
-	return audit.Budget{Stage: stage, Optional: min(stage, optional), Wider: wider}
+	return audit.Budget{Stage: stage, Optional: min(stage, optional), Scouts: scouts, StayNear: p.Facts.Loops.Adaptive}
 }
 
 // AuditTotal returns audit.Budget.Total for a table of so many rows. The density has the given GradientSeconds, and each of its

@@ -74,8 +74,8 @@ const (
 	// Each optional part of the audit gets optionalSeconds, but between leastOptional and mostOptional gradients. The quickest
 	// default runs take about ten times leastOptional, and 32 starts of a small multilevel model take mostOptional.
 	optionalSeconds, leastOptional, mostOptional = 0.2, 1000, 6000
-	// The search for further modes before the chains jump gets widerSeconds, or as much as any other stage.
-	widerSeconds = 0.5
+	// The scouts get scoutSeconds, or as much as an optional part. Few need it: they end early where all return to one mode.
+	scoutSeconds = 0.25
 	// Without a map, the chains may run on far more cores than the audit, or on a device. Each of its stages then gets at
 	// most maxAuditSeconds.
 	maxAuditSeconds = 5

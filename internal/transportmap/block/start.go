@@ -100,7 +100,7 @@ func (c *fitter) firstClimb(superchain int, at []float64) climber {
 		if p.At(at[:k], at[k:]).IsFinite() {
 			g = p.Rprop(slices.Clone(at))
 		} else if len(c.given) == 0 {
-			g = p.Dispersed(vec.Random{Stream: c.Fold(others)}, nil)
+			g = p.Dispersed(vec.Random{Stream: c.Fold(others)}, marginal.Dispersal{})
 		}
 		if g != nil {
 			g, _ = p.MeanField(g, firstQuasiNewton)

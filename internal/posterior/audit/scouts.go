@@ -1,0 +1,199 @@
+package audit
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+)
+
+// This file searches for modes in any units. Seen from a posterior near 550, all starts in (−2, 2) are one, and so are their
+// deterministic climbs. A scout is a short chain of slice sampling from such a start. Its first slices hold all points that
+// are better than the start, so they spread over the posterior's own range. The scout then climbs from its last state.
+
+// scout sends rounds of scouts until there have been enough, or they have taken a budget. One that doesn't return to the only
+// mode calls for more. It then scans the heaviest mode.
+func (s *search) scout(enough, budget int) {
+	if len(s.found[0].Theta) == 0 {
+		return
+	}
+	for end := s.Count + budget; s.scouts < enough && s.Count < end && s.Err == nil; {
+		known := s.heavy()
+		if len(known) > MaxSampledModes {
+			break
+		}
+		for _, m := range round(s, scoutsPerRound, min(s.budget.Stage/2, budget), end-s.Count, func(s *search, i int) *marginal.Mode {
+			return s.sendScout(s.scouts+i, known)
+		}) {
+			s.scouts++
+			optima := len(s.found)
+			o := s.add(m)
+			if o != known[0] || len(known) > 1 {
+				enough = max(enough, manyScouts)
+			}
+			isNew := len(s.found) > optima
+			if o != nil && (isNew || o.scouts > 0) {
+				o.scouts++
+			}
+		}
+		if !slices.Equal(known, s.heavy()) { // where there was one more, there may be others
+			enough = max(enough, 2*s.scouts)
+		}
+	}
+	s.scan()
+}
+
+// needsMoreScouts reports whether only one has reached some mode with mass. Others may then have had none (Good 1953).
+func (s *search) needsMoreScouts() bool {
+	return slices.ContainsFunc(s.heavy(), func(o *optimum) bool { return o.scouts == 1 })
+}
+
+// sendScout returns the end of scout i, as locate does. It has the local parameters of one of the known modes. Most scouts start
+// around those modes if there are several, since Stan's range may lie on one side of them all.
+func (s *search) sendScout(i int, known []*optimum) *marginal.Mode {
+	r := stream(s.seed, i, 4)
+	home := known[int(r.Float64()*float64(len(known)))]
+	theta := marginal.Uniforms(r, len(home.Theta))
+	sweeps := scoutSweeps
+	if len(known) > 1 && i%4 > 0 && !s.staysNear() {
+		reach := math.Ldexp(separation(known)/4, int(r.Float64()*scoutRanges))
+		for k := range theta {
+			if !s.Transformed[k] { // a log scale is far enough
+				theta[k] *= reach * known[0].Deviation[k]
+			}
+			theta[k] += home.Theta[k]
+		}
+		sweeps = 1
+	}
+	s.wander(home, theta, vec.Indices(len(theta)), sweeps, r)
+
+	m := s.quench(home, theta)
+	if m != nil && m.Tangent != nil && !s.Diagonal {
+		if k := slices.IndexFunc(known, func(o *optimum) bool { return s.risesTo(o, m) }); k >= 0 {
+			m = &marginal.Mode{Normal: known[k].Normal}
+		}
+	}
+	return s.unlessCut(m)
+}
+
+// risesTo reports whether a path without a valley leads from the end of a climb to a known mode. Scouts come to plateaus and
+// flat tails, where Newton's method stops for lack of gain. The path is the profile of the element that differs most, since
+// a straight one, as in onSameHill, leaves a ridge that bends.
+func (s *search) risesTo(o *optimum, m *marginal.Mode) bool {
+	apart := func(k int) float64 { return math.Abs(m.Theta[k]-o.Theta[k]) / o.Deviation[k] }
+	axis := slices.MaxFunc(vec.Indices(len(o.Theta)), func(j, k int) int { return cmp.Compare(apart(j), apart(k)) })
+	w := s.newWalker(m, axis, 1)
+	if apart(axis) < sameMode || w.top > s.NewAscent(o.Mode, -1, slack).Height()+minRise {
+		return false
+	}
+	for _, share := range []float64{0.1, 0.25, 0.5, 0.75, 0.9, 1} {
+		guess := slices.Clone(w.last.Theta)
+		guess[axis] = m.Theta[axis] + float64(share*(o.Theta[axis]-m.Theta[axis]))
+		if !w.advance(0, guess) || w.last.Value < -profileGain {
+			return false
+		}
+	}
+	return o.Within(w.last.Theta, sameMode)
+}
+
+// separation returns the greatest distance of some modes from the first, in its standard deviations. Another mode may lie as
+// far away in any direction.
+func separation(modes []*optimum) float64 {
+	first, most := modes[0], 1.0
+	for _, o := range modes[1:] {
+		for k, t := range o.Theta {
+			most = max(most, math.Abs(t-first.Theta[k])/first.Deviation[k])
+		}
+	}
+	return most
+}
+
+// wander moves some elements of θ by sweeps of slice sampling, with the local parameters of a mode.
+func (s *search) wander(o *optimum, theta []float64, elements []int, sweeps int, r vec.Random) {
+	value := s.At(theta, o.Mean).Value
+	if math.IsNaN(value) {
+		value = math.Inf(-1)
+	}
+	for sweep := 0; sweep < sweeps && s.Err == nil; sweep++ {
+		for _, k := range elements {
+			value = s.slice(o, theta, k, value, r)
+		}
+	}
+}
+
+// slice moves element k of θ, whose log density is value, and returns the new one. It is the slice sampler of Neal (2003), with
+// an interval that grows geometrically and no test of reversibility: a scout needn't have the posterior distribution.
+func (s *search) slice(o *optimum, theta []float64, k int, value float64, r vec.Random) float64 {
+	level, here := value+numeric.Log(r.Float64()), theta[k]
+	least, most := s.reach(o, k)
+	at := func(x float64) float64 {
+		theta[k] = x
+		return s.At(theta, o.Mean).Value
+	}
+	width := max(math.Abs(here-o.Theta[k]), 2/math.Sqrt(o.Precision[k*len(theta)+k]))
+	stepOut := func(step float64) float64 {
+		for n := 0; n < maxStepsOut && least < here+step && here+step < most && at(here+step) > level; n++ {
+			step *= sliceGrowth
+		}
+		return vec.Clamp(here+step, least, most)
+	}
+	low, high := stepOut(-width), stepOut(width)
+	for range maxShrinks {
+		x := low + float64(r.Float64()*(high-low))
+		if v := at(x); v > level {
+			return v
+		}
+		if x < here {
+			low = x
+		} else {
+			high = x
+		}
+	}
+	theta[k] = here
+	return value
+}
+
+// reach returns the range in which scouts may move element k of θ. It always holds the starts and the mode.
+func (s *search) reach(o *optimum, k int) (least, most float64) {
+	margin := math.Inf(1)
+	if s.staysNear() {
+		margin = sameMode * min(1, o.Deviation[k])
+	} else if s.Transformed[k] {
+		margin = scanRange
+	}
+	return min(-marginal.StartRadius, o.Theta[k]-margin), max(marginal.StartRadius, o.Theta[k]+margin)
+}
+
+// staysNear reports whether searches must stay between the starts and the modes. Far from its mode, the linear correction of a
+// subsample can outgrow a bounded likelihood.
+func (s *search) staysNear() bool { return s.budget.StayNear || (s.passes != nil && !s.onSubsample) }
+
+// quench climbs from the last state of a scout that had the local parameters of o. Unlike ascend, it measures no Hessian at an
+// optimum that is far below o: a curve has one at every bump of the noise.
+func (s *search) quench(o *optimum, theta []float64) *marginal.Mode {
+	if o.Within(theta, sameMode) {
+		return &marginal.Mode{Normal: o.Normal}
+	}
+	if s.Diagonal {
+		guess := *o.Normal
+		guess.Theta = theta
+		return s.Search(&guess, s.isKnown)
+	}
+	ascent := s.NewAscent(o.Mode, -1, slack)
+	at, ended := s.rise(ascent, ascent.At(o.Normal, theta))
+	if ended {
+		return &marginal.Mode{Normal: at.Normal}
+	}
+	if !(at.Value > ascent.Height()-scoutDrop) {
+		return nil
+	}
+	return s.Climb(at.Normal, s.isKnown)
+}
+
+// heavy returns the first mode and all other optima with mass.
+func (s *search) heavy() []*optimum {
+	return slices.DeleteFunc(slices.Clone(s.found), func(o *optimum) bool { return o != s.found[0] && (o.Saddle || !s.matters(o)) })
+}

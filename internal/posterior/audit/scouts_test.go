@@ -1,0 +1,86 @@
+package audit_test
+
+import (
+	"fmt"
+	"math"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/dev/testmodels"
+	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// twoLines is the log likelihood of a line's position in a spectrum: flat but for two peaks, each with a half width of 5. Climbs
+// end at the one beside the prior's mode, and that at 677 has e⁸ times its mass.
+func twoLines(x tensor.Value) tensor.Value {
+	peak := func(at, height float64) tensor.Value { return x.Sub(at).Square().Div(-50.0).Exp().Mul(height) }
+	return peak(550, 30).Add(peak(677, 40))
+}
+
+func TestScoutsFindModesInOtherUnits(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) {
+		c.Factor("lines", twoLines(c.Sample("x", dist.Normal(550, 80))))
+		c.Sample("other", dist.Normal(0, 1))
+	})
+	for seed := range uint64(5) {
+		var first string
+		o := testmodels.AuditOptions(run, seed)
+		for _, o.Threads = range []int{1, 3} {
+			a := testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(2, 0)), o)
+			if _, m := a.Heaviest(); math.Abs(m.Theta[0]-677) > 1 {
+				t.Errorf("seed %d: the heaviest mode is at %v", seed, m.Theta)
+			}
+			got := fmt.Sprint(a.Gradients(), testmodels.Must(a.Record()))
+			if first != "" && got != first {
+				t.Errorf("seed %d: threads change the audit", seed)
+			}
+			first = got
+		}
+	}
+}
+
+// TestScoutsKeepTheirBudget compares audits with and without scouts. The last one may exceed it by its own limit.
+func TestScoutsKeepTheirBudget(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) { c.Plate("i", 20).Sample("x", dist.Normal(550, 30)) })
+	gradients := func(budget int) int {
+		o := testmodels.AuditOptions(run, 1)
+		o.Budget.Scouts = budget
+		return testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(20, 0)), o).Gradients()
+	}
+	for _, budget := range []int{100, 3000} {
+		if extra := gradients(budget) - gradients(0); extra < budget || extra > 2*budget {
+			t.Errorf("the scouts took %d gradients of %d", extra, budget)
+		}
+	}
+}
+
+// TestScoutsStayNear has a heavier mode that lies beyond the first, where a solver might take minutes for a gradient.
+func TestScoutsStayNear(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) {
+		x := c.Sample("x", dist.Normal(0, 1000))
+		c.Factor("mixture", dist.Normal(100, 10).LogProb(x).LogAddExp(dist.Normal(190, 3).LogProb(x).Add(3.0)))
+	})
+	for stayNear, want := range map[bool]float64{true: 100, false: 190} {
+		o := testmodels.AuditOptions(run, 1)
+		o.Budget = audit.Budget{Stage: 2000, Scouts: 50_000, StayNear: stayNear}
+		if _, m := testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), o).Heaviest(); math.Abs(m.Theta[0]-want) > 1 {
+			t.Errorf("StayNear %v: the heaviest mode is at %v", stayNear, m.Theta)
+		}
+	}
+}
+
+// TestScoutsOfScreen has such lines in a coefficient beside two crossed factors.
+func TestScoutsOfScreen(t *testing.T) {
+	target := crossedTarget(func(d twoFactors, beta, a, b tensor.Value) dist.Distribution {
+		misfit := twoLines(beta.At(1).Mul(8.0).Add(550.0)).Div(-40.0).Add(1.0) // 0.25 at the first line, and 0 at the second
+		return dist.Normal(beta.At(0).Add(a).Add(b).Add(misfit.Mul(d.U.Mul(2.0).Sub(1.0))), 1)
+	}, func(int, *twoFactorRow) {})
+	o := screenOptions(t, target)
+	o.Budget.Total = 40_000
+	_, m := testmodels.Audit(t, target, o).Heaviest()
+	if got := 550 + 8*m.Theta[1]; math.Abs(got-677) > 5 {
+		t.Errorf("the heaviest mode is at %v", got)
+	}
+}
