@@ -1,7 +1,7 @@
 // Package audit looks for posterior mass that chains may miss. It depends on the posterior alone, so every sampler gets
 // the same one: see docs/adr/0091-one-audit.md.
 //
-// Candidate modes come from dispersed starts (starts.go), from short chains of slice sampling (scouts.go), from the profile of
+// Candidate modes come from dispersed starts (starts.go), from short chains of slice sampling (scouts.go, slice.go), from the profile of
 // each global parameter (profile.go, coefficients.go, plateau.go), from scans along single parameters (axisscan.go,
 // localscan.go), and from the caller, as the ends of pilot chains do.
 // All are then merged and weighed in one way, with the local parameters integrated out

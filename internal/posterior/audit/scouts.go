@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 )
@@ -14,10 +13,16 @@ import (
 // deterministic climbs. A scout is a short chain of slice sampling from such a start. Its first slices hold all points that
 // are better than the start, so they spread over the posterior's own range. The scout then climbs from its last state.
 
-// scout sends rounds of scouts until there have been enough, or they have taken a budget. One that doesn't return to the only
-// mode calls for more. It then scans the heaviest mode.
+// scoutEnd is the result of a scout.
+type scoutEnd struct {
+	mode         *marginal.Mode // as from locate
+	sawConvexity bool
+}
+
+// scout sends rounds of scouts until there have been enough, or they have taken a budget. Any sign of further modes calls for
+// more. It then scans the heaviest mode.
 func (s *search) scout(enough, budget int) {
-	if len(s.found[0].Theta) == 0 {
+	if globals := len(s.found[0].Theta); globals == 0 || budget < globals*scoutSweeps*leastPerSlice {
 		return
 	}
 	for end := s.Count + budget; s.scouts < enough && s.Count < end && s.Err == nil; {
@@ -25,13 +30,17 @@ func (s *search) scout(enough, budget int) {
 		if len(known) > MaxSampledModes {
 			break
 		}
-		for _, m := range round(s, scoutsPerRound, min(s.budget.Stage/2, budget), end-s.Count, func(s *search, i int) *marginal.Mode {
+		count := min(scoutsPerRound, enough-s.scouts)
+		for _, e := range round(s, count, min(s.budget.Stage/2, budget), end-s.Count, func(s *search, i int) scoutEnd {
 			return s.sendScout(s.scouts+i, known)
 		}) {
 			s.scouts++
 			optima := len(s.found)
-			o := s.add(m)
-			if o != known[0] || len(known) > 1 {
+			o := s.add(e.mode)
+			if e.sawConvexity {
+				enough = max(enough, fewScouts)
+			}
+			if !slices.Contains(known, o) {
 				enough = max(enough, manyScouts)
 			}
 			isNew := len(s.found) > optima
@@ -51,9 +60,9 @@ func (s *search) needsMoreScouts() bool {
 	return slices.ContainsFunc(s.heavy(), func(o *optimum) bool { return o.scouts == 1 })
 }
 
-// sendScout returns the end of scout i, as locate does. It has the local parameters of one of the known modes. Most scouts start
+// sendScout returns the end of scout i. It has the local parameters of one of the known modes. Most scouts start
 // around those modes if there are several, since Stan's range may lie on one side of them all.
-func (s *search) sendScout(i int, known []*optimum) *marginal.Mode {
+func (s *search) sendScout(i int, known []*optimum) scoutEnd {
 	r := stream(s.seed, i, 4)
 	home := known[int(r.Float64()*float64(len(known)))]
 	theta := marginal.Uniforms(r, len(home.Theta))
@@ -68,7 +77,7 @@ func (s *search) sendScout(i int, known []*optimum) *marginal.Mode {
 		}
 		sweeps = 1
 	}
-	s.wander(home, theta, vec.Indices(len(theta)), sweeps, r)
+	chain := s.wander(home, theta, vec.Indices(len(theta)), sweeps, r)
 
 	m := s.quench(home, theta)
 	if m != nil && m.Tangent != nil && !s.Diagonal {
@@ -76,7 +85,7 @@ func (s *search) sendScout(i int, known []*optimum) *marginal.Mode {
 			m = &marginal.Mode{Normal: known[k].Normal}
 		}
 	}
-	return s.unlessCut(m)
+	return scoutEnd{mode: s.unlessCut(m), sawConvexity: chain.sawConvexity}
 }
 
 // risesTo reports whether a path without a valley leads from the end of a climb to a known mode. Scouts come to plateaus and
@@ -109,62 +118,6 @@ func separation(modes []*optimum) float64 {
 		}
 	}
 	return most
-}
-
-// wander moves some elements of θ by sweeps of slice sampling, with the local parameters of a mode.
-func (s *search) wander(o *optimum, theta []float64, elements []int, sweeps int, r vec.Random) {
-	value := s.At(theta, o.Mean).Value
-	if math.IsNaN(value) {
-		value = math.Inf(-1)
-	}
-	for sweep := 0; sweep < sweeps && s.Err == nil; sweep++ {
-		for _, k := range elements {
-			value = s.slice(o, theta, k, value, r)
-		}
-	}
-}
-
-// slice moves element k of θ, whose log density is value, and returns the new one. It is the slice sampler of Neal (2003), with
-// an interval that grows geometrically and no test of reversibility: a scout needn't have the posterior distribution.
-func (s *search) slice(o *optimum, theta []float64, k int, value float64, r vec.Random) float64 {
-	level, here := value+numeric.Log(r.Float64()), theta[k]
-	least, most := s.reach(o, k)
-	at := func(x float64) float64 {
-		theta[k] = x
-		return s.At(theta, o.Mean).Value
-	}
-	width := max(math.Abs(here-o.Theta[k]), 2/math.Sqrt(o.Precision[k*len(theta)+k]))
-	stepOut := func(step float64) float64 {
-		for n := 0; n < maxStepsOut && least < here+step && here+step < most && at(here+step) > level; n++ {
-			step *= sliceGrowth
-		}
-		return vec.Clamp(here+step, least, most)
-	}
-	low, high := stepOut(-width), stepOut(width)
-	for range maxShrinks {
-		x := low + float64(r.Float64()*(high-low))
-		if v := at(x); v > level {
-			return v
-		}
-		if x < here {
-			low = x
-		} else {
-			high = x
-		}
-	}
-	theta[k] = here
-	return value
-}
-
-// reach returns the range in which scouts may move element k of θ. It always holds the starts and the mode.
-func (s *search) reach(o *optimum, k int) (least, most float64) {
-	margin := math.Inf(1)
-	if s.staysNear() {
-		margin = sameMode * min(1, o.Deviation[k])
-	} else if s.Transformed[k] {
-		margin = scanRange
-	}
-	return min(-marginal.StartRadius, o.Theta[k]-margin), max(marginal.StartRadius, o.Theta[k]+margin)
 }
 
 // staysNear reports whether searches must stay between the starts and the modes. Far from its mode, the linear correction of a

@@ -41,17 +41,26 @@ func TestScoutsFindModesInOtherUnits(t *testing.T) {
 	}
 }
 
-// TestScoutsKeepTheirBudget compares audits with and without scouts. The last one may exceed it by its own limit.
-func TestScoutsKeepTheirBudget(t *testing.T) {
-	run := testmodels.RunOf(func(c *model.Context) { c.Plate("i", 20).Sample("x", dist.Normal(550, 30)) })
-	gradients := func(budget int) int {
-		o := testmodels.AuditOptions(run, 1)
-		o.Budget.Scouts = budget
-		return testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(20, 0)), o).Gradients()
-	}
-	for _, budget := range []int{100, 3000} {
-		if extra := gradients(budget) - gradients(0); extra < budget || extra > 2*budget {
-			t.Errorf("the scouts took %d gradients of %d", extra, budget)
+// TestCostOfScouts compares audits with and without them. The last scout may exceed the budget by its own limit.
+func TestCostOfScouts(t *testing.T) {
+	const parameters, perScout = 10, 10 * 6 * 10 // sweeps, and a generous number of gradients for a slice
+	for _, c := range []struct {
+		name                string
+		prior               dist.Distribution
+		budget, least, most int
+	}{
+		{"less than one needs", dist.StudentT(5, 550, 30), 100, 0, 0},
+		{"some", dist.StudentT(5, 550, 30), 3000, 3000, 6000},
+		{"a concave density", dist.Normal(550, 30), 50_000, 1, audit.MinStarts * perScout},
+	} {
+		run := testmodels.RunOf(func(ctx *model.Context) { ctx.Plate("i", parameters).Sample("x", c.prior) })
+		gradients := func(budget int) int {
+			o := testmodels.AuditOptions(run, 1)
+			o.Budget.Scouts = budget
+			return testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(parameters, 0)), o).Gradients()
+		}
+		if extra := gradients(c.budget) - gradients(0); extra < c.least || extra > c.most {
+			t.Errorf("%s: the scouts took %d gradients, want %d to %d", c.name, extra, c.least, c.most)
 		}
 	}
 }
@@ -71,16 +80,16 @@ func TestScoutsStayNear(t *testing.T) {
 	}
 }
 
-// TestScoutsOfScreen has such lines in a coefficient beside two crossed factors.
+// TestScoutsOfScreen has such lines in a coefficient, beside two crossed factors. The second is far beyond the screen's own lines.
 func TestScoutsOfScreen(t *testing.T) {
 	target := crossedTarget(func(d twoFactors, beta, a, b tensor.Value) dist.Distribution {
-		misfit := twoLines(beta.At(1).Mul(8.0).Add(550.0)).Div(-40.0).Add(1.0) // 0.25 at the first line, and 0 at the second
+		misfit := twoLines(beta.At(1).Mul(20.0).Add(550.0)).Div(-50.0).Add(1.0) // 0.4 at the first line, and 0.2 at the second
 		return dist.Normal(beta.At(0).Add(a).Add(b).Add(misfit.Mul(d.U.Mul(2.0).Sub(1.0))), 1)
 	}, func(int, *twoFactorRow) {})
 	o := screenOptions(t, target)
-	o.Budget.Total = 40_000
+	o.Budget.Total, o.Budget.Scouts = 80_000, 50_000
 	_, m := testmodels.Audit(t, target, o).Heaviest()
-	if got := 550 + 8*m.Theta[1]; math.Abs(got-677) > 5 {
+	if got := 550 + 20*m.Theta[1]; math.Abs(got-677) > 5 {
 		t.Errorf("the heaviest mode is at %v", got)
 	}
 }

@@ -62,22 +62,37 @@ func (a *Audit) screen() (leads []*marginal.Normal, passed bool) {
 
 // screenScouts sends scouts with the scales of a mode, and returns the last states that lie behind a valley.
 func (s *search) screenScouts(o *optimum, budget int) (leads []*marginal.Normal) {
-	s.Limited(max(0, budget), func() {
-		leads = marginal.CollectUntil(s, fewScouts, budget, func(s *search, i int) *marginal.Normal {
-			r, at := stream(s.seed, i, 4), *o.Normal
-			at.Theta = slices.Clone(o.Theta)
-			free := s.coefficients(o)
-			for j, start := range marginal.Uniforms(r, len(free)) {
-				at.Theta[free[j]] = start
+	type end struct {
+		at           marginal.Normal
+		apart        bool
+		sawConvexity bool
+	}
+	free := s.coefficients(o)
+	send := func(s *search, i int) end {
+		r, at := stream(s.seed, i, 4), *o.Normal
+		at.Theta = slices.Clone(o.Theta)
+		for j, start := range marginal.Uniforms(r, len(free)) {
+			at.Theta[free[j]] = start
+		}
+		chain := s.wander(o, at.Theta, free, scoutSweeps, r)
+		return end{at: at, apart: s.crossesValley(&at, o.Normal) && s.Err == nil, sawConvexity: chain.sawConvexity}
+	}
+	if len(free) == 0 || budget < len(free)*scoutSweeps*leastPerSlice {
+		return nil
+	}
+	s.Limited(budget, func() {
+		sawConvexity := false
+		for i, e := range marginal.Parallel(s, fewScouts, send) {
+			if e.apart {
+				leads = append(leads, &e.at)
 			}
-			s.wander(o, at.Theta, free, scoutSweeps, r)
-			if s.crossesValley(&at, o.Normal) && s.Err == nil {
-				return &at
+			sawConvexity = sawConvexity || e.sawConvexity
+			if s.Err != nil || (i+1 >= MinStarts && !sawConvexity) {
+				break
 			}
-			return nil
-		})
+		}
 	})
-	return slices.DeleteFunc(leads, func(at *marginal.Normal) bool { return at == nil })
+	return leads
 }
 
 // peaksBehindValleys is peaks without the slight rise beside a mode that is inexact.

@@ -103,7 +103,7 @@ func (s *search) explore(given [][]float64) {
 	s.disperse()
 	s.scan()
 	s.memo = nil
-	s.scout(fewScouts, s.budget.Scouts)
+	s.scout(MinStarts, s.budget.Scouts)
 }
 
 // scan looks around the heaviest mode where dispersed starts rarely lead, until that finds no heavier one.

@@ -19,8 +19,9 @@ const (
 
 // Scouts.
 const (
-	// There are fewScouts if all return to the only mode, and otherwise manyScouts. Before chains jump, scoutsBeforeJumps follow.
-	// Resource bounds: a small model's last ones take about as long as the rest of its run.
+	// There are MinStarts while all their slices are concave, fewScouts while all return to known modes with mass, and otherwise
+	// manyScouts. Before chains jump, scoutsBeforeJumps follow. Resource bounds: 32 for every model made quick regressions a
+	// quarter slower.
 	fewScouts, manyScouts, scoutsBeforeJumps = 32, 256, 1024
 	// A round has scoutsPerRound. Later ones can stop where those did.
 	scoutsPerRound = 16
@@ -30,6 +31,10 @@ const (
 	scoutRanges = 5
 	// A slice's interval grows by the factor sliceGrowth up to maxStepsOut times, and shrinks up to maxShrinks times. Resource bounds.
 	sliceGrowth, maxStepsOut, maxShrinks = 4, 10, 12
+	// An update takes leastPerSlice gradients or more: one at each end of its interval, and usually two within.
+	leastPerSlice = 4
+	// A log density's rounding error is far below roundingShare of its value.
+	roundingShare = 1e-9
 	// An optimum that is lower than a scout's own mode by scoutDrop is not weighed. It would need e¹⁹ times the volume to matter.
 	scoutDrop = 25
 )

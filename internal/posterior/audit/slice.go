@@ -1,0 +1,92 @@
+package audit
+
+import (
+	"math"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/vec"
+	"github.com/drey-sampler/drey/internal/posterior/marginal"
+)
+
+// This file has the chain of a scout: the slice sampler of Neal (2003), for one global parameter at a time. Its interval grows
+// geometrically, and it makes no test of reversibility, since a scout needn't have the posterior distribution.
+
+// sliceChain is such a chain. It has the local parameters of its home.
+type sliceChain struct {
+	*search
+	home     *optimum
+	random   vec.Random
+	theta    []float64
+	value    float64   // the log density at theta; −Inf for NaN
+	gradient []float64 // likewise
+	// sawConvexity says that the log density was not concave along some slice. Otherwise no slice had a second mode.
+	sawConvexity bool
+}
+
+// wander returns a chain that has made sweeps over some elements of θ, which it changes.
+func (s *search) wander(home *optimum, theta []float64, elements []int, sweeps int, r vec.Random) *sliceChain {
+	start := s.At(theta, home.Mean)
+	c := &sliceChain{search: s, home: home, random: r, theta: theta, value: start.Value, gradient: start.Global}
+	if math.IsNaN(c.value) {
+		c.value = math.Inf(-1)
+	}
+	for sweep := 0; sweep < sweeps && s.Err == nil; sweep++ {
+		for _, k := range elements {
+			c.move(k)
+		}
+	}
+	return c
+}
+
+// move updates element k.
+func (c *sliceChain) move(k int) {
+	level, here := c.value+numeric.Log(c.random.Float64()), c.theta[k]
+	least, most := c.reach(k)
+	width := max(math.Abs(here-c.home.Theta[k]), 2/math.Sqrt(c.home.Precision[k*len(c.theta)+k]))
+	stepOut := func(step float64) float64 {
+		for n := 0; n < maxStepsOut && least < here+step && here+step < most; n++ {
+			if value, _ := c.probe(k, step); !(value > level) {
+				break
+			}
+			step *= sliceGrowth
+		}
+		return vec.Clamp(step, least-here, most-here)
+	}
+	low, high := stepOut(-width), stepOut(width)
+	for range maxShrinks {
+		step := low + float64(c.random.Float64()*(high-low))
+		value, gradient := c.probe(k, step)
+		switch {
+		case value > level:
+			c.theta[k] += step
+			c.value, c.gradient = value, gradient
+			return
+		case step < 0:
+			low = step
+		default:
+			high = step
+		}
+	}
+}
+
+// probe evaluates the density a step away along element k. A concave function lies below its tangents at both ends.
+func (c *sliceChain) probe(k int, step float64) (value float64, gradient []float64) {
+	there := c.At(vec.Moved(c.theta, k, step), c.home.Mean)
+	rise := there.Value - c.value
+	excess := max(rise-float64(step*c.gradient[k]), float64(step*there.Global[k])-rise)
+	if excess > minDip+float64(roundingShare*(math.Abs(c.value)+math.Abs(there.Value))) {
+		c.sawConvexity = true
+	}
+	return there.Value, there.Global
+}
+
+// reach returns the range of element k. It always holds the starts and the mode.
+func (c *sliceChain) reach(k int) (least, most float64) {
+	margin := math.Inf(1)
+	if c.staysNear() {
+		margin = sameMode * min(1, c.home.Deviation[k])
+	} else if c.Transformed[k] {
+		margin = scanRange
+	}
+	return min(-marginal.StartRadius, c.home.Theta[k]-margin), max(marginal.StartRadius, c.home.Theta[k]+margin)
+}
