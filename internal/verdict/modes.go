@@ -187,7 +187,15 @@ func Location(value, other store.Float) string {
 	if math.Abs(float64(value)) < resolution*math.Abs(float64(other-value)) {
 		value = 0
 	}
-	return fmt.Sprintf("%.3g", value)
+	// Three digits would show the years 1996 and 2003 both as 2e+03.
+	size, digits := math.Abs(float64(value)), 3.0
+	if ratio := size / math.Abs(float64(other-value)); ratio >= 10 && ratio < 1/resolution {
+		digits += math.Floor(math.Log10(ratio))
+	}
+	if size >= 1 && size < 1/resolution {
+		digits = max(digits, math.Floor(math.Log10(size+0.5))+1)
+	}
+	return fmt.Sprintf("%.*g", int(digits), value)
 }
 
 // describe is String without the draws.

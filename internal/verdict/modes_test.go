@@ -149,3 +149,18 @@ func TestJumpsAreForeseen(t *testing.T) {
 		t.Errorf("without jumps %+v, with them %+v", without, with)
 	}
 }
+
+// TestLocation: two modes never look alike, whatever their units.
+func TestLocation(t *testing.T) {
+	for _, c := range []struct {
+		value, other store.Float
+		want         string
+	}{
+		{1.5349, -1.5, "1.53"}, {1e-22, 4, "0"}, {1996.24, 2003, "1996.2"}, {5850.2, 120, "5850"}, {999.7, 0, "999.7"},
+		{2459000.514, 2459003, "2459000.5"}, {3.2e12, 1, "3.2e+12"}, {7, 7, "7"},
+	} {
+		if got := Location(c.value, c.other); got != c.want {
+			t.Errorf("%v beside %v: got %s, want %s", c.value, c.other, got, c.want)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -36,8 +37,10 @@ func multimodalityWarning(s *results.Summary) string {
 		return ""
 	}
 	var where []string
-	for _, m := range worst.Modes {
-		if where = append(where, fmt.Sprintf("near %.3g", m.Median)); switches == 0 {
+	for i, m := range worst.Modes {
+		next := worst.Modes[(i+1)%len(worst.Modes)]
+		near := "near " + verdict.Location(store.Float(m.Median), store.Float(next.Median))
+		if where = append(where, near); switches == 0 {
 			where[len(where)-1] = listChains(m) + " " + where[len(where)-1]
 		}
 	}
