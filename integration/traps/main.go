@@ -39,7 +39,7 @@ func run(ctx context.Context, args []string, out, log io.Writer) error {
 	flags := flag.NewFlagSet("traps", flag.ContinueOnError)
 	e := experiment{log: log}
 	models := flags.String("models", "all", "comma-separated regular expressions for whole names or kinds of targets, "+
-		"or all, traps, fixed or simulated; the tuned, reserved and ordinary targets must be named")
+		"or all, traps, fixed or simulated; the tuned, reserved, ordinary and natural targets must be named")
 	ways := flags.String("routes", "", "likewise for routes, or all; by default those on which a target was reported, or default")
 	cover := flags.Int("cover", 0, "sample the table: so many routes for each target, and one seed unless it is silently wrong")
 	flags.IntVar(&e.count, "seeds", 0, "runs in each cell; 0 means 20, or 12 if the target's data are simulated")

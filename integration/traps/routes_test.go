@@ -50,7 +50,7 @@ func TestEveryCellBinds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, x := range targets {
+	for _, x := range append(targets, naturalTargets()...) {
 		trace := func(m prepared.Model, err error) {
 			if err == nil {
 				_, err = model.Compile(m.Model, model.Options{Chains: true})

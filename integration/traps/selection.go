@@ -66,6 +66,9 @@ func matching(patterns string) ([]target, error) {
 	if strings.Contains(patterns, string(ordinary)) {
 		targets = append(targets, bimodalTargets(ordinary, ordinaryModels)...)
 	}
+	if strings.Contains(patterns, string(natural)) {
+		targets = append(targets, naturalTargets()...)
+	}
 	return selected(targets, patterns, target.labels)
 }
 

@@ -31,6 +31,7 @@ const (
 	tuned        kind = "tuned"
 	reserved     kind = "reserved"
 	ordinary     kind = "ordinary"
+	natural      kind = "natural"
 )
 
 // isHealthy reports whether a warning is a false alarm.
