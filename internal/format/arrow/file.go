@@ -150,7 +150,11 @@ func (f *File) message(at int64) (b []byte, body int64, err error) {
 		n, body = int64(binary.LittleEndian.Uint32(head[4:])), at+8
 	}
 	if n == 0 {
-		return nil, 0, io.EOF
+		read, err := f.r.ReadAt(head, body)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, 0, err
+		}
+		return nil, 0, endBefore(head[:read])
 	}
 	if n > f.size-body {
 		return nil, 0, errShort

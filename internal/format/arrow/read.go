@@ -99,6 +99,17 @@ func (r *Reader) at(offset int) (message, body []byte, err error) {
 
 var errShort = errors.New("it ends inside a message")
 
+// ErrMoreData means that a stream's end marker is not the end of the input, as when two streams were concatenated.
+var ErrMoreData = errors.New("more data follow the end of the Arrow stream: write all rows to one stream")
+
+// endBefore returns io.EOF, unless the bytes after an end marker begin another stream.
+func endBefore(rest []byte) error {
+	if bytes.HasPrefix(rest, []byte(StreamMagic)) {
+		return ErrMoreData
+	}
+	return io.EOF
+}
+
 // next cuts an encapsulated message off a stream: the continuation marker (since format version 0.15), the length of
 // the metadata, the metadata and the body. It returns io.EOF at the end.
 func next(stream *[]byte) (message, body []byte, err error) {
@@ -114,7 +125,7 @@ func next(stream *[]byte) (message, body []byte, err error) {
 	}
 	n := u32(b, 0)
 	if b = b[4:]; n == 0 {
-		return nil, nil, io.EOF
+		return nil, nil, endBefore(b)
 	}
 	if n > len(b) {
 		return nil, nil, errShort

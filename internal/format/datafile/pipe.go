@@ -187,7 +187,7 @@ func (p *pipe) spool(ctx context.Context, o Options) (s *Spool, err error) {
 	}
 	if !p.isHeld && !isUnmarked {
 		if _, err := p.Peek(1); err == nil {
-			return nil, fmt.Errorf("%s: more data follow the end of the Arrow stream: write all rows to one stream", p.name)
+			return nil, fmt.Errorf("%s: %w", p.name, arrow.ErrMoreData)
 		}
 	}
 	size, _ := out.Seek(0, io.SeekCurrent)
