@@ -22,17 +22,16 @@ type scoutEnd struct {
 // scout sends rounds of scouts until there have been enough, or they have taken a budget. Any sign of further modes calls for
 // more. It then scans the heaviest mode.
 func (s *search) scout(enough, budget int) {
-	if globals := len(s.found[0].Theta); globals == 0 || budget < globals*scoutSweeps*leastPerSlice {
-		return
-	}
-	for end := s.Count + budget; s.scouts < enough && s.Count < end && s.Err == nil; {
+	end := s.Count + budget
+	elements := s.scoutedElements(s.found[0], vec.Indices(len(s.found[0].Theta)), budget)
+	for len(elements) > 0 && s.scouts < enough && s.Count < end && s.Err == nil {
 		known := s.heavy()
 		if len(known) > MaxSampledModes {
 			break
 		}
 		count := min(scoutsPerRound, enough-s.scouts)
 		for _, e := range round(s, count, min(s.budget.Stage/2, budget), end-s.Count, func(s *search, i int) scoutEnd {
-			return s.sendScout(s.scouts+i, known)
+			return s.sendScout(s.scouts+i, known, elements)
 		}) {
 			s.scouts++
 			optima := len(s.found)
@@ -55,6 +54,32 @@ func (s *search) scout(enough, budget int) {
 	s.scan()
 }
 
+// scoutedElements returns those of some elements of θ that scouts move, or none if the budget allows no scout. Where it doesn't
+// allow fewScouts with all, they leave out the coefficients along which the density is concave. A hundred of those would
+// otherwise use up the scouts of a small mixture.
+func (s *search) scoutedElements(o *optimum, elements []int, budget int) []int {
+	const perElement = scoutSweeps * leastPerSlice
+	if budget < fewScouts*perElement*len(elements) && budget > convexityProbes*len(elements) {
+		centre := s.chainAt(o, o.Theta, vec.Random{})
+		isConcave := marginal.Collect(s, len(elements), func(s *search, i int) bool {
+			c := *centre
+			c.search = s
+			return !s.Transformed[elements[i]] && c.isConcaveAlong(elements[i])
+		})
+		all := elements
+		elements = nil
+		for i, k := range all {
+			if !isConcave[i] {
+				elements = append(elements, k)
+			}
+		}
+	}
+	if budget < perElement*len(elements) {
+		return nil
+	}
+	return elements
+}
+
 // needsMoreScouts reports whether only one has reached some mode with mass. Others may then have had none (Good 1953).
 func (s *search) needsMoreScouts() bool {
 	return slices.ContainsFunc(s.heavy(), func(o *optimum) bool { return o.scouts == 1 })
@@ -62,14 +87,13 @@ func (s *search) needsMoreScouts() bool {
 
 // sendScout returns the end of scout i. It has the local parameters of one of the known modes. Most scouts start
 // around those modes if there are several, since Stan's range may lie on one side of them all.
-func (s *search) sendScout(i int, known []*optimum) scoutEnd {
+func (s *search) sendScout(i int, known []*optimum, elements []int) scoutEnd {
 	r := stream(s.seed, i, 4)
 	home := known[int(r.Float64()*float64(len(known)))]
-	theta := marginal.Uniforms(r, len(home.Theta))
-	sweeps := scoutSweeps
+	theta, sweeps := dispersedIn(home, elements, r), scoutSweeps
 	if len(known) > 1 && i%4 > 0 && !s.staysNear() {
 		reach := math.Ldexp(separation(known)/4, int(r.Float64()*scoutRanges))
-		for k := range theta {
+		for _, k := range elements {
 			if !s.Transformed[k] { // a log scale is far enough
 				theta[k] *= reach * known[0].Deviation[k]
 			}
@@ -77,7 +101,8 @@ func (s *search) sendScout(i int, known []*optimum) scoutEnd {
 		}
 		sweeps = 1
 	}
-	chain := s.wander(home, theta, vec.Indices(len(theta)), sweeps, r)
+	chain := s.chainAt(home, theta, r)
+	chain.sweep(elements, sweeps)
 
 	m := s.quench(home, theta)
 	if m != nil && m.Tangent != nil && !s.Diagonal {
@@ -86,6 +111,15 @@ func (s *search) sendScout(i int, known []*optimum) scoutEnd {
 		}
 	}
 	return scoutEnd{mode: s.unlessCut(m), sawConvexity: chain.sawConvexity}
+}
+
+// dispersedIn returns the θ of a mode, with some elements in Stan's range of starts.
+func dispersedIn(o *optimum, elements []int, r vec.Random) []float64 {
+	theta := slices.Clone(o.Theta)
+	for i, start := range marginal.Uniforms(r, len(elements)) {
+		theta[elements[i]] = start
+	}
+	return theta
 }
 
 // risesTo reports whether a path without a valley leads from the end of a climb to a known mode. Scouts come to plateaus and

@@ -41,6 +41,20 @@ func TestScoutsFindModesInOtherUnits(t *testing.T) {
 	}
 }
 
+// TestScoutsLeaveOutConcaveCoefficients has a budget that would allow two scouts with all parameters.
+func TestScoutsLeaveOutConcaveCoefficients(t *testing.T) {
+	const others = 100
+	run := testmodels.RunOf(func(c *model.Context) {
+		c.Factor("lines", twoLines(c.Sample("x", dist.Normal(550, 80))))
+		c.Plate("i", others).Sample("other", dist.Normal(0, 1))
+	})
+	o := testmodels.AuditOptions(run, 1)
+	o.Budget = audit.Budget{Stage: 20_000, Scouts: 8000}
+	if _, m := testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(1+others, 0)), o).Heaviest(); math.Abs(m.Theta[0]-677) > 1 {
+		t.Errorf("the heaviest mode is at %v", m.Theta[0])
+	}
+}
+
 // TestCostOfScouts compares audits with and without them. The last scout may exceed the budget by its own limit.
 func TestCostOfScouts(t *testing.T) {
 	const parameters, perScout = 10, 10 * 6 * 10 // sweeps, and a generous number of gradients for a slice
@@ -49,7 +63,7 @@ func TestCostOfScouts(t *testing.T) {
 		prior               dist.Distribution
 		budget, least, most int
 	}{
-		{"less than one needs", dist.StudentT(5, 550, 30), 100, 0, 0},
+		{"less than one needs", dist.StudentT(5, 550, 30), 100, 0, 1 + 3*parameters}, // the probes of concavity
 		{"some", dist.StudentT(5, 550, 30), 3000, 3000, 6000},
 		{"a concave density", dist.Normal(550, 30), 50_000, 1, audit.MinStarts * perScout},
 	} {

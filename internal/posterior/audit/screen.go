@@ -67,20 +67,19 @@ func (s *search) screenScouts(o *optimum, budget int) (leads []*marginal.Normal)
 		apart        bool
 		sawConvexity bool
 	}
-	free := s.coefficients(o)
+	last := s.Count + budget
+	free := s.scoutedElements(o, s.coefficients(o), budget)
 	send := func(s *search, i int) end {
 		r, at := stream(s.seed, i, 4), *o.Normal
-		at.Theta = slices.Clone(o.Theta)
-		for j, start := range marginal.Uniforms(r, len(free)) {
-			at.Theta[free[j]] = start
-		}
-		chain := s.wander(o, at.Theta, free, scoutSweeps, r)
+		at.Theta = dispersedIn(o, free, r)
+		chain := s.chainAt(o, at.Theta, r)
+		chain.sweep(free, scoutSweeps)
 		return end{at: at, apart: s.crossesValley(&at, o.Normal) && s.Err == nil, sawConvexity: chain.sawConvexity}
 	}
-	if len(free) == 0 || budget < len(free)*scoutSweeps*leastPerSlice {
+	if len(free) == 0 {
 		return nil
 	}
-	s.Limited(budget, func() {
+	s.Limited(max(0, last-s.Count), func() {
 		sawConvexity := false
 		for i, e := range marginal.Parallel(s, fewScouts, send) {
 			if e.apart {

@@ -23,26 +23,45 @@ type sliceChain struct {
 	sawConvexity bool
 }
 
-// wander returns a chain that has made sweeps over some elements of θ, which it changes.
-func (s *search) wander(home *optimum, theta []float64, elements []int, sweeps int, r vec.Random) *sliceChain {
+// chainAt returns a chain whose moves change theta.
+func (s *search) chainAt(home *optimum, theta []float64, r vec.Random) *sliceChain {
 	start := s.At(theta, home.Mean)
 	c := &sliceChain{search: s, home: home, random: r, theta: theta, value: start.Value, gradient: start.Global}
 	if math.IsNaN(c.value) {
 		c.value = math.Inf(-1)
 	}
-	for sweep := 0; sweep < sweeps && s.Err == nil; sweep++ {
+	return c
+}
+
+// sweep moves some elements in turn, so many times.
+func (c *sliceChain) sweep(elements []int, times int) {
+	for i := 0; i < times && c.Err == nil; i++ {
 		for _, k := range elements {
 			c.move(k)
 		}
 	}
-	return c
+}
+
+// isConcaveAlong makes convexityProbes of element k from the chain's home: one on each side, and one at 0.
+func (c *sliceChain) isConcaveAlong(k int) bool {
+	least, most := c.reach(k)
+	far := convexityDistance * c.conditionalSD(k)
+	for _, x := range [convexityProbes]float64{c.theta[k] - far, c.theta[k] + far, 0} {
+		c.probe(k, vec.Clamp(x, least, most)-c.theta[k])
+	}
+	return !c.sawConvexity
+}
+
+// conditionalSD returns the standard deviation of element k at the chain's home, given the other global parameters.
+func (c *sliceChain) conditionalSD(k int) float64 {
+	return 1 / math.Sqrt(c.home.Precision[k*len(c.theta)+k])
 }
 
 // move updates element k.
 func (c *sliceChain) move(k int) {
 	level, here := c.value+numeric.Log(c.random.Float64()), c.theta[k]
 	least, most := c.reach(k)
-	width := max(math.Abs(here-c.home.Theta[k]), 2/math.Sqrt(c.home.Precision[k*len(c.theta)+k]))
+	width := max(math.Abs(here-c.home.Theta[k]), 2*c.conditionalSD(k))
 	stepOut := func(step float64) float64 {
 		for n := 0; n < maxStepsOut && least < here+step && here+step < most; n++ {
 			if value, _ := c.probe(k, step); !(value > level) {

@@ -33,6 +33,9 @@ const (
 	sliceGrowth, maxStepsOut, maxShrinks = 4, 10, 12
 	// An update takes leastPerSlice gradients or more: one at each end of its interval, and usually two within.
 	leastPerSlice = 4
+	// The probes of a coefficient's concavity lie convexityDistance standard deviations away, where the peak of a curve has
+	// given way to its background.
+	convexityProbes, convexityDistance = 3, 30
 	// A log density's rounding error is far below roundingShare of its value.
 	roundingShare = 1e-9
 	// An optimum that is lower than a scout's own mode by scoutDrop is not weighed. It would need e¹⁹ times the volume to matter.
