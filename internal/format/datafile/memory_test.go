@@ -4,9 +4,11 @@ import (
 	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -70,6 +72,33 @@ func TestRoomForLargeText(t *testing.T) {
 	if _, err := Read(path); err == nil || !strings.Contains(err.Error(), "has 1.6 MB of data") {
 		t.Error(err)
 	}
+}
+
+// TestOpenTableHoldsNoRows: a small text file is read as a whole to find its types, and must not stay in memory.
+func TestOpenTableHoldsNoRows(t *testing.T) {
+	const files, rows = 8, 50_000
+	dir, text := t.TempDir(), "n,x,word,flag\n"+strings.Repeat("1,0.5,north,TRUE\n2,1.5,south,FALSE\n", rows/2)
+	for i := range files {
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(i, ".csv")), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	live := func() int64 {
+		var m runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&m)
+		return int64(m.HeapAlloc)
+	}
+	before := live()
+	table, err := Options{}.Open(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const oneColumn = 8 * files * rows
+	if held := live() - before; held > oneColumn/2 {
+		t.Errorf("the open table holds %d bytes", held)
+	}
+	runtime.KeepAlive(table)
 }
 
 // TestGrowth checks that a file that decompresses a thousandfold is rejected long before memory runs out.

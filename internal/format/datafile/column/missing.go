@@ -60,13 +60,22 @@ func (c *Column) Head() Column {
 	if known.F64 != nil && known.Words[1] != "" { // booleans with missing values
 		known = &Column{Bool: []bool{}}
 	}
-	head := Column{Name: c.Name, F64: known.F64[:0:0], I64: known.I64[:0:0], Bool: known.Bool[:0:0],
-		Strings: known.Strings[:0:0], Err: known.Err, HasMissing: known.AllMissing(), unit: known.unit, Tally: c.Known().Tally,
+	head := Column{Name: c.Name, F64: emptied(known.F64), I64: emptied(known.I64), Bool: emptied(known.Bool),
+		Strings: emptied(known.Strings), Err: known.Err, HasMissing: known.AllMissing(), unit: known.unit, Tally: c.Known().Tally,
 		timeUnit: known.timeUnit}
 	if known.IsDates() {
 		head.BeginDates(0)
 	}
 	return head
+}
+
+// emptied returns an empty slice that is nil if x is. Unlike x[:0:0], it does not keep the elements in memory: a streamed table
+// holds the heads of all its files.
+func emptied[T any](x []T) []T {
+	if x == nil {
+		return nil
+	}
+	return []T{}
 }
 
 // AllMissing reports whether every element is missing, so that the column may have any type.
