@@ -47,5 +47,5 @@ func For(need int64) int64 {
 	return Bytes()
 }
 
-// Total returns the memory limit of this process's container or machine, or 0 if the system does not report it.
+// Total returns the memory limit of this process, its container or its machine, or 0 if the system does not report it.
 func Total() int64 { return total() }

@@ -24,29 +24,44 @@ func free() (int64, bool) {
 	return min(n, headroom, addressSpace()), true
 }
 
+// resources are the limits of ulimit -v and -d, with the lines of /proc/self/status that count against them.
+var resources = map[int]string{syscall.RLIMIT_AS: "VmSize:", syscall.RLIMIT_DATA: "VmData:"}
+
+// resourceLimit returns one of those limits, or math.MaxInt64 if there is none.
+func resourceLimit(resource int) int64 {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(resource, &limit); err != nil {
+		return math.MaxInt64
+	}
+	return int64(min(limit.Cur, math.MaxInt64))
+}
+
 // addressSpace returns the headroom under the limits of ulimit -v and -d, at which Go's runtime ends the process.
 func addressSpace() int64 {
 	const arena = 64 << 20 // Go's heap grows by this much address space
 	least := int64(math.MaxInt64)
-	for resource, key := range map[int]string{syscall.RLIMIT_AS: "VmSize:", syscall.RLIMIT_DATA: "VmData:"} {
-		var limit syscall.Rlimit
-		if err := syscall.Getrlimit(resource, &limit); err != nil || limit.Cur >= math.MaxInt64 {
+	for resource, key := range resources {
+		limit := resourceLimit(resource)
+		if limit == math.MaxInt64 {
 			continue
 		}
 		status, _ := os.ReadFile("/proc/self/status") // without it nothing counts as used
 		used, _ := kilobytes(status, key)
 		var heap runtime.MemStats
 		runtime.ReadMemStats(&heap) // idle pages stay mapped, and are used again
-		least = min(least, max(0, int64(limit.Cur)-used-arena)+int64(heap.HeapIdle))
+		least = min(least, max(0, limit-used-arena)+int64(heap.HeapIdle))
 	}
 	return least
 }
 
-// total returns the machine's memory, or a container's limit if that is less.
+// total returns the machine's memory, or a limit of the container or the process if that is less.
 func total() int64 {
 	info, _ := os.ReadFile("/proc/meminfo") // without it the result is 0
 	n, _ := kilobytes(info, "MemTotal:")
 	limit, _ := ownLimits()
+	for resource := range resources {
+		limit = min(limit, resourceLimit(resource))
+	}
 	return min(n, limit)
 }
 

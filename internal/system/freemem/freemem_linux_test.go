@@ -33,3 +33,19 @@ func TestAddressSpace(t *testing.T) {
 		t.Errorf("%d bytes are free, want about %d", got, int64(8<<30))
 	}
 }
+
+// TestTotalHeedsUlimit: a worker that took the machine's memory for its own would die at the limit.
+func TestTotalHeedsUlimit(t *testing.T) {
+	var old syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_DATA, &old); err != nil {
+		t.Fatal(err)
+	}
+	want := Total() - 4096
+	if err := syscall.Setrlimit(syscall.RLIMIT_DATA, &syscall.Rlimit{Cur: uint64(want), Max: old.Max}); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = syscall.Setrlimit(syscall.RLIMIT_DATA, &old) }() // a soft limit can always be raised again
+	if got := Total(); got != want {
+		t.Errorf("%d bytes, want %d", got, want)
+	}
+}
