@@ -95,7 +95,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 		w.Devices = deviceName(host, os.Getenv)
 	}
 	w.Compute = remote.Compute
-	w.MemoryLimit, w.Restartable = memoryForRuns(cfg.MaxMemory), true
+	w.MemoryLimit, w.Restartable = config.MemoryForRuns(cmp.Or(cfg.MaxMemory, freemem.Total())), true
 	w.Packs, w.GradientTime = slots+timeSlicedRuns, cfg.GradientTime
 	if !lanes { // time-sliced chains advance together, and a worker that joins later takes some over
 		w.Packs, w.Backlog = max(packsPerSlot*slots, timeSlicedPacks), pendingBlocks*slots
@@ -131,17 +131,6 @@ func connectWorker(ctx context.Context, cfg *config.Worker, name transport.Party
 			"check that the coordinator runs, and that no firewall closes its port", at, cfg.Idle, last)
 	}
 	return t, nil
-}
-
-// ownMemory is what a worker keeps for itself, beside a sixteenth of the total: its code, its connection, compilations
-// and garbage.
-const ownMemory = 96 << 20
-
-// memoryForRuns returns the part of a worker's memory that runs may take, or 0 if the total is unknown. total is 0 for
-// the limit of its container or machine.
-func memoryForRuns(total int64) int64 {
-	total = cmp.Or(total, freemem.Total())
-	return max(total/2, total-total/16-ownMemory)
 }
 
 // A worker that runs chains one by one holds up to timeSlicedPacks packs or packsPerSlot for each slot, with

@@ -12,7 +12,8 @@ import (
 // beginning with the one that takes the runs without an engine.
 type Group struct {
 	Engine string
-	Slots  int // at its largest
+	Slots  int   // at its largest
+	Memory int64 // that each worker has for runs, or 0 if it is unknown. Clients find it under MemoryClass
 }
 
 const groupWord = "group"

@@ -183,6 +183,10 @@ func (w *worker) register(ctx context.Context) error {
 	if w.cfg.Compute != nil {
 		features = append(slices.Clone(features), feature.Jobs, feature.Requests(task.RequestFormat))
 	}
+	if w.memory.limit > 0 { // a request that is made before the next MemoryUse depends on it
+		engine, _, _ := strings.Cut(w.class, " ")
+		features = append(slices.Clone(features), feature.Memory{Engine: engine, Bytes: w.memory.limit}.Feature())
+	}
 	_, err := retry(ctx, func(ctx context.Context) (*transport.Done, error) {
 		m := &transport.Register{
 			Command: w.command(), Class: w.class, Engine: w.cfg.Engine.Name(), Drey: w.cfg.Version, Host: w.cfg.Host, Slots: uint32(w.cfg.Slots),

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/provision/kube"
+	"github.com/drey-sampler/drey/internal/settings"
 )
 
 // Annotations that configure the scaling of a Deployment.
@@ -40,7 +42,8 @@ type deployment struct {
 				Containers []struct {
 					Args      []string `json:"args"`
 					Resources struct {
-						Limits map[string]string `json:"limits"`
+						Limits   map[string]string `json:"limits"`
+						Requests map[string]string `json:"requests"`
 					} `json:"resources"`
 				} `json:"containers"`
 			} `json:"spec"`
@@ -86,6 +89,12 @@ func (d *deployment) group() (g group, ok bool, err error) {
 	if slots, _ := strconv.Atoi(flagValue(c.Args, "--slots")); slots > 0 {
 		g.slots = slots
 	}
+	// Without a limit, a pod is sure only of its request.
+	total := bytesOf(cmp.Or(c.Resources.Limits["memory"], c.Resources.Requests["memory"]))
+	if given, bad := settings.ParseSize(flagValue(c.Args, "--max-memory")); bad == nil {
+		total = given
+	}
+	g.memory = config.MemoryForRuns(total)
 	return g, err == nil, err
 }
 
@@ -115,6 +124,15 @@ func flagValue(args []string, flag string) (value string) {
 		}
 	}
 	return value
+}
+
+// bytesOf converts a memory quantity such as 1Gi or 500M to bytes. It returns 0 if there is none.
+func bytesOf(quantity string) int64 {
+	if milli, ok := strings.CutSuffix(quantity, "m"); ok { // as the API server writes 1.2Gi
+		return bytesOf(milli) / 1000
+	}
+	bytes, _ := settings.ParseSize(quantity + "B")
+	return bytes
 }
 
 // cpus converts a CPU quantity such as 2 or 1500m to whole CPUs. It rounds millicores up, as Go does, and returns 1 if

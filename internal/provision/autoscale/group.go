@@ -26,7 +26,8 @@ type Work struct {
 type group struct {
 	name     string
 	engine   string
-	slots    int // packs per worker
+	slots    int   // packs per worker
+	memory   int64 // that a worker has for runs; 0 if it is unknown
 	min, max int
 	idle     time.Duration     // scale-down delay
 	replicas int               // replicas in the spec

@@ -65,7 +65,7 @@ func (s *Scaler) Groups(ctx context.Context) []feature.Group {
 func summarise(groups []group) (out []feature.Group) {
 	for _, g := range groups {
 		if g.max > 0 {
-			out = append(out, feature.Group{Engine: g.engine, Slots: g.max * g.slots})
+			out = append(out, feature.Group{Engine: g.engine, Slots: g.max * g.slots, Memory: g.memory})
 		}
 	}
 	return out

@@ -152,7 +152,7 @@ func TestScaler(t *testing.T) {
 		}
 	}
 	set(0, 0)
-	if got := fmt.Sprint(s.Groups(t.Context())); got != "[{xla:cuda 3} {wasm 6}]" {
+	if got := fmt.Sprint(s.Groups(t.Context())); got != "[{xla:cuda 3 0} {wasm 6 0}]" {
 		t.Errorf("groups %s", got)
 	}
 	c.pass(t, s, 0, busy, "deployments/cpu/scale 3")

@@ -14,6 +14,18 @@ import (
 // Workers announce their features when they register. That is soft state, so a leader that has not seen a worker
 // register asks it to do so again before it leases it a pack.
 
+// announce records the features with which a worker registers. Its memory is kept apart, since it is not that of its class.
+func (i *workerInfo) announce(features []string) {
+	i.features = nil
+	for _, f := range features {
+		if m, ok := feature.ParseMemory(f); ok {
+			i.memory = uint64(m.Bytes)
+		} else {
+			i.features = append(i.features, f)
+		}
+	}
+}
+
 // features returns what a worker supports, and whether this coordinator has seen it register.
 func (r *registry) features(w *coordinator.WorkerState) (has []string, known bool) {
 	i := r.info(w.Worker)

@@ -6,11 +6,13 @@ package shell
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/pkg/transport"
 )
 
 // workerGroups lists the groups.
@@ -44,6 +46,30 @@ func (g *workerGroups) list(ctx context.Context) []feature.Group {
 	rank := func(x feature.Group) uint { return uint(slices.Index(cpuEngines, x.Engine)) } // the others last
 	slices.SortStableFunc(groups, func(a, b feature.Group) int { return cmp.Compare(rank(a), rank(b)) })
 	return groups
+}
+
+// memory returns the features of feature.MemoryClass, with or without an autoscaler. It must not be called within View.
+func (g *workerGroups) memory(ctx context.Context, workers []transport.WorkerSummary) (features []string) {
+	least := map[string]int64{}
+	add := func(engine string, bytes int64) {
+		if bytes > 0 {
+			least[engine] = min(bytes, cmp.Or(least[engine], bytes))
+		}
+	}
+	if g.scaled != nil {
+		for _, x := range g.scaled(ctx) {
+			add(x.Engine, x.Memory)
+		}
+	}
+	for _, w := range workers {
+		if !w.Draining && !w.Lost() {
+			add(engineOf(w.Class), int64(g.workers.info(coordinator.WorkerID(w.Worker)).memory))
+		}
+	}
+	for _, engine := range slices.Sorted(maps.Keys(least)) {
+		features = append(features, feature.Memory{Engine: engine, Bytes: least[engine]}.Feature())
+	}
+	return features
 }
 
 func addSlots(groups []feature.Group, x feature.Group) []feature.Group {

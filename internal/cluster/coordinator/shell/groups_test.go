@@ -53,7 +53,7 @@ func TestRunWithoutAnEngine(t *testing.T) {
 			t.Fatal(err)
 		}
 		i := slices.IndexFunc(about.Classes, func(x transport.ClassFeatures) bool { return x.Class == feature.OnDemand })
-		if got := fmt.Sprint(feature.Groups(about.Classes[i].Features)); got != "[{wasm 5} {xla:cuda 4}]" {
+		if got := fmt.Sprint(feature.Groups(about.Classes[i].Features)); got != "[{wasm 5 0} {xla:cuda 4 0}]" {
 			t.Errorf("clients are told of the groups %s", got)
 		}
 		c.work(shelltest.WorkerConfig{Class: "wasm 4 v1", Beat: time.Second})

@@ -58,7 +58,7 @@ func (d *leaseService) register(ctx context.Context, m *transport.Register) (tra
 		}
 		i.host, i.node, i.slots, i.registered = m.Host, m.Node, m.Slots, true
 		i.devices = m.Devices
-		i.features = strings.FieldsFunc(m.Features, func(c rune) bool { return c == ',' })
+		i.announce(strings.FieldsFunc(m.Features, func(c rune) bool { return c == ',' }))
 	})
 	if out.Code == coordinator.OK {
 		d.out.event(transport.NoRun, "worker registered", "worker", string(m.Command.Party), "class", m.Class, "host", m.Host)

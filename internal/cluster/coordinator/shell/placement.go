@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -270,7 +272,16 @@ func (p *placement) verdict(run coordinator.RunID) string {
 	if !overdue {
 		return ""
 	}
+	if isPlannersJob(run) { // a submitter that waits removes the request, and leaves nothing to resume
+		return text + ": use a larger worker, or make the model smaller"
+	}
 	return text + ": start a larger worker and drey resume the run, or make the model smaller"
+}
+
+// isPlannersJob reports whether an ID is that of a job that a plan or a review has submitted.
+func isPlannersJob(run coordinator.RunID) bool {
+	id := transport.RunID(run)
+	return task.RunOf(id) != id && !task.HoldsNoSlot(id)
 }
 
 // started is Config.Coming for all engines.
@@ -303,15 +314,21 @@ func (p *placement) tooLarge(run coordinator.RunID, t trouble) string {
 	if largest == "" {
 		return ""
 	}
-	return fmt.Sprintf("one pack of its chains needs at least %s of memory, and the largest worker has %s for runs (%s)",
-		phrase.Bytes(t.need), phrase.Bytes(info.memory), info.describe(transport.PartyID(largest)))
+	subject := "one pack of its chains"
+	if task.HoldsNoSlot(transport.RunID(run)) {
+		subject = "planning it with all its rows in memory"
+	} else if isPlannersJob(run) {
+		subject = "the job"
+	}
+	return fmt.Sprintf("%s needs at least %s %s %s for runs (%s)",
+		subject, phrase.Bytes(t.need), feature.TooLarge, phrase.Bytes(info.memory), info.describe(transport.PartyID(largest)))
 }
 
 // lost describes the losses, of which there is at least one.
 func (t trouble) lost() string {
 	last := t.losses[len(t.losses)-1]
-	text := fmt.Sprintf("%d workers in a row died while they ran it, before it stored another block (the last: %s)",
-		len(t.losses), last.info.describe(last.worker))
+	text := fmt.Sprintf("%d %s, before it stored another block (the last: %s)",
+		len(t.losses), feature.WorkersDied, last.info.describe(last.worker))
 	short := t.memoryLosses()
 	if len(short) == 0 {
 		return text

@@ -168,6 +168,9 @@ func (r *leaderTerm) listWorkers(ctx context.Context, m *transport.Workers) *tra
 			confirmed := []string{feature.Requests(task.RequestFormat), feature.MaxWait}
 			list.Classes = append(list.Classes, transport.ClassFeatures{Class: feature.Coordinators, Features: confirmed})
 		}
+		if memory := r.groups.memory(ctx, list.Workers); memory != nil {
+			list.Classes = append(list.Classes, transport.ClassFeatures{Class: feature.MemoryClass, Features: memory})
+		}
 		if r.cfg.Coming != nil {
 			onDemand := transport.ClassFeatures{Class: feature.OnDemand, Features: []string{feature.Jobs}}
 			for _, g := range r.groups.list(ctx) {
