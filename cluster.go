@@ -24,7 +24,8 @@ import (
 
 // Cluster makes [Sample], [Fit], [Formula], [Stan] and [ProgramFile.Sample] run on a cluster, like drey run --cluster. The
 // address is nats://HOST:PORT or the name of a cluster of drey up; "" means $DREY_CLUSTER, or else the latest drey up.
-// Workers with this version of drey and the same engine give the draws of a local run with as many chains.
+// Workers with this version of drey and the same engine give the draws of a local run with as many chains, if both
+// stream the table or neither does: on a cluster, the workers' memory decides.
 //
 // When the context is cancelled, the run is stopped, and its draws so far are downloaded for up to 30 s. The cluster
 // keeps its copy of every run. The option is an error with [Overwrite], [SampleEach] and [Main].

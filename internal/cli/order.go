@@ -112,7 +112,7 @@ func (c *command) place(ctx context.Context, conn *client.Client, m *Model, flag
 			return c.bindShown(m, unbound, r, flags.output)
 		},
 	}
-	order.Data.ForWorkers = !flags.each
+	order.Data.Run = &flags.config // also with --each, since every file gets a run of its own
 	cfg := &order.Config
 	cfg.Seed, cfg.Began, cfg.Stage, cfg.OnPlan = &o.seed, c.began, o.stage, flags.output.onPlan()
 	if flags.like != "" {

@@ -112,6 +112,7 @@ func (w *worker) jobBlock(l *lease, r *run) (*outgoingBlock, error) {
 		var endReports func()
 		call.Planner, endReports = w.startPlanner(l)
 		defer endReports()
+		call.Planner.Admit = func(bytes int64) error { return w.memory.expect(r, bytes, 0) }
 		compute = func(ctx context.Context, _ *run, call task.Call) (any, error) { return w.call(ctx, call, func() {}) }
 	}
 	began := time.Now()

@@ -121,6 +121,9 @@ type Planner struct {
 	Run transport.RunID // the ID that the request's run has, or will have
 	// Report replaces the job's last report. It does not block.
 	Report func(Report)
+	// Admit returns an error if the worker never has that many bytes for runs. A job that ends with this error goes to a
+	// larger worker, or fails. Nothing is reserved, or the planner's own jobs might wait for it.
+	Admit func(bytes int64) error
 
 	// Cluster acts for the request while the job holds its lease, as the party Worker. client.ForPlanner uses it.
 	Cluster transport.Transport

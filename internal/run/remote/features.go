@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/system/freemem"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -48,6 +50,12 @@ func (f fleet) starts(engine string) bool {
 	groups := groupsOf(f.WorkerList)
 	serves := func(g feature.Group) bool { return g.Serves(engine) }
 	return f.Autoscales && (engine == "" || len(groups) == 0 || slices.ContainsFunc(groups, serves))
+}
+
+// memory returns what the smallest worker of a group has for runs, also one that is still to start. engine is as from
+// ChooseGroup. If the cluster can't tell, this machine's free memory is the only estimate.
+func (f fleet) memory(engine string) int64 {
+	return cmp.Or(feature.LeastMemory(classFeatures(f.WorkerList, feature.MemoryClass), engine), freemem.Bytes())
 }
 
 // lacks reports whether a worker lacks a feature. Workers that are still to start are taken to have the coordinator's version.

@@ -79,15 +79,17 @@ type jobRunner struct {
 	isSurvey bool
 	// keepsData leaves the removal of a finished job to the caller, so that the data stay on the cluster for its run.
 	keepsData bool
-	// isDerived says that a planner submits the jobs. It waits for a quota or a slot, which computing a job itself would evade.
+	// isDerived says that a planner submits the jobs. It waits for a quota or a slot, and gives up a job that is too large for
+	// the workers: to compute the job itself would evade those limits.
 	isDerived bool
 	forbidden bool                                  // any job fails with errNeedsJob
 	stage     func(text string, took time.Duration) // as in plan.Config; may be nil
 	notice    func(line string)                     // may be nil
 
-	used bool // it has been given a job
-	kept []transport.RunID
-	rows int // that the current job reads together with its peers
+	used     bool  // it has been given a job
+	tooLarge error // of the last job that it gave up for that reason
+	kept     []transport.RunID
+	rows     int // that the current job reads together with its peers
 }
 
 // Run implements task.Runner.
@@ -284,6 +286,10 @@ func (j *jobRunner) await(ctx context.Context, id transport.RunID, s task.Spec, 
 		if causes, ok := strings.CutPrefix(last.Error, feature.NoWorkerPrefix); ok {
 			return fmt.Errorf("%w%s", errNoWorker, causes)
 		}
+		if j.isDerived && feature.ExceedsWorkers(last.Error) {
+			j.tooLarge = fmt.Errorf("%w of %s: %s", errNoWorker, s.Kind.Phase(), last.Error)
+			return j.tooLarge
+		}
 		return errors.New(last.Error)
 	case waitedTooLong(last):
 		return fmt.Errorf("%w: %s", stopped(id), last.Error)
@@ -293,7 +299,8 @@ func (j *jobRunner) await(ctx context.Context, id transport.RunID, s task.Spec, 
 	return nil
 }
 
-// errNoWorker ends a command whose rows no worker can read or store. To read them here would only delay the same end of its run.
+// errNoWorker ends a command whose rows no worker can read or store, and a plan whose job no worker can hold. To do the work
+// here would only delay the same end of its run.
 var errNoWorker = trouble.Mark(trouble.Storage, feature.NoWorkerPrefix, errors.New(feature.NoWorkerPrefix))
 
 // duration converts a time of a status, which the coordinator counts in milliseconds.

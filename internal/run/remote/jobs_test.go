@@ -21,6 +21,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/warmup"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
@@ -56,6 +57,8 @@ type testCluster struct {
 	limits   *coordinator.Limits
 	verify   func(manifest, key, signature []byte) error // as in shell.Config
 	latency  time.Duration                               // of later connections
+	groups   []feature.Group                             // of the autoscaler
+	memory   int64                                       // that later workers have for runs; 0 for no limit
 	requests atomic.Int64                                // of all connections
 	depose   func()                                      // ends the leader
 }
@@ -109,6 +112,7 @@ func (c *testCluster) lead() {
 		Verify:     c.verify,
 		Limits:     func() *coordinator.Limits { return c.limits },
 		Coming:     coming,
+		Groups:     func(context.Context) []feature.Group { return c.groups },
 		Autoscales: c.coming != nil,
 		Log:        log,
 	}))
@@ -119,13 +123,14 @@ func (c *testCluster) lead() {
 func (c *testCluster) addWorker(name, version string, slots int, compute task.Func) transport.Transport {
 	link := c.connect()
 	cfg := worker.Config{
-		Name:    transport.PartyID(name),
-		Version: version,
-		Slots:   slots,
-		Packs:   8,
-		Engine:  wasm.Engine{},
-		Compute: compute,
-		Log:     slog.New(slog.DiscardHandler),
+		Name:        transport.PartyID(name),
+		Version:     version,
+		Slots:       slots,
+		Packs:       8,
+		Engine:      wasm.Engine{},
+		Compute:     compute,
+		MemoryLimit: c.memory,
+		Log:         slog.New(slog.DiscardHandler),
 	}
 	c.start(func(ctx context.Context) error { return worker.Run(ctx, link, cfg) })
 	return link

@@ -33,7 +33,7 @@ import (
 type Order struct {
 	Name    string // shown in lists
 	Model   source.Model
-	Data    source.Request // without Passes
+	Data    source.Request // without what depends on the cluster
 	Program store.Program
 	// Config has a seed. Its Stage also receives the stages of a planner.
 	Config    plan.Config
@@ -100,7 +100,7 @@ func (p *placement) place(ctx context.Context) (err error) {
 		return err
 	}
 	p.Terms.By = cmp.Or(p.DefaultOwner, p.Terms.By)
-	p.Data.Free = freemem.Bytes()
+	p.Data.ClusterMemory = p.fleet.memory(p.Terms.Engine)
 	r, unable, err := p.request(ctx)
 	switch {
 	case err != nil:
@@ -128,6 +128,9 @@ func (a Attachment) flags() error {
 
 // request returns the order as a request, or a clause that says why it can't be one.
 func (p *placement) request(ctx context.Context) (_ *request.Request, unable string, err error) {
+	data := p.address()
+	hasAddress := data.HasAddress()
+	p.Data.WorkersRead = hasAddress
 	if unable, err = p.clusterUnable(ctx); unable != "" || err != nil {
 		return nil, unable, err
 	}
@@ -135,11 +138,9 @@ func (p *placement) request(ctx context.Context) (_ *request.Request, unable str
 	if kind == "" {
 		return nil, "only this program has the model", nil
 	}
-	r := &request.Request{Name: p.Name, Program: p.Program}
+	r := &request.Request{Name: p.Name, Program: p.Program, Data: data}
 	r.SetModel(p.Order.Model)
 	r.SetTerms(p.Terms)
-	r.Data = p.address()
-	hasAddress := r.Data.HasAddress()
 	if !hasAddress || kind == source.GoFunction || p.Adjust != nil || p.KeepsModel {
 		if err := p.bind(ctx); err != nil {
 			return nil, "", err
@@ -190,12 +191,12 @@ func (p *placement) clusterUnable(ctx context.Context) (string, error) {
 func (p *placement) address() request.Data {
 	in := p.Data
 	d := request.Data{
-		Sheet:   in.Options.Sheet,
-		Decimal: in.Options.Decimal,
-		Memory:  in.Memory,
-		Free:    in.Free,
-		Single:  in.Run != nil,
-		Survey:  in.Survey,
+		Sheet:         in.Options.Sheet,
+		Decimal:       in.Options.Decimal,
+		Memory:        in.Memory,
+		ClusterMemory: in.ClusterMemory,
+		Single:        in.Run != nil,
+		Survey:        in.Survey,
 	}
 	d.AllowUnmarked = in.Options.AllowUnmarked
 	inBucket, folder := objectstore.IsURL(in.Path), p.Terms.Folder
@@ -231,6 +232,9 @@ func (p *placement) bind(ctx context.Context) (err error) {
 		return nil
 	}
 	m, in := p.Order.Model, p.Data
+	if p.Run == "" { // this machine chooses for the planner, and must hold the rows too; a stored request has chosen
+		in.ClusterMemory = min(in.ClusterMemory, freemem.Bytes())
+	}
 	m.New = func(data model.Data) (prepared.Model, error) {
 		if data != nil {
 			p.upload = request.NewUpload(data)
@@ -425,7 +429,7 @@ func (p *placement) attach(ctx context.Context, head []byte, parts [][]byte) err
 	p.Config.Seed, p.Config.Workers = &p.Seed, before.Settings.Threads
 	terms := before.Terms()
 	terms.Detached, terms.Folder = p.Terms.Detached, p.Terms.Folder
-	p.Terms, p.Data.Free = terms, before.Data.Free
+	p.Terms, p.Data.ClusterMemory = terms, before.Data.ClusterMemory
 	resumed, err := p.conn.Attach(ctx, p.Run)
 	unfinished := status.State == transport.Stopped || status.State == transport.Failed
 	if err == nil && !resumed && p.Resume && unfinished {

@@ -57,6 +57,8 @@ type planner struct {
 	jobs   *jobRunner
 	data   request.Data
 	traces *tracer.Recording // nil unless the model is a Go function
+	// shortage is the worker's refusal to hold the table. It is kept as it is, since errors of the data lose their kinds.
+	shortage error
 
 	mu    sync.Mutex // guards notes
 	notes request.Notes
@@ -93,6 +95,8 @@ func carryOutRequest(ctx context.Context, call task.Call) (any, error) {
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case p.shortage != nil:
+		return nil, p.shortage
 	case trouble.Of(err) != nil && !errors.Is(err, errNoWorker):
 		return nil, err
 	case err != nil:
@@ -151,6 +155,10 @@ func (p *planner) bind(ctx context.Context, r *request.Request) error {
 	p.jobs.isDerived = true
 	surveys := *p.jobs
 	surveys.stage = nil // its jobs are the second line of readingStage
+	r.Admit = func(bytes int64) error {
+		p.shortage = p.Admit(bytes)
+		return p.shortage
+	}
 	if p.Model, err = r.Bind(ctx, opened, source.Passes{Context: ctx, Jobs: &surveys}); err != nil {
 		return err
 	}
@@ -206,6 +214,7 @@ func (p *planner) review(ctx context.Context, asked *request.Request) (_ *store.
 	if asked.Listed, err = source.ListedFiles(r.Info, dir); err != nil { // the bucket may have more files by now
 		return nil, err
 	}
+	asked.Run = r.Info
 	if err := p.bind(ctx, asked); err != nil {
 		if !fitted.OutOfCore(r.Info) { // no trouble is worth retries: a client makes the checks from the run's copy of the data
 			err = errors.New(err.Error())
@@ -239,7 +248,8 @@ func (p *planner) review(ctx context.Context, asked *request.Request) (_ *store.
 				d.Run().Evidence = evidence.Estimate(planned, d) // a job lacks the plan's modes for this
 			})
 	}
-	if err := cmp.Or(context.Cause(ctx), err); err != nil {
+	// Checks that were too large for the workers are left to a client, instead of being recorded as skipped.
+	if err := cmp.Or(context.Cause(ctx), err, p.jobs.tooLarge); err != nil {
 		return nil, err
 	}
 	if err := p.verify(); err != nil {

@@ -71,22 +71,29 @@ func (r *Request) locate(ctx context.Context, own func() (model.Data, error), pa
 	}
 	d := &r.Data
 	in := source.Request{
-		Options:    datafile.Options{Sheet: d.Sheet, Decimal: d.Decimal, AllowUnmarked: d.AllowUnmarked || r.Listed != nil, Context: ctx},
-		Load:       own,
-		Name:       d.File,
-		StreamRows: cfg.StreamRows,
-		Memory:     d.Memory,
-		Free:       d.Free,
-		ForWorkers: d.Single,
-		Passes:     passes,
-		Survey:     d.Survey,
+		Options:       datafile.Options{Sheet: d.Sheet, Decimal: d.Decimal, AllowUnmarked: d.AllowUnmarked || r.Listed != nil, Context: ctx},
+		Load:          own,
+		Name:          d.File,
+		StreamRows:    cfg.StreamRows,
+		Memory:        d.Memory,
+		ClusterMemory: d.ClusterMemory,
+		Admit:         r.Admit,
+		WorkersRead:   d.HasAddress(),
+		Passes:        passes,
+		Survey:        d.Survey,
 	}
 	if d.Single {
 		in.Run = &cfg
 	}
+	if r.Run != nil {
+		in.StreamRows = r.Run.Settings.StreamRows
+	}
 	switch {
 	case d.Columns != nil:
 		in.Load = r.Columns
+		if r.Admit != nil {
+			return in, r.Admit(source.PlanBytes(r.partBytes()))
+		}
 	case r.Spool != nil:
 		in.Path, in.Options.Spool = r.Spool.Name(), r.Spool
 	case d.Shared != nil && !filepath.IsAbs(d.Path):
@@ -102,6 +109,14 @@ func (r *Request) locate(ctx context.Context, own func() (model.Data, error), pa
 		return in, fmt.Errorf("the request's data, %s, are not in object storage", d.URL)
 	}
 	return in, nil
+}
+
+// partBytes returns the size of the parts. If that is large, it is nearly all columns.
+func (r *Request) partBytes() (n int64) {
+	for _, content := range r.parts {
+		n += int64(len(content))
+	}
+	return n
 }
 
 // listed returns the files at the URL if they have been listed before, and otherwise nil.

@@ -36,6 +36,10 @@ type Request struct {
 	Listed *datafile.Objects `json:"-"`
 	// Spool is the file of Data.Spool on this machine: see PutSpool and GetSpool.
 	Spool *datafile.Spool `json:"-"`
+	// Admit is as in source.Request, and is also asked before uploaded columns are decoded.
+	Admit func(bytes int64) error `json:"-"`
+	// Run, if not nil, is the request's run. Bind then holds the rows as that did, whichever version chose.
+	Run *store.Run `json:"-"`
 
 	parts map[Part][]byte
 }
@@ -63,9 +67,9 @@ type Data struct {
 	AllowUnmarked bool `json:"allow_unmarked_stream,omitempty"`
 
 	Memory int64 `json:"memory,omitempty"` // as in settings.Run
-	// Free is the submitter's free memory. It takes the place of the planner's in the choice to stream.
-	Free int64 `json:"free_memory,omitempty"`
-	// Single is false for one of the runs of --each, whose rows drey streams only if they exceed the memory.
+	// ClusterMemory is as in source.Request. Release 242cea85 stored the submitter's free memory.
+	ClusterMemory int64 `json:"free_memory,omitempty"`
+	// Single is false if drey streams the rows only when they exceed the memory, as release 242cea85 asked for --each.
 	Single   bool      `json:"single,omitempty"`
 	Survey   bool      `json:"survey,omitempty"` // as in source.Request
 	Streamed *Streamed `json:"streamed,omitempty"`

@@ -29,6 +29,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/store"
 )
 
 var create = flag.Bool("create", false, "write the sample of a new format")
@@ -201,7 +202,9 @@ func TestDifferences(t *testing.T) {
 		want   string
 	}{
 		{withConfig(true, func(c *plan.Config) { c.Seed, c.Workers = new(uint64(8)), 64 }), ""},
-		{func(r *Request) { r.Data.Free, r.Cluster.Slots, r.Cluster.Engine, r.Name = 1, 2, "wasm", "other" }, ""},
+		{func(r *Request) {
+			r.Data.ClusterMemory, r.Cluster.Slots, r.Cluster.Engine, r.Name = 1, 2, "wasm", "other"
+		}, ""},
 		{withTable(strings.Replace(orders, ",a\n", ",z\n", 1)), ""},
 		{withTable(strings.Replace(orders, "0.5", "0.6", 1)), "--data: other values of x"},
 		{withTable(strings.ReplaceAll(orders, "1.10", "1.1")), "--data: other values of shop"},
@@ -298,8 +301,9 @@ func TestPlannerTakesTheSubmittersFiles(t *testing.T) {
 	}
 }
 
-// TestStreamingFollowsTheSubmitter: the choice to stream heeds the free memory in the request, not this machine's.
-func TestStreamingFollowsTheSubmitter(t *testing.T) {
+// TestStreamingFollowsTheRequest: the choice to stream heeds the memory in the request, not this machine's. Once there is a
+// run, its record holds, since an earlier release may have chosen by other rules.
+func TestStreamingFollowsTheRequest(t *testing.T) {
 	folder := t.TempDir()
 	path := filepath.Join(folder, "rows.csv")
 	check(t, os.WriteFile(path, []byte("y,x\n"+strings.Repeat("1,2\n3,5\n4,4\n", 100)), 0o644))
@@ -310,11 +314,21 @@ func TestStreamingFollowsTheSubmitter(t *testing.T) {
 	r.Data.Shared, err = shards.Share(files, folder)
 	check(t, err)
 	for free, streams := range map[int64]bool{1 << 30: false, 1 << 10: true} {
-		r.Data.Free = free
+		r.Data.ClusterMemory = free
 		m, err := bind(t, r)
 		check(t, err)
 		if (m.Rows != nil) != streams {
 			t.Errorf("with %d bytes free: streamed %v", free, !streams)
+		}
+		reviewed := sent(t, r)
+		reviewed.Run = &store.Run{}
+		reviewed.Run.Settings.StreamRows = map[bool]string{true: settings.No, false: settings.Yes}[streams]
+		opened, err := reviewed.OpenModel(nil)
+		check(t, err)
+		m, err = reviewed.Bind(t.Context(), opened, source.Passes{})
+		check(t, err)
+		if (m.Rows != nil) == streams {
+			t.Errorf("with %d bytes free, the run's choice is ignored", free)
 		}
 	}
 }

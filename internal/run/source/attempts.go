@@ -9,7 +9,6 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -41,20 +40,29 @@ var attempts = []struct {
 	{applies: func(b *binding) bool { return b.model.onlyStreams() }, outcome: streamed, why: "the model was exported for rows from files"},
 	{applies: func(b *binding) bool { return b.model.NewOfParts == nil }, outcome: inMemory},
 	{applies: (*binding).exceedsMemory, outcome: streamed, why: "the table exceeds the memory for rows"},
+	{applies: (*binding).isLargeForWorkers, outcome: streamedIfLossless, why: "the table is large, and the workers read it themselves"},
 	{applies: (*binding).crowdsMemory, outcome: streamedIfLossless, why: "a run in memory might exceed the memory for rows"},
 }
 
-// workersMemory is the default memory for rows that a cluster's workers can read from object storage. It is a resource bound.
-const workersMemory = 200e6
+// Resource bounds on a cluster, in bytes.
+const (
+	// largeTable is the most that a planner reads at once if all workers could share the rows. It plans such a table alone,
+	// and stores copies on the coordinators.
+	largeTable = 25e6
+	// clusterCache bounds the memory for streamed rows of a planner or a submitter, which only prepare the run.
+	clusterCache = 200e6
+)
 
 // binding is a model on its way to its data.
 type binding struct {
 	Request
 	model Model
-	// room is Memory, or else a default that only streamedIfLossless heeds; 0 means the free memory.
-	room int64
+	// size is datafile.Options.Size of the table, measured once.
+	size func() (int64, error)
 	// load reads all data, once: an attempt may need the model in memory to judge it.
 	load func() (loaded, error)
+	// stream surveys the table, once for all attempts.
+	stream func() (prepared.Model, error)
 	// outage is the first error that says nothing of the data or the model. It must not decide between attempts, since they
 	// give other draws.
 	outage error
@@ -66,17 +74,18 @@ type loaded struct {
 }
 
 func newBinding(m Model, r Request) *binding {
-	b := &binding{Request: r, model: m, room: r.Memory}
+	b := &binding{Request: r, model: m}
+	b.size = sync.OnceValues(func() (int64, error) { return b.Options.Size(b.Path) })
 	b.load = sync.OnceValues(b.read)
-	if b.Memory == 0 && b.leavesRowsToWorkers() {
-		b.room = workersMemory
-		isText := m.File.Name != "" && !m.File.Whole // a formula or a Stan program stays in memory if it can't stream
-		if !isText {
-			b.Memory = workersMemory
-		}
-	}
+	b.stream = sync.OnceValues(func() (prepared.Model, error) {
+		cache := cmp.Or(b.Memory, min(b.ClusterMemory, clusterCache))
+		return bindOutOfCore(b.model.NewOfParts, b.Path, b.Options, cache, b.Passes)
+	})
 	return b
 }
+
+// memory returns the memory that decides whether rows are streamed; 0 means this machine's free memory.
+func (b *binding) memory() int64 { return cmp.Or(b.Memory, b.ClusterMemory) }
 
 // succeeds reports whether an error is nil, and records an outage.
 func (b *binding) succeeds(err error) bool {
@@ -84,14 +93,6 @@ func (b *binding) succeeds(err error) bool {
 		b.outage = cmp.Or(b.outage, err)
 	}
 	return err == nil
-}
-
-// leavesRowsToWorkers reports whether workers can read the rows, for a kernel whose draws are the same either way.
-func (b *binding) leavesRowsToWorkers() bool {
-	if !b.ForWorkers || b.Run == nil || b.model.NewOfParts == nil {
-		return false
-	}
-	return objectstore.IsURL(b.Path) && b.Run.Traits().Likelihood != settings.FullLikelihood
 }
 
 // choose returns the model of the first attempt that applies and succeeds.
@@ -106,7 +107,7 @@ func (b *binding) choose() (prepared.Model, error) {
 		if b.outage != nil || a.outcome == inMemory {
 			break
 		}
-		m, err := bindOutOfCore(b.model.NewOfParts, b.Path, b.Options, b.room, b.Passes)
+		m, err := b.stream()
 		if a.outcome == streamedIfLossless && !(b.succeeds(err) && streamsWithoutLoss(m)) {
 			continue
 		}
@@ -144,22 +145,39 @@ func (b *binding) check() error {
 // exceedsMemory reports whether the data certainly exceed the memory. If they can't be measured, reading them says why.
 func (b *binding) exceedsMemory() bool {
 	size, err := b.Options.MinSize(b.Path)
-	return b.succeeds(err) && b.Path != datafile.Stdin && !datafile.Fits(size, cmp.Or(b.Memory, b.Free))
+	return b.succeeds(err) && b.Path != datafile.Stdin && !datafile.Fits(size, b.memory())
+}
+
+// mayStream reports whether drey may stream rows that would fit in memory.
+func (b *binding) mayStream() bool {
+	return !b.model.PrefersMemory && b.Run != nil && suitsStreaming(b.Run)
+}
+
+// isLargeForWorkers reports whether the table is better left to the workers that can read it, whatever their memory.
+func (b *binding) isLargeForWorkers() bool {
+	if !b.WorkersRead || b.Memory > 0 || !b.mayStream() {
+		return false
+	}
+	size, err := b.size()
+	return b.succeeds(err) && size > largeTable
 }
 
 // crowdsMemory reports whether the run can work with streamed rows, and would be better off with them.
 func (b *binding) crowdsMemory() bool {
-	if b.model.PrefersMemory || b.Run == nil || !suitsStreaming(b.Run) {
+	if !b.mayStream() {
 		return false
 	}
-	if size, err := b.Options.Size(b.Path); b.succeeds(err) && !datafile.Fits(size, cmp.Or(b.room, b.Free)) {
-		return true
+	if size, err := b.size(); b.succeeds(err) {
+		crowdsPlanner := b.Memory == 0 && b.ClusterMemory > 0 && PlanBytes(size) > b.ClusterMemory
+		if crowdsPlanner || !datafile.Fits(size, b.memory()) {
+			return true
+		}
 	}
 	if b.outage != nil {
 		return false
 	}
 	l, err := b.load()
-	return err == nil && outgrows(l.Model, cmp.Or(b.Memory, b.Free))
+	return err == nil && outgrows(l.Model, b.memory())
 }
 
 // suitsStreaming reports whether a run's settings can work with streamed rows.
@@ -171,10 +189,24 @@ func suitsStreaming(c *plan.Config) bool {
 	return c.Kernel == plan.KernelAuto || kernel.Has("share-rows") || kernel.FitsMap || kernel.Likelihood != settings.FullLikelihood
 }
 
+// admit asks Admit whether the whole table may be read.
+func (b *binding) admit() error {
+	if b.Admit == nil {
+		return nil
+	}
+	size, err := b.size()
+	if err != nil {
+		return err
+	}
+	return b.Admit(PlanBytes(size))
+}
+
 func (b *binding) read() (l loaded, err error) {
 	switch {
 	case b.Path != "":
-		l.data, err = ReadData(b.Path, b.Options)
+		if err = b.admit(); err == nil {
+			l.data, err = ReadData(b.Path, b.Options)
+		}
 		err = asDataError(err)
 	case b.Load != nil:
 		l.data, err = b.Load()

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -45,7 +46,8 @@ func TestAttempts(t *testing.T) {
 	}
 	dir := t.TempDir()
 	path, scalars := filepath.Join(dir, "rows.csv"), filepath.Join(dir, "scalars.json")
-	for name, content := range map[string][]byte{path: text, scalars: []byte(`{"x": 1, "y": 2}`)} {
+	large := filepath.Join(dir, "large.parquet")
+	for name, content := range map[string][]byte{path: text, large: parquetFile(t, largeTable/16+1), scalars: []byte(`{"x": 1, "y": 2}`)} {
 		if err := os.WriteFile(name, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -55,6 +57,8 @@ func TestAttempts(t *testing.T) {
 	whole.NewOfParts, reluctant.PrefersMemory = nil, true
 	run, unshared := new(plan.DefaultConfig()), new(plan.DefaultConfig())
 	unshared.ShareRows = plan.No
+
+	refuse := func(int64) error { return errors.New("too large for this worker") }
 
 	for name, c := range map[string]struct {
 		model   Model
@@ -74,6 +78,16 @@ func TestAttempts(t *testing.T) {
 		"yes, all rows":        {whole, Request{Path: path, StreamRows: plan.Yes}, "needs all rows at once"},
 		"yes, no file":         {plain, Request{StreamRows: plan.Yes}, "only files and Arrow streams can be streamed"},
 		"yes, no table":        {plain, Request{Path: scalars, StreamRows: plan.Yes}, "scalars.json can't be streamed"},
+
+		"large workers":           {plain, Request{Path: path, ClusterMemory: ample, Run: run, WorkersRead: true}, "in memory"},
+		"small workers":           {plain, Request{Path: path, ClusterMemory: crowded, Run: run, Admit: refuse}, "streamed: a run in memory might"},
+		"tiny workers":            {reluctant, Request{Path: path, ClusterMemory: tight}, "streamed: the table exceeds"},
+		"small workers, --memory": {plain, Request{Path: path, ClusterMemory: tight, Memory: ample, Run: run}, "in memory"},
+		"refused":                 {whole, Request{Path: path, ClusterMemory: tight, Run: run, Admit: refuse}, "too large for this worker"},
+		"large":                   {plain, Request{Path: large, ClusterMemory: 1e12, Run: run, WorkersRead: true}, "streamed: the table is large"},
+		"large, local files":      {plain, Request{Path: large, ClusterMemory: 1e12, Run: run}, "in memory"},
+		"large, --memory":         {plain, Request{Path: large, Memory: 1e12, Run: run, WorkersRead: true}, "in memory"},
+		"large, a lost site":      {lossy, Request{Path: large, ClusterMemory: 1e12, Run: run, WorkersRead: true}, "in memory"},
 	} {
 		got := "in memory"
 		if m, err := Bind(c.model, c.request); err != nil {

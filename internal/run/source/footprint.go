@@ -4,6 +4,7 @@ package source
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
@@ -13,6 +14,13 @@ import (
 	"github.com/drey-sampler/drey/internal/system/freemem"
 	"github.com/drey-sampler/drey/pkg/model"
 )
+
+// planCopies is the peak memory of a worker that plans a run in memory, over the size of the table. It is tuned: a linear
+// regression on 64 MB takes 5.2 if the worker reads CSV files, and 6.7 if the columns were uploaded.
+const planCopies = 7
+
+// PlanBytes estimates the peak memory of a worker that plans a run and holds its table, given the table's size in memory.
+func PlanBytes(size int64) int64 { return planCopies * min(size, math.MaxInt64/planCopies) }
 
 // outgrows reports whether a model whose columns are in memory would exceed the given memory during its run, and has
 // independent rows that can be streamed instead. A memory of 0 means the free memory.

@@ -1,6 +1,6 @@
 // Package source binds a model to its data, for the command line and the Go library alike. [Bind] decides whether a table is
 // held in memory or streamed (attempts.go). That choice changes the draws, so a run records it as the setting stream-rows, and
-// [Reopen] follows the record. See ADR 0108.
+// [Reopen] follows the record. See ADRs 0108 and 0118.
 package source
 
 import (
@@ -80,13 +80,16 @@ type Request struct {
 
 	StreamRows string // as in settings.Settings
 	Memory     int64  // as in settings.Run
-	// Free stands for the free memory in the choice to stream, so that another machine can make this one's. 0 measures it.
-	Free int64
+	// ClusterMemory is the memory of the workers that will hold the rows, or 0 for a local run. It stands for the free memory
+	// in the choice to stream, so that every machine makes the same choice.
+	ClusterMemory int64
+	// Admit, unless it is nil, is given the PlanBytes of the table at Path before all of it is read, and may refuse.
+	Admit func(bytes int64) error
 	// Run is the single run that the model is bound for, or nil. Only for such a run does drey stream rows that fit in memory.
 	Run *plan.Config
-	// ForWorkers says that a cluster's workers will sample, and can read object storage themselves.
-	ForWorkers bool
-	Passes     Passes
+	// WorkersRead says that a cluster's workers will sample, and can read the files themselves.
+	WorkersRead bool
+	Passes      Passes
 	// Survey asks for prepared.Model.Survey, which a run directory stores.
 	Survey bool
 }
