@@ -132,7 +132,8 @@ func householder(x []float64, k int) func([]float64) []float64 {
 // Smooth returns the penalised part of a cubic P-spline with k ≥ 4 basis functions, with shape [rows, k - 2]; the
 // linear part is left out. With standard normal coefficients its slope is a random walk (Eilers & Marx 1996; as a mixed
 // model in Wood 2017, section 5.8), and its mean square on [low, high] is about 1. Outside that interval it is linear.
-// The columns are nearly orthogonal on the interval, the smoothest first.
+// The columns are nearly orthogonal on the interval, the smoothest first. The knots are evenly spaced, so prefer
+// SmoothAtKnots if x is skewed or has outliers.
 func Smooth(x tensor.Value, low, high float64, k int) tensor.Value {
 	if k < 4 || !(low < high) {
 		tensor.Fail("regress.Smooth", "%d functions from %v to %v: want at least 4, and the lower bound first", k, low,

@@ -1,6 +1,7 @@
 package regress
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -147,6 +148,123 @@ func interpolation(x tensor.Value, knots []float64) tensor.Value {
 	}
 	rest := tensor.Sub(1.0, t)
 	return tensor.Concat(1, atKnots(rest, t), atKnots(bend(rest), bend(t)))
+}
+
+// SmoothAtKnots returns the penalised part of a natural cubic spline with at least 3 increasing knots, with shape
+// [rows, len(knots) - 2]; the linear part is left out. With standard normal coefficients its penalty is the integral of
+// the squared second derivative, however uneven the knots are. Beyond the first and last knot it is linear.
+//
+// shares holds the positive share of the rows that lie near each knot. With those weights the columns are orthogonal to
+// each other and to straight lines, the smoothest first (the Demmler-Reinsch basis). For even knots the mean square is
+// about 1. Other knots get the penalty of as many even ones with the spacing around a typical row, so a distant knot does
+// not change the prior of the curve among the rest.
+func SmoothAtKnots(x tensor.Value, knots, shares []float64) tensor.Value {
+	requireKnots("regress.SmoothAtKnots", knots, 3)
+	k := len(knots)
+	if len(shares) != k || !(slices.Min(shares) > 0) {
+		tensor.Fail("regress.SmoothAtKnots", "shares %v: want a positive one for each of the %d knots", shares, k)
+	}
+	// In this unit the knots would span 1 if they were even, and no power of x's own unit can overflow.
+	spacing := typicalSpacing(knots, shares)
+	length := spacing * float64(k-1)
+	unitKnots := make([]float64, k)
+	for i, knot := range knots {
+		unitKnots[i] = (knot - knots[k/2]) / length
+	}
+	root, curvature := splinePenalty(unitKnots, false)
+	for _, row := range root {
+		for i := range row {
+			row[i] /= math.Sqrt(shares[i])
+		}
+	}
+	orthogonalise(root) // now the eigenvectors of the weighted penalty, times the square roots of their eigenvalues
+	slices.Reverse(root)
+	// An integrated Wiener process on [0, 1] has the mean square 1/420 about its least squares line.
+	scale := math.Sqrt(420)
+	n, pieces := k-2, k+1
+	table := make([]float64, 4*pieces*n) // [term of localCubics, piece, function]
+	for j, values := range root {
+		eigenvalue, bends := numeric.Dot(values, values), make([]float64, k)
+		for i := range values {
+			values[i] *= scale / (eigenvalue * math.Sqrt(shares[i]))
+		}
+		for i := range bends {
+			bends[i] = numeric.Dot(curvature[i], values)
+		}
+		for piece, cubic := range naturalPieces(unitKnots, values, bends) {
+			for term, coefficient := range cubic {
+				table[(term*pieces+piece)*n+j] = coefficient
+			}
+		}
+	}
+	return localCubics(x, knots, spacing).MatMul(tensor.Lift(table).Reshape(4*pieces, n))
+}
+
+// naturalPieces returns the coefficients of localCubics for the natural spline with the given values and second
+// derivatives at the knots.
+func naturalPieces(knots, values, bends []float64) [][4]float64 {
+	k := len(knots)
+	out := make([][4]float64, k+1)
+	for i := range k - 1 {
+		width := knots[i+1] - knots[i]
+		left, right := bends[i]*width*width/6, bends[i+1]*width*width/6
+		out[i+1] = [4]float64{values[i], values[i+1], -float64(2*left) - right, -left - float64(2*right)}
+	}
+	// The outer pieces are the tangents at the ends.
+	first, last := out[1], out[k-1]
+	out[0] = [4]float64{first[0] - (first[1] - first[0] + first[2]), first[0]}
+	out[k] = [4]float64{last[1], last[1] + (last[1] - last[0] - last[3])}
+	return out
+}
+
+// localCubics returns s, t, s²t and st² in the piece that x lies in, and 0 in the others: [rows, 4·(len(knots) + 1)]. Between
+// two knots t rises from 0 to 1, and s falls from 1 to 0. Each is measured from its own knot, which keeps the digits at both
+// ends of a wide piece. An outer piece takes its neighbour's width. spacing is the width of a typical piece.
+//
+// Unlike interpolation it broadcasts no scalar to a matrix. Two splines with as many knots would share such a constant, and
+// package reduce could then not look the second one up if its covariate is computed, as that of a cyclic spline is.
+func localCubics(x tensor.Value, knots []float64, spacing float64) tensor.Value {
+	k := len(knots)
+	from := slices.Concat([]float64{knots[0] - (knots[1] - knots[0])}, knots)
+	to := slices.Concat(knots, []float64{knots[k-1] + (knots[k-1] - knots[k-2])})
+	width := make([]float64, k+1)
+	for piece := range width {
+		width[piece] = to[piece] - from[piece]
+	}
+	low, high := slices.Clone(from), slices.Clone(to)
+	low[0], high[k] = math.Inf(-1), math.Inf(1)
+	x = x.ExpandDims(1)
+	inside := x.Ge(low).And(x.Lt(high))
+	// A lookup merges knots within 8 rounding errors of the largest one, as all ages are in f32 beside a code of 99999999.
+	// Pieces that are closed on the right give the same spline, which package reduce computes without a lookup.
+	const fewestErrors = 16 * 8 // in a typical piece
+	epsilon := 0x1p-52
+	if x.DType() == tensor.F32 {
+		epsilon = 0x1p-23
+	}
+	if spacing < fewestErrors*epsilon*max(-knots[0], knots[k-1]) {
+		inside = x.Gt(low).And(x.Le(high))
+	}
+	in := inside.Float()
+	s, t := tensor.Sub(to, x).Div(width).Mul(in), x.Sub(from).Div(width).Mul(in)
+	both := s.Mul(t)
+	return tensor.Concat(1, s, t, both.Mul(s), both.Mul(t))
+}
+
+// typicalSpacing returns the median distance between neighbouring knots, weighted by the shares of both.
+func typicalSpacing(knots, shares []float64) float64 {
+	type piece struct{ width, weight float64 }
+	pieces, rest := make([]piece, len(knots)-1), 0.0
+	for i := range pieces {
+		pieces[i] = piece{width: knots[i+1] - knots[i], weight: shares[i] + shares[i+1]}
+		rest += float64(pieces[i].weight / 2)
+	}
+	slices.SortStableFunc(pieces, func(a, b piece) int { return cmp.Compare(a.width, b.width) })
+	i := 0
+	for ; rest > pieces[i].weight; i++ {
+		rest -= pieces[i].weight
+	}
+	return pieces[i].width
 }
 
 // Penalised is the penalised part of a smooth: Basis times coefficients that are independent and normal, with mean 0
