@@ -11,7 +11,7 @@ import jax.numpy as jnp
 import numpy as np
 import numpyro.distributions as dist
 from numpyro import deterministic, factor, sample
-from scipy.interpolate import BSpline
+from scipy.interpolate import CubicSpline
 
 Data: TypeAlias = dict[str, Any]  # NumPy arrays
 
@@ -61,15 +61,16 @@ def slopes(d: Data) -> None:
 
 
 def smooth_basis(x: Any, k: int = 10) -> Any:
-    """Returns the basis of regress.Smooth, up to the signs of its columns."""
-    knots = np.pad(np.linspace(0, 1, k - 2), 3, mode="edge")
-    greville = (knots[1:-3] + knots[2:-2] + knots[3:-1]) / 3
-    root = np.sqrt((knots[4:] - knots[:-4]) / 4)[:, None]
-    kinks = root * np.maximum(0, greville[:, None] - greville[1:-1]) * np.sqrt(greville[2:] - greville[:-2])
-    lines = root * np.vander(greville, 2)
-    directions, lengths, _ = np.linalg.svd(kinks - lines @ np.linalg.pinv(lines) @ kinks, full_matrices=False)
-    weights = directions * lengths / root / np.linalg.norm(lengths)
-    return BSpline(knots, weights, 3)((x - x.min()) / np.ptp(x))
+    """Returns the basis of regress.SmoothAtKnots for even knots, which a formula nearly takes for a uniform x."""
+    knots = np.linspace(0, 1, k)
+    root = np.sqrt(np.r_[0.5, np.ones(k - 2), 0.5] / (k - 1))[:, None]
+    low, high = np.minimum.outer(knots, knots), np.maximum.outer(knots, knots)
+    wiener = 420 * low**2 * (3 * high - low) / 6  # the covariance of an integrated Wiener process
+    lines = root * np.vander(knots, 2)
+    detrend = (np.eye(k) - lines @ np.linalg.pinv(lines)) * root.T
+    directions, variances, _ = np.linalg.svd(detrend @ wiener @ detrend.T)
+    values = (directions * np.sqrt(variances) / root)[:, : k - 2]
+    return CubicSpline(knots, values, bc_type="natural")((x - x.min()) / np.ptp(x))
 
 
 def smooths(d: Data) -> None:

@@ -1,39 +1,23 @@
 package main
 
 import (
-	"math"
 	"sync"
 
 	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/interp"
 	"gonum.org/v1/gonum/mat"
 	"gonum.org/v1/gonum/stat"
 )
 
 // This file has the prior of a formula's smooth over the months, computed without package regress.
 
-// splineSize is the number of cubic B-splines.
-const splineSize = 60
-
-// knot returns a knot on [0, 1]. The first four and the last four coincide.
-func knot(j int) float64 { return float64(min(max(j-3, 0), splineSize-3)) / (splineSize - 3) }
-
-// bSpline returns a basis function at x < 1, by the Cox-de Boor recursion.
-func bSpline(j, degree int, x float64) (sum float64) {
-	from, to := knot(j), knot(j+degree+1)
-	if x < from || x >= to {
-		return 0
-	}
-	if degree == 0 {
-		return 1
-	}
-	if width := knot(j+degree) - from; width > 0 {
-		sum += (x - from) / width * bSpline(j, degree-1, x)
-	}
-	if width := to - knot(j+1); width > 0 {
-		sum += (to - x) / width * bSpline(j+1, degree-1, x)
-	}
-	return sum
-}
+// splineSize is the smooth's k. No 60 of the months are evenly spaced, so the knots are every fourth month and the last.
+const (
+	splineSize   = 60
+	knotSpacing  = 4
+	splineKnots  = months/knotSpacing + 1
+	splineLength = knotSpacing * (splineKnots - 1) // of as many even knots
+)
 
 // detrended returns the residuals of y from its least-squares line in x. weights may be nil.
 func detrended(y, x, weights []float64) []float64 {
@@ -43,25 +27,33 @@ func detrended(y, x, weights []float64) []float64 {
 	return generate(len(y), func(i int) float64 { return y[i] - intercept - slope*x[i] })
 }
 
-// pSpline returns the smooth without its linear part. The slope of its coefficients, which stand at the Greville
-// abscissae, is a random walk. It is scaled so that their mean square is 1.
-var pSpline = sync.OnceValue(func() field {
-	x := generate(months, func(t int) float64 { return min(float64(t)/(months-1), 1-1e-12) })
-	abscissae := generate(splineSize, func(j int) float64 { return (knot(j+1) + knot(j+2) + knot(j+3)) / 3 })
-	integrals := generate(splineSize, func(j int) float64 { return (knot(j+4) - knot(j)) / 4 })
-	steps, meanSquare := mat.NewDense(months, splineSize-2, nil), 0.0
-	for i := range splineSize - 2 {
-		kink := generate(splineSize, func(j int) float64 {
-			return max(0, abscissae[j]-abscissae[i+1]) * math.Sqrt(abscissae[i+2]-abscissae[i])
-		})
-		meanSquare += stat.PopVariance(detrended(kink, abscissae, integrals), integrals)
-		values := generate(months, func(t int) float64 {
-			return floats.Dot(kink, generate(splineSize, func(j int) float64 { return bSpline(j, 3, x[t]) }))
-		})
-		steps.SetCol(i, detrended(values, x, nil))
+// smoothPrior returns the smooth without its linear part: the natural cubic spline through an integrated Wiener process at
+// the knots. Over splineLength that process has the mean square 1 about its least squares line.
+var smoothPrior = sync.OnceValue(func() field {
+	x := generate(months, func(t int) float64 { return float64(t) / splineLength })
+	knots := generate(splineKnots, func(j int) float64 { return x[min(j*knotSpacing, months-1)] })
+	const free = splineKnots - 1 // the process starts at 0
+	covariance := mat.NewSymDense(free, nil)
+	for i, s := range knots[1:] {
+		for j := i; j < free; j++ {
+			covariance.SetSym(i, j, 420*s*s*(3*knots[1+j]-s)/6)
+		}
 	}
-	steps.Scale(1/math.Sqrt(meanSquare), steps)
-	return spannedBy(steps)
+	var cholesky mat.Cholesky
+	var root mat.TriDense
+	cholesky.Factorize(covariance) // LTo panics if it failed
+	cholesky.LTo(&root)
+	design := mat.NewDense(months, free, nil)
+	for j := range free {
+		var spline interp.NaturalCubic
+		if err := spline.Fit(knots, append([]float64{0}, mat.Col(nil, j, &root)...)); err != nil {
+			panic(err)
+		}
+		design.SetCol(j, detrended(generate(months, func(t int) float64 { return spline.Predict(x[t]) }), x, nil))
+	}
+	f := spannedBy(design)
+	f.vectors, f.variances = f.vectors[:free-1], f.variances[:free-1] // the last was the line
+	return f
 })
 
 // spannedBy returns the field of a matrix's columns with standard normal coefficients.
@@ -88,5 +80,5 @@ func (f field) withResiduals(y []float64, df int) func([3]float64) float64 {
 
 // splineLikelihood returns the log likelihood of the variances of the smooth and of the noise. The line has a flat prior.
 func splineLikelihood(y, t []float64) func([3]float64) float64 {
-	return pSpline().withResiduals(detrended(y, t, nil), months-2)
+	return smoothPrior().withResiduals(detrended(y, t, nil), months-2)
 }

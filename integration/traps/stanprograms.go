@@ -83,13 +83,13 @@ func robustRegressionInStan(y, x []float64) problem {
 
 // smoothInStan is the program of seasonalSmooth. It is non-centred, as brms writes it.
 func smoothInStan(y, t []float64) problem {
-	f := pSpline()
+	f := smoothPrior()
 	basis := generate(months*len(f.vectors), func(n int) float64 {
 		return math.Sqrt(f.variances[n/months]) * f.vectors[n/months][n%months]
 	})
-	return withDefaultPriors(`parameters { real a; real b; real<lower=0> tau; real<lower=0> sigma; vector[58] z; }
+	return withDefaultPriors(`parameters { real a; real b; real<lower=0> tau; real<lower=0> sigma; vector[59] z; }
 		model {
 			tau ~ student_t(4, 0, 2.5 * s); sigma ~ student_t(4, 0, s); z ~ std_normal();
-			y ~ normal(a + b * t / 240 + to_matrix(basis, 240, 58) * (tau * z), sigma);
+			y ~ normal(a + b * t / 240 + to_matrix(basis, 240, 59) * (tau * z), sigma);
 		}`, model.Data{"y": y, "t": shifted(t, 0), "basis": basis})
 }

@@ -26,6 +26,7 @@ type builder struct {
 	expansions  int // of the functions in definitions
 
 	eventBaseline bool // see breslowLine
+	evenKnots     bool // the formula is that of a stored run without knotsLine
 
 	files attachments
 	times map[string]bool    // the columns that latent series run over
@@ -89,6 +90,7 @@ func (f *Formula) compile(data model.Data, frame func(columnUses) *modelFrame) *
 		bambi: f.defaults == bambiPriors, unversioned: f.unversioned, events: map[string]string{},
 		references: map[string]string{}, files: f.files, times: timeColumns(responses), steps: map[string]float64{},
 		rescor: f.rescor, isStored: f.stored, rescaled: f.rescaledSmooths || !f.stored, eventBaseline: f.eventBaseline || !f.stored,
+		evenKnots: f.stored && !f.adaptiveKnots,
 	}
 	if dot != nil {
 		b.note("the dot stands for " + phrase.Names(slices.DeleteFunc(dot, func(name string) bool { return b.column(name) == nil })))

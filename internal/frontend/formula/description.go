@@ -20,9 +20,10 @@ func (b *builder) describe() model.Description {
 
 // AsWritten returns the text of a stored formula without the lines that Stored adds to it.
 func AsWritten(stored string) string {
+	added := []string{"prior " + autoscaledPriors, knotsLine, rescaledLine, breslowLine, surveyedLine, codesLine}
 	var out strings.Builder
 	for line := range strings.Lines(stored) {
-		if kindOfLine(line) == nil && !slices.Contains([]string{"prior " + autoscaledPriors, rescaledLine, breslowLine, surveyedLine, codesLine}, strings.TrimSpace(line)) {
+		if kindOfLine(line) == nil && !slices.Contains(added, strings.TrimSpace(line)) {
 			out.WriteString(line)
 		}
 	}

@@ -30,6 +30,7 @@ type Formula struct {
 	// rescaledSmooths is set if the text has the line rescaledLine. A stored run without it sampled the weights of its
 	// smooths non-centred, and keeps doing so.
 	rescaledSmooths bool
+	adaptiveKnots   bool // the text has the line knotsLine
 	eventBaseline   bool // the text has the line breslowLine
 	textCodes       bool // the text has the line codesLine
 	surveyed        bool // the text has the line surveyedLine
@@ -118,8 +119,8 @@ func ReadStored(text string) (*Formula, error) {
 	return f, err
 }
 
-// Stored returns the text to store with a run. It names the rule for default priors, the parameterisation of smooths
-// and the kind of baseline hazard, so that the run keeps them if the defaults change, and includes the files.
+// Stored returns the text to store with a run. It names the rule for default priors, the knots and parameterisation of
+// smooths and the kind of baseline hazard, so that the run keeps them if the defaults change, and includes the files.
 func (f *Formula) Stored() string { return f.storedText(false) }
 
 // storedText is Stored for a model that may have been built from a survey.
@@ -128,7 +129,11 @@ func (f *Formula) storedText(surveyed bool) string {
 	if f.defaults == "" {
 		text += "\nprior " + autoscaledPriors
 	}
-	if !f.stored && !f.rescaledSmooths && slices.ContainsFunc(f.statements, func(s statement) bool { return hasSpline(s.right) }) {
+	hasNewSmooth := !f.stored && slices.ContainsFunc(f.statements, func(s statement) bool { return hasSpline(s.right) })
+	if hasNewSmooth && !f.adaptiveKnots {
+		text += "\n" + knotsLine
+	}
+	if hasNewSmooth && !f.rescaledSmooths {
 		text += "\n" + rescaledLine
 	}
 	if !f.stored && !f.eventBaseline && f.hasCox() {
@@ -200,6 +205,8 @@ func (f *Formula) line(p *parser) {
 		f.centring = strings.NewReplacer("-", "", "centered", "centred").Replace(line)
 	case line == rescaledLine:
 		f.rescaledSmooths = true
+	case line == knotsLine:
+		f.adaptiveKnots = true
 	case line == surveyedLine:
 		f.surveyed = true
 	case line == codesLine:

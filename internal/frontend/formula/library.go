@@ -81,7 +81,7 @@ func newLibrary() map[string]any {
 		"regress.Polynomial": regress.Polynomial, "regress.TensorSmooth": regress.TensorSmooth,
 		"regress.CubicMargin": regress.CubicMargin, "regress.CyclicMargin": regress.CyclicMargin,
 		"regress.Penalised.Basis": regress.Penalised.Basis, "regress.Penalised.Scales": regress.Penalised.Scales,
-		"regress.SmoothWeights": regress.SmoothWeights,
+		"regress.SmoothWeights": regress.SmoothWeights, "regress.SmoothAtKnots": regress.SmoothAtKnots,
 
 		"regress.Unstructured": regress.Unstructured, "regress.UnstructuredDist.WithPatterns": regress.UnstructuredDist.WithPatterns,
 

@@ -108,3 +108,33 @@ func wantSameSums(t *testing.T, r *rand.Rand, cut *reduce.Cut, sum *tensor.Func)
 		}
 	}
 }
+
+// TestLookupBesideOutlier: the default smooth stays a lookup, unless the precision can't tell its knots apart beside the outlier.
+func TestLookupBesideOutlier(t *testing.T) {
+	for _, c := range []struct {
+		precision model.Precision
+		outlier   float64
+		isLookup  bool
+	}{{model.F64, 1e9, true}, {model.F64, -1e9, true}, {model.F32, 9999, true}, {model.F32, 1e9, false}, {model.F32, -1e9, false}} {
+		r := rand.New(rand.NewPCG(1, 1))
+		data := lookupData(r)
+		data["tied"].([]float64)[5] = c.outlier
+		sumIn := func(p model.Precision) (sum *tensor.Func, value float64) {
+			m := must(must(Read("y ~ s(tied); family bernoulli")).New(p, "m", data))
+			cut := must(m.Whole(must(model.Compile(m, model.Options{Chains: true}))).Cut(""))
+			sum = must(cut.Sum(lookupRows))
+			values := make([]float64, sum.In[0].Shape[0])
+			for i := len(values) - 6; i < len(values); i++ { // the weights that shape the curve among the other rows
+				values[i] = 1
+			}
+			args := []*tensor.Array{tensor.ArrayOf(sum.In[0].DType, sum.In[0].Shape, values), tensor.ArrayOf(tensor.I32, nil, []float64{lookupRows})}
+			return sum, must(eval.Run(sum, slices.Concat(args, cut.Shared, cut.Columns)))[0].Float64s()[0]
+		}
+		sum, got := sumIn(c.precision)
+		_, want := sumIn(model.F64)
+		// Each row is rounded by about 1e-7 in f32.
+		if isLookup := !hasMatrixOfRows(sum.Body); isLookup != c.isLookup || !(math.Abs(got-want) < 1e-6*lookupRows) {
+			t.Errorf("%+v: the sum is %v, want %v; it is a lookup: %v", c, got, want, isLookup)
+		}
+	}
+}

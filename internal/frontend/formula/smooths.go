@@ -36,16 +36,16 @@ func (s *smooth) setBases(n *node, named arguments) {
 		if d == 1 && !n.isCall("te") {
 			k = 10
 		}
-		if basis == cyclic || basis == pSpline && d > 1 {
+		if basis == cyclic || basis == defaultSpline && d > 1 {
 			least = 4
 		}
-		if basis == pSpline {
+		if basis == defaultSpline {
 			most /= d * d
 		}
 		if sizes[i] != nil && sizes[i].String() != "-1" {
 			k = arguments{"k": sizes[i]}.integer("k", k, least, most)
 		}
-		if basis == pSpline && k == 3 { // a cubic P-spline has at least 4 functions
+		if basis == defaultSpline && k == 3 { // regress.Smooth, which stored runs use, has at least 4 functions
 			basis = cubicSpline
 		}
 		s.bases, s.sizes, total = append(s.bases, basis), append(s.sizes, k), total*k
@@ -56,7 +56,7 @@ func (s *smooth) setBases(n *node, named arguments) {
 	if m := named["m"]; m != nil && slices.ContainsFunc(m.words(), func(order string) bool { return order != "2" }) {
 		fail(m.at, "m = %s is not supported: smooths penalise the second derivative, and rw1(x) the first", m)
 	}
-	if s.knots != nil && s.bases[0] == pSpline {
+	if s.knots != nil && s.bases[0] == defaultSpline {
 		fail(s.knots.at, `knots are supported for te() and for bs = "cr" or "cc"`)
 	}
 }
@@ -153,17 +153,14 @@ func (b *builder) centred(x, in *node) covariate {
 // a smooth of each, each smooth times the other covariate, and the product of both smooths.
 func (b *builder) declarePenalisedPart(p *linearPredictor, n *node) {
 	s := b.smooth(n)
-	if s.bases[0] != pSpline {
+	if s.bases[0] != defaultSpline {
 		b.declareTensorSmooth(p, s, n)
 		return
 	}
 	of := s.covariates
 	var bases, lines []covariate
 	for i, x := range of {
-		e, sorted := b.sortedValues(x, n, 4)
-		k := s.sizes[i]
-		bases = append(bases, b.basis("s("+x.String()+")", call("regress.Smooth", e, sorted[0], sorted[len(sorted)-1], k),
-			n))
+		bases = append(bases, b.basis("s("+x.String()+")", b.defaultBasis(x, n, s.sizes[i]), n))
 		lines = append(lines, covariate{name: x.String(),
 			expr: b.number(&node{op: "call", name: "scale", args: []*node{x}})})
 	}

@@ -14,9 +14,9 @@ import (
 
 // The bases of a smooth's covariate.
 const (
-	pSpline     = "ps" // drey's default, which also stands in for mgcv's thin plate splines
-	cubicSpline = "cr"
-	cyclic      = "cc"
+	defaultSpline = "tp" // see knots.go; it stands in for mgcv's thin plate splines, P-splines and B-splines
+	cubicSpline   = "cr"
+	cyclic        = "cc"
 )
 
 // maxTensorSize limits the number of basis functions of te().
@@ -46,13 +46,13 @@ func basisOf(bs, in *node) string {
 		fail(bs.at, `bs = "cc" is not supported in %s() of several columns: use te(x, z, bs = c("cc", "cr"))`, in.name)
 	case name == cyclic:
 		return cyclic
-	case !slices.Contains([]string{"tp", "bs", pSpline, cubicSpline}, name):
+	case !slices.Contains([]string{defaultSpline, "bs", "ps", cubicSpline}, name):
 		rejectListed(unsupportedBases, bs.at, "bs = %q", name)
 		fail(bs.at, `unknown basis %s: the bases are "tp", "ps", "bs", "cr", "cc" and "re"`, bs)
 	case in.isCall("te") || name == cubicSpline && len(smoothCovariates(in)) == 1:
 		return cubicSpline
 	}
-	return pSpline
+	return defaultSpline
 }
 
 // margin returns the regress.Margin of a smooth's i-th covariate. As in mgcv, the knots are evenly spaced quantiles of
