@@ -146,6 +146,13 @@ func (p *Posterior) PredictRows(ctx context.Context, data Data, options ...Optio
 	if rows.Model.Model, err = m.WithRows(predict.InUnits(data, units), s.newGroups); err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
+	formats, err := predict.KeyFormatsOf(run, m)
+	if err == nil {
+		err = formats.Check(rows.Model.Model, data)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("drey: %w", err)
+	}
 	d, err := predict.Posterior(ctx, p.draws, m, &rows)
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)

@@ -21,7 +21,10 @@ func TestColumns(t *testing.T) {
 		if got, _ := must(t, "drey", "export", dir, "--data"); got != read(t, dir+".data.json") {
 			t.Errorf("%s: the data have changed:\n%.400s", name, got)
 		}
-		must(t, "drey", "predict", dir, "--data", filepath.Join(all, data))
+		_, notes := must(t, "drey", "predict", dir, "--data", filepath.Join(all, data))
+		if name == "formula" && !strings.Contains(notes, "is taken for the group 1.1") {
+			t.Errorf("no note says that 1.10 is matched by its value:\n%s", notes)
+		}
 		if got, _ := must(t, "drey", "export", filepath.Join(dir, "predictions"), "--format", "csv"); got != read(t, dir+".predictions.csv") {
 			t.Errorf("%s: the predictions have changed:\n%.400s", name, got)
 		}

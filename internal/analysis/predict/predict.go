@@ -57,6 +57,7 @@ type Predictions struct {
 	units    map[string]string // of the fitted durations; nil without new data
 	complete Complete
 	stream   *stream // nil if there are Draws
+	formats  KeyFormats
 	notef    func(format string, args ...any)
 }
 
@@ -86,6 +87,9 @@ func Draw(ctx context.Context, run *fitted.Run, o Options) (*Predictions, error)
 	}
 	if o.Data != nil {
 		if p.units, err = run.DurationUnits(m); err != nil {
+			return nil, err
+		}
+		if p.formats, err = KeyFormatsOf(run, m); err != nil {
 			return nil, err
 		}
 	}
@@ -166,6 +170,9 @@ func (p *Predictions) bind(o Options) (*NewRows, error) {
 	p.Role, p.columns = store.Predictions, func() (datafile.Columns, error) { return columns, nil }
 	p.Predicted = prepared.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
 	if p.Predicted.Model, err = m.WithRows(InUnits(data, p.units), o.NewGroups); err != nil {
+		return nil, fitted.Invalid(err)
+	}
+	if err := p.formats.Check(p.Predicted.Model, data); err != nil {
 		return nil, fitted.Invalid(err)
 	}
 	if o.Data.Read == nil {

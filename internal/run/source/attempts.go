@@ -225,6 +225,9 @@ func (b *binding) hold() (prepared.Model, error) {
 	if err == nil && b.Survey && b.model.NewOfParts != nil && !b.model.File.Whole {
 		l.Survey = surveyOf(l.Model, l.data, b.model.NewOfParts)
 	}
+	if err == nil {
+		err = asDataError(l.RecordKeyDecimals(func() (model.Data, error) { return l.data, nil }))
+	}
 	if ref := referenceTo(b.Path, b.Options); err == nil && ref.Files != nil {
 		l.FileList, err = ref.document()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -24,7 +25,17 @@ func bindOutOfCore(build PartsModel, path string, how datafile.Options, memory i
 	rules := ref.options(how.Context)
 	rules.Pinned, rules.Spool = how.Pinned, how.Spool
 	rules.AllowUnmarked = how.AllowUnmarked
-	return ref.bind(rules, build, memory, passes)
+	var table model.Parts
+	m, err := ref.bind(rules, func(parts model.Parts) (*model.Model, error) {
+		table = parts
+		return build(parts)
+	}, memory, passes)
+	if err != nil {
+		return m, err
+	}
+	first := max(slices.IndexFunc(table.Rows(), func(rows int) bool { return rows > 0 }), 0) // a number format shows in any rows
+	err = m.RecordKeyDecimals(func() (model.Data, error) { return table.Part(first, nil) })
+	return m, err
 }
 
 // reopenOutOfCore returns the model of the run in dir, with the files that the run recorded.

@@ -36,6 +36,8 @@ type Model struct {
 	Survey *dataset.Findings
 	// FileList describes the files that data in memory were read from. It is zero for other data.
 	FileList plan.Document
+	// KeyDecimals has, for each factor with a group such as 1.1, the decimals to which the fitted text pads its keys.
+	KeyDecimals map[string]int
 	// ChangedFiles names the files of Rows that were modified since their run began; "" for none.
 	ChangedFiles string
 	// Notice, if not nil, receives one-line notes on unused data columns, subsampled plates that a run reads in full,
@@ -196,12 +198,16 @@ func (m Model) copies(cfg plan.Config) ([]store.Input, []store.Copy, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	keys, err := m.keyDecimalsDocument()
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, d := range []struct {
 		role, name string
 		doc        plan.Document
 	}{
 		{"program", m.File.Name, m.File.Document}, {"survey", store.SurveyFile, survey}, {"file_list", FileListFile, m.FileList},
-		{"duration_units", DurationsFile, durations},
+		{"duration_units", DurationsFile, durations}, {"key_decimals", KeyDecimalsFile, keys},
 		{"init", store.InitFile, cfg.Init}, {"inverse_mass_matrix", store.InverseMassMatrixFile, cfg.InverseMassMatrix},
 		{"transport", store.TransportFile, cfg.Transport}, {plan.MapRole, store.TransportFile, cfg.Map},
 	} {
