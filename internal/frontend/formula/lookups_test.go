@@ -138,3 +138,16 @@ func TestLookupBesideOutlier(t *testing.T) {
 		}
 	}
 }
+
+// TestBasesAreComputedOnce: a gradient that recomputed the basis of a smooth would take ten times as long.
+func TestBasesAreComputedOnce(t *testing.T) {
+	data := lookupData(rand.New(rand.NewPCG(1, 1)))
+	for _, term := range []string{"s(far)", "s(far, k = 20)", `s(far, bs = "cr")`} {
+		m := must(must(Read("y ~ "+term+"; family bernoulli")).New(model.F64, "m", data))
+		f := must(model.Compile(m, model.Options{})).LogDensity
+		_, hoisted, err := reduce.HoistData(f, func(param int) *tensor.Array { return m.Columns[param-1].Array() })
+		if err != nil || !slices.ContainsFunc(hoisted, func(a *tensor.Array) bool { return len(a.Shape) == 2 && a.Shape[1] <= 20 }) {
+			t.Errorf("%s: %d arrays are hoisted, and none is the basis: %v", term, len(hoisted), err)
+		}
+	}
+}

@@ -154,6 +154,12 @@ func (o *hoister) cost(n *tensor.Node) int {
 		c = tensor.NumElements(n.Shape)
 	case n.Op == tensor.OpScatterAdd:
 		c = max(n.In[0].Size(), n.In[2].Size()) / addsPerCall
+	case n.Op == tensor.OpDot && len(n.Shape) > 1: // each element of the result is a sum of products
+		c = tensor.NumElements(n.Shape)
+		for _, axis := range n.Attr.Dot.ContractA {
+			c *= n.In[0].Dim(axis)
+		}
+		c /= addsPerCall
 	case o.bases && n.Op.IsElementwise() && len(n.Shape) > 1: // arithmetic on one column is as quick as loading it
 		c = tensor.NumElements(n.Shape) / addsPerCall
 	case !n.Op.IsElementwise() && n.Op != tensor.OpBroadcast && n.Op != tensor.OpReshape:
