@@ -45,7 +45,7 @@ func (c *sliceChain) sweep(elements []int, times int) {
 // isConcaveAlong makes convexityProbes of element k from the chain's home: one on each side, and one at 0.
 func (c *sliceChain) isConcaveAlong(k int) bool {
 	least, most := c.reach(k)
-	far := convexityDistance * c.conditionalSD(k)
+	far := float64(convexityDistance * c.conditionalSD(k))
 	for _, x := range [convexityProbes]float64{c.theta[k] - far, c.theta[k] + far, 0} {
 		c.probe(k, vec.Clamp(x, least, most)-c.theta[k])
 	}
