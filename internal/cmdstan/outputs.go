@@ -6,18 +6,18 @@ import (
 	"strconv"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // untimed returns the wasm engine without a time limit for loops, which CmdStan does not have either.
-func untimed() engine.Engine { return watchdog.Untimed(wasm.Engine{}) }
+func untimed() engine.Engine { return watchdog.Untimed(engines.Host()) }
 
 // runner runs a program repeatedly on one thread.
 type runner struct{ session *compiled.Session }

@@ -68,7 +68,7 @@ func runWorker(ctx context.Context, cfg config.Worker) (err error) {
 	if slow := engines.Slow(engine.Name()); slow != "" {
 		log.Warn(slow)
 	}
-	_, lanes := engines.XLAPlatform(cfg.Engine)
+	lanes := engines.Named(cfg.Engine).Vectorises()
 	slots := cfg.Slots
 	if slots == 0 {
 		if slots = runtime.GOMAXPROCS(0); lanes {

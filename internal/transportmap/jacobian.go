@@ -9,11 +9,11 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -42,7 +42,7 @@ func (m *Map) align(run *bundle.Reduced, q []float64) (_ alignment, err error) {
 	if err != nil {
 		return alignment{}, err
 	}
-	program, err := compiled.Open(wasm.Engine{}, f, columns)
+	program, err := compiled.Open(engines.Host(), f, columns)
 	if err != nil {
 		return alignment{}, err
 	}

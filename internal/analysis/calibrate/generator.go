@@ -12,12 +12,12 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -85,7 +85,7 @@ func isDirect(b *model.Bundle) bool {
 func newGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
 	g = &generator{model: m, bundle: b, seed: seed}
 	if isDirect(b) {
-		g.draw, err = compiled.NewEvaluator(wasm.Engine{}, b.Prior, m.Columns...)
+		g.draw, err = compiled.NewEvaluator(engines.Host(), b.Prior, m.Columns...)
 		return g, err
 	}
 	if err := g.checkSampleable(); err != nil {
@@ -94,10 +94,10 @@ func newGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *mod
 	if err := g.samplePrior(ctx, pool, n); err != nil {
 		return nil, err
 	}
-	if g.draw, err = compiled.NewEvaluator(wasm.Engine{}, b.Predictive, m.Columns...); err != nil {
+	if g.draw, err = compiled.NewEvaluator(engines.Host(), b.Predictive, m.Columns...); err != nil {
 		return nil, err
 	}
-	if g.unconstrain, err = compiled.NewEvaluator(wasm.Engine{}, b.Unconstrain, m.Columns...); err != nil {
+	if g.unconstrain, err = compiled.NewEvaluator(engines.Host(), b.Unconstrain, m.Columns...); err != nil {
 		return nil, errors.Join(err, g.draw.Close())
 	}
 	return g, nil

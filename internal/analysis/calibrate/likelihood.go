@@ -7,8 +7,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -46,7 +46,7 @@ func newLikelihood(m prepared.Model, b *model.Bundle, g *generator) (*likelihood
 	if err != nil {
 		return nil, err
 	}
-	program, err := compiled.NewEvaluator(wasm.Engine{}, f, m.Columns...)
+	program, err := compiled.NewEvaluator(engines.Host(), f, m.Columns...)
 	if err != nil {
 		return nil, err
 	}

@@ -10,12 +10,12 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit/tails"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -46,7 +46,7 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 		return nil, err
 	}
 	defer func() { err = cmp.Or(density.Close(), err) }() // a failed evaluation explains any other error
-	positions, err := results.OpenPositions(wasm.Engine{}, p.Bundle.Unconstrain, p.Model.Columns, d)
+	positions, err := results.OpenPositions(engines.Host(), p.Bundle.Unconstrain, p.Model.Columns, d)
 	if err != nil {
 		return nil, err
 	}

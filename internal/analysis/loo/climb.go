@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -74,7 +74,7 @@ func (k *priorChecker) openClimber(optional []model.TopLevelPrior) (*climber, er
 		return nil, err
 	}
 	c := &climber{source: s}
-	if c.program, err = s.evaluators.get(wasm.Engine{}, s.program, s.digest); err != nil {
+	if c.program, err = s.evaluators.get(engines.Host(), s.program, s.digest); err != nil {
 		return nil, err
 	}
 	c.err = c.program.PutColumns(climbInputs, s.columns)

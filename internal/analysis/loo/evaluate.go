@@ -9,9 +9,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -107,7 +107,7 @@ type thread struct {
 }
 
 func (e *evaluation) newThread() (*thread, error) {
-	program, err := e.source.evaluators.get(wasm.Engine{}, e.density, e.source.digest)
+	program, err := e.source.evaluators.get(engines.Host(), e.density, e.source.digest)
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (s *Source) constants(places ...int) ([]*tensor.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	return compiled.EvaluateOnData(wasm.Engine{}, f, s.columns)
+	return compiled.EvaluateOnData(engines.Host(), f, s.columns)
 }
 
 // observed returns the flat indices of a site's unmasked elements, and its observed values in row-major order, NaN

@@ -7,10 +7,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/normal"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/lanes"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
@@ -62,16 +62,16 @@ func (k *priorChecker) openResponse() (_ *responseDraws, err error) {
 			err = errors.Join(err, d.Close())
 		}
 	}()
-	if d.unconstrain, err = compiled.NewEvaluator(wasm.Engine{}, b.Unconstrain, columns...); err != nil {
+	if d.unconstrain, err = compiled.NewEvaluator(engines.Host(), b.Unconstrain, columns...); err != nil {
 		return nil, err
 	}
 	if d.positions, err = results.NewPositions(d.unconstrain, b.Unconstrain.In[:len(b.Unconstrain.In)-len(columns)], k.draws); err != nil {
 		return nil, err
 	}
-	if d.constrain, err = compiled.NewEvaluator(wasm.Engine{}, b.Constrain, columns...); err != nil {
+	if d.constrain, err = compiled.NewEvaluator(engines.Host(), b.Constrain, columns...); err != nil {
 		return nil, err
 	}
-	density, err := compiled.NewEvaluator(wasm.Engine{}, b.LogDensity, columns...)
+	density, err := compiled.NewEvaluator(engines.Host(), b.LogDensity, columns...)
 	if err != nil {
 		return nil, err
 	}

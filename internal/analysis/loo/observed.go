@@ -2,10 +2,10 @@ package loo
 
 import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -42,7 +42,7 @@ func ObservedFromDataCheck(m prepared.Model) ([]Observation, error) {
 	if err != nil || b.DataCheck == nil || len(b.DataCheck.Out) == 0 {
 		return nil, err
 	}
-	values, err := compiled.EvaluateOnData(wasm.Engine{}, b.DataCheck, m.Columns)
+	values, err := compiled.EvaluateOnData(engines.Host(), b.DataCheck, m.Columns)
 	if err != nil {
 		return nil, err
 	}

@@ -4,14 +4,14 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // positions returns n evenly spaced draws on unconstrained space.
 func (k *priorChecker) positions(n int) (out [][]float64, err error) {
 	f, columns := k.bundle.Unconstrain, k.model.Columns
-	e, err := k.evaluators.get(wasm.Engine{}, f, "")
+	e, err := k.evaluators.get(engines.Host(), f, "")
 	if err != nil {
 		return nil, err
 	}

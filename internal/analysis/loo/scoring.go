@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 // What a model's score of an observation is: a density or the probability of an event, times a weight. Scores of
@@ -32,7 +32,7 @@ func (s *Source) designOf(site string) (map[string][]float64, error) {
 	if f == nil {
 		return nil, err
 	}
-	values, err := compiled.EvaluateOnData(wasm.Engine{}, f, s.columns)
+	values, err := compiled.EvaluateOnData(engines.Host(), f, s.columns)
 	out := map[string][]float64{}
 	for i, x := range values {
 		if prefix, name, _ := strings.Cut(f.Out[i].Name, ":"); name == site {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -57,7 +57,7 @@ func Sensitivities(ctx context.Context, m prepared.Model, d results.Draws, prior
 	if err != nil {
 		return nil, err
 	}
-	if err := CheckModel(m, d.Run(), b, version.Of(wasm.Engine{})); err != nil {
+	if err := CheckModel(m, d.Run(), b, version.Of(engines.Host())); err != nil {
 		return nil, err
 	}
 	f, err := b.PriorAndLikelihood(m.Model, priors)

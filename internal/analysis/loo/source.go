@@ -12,13 +12,13 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -65,7 +65,7 @@ func ungrouped(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 		return nil, err
 	}
 	if check {
-		if err := CheckModel(m, run, b, version.Of(wasm.Engine{})); err != nil {
+		if err := CheckModel(m, run, b, version.Of(engines.Host())); err != nil {
 			return nil, err
 		}
 	}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -107,7 +107,7 @@ func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, si
 	if err != nil {
 		return nil, err
 	}
-	program, err := compiled.NewEvaluator(wasm.Engine{}, f)
+	program, err := compiled.NewEvaluator(engines.Host(), f)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,7 @@ package predict
 
 import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -20,7 +20,7 @@ func DesignOf(m *model.Model, site string) (d Design, err error) {
 	if f == nil {
 		return d, err
 	}
-	out, err := compiled.EvaluateOnData(wasm.Engine{}, f, m.Columns)
+	out, err := compiled.EvaluateOnData(engines.Host(), f, m.Columns)
 	for i, values := range out {
 		switch f.Out[i].Name {
 		case "weight:" + site:

@@ -14,10 +14,10 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/compiler/solver"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -68,12 +68,12 @@ func evaluate(ctx context.Context, m prepared.Model, b *model.Bundle, d results.
 	}
 	watch := watchdog.New(watchdog.Config{LogDensity: f, Constrain: b.Unconstrain, Halted: func() bool { return ctx.Err() != nil }})
 	defer watch.Hold()()
-	densities, err := compiled.NewEvaluator(watch.Engine(wasm.Engine{}), f, m.Columns...)
+	densities, err := compiled.NewEvaluator(watch.Engine(engines.Host()), f, m.Columns...)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer func() { err = errors.Join(err, densities.Close()) }()
-	draws, err := results.OpenPositions(wasm.Engine{}, b.Unconstrain, m.Columns, d)
+	draws, err := results.OpenPositions(engines.Host(), b.Unconstrain, m.Columns, d)
 	if err != nil {
 		return nil, nil, err
 	}

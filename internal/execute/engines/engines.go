@@ -1,16 +1,14 @@
-// Package engines opens a compute backend by its name in a run's settings: WebAssembly, XLA or the reference
-// interpreter.
+// Package engines opens a compute backend by its name in a run's settings, and knows its traits. A new engine needs its own
+// package, and a row in table.go.
 package engines
 
 import (
 	"fmt"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/reference"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
@@ -27,18 +25,19 @@ const (
 	Wasm      = "wasm"
 	Reference = "reference"
 	XLA       = "xla"
+	XLACPU    = xla.Prefix + "cpu"
 )
 
 // Names returns all valid engine names.
 func Names() []string {
-	names := []string{Auto, Wasm, Reference, XLA}
-	for _, platform := range slices.Backward(plugin.Platforms) {
-		names = append(names, xla.Prefix+platform)
+	names := []string{Auto}
+	for _, r := range table {
+		names = append(names, r.name)
 	}
 	return names
 }
 
-// XLAPlatform returns the platform of an XLA engine, or "" for plain XLA and for other engines, for which ok is false.
+// XLAPlatform returns the platform whose plugin an XLA engine needs, or "" for plain XLA and for other engines, for which ok is false.
 func XLAPlatform(engine string) (platform string, ok bool) {
 	if engine == XLA {
 		return "", true
@@ -49,35 +48,26 @@ func XLAPlatform(engine string) (platform string, ok bool) {
 	return platform, true
 }
 
-// IsDevice reports whether a name is that of a GPU's or a TPU's engine.
-func IsDevice(name string) bool {
-	platform, _ := XLAPlatform(name)
-	return platform != "" && platform != "cpu"
-}
-
 // OnDevice reports whether an engine's sessions have their memory on a device, which may be a virtual one.
-func OnDevice(e engine.Engine) bool { return IsDevice(e.Name()) || Devices(e) > 0 }
+func OnDevice(e engine.Engine) bool { return Of(e).Device || Devices(e) > 0 }
 
-// EmulatesF64 reports whether an engine runs on a TPU, which has no f64 arithmetic of its own.
-func EmulatesF64(engine string) bool {
-	platform, _ := XLAPlatform(engine)
-	if engine == XLA && os.Getenv(plugin.Variable) == "" {
-		platform, _, _ = plugin.Best() // Open reports its error
+// EmulatesF64 is that trait of the engine that a name would open here.
+func EmulatesF64(name string) bool {
+	if name == XLA && os.Getenv(plugin.Variable) == "" {
+		platform, _, _ := plugin.Best() // Open reports its error
+		name = xla.Prefix + platform
 	}
-	return platform == "tpu"
+	return Named(name).EmulatesF64
 }
 
 // Open returns the engine with one of Names. gpuMemory is the fraction of GPU memory that XLA may use; 0 means
 // xla.DefaultGPUMemory.
 func Open(name string, gpuMemory float64) (engine.Engine, error) {
-	if platform, ok := XLAPlatform(name); ok {
-		return xla.Open(platform, XLAConfig(gpuMemory))
+	if name == Auto {
+		return Host(), nil
 	}
-	switch name {
-	case Auto, Wasm:
-		return wasm.Engine{}, nil
-	case Reference:
-		return reference.New(), nil
+	if r, ok := find(name); ok {
+		return r.open(gpuMemory)
 	}
 	return nil, fmt.Errorf("unknown engine %q (want one of %s)", name, strings.Join(Names(), ", "))
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/cost"
@@ -54,7 +55,8 @@ func (e watchedEngine) Compile(f *tensor.Func, opt engine.Options) (engine.Execu
 	if err != nil {
 		return nil, err
 	}
-	return &executable{Executable: x, w: e.w, interpreted: e.Name() == "reference", onCPU: e.Name() == "xla:cpu"}, nil
+	traits := engines.Of(e)
+	return &executable{Executable: x, w: e.w, interpreted: traits.Interprets, onCPU: traits.VectorisesOnCPU()}, nil
 }
 
 type executable struct {

@@ -6,12 +6,12 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/coreset"
 	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
@@ -43,7 +43,7 @@ func (o Options) addInfluential(set *coreset.Coreset, c *reduce.Cut, table shard
 
 // nearOrigin evaluates a function of the position near 0.
 func nearOrigin(f *tensor.Func, columns []dataset.Column) (_ []float64, err error) {
-	s, err := compiled.Open(wasm.Engine{}, f, columns)
+	s, err := compiled.Open(engines.Host(), f, columns)
 	if err != nil {
 		return nil, err
 	}

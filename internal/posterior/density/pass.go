@@ -8,11 +8,11 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -92,7 +92,7 @@ func (p *allRows) open() (err error) {
 		if err != nil {
 			return nil, err
 		}
-		return compiled.Open(wasm.Engine{}, f, r.Columns)
+		return compiled.Open(engines.Host(), f, r.Columns)
 	}
 	s := new(*r.Surrogate)
 	if p.values, err = compile(s.Values); err != nil {
@@ -104,7 +104,7 @@ func (p *allRows) open() (err error) {
 	if s.Sum, err = PromoteFunc(s.Sum, len(s.Shared)+len(s.Columns)); err != nil {
 		return err
 	}
-	p.rows, err = pass.NewPass(wasm.Engine{}, s, r.Columns, p.table, p.threads)
+	p.rows, err = pass.NewPass(engines.Host(), s, r.Columns, p.table, p.threads)
 	return err
 }
 

@@ -9,13 +9,13 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/coreset"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -172,7 +172,7 @@ func (w *weighted) corrected(positions [][]float64) (_ *bundle.Reduced, err erro
 	if err != nil {
 		return nil, err
 	}
-	estimate, err := compiled.Open(wasm.Engine{}, simplify.Run(f), w.columns)
+	estimate, err := compiled.Open(engines.Host(), simplify.Run(f), w.columns)
 	if err != nil {
 		return nil, err
 	}

@@ -9,13 +9,13 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -52,7 +52,7 @@ type Density struct {
 
 // Open compiles a model.
 func Open(ctx context.Context, eng engine.Engine, run *bundle.Reduced, s *structure.Structure) (*Density, error) {
-	d := &Density{ctx: ctx, engine: cmp.Or[engine.Engine](eng, wasm.Engine{}), Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
+	d := &Density{ctx: ctx, engine: cmp.Or(eng, engines.Host()), Limit: MaxGradients, Budget: math.MaxInt, programs: &programs{}}
 	f, err := inCoordinates(run, s.Coordinates, nil)
 	if err != nil {
 		return nil, err

@@ -9,10 +9,10 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -64,7 +64,7 @@ func (pass Pass) Compose(q tensor.Param, columns []dataset.Column, forward, pull
 		if err != nil {
 			return nil, err
 		}
-		return compiled.Open(wasm.Engine{}, f, columns)
+		return compiled.Open(engines.Host(), f, columns)
 	}
 	c := &composedPass{pass: pass}
 	var err error

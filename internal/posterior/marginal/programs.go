@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
@@ -84,5 +84,5 @@ func OpenPosition(run *bundle.Reduced, coordinates *tensor.Func, columns []datas
 	if err != nil {
 		return nil, err
 	}
-	return compiled.Open(wasm.Engine{}, program, columns)
+	return compiled.Open(engines.Host(), program, columns)
 }

@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
@@ -86,7 +86,7 @@ func newDeriver(p *Program, f *tensor.Func) (_ *deriver, err error) {
 		}
 		d.blocks = p.Height() / derivedRows
 	}
-	d.f, err = compiled.Bind(wasm.Engine{}, f, nil)
+	d.f, err = compiled.Bind(engines.Host(), f, nil)
 	return d, err
 }
 

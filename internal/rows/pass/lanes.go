@@ -7,16 +7,13 @@ package pass
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // laneCounts are the sizes that a group may have. Each needs a program of its own.
 var laneCounts = []int{1, 4, 8}
-
-// vectorBytes is the size of AVX2's vectors. On the embedded engine more lanes gain nothing, and crowd the cache.
-const vectorBytes = 32
 
 // laneRoom is the most bytes of an array of all lanes. A resource bound: a session holds several such arrays.
 const laneRoom = 8 << 20
@@ -32,9 +29,9 @@ func mostLanes(eng engine.Engine, f *tensor.Func) int {
 	}
 	each, ok := bytesPerLane(f.Body, map[*tensor.Node]bool{f.Body.Params[paramValues].Node(): true})
 	each = max(each, int64(engine.SizeOf(f.In[paramValues])))
-	most := 1
+	most, vectorBytes := 1, engines.Of(eng).VectorBytes
 	for _, lanes := range laneCounts {
-		isTooWide := eng.Name() == (wasm.Engine{}).Name() && lanes*f.Float.Size() > vectorBytes
+		isTooWide := vectorBytes > 0 && lanes*f.Float.Size() > vectorBytes
 		if ok && !isTooWide && int64(lanes)*each <= room {
 			most = lanes
 		}

@@ -7,10 +7,10 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 // Holder is a Pass that divides the shards of a table among this machine's cores, and among machines if it is a Team.
@@ -43,7 +43,7 @@ func Local(eng engine.Engine, p *Program, table shards.Table, threads int) (*Hol
 	}
 	l := &Holder{program: p, table: table, threads: threads, count: shards.Count(table), sessions: newSessions(eng, threads)}
 	if team, ok := table.(*Team); ok {
-		if eng.Name() != (wasm.Engine{}).Name() {
+		if !engines.Of(eng).Host {
 			return nil, fmt.Errorf("peers can't repeat the sums of the engine %s", eng.Name())
 		}
 		l.team = team

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 type requestKind int
@@ -144,7 +144,7 @@ func (s *server) open(f function) (opened io.Closer, err error) {
 	case f.Type == typeName(&Program{}):
 		var p Program
 		if err = (task.Encoded{Body: f.Body}).Decode(&p); err == nil {
-			opened, err = Local(wasm.Engine{}, &p, s.table, s.threads)
+			opened, err = Local(engines.Host(), &p, s.table, s.threads)
 		}
 	case mappers[f.Type] != nil:
 		opened, err = mappers[f.Type](f.Body, s.table, s.threads)

@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
@@ -53,7 +53,7 @@ func New(name string, in []tensor.Param, shared [][]byte, body func([]tensor.Val
 		return nil, err
 	}
 	p := &Program{Func: simplify.Run(f), Shared: shared}
-	p.Compiled, err = compiled.Bind(wasm.Engine{}, p.Func, nil)
+	p.Compiled, err = compiled.Bind(engines.Host(), p.Func, nil)
 	return p, err
 }
 
@@ -71,7 +71,7 @@ func (p *Program) Open(values []float64, more ...[]float64) (s *Session, err err
 	if p.Compiled != nil {
 		s.Session, err = p.Compiled.Share()
 	} else {
-		s.Session, err = compiled.Open(wasm.Engine{}, p.Func, nil)
+		s.Session, err = compiled.Open(engines.Host(), p.Func, nil)
 	}
 	if err != nil {
 		return nil, err

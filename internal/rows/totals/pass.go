@@ -7,9 +7,9 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -77,7 +77,7 @@ func (m *mapper) Open() (func(*shards.Shard) ([][]float64, error), func() error,
 			f = m.Last
 		}
 		if sessions[f] == nil {
-			if sessions[f], err = compiled.Open(wasm.Engine{}, f, nil); err != nil {
+			if sessions[f], err = compiled.Open(engines.Host(), f, nil); err != nil {
 				return nil, err
 			}
 		}

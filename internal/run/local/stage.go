@@ -2,9 +2,9 @@ package local
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -56,7 +56,7 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 // compilingStage is Stage for the compilation of a run. XLA always takes seconds, so there it is reported at once.
 func compilingStage(p *prepared.Sampler) (end func()) {
 	tell, text := p.Config.Stage, compiling(p)
-	if tell == nil || !strings.HasPrefix(p.Engine.Name(), "xla:") {
+	if tell == nil || !engines.Of(p.Engine).CompilesSlowly {
 		return Stage(tell, text)
 	}
 	tell(text, 0)

@@ -5,11 +5,11 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -18,7 +18,7 @@ import (
 func ForceError(ctx context.Context, run *bundle.Reduced, rows pass.Pass, positions [][]float64) (square float64, err error) {
 	cfg := Config{Kernel: Split, Batch: len(positions)}
 	cfg.StepPrecision = settings.StepsF32
-	p := &Program{cfg: cfg, bundle: run.Bundle, engine: wasm.Engine{}, columns: compiled.Data(run.Columns), pass: rows}
+	p := &Program{cfg: cfg, bundle: run.Bundle, engine: engines.Host(), columns: compiled.Data(run.Columns), pass: rows}
 	d, err := p.compileStages()
 	if err != nil {
 		return 0, err

@@ -8,33 +8,33 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // logJacobianResult is the result of a mapped log density that follows its value and gradient.
 const logJacobianResult = 2
 
-// mappedOnXLA reports whether the chains run on XLA in the coordinates of a transport map.
-func (p *Program) mappedOnXLA() bool {
-	return strings.HasPrefix(p.engine.Name(), "xla") && p.isMapped()
+// mapCompilesSlowly reports whether the chains run in the coordinates of a transport map, on an engine that takes seconds for each
+// copy of it.
+func (p *Program) mapCompilesSlowly() bool {
+	return engines.Of(p.engine).CompilesSlowly && p.isMapped()
 }
 
 func (p *Program) isMapped() bool { return len(p.bundle.LogDensity.Out) > logJacobianResult }
 
 // defersJacobian reports whether the programs are traced after deferJacobian.
 func (p *Program) defersJacobian() bool {
-	return p.mappedOnXLA() || (p.isMapped() && p.cfg.stagesDensity(p.bundle))
+	return p.mapCompilesSlowly() || (p.isMapped() && p.cfg.stagesDensity(p.bundle))
 }
 
 // compileStart is compileFunc for a start program. The fit of a map has evaluated the density on wasm at the same
 // points, so one more gradient for each chain is affordable there, and its loops end.
 func (p *Program) compileStart(f *tensor.Func, perLane func(param int) bool, opt engine.Options) (*compiled.Func, error) {
-	if !p.mappedOnXLA() {
+	if !p.mapCompilesSlowly() {
 		return p.compileFunc(f, perLane, opt)
 	}
 	return p.compileOnHost(f, perLane, opt)
@@ -46,7 +46,7 @@ func (p *Program) compileTransform(f *tensor.Func, perLane func(param int) bool,
 	if p.chunk > 0 {
 		return p.compilePicking(f, perLane)
 	}
-	if !p.mappedOnXLA() || p.bundle.Constrain.Body.Contains(tensor.OpWhile) {
+	if !p.mapCompilesSlowly() || p.bundle.Constrain.Body.Contains(tensor.OpWhile) {
 		return p.compileFunc(f, perLane, opt)
 	}
 	return p.compileOnHost(f, perLane, opt)
@@ -55,7 +55,7 @@ func (p *Program) compileTransform(f *tensor.Func, perLane func(param int) bool,
 // compileOnHost is compileFunc on wasm. If a pack exceeds wasm's memory, it uses the run's engine.
 func (p *Program) compileOnHost(f *tensor.Func, perLane func(param int) bool, opt engine.Options) (*compiled.Func, error) {
 	first := len(f.In) - len(p.columns)
-	c, err := compiled.Compile(wasm.Engine{}, f, p.columns, opt, func(f *tensor.Func) (*tensor.Func, error) {
+	c, err := compiled.Compile(engines.Host(), f, p.columns, opt, func(f *tensor.Func) (*tensor.Func, error) {
 		if p.cfg.Batch <= 0 {
 			return f, nil
 		}

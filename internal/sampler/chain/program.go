@@ -90,11 +90,11 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	if engines.OnDevice(eng) {
 		p.capacity, p.chunk = deviceBuffers(engine.DevicesOf(eng), p.capacity, 8*max(1, width)*p.lanes())
 	}
-	t, err := newTracer(b, cfg, len(columns), p.capacity, cfg.Batch > 0 && eng.Name() == rematerializingEngine)
+	t, err := newTracer(b, cfg, len(columns), p.capacity, p.rollsKeys())
 	if err != nil {
 		return nil, err
 	}
-	t.accelerator = engines.IsDevice(eng.Name())
+	t.accelerator = engines.Of(eng).Device
 	if p.defersJacobian() {
 		jacobian, err := t.deferJacobian()
 		if err != nil {
@@ -119,9 +119,9 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	return p, nil
 }
 
-// rematerializingEngine recomputes an instruction for each use of its result and leaves loops as they are, so random
-// keys are best kept rolled there. (A GPU launches a kernel for each loop iteration.)
-const rematerializingEngine = "xla:cpu"
+// rollsKeys reports whether the rounds of random keys stay a loop, which an engine that rematerialises computes only once. A
+// device would launch a kernel for each round.
+func (p *Program) rollsKeys() bool { return p.cfg.Batch > 0 && engines.Of(p.engine).Rematerialises }
 
 // A single-chain program buffers up to maxCapacity draws, or bufferBytes of its widest array. That is enough that a 1
 // ms call rarely fills the buffers, and small compared with the cache.

@@ -78,8 +78,8 @@ func (p *Program) traceRound(program lockstep.Program) (*tensor.Func, error) {
 	name := [...]string{lockstep.Climb: "lockstep_climb", lockstep.Trajectory: "lockstep_round"}[program]
 	return tensor.Trace(name, float, append(in, target.LogDensity.In[1:]...), func(v []tensor.Value) []tensor.Value {
 		e := p.bundle.Manifest.DataEnv(v[roundTask+1:])
-		e.Accelerator = engines.IsDevice(p.engine.Name())
-		k := rng.Key{Seed: v[roundSeed], Rolled: p.cfg.Batch > 0 && p.engine.Name() == rematerializingEngine}
+		e.Accelerator = engines.Of(p.engine).Device
+		k := rng.Key{Seed: v[roundSeed], Rolled: p.rollsKeys()}
 		return []tensor.Value{shape.Trace(program, k, target, e, v[roundShared], v[roundTask])}
 	})
 }

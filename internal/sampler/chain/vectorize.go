@@ -1,8 +1,6 @@
 package chain
 
 import (
-	"strings"
-
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -43,7 +41,7 @@ func BatchWidth(columns []dataset.Column, chains int) int {
 // forDevice rewrites f for the engine's device. On a GPU or TPU, the forward algorithm of a hidden Markov model becomes
 // a parallel (associative) scan.
 func forDevice(eng engine.Engine, f *tensor.Func) (*tensor.Func, error) {
-	if !engines.IsDevice(eng.Name()) {
+	if !engines.Of(eng).Device {
 		return f, nil
 	}
 	return markov.Abreast(f)
@@ -54,9 +52,9 @@ func forDevice(eng engine.Engine, f *tensor.Func) (*tensor.Func, error) {
 func vectorize(eng engine.Engine, f *tensor.Func, width int, batched []bool, hasRows bool) (*tensor.Func, error) {
 	var err error
 	switch {
-	case engines.IsDevice(eng.Name()):
+	case engines.Of(eng).Device:
 		f, err = vmap.Predicated(f, width, batched)
-	case strings.HasPrefix(eng.Name(), "xla") || !hasRows:
+	case engines.Of(eng).Vectorises() || !hasRows:
 		f, err = vmap.Of(f, width, batched)
 	default:
 		f, err = vmap.ByLane(f, width, batched, largeArray)

@@ -1,5 +1,7 @@
 package plan
 
+import "github.com/drey-sampler/drey/internal/execute/engines"
+
 // This file has the thresholds that choose maps and kernels. Each is tuned, an estimate of a cost, or a resource bound.
 // "Lower" and "Higher" name what failed with such a value, or without the rule. "No case" says that no benchmark or trap is
 // on record for that side: the tables of this package's tests only restate the decisions. The ADRs are in docs/adr.
@@ -160,9 +162,8 @@ const (
 	// No case on either side.
 	manyChains, fewDraws = 256, 100
 
-	// CPUPack is the number of chains that fill a CPU's vectors on XLA. Wider packs overflow the caches on large data.
-	// A resource bound. As the least number of chains for chees, it has no case on either side.
-	CPUPack = 64
+	// CPUPack is also the least number of chains for chees, for which it has no case on either side.
+	CPUPack = engines.CPUPack
 
 	// MaxAutoChains is the number of chains beyond which a lockstep warmup hardly gets shorter (ADR 0077). Tuned.
 	// Lower: on slow models, 16 chains took about five times the sequential gradients of 128 (ADR 0081).

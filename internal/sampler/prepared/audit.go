@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/modemass"
@@ -17,7 +18,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -223,7 +223,7 @@ func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 		Halted:     func() bool { return b.given.Context.Err() != nil },
 	})
 	w.Hold()
-	return w.Engine(wasm.Engine{}), nil
+	return w.Engine(engines.Host()), nil
 }
 
 // givenPositions returns the initial positions that the user has asked for, if any.
@@ -244,7 +244,7 @@ func (b *builder) givenPositions() (positions [][]float64, err error) {
 		for _, k := range init.columns {
 			in = append(in, columns[k].Bytes)
 		}
-		out, err := compiled.Evaluate(wasm.Engine{}, init.f, in)
+		out, err := compiled.Evaluate(engines.Host(), init.f, in)
 		if err != nil {
 			return nil, err
 		}

@@ -72,7 +72,7 @@ var hasGPU = func() bool { return plugin.Present("cuda") }
 
 // whyNoGPU returns plan.Plan.UnusedGPU, once the verdict has been applied.
 func (p *Sampler) whyNoGPU(v engineVerdict) string {
-	if engines.IsDevice(p.Engine.Name()) || !hasGPU() {
+	if engines.Of(p.Engine).Device || !hasGPU() {
 		return ""
 	}
 	if given := p.Config.Engine; given != engines.Auto && given != engines.XLA {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/system/pythonenv"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -136,7 +137,7 @@ func TestSecondPlan(t *testing.T) {
 	choice := &engineChoice{platform: "cuda", leapfrogs: 1, waits: -1} // XLA wins, whatever the times
 	p.adopt(p.trySampler(movedTo(t, q, device{}), choice))
 	timed := choice.wasmStep > 0 && choice.step.seconds > 0 && !math.IsInf(choice.wasmStep, 0)
-	if !timed || !p.onXLA() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
+	if !timed || !engines.Of(p.Engine).Vectorises() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
 		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engine.Name(), choice, said)
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/transportmap"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 // forcePoints is the number of the map's starts at which the forces are compared. It fills a vector of a pass, and knows
@@ -52,7 +52,7 @@ func (b *builder) forceError(m *transportmap.Map) (_ float64, err error) {
 		return 0, err
 	}
 	starts := slices.Collect(slices.Chunk(columns[0].Array().Float64s(), columns[0].Shape[1]))
-	rows, err := pass.NewPass(wasm.Engine{}, run.Surrogate, run.Columns, table, b.hostThreads())
+	rows, err := pass.NewPass(engines.Host(), run.Surrogate, run.Columns, table, b.hostThreads())
 	if err != nil {
 		return 0, err
 	}

@@ -1,9 +1,9 @@
 package prepared
 
 import (
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -37,7 +37,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 }
 
 func (p *Sampler) compileLogDensity(f *tensor.Func, columns []dataset.Column) (*LogDensity, error) {
-	values, err := density.OpenValues(wasm.Engine{}, f, columns)
+	values, err := density.OpenValues(engines.Host(), f, columns)
 	if err != nil {
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func (p *Sampler) chooseWorkers(engine string, opts ClusterOptions) (workers Wor
 	if opts.CPUWorkers.Engine == "" || !p.HasSequentialMap() {
 		return WorkerGroup{Engine: engine, Slots: opts.Slots}, p.Config.Lanes
 	}
-	_, lanes = engines.XLAPlatform(opts.CPUWorkers.Engine)
+	lanes = engines.Named(opts.CPUWorkers.Engine).Vectorises()
 	p.Reasons["engine"] = cpuWorkersReason
 	return opts.CPUWorkers, lanes
 }

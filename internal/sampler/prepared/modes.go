@@ -4,13 +4,13 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/jumps"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -126,7 +126,7 @@ func (p *Sampler) OpenDensity() (*density.Optimiser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return density.OpenOptimiser(wasm.Engine{}, run.Bundle, run.Columns, density.History)
+	return density.OpenOptimiser(engines.Host(), run.Bundle, run.Columns, density.History)
 }
 
 // normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually

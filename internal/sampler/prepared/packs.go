@@ -17,9 +17,6 @@ const (
 	clusterBatchReason  = "the chains are divided evenly into packs, which the workers lease"
 )
 
-// acceleratorPack is the pack width at which an accelerator's time per chain stops falling.
-const acceleratorPack = 1024
-
 // maxChainsPerPass bounds the chains that share a pass over the rows, since with surrogate they all wait for the
 // longest trajectory.
 const maxChainsPerPass = 8
@@ -36,13 +33,13 @@ func batchWidth(c plan.Config, engineName string, devices int, columns []model.C
 		}
 		return balancedWidth(c.Chains, most, max(1, devices))
 	}
-	switch platform, xla := engines.XLAPlatform(engineName); {
+	switch traits := engines.Named(engineName); {
 	case usesPasses(c):
 		return balanced(maxChainsPerPass), "the chains of a pack share each pass over the rows"
-	case xla && platform == "cpu":
-		return balanced(plan.CPUPack), "XLA fills the CPU's vectors with chains, and wider packs overflow its caches"
-	case xla:
-		return balanced(acceleratorPack), "an accelerator's time per chain falls with the width of a pack"
+	case traits.VectorisesOnCPU():
+		return balanced(traits.Pack), "XLA fills the CPU's vectors with chains, and wider packs overflow its caches"
+	case traits.Vectorises():
+		return balanced(traits.Pack), "an accelerator's time per chain falls with the width of a pack"
 	}
 	if n := chain.BatchWidth(columns, (c.Chains+c.Threads()-1)/c.Threads()); n > 1 {
 		return n, "the data exceed the CPU's caches, so chains share their reads"
@@ -72,7 +69,7 @@ func (p *Sampler) setBatch() {
 	}
 	switch {
 	case p.Config.Engine != engines.Auto:
-	case p.onXLA():
+	case engines.Of(p.Engine).Vectorises():
 		p.Reasons["engine"] = "XLA is installed, and measured faster than wasm or can run a model that wasm cannot"
 	default:
 		p.Reasons["engine"] = "wasm needs no installation and compiles quickly, and no XLA engine was measured to be faster"

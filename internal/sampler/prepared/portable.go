@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -124,7 +124,7 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 		facts:    x.Facts,
 		dominant: x.Dominant,
 	}
-	b.Engine = wasm.Engine{}
+	b.Engine = engines.Host()
 	b.rows = func() (shards.Table, error) { return call.Rows, nil }
 	if b.base, err = b.withSufficientStatistics(b.Bundle); err != nil {
 		return nil, err

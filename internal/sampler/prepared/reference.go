@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -53,7 +53,7 @@ func ReferenceOf(m *model.Model, b *model.Bundle, reach float64) (*bundle.Refere
 	for _, i := range used.columns {
 		in = append(in, m.Columns[i].Bytes)
 	}
-	out, err := compiled.Evaluate(wasm.Engine{}, used.f, in)
+	out, err := compiled.Evaluate(engines.Host(), used.f, in)
 	if err != nil {
 		return nil, err
 	}

@@ -100,7 +100,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	}
 	cfg.Chains, cfg.Draws = p.Config.Chains, p.Config.Draws // the plan may have chosen them
 	workers, lanes := p.chooseWorkers(cfg.Engine, opts)
-	onDevice := engines.IsDevice(workers.Engine) || (opts.Devices > 0 && lanes)
+	onDevice := engines.Named(workers.Engine).Device || (opts.Devices > 0 && lanes)
 	if onDevice {
 		if err := p.suitDevice(); err != nil {
 			return nil, nil, err
@@ -113,7 +113,7 @@ func (p *Sampler) ForCluster(cfg plan.Config, opts ClusterOptions) (*job.Job, *t
 	run.Seconds = p.Seconds
 	width := packWidth(cfg.Chains, cfg.Batch, workers.Slots, lanes)
 	if opts.Devices > 0 && cfg.Batch == 0 {
-		width = max(width, balancedWidth(cfg.Chains, acceleratorPack, opts.Devices))
+		width = max(width, balancedWidth(cfg.Chains, engines.DevicePack, opts.Devices))
 	}
 	if p.Config.ShareRows == plan.Yes { // one request serves all chains of a pack
 		width = p.Batch
@@ -147,7 +147,7 @@ func clusterBlock(draws, packs int, drawSeconds float64, sharesRows bool) int {
 
 // OnCluster returns the configuration with which to plan a cluster run.
 func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
-	_, lanes := engines.XLAPlatform(c.Engine)
+	lanes := engines.Named(c.Engine).Vectorises()
 	if lanes || c.Engine == engines.Auto {
 		lanes = lanes || opts.Lanes
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
@@ -171,7 +171,7 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 func (p Member) Submission(engine string, width int, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	c := partition{width: min(p.Config.Chains, width), warm: max(1, p.Config.Warmup)}
 	c.drawn = max(minBlock, blockBytes/max(1, c.width*p.Outlined.Schema.RowBytes()))
-	if engines.IsDevice(engine) || opts.Devices > 0 {
+	if engines.Named(engine).Device || opts.Devices > 0 {
 		if err := p.suitDevice(); err != nil {
 			return nil, nil, err
 		}

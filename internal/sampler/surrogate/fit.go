@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
@@ -53,7 +53,7 @@ func fit(
 
 // valuesAt returns the rows' values at each unconstrained position that is not nil.
 func valuesAt(c *reduce.Cut, columns []dataset.Column, positions ...[]float64) (values [][]float64, err error) {
-	e, err := compiled.NewEvaluator(wasm.Engine{}, c.Values, columns...)
+	e, err := compiled.NewEvaluator(engines.Host(), c.Values, columns...)
 	if err != nil {
 		return nil, err
 	}

@@ -2,10 +2,10 @@ package surrogate
 
 import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
@@ -37,7 +37,7 @@ func newPriorTerms(c *reduce.Cut, columns []dataset.Column, dense []int) (*prior
 	if err != nil {
 		return nil, err
 	}
-	o.Evaluator, err = compiled.NewEvaluator(wasm.Engine{}, f, columns...)
+	o.Evaluator, err = compiled.NewEvaluator(engines.Host(), f, columns...)
 	return o, err
 }
 

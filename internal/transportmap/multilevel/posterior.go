@@ -8,11 +8,11 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
@@ -181,10 +181,10 @@ func (m *posterior) open(origin []float64) error {
 	if err != nil {
 		return err
 	}
-	if m.rest, err = compiled.Open(wasm.Engine{}, simplify.Run(rest), nil); err != nil {
+	if m.rest, err = compiled.Open(engines.Host(), simplify.Run(rest), nil); err != nil {
 		return err
 	}
-	if m.values, err = compiled.Open(wasm.Engine{}, m.rows.Values, nil); err != nil {
+	if m.values, err = compiled.Open(engines.Host(), m.rows.Values, nil); err != nil {
 		return err
 	}
 	if err := m.findScales(origin); err != nil {
@@ -193,7 +193,7 @@ func (m *posterior) open(origin []float64) error {
 	if m.termsProgram, err = m.traceTerms(m.rows.Values.Out[0].Shape[0]); err != nil {
 		return err
 	}
-	m.terms, err = compiled.Open(wasm.Engine{}, m.termsProgram, nil)
+	m.terms, err = compiled.Open(engines.Host(), m.termsProgram, nil)
 	return err
 }
 

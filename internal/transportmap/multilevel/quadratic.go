@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
@@ -85,7 +85,7 @@ func (q *quadratic) compile() error {
 			*session = nil
 			return err
 		}
-		*session, err = compiled.Open(wasm.Engine{}, simplify.Run(f), columns)
+		*session, err = compiled.Open(engines.Host(), simplify.Run(f), columns)
 		return err
 	}
 	err := replace(&q.marginal, func(c *conditional, _ tensor.Value) []tensor.Value { return []tensor.Value{c.logMarginal()} })

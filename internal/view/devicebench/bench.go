@@ -96,9 +96,9 @@ type target struct {
 func targetsOf(reports []probe.Report) []target {
 	var devices, cpu []target
 	for _, r := range reports {
-		switch platform, xla := engines.XLAPlatform(r.Name); {
-		case !xla || !r.Works:
-		case platform == "cpu":
+		switch traits := engines.Named(r.Name); {
+		case !traits.Vectorises() || !r.Works:
+		case !traits.Device:
 			cpu = append(cpu, target{r.Name, cpuChains, xlaDraws})
 		default:
 			devices = append(devices, target{r.Name, deviceChains * len(r.Devices), xlaDraws})

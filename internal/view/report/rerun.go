@@ -67,7 +67,7 @@ func RerunFlags(run store.Run, draws int) (line []string) {
 
 // followsFromXLA reports whether a setting affects the draws, and may have its value because XLA was available.
 func followsFromXLA(name string, run *store.Run) bool {
-	_, onXLA := engines.XLAPlatform(run.Settings.Engine)
+	onXLA := engines.Named(run.Settings.Engine).Vectorises()
 	besideXLA := run.Cluster != "" && !onXLA // the plan suits XLA if any worker has it
 	kernel := settings.TraitsOf(run.Settings.Kernel)
 	switch name {

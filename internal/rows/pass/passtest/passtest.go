@@ -8,11 +8,11 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 	"github.com/drey-sampler/drey/pkg/tensor/grad"
@@ -55,7 +55,7 @@ func Check(t testing.TB, eng engine.Engine, p *pass.Program, table shards.Table,
 		if !(off <= tolerances[order]) {
 			t.Errorf("order %d: the sum is off by %g of its size", order, off)
 		}
-		if eng.Name() != (wasm.Engine{}).Name() {
+		if !engines.Of(eng).Host {
 			continue
 		}
 		alone, err := h.Sums(t.Context(), order, positions[last:])

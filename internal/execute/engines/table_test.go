@@ -1,0 +1,65 @@
+package engines_test
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/pkg/dist"
+	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+	"github.com/drey-sampler/drey/pkg/model"
+	"github.com/drey-sampler/drey/pkg/tensor"
+)
+
+// counting is an engine of its own, which counts the programs that it compiles.
+type counting struct{ programs atomic.Int64 }
+
+func (*counting) Name() string { return "counting" }
+
+func (c *counting) Compile(f *tensor.Func, opt engine.Options) (engine.Executable, error) {
+	c.programs.Add(1)
+	return engines.Host().Compile(f, opt)
+}
+
+// TestNewEngineNeedsOneRow: a run accepts the engine's name, compiles with it, and packs its chains as its traits say.
+func TestNewEngineNeedsOneRow(t *testing.T) {
+	for wantBatch, traits := range map[int]engines.Traits{1: {CPU: true}, 3: {CPU: true, Pack: 3}} {
+		t.Run("", func(t *testing.T) {
+			e := &counting{}
+			engines.AddRow(t, e, traits)
+			m, err := model.New("normal", tensor.F64, func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(3, 1)) }, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			cfg := plan.DefaultConfig()
+			cfg.Seed, cfg.Engine, cfg.Kernel, cfg.Chains, cfg.Draws = new(uint64(1)), e.Name(), "nuts", 6, 20
+			r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer r.Draws.Close()
+			if s := r.Draws.Run().Settings; s.Engine != e.Name() || s.Batch != wantBatch || e.programs.Load() == 0 {
+				t.Errorf("%+v: %s with packs of %d, after %d compilations", traits, s.Engine, s.Batch, e.programs.Load())
+			}
+		})
+	}
+}
+
+func TestTraitsByName(t *testing.T) {
+	for _, platform := range plugin.Platforms {
+		if !slices.Contains(engines.Names(), xla.Prefix+platform) {
+			t.Errorf("the table lacks the platform %s", platform)
+		}
+	}
+	for name, isDevice := range map[string]bool{"xla:cuda 0.11 H200": true, "xla:rocm": true, "xla:cpu 0.11": false, "xla": false, "auto": false} {
+		if engines.Named(name).Device != isDevice {
+			t.Errorf("%s has the traits %+v", name, engines.Named(name))
+		}
+	}
+}
