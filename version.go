@@ -23,6 +23,7 @@ import (
 //go:embed internal/execute/engines/*[^t].go
 //go:embed internal/execute/engines/probe/*[^t].go
 //go:embed internal/execute/task/*[^t].go internal/execute/task/*[^t]est.go
+//go:embed internal/execute/taskpool/*[^t].go
 //go:embed internal/execute/watchdog/*[^t].go
 //go:embed internal/format/shards/*[^t].go
 //go:embed internal/frontend/dreyfile/*[^t].go internal/frontend/dreyfile/*[^t]est.go
@@ -50,6 +51,7 @@ import (
 //go:embed internal/rows/rowprogram/*[^t].go
 //go:embed internal/rows/totals/*[^t].go
 //go:embed internal/run/local/*[^s]t.go internal/run/local/*[^t].go
+//go:embed internal/sampler/blackbox/*[^t].go
 //go:embed internal/sampler/chain/*[^s]t.go internal/sampler/chain/*[^t].go internal/sampler/chain/*[^t]est.go
 //go:embed internal/sampler/check/*[^t].go
 //go:embed internal/sampler/job/*[^t].go

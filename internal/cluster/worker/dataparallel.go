@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -84,7 +85,7 @@ func (w *worker) share(r *run, g *transport.Grant) (*sharing, error) {
 	s.openTime = time.Since(r.began)
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.rows.Before = w.cfg.BeforeShards
-	s.rows.Late = func() { w.reportOverdue(s.ctx, r.id, w.cfg.Name, pass.ErrOverdue) } // so that its packs move
+	s.rows.Late = func() { w.reportOverdue(s.ctx, r.id, w.cfg.Name, task.ErrOverdue) } // so that its packs move
 	s.rows.Failed = func(err error) { w.handOver(s.ctx, r, g, err) }
 	if !s.slow {
 		s.workAlone()
@@ -106,7 +107,7 @@ func (s *sharing) workAlone() {
 
 // open creates the local executor with the given number of threads.
 func (s *sharing) open(threads int) error {
-	lost := func(p pass.Caller, err error) { s.skipPeer(p.(peer).name, err) }
+	lost := func(p task.Caller, err error) { s.skipPeer(p.(peer).name, err) }
 	if s.run.isJob() {
 		s.rows = pass.NewTeam(s.run.rows, threads, lost)
 		return nil
@@ -235,7 +236,7 @@ func (w *worker) askSharers(ctx context.Context, m *transport.Sharers) (*transpo
 
 // reportOverdue tells the coordinator if a peer was dropped for being too slow. A peer that hangs can't measure that itself.
 func (w *worker) reportOverdue(ctx context.Context, run transport.RunID, name transport.PartyID, reason error) {
-	if errors.Is(reason, pass.ErrOverdue) {
+	if errors.Is(reason, task.ErrOverdue) {
 		_, err := w.askSharers(ctx, &transport.Sharers{Run: run, All: true, Overdue: string(name)})
 		w.logError(nil, err)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -39,10 +39,10 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 		return fmt.Errorf("the states of %d chains take %s after a lockstep warmup, and at most %s can be sent: use fewer chains, or --kernel nuts",
 			chains, phrase.Bytes(size), phrase.Bytes(transport.MaxContent))
 	}
-	d := &driver{w: w, run: r, pool: pass.NewPool(w.coresPerTask(r))}
+	d := &driver{w: w, run: r, pool: taskpool.New(w.coresPerTask(r))}
 	defer func() { w.memory.shrink(r, d.reserved) }()
 	for range w.cfg.Slots {
-		d.pool.Add(&pass.Executor{Capacity: r.lanes(), Run: func(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
+		d.pool.Add(&taskpool.Executor{Capacity: r.lanes(), Run: func(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
 			return w.runTasks(ctx, r, shared, tasks)
 		}})
 	}
@@ -78,7 +78,7 @@ func (w *worker) warmUp(l *lease, r *run, made *block) error {
 type driver struct {
 	w        *worker
 	run      *run
-	pool     *pass.Pool
+	pool     *taskpool.Pool
 	reserved int64 // bytes
 }
 

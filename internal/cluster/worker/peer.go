@@ -49,7 +49,7 @@ func (p peer) open(ctx context.Context) error {
 	}
 }
 
-// Call implements pass.Caller. Peers release a run that has been idle, as it is before it is extended. They are asked
+// Call implements task.Caller. Peers release a run that has been idle, as it is before it is extended. They are asked
 // to open it again, since this worker would otherwise drop them all and read every shard itself.
 func (p peer) Call(ctx context.Context, input []byte) ([]byte, error) {
 	output, err := p.call(ctx, input)

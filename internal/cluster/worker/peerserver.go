@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
-	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/trouble"
@@ -197,7 +197,7 @@ func (g *peerServer) open(ctx context.Context, x *servedRun) (*run, answerFunc, 
 	if err != nil {
 		return nil, nil, err
 	}
-	tasks := &pass.TaskServer{}
+	tasks := &taskpool.TaskServer{}
 	answer := tasks.Serve
 	switch {
 	case r.sharing != nil:

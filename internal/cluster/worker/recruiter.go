@@ -1,6 +1,6 @@
 package worker
 
-// This file keeps peers in a pass.Pool: that of a lockstep warmup, or that of a run's replicas.
+// This file keeps peers in a taskpool.Pool: that of a lockstep warmup, or that of a run's replicas.
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -18,7 +18,7 @@ type recruiter struct {
 	w     *worker
 	run   *run
 	grant *transport.Grant
-	pool  *pass.Pool
+	pool  *taskpool.Pool
 	what  string // names the work in logs
 	lanes int    // the tasks that a slot runs at once
 	// wanted is how many slots of peers a round can use. They may be any workers'. 0 means the worker's group, as for rows.
@@ -85,7 +85,7 @@ func (x *recruiter) employ(ctx context.Context, name transport.PartyID, slots in
 	if err := p.open(ctx); err != nil {
 		return err
 	}
-	e := &pass.Executor{Run: pass.TasksOn(p, fmt.Sprint(x.w.command())), Capacity: slots * x.lanes, Lost: fail}
+	e := &taskpool.Executor{Run: taskpool.TasksOn(p, fmt.Sprint(x.w.command())), Capacity: slots * x.lanes, Lost: fail}
 	x.pool.Add(e)
 	defer x.pool.Remove(e)
 	x.w.cfg.Log.Info("peer joined "+x.what, "run", x.run.id, "other", name)

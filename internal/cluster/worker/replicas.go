@@ -9,15 +9,16 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// replicaMap implements pass.ParallelMap on a pool.
+// replicaMap implements taskpool.ParallelMap on a pool.
 type replicaMap struct {
-	own        *pass.Runner
-	pool       *pass.Pool
+	own        *taskpool.Runner
+	pool       *taskpool.Pool
 	stop       context.CancelFunc
 	recruiting sync.WaitGroup
 }
@@ -30,7 +31,7 @@ func (w *worker) shareReplicas(r *run, g *transport.Grant) (*replicaMap, error) 
 	}
 	m := &replicaMap{own: own}
 	// Other packs compete for this worker's cores, so even a few tasks are spread over all workers.
-	m.pool = pass.NewPool(MaxSlots, &pass.Executor{Run: m.runHere, Capacity: w.cfg.Slots})
+	m.pool = taskpool.New(MaxSlots, &taskpool.Executor{Run: m.runHere, Capacity: w.cfg.Slots})
 	ctx, stop := context.WithCancel(context.Background())
 	m.stop = stop
 	x := &recruiter{w: w, run: r, grant: g, pool: m.pool, what: "the replicas", lanes: 1}
@@ -38,7 +39,7 @@ func (w *worker) shareReplicas(r *run, g *transport.Grant) (*replicaMap, error) 
 	return m, nil
 }
 
-// runHere implements pass.Tasks.
+// runHere implements taskpool.Tasks.
 func (m *replicaMap) runHere(ctx context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
 	return m.own.Run(ctx, tasks)
 }

@@ -82,7 +82,8 @@ var below = map[string][]string{
 	"internal/cluster/worker":   {"internal/sampler/job", "internal/cluster/feature"},
 	"internal/cluster/feature":  {"pkg/store"},
 	"internal/sampler/job":      {"internal/sampler/chain"},
-	"internal/sampler/chain":    {"internal/sampler/lockstep", "pkg/svi"},
+	"internal/sampler/chain":    {"internal/sampler/lockstep", "internal/sampler/blackbox", "pkg/svi"},
+	"internal/sampler/blackbox": {"internal/rows"},
 	"internal/sampler/lockstep": {"internal/posterior", "pkg/kernels"},
 
 	// Neither kind of map depends on the other.

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -49,7 +50,7 @@ func team(t *testing.T, origin shards.Table, weights ...int) ([]*machine, *atomi
 	lost := new(atomic.Int64)
 	for _, w := range weights {
 		m := &machine{cache: must(shards.Cache(origin, t.TempDir()))}
-		m.Team = pass.NewTeam(m.cache, w, func(pass.Caller, error) { lost.Add(1) })
+		m.Team = pass.NewTeam(m.cache, w, func(task.Caller, error) { lost.Add(1) })
 		t.Cleanup(func() { must(0, errors.Join(m.Free(), m.cache.Close())) })
 		machines = append(machines, m)
 		members = append(members, pass.Member{Peer: m, Weight: w, Threads: w})

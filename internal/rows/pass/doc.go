@@ -7,7 +7,4 @@
 // runs of shards, across which a wide gradient stays in place, and the positions of a pass are vector lanes.
 // [Fold] is the pass for any other function of a shard. If the table is a [Team], each machine makes both kinds over its own
 // range of shards.
-//
-// A [Pool] distributes calls of a pure function of the whole data set, which any machine can make: the trajectories of
-// tempered replicas, and the rounds of a lockstep warmup. Teams and pools reach other machines through a [Caller].
 package pass

@@ -128,7 +128,7 @@ func (t *Team) fold(ctx context.Context, mapper any, list []int, progress *meter
 	err = t.scatter(ctx, list, resultsPerThread, func(ctx context.Context, x assignment) error {
 		r, err := t.ask(ctx, x.peer, request{Kind: mapShards, List: x.shards, Function: *f})
 		if err != nil || len(r.Results) != len(x.shards) {
-			return cmp.Or(err, errMalformed)
+			return cmp.Or(err, task.ErrMalformed)
 		}
 		for i, text := range r.Results {
 			e := &extents[x.shards[i]]
@@ -153,7 +153,7 @@ func (t *Team) fold(ctx context.Context, mapper any, list []int, progress *meter
 }
 
 func (t *Team) repetitionOf(f *function) repetition {
-	return func(ctx context.Context, peer Caller, list []int) error {
+	return func(ctx context.Context, peer task.Caller, list []int) error {
 		for some := range slices.Chunk(list, resultsPerThread*t.server.threads) {
 			if _, err := t.ask(ctx, peer, request{Kind: mapShards, List: some, Function: *f}); err != nil {
 				return err

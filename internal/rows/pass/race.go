@@ -8,10 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 )
 
-// The time that a member has beyond lateFactor times that of the others. Dropping it makes them load its shards.
+// The time that a member has beyond task.LateFactor times that of the others. Dropping it makes them load its shards.
 const (
 	grace = 15 * time.Second // half of what a bad worker may cost a command
 	// longGrace is for parts that can't be compared, such as one that is being loaded with those that were loaded before.
@@ -32,12 +33,12 @@ type pace struct {
 // dropped before it could have done their work itself.
 func (p pace) allows(count int) time.Duration {
 	ratio := max(1, float64(count)/float64(p.shards))
-	return p.took + time.Duration((lateFactor-1)*ratio*float64(p.took))
+	return p.took + time.Duration((task.LateFactor-1)*ratio*float64(p.took))
 }
 
 // entrant is a member that is working on its part.
 type entrant struct {
-	peer    Caller // nil for this machine
+	peer    task.Caller // nil for this machine
 	shards  int
 	overdue func() // is called if it misses the deadline
 }
@@ -113,7 +114,7 @@ func (r *race) setDeadline() {
 		return
 	case others.members == 0: // this machine has no part, so all that have one may hang
 		_, last := r.team.Made()
-		r.deadline = r.began.Add(lateFactor*last + longGrace)
+		r.deadline = r.began.Add(task.LateFactor*last + longGrace)
 	case areEqual || (r.isMinority() && !r.earlier.redivided):
 		r.deadline = r.began.Add(others.allows(left) + grace)
 	default:
@@ -178,7 +179,7 @@ func (t *Team) fetches() (int, time.Time) {
 }
 
 // isLoading reports whether a member has fetched a shard within the last grace. peer is nil for this machine.
-func (t *Team) isLoading(ctx context.Context, peer Caller) bool {
+func (t *Team) isLoading(ctx context.Context, peer task.Caller) bool {
 	if peer == nil {
 		_, last := t.fetches()
 		return time.Since(last) < grace

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -81,8 +82,8 @@ func TestDeadlines(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var members []Member
 			overdue := make(chan int, len(c.machines))
-			lost := func(peer Caller, err error) {
-				if err != ErrOverdue {
+			lost := func(peer task.Caller, err error) {
+				if err != task.ErrOverdue {
 					t.Errorf("%s: %v", name, err)
 				}
 				overdue <- slices.IndexFunc(members, func(m Member) bool { return m.Peer == peer })

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
@@ -181,14 +182,14 @@ func (l *Holder) pass(ctx context.Context, q request, into collector) error {
 }
 
 func (l *Holder) repetitionOf(q request) repetition {
-	return func(ctx context.Context, peer Caller, list []int) error {
+	return func(ctx context.Context, peer task.Caller, list []int) error {
 		q := q
 		q.List = list
 		return l.askPeer(ctx, peer, q, newShardSums(0), &meter{})
 	}
 }
 
-func (l *Holder) askPeer(ctx context.Context, peer Caller, q request, into collector, progress *meter) error {
+func (l *Holder) askPeer(ctx context.Context, peer task.Caller, q request, into collector, progress *meter) error {
 	f, err := l.portable()
 	if err != nil {
 		return err
@@ -200,7 +201,7 @@ func (l *Holder) askPeer(ctx context.Context, peer Caller, q request, into colle
 	}
 	bytes := q.Order.sumBytes(l.program, q.Positions...)
 	if !slices.EqualFunc(r.Nodes, r.Results, func(_ node, sum []byte) bool { return len(sum) == bytes }) {
-		return errMalformed
+		return task.ErrMalformed
 	}
 	for i, n := range r.Nodes {
 		into.add(n, r.Results[i])

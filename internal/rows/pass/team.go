@@ -4,7 +4,6 @@ package pass
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"runtime"
@@ -13,21 +12,16 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
-// A Caller reaches the Team of the same table, or the TaskServer of the same function, on another machine of the same version.
-type Caller interface {
-	// Call returns the result of its Serve. It waits for a slow machine, and fails if the machine does.
-	Call(ctx context.Context, request []byte) ([]byte, error)
-}
-
 // Member is a machine of a Team.
 type Member struct {
-	Peer    Caller // nil for this machine
-	Weight  int    // its relative share of the shards; 0 only for this machine, which then gets them if no peer is left
-	Threads int    // determines the size of its assignments; 0 means 1
+	Peer    task.Caller // nil for this machine
+	Weight  int         // its relative share of the shards; 0 only for this machine, which then gets them if no peer is left
+	Threads int         // determines the size of its assignments; 0 means 1
 }
 
 // Team is a table whose shards are divided among machines. Fold, a Holder and Pick leave each shard to its owner, with the
@@ -46,7 +40,7 @@ type Team struct {
 	passTimer
 	meter  loadMeter
 	server server
-	lost   func(Caller, error)
+	lost   func(task.Caller, error)
 
 	assigned chan struct{} // closed by the first Use; before that this machine would read all shards
 
@@ -58,13 +52,13 @@ type Team struct {
 }
 
 // NewTeam returns a team whose passes wait for Use. threads is as for Local. lost is called for a peer that is dropped.
-func NewTeam(t shards.Table, threads int, lost func(Caller, error)) *Team {
+func NewTeam(t shards.Table, threads int, lost func(task.Caller, error)) *Team {
 	return &Team{Table: t, server: server{table: t, threads: threadsOrAll(threads)}, lost: lost, assigned: make(chan struct{})}
 }
 
 // Share returns a team for a holder's table, and divides the holder's passes among it. All members have such a holder, so
 // its program is never sent.
-func Share(own *Holder, lost func(Caller, error)) *Team {
+func Share(own *Holder, lost func(task.Caller, error)) *Team {
 	own.team = NewTeam(own.table, own.threads, lost)
 	own.team.server.common = own
 	own.portable = func() (*function, error) { return &function{}, nil }
@@ -100,14 +94,17 @@ func (t *Team) division() (_ []Member, _ []Range, isReplaced func() bool) {
 
 // Ranges returns the shards that each of some members would own.
 func (t *Team) Ranges(members []Member) []Range {
-	weights := mapSlice(members, func(m Member) int { return m.Weight })
+	var weights []int
+	for _, m := range members {
+		weights = append(weights, m.Weight)
+	}
 	if len(members) == 1 {
 		weights[0] = 1
 	}
 	return DivideShards(t.Count(), weights)
 }
 
-func (t *Team) drop(peer Caller, err error) {
+func (t *Team) drop(peer task.Caller, err error) {
 	t.mu.Lock()
 	t.members = slices.DeleteFunc(slices.Clone(t.members), func(m Member) bool { return m.Peer == peer })
 	t.mu.Unlock()
@@ -116,7 +113,7 @@ func (t *Team) drop(peer Caller, err error) {
 
 // assignment is some of the shards that a member owns.
 type assignment struct {
-	peer   Caller // nil for this machine
+	peer   task.Caller // nil for this machine
 	owned  Range
 	shards []int
 }
@@ -150,7 +147,10 @@ func (t *Team) scatter(ctx context.Context, list []int, batch int, do func(conte
 // those that were not begun when the division was replaced.
 func (t *Team) attempt(ctx context.Context, list []int, batch int, earlier *pace, do func(context.Context, assignment) error) (left []int, err error) {
 	members, ranges, isReplaced := t.division()
-	parts := mapSlice(ranges, func(r Range) []int { return r.within(list) })
+	var parts [][]int
+	for _, r := range ranges {
+		parts = append(parts, r.within(list))
+	}
 	work := func(ctx context.Context, i int) (err error) {
 		m := members[i]
 		for len(parts[i]) > 0 && err == nil {
@@ -183,7 +183,7 @@ func (t *Team) attempt(ctx context.Context, list []int, batch int, earlier *pace
 		if m.Peer != nil {
 			var giveUp context.CancelCauseFunc
 			asked[i], giveUp = context.WithCancelCause(ctx)
-			working[i].overdue = func() { giveUp(ErrOverdue) }
+			working[i].overdue = func() { giveUp(task.ErrOverdue) }
 		}
 	}
 	race := t.newRace(ctx, working, *earlier)
@@ -199,8 +199,8 @@ func (t *Team) attempt(ctx context.Context, list []int, batch int, earlier *pace
 			case err == nil:
 			case asked[i].Err() == nil:
 				t.drop(m.Peer, err)
-			case context.Cause(asked[i]) == ErrOverdue:
-				t.drop(m.Peer, ErrOverdue)
+			case context.Cause(asked[i]) == task.ErrOverdue:
+				t.drop(m.Peer, task.ErrOverdue)
 			}
 		})
 	}
@@ -231,21 +231,19 @@ func (t *Team) watch(ctx context.Context, fail context.CancelCauseFunc) {
 }
 
 // ask has a member serve a request. A peer is sent the function only if it doesn't have it yet.
-func (t *Team) ask(ctx context.Context, peer Caller, q request) (*reply, error) {
+func (t *Team) ask(ctx context.Context, peer task.Caller, q request) (*reply, error) {
 	if peer == nil {
 		return t.server.serve(ctx, &q)
 	}
 	for _, body := range [][]byte{nil, q.Function.Body} {
 		q.Function.Body = body
 		r := &reply{}
-		if err := call(ctx, peer, &q, r); err != nil || !r.NeedsFunction {
+		if err := task.Ask(ctx, peer, &q, r); err != nil || !r.NeedsFunction {
 			return r, err
 		}
 	}
-	return nil, errMalformed
+	return nil, task.ErrMalformed
 }
-
-var errMalformed = errors.New("the reply does not match the request")
 
 // Pick implements shards.Picker.
 func (t *Team) Pick(ctx context.Context, rows []int, dst [][]byte) error {
@@ -272,7 +270,7 @@ func (t *Team) Pick(ctx context.Context, rows []int, dst [][]byte) error {
 			return err
 		}
 		if !slices.EqualFunc(r.Results, sizes, func(column []byte, size int) bool { return len(column) == size*len(places) }) {
-			return errMalformed
+			return task.ErrMalformed
 		}
 		for c, size := range sizes {
 			for k, i := range places {

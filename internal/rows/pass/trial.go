@@ -6,22 +6,24 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/drey-sampler/drey/internal/execute/task"
 )
 
-// trialGrace is the time that a trial has beyond lateFactor times that of a pass, to compile and to load shards.
+// trialGrace is the time that a trial has beyond task.LateFactor times that of a pass, to compile and to load shards.
 const trialGrace = time.Minute
 
 var errNoPass = errors.New("there is no pass to repeat")
 
-// Try has a peer repeat the latest pass over all rows on some shards, and discards the result. It returns ErrOverdue if that
+// Try has a peer repeat the latest pass over all rows on some shards, and discards the result. It returns task.ErrOverdue if that
 // takes far longer than the pass.
-func (t *Team) Try(ctx context.Context, peer Caller, part Range) error {
+func (t *Team) Try(ctx context.Context, peer task.Caller, part Range) error {
 	latest := t.latest.Load()
 	if latest == nil || part.From == part.Until {
 		return errNoPass
 	}
 	_, took := t.Made()
-	ctx, cancel := context.WithTimeoutCause(ctx, lateFactor*took+trialGrace, ErrOverdue)
+	ctx, cancel := context.WithTimeoutCause(ctx, task.LateFactor*took+trialGrace, task.ErrOverdue)
 	defer cancel()
 	err := (*latest)(ctx, peer, part.List())
 	if err != nil && ctx.Err() != nil {
@@ -31,4 +33,4 @@ func (t *Team) Try(ctx context.Context, peer Caller, part Range) error {
 }
 
 // repetition asks a peer for its part of an earlier pass.
-type repetition func(ctx context.Context, peer Caller, list []int) error
+type repetition func(ctx context.Context, peer task.Caller, list []int) error

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/rows/pass"
@@ -51,7 +52,7 @@ type Config struct {
 	// Pass sums over the rows. nil means this machine does. The caller closes it after the program.
 	Pass pass.Pass
 	// ReplicaMap runs the trajectories of ConcurrentReplicas. nil means this machine does. The caller closes it.
-	ReplicaMap pass.ParallelMap
+	ReplicaMap taskpool.ParallelMap
 
 	tiles int // see Packing
 }

@@ -7,8 +7,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/blackbox"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/bundle"
@@ -40,13 +42,13 @@ type Program struct {
 	layout         *layout
 	starters       map[*tensor.Func]*starter // by Start.Init
 	tuner          *tuner
-	first          [][]byte         // initial inputs of adaptation
-	pass           pass.Pass        // nil if the kernel requests no sums
-	staged         *stagedDensity   // nil unless the host evaluates the whole density
-	replicas       pass.ParallelMap // nil without concurrent replicas
-	runner         *pass.Runner     // the same, if this program owns it
-	capacity       int              // rows of the buffers of draws
-	chunk          int              // rows that a device constrains at a time; 0 without one
+	first          [][]byte             // initial inputs of adaptation
+	pass           pass.Pass            // nil if the kernel requests no sums
+	staged         *stagedDensity       // nil unless the host evaluates the whole density
+	replicas       taskpool.ParallelMap // nil without concurrent replicas
+	runner         *taskpool.Runner     // the same, if this program owns it
+	capacity       int                  // rows of the buffers of draws
+	chunk          int                  // rows that a device constrains at a time; 0 without one
 }
 
 // Compile compiles the programs for a model's bundle and its data columns. starts has one entry for all chains, or one
@@ -60,7 +62,7 @@ func Compile(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, cfg 
 	p.columns = compiled.Data(columns)
 	if p.pass = cfg.Pass; b.HasBlackBox() && p.pass == nil {
 		var err error
-		if p.pass, err = pass.DialBlackBox(); err != nil {
+		if p.pass, err = blackbox.Dial(); err != nil {
 			return nil, err
 		}
 	}

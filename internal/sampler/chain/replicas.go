@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
@@ -23,7 +23,7 @@ func (c Config) ConcurrentReplicas(dim int) int {
 
 // NewReplicaRunner returns a runner for those replicas' trajectories. threads is the number of threads; 0 means one per
 // core.
-func NewReplicaRunner(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, threads int) (*pass.Runner, error) {
+func NewReplicaRunner(eng engine.Engine, b *bundle.Bundle, columns []dataset.Column, threads int) (*taskpool.Runner, error) {
 	target := bundle.Target{LogDensity: b.LogDensity}
 	in := append([]tensor.Param{{Name: "errand", DType: target.Float(), Shape: []int{kernels.TrajectoryTaskWidth(target.Dim())}}}, b.LogDensity.In[1:]...)
 	f, err := tensor.Trace("trajectory", target.Float(), in, func(v []tensor.Value) []tensor.Value {
@@ -35,7 +35,7 @@ func NewReplicaRunner(eng engine.Engine, b *bundle.Bundle, columns []dataset.Col
 	if err != nil {
 		return nil, err
 	}
-	return pass.NewRunner(eng, f, compiled.Data(columns), threads)
+	return taskpool.NewRunner(eng, f, compiled.Data(columns), threads)
 }
 
 // moveReplicas computes the replica trajectories of the requesting lanes.

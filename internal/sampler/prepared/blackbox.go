@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/blackbox"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -24,8 +24,8 @@ func (b *builder) withBlackBox() (*model.Reduced, error) {
 	switch {
 	case c.IsVariational():
 		return nil, &plan.InputError{Err: errors.New("a fit needs gradients, which a black-box function lacks: sample it, or write it in JAX as a drey.LogDensity")}
-	case !pass.OffersBlackBox():
-		return nil, &plan.InputError{Err: pass.ErrNoBlackBox}
+	case !blackbox.IsOffered():
+		return nil, &plan.InputError{Err: blackbox.ErrNotOffered}
 	case !takesBlackBox(c.Traits()):
 		return nil, &plan.InputError{Err: message.Errorf("--kernel %s cannot sample a black-box function: use %s", c.Kernel, strings.Join(settings.KernelsWhere(takesBlackBox), " or "))}
 	case b.usesGibbs() || len(c.Transport.Text) > 0:

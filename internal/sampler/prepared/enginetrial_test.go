@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
@@ -51,7 +52,7 @@ func TestTrySampler(t *testing.T) {
 		if !strings.Contains(said, c.says) || c.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
 			t.Errorf("%q and %+v, want %q", said, choice, c.says)
 		}
-		if p.onXLA() != c.wins || (p.Chain.HalveSteps == plan.No) != c.wins || (p.Batch == 2 && p.Slots() == 3) != c.wins {
+		if engines.Of(p.Engine).Vectorises() != c.wins || (p.Chain.HalveSteps == plan.No) != c.wins || (p.Batch == 2 && p.Slots() == 3) != c.wins {
 			t.Errorf("%s: %s in %d packs of %d, halving %s", said, p.Engine.Name(), p.Slots(), p.Batch, p.Chain.HalveSteps)
 		}
 	}

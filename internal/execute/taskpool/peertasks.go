@@ -1,4 +1,4 @@
-package pass
+package taskpool
 
 // This file sends the tasks of a Pool to another machine. Most of a round's shared numbers are a metric that seldom changes,
 // so a call has only those that differ from the last one's.
@@ -34,13 +34,13 @@ type tasksReply struct {
 
 // TasksOn returns the function of a peer's TaskServer. No other caller may have the same name. The shared numbers of a call must
 // not change afterwards.
-func TasksOn(peer Caller, name string) Tasks {
+func TasksOn(peer task.Caller, name string) Tasks {
 	c := &taskClient{peer: peer, last: sharedID{Client: name}}
 	return c.run
 }
 
 type taskClient struct {
-	peer Caller
+	peer task.Caller
 
 	mu     sync.Mutex // guards the fields below
 	last   sharedID
@@ -59,7 +59,7 @@ func (c *taskClient) run(ctx context.Context, shared []float64, tasks [][]float6
 		q.Kept = kept
 		q.Shared = floatBytes(shared[:len(shared)-kept])
 		var r tasksReply
-		if err := call(ctx, c.peer, &q, &r); err != nil {
+		if err := task.Ask(ctx, c.peer, &q, &r); err != nil {
 			return nil, err
 		}
 		if r.NeedsShared {
@@ -71,19 +71,7 @@ func (c *taskClient) run(ctx context.Context, shared []float64, tasks [][]float6
 		}
 		return mapSlice(r.Results, parseFloats), nil
 	}
-	return nil, errMalformed
-}
-
-// call sends a request and decodes its reply. Both are pointers to plain values.
-func call(ctx context.Context, peer Caller, request, reply any) error {
-	text, err := task.Marshal(request)
-	if err != nil {
-		return err
-	}
-	if text, err = peer.Call(ctx, text); err != nil {
-		return err
-	}
-	return task.Encoded{Body: text}.Decode(reply)
+	return nil, task.ErrMalformed
 }
 
 // TaskServer is the other side of TasksOn.

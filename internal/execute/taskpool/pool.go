@@ -1,14 +1,14 @@
-package pass
+package taskpool
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
@@ -26,13 +26,9 @@ type Executor struct {
 	delay atomic.Int64 // in ns: how far its batches have lately exceeded their allowances
 }
 
-// ErrOverdue is the reason for dropping a machine that answers, but takes far longer than the others.
-var ErrOverdue = errors.New("it takes far longer than the others")
-
-// An executor's batch may take lateFactor times as long as the others of its round, plus the time of its messages. The excess adds
-// up over rounds, so that short ones are judged too, and may reach maxDelay. All three are chosen to be well beyond noise.
+// An executor's batch may take task.LateFactor times as long as the others of its round, plus the time of its messages. The excess adds
+// up over rounds, so that short ones are judged too, and may reach maxDelay. Both are chosen to be well beyond noise.
 const (
-	lateFactor  = 4
 	messageTime = 10 * time.Millisecond
 	maxDelay    = 2 * time.Second
 )
@@ -47,9 +43,9 @@ type Pool struct {
 	executors []*Executor // earlier ones are preferred
 }
 
-// NewPool returns a pool of some executors, of which at least one must have no Lost. Each task can use the given number
+// New returns a pool of some executors, of which at least one must have no Lost. Each task can use the given number
 // of cores, where an executor has one for each task of its capacity.
-func NewPool(cores int, executors ...*Executor) *Pool {
+func New(cores int, executors ...*Executor) *Pool {
 	return &Pool{cores: cores, joined: make(chan struct{}, 1), executors: executors}
 }
 
@@ -84,7 +80,10 @@ type batch struct {
 // Run runs a round. Rounds may be concurrent if all executors allow that.
 func (p *Pool) Run(ctx context.Context, shared []float64, tasks [][]float64) ([][]float64, error) {
 	out := make([][]float64, len(tasks))
-	waiting := Range{Until: len(tasks)}.List()
+	waiting := make([]int, len(tasks))
+	for i := range waiting {
+		waiting[i] = i
+	}
 	busy := map[*Executor]*batch{}
 	done := make(chan *batch)
 	defer func() {
@@ -139,7 +138,7 @@ func (p *Pool) await(done <-chan *batch, busy map[*Executor]*batch, allowance ti
 	for x, b := range busy {
 		if judges {
 			left := allowance + maxDelay - time.Duration(x.delay.Load()) - time.Since(b.began)
-			defer time.AfterFunc(left, func() { b.cancel(ErrOverdue) }).Stop()
+			defer time.AfterFunc(left, func() { b.cancel(task.ErrOverdue) }).Stop()
 		}
 	}
 	select {
@@ -158,7 +157,7 @@ func (b *batch) account(allowance time.Duration) time.Duration {
 		excess = took - allowance
 	}
 	b.by.delay.Store(max(0, b.by.delay.Load()+int64(excess)))
-	return max(allowance, lateFactor*took+messageTime)
+	return max(allowance, task.LateFactor*took+messageTime)
 }
 
 // deal yields how many of some tasks each executor takes. If there are too few to fill them all, it fills each only so far

@@ -1,4 +1,4 @@
-package pass_test
+package taskpool_test
 
 import (
 	"context"
@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -24,7 +24,7 @@ func TestDistributedMap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := pass.NewRunner(wasm.Engine{}, f, [][]byte{nil, engine.Bytes(tensor.ArrayOf(tensor.F64, nil, []float64{3}))}, 2)
+	own, err := taskpool.NewRunner(wasm.Engine{}, f, [][]byte{nil, engine.Bytes(tensor.ArrayOf(tensor.F64, nil, []float64{3}))}, 2)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,13 +32,13 @@ func TestDistributedMap(t *testing.T) {
 	run := func(ctx context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
 		return own.Run(ctx, tasks)
 	}
-	good := &pass.TaskServer{Run: run}
-	short := &pass.TaskServer{Run: func(context.Context, []float64, [][]float64) ([][]float64, error) { return nil, nil }}
+	good := &taskpool.TaskServer{Run: run}
+	short := &taskpool.TaskServer{Run: func(context.Context, []float64, [][]float64) ([][]float64, error) { return nil, nil }}
 	dead := func(context.Context, []byte) ([]byte, error) { return nil, errors.New("it was killed") }
 	lost := 0
-	pool := pass.NewPool(1, &pass.Executor{Run: run, Capacity: 1})
+	pool := taskpool.New(1, &taskpool.Executor{Run: run, Capacity: 1})
 	for _, peer := range []callerFunc{good.Serve, short.Serve, dead} {
-		pool.Add(&pass.Executor{Run: pass.TasksOn(peer, "test"), Capacity: 1, Lost: func(error) { lost++ }})
+		pool.Add(&taskpool.Executor{Run: taskpool.TasksOn(peer, "test"), Capacity: 1, Lost: func(error) { lost++ }})
 	}
 	var arguments, want [][]float64
 	for i := range 10 {
@@ -57,7 +57,7 @@ func TestDistributedMap(t *testing.T) {
 // TestSharedNumbersAreSentOnce checks that a call omits the unchanged end of its shared numbers, unless another client has
 // replaced them on the server.
 func TestSharedNumbersAreSentOnce(t *testing.T) {
-	server := &pass.TaskServer{Run: func(_ context.Context, shared []float64, _ [][]float64) ([][]float64, error) {
+	server := &taskpool.TaskServer{Run: func(_ context.Context, shared []float64, _ [][]float64) ([][]float64, error) {
 		return [][]float64{shared}, nil
 	}}
 	sent := 0
@@ -66,9 +66,9 @@ func TestSharedNumbersAreSentOnce(t *testing.T) {
 		return server.Serve(ctx, request)
 	})
 	const length = 100
-	a, b := pass.TasksOn(peer, "a"), pass.TasksOn(peer, "b")
+	a, b := taskpool.TasksOn(peer, "a"), taskpool.TasksOn(peer, "b")
 	for i, c := range []struct {
-		client pass.Tasks
+		client taskpool.Tasks
 		rest   float64
 		whole  bool
 	}{{a, 1, true}, {a, 1, false}, {b, 2, true}, {a, 1, true}, {a, 1, false}} {

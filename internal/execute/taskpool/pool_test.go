@@ -1,4 +1,4 @@
-package pass_test
+package taskpool_test
 
 import (
 	"context"
@@ -8,13 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/execute/taskpool"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
 // adder returns an executor that adds the shared number to each task, which takes a second, or fails with err then.
-func adder(capacity int, err error) *pass.Executor {
-	return &pass.Executor{Capacity: capacity, Run: func(_ context.Context, shared []float64, tasks [][]float64) (out [][]float64, _ error) {
+func adder(capacity int, err error) *taskpool.Executor {
+	return &taskpool.Executor{Capacity: capacity, Run: func(_ context.Context, shared []float64, tasks [][]float64) (out [][]float64, _ error) {
 		time.Sleep(time.Second)
 		for _, t := range tasks {
 			out = append(out, []float64{t[0] + shared[0]})
@@ -29,7 +30,7 @@ func TestPool(t *testing.T) {
 		broken, lost := errors.New("broken"), 0
 		failing := adder(3, broken)
 		failing.Lost = func(error) { lost++ }
-		p := pass.NewPool(1, adder(1, nil), failing)
+		p := taskpool.New(1, adder(1, nil), failing)
 		time.AfterFunc(1500*time.Millisecond, func() { p.Add(adder(8, nil)) })
 		var tasks [][]float64
 		for i := range 9 {
@@ -47,7 +48,7 @@ func TestPool(t *testing.T) {
 				}
 			}
 		}
-		if _, err := pass.NewPool(1, adder(1, broken), adder(1, nil)).Run(t.Context(), []float64{0}, tasks); err != broken {
+		if _, err := taskpool.New(1, adder(1, broken), adder(1, nil)).Run(t.Context(), []float64{0}, tasks); err != broken {
 			t.Errorf("an executor that can't be lost has failed: %v", err)
 		}
 	})
@@ -69,9 +70,9 @@ func TestPoolSpreadsTasks(t *testing.T) {
 		{8, 12, []int{4, 2}, []int{8, 4}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			p, got := pass.NewPool(c.cores), make([]int, len(c.capacity))
+			p, got := taskpool.New(c.cores), make([]int, len(c.capacity))
 			for i, capacity := range c.capacity {
-				p.Add(&pass.Executor{Capacity: capacity, Run: func(_ context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
+				p.Add(&taskpool.Executor{Capacity: capacity, Run: func(_ context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
 					time.Sleep(time.Second)
 					got[i] += len(tasks)
 					return tasks, nil
@@ -88,19 +89,21 @@ func TestPoolSpreadsTasks(t *testing.T) {
 // seconds, and that one which is three times as slow stays.
 func TestPoolDropsSlowExecutor(t *testing.T) {
 	const round, rounds = 10 * time.Millisecond, 200
-	taking := func(d time.Duration) *pass.Executor {
-		return &pass.Executor{Capacity: 1, Run: func(ctx context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
+	taking := func(d time.Duration) *taskpool.Executor {
+		return &taskpool.Executor{Capacity: 1, Run: func(ctx context.Context, _ []float64, tasks [][]float64) ([][]float64, error) {
 			return tasks, concurrent.Sleep(ctx, d)
 		}}
 	}
-	for took, want := range map[time.Duration]error{3 * round: nil, 10 * round: pass.ErrOverdue, time.Hour: pass.ErrOverdue} {
+	for took, want := range map[time.Duration]error{3 * round: nil, 10 * round: task.ErrOverdue, time.Hour: task.ErrOverdue} {
 		synctest.Test(t, func(t *testing.T) {
 			var reason error
 			slow := taking(took)
 			slow.Lost = func(err error) { reason = err }
-			p, begin := pass.NewPool(1, taking(round), slow), time.Now()
+			p, begin := taskpool.New(1, taking(round), slow), time.Now()
 			for range rounds {
-				must(p.Run(t.Context(), nil, make([][]float64, 2)))
+				if _, err := p.Run(t.Context(), nil, make([][]float64, 2)); err != nil {
+					t.Fatal(err)
+				}
 			}
 			if alone := 2 * round * rounds; reason != want || time.Since(begin) > alone+4*time.Second {
 				t.Errorf("batches of %v: dropped with %v, and all rounds took %v", took, reason, time.Since(begin))

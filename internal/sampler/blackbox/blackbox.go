@@ -1,7 +1,6 @@
-package pass
-
-// This file has the pass whose "sum" is a function in the process that started drey: a black-box log density.
+// Package blackbox has the pass whose "sum" is a function in the process that started drey: a black-box log density.
 // docs/adr/0072-black-boxes-and-guides.md has the protocol.
+package blackbox
 
 import (
 	"context"
@@ -15,23 +14,25 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/drey-sampler/drey/internal/rows/pass"
 )
 
-// BlackBoxVariable names the environment variable in which the parent process gives the loopback port at which it
+// Variable names the environment variable in which the parent process gives the loopback port at which it
 // evaluates a black box, and the token that it expects first: "PORT TOKEN".
-const BlackBoxVariable = "DREY_BLACK_BOX"
+const Variable = "DREY_BLACK_BOX"
 
-// ErrNoBlackBox means that no process offers to evaluate the black box.
-var ErrNoBlackBox = errors.New("the model's log density is a Python function, which only drey.sample can call: sample the drey.BlackBox there")
+// ErrNotOffered means that no process offers to evaluate the black box.
+var ErrNotOffered = errors.New("the model's log density is a Python function, which only drey.sample can call: sample the drey.BlackBox there")
 
-// OffersBlackBox reports whether the parent process evaluates a black box.
-func OffersBlackBox() bool { return os.Getenv(BlackBoxVariable) != "" }
+// IsOffered reports whether the parent process evaluates a black box.
+func IsOffered() bool { return os.Getenv(Variable) != "" }
 
-// DialBlackBox connects to the parent process. The pass returns a zero gradient.
-func DialBlackBox() (Pass, error) {
-	port, token, _ := strings.Cut(os.Getenv(BlackBoxVariable), " ")
+// Dial connects to the parent process. The pass returns a zero gradient.
+func Dial() (pass.Pass, error) {
+	port, token, _ := strings.Cut(os.Getenv(Variable), " ")
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return nil, ErrNoBlackBox
+		return nil, ErrNotOffered
 	}
 	conn, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", port))
 	if err != nil {
@@ -50,9 +51,9 @@ type blackBox struct {
 }
 
 // Sums sends all positions in one request, and waits for their log densities.
-func (b *blackBox) Sums(_ context.Context, order Order, positions [][]float64) ([]Sum, error) {
-	if order == Force {
-		return nil, fmt.Errorf("%w: it is a black box", ErrNoForce)
+func (b *blackBox) Sums(_ context.Context, order pass.Order, positions [][]float64) ([]pass.Sum, error) {
+	if order == pass.Force {
+		return nil, fmt.Errorf("%w: it is a black box", pass.ErrNoForce)
 	}
 	if len(positions) == 0 {
 		return nil, nil
@@ -73,9 +74,9 @@ func (b *blackBox) Sums(_ context.Context, order Order, positions [][]float64) (
 	if err != nil {
 		return nil, fmt.Errorf("the black-box function gave no answer: %w", err)
 	}
-	sums, zeros := make([]Sum, len(positions)), make([]float64, len(positions[0]))
+	sums, zeros := make([]pass.Sum, len(positions)), make([]float64, len(positions[0]))
 	for i := range sums {
-		sums[i] = Sum{Value: math.Float64frombits(binary.LittleEndian.Uint64(answer[8*i:])), Gradient: zeros}
+		sums[i] = pass.Sum{Value: math.Float64frombits(binary.LittleEndian.Uint64(answer[8*i:])), Gradient: zeros}
 	}
 	return sums, nil
 }
