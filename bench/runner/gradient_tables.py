@@ -6,9 +6,10 @@ from statistics import median
 from bench.runner.markdown import figure, table
 from bench.runner.outcomes import by_case, grouped, matches
 from bench.runner.records import Record
-from bench.runner.tables import MATCH_COLUMNS, match_row, time_and_ess
+from bench.runner.tables import MATCH_COLUMNS, match_row, ratio_row, time_and_ess
 
 SUFFIX = "-gradient"  # of the names of the tools that time gradients
+PUBLISHED = ("covid_", "pk_")  # the prefixes of the hard models that are not from posteriordb
 
 
 def milliseconds(runs: list[Record], clock: str = "seconds") -> float:
@@ -49,3 +50,24 @@ def convergence(records: list[Record]) -> str:
     if alone:
         parts += ["No peer sampled these:", table(MATCH_COLUMNS[:3], alone)]
     return "\n\n".join(parts)
+
+
+def hard_summary(records: list[Record]) -> str:
+    """Returns the speed-ups over CmdStan's gradients, for posteriordb and for the published models."""
+    ratios: dict[bool, list[float]] = {False: [], True: []}
+    for case, runs in by_case(records).items():
+        ratios[case.startswith(PUBLISHED)].append(speed_up(runs, "CmdStan"))
+    rows = [ratio_row("posteriordb", ratios[False]), ratio_row("published, held out", ratios[True])]
+    return table(["speed-up of a gradient", "models", "least", "median", "greatest"], rows)
+
+
+def convergence_summary(records: list[Record]) -> str:
+    """Returns a table of the cases that a peer sampled too, and a sentence about the others."""
+    found = matches(records).items()
+    compared = table(MATCH_COLUMNS, (match_row(case, match) for case, match in found if match.theirs))
+    alone = [match.ours for _, match in found if match.ours and not match.theirs]
+    seconds = [ours.seconds for ours in alone if ours.run]
+    if not seconds:
+        return compared
+    times = f"{figure(min(seconds))} to {figure(max(seconds))} CPU s"
+    return f"{compared}\n\nOf {len(alone)} more that no peer sampled, drey converged on {len(seconds)}, in {times}."

@@ -32,11 +32,9 @@ def against_process(records: list[Record]) -> tuple[str, str]:
 
 
 def held_out(records: list[Record]) -> tuple[str, str]:
-    """Takes the median over all models, since leaving out those that the peer did not finish would drop the slowest."""
     found = tables.complete(records).values()
-    speed_up = figure(median(map(tables.least_speed_up, found)), "×")
     ours, theirs = tables.count_converged(found)
-    result = f"median speed-up at least **{speed_up}**; converged on {ours} of {len(found)}"
+    result = f"{speed_ups([match.speed_up for match in found])}; converged on {ours} of {len(found)}"
     return result, f"stanli's sampling alone; it converged on {theirs}"
 
 

@@ -56,16 +56,16 @@ def rendered(suites: dict[str, list[Record]]) -> dict[Path, str]:
         "machine": f"Each suite ran on one machine:\n\n{machines(suites)}\n\n{tool_versions(timed)}",
         "held-out": tables.held_out(held_out),
         "large": tables.large(suites["large"]),
-        "tall": tall_tables.table(suites["tall"]),
-        "tall-growth": tall_tables.growth(suites["tall-growth"]),
-        "scaling": tables.scaling(suites["scaling"]),
+        "tall": tall_tables.against_peers(suites["tall"]),
+        "tall-growth": tall_tables.growth(suites["tall-growth"], by_process=False),
+        "scaling": tables.scaling_summary(suites["scaling"]),
         "posteriordb": tables.posteriordb(suites["posteriordb"]),
         "losses": tables.losses(suites["posteriordb"]),
         "gradients": gradient_tables.gradients(suites["gradients"]),
-        "hard-gradients": gradient_tables.gradients(suites["hard-gradients"]),
-        "hard": gradient_tables.convergence(suites["hard"]),
+        "hard-gradients": gradient_tables.hard_summary(suites["hard-gradients"]),
+        "hard": gradient_tables.convergence_summary(suites["hard"]),
         "xla-step": xla_tables.step(suites["xla-step"]),
-        "xla": xla_tables.default(suites["xla"]),
+        "xla": xla_tables.against_numpyro(suites["xla"]),
     }
     return {
         page: filled(page.read_text(), blocks | {"headline": headline.figures(suites, link)})

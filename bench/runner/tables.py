@@ -10,7 +10,7 @@ from bench.runner.records import TARGET_ESS, Record, Result
 from bench.scaling.held_out import HELD_OUT
 
 CORES = (16, 128)
-LOSSES_SHOWN = 8
+LOSSES_SHOWN = 5
 MATCH_COLUMNS = ("posterior", "drey, CPU s", "ESS", "best peer", "CPU s", "ESS", "speed-up")
 
 
@@ -43,20 +43,8 @@ def count_converged(found: Collection[Match]) -> tuple[int, int]:
     return ours, theirs
 
 
-def least_speed_up(match: Match) -> float:
-    """Returns the speed-up, or a lower bound on that in CPU time if only drey converged. It is 0 if drey did not."""
-    if not (match.ours and match.ours.run and match.theirs):
-        return 0
-    return match.speed_up if match.theirs.run else match.theirs.seconds / match.ours.seconds
-
-
 def held_out(records: list[Record]) -> str:
-    rows = []
-    for case, match in complete(records).items():
-        row = match_row(case, match)
-        if not match.ratios() and (bound := least_speed_up(match)):
-            row[-1] = "> " + figure(bound, "×")
-        rows.append(row)
+    rows = (match_row(*item) for item in complete(records).items())
     return table([column.removeprefix("best ") for column in MATCH_COLUMNS], rows)
 
 
@@ -147,3 +135,20 @@ def scaling(records: list[Record]) -> str:
         rows.append([f"**{label}: geometric mean**", "", *(cell for cells in means for cell in cells)])
     header = (cell for cores in CORES for cell in (f"{cores} cores", "speed-up", "error of mean", "sd ratio"))
     return table(["posterior", "four chains", *header], rows)
+
+
+def scaling_summary(records: list[Record]) -> str:
+    """Returns a row for each number of cores, of the held-out and of the tuned posteriors."""
+    rows = []
+    for tuned, label in ((False, "held out"), (True, "tuned on")):
+        cases = [runs for case, runs in by_case(records).items() if (case in HELD_OUT) != tuned]
+        for cores in CORES:
+            results = (lockstep_run(runs, cores) or {} for runs in cases)
+            stopped = [result for result in results if result.get("stopped")]
+            speed_up = mean_ratio(scaling_ratios(records, cores, tuned))
+            warned = sum(bool(result["warnings"]) for result in stopped)
+            error = max((result["mean_error"] for result in stopped), default=math.nan)
+            sds = [result["sd_ratio"] for result in stopped] or [math.nan]
+            sd_range = f"{min(sds):.2f} to {max(sds):.2f}"
+            rows.append([f"{len(cases)} {label}", cores, speed_up, warned, f"{error:.2f}", sd_range])
+    return table(["posteriors", "cores", "speed-up", "warned", "error of means", "ratio of sds"], rows)

@@ -9,6 +9,7 @@ from bench.runner.records import Record, Result, converged
 
 PEERS = ("scipy", "gpboost", "bam", "sample")
 OURS, EARLIER, ON_CLUSTER = "extended", "earlier-extended", "bucket-extended"
+TIME_COLUMNS = ("case", "chains", "seeds", "CPU s", "peak MB", "against", "its CPU s", "ratio")
 
 
 def median(runs: list[Record]) -> Result:
@@ -23,7 +24,8 @@ def convergence(result: Result) -> str:
     return f"{'yes' if converged(result) else 'no'}: ESS {result['ess']}, R-hat {result['r_hat']:.3f}"
 
 
-def growth(records: list[Record]) -> str:
+def growth(records: list[Record], by_process: bool = True) -> str:
+    """Returns a table of the cases and, if by_process is set, one of the processes of those on a cluster."""
     by_case = outcomes.by_case(records)
     rows, processes = [], []
     for name, runs in by_case.items():
@@ -37,7 +39,7 @@ def growth(records: list[Record]) -> str:
         rows.append([name, convergence(ours), *usage, against, figure(theirs), figure(seconds / theirs, "×")])
         processes += [[name, role, *map(figure, used)] for role, used in ours.get("processes", {}).items()]
     tables = [markdown.table(["case", "converged", "CPU s", "peak MB", "against", "its CPU s", "ratio"], rows)]
-    if processes:
+    if by_process and processes:
         tables.append(markdown.table(["case", "process", "CPU s", "peak MB"], processes))
     return "\n\n".join(tables)
 
@@ -94,10 +96,19 @@ def comparisons(name: str, runs: list[Record]) -> Iterator[tuple[list[str], list
 
 def table(records: list[Record]) -> str:
     rows = [pair for name, runs in outcomes.by_case(records).items() for pair in comparisons(name, runs)]
-    times = ["case", "chains", "seeds", "CPU s", "peak MB", "against", "its CPU s", "ratio"]
     gradients = ["case", "chains", "CPU s before a draw", "gradients before a draw", "ns per row", "over `pass`"]
     measured = [row for _, row in rows if set(row[2:]) != {"–"}]
-    tables = [markdown.table(times, [row for row, _ in rows])]
+    tables = [markdown.table(TIME_COLUMNS, [row for row, _ in rows])]
     if measured:
         tables.append(markdown.table(gradients, measured))
     return "\n\n".join(tables)
+
+
+def against_peers(records: list[Record]) -> str:
+    """Returns the times of the cases that have a peer, with the fewest chains that each route was run with."""
+    rows: dict[str, list[str]] = {}
+    for name, runs in outcomes.by_case(records).items():
+        if any(run.tool in PEERS for run in runs):
+            for row, _ in comparisons(name, runs):  # in the order of their chains
+                rows.setdefault(row[0], row)
+    return markdown.table(TIME_COLUMNS, rows.values())

@@ -123,29 +123,39 @@ def by_model(shown: list[Record]) -> Runs:
     return runs
 
 
-def tables(shown: list[Record]) -> str:
-    runs = by_model(shown)
-    if not runs:
-        return "`make bench-scaling` prints the tables."
+def times(runs: Runs) -> list[str]:
+    """Returns the paragraphs that the manual shows."""
+    parts = []
+    if models := of_usual_size(runs):
+        without_storage = spread(models, SECONDS, ("storage",))
+        parts += [headline(runs), f"Without the coordinator and storage, the first range would be {without_storage}."]
+    columns = ["model", "chosen on the cluster", *SETUP_NAMES.values(), "ratio", "ratio at 5 ms"]
+    return [
+        *parts,
+        "The median seconds of each model, and the cluster's time over that of the best on 8 cores:",
+        table(columns, [comparison(name, setups) for name, setups in runs.items()]),
+    ]
+
+
+def details(runs: Runs) -> list[str]:
+    """Returns the paragraphs that only the command prints."""
     parts = []
     if models := of_usual_size(runs):
         columns = ["setup", "converged", "least ESS", "sequential gradients, geometric mean", "the most"]
-        without_storage = spread(models, SECONDS, ("storage",))
-        parts += [
-            headline(runs),
-            f"Without the coordinator and storage, the first range would be {without_storage}.",
-            table(columns, [overview(models, setup) for setup in SETUPS]),
-        ]
-    columns = ["model", "chosen on the cluster", *SETUP_NAMES.values(), "ratio", "ratio at 5 ms"]
+        parts.append(table(columns, [overview(models, setup) for setup in SETUPS]))
     stages = [breakdown(name, setups["cluster"]) for name, setups in runs.items()]
-    parts += [
-        "The median seconds of each model, and the cluster's time over that of the best on 8 cores:",
-        table(columns, [comparison(name, setups) for name, setups in runs.items()]),
+    return [
+        *parts,
         "The seconds of `--chains auto` on the cluster, by stage:",
         table(["model", *STAGES, "the submitter's gradients"], stages),
-        f"CPU: {shown[0].machine}.",
     ]
-    return "\n\n".join(parts)
+
+
+def tables(shown: list[Record], detailed: bool = False) -> str:
+    runs = by_model(shown)
+    if not runs:
+        return "`make bench-scaling` prints the tables."
+    return "\n\n".join([*times(runs), *(details(runs) if detailed else []), f"CPU: {shown[0].machine}."])
 
 
 def pages(shown: list[Record]) -> dict[Path, str]:
@@ -192,7 +202,7 @@ def main() -> None:
     if args.seeds < 1:
         parser.error("--seeds must be at least 1")
     shown = list(measure_all(args))
-    print(tables(shown))
+    print(tables(shown, detailed=True))
     if args.publish:
         for page, text in pages(shown).items():
             page.write_text(text)

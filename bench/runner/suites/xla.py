@@ -30,8 +30,6 @@ SITES = {
     "bym2": "alpha beta sigma rho phi u",
     "volatility": "mu phi sigma u",
 }
-# Early in warmup, some chain nearly always has the deepest tree, and all others wait for it.
-NUMPYRO_LENGTHS = ({"warmup": 150, "warmup_depth": 6, "draws": 100}, {"warmup": 1000, "draws": 1000})
 TIMED_TRANSITIONS = {"eight-schools": 2000, "radon": 50, "logistic-regression": 50}  # a second or two of NumPyro
 THIN = 50  # so that drey's time is not that of storing and summarising draws
 
@@ -114,8 +112,7 @@ def measure_step(session: Session) -> None:
 
 def measure_default(session: Session) -> None:
     session.run("xla", {})
-    for lengths in NUMPYRO_LENGTHS[: session.peer_settings]:
-        session.run("NumPyro", {"backend": "jaxlib", **lengths})
+    session.run("NumPyro", {"backend": "jaxlib", "warmup": 1000, "draws": 1000})
 
 
 STEP = Suite(lambda: [Model(n, partial(simple, n)) for n in TIMED_TRANSITIONS], measure_step, xla_tables.step, 600)

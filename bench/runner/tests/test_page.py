@@ -5,7 +5,17 @@ import unittest
 from dataclasses import replace
 from pathlib import Path
 
-from bench.runner import comparisons, gradient_tables, headline, outcomes, page, records, tables, tall_tables
+from bench.runner import (
+    comparisons,
+    gradient_tables,
+    headline,
+    outcomes,
+    page,
+    records,
+    tables,
+    tall_tables,
+    xla_tables,
+)
 from bench.runner.records import BenchError, Record
 
 
@@ -117,15 +127,30 @@ class Tables(unittest.TestCase):
         self.assertNotIn("| e |", compared)
         self.assertEqual(alone.strip().splitlines()[2:], ["| e | 1.0 | 1,000 |"])
 
-    def test_held_out_median_counts_unconverged_runs(self) -> None:
+    def test_the_manual_counts_cases_without_a_peer(self):
+        printed = gradient_tables.convergence_summary([*self.RUNS, killed("f", "drey", 9), run("g", "drey", 3)])
+        self.assertNotIn("| e |", printed)
+        self.assertIn("Of 3 more that no peer sampled, drey converged on 2, in 1.0 to 3.0 CPU s.", printed)
+
+    def test_the_manual_compares_tall_runs_only_with_peers(self):
+        runs = [run("a", "extended", 6, chains=8), run("a", "extended", 4, chains=4), run("a", "sample", 2)]
+        runs += [run("b", "extended", 30, chains=4), run("b", "earlier-extended", 60, chains=4)]
+        rows = tall_tables.against_peers(runs).splitlines()[2:]
+        self.assertEqual(rows, ["| a | 4 | 1 | 4.0 | – | sample | 2.0 | 2.0× |"])
+
+    def test_held_out_models_have_a_speed_up_only_if_both_converged(self):
         runs = [run("a", "drey", 1), run("a", "stanli", 8)]
         runs += [run("b", "drey", 2), run("b", "stanli", 10, r_hat=2)]
-        runs += [run("c", "drey", 1, r_hat=2), run("c", "stanli", 50)]
-        self.assertIn("| > 5.0× |", tables.held_out(runs))
-        self.assertIn("at least **5.0×**", headline.held_out(runs)[0])
-        ours, theirs = headline.held_out(runs[:4])
-        self.assertIn("converged on 2 of 2", ours)
+        self.assertIn("| > 10, unconverged |  | – |", tables.held_out(runs))
+        ours, theirs = headline.held_out(runs)
+        self.assertIn("**8.0×** (8.0 to 8.0); converged on 2 of 2", ours)
         self.assertIn("converged on 1", theirs)
+
+    def test_xla_has_a_speed_up_only_if_both_converged(self):
+        runs = [run("a", "xla", 2), run("a", "NumPyro", 8), run("c", "xla", 1)]
+        runs += [run("b", "xla", 2), run("b", "NumPyro", 10, r_hat=1.03)]
+        rows = xla_tables.against_numpyro(runs).splitlines()[2:]
+        self.assertEqual([row.split(" | ")[-1] for row in rows], ["4.0× |", "– |"])
 
     def test_the_median_seed_counts(self):
         seeds = [run("a", "drey", 1, seed=1), run("a", "drey", 2, r_hat=2, seed=2), run("a", "drey", 5, seed=3)]
