@@ -61,7 +61,8 @@ func checkTag(dir, tag string) error {
 // copies lists the files that hold the version number. It is the second group of each pattern.
 var copies = []struct{ path, pattern string }{
 	{"internal/version/build/number.go", `(const Number = ")([^"]*)`},
-	{"python/drey/__init__.py", `(?m)^(__version__ = ")([\d.]*\d)`},
+	{"python/drey/_version.py", pythonVersion},
+	{"python/drey_export/_version.py", pythonVersion},
 	{"r/DESCRIPTION", `(?m)^(Version: )(\S*)`},
 	{"CITATION.cff", `(?m)^(version: )(\S*)`},
 	{"deploy/helm/Chart.yaml", `(?m)^(version: |appVersion: ")([^"\s]*)`},
@@ -71,7 +72,10 @@ var copies = []struct{ path, pattern string }{
 	{"deploy/k8s/examples/job.yaml", imageTag},
 }
 
-const imageTag = `(registry\.invalid/drey:)([^"\s]*)`
+const (
+	imageTag      = `(registry\.invalid/drey:)([^"\s]*)`
+	pythonVersion = `(?m)^(__version__ = ")([\d.]*\d)`
+)
 
 // eachStaleCopy calls f with the path and the corrected text of every file whose version is not number.
 func eachStaleCopy(dir, number string, f func(path string, text []byte) error) error {

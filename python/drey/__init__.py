@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from drey import meridian as meridian
 from drey import pymc as pymc
 from drey import warnings as warnings
+from drey._version import __version__ as __version__
 from drey.blackbox import BlackBox
 from drey.cluster import Run, submit
 from drey.each import sample_each
@@ -28,8 +29,6 @@ from drey.stored import extend, resume, runs
 
 if TYPE_CHECKING:
     from drey.results import Posterior
-
-__version__ = "0.2.0.dev0"
 
 __all__ = ["BlackBox", "Error", "InputError", "LogDensity", "ModelError", "OptionError", "Run", "compare", "extend", "fit", "formula", "open", "options", "prior", "resume", "runs", "sample", "sample_each", "submit"]
 

@@ -16,7 +16,7 @@ from drey.errors import InputError, ModelError
 from drey.origins import Origin
 
 Export = Callable[[Sequence[Any], Mapping[str, Any], str], tuple[str, Origin]]
-"""models.program, given the model's arguments and a directory."""
+"""exporting.program, given the model's arguments and a directory."""
 
 _Second = tuple[str, list[str], dict[str, str], Callable[[], str]]
 """The second export, as the arguments of drey_export.rows.generalise after the path."""

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
-from drey import blackbox, flags, guides, models, notes, process, stan, streaming, tables, warnings
+from drey import blackbox, exporting, flags, guides, models, notes, process, stan, streaming, tables, warnings
 from drey import progress as displays
 from drey.errors import Error, InputError, ModelError, OptionError
 from drey.origins import Origin
@@ -99,7 +99,7 @@ def prepare(command: str, model: Any, args: Sequence[Any], keywords: Mapping[str
     whole = models.whole_plates(model) if rest.get("kernel") == "hmcecs" or sites["minibatches"] else None
 
     def export(args: Sequence[Any], data: Mapping[str, Any], directory: str) -> tuple[str, Origin]:
-        return models.program(whole or model, args, data, labels, directory, **sites)
+        return exporting.program(whole or model, args, data, labels, directory, **sites)
 
     with displays.shown(displays.display(rest.get("progress", True)), "tracing the model") as display:
         path, origin = export(args, data, inputs)

@@ -4,7 +4,7 @@ numpyro_model and pymc_model export models, log_density a function of JAX arrays
 drey's sources.
 """
 
-from drey import __version__
+from drey_export._version import __version__
 
 try:
     import jax  # noqa: F401

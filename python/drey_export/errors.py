@@ -10,7 +10,6 @@ from contextlib import contextmanager
 import jax
 import numpyro
 
-import drey
 from drey_export import betaln, sylvester
 
 
@@ -18,7 +17,8 @@ class ExportError(ValueError):
     """A model, or what is asked for with it, can't be exported; the message says what to do."""
 
 
-_PACKAGES = tuple(os.path.dirname(path) + os.sep for path in (__file__, drey.__file__, jax.__file__, numpyro.__file__))
+_DREY = os.path.join(os.path.dirname(os.path.dirname(__file__)), "drey", "__init__.py")  # which one wheel installs with this package
+_PACKAGES = tuple(os.path.dirname(path) + os.sep for path in (__file__, _DREY, jax.__file__, numpyro.__file__))
 _LIBRARIES = tuple(sysconfig.get_path(which) + os.sep for which in ("stdlib", "platstdlib"))
 
 

@@ -11,7 +11,7 @@ import jax
 import numpy as np
 import numpyro
 
-import drey_export
+from drey_export._version import __version__
 from drey_export.errors import ExportError
 from drey_export.lowering import dtype_name
 
@@ -63,7 +63,7 @@ def write(path, manifest, programs, data, given, dims=None, constant=()):
         "format": FORMAT,
         "version": VERSION_DRAWN if any(s.get("drawn") or s.get("point") for s in manifest["sites"]) else VERSION,
         **manifest,
-        "producer": {"drey_export": drey_export.__version__, "jax": jax.__version__, "numpyro": numpyro.__version__},
+        "producer": {"drey_export": __version__, "jax": jax.__version__, "numpyro": numpyro.__version__},
         "columns": [
             {"name": name, "dtype": dtype_name(x.dtype), "shape": list(x.shape), "given": name in given}
             | ({"dims": dims[name]} if name in (dims or {}) else {})

@@ -38,7 +38,8 @@ def write(directory: Path, project: Project, machine: Machine, program: Program,
     executable = f"{project.stem}.data/scripts/{machine.program}"
     content = {**files, executable: program.executable, **{f"{project.info}/{k}": v for k, v in about.items()}}
     if "drey/__init__.py" in content:  # an editable wheel has no sources
-        content["drey/__init__.py"] = versions.replace(content["drey/__init__.py"], '__version__ = "', project.version.python)
+        for file in (f"{package}/_version.py" for package in PACKAGES):
+            content[file] = versions.replace(content[file], '__version__ = "', project.version.python)
         content["drey/binary.py"] = versions.replace(content["drey/binary.py"], '_DISTRIBUTION = "', project.table["name"])
     record = "".join(f"{path},sha256={_digest(data)},{len(data)}\n" for path, data in content.items()) + f"{project.info}/RECORD,,\n"
     directory.mkdir(parents=True, exist_ok=True)

@@ -21,7 +21,8 @@ from numpyro.distributions import biject_to
 from numpyro.infer import util
 from numpyro.util import _validate_model
 
-from drey import __version__, models, streaming, warnings
+from drey import exporting, models, streaming, warnings
+from drey._version import __version__
 from drey.errors import InputError, ModelError
 from drey.numpyro import kernels
 from drey.origins import Origin
@@ -81,7 +82,7 @@ class Model(_Exported):
         sites = {"drawn": drawn, "gibbs": kernels.gibbs(self._kernel)}
 
         def export(args: Sequence[Any], kwargs: Mapping[str, Any], directory: str) -> tuple[str, Origin]:
-            return models.program(self._model, args, kwargs, labels, directory, **sites)
+            return exporting.program(self._model, args, kwargs, labels, directory, **sites)
 
         path, origin = export(self._args, self._kwargs, directory)
         if self.source and not streaming.has_same_shapes(self._options, path):
@@ -233,7 +234,7 @@ class Potential(_Exported):
     def export(self, directory: str, labels: Mapping[str, Any]) -> tuple[str, Origin]:
         """Writes the program file, and returns its path and what predicts with the model."""
         density = models.LogDensity(lambda values: -self._energy(self._unravel(values[_POSITION])), self.sizes())
-        path, origin = models.program(density, (), {}, labels, directory)
+        path, origin = exporting.program(density, (), {}, labels, directory)
         self.manifest = program.read(path)
         return path, origin
 

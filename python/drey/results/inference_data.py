@@ -9,7 +9,7 @@ import warnings
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-import drey
+from drey._version import __version__
 from drey.errors import InputError
 from drey.results import labelled
 from drey.warnings import IgnoredOptionWarning, warn
@@ -102,4 +102,4 @@ def _dataset(arrays: Mapping[str, Any], labels: Mapping[str, Any], attrs: Mappin
             "ignore", "(More chains|Found chain dimension)"
         )  # ArviZ guesses that the axes were swapped
         dataset = make(dict(arrays), coords=labels.get("coords", {}), dims=labels.get("dims", {}), **leading)
-    return dataset.assign_attrs(attrs, inference_library="drey", inference_library_version=drey.__version__)
+    return dataset.assign_attrs(attrs, inference_library="drey", inference_library_version=__version__)

@@ -19,10 +19,10 @@ from drey.results import labelled
 from drey.results.analysis import Scale, _Analyses, prediction_kind
 from drey.results.archived import local_directory
 from drey.results.commands import Commands
-from drey.results.groups import Groups, columns, joined
+from drey.results.groups import DRAWN, Group, Groups, columns, joined
 from drey.results.program import manifest
 from drey.results.refits import _Refits
-from drey.results.summary import Summary
+from drey.results.summary import Summary, quantile_names, statistics
 
 if TYPE_CHECKING:
     import numpy.typing as npt
@@ -100,8 +100,6 @@ class Posterior(_Analyses, _Refits, Mapping[str, "npt.NDArray[Any]"]):
         return out
 
     def _predicted_in_python(self, data: Any, new_groups: bool) -> Posterior:
-        from drey.results.held import Held
-
         assert self._origin is not None
         if data is not None:
             return Held({"predictions": self._origin.predict(self._drawn, tables.collect(data), new_groups, self._drawn.seed())}, self.run, self)
@@ -253,6 +251,59 @@ class Posterior(_Analyses, _Refits, Mapping[str, "npt.NDArray[Any]"]):
     def _dataset(self, name: str) -> Any:
         made = self.run["versions"]["drey"], self.run["created"]
         return labelled.dataset(self._drawn.for_arviz(name), dict(zip(_ATTRIBUTES, ("drey", *made), strict=True)), self._commands.note)
+
+
+class Held(Posterior):
+    """Draws that were made from those of a run, or from the prior of a model."""
+
+    _of: Posterior | None = None
+
+    def __init__(self, groups: Mapping[str, Group], run: Mapping[str, Any], of: Posterior | None = None) -> None:
+        """run is what run.json has of a run: the model, the seed, the settings. of is that run, whose directory goes with it."""
+        vars(self).update(directory=of.directory if of else "memory", told=set(), run=run, _of=of, _program={}, _drawn=_InMemory(groups))
+        if of is not None:
+            self._drawn.join_like(of._drawn)
+
+    def predict(self, data: Any = None, new_groups: bool = False, **kind: Any) -> Posterior:
+        """Refuses: only the draws of a run predict."""
+        raise InputError("these draws were made from a model or a run: predict from the run itself")
+
+    def _run_directory(self) -> str:
+        raise InputError("these draws were made in Python and are not stored: call this method of the run itself, or use ArviZ")
+
+    def summary(self, prob: float = 0.9) -> Summary:
+        """Returns a table of the draws: means, standard deviations and quantiles."""
+        import numpy as np
+
+        if not 0 < prob < 1:
+            raise InputError(f"prob={prob}: want more than 0 and less than 1")
+        parameters, (lower, upper) = {}, quantile_names(prob)
+        for name, x in columns(self._drawn.drawn()).items():
+            if name not in DRAWN:
+                low, median, high = np.quantile(x, ((1 - prob) / 2, 0.5, (1 + prob) / 2))
+                known = {"mean": x.mean(), "sd": x.std(ddof=1), "median": median, lower: low, upper: high}
+                parameters[name] = dict.fromkeys(statistics(prob)) | {k: float(v) for k, v in known.items()}
+        return Summary({"parameters": parameters}, prob)
+
+
+class _InMemory(Groups):
+    """Groups of which all are there; the first is the main one."""
+
+    def __init__(self, groups: Mapping[str, Group]) -> None:
+        self._made, self._program, self._origin = dict(groups), {}, None
+        self.main = next(iter(groups))
+        self.AT_ONCE = tuple(groups)
+        self._before = self.main == "prior"
+
+    def __contains__(self, name: str) -> bool:
+        return name in self._made
+
+    def __getitem__(self, name: str) -> Group:
+        return self._made[name]
+
+    def missing(self, name: str) -> str:
+        """Says why there is no group of that name, "" for a name that none has."""
+        return f"there is no {name}: these draws were made from a run" if name in self.NAMES else ""
 
 
 _ELSEWHERE = """a run's directory does not have the model that predicts other rows: drey.sample(…).predict(data) has it. Without it,

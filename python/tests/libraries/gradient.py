@@ -81,7 +81,7 @@ def main(case, directory):
         finish(program, get_jaxified_logp(model), [start[value.name] for value in model.value_vars])
 
     def of_meridian(density, **_):
-        program, _ = drey.models.program(density, (), {}, {}, scratch)
+        program, _ = drey.exporting.program(density, (), {}, {}, scratch)
         finish(program, density.fn, {name: np.zeros(shape) for name, shape in density.parameters.items()})
 
     with tempfile.TemporaryDirectory() as scratch, contextlib.ExitStack() as stack:

@@ -12,7 +12,7 @@ import numpy as np
 import pytest
 
 import drey
-from drey import agreement, models, process
+from drey import agreement, exporting, models, process
 from drey.warnings import UncheckedModelWarning
 
 numpyro = pytest.importorskip("numpyro", reason="skipped: no NumPyro")
@@ -43,7 +43,7 @@ def single_precision():
 
 def exported(model, args, directory):
     """Returns the check of a model's export, and the executable's results at its initial points."""
-    path, origin = models.program(model, args, {}, {}, str(directory))
+    path, origin = exporting.program(model, args, {}, {}, str(directory))
     check = agreement.of(origin, path, {})
     return check, check._evaluate({})[0]
 
@@ -92,13 +92,13 @@ def test_fixed_keys_give_the_users_numbers():
 
 
 def test_tracing_with_x64_is_caught(monkeypatch):
-    export = models._export
+    export = exporting._export
 
     def with_x64(*arguments):
         with widening.x64():
             return export(*arguments)
 
-    monkeypatch.setattr(models, "_export", with_x64)
+    monkeypatch.setattr(exporting, "_export", with_x64)
     with pytest.raises(drey.ModelError, match=r"log density of 'y' \(test_agreement.py:\d+\) .* There are no draws"):
         drey.sample(held_out, np.arange(41.0), **SHORT)
 

@@ -30,6 +30,7 @@ def test_installed_wheel(tmp_path):
     ran = subprocess.run([sys.executable, "-c", code], env=environment, cwd=tmp_path, check=True, capture_output=True, text=True)
     site = tmp_path / "site"
     assert ran.stdout == f"{project.version.python} {site / 'drey' / '__init__.py'} {site / 'bin' / Path(binary.path()).name} (4, 10)\n"
+    assert f'"{project.version.python}"' in (site / "drey_export" / "_version.py").read_text()
     assert (site / project.info / "licenses" / compiler.NOTICES).read_bytes() == b"notices"
 
 
