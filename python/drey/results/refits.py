@@ -92,15 +92,18 @@ class _Refits:
         def _call(self, task: str, command: str, directory: str | None = None, /, **options: Any) -> str: ...
 
     @briefly
-    def loo(self, *, refit: bool = False, site: str | None = None, cluster: str | None = None) -> CrossValidation:
+    def loo(
+        self, *, refit: bool = False, subsample: int | None = None, site: str | None = None, cluster: str | None = None
+    ) -> CrossValidation:
         """Estimates leave-one-out cross-validation by Pareto-smoothed importance sampling (PSIS-LOO).
 
         Args:
             refit: Refit the model without each observation whose Pareto k is too high, like `reloo` in brms.
+            subsample: Estimate from this many random rows. By default all, unless the table was streamed.
             site: The observed site to predict. By default the only one.
             cluster: The name or URL of a cluster for the refits. By default they use this machine's cores.
         """
-        return self._cross_validate("loo", refit=refit, site=site, cluster=cluster)
+        return self._cross_validate("loo", refit=refit, subsample=subsample, site=site, cluster=cluster)
 
     @briefly
     def kfold(
@@ -199,6 +202,7 @@ def compare(
     posteriors: Mapping[str, Posterior],
     *,
     refit: bool = False,
+    subsample: int | None = None,
     folds: int | None = None,
     by: str | None = None,
     time: str | None = None,
@@ -229,7 +233,7 @@ def compare(
         raise InputError("compare: two of the posteriors are the same run")
     *others, last = names
     options = {"refit": refit, "folds": folds, "by": by, "time": time, "initial": initial, "seed": seed}
-    options |= {"data": _column(data, by or time), "json": True}
+    options |= {"subsample": subsample, "data": _column(data, by or time), "json": True}
     with tempfile.TemporaryDirectory(prefix="drey-") as scratch:
         arguments = flags.arguments({**options, "site": _names(site), "cluster": cluster}, scratch, "compare")
         try:

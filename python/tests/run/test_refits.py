@@ -64,6 +64,17 @@ def test_compare(right, wrong):
         drey.compare({"right": right, "text": "runs/a"})
 
 
+def test_subsample():
+    rng = np.random.default_rng(1)
+    x = rng.normal(size=400)
+    data = {"x": x, "y": x + rng.normal(size=400)}
+    fits = {name: drey.formula(f"y ~ {name}", data, **QUICK) for name in ["x", "1"]}
+    with pytest.warns(drey.warnings.LOOWarning, match="a random 100 of the 400 observations"):
+        estimate, table = fits["x"].loo(subsample=100), drey.compare(fits, subsample=100)
+    assert len(estimate.pointwise) == 100 and table.elpd["x"] == estimate.elpd
+    assert "subsampling standard error of elpd_diff" in table.warnings["1"]
+
+
 def test_compare_refuses_unlike_scores():
     data = pd.DataFrame({"y": [0, 1, 2, 3, 1, 0, 4, 2]})
     fits = {family: drey.formula("y ~ 1", data, family=family, seed=1) for family in ["poisson", "gaussian"]}
