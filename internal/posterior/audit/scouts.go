@@ -36,7 +36,7 @@ func (s *search) scout(enough, budget int) {
 			s.scouts++
 			optima := len(s.found)
 			o := s.add(e.mode)
-			if e.sawConvexity {
+			if e.sawConvexity || len(s.Z) > 0 { // given its local parameters, even a factor model is concave
 				enough = max(enough, fewScouts)
 			}
 			if !slices.Contains(known, o) {

@@ -19,7 +19,7 @@ const (
 
 // Scouts.
 const (
-	// There are MinStarts while all their slices are concave, fewScouts while all return to known modes with mass, and otherwise
+	// There are MinStarts while the whole density seems concave, fewScouts while all return to known modes with mass, and otherwise
 	// manyScouts. Before chains jump, scoutsBeforeJumps follow. Resource bounds: 32 for every model made quick regressions a
 	// quarter slower.
 	fewScouts, manyScouts, scoutsBeforeJumps = 32, 256, 1024
