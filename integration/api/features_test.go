@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
 	"go/types"
 	"regexp"
@@ -11,7 +10,7 @@ import (
 
 const module = "github.com/drey-sampler/drey"
 
-// surface lists the features of a module's public packages.
+// surface lists the features of the documented packages.
 //
 // A type can have several public names, since a type that moves leaves an alias behind. Features use one of them,
 // and respell maps all others to it, so that such a move is not reported as a change. A type without a public name
@@ -168,8 +167,13 @@ func (s *surface) addType(path string, t *types.Named) {
 	default:
 		s.add("type %s%s %s", path, parameters, s.format(u))
 	}
-	s.addMethods(path, t)
+	if !slices.Contains(fieldsOnly, path) {
+		s.addMethods(path, t)
+	}
 }
+
+// fieldsOnly are documented aliases whose methods are the sampler's passes over rows, which the manual doesn't show.
+var fieldsOnly = []string{"pkg/model.General", "pkg/model.Reduced"}
 
 func (s *surface) addMethods(path string, t *types.Named) {
 	onValue := types.NewMethodSet(t)
@@ -242,15 +246,11 @@ func (s *surface) format(t types.Type) string {
 	return strings.ReplaceAll(types.TypeString(types.Unalias(t), nil), module+"/", "")
 }
 
-// movedTypes maps types of the standard library to their names in drey's releases, which have become aliases of them.
-var movedTypes = map[string]string{"encoding/json/jsontext.Value": "encoding/json.RawMessage"}
-
 func (s *surface) formatNamed(t *types.Named) string {
 	name := s.names[t.Obj()]
 	switch {
 	case !ours(t.Obj()):
 		name = qualified(t.Obj())
-		name = cmp.Or(movedTypes[name], name)
 	case name == "":
 		name = "hidden"
 	}

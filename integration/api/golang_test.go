@@ -1,11 +1,13 @@
 package api
 
 import (
-	"flag"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,12 +15,39 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-var checkout = flag.String("checkout", "../..", "the checkout whose Go API is compared with the snapshot")
+// documentedImport matches the import declaration that opens a package's page.
+var documentedImport = regexp.MustCompile(`(?m)^import "(` + regexp.QuoteMeta(module) + `.*)"\r?$`)
 
-// TestGoAPI: the root package and pkg/ still have everything that a released version exported, and the packages
-// that are not meant for users have gained nothing without a reason.
+// documentedPackages returns the import paths of the packages that the manual shows.
+func documentedPackages(t *testing.T) []string {
+	t.Helper()
+	pages, err := filepath.Glob("../../docs/reference/go/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	paths := []string{
+		module,
+		module + "/pkg/tensor/eval",      // the tests of examples/ call it
+		module + "/pkg/tensor/stablehlo", // docs/reference/stablehlo.md
+	}
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		match := documentedImport.FindSubmatch(text)
+		if match == nil {
+			t.Fatalf("%s does not say which package it documents", page)
+		}
+		paths = append(paths, string(match[1]))
+	}
+	return paths
+}
+
+// TestGoAPI: the documented packages still have everything that the snapshot lists.
 func TestGoAPI(t *testing.T) {
-	loaded, err := packages.Load(&packages.Config{Mode: packages.NeedName | packages.NeedTypes, Dir: *checkout}, ".", "./pkg/...")
+	config := &packages.Config{Mode: packages.NeedName | packages.NeedTypes}
+	loaded, err := packages.Load(config, documentedPackages(t)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,13 +56,11 @@ func TestGoAPI(t *testing.T) {
 		if len(p.Errors) > 0 {
 			t.Fatal(p.Errors)
 		}
-		if p.Name != "main" && !slices.Contains(strings.Split(p.PkgPath, "/"), "internal") {
-			public = append(public, p.Types)
-		}
+		public = append(public, p.Types)
 	}
 	slices.SortFunc(public, func(a, b *types.Package) int { return strings.Compare(a.Path(), b.Path()) })
 	s := newSurface(public)
-	checkSnapshot(t, "go.txt", checkGrowth(t, s), s.respell)
+	checkSnapshot(t, "go.txt", s.features, s.respell)
 }
 
 func surfaceOf(t *testing.T, source string) *surface {

@@ -49,23 +49,14 @@ func difference(recorded, current []string, respell func(string) string) (remove
 	return removed, added
 }
 
-// checkRemoved reports the removed features that except.txt does not accept.
-func checkRemoved(t *testing.T, removed []string) {
-	t.Helper()
-	accepted := readFeatures(t, "except.txt")
-	for _, feature := range removed {
-		if !slices.Contains(accepted, feature) {
-			t.Errorf("incompatible change: released programs may use this, and it is gone or has changed:\n\t%s", feature)
-		}
-	}
-}
-
 // checkSnapshot compares the current features with the snapshot of that name.
 func checkSnapshot(t *testing.T, name string, current []string, respell func(string) string) {
 	t.Helper()
 	recorded := readFeatures(t, name)
 	removed, added := difference(recorded, current, respell)
-	checkRemoved(t, removed)
+	for _, feature := range removed {
+		t.Errorf("incompatible change: released programs may use this, and it is gone or has changed:\n\t%s", feature)
+	}
 	if len(added) == 0 {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// userPackages are the packages that are meant for users, besides the root package. Only they may gain names freely:
+// userPackages are the packages that are meant for users, besides the root package.
 // integration/api reads this list from the pages.
 var userPackages = []string{
 	"pkg/model", "pkg/dist", "pkg/tensor", "pkg/tensor/linalg", "pkg/tensor/special", "pkg/tensor/solve", "pkg/dataset",
@@ -20,7 +20,7 @@ This page documents package drey, which samples a model and reads its draws. The
 [Models in Go](../models/go.md) is the guide to the language.
 
 These are all the packages that are meant for users. The others under pkg/, such as the kernels, the engines and the
-cluster's messages, are drey's implementation: their exported names keep working, but new features don't appear there.
+cluster's messages, are drey's implementation, and may change in any release.
 
 | package | contents |
 |---|---|
