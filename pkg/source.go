@@ -1,6 +1,6 @@
 // Package pkg identifies builds of drey that have no version.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package pkg
 
 import (

@@ -1,6 +1,6 @@
 // Package adapt implements warmup: step size adaptation and estimation of the mass matrix (the metric).
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // The step size is tuned by dual averaging toward a target acceptance rate (Hoffman & Gelman 2014, section 3.2): see
 // [DualAveraging]. The inverse mass matrix is estimated in a sequence of growing windows, as in Stan: see [Schedule].

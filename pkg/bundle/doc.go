@@ -2,5 +2,5 @@
 // programs to the data, for example with sufficient statistics or subsampling, and defines the target density that
 // kernels sample. A Bundle is all that chains, workers and program files need of a model.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package bundle

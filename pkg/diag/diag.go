@@ -2,7 +2,7 @@
 // standard error (MCSE), highest posterior density intervals (HPDI), E-BFMI, PSIS-LOO, WAIC and power-scaling
 // sensitivity.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // The draws of one parameter are a [][]float64 indexed [chain][draw]. No function modifies them, and they may be in
 // constrained or unconstrained space. Chains of unequal length and probabilities outside [0, 1] are programming errors

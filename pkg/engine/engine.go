@@ -1,6 +1,6 @@
 // Package engine is the boundary between tensor programs and what runs them: Engine, Executable, Session.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // An Engine compiles a tensor.Func into an Executable; each thread that runs it has a Session of its own, with a slot of
 // memory for every parameter and result that stays there between runs. All engines give the same bits for the same

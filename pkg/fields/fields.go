@@ -1,6 +1,6 @@
 // Package fields writes and reads values field by field, little-endian.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package fields
 
 import (

@@ -1,6 +1,6 @@
 // Package kernels implements MCMC transition kernels.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // As in BlackJAX, a kernel is a set of pure functions of a state, a random key and the parameters that warmup adapts
 // (see [Kernel]). It is written for one chain and traced once, together with the log density, into a compiled program

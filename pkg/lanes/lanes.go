@@ -1,6 +1,6 @@
 // Package lanes computes dot products and Cholesky factors in the fixed order of summation that all engines follow.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package lanes
 
 import "math"

@@ -1,6 +1,6 @@
 // Package lbfgs maximises a log density by limited-memory BFGS, as traced code.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // It uses reverse communication: the caller evaluates the density at State.Trial and reports it, until State.Done. An
 // optimisation can therefore be paused at any point, and a program needs only one copy of the density.

@@ -1,6 +1,6 @@
 // Package scalar defines the element types of arrays, and the statistics that kernels report for each draw.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package scalar
 
 import (

@@ -1,6 +1,6 @@
 // Package store keeps runs on disk: draws in Arrow segments, checkpoints to resume from, run metadata, and exports.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A run is a directory with one writer at a time (internal/system/dirlock) and any number of readers:
 //

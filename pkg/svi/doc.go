@@ -2,7 +2,7 @@
 // estimation, the Laplace approximation and Pathfinder. All of it is traced code, compiled together with the log
 // density.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A fit runs as a kernel, [Fit]. Its warmup is the optimisation, carried out by a [Method], and its draws come from the
 // fitted approximation, optionally with importance resampling. [Config] selects a method and resolves its defaults.

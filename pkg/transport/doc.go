@@ -1,7 +1,7 @@
 // Package transport carries messages between coordinators, workers and clients. It defines subjects, typed messages,
 // their wire format and the Transport interface.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // Each message is a struct in this package. Seal encodes it and derives its subject, a Transport carries the Envelope,
 // and Open decodes it and rejects it if its contents and subject disagree. Subjects name the publisher, so the server's

@@ -1,6 +1,6 @@
 // Package enginetest checks that an engine keeps the contract of package engine and computes what tensor/eval computes.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package enginetest
 
 import (

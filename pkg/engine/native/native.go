@@ -1,7 +1,7 @@
 // Package native has machine code for work on arrays that takes long, as the processor at hand does it best. All forms of a function add in the
 // order that package tensor/eval defines, and none fuses a product with a sum: they give the same bits.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package native
 
 // Kernels are the functions in one form. Matrices lie row by row.

@@ -1,7 +1,7 @@
 // Package reference runs programs with tensor/eval: the engine that the others are compared with. It is slow by intent
 // and its sessions allocate.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package reference
 
 import (

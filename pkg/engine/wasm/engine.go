@@ -2,7 +2,7 @@
 // branches and loops, register-tiled linear algebra) and runs it with wazero's optimizing compiler. Nothing needs to be
 // installed, and a program and an input give the same bits on every machine.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package wasm
 
 import (

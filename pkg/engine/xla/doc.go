@@ -2,7 +2,7 @@
 // compiles and runs (package plugin finds it). Results agree with tensor/eval within rounding, not bit for bit: XLA
 // reorders sums and has its own transcendental functions.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // It is there on Linux with glibc, and in builds with cgo for macOS; others say so when XLA is asked for. Arrays stay on the device
 // between runs, donated ones in place. Compiled programs are kept on disk. Nothing is freed by finalisers: Session.Close frees the

@@ -1,6 +1,6 @@
 // Package parquetfile writes a run's draws as a Parquet file.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package parquetfile
 
 import (

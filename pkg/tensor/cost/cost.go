@@ -1,6 +1,6 @@
 // Package cost bounds the arithmetic cost of programs, which decides how they are compiled and where they run.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package cost
 
 import "github.com/drey-sampler/drey/pkg/tensor"

@@ -1,7 +1,7 @@
 // Package enumerate marginalizes discrete latent variables by parallel enumeration and variable elimination, as NumPyro
 // and Pyro do.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // The input program computes the factors of a density for one value of each variable. Its enumerated form evaluates
 // every operation that depends on the variables for all combinations of their values. Such a Value gets one leading

@@ -1,7 +1,7 @@
 // Package eval evaluates tensor programs directly, one instruction after the other, in plain Go: the oracle that every
 // engine is compared with, and the constant folder.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // What it computes is the definition of a program's result, bit for bit:
 //

@@ -1,6 +1,6 @@
 // Package expand writes special functions as programs of IEEE operations, so that every engine gives the same bits.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // Each function is straight-line elementwise code: add, subtract, multiply, divide, square root, min, max, round, compare,
 // select, and integer operations on bit patterns. There are no tables, loops, branches or conversions between integers

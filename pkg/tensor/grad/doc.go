@@ -1,7 +1,7 @@
 // Package grad implements automatic differentiation of tensor programs: reverse mode, forward mode and Hessians, each a
 // map from Func to Func.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A While of unknown length is differentiated in reverse mode by checkpointing.
 //

@@ -1,6 +1,6 @@
 // Package loops vectorises a loop over time steps, leaving only the true recurrence in a sequential Scan.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A time series model describes one step. Run as written, it would evaluate every operation and every density
 // sequentially, although only the computation of the state depends on the previous step. This package therefore splits

@@ -1,7 +1,7 @@
 // Package lower rewrites a program for a device of XLA's on which some operations are slow or missing: the same values, sums
 // in another order.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // # Sums into an array by index
 //

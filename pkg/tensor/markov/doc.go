@@ -1,7 +1,7 @@
 // Package markov marginalizes the discrete states of a hidden Markov model (HMM) with the forward algorithm, and
 // recovers state paths.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // The derivatives of the marginal likelihood come from the forward-backward algorithm, which gives the posterior
 // probability of each state and each transition (Rabiner 1989, "A tutorial on hidden Markov models and selected

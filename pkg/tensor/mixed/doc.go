@@ -1,6 +1,6 @@
 // Package mixed differentiates a log density so that long arrays are f32 and all else stays f64.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A sum over 500,000 terms near -10⁶ has, in f32, an error as large as the energy differences that a sampler decides by. The
 // terms themselves don't have to be better than f32: their errors are small and differ in sign. So an array with an axis

@@ -1,7 +1,7 @@
 // Package reduce makes log densities cheaper to evaluate. It replaces sums over data rows by sufficient statistics, and
 // hoists invariant computations out of the sampler's inner loop.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // # Sufficient statistics
 //

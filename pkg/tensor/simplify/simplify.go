@@ -1,7 +1,7 @@
 // Package simplify optimises tensor programs: dead code elimination, common subexpression elimination, constant
 // folding, loop-invariant code motion and algebraic simplification.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // It runs on a Func before any engine sees it, so all engines still give bit-identical results. Most rewrites are
 // exact. The following may change bits, generally without losing accuracy:

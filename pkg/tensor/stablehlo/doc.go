@@ -1,7 +1,7 @@
 // Package stablehlo prints tensor programs as StableHLO text and parses them back: the wire and file form of a program,
 // and what XLA's plugins compile.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // Print is lossless: Parse(Print(f)) has the canonical text of f, its names included. Operations that StableHLO has print
 // as such. Where StableHLO lacks an operation or leaves open what ours defines (division of integers by zero, the upper

@@ -1,6 +1,6 @@
 // Package tile bounds the memory of sums over many rows by loop tiling.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A gradient keeps several arrays with an element per row, and a pack of chains has each of them once per chain. Sums
 // rewrites every long sum as a loop over tiles of rows. An iteration computes its tile of the operands from slices of

@@ -1,7 +1,7 @@
 // Package vmap vectorises a program over a batch, like JAX's vmap. Each batch element, or lane (typically one chain),
 // gets results that are bit-identical to those of the original program.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // Values that do not depend on a batched parameter are unchanged. The others gain a lane axis. It is normally last, so
 // that elementwise operations and reductions vectorise across lanes, but it is first after Cholesky factorisations,

@@ -1,7 +1,7 @@
 // Package faulty wraps a transport to inject faults: it drops, duplicates, delays and reorders messages, and simulates
 // partitions.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // It injects only faults that the transport.Transport contract allows, so correct code gets the same results over it.
 // Each fault is a function of the seed, the operation, the subject and the number of such operations so far. It never

@@ -1,6 +1,6 @@
 // Package memory implements an in-process transport for local runs and tests.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // A Bus keeps queues, histories and objects in memory. Its connections behave like those of transport/nats, except that
 // nothing outlives the process and duplicates are not filtered.

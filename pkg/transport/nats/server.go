@@ -1,7 +1,7 @@
 // Package nats embeds a NATS server with JetStream, and connects to it or to an external one through package
 // natsclient.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // Stored messages survive a server restart. JetStream does not sync files before acknowledging, so a power failure may
 // lose the last two minutes of messages. Workers then resend or recompute blocks, and coordinators restore objects.

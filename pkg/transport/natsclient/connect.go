@@ -1,7 +1,7 @@
 // Package natsclient implements transport.Transport over NATS with JetStream. It has no server, so it suffices for
 // programs that only submit runs, watch them or act as workers.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 //
 // Queues and histories are file-backed streams, objects are in JetStream object stores, and broadcasts and requests are
 // core NATS messages.

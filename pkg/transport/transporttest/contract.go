@@ -1,6 +1,6 @@
 // Package transporttest is the conformance test suite for implementations of transport.Transport.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package transporttest
 
 import (

@@ -1,7 +1,7 @@
 // Package plugin finds and installs the PJRT plugins that engine/xla loads: shared libraries of OpenXLA that the Python
 // package index has as wheels. No Python is needed to use them.
 //
-// This package is part of drey's implementation, and not meant for users. Its exported names keep working.
+// This package is part of drey's implementation, and not meant for users.
 package plugin
 
 import (
