@@ -44,10 +44,6 @@ func TestNotify(t *testing.T) {
 	}
 }
 
-// TestNotifyNtfy covers ntfy, which displays the request body verbatim.
-func TestNotifyNtfy(t *testing.T) {
-}
-
 // TestNotifyNobody checks that an unreachable webhook does not affect the run, and that an invalid URL is reported
 // before it starts.
 func TestNotifyNobody(t *testing.T) {
