@@ -23,8 +23,8 @@ func (s AnyState) Kept() tensor.Value { return drawOf(s.typed(s.Values)) }
 
 // AsGibbsBlock returns a kernel in the form in which it runs within Gibbs. For spans, see PopulationKernel.
 func AsGibbsBlock[S Located](k Kernel[Params, S, Info], spans []Span) AnyKernel {
-	if form := populationForm(k); form != nil {
-		return form(spans)
+	if population, ok := k.(PopulationKernel); ok {
+		return population.AsGibbsBlock(spans)
 	}
 	return Erase(k)
 }

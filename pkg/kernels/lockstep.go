@@ -1,8 +1,6 @@
 package kernels
 
 import (
-	"math"
-
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -199,34 +197,4 @@ func selectPoint(cond tensor.Value, a, b Point) Point {
 		tensor.Select(cond, a.Position, b.Position), tensor.Select(cond, a.Gradient, b.Gradient),
 		tensor.Select(cond, a.LogDensity, b.LogDensity), tensor.Select(cond, a.Energy, b.Energy),
 	}
-}
-
-// The factors by which a step of Rprop grows and shrinks.
-const climbGrowth, climbShrink = 1.3, 0.5
-
-// Rprop raises the log density from a point, with the given first step, f[], and number of gradients, i32[]. Each coordinate follows
-// the sign of its gradient, with a step that grows until the sign changes. It rests while its step would gain less than
-// 1, or else scales would dive towards the joint mode. variance, f[], estimates that of the narrowest coordinate. The log
-// density of the result is -Inf if it has met no finite one.
-//
-// Source: Riedmiller & Braun (1993), "A direct adaptive method for faster backpropagation learning".
-//
-// Deprecated: the lockstep warmup has a stochastic climb of its own.
-func Rprop(t Target, e bundle.Env, from Point, firstStep, gradients tensor.Value) (end Point, variance tensor.Value) {
-	type carry struct {
-		At         Point
-		Step, Sign tensor.Value
-	}
-	start := carry{from, tensor.ZerosLike(from.Position).Add(firstStep), from.Gradient.Sign()}
-	c := foriLoop(tensor.In(gradients, int32(0)), gradients, start, func(_ tensor.Value, c carry) carry {
-		sign := tensor.Select(c.At.Gradient.Abs().Mul(c.Step).Gt(1.0), c.Sign, 0.0)
-		next := evalPoint(t, e, c.At.Position.Add(c.Step.Mul(sign)))
-		finite := next.LogDensity.IsFinite().And(next.Gradient.Square().Sum().IsFinite())
-		turn := next.Gradient.Sign().Mul(sign)
-		c.Step = c.Step.Mul(tensor.Select(turn.Ge(0.0).And(finite), turn.Mul(climbGrowth-1).Add(1.0), climbShrink))
-		c.At = selectPoint(finite, next, c.At)
-		c.Sign = tensor.Select(turn.Lt(0.0).And(finite), 0.0, c.At.Gradient.Sign())
-		return c
-	})
-	return c.At, c.At.Gradient.Abs().Div(c.Step).Clamp(1.0, math.MaxFloat32).MaxOver().Reciprocal()
 }

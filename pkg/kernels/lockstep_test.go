@@ -149,26 +149,6 @@ func TestLockstepMatchesReference(t *testing.T) {
 	}
 }
 
-// TestRprop: the climb reaches the typical set of coordinates whose scales differ by 10⁴.
-func TestRprop(t *testing.T) {
-	sd := []float64{1e-3, 0.1, 10}
-	out := evaluate(t, []*tensor.Array{vector(1.5, -2, 1)}, func(v []tensor.Value) []tensor.Value {
-		d := normal(sd...)
-		logDensity, gradient := d.At(model.Env{}, v[0])
-		from := kernels.Point{Position: v[0], Gradient: gradient, LogDensity: logDensity, Energy: logDensity}
-		end, variance := kernels.Rprop(d, model.Env{}, from, tensor.In(v[0], 0.2), tensor.In(v[0], int32(30)))
-		return []tensor.Value{end.Position, variance}
-	})
-	for i, x := range out[0].Float64s() {
-		if math.Abs(x) > 4*sd[i] {
-			t.Errorf("element %d ends at %v, with sd %v", i, x, sd[i])
-		}
-	}
-	if v := out[1].Float64s()[0]; v < 1e-8 || v > 1e-4 {
-		t.Errorf("the narrowest variance, 1e-6, is estimated as %v", v)
-	}
-}
-
 // TestLockstepSteps: the kernel makes the steps of StepsAt, which takes each number in its range about equally often.
 func TestLockstepSteps(t *testing.T) {
 	in := []*tensor.Array{u64(5), u32(0), u32(0), vector(0.2), scalar(0.3), vector(1)}

@@ -26,7 +26,7 @@ func contextFor(spans []Span, t Target, e bundle.Env) blockContext {
 // AsGibbsMain is AsGibbsBlock for a Gibbs.Main that updates only the given spans. If it also moved the placeholders,
 // its trajectory length and step size would have to suit that many standard normal variables.
 func AsGibbsMain[S Located](k Kernel[Params, S, Info], spans []Span) AnyKernel {
-	if populationForm(k) != nil || len(spans) == 0 {
+	if _, isPopulation := k.(PopulationKernel); isPopulation || len(spans) == 0 {
 		return AsGibbsBlock(k, spans)
 	}
 	return Erase(restricted[S]{k, spans})

@@ -43,12 +43,6 @@ func (m *Model) WithRows(data Data, newGroups bool) (*Model, error) {
 	return out, nil
 }
 
-// Misplaced returns "".
-//
-// Deprecated: only later steps continue those of the run, and the Notes of CompilePredictions warn where that may be
-// wrong.
-func (m *Model) Misplaced(run, b *Bundle) string { return "" }
-
 // NewOfParts is like New for data that are read in parts. The model's columns have the full shape but no elements;
 // PartColumns returns those, bit-identical to what New gives for the same rows.
 func (f Function) NewOfParts(p Precision, name string, parts Parts) (*Model, error) {

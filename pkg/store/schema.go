@@ -97,11 +97,6 @@ func (s *Schema) StatSites() []Site {
 	return append(out, s.Stats...)
 }
 
-// StatSites describes the sample statistics that all samplers have.
-//
-// Deprecated: use Schema.StatSites, which includes those of the run's own kernel.
-func StatSites() []Site { return (&Schema{SampleStats: true}).StatSites() }
-
 // Site returns the site of that name, or nil.
 func (s *Schema) Site(name string) *Site {
 	for i := range s.Sites {

@@ -16,7 +16,7 @@ type Draws interface {
 	Notice(phase store.Phase) string
 	// Site returns the draws of a site.
 	Site(name string, phase store.Phase) (Array, error)
-	// Stat returns the draws of a sample statistic, by its name in store.StatSites.
+	// Stat returns the draws of a sample statistic, by its name in store.Schema.StatSites.
 	Stat(name string, phase store.Phase) (Array, error)
 	// Elements returns the first draws of some elements as [element][chain][draw]. It is faster than reading them one
 	// by one.

@@ -6,26 +6,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// Folder has the functions Run and Fold as methods.
-//
-// Deprecated: Call the functions, which are as fast.
-type Folder struct{}
-
-// NewFolder returns a Folder.
-//
-// Deprecated: Call Run and Fold, which are as fast.
-func NewFolder() *Folder { return &Folder{} }
-
-// Run is the function Run.
-func (f *Folder) Run(program *tensor.Func, args []*tensor.Array) ([]*tensor.Array, error) {
-	return Run(program, args)
-}
-
-// Fold is the function Fold.
-func (f *Folder) Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (out *tensor.Array, err error) {
-	return Fold(op, attr, in)
-}
-
 // Fold evaluates one operation without regions. Operands are as for tensor.Emit: elementwise ones have one shape. An
 // operation that does not accept them gives an error.
 func Fold(op tensor.Op, attr tensor.Attributes, in []*tensor.Array) (out *tensor.Array, err error) {
