@@ -26,14 +26,11 @@ const (
 // MaxDirections is the number of rows of Directions.Vectors.
 const MaxDirections = maxRank
 
-// FitLowRank returns the low-rank-plus-diagonal metric for centred draws and their gradients, one per row, given the
-// variances of the diagonal one. It returns those, and no directions, if a correction is not worth its cost.
-func FitLowRank(positions, gradients [][]float64, variances []float64) ([]float64, []Direction) {
-	return FitLowRankParallel(nil, positions, gradients, variances)
-}
-
-// FitLowRankParallel is FitLowRank on the caller's threads, with the same bits. ranges must divide [0, n) into ranges, call
-// task for each, possibly at once, and wait for all. If it is nil, there is one range.
+// FitLowRankParallel returns the low-rank-plus-diagonal metric for centred draws and their gradients, one per row, given
+// the variances of the diagonal one. It returns those, and no directions, if a correction is not worth its cost.
+//
+// ranges must divide [0, n) into ranges, call task for each, possibly at once, and wait for all. If it is nil, there is
+// one range. The bits of the result don't depend on it.
 func FitLowRankParallel(ranges func(n int, task func(from, to int)), positions, gradients [][]float64, variances []float64) ([]float64, []Direction) {
 	if found, ok := (sample{x: positions, g: gradients, ranges: ranges}).fitLowRank(variances); ok {
 		return found.variances, found.directions

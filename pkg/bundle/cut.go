@@ -65,23 +65,6 @@ func (r *Reduced) cutStreamed(columns []int) (*reduce.Cut, error) {
 	return nil, err
 }
 
-// CutPart is Cut for one shard of sharded data. It selects the plate whose size is the shard's row count.
-func (r *Reduced) CutPart() (*reduce.Cut, error) {
-	return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) {
-		return reduce.CutRows(f, r.array, r.Columns[0].Shape[0])
-	})
-}
-
-// CutMany is Cut for the whole of sharded data, given the totals accumulated over the shards.
-func (r *Reduced) CutMany(totals []float64) (*reduce.Cut, error) {
-	if totals == nil {
-		return r.Cut("")
-	}
-	return r.cut("", func(f *tensor.Func, _ int) (*reduce.Cut, error) {
-		return reduce.CutMany(f, totals, r.Columns[0].Shape[0])
-	})
-}
-
 func (r *Reduced) cut(plate string, cut func(f *tensor.Func, rows int) (*reduce.Cut, error)) (*reduce.Cut, error) {
 	rows := 0
 	if plate != "" {

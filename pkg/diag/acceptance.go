@@ -2,7 +2,6 @@ package diag
 
 import (
 	"math"
-	"slices"
 	"sort"
 )
 
@@ -24,17 +23,8 @@ const (
 	minTailDraws   = 40
 )
 
-// WorstTailAcceptance returns the tail of draws with the lower acceptance rate. Both arguments are [chain][draw].
-// The result is zero for fewer than 400 draws, for a constant, and if a draw is NaN.
-func WorstTailAcceptance(draws, acceptance [][]float64) TailAcceptance {
-	var rates []float64 // the chains may differ in length, so they become one
-	for c, chain := range draws {
-		rates = append(rates, acceptance[c][:len(chain)]...)
-	}
-	return newPool([][]float64{slices.Concat(draws...)}).worstTailAcceptance([][]float64{rates})
-}
-
-// WorstTailAcceptance is like the function WorstTailAcceptance, for the most recently summarised draws.
+// WorstTailAcceptance returns the tail of the most recently summarised draws with the lower acceptance rate. acceptance
+// is [chain][draw]. The result is zero for fewer than 400 draws, for a constant, and if a draw is NaN.
 func (w *Workspace) WorstTailAcceptance(acceptance [][]float64) TailAcceptance {
 	return w.pool.worstTailAcceptance(acceptance)
 }

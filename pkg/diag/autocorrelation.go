@@ -5,38 +5,6 @@ import (
 	"math/bits"
 )
 
-// Autocovariance returns the autocovariances of one chain at lags 0 … len(chain)−1, each sum divided by len(chain) (the
-// biased estimate, whose spectrum is not negative: Geyer 1992, "Practical Markov chain Monte Carlo", section 3.1). A
-// chain with a NaN or an infinity gives NaNs.
-func Autocovariance(chain []float64) []float64 {
-	if len(chain) == 0 {
-		return nil
-	}
-	var g correlogram
-	if !g.load([][]float64{chain}) {
-		out := make([]float64, len(chain))
-		for lag := range out {
-			out[lag] = math.NaN()
-		}
-		return out
-	}
-	g.transform(len(chain))
-	return g.lags
-}
-
-// Autocorrelation returns Autocovariance divided by its first element: NaNs where all draws are equal.
-func Autocorrelation(chain []float64) []float64 {
-	r := Autocovariance(inUnit([][]float64{chain})[0])
-	if len(r) == 0 {
-		return r
-	}
-	variance := r[0]
-	for lag := range r {
-		r[lag] /= variance
-	}
-	return r
-}
-
 const (
 	productLags = 4  // lags that multiply adds
 	mostDirect  = 48 // up to this lag, direct products are cheaper than an FFT

@@ -16,22 +16,10 @@ type Figures struct {
 	Meet      bool // whether the bound is met
 }
 
-// Convergence returns the diagnostics that a stop rule tests for draws [chain][draw]: RHat and the smaller of ESSBulk
-// and ESSTail, bit for bit. For a single chain, where RHat is NaN, it returns the R-hat of the chain's halves. The
-// draws are copied and sorted only once. It returns ctx's error soon after ctx is cancelled.
-func Convergence(ctx context.Context, draws [][]float64) (rhat, ess float64, err error) {
-	return new(Workspace).Convergence(ctx, draws)
-}
-
-// Convergence is like the function Convergence but reuses w's buffers.
-func (w *Workspace) Convergence(ctx context.Context, draws [][]float64) (rhat, ess float64, err error) {
-	f, err := w.Meet(ctx, draws, Bound{})
-	return f.RHat, f.ESS, err
-}
-
-// Meet reports whether the Convergence diagnostics of draws [chain][draw] satisfy bound. It runs the cheapest tests
-// first and stops at the first failure: a lower bound on R-hat needs no sorting, and a tail ESS only a partial sort. A
-// NaN diagnostic fails its threshold. Meet returns ctx's error soon after ctx is cancelled.
+// Meet reports whether the Figures of draws [chain][draw] satisfy bound. They are RHat and the smaller of ESSBulk and
+// ESSTail, bit for bit; for a single chain the R-hat is that of its halves. Meet runs the cheapest tests first and stops
+// at the first failure: a lower bound on R-hat needs no sorting, and a tail ESS only a partial sort. A NaN diagnostic
+// fails its threshold. Meet returns ctx's error soon after ctx is cancelled.
 func (w *Workspace) Meet(ctx context.Context, draws [][]float64, bound Bound) (Figures, error) {
 	p := &w.pool
 	if bound.RHat != 0 && (w.Columns <= 0 || len(draws) <= FewChains) {

@@ -1,9 +1,6 @@
 package diag
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // constantSpread is the coefficient of variation below which draws count as constant: the decimal resolution of a
 // float64. ArviZ uses the same number as an absolute range, and so mistakes small-scale draws for a constant.
@@ -41,84 +38,6 @@ func ESSMean(draws [][]float64) float64 {
 		return math.NaN()
 	}
 	return p.essHalves(p.measured)
-}
-
-// ESSSD returns the effective sample size of the standard deviation: of the draws' squared distances from the mean.
-func ESSSD(draws [][]float64) float64 {
-	p := newPool(draws)
-	if !p.estimable(1) {
-		return math.NaN()
-	}
-	return p.essHalves(p.squares(quickMean(p.measured)))
-}
-
-// ESSMedian returns the effective sample size of the median.
-func ESSMedian(draws [][]float64) float64 { return ESSQuantile(draws, 0.5) }
-
-// ESSQuantile returns the effective sample size of the quantile at prob: of the indicator that a draw is not above it
-// (Vehtari et al. 2021, section 4). It panics unless prob is in [0, 1].
-func ESSQuantile(draws [][]float64, prob float64) float64 {
-	checkProbability(prob)
-	p := newPool(draws)
-	if !p.estimable(1) {
-		return math.NaN()
-	}
-	return p.essQuantile(prob)
-}
-
-// ESSLocal returns the effective sample size of the probability between the quantiles at low and high: of the indicator
-// that a draw lies between them. It panics unless both are in [0, 1].
-func ESSLocal(draws [][]float64, low, high float64) float64 {
-	checkProbability(low)
-	checkProbability(high)
-	p := newPool(draws)
-	if !p.estimable(1) {
-		return math.NaN()
-	}
-	p.sortValues()
-	from, to := quantileOfSorted(p.sorted, low), quantileOfSorted(p.sorted, high)
-	return p.essWithin(p.flat, from, to)
-}
-
-// ESSMAD returns the effective sample size of the median absolute deviation: of the indicator that a draw is no farther
-// from the median than that.
-func ESSMAD(draws [][]float64) float64 {
-	p := newPool(draws)
-	if !p.estimable(1) {
-		return math.NaN()
-	}
-	p.sortValues()
-	median := quantileOfSorted(p.sorted, 0.5)
-	distances := make([]float64, len(p.flat))
-	for i, v := range p.flat {
-		distances[i] = math.Abs(v - median)
-	}
-	mad := quantileOfSorted(slices.Sorted(slices.Values(distances)), 0.5)
-	return p.essWithin(distances, 0, mad)
-}
-
-// ESSFolded returns the effective sample size of the normal scores of the split draws' distances from their median: the
-// efficiency in the scale of the distribution. NaN where the median is infinite.
-func ESSFolded(draws [][]float64) float64 {
-	p := newPool(draws)
-	if !p.estimable(1) {
-		return math.NaN()
-	}
-	z, ok := p.foldedScores()
-	if !ok {
-		return math.NaN()
-	}
-	return p.essHalves(z)
-}
-
-// ESSWhole returns the effective sample size of the mean from whole chains, neither split nor ranked (ArviZ's
-// "identity"); it misses a trend that all chains share.
-func ESSWhole(draws [][]float64) float64 {
-	p := newPool(draws)
-	if !p.estimable(1) {
-		return math.NaN()
-	}
-	return p.correlogram.ess(p.rows(p.measured))
 }
 
 func (p *pool) essTail() float64 { return min(p.essQuantile(tailLow), p.essQuantile(tailHigh)) }
@@ -219,36 +138,4 @@ func integratedTime(rho func(lag int) float64, n int) float64 {
 		time += even
 	}
 	return time
-}
-
-// EffectiveSampleSize returns NumPyro's effective sample size of draws [chain][draw]: whole chains, Geyer's initial
-// monotone sequence, no ranks, no cap: with few draws, or strongly antithetic chains, it can be negative or exceed the
-// number of draws. NaN for fewer than two draws, for a NaN or an infinity among them, and where all are equal.
-func EffectiveSampleSize(draws [][]float64) float64 {
-	chains, n := shape(draws)
-	if chains < 1 || n < 2 {
-		return math.NaN()
-	}
-	if _, _, ok := finite(draws); !ok {
-		return math.NaN()
-	}
-	draws = inUnit(draws)
-	means, variances := rowMoments(draws)
-	within := mean(variances)
-	total := within * float64(n-1) / float64(n)
-	if chains > 1 {
-		total += variance(means, mean(means))
-	} else {
-		within = total
-	}
-	var g correlogram
-	g.load(draws)
-	rho := func(lag int) float64 { return 1 - (within-g.lag(lag))/total }
-	time := -1 + 2*(1+rho(1))
-	smallest := math.Inf(1)
-	for lag := 2; lag+1 < n && smallest > 0; lag += 2 {
-		smallest = min(smallest, max(0, rho(lag)+rho(lag+1)))
-		time += 2 * smallest
-	}
-	return float64(chains*n) / time
 }

@@ -14,8 +14,7 @@ func TestESSOfAR1(t *testing.T) {
 	for _, phi := range []float64{-0.5, 0, 0.5, 0.9} {
 		want := chains * n * (1 - phi) / (1 + phi)
 		for name, ess := range map[string]func([][]float64) float64{
-			"ESSBulk": diag.ESSBulk, "ESSMean": diag.ESSMean, "ESSWhole": diag.ESSWhole,
-			"EffectiveSampleSize": diag.EffectiveSampleSize,
+			"ESSBulk": diag.ESSBulk, "ESSMean": diag.ESSMean,
 		} {
 			var sum, squares float64
 			for seed := range uint64(runs) {
@@ -51,8 +50,7 @@ func TestESSSymmetries(t *testing.T) {
 	swapped := [][]float64{x[3], x[1], x[0], x[2]}
 	affine := mapped(x, func(_, _ int, v float64) float64 { return 3 - 2*v })
 	for name, f := range map[string]func([][]float64) float64{
-		"ESSBulk": diag.ESSBulk, "ESSMean": diag.ESSMean, "ESSSD": diag.ESSSD, "ESSMAD": diag.ESSMAD,
-		"ESSFolded": diag.ESSFolded, "ESSTail": diag.ESSTail, "RHat": diag.RHat,
+		"ESSBulk": diag.ESSBulk, "ESSMean": diag.ESSMean, "ESSSD": diag.ESSSD, "ESSTail": diag.ESSTail, "RHat": diag.RHat,
 	} {
 		want := f(x)
 		if got := f(swapped); math.Abs(got-want) > 1e-10*want {
@@ -73,11 +71,8 @@ func TestMCSEIsTheSpreadOfEstimates(t *testing.T) {
 	sd := func(draws [][]float64) float64 { return diag.Summarise(draws, 0.9).SD }
 	mean := func(draws [][]float64) float64 { return diag.Summarise(draws, 0.9).Mean }
 	for name, pair := range map[string][2]func([][]float64) float64{
-		"mean":   {mean, diag.MCSEMean},
-		"sd":     {sd, diag.MCSESD},
-		"median": {func(d [][]float64) float64 { return diag.Quantile(d, 0.5) }, diag.MCSEMedian},
-		"quantile": {func(d [][]float64) float64 { return diag.Quantile(d, 0.9) },
-			func(d [][]float64) float64 { return diag.MCSEQuantile(d, 0.9) }},
+		"mean": {mean, diag.MCSEMean},
+		"sd":   {sd, diag.MCSESD},
 	} {
 		var sum, squares, claimed float64
 		for seed := range uint64(runs) {

@@ -5,7 +5,7 @@ import "math"
 // ManyChains diagnoses chains that are too short for R-hat. Consecutive chains form at least two superchains, each of
 // at least two chains with a common initial point.
 //
-// rhat is NestedRHat minus its chance component: even at stationarity, the variance of a superchain's mean is that of
+// rhat is NestedRHatOf minus its chance component: even at stationarity, the variance of a superchain's mean is that of
 // its chains' means divided by their number. ess is the effective sample size of the mean, estimated from the variance
 // of the independent superchain means.
 func ManyChains(draws [][]float64, superchains int) (rhat, ess float64) {

@@ -18,12 +18,9 @@ const (
 	settledRHat = 1.2  // split R-hat limit for a stationary chain: its halves are less than a standard deviation apart
 )
 
-// Modes detects multimodality in draws [chain][draw]. If the chains occupy several modes and none crosses between them,
-// it returns the modes in ascending order; more draws will not help. It returns nil if the chains overlap, or if one is
-// still drifting or is stuck, since longer chains may then mix.
-func Modes(draws [][]float64) []Mode { return newPool(draws).modes() }
-
-// Modes is like the function Modes, for the most recently summarised draws.
+// Modes detects multimodality in the most recently summarised draws. If the chains occupy several modes and none crosses
+// between them, it returns the modes in ascending order; more draws will not help. It returns nil if the chains overlap,
+// or if one is still drifting or is stuck, since longer chains may then mix.
 func (w *Workspace) Modes() []Mode { return w.pool.modes() }
 
 func (p *pool) modes() []Mode {

@@ -29,7 +29,7 @@ func HPDI(draws [][]float64, prob float64) (low, high float64) {
 }
 
 // quantileOfSorted returns the quantile at prob of ascending x. The products are rounded one by one on every
-// architecture: a quantile that should equal a draw decides, in ESSQuantile, on which side that draw is.
+// architecture: a quantile that should equal a draw decides, in essQuantile, on which side that draw is.
 func quantileOfSorted(x []float64, prob float64) float64 {
 	switch len(x) {
 	case 0:

@@ -37,12 +37,11 @@ type reference struct {
 	Arviz struct {
 		Rhat map[string]number
 		Ess  struct {
-			Bulk, Tail, Mean, SD, Median, MAD, Folded, Identity number
-			Quantile, Local                                     [][]number
+			Bulk, Tail, Mean, SD, Median number
+			Quantile                     [][]number
 		}
 		MCSE struct {
-			Mean, SD, Median number
-			Quantile         [][]number
+			Mean, SD number
 		}
 		BFMI            []number
 		HDI             map[string][]number
@@ -54,11 +53,10 @@ type reference struct {
 		}
 	}
 	Numpyro struct {
-		GelmanRubin         number   `json:"gelman_rubin"`
-		SplitGelmanRubin    number   `json:"split_gelman_rubin"`
-		EffectiveSampleSize number   `json:"effective_sample_size"`
-		HPDI                []number `json:"hpdi_0_9"`
-		Autocorrelation     [][]number
+		GelmanRubin      number   `json:"gelman_rubin"`
+		SplitGelmanRubin number   `json:"split_gelman_rubin"`
+		HPDI             []number `json:"hpdi_0_9"`
+		Autocorrelation  [][]number
 	}
 	Nested struct {
 		Values []struct {
@@ -191,27 +189,16 @@ func (c *comparison) ess(draws [][]float64, ref *reference) {
 	c.equal("ess tail", diag.ESSTail(draws), want.Tail)
 	c.equal("ess mean", diag.ESSMean(draws), want.Mean)
 	c.equal("ess sd", diag.ESSSD(draws), want.SD)
-	c.equal("ess median", diag.ESSMedian(draws), want.Median)
-	c.equal("ess mad", diag.ESSMAD(draws), want.MAD)
-	c.equal("ess folded", diag.ESSFolded(draws), want.Folded)
-	c.equal("ess identity", diag.ESSWhole(draws), want.Identity)
+	c.equal("ess median", diag.ESSQuantile(draws, 0.5), want.Median)
 	for _, row := range want.Quantile {
 		c.equal(fmt.Sprint("ess quantile ", row[0]), diag.ESSQuantile(draws, float64(row[0])), row[1])
 	}
-	for _, row := range want.Local {
-		c.equal(fmt.Sprint("ess local ", row[:2]), diag.ESSLocal(draws, float64(row[0]), float64(row[1])), row[2])
-	}
-	c.equal("effective_sample_size", diag.EffectiveSampleSize(draws), ref.Numpyro.EffectiveSampleSize)
 }
 
 func (c *comparison) mcse(draws [][]float64, ref *reference) {
 	want := &ref.Arviz.MCSE
 	c.equal("mcse mean", diag.MCSEMean(draws), want.Mean)
 	c.equal("mcse sd", diag.MCSESD(draws), want.SD)
-	c.equal("mcse median", diag.MCSEMedian(draws), want.Median)
-	for _, row := range want.Quantile {
-		c.equal(fmt.Sprint("mcse quantile ", row[0]), diag.MCSEQuantile(draws, float64(row[0])), row[1])
-	}
 }
 
 func (c *comparison) intervals(draws [][]float64, ref *reference) {

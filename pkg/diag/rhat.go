@@ -5,29 +5,13 @@ import (
 	"math"
 )
 
-// RHat returns the rank-normalised split R-hat of draws [chain][draw]: the larger of RHatBulk and RHatFolded, as Stan's
-// posterior package and ArviZ's "rank" have it (Vehtari et al. 2021, section 4). Where only the folded value is NaN
-// (all draws equally far from their median, or an infinite median) it is the bulk one.
+// RHat returns the rank-normalised split R-hat of draws [chain][draw], as Stan's posterior package and ArviZ's "rank"
+// have it (Vehtari et al. 2021, section 4). It is the larger of the bulk R-hat, which sees chains that differ in location,
+// and the folded one, which sees those that differ in scale. Where only the folded value is NaN (all draws equally far
+// from their median, or an infinite median) it is the bulk one.
 func RHat(draws [][]float64) float64 {
 	p := newPool(draws)
 	return largerRHat(p.rhatBulk(), p.rhatFolded())
-}
-
-// RHatBulk returns the split R-hat of the draws' normal scores: it sees chains that differ in location.
-func RHatBulk(draws [][]float64) float64 { return newPool(draws).rhatBulk() }
-
-// RHatFolded returns the split R-hat of the normal scores of the draws' distances from their median: it sees chains that
-// differ in scale.
-func RHatFolded(draws [][]float64) float64 { return newPool(draws).rhatFolded() }
-
-// GelmanRubin returns the classic R-hat of whole chains, without splitting or ranks: Gelman and Rubin (1992), "Inference
-// from iterative simulation using multiple sequences", as NumPyro's gelman_rubin. NaN for fewer than two chains or draws.
-func GelmanRubin(draws [][]float64) float64 {
-	chains, n := shape(draws)
-	if chains < 2 || n < 2 {
-		return math.NaN()
-	}
-	return potentialScaleReduction(inUnit(draws))
 }
 
 // SplitGelmanRubin returns the R-hat of the chains' halves, without ranks, as NumPyro's split_gelman_rubin: it sees a
@@ -41,22 +25,11 @@ func SplitGelmanRubin(draws [][]float64) float64 {
 	return potentialScaleReduction(p.halves(p.measured))
 }
 
-// NestedRHat returns the nested R-hat of chains grouped, in order, into superchains of equal size: Margossian, Hoffman,
+// NestedRHatOf returns the nested R-hat of chains grouped, in order, into superchains of equal size: Margossian, Hoffman,
 // Sountsov, Riou-Durand, Vehtari and Gelman (2024), "Nested R-hat: assessing the convergence of Markov chain Monte Carlo
-// when running many short chains", Bayesian Analysis. The draws are neither split nor rank-normalised; a superchain of one
-// chain, and a chain of one draw, add nothing to the variance within. NaN for fewer than two superchains. It panics
-// unless superchains is positive and divides the number of chains.
-func NestedRHat(draws [][]float64, superchains int) float64 {
-	_, n := shape(draws)
-	means, variances := rowMoments(inUnit(draws))
-	if n == 1 {
-		variances = nil
-	}
-	return NestedRHatOf(means, variances, superchains)
-}
-
-// NestedRHatOf computes NestedRHat from the means and variances (divisor n − 1) of equal-length chains. chainVariances
-// is nil for chains of one draw.
+// when running many short chains", Bayesian Analysis. It takes the means and variances (divisor n − 1) of equal-length
+// chains; chainVariances is nil for chains of one draw. NaN for fewer than two superchains. It panics unless superchains
+// is positive and divides the number of chains.
 func NestedRHatOf(chainMeans, chainVariances []float64, superchains int) float64 {
 	if superchains < 1 || len(chainMeans)%superchains != 0 {
 		panic(fmt.Sprintf("diag: %d chains do not make %d superchains of equal size", len(chainMeans), superchains))

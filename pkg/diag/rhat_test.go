@@ -115,7 +115,8 @@ func TestRankInvariance(t *testing.T) {
 	x := ar1Chains(3, 4, 501, 0.6)
 	y := mapped(x, func(_, _ int, v float64) float64 { return math.Exp(v) })
 	for name, f := range map[string]func([][]float64) float64{
-		"RHatBulk": diag.RHatBulk, "ESSBulk": diag.ESSBulk, "ESSTail": diag.ESSTail, "ESSMedian": diag.ESSMedian,
+		"RHatBulk": diag.RHatBulk, "ESSBulk": diag.ESSBulk, "ESSTail": diag.ESSTail,
+		"ESS of the median": func(x [][]float64) float64 { return diag.ESSQuantile(x, 0.5) },
 	} {
 		if a, b := f(x), f(y); a != b {
 			t.Errorf("%s = %v of x, %v of exp(x)", name, a, b)

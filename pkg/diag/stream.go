@@ -168,10 +168,6 @@ func (s *Stream) Draws() int {
 	return n
 }
 
-// Blocks returns the number of blocks per chain that the diagnostics cover: those completed by every chain, rounded
-// down to whole batches. Until the first merge a batch is one block.
-func (s *Stream) Blocks() int { return s.blocks >> s.level << s.level }
-
 // StreamChain holds a chain's online diagnostics.
 type StreamChain struct {
 	EBFMI       float64 // as EBFMI
@@ -198,7 +194,7 @@ type Streamed struct {
 	ESS, MCSE float64
 	// RHat is SplitGelmanRubin with the chains split at a batch boundary. An odd middle batch is dropped.
 	RHat       float64
-	NestedRHat float64 // NestedRHat's value
+	NestedRHat float64 // see NestedRHatOf
 }
 
 // Parameter returns the diagnostics of parameter i. Chains are merged in order, so the same blocks give the same bits.

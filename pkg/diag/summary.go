@@ -9,7 +9,7 @@ type Summary struct {
 	HPDILow, HPDIHigh float64 // the ends of HPDI at prob
 	MCSEMean, MCSESD  float64 // Monte Carlo standard errors of Mean and SD
 	ESSBulk, ESSTail  float64
-	RHat              float64 // the larger of RHatBulk and RHatFolded
+	RHat              float64 // the larger of the bulk and the folded R-hat
 }
 
 // Workspace holds reusable buffers for summarising many parameters, and caches what depends only on the number of

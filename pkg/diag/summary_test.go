@@ -73,7 +73,6 @@ func TestCallersMistakesPanic(t *testing.T) {
 		"unequal lengths":             func() { diag.Summarise(unequal, 0.9) },
 		"unequal lengths, R-hat":      func() { diag.RHat(unequal) },
 		"unequal lengths, classic":    func() { diag.GelmanRubin(unequal) },
-		"unequal lengths, NumPyro's":  func() { diag.EffectiveSampleSize(unequal) },
 		"probability above one":       func() { diag.Quantile(draws, 1.1) },
 		"probability NaN":             func() { diag.HPDI(draws, math.NaN()) },
 		"negative probability":        func() { diag.ESSQuantile(draws, -0.1) },

@@ -22,15 +22,10 @@ var figuresOfUnit = []struct {
 	{"ESSTail", 0, false, diag.ESSTail},
 	{"ESSMean", 0, false, diag.ESSMean},
 	{"ESSSD", 0, false, diag.ESSSD},
-	{"ESSMAD", 0, false, diag.ESSMAD},
-	{"ESSFolded", 0, false, diag.ESSFolded},
-	{"ESSWhole", 0, false, diag.ESSWhole},
-	{"EffectiveSampleSize", 0, false, diag.EffectiveSampleSize},
 	{"EBFMI", 0, false, func(x [][]float64) float64 { return diag.EBFMI(x)[1] }},
 	{"Autocorrelation", 0, false, func(x [][]float64) float64 { return diag.Autocorrelation(x[0])[1] }},
 	{"MCSEMean", 1, false, diag.MCSEMean},
 	{"MCSESD", 1, false, diag.MCSESD},
-	{"MCSEMedian", 1, false, diag.MCSEMedian},
 	{"summary's SD", 1, false, func(x [][]float64) float64 { return diag.Summarise(x, 0.9).SD }},
 	{"summary's MCSEMean", 1, false, func(x [][]float64) float64 { return diag.Summarise(x, 0.9).MCSEMean }},
 	{"summary's MCSESD", 1, false, func(x [][]float64) float64 { return diag.Summarise(x, 0.9).MCSESD }},
@@ -52,7 +47,7 @@ func TestUnits(t *testing.T) {
 		y := mapped(x, func(_, _ int, v float64) float64 { return v*c.unit + c.offset })
 		for _, figure := range figuresOfUnit {
 			tolerance := c.tolerance
-			if figure.name == "RHat" || figure.name == "ESSFolded" {
+			if figure.name == "RHat" {
 				tolerance = max(tolerance, 2e-3) // the two draws about the median are equally far from it but for rounding, which orders them
 			}
 			want := figure.f(x)

@@ -11,9 +11,6 @@ import (
 // approximations".
 type MALA struct{}
 
-// DefaultMALA returns the kernel, which has no settings.
-func DefaultMALA() MALA { return MALA{} }
-
 // Validate returns nil.
 func (MALA) Validate() error { return nil }
 

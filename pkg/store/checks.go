@@ -133,11 +133,6 @@ func SaveTailCheck(dir string, check *TailCheck) error {
 	return amendRun(dir, func(run *Run) { run.TailCheck = check })
 }
 
-// SaveSolverCheck records a check in run.json of a directory that no process writes.
-func SaveSolverCheck(dir string, check *SolverCheck) error {
-	return amendRun(dir, func(run *Run) { run.SolverCheck = check })
-}
-
 // SaveVerdict records Run.Verdict in run.json of a directory that no process writes.
 func SaveVerdict(dir string, verdict []byte) error {
 	return amendRun(dir, func(run *Run) { run.Verdict = verdict })

@@ -78,11 +78,3 @@ func TestRegressionJacobian(t *testing.T) {
 		}
 	}
 }
-
-// TestRecorded checks that a flow stored without its number of terms has four.
-func TestRecorded(t *testing.T) {
-	m := manifestOf(3)
-	if c, err := (Config{Guide: GuideCoupling, Optimiser: Marquardt}).Recorded().Complete(m, false); err != nil || c.Map(m).Size() != 3*(2+4) {
-		t.Errorf("%+v: %v", c, err)
-	}
-}

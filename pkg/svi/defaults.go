@@ -79,15 +79,6 @@ func (c Config) Complete(m *bundle.Manifest, subsampled bool) (Config, error) {
 	return c, c.checkModel(m, subsampled)
 }
 
-// Recorded returns the configuration of a stored fit, with the settings that did not exist when it ran set to their
-// values at the time.
-func (c Config) Recorded() Config {
-	if c.is(GuideCoupling) {
-		c.Hidden = cmp.Or(c.Hidden, plainTerms)
-	}
-	return c
-}
-
 // drawsDiscrete reports whether a model has discrete sites that are not marginalised.
 func drawsDiscrete(m *bundle.Manifest) bool {
 	return slices.ContainsFunc(m.Sites, func(s bundle.SiteInfo) bool { return s.Drawn })

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// Multimodal draws between whose modes the chains switch, but rarely. diag.Modes finds only chains that never do.
+// Multimodal draws between whose modes the chains switch, but rarely. diag.Workspace.Modes finds only chains that never do.
 
 const (
 	// SwitchesPerChain is the number of switches from which R-hat stays below 1.01. A switch is worth about one

@@ -43,28 +43,6 @@ func JVP(f *tensor.Func, wrt ...int) (*tensor.Func, error) {
 	return g, nil
 }
 
-// ForwardGradient is like ValueAndGrad, but uses forward mode, with one tangent pass per parameter element. It is for
-// programs that reverse mode cannot differentiate, such as those with a While.
-func ForwardGradient(f *tensor.Func, wrt ...int) (*tensor.Func, error) {
-	g, err := pruned(tensor.Trace(f.Name+".grad", f.Float, f.In, func(args []tensor.Value) []tensor.Value {
-		checkScalar(f)
-		checkFloat(f, wrt)
-		var out []tensor.Value
-		var grads []tensor.Value
-		for _, i := range wrt {
-			p := startForward(f, []int{i})
-			out = p.primal(f.Body, args)
-			rows := p.directions(f.Body, i, f.Body.Results[0])
-			grads = append(grads, rows.Reshape(f.In[i].Shape...))
-		}
-		if len(wrt) == 0 {
-			out = f.ApplyWith(nil, args...)
-		}
-		return slices.Concat(out, grads)
-	}))
-	return named(g, f, wrt, "grad"), err
-}
-
 // Hessian returns a program with the parameters of f that returns result 0 of f, a float scalar, its gradient with
 // respect to a float parameter of D elements, and the Hessian, of shape [D, D]: forward mode over reverse mode.
 func Hessian(f *tensor.Func, wrt int) (*tensor.Func, error) {

@@ -59,7 +59,6 @@ type cut struct {
 	boundary   []tensor.Value           // varying inputs of the per-row nodes, and varying factors of the sums
 	bottleneck []tensor.Value           // the minimum cut between the position and the boundary
 	shared     []tensor.Value           // fixed Values used between that cut and the rows
-	known      map[*tensor.Node]float64 // values of the fixed sums, for CutMany
 	streamed   map[*tensor.Node]string  // see readers; nil if the rows are in memory
 }
 

@@ -22,9 +22,6 @@ func (c *cut) copying(env tensor.Env, given map[*tensor.Node]tensor.Value) tenso
 		if c.isSumOverRows(n) {
 			return []tensor.Value{tensor.Zeros(n.DType)}, true
 		}
-		if x, ok := c.known[n]; ok {
-			return []tensor.Value{tensor.Lift(tensor.ArrayOf(n.DType, nil, []float64{x}))}, true
-		}
 		return nil, false
 	}
 }

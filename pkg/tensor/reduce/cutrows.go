@@ -145,3 +145,11 @@ func (e *rowEmission) row(v tensor.Value) tensor.Value {
 	e.made[v] = x
 	return x
 }
+
+// isFinite reports whether all elements of Columns[i] are finite.
+func (c *Cut) isFinite(i int) bool {
+	if p := c.ColumnParam(i); c.cut.data == nil {
+		return p > 0 && c.cut.f.In[p].Finite
+	}
+	return isFinite(c.Columns[i])
+}
