@@ -38,7 +38,7 @@ GOBENCH  = go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 .PHONY: test-dist test-portable release draft-release vulncheck lint-workflows
 .PHONY: help run build test test-short test-long test-python race lint cross generate verify-generate golden fuzz sbc accuracy
 .PHONY: evidence samplers soak test-versions bench bench-suite bench-scaling bench-compare test-xla test-devices wheel dist set-version test-browser check-page
-.PHONY: formulas traps image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r lint-python
+.PHONY: remedies kernels formulas traps image test-kubernetes test-objects test-load test-cmdstan test-clients test-clients-quick test-r-package test-r lint-python
 
 EVERYDAY = run build test-short test lint test-long test-python test-manual generate golden reference ci
 
@@ -274,6 +274,12 @@ accuracy: ## posteriors against reference values
 
 formulas: ## default priors of 100 random formulas against maximum likelihood, about 3 minutes
 	go run ./internal/dev/gotest $(TIMEOUT) ./internal/frontend/formula -run TestInvariance -formulas 100
+
+remedies: ## follow the advice of every warning, the slow cases included
+	go run ./internal/dev/gotest -timeout 2h -run TestRemedies ./integration/remedies -all-remedies
+
+kernels: ## batch and resume every kernel on wasm; make test-devices does so on XLA
+	go run ./internal/dev/gotest -timeout 2h -run TestEngine ./integration/kernels -engine wasm
 
 evidence: ## the log evidence of tempering and smc against exact values, 20 seeds each: about 10 minutes
 	go run ./internal/dev/gotest -count=1 -v -timeout 1h -run TestCoverage ./integration/evidence -seeds 20
