@@ -207,7 +207,7 @@ func TestEveryLink(t *testing.T) {
 	}
 }
 
-// releasedNames maps functions of package regress to the deprecated aliases that the released versions printed.
+// releasedNames maps functions of package regress to their names in the releases that wrote the digests.
 var releasedNames = strings.NewReplacer(
 	"StoppingRatio(", "Stopping(", "AdjacentCategory(", "Adjacent(", "MeasurementError(", "Measured(",
 	"MultinomialLogit(", "Categories(", "ConditionalMultinomial(", "Count(", "ConditionalDirichlet(", "Share(",
