@@ -52,7 +52,7 @@ type identified interface {
 // Type is the number of a message on the wire.
 type Type uint16
 
-// messageTypes maps each Type to its constructor. Numbers are never reused.
+// messageTypes maps each Type to its constructor. Numbers are never reused: the gaps from 70 on are retired.
 var messageTypes = map[Type]func() Message{
 	1: func() Message { return new(Done) }, 2: func() Message { return new(Failure) },
 	10: func() Message { return new(Register) }, 11: func() Message { return new(Lease) }, 12: func() Message { return new(LeaseReply) },
@@ -77,12 +77,9 @@ var messageTypes = map[Type]func() Message{
 	64: func() Message { return new(DataSets) }, 65: func() Message { return new(DataSetList) },
 	66: func() Message { return new(Sharers) }, 67: func() Message { return new(SharerList) },
 	68: func() Message { return new(HoldRows) }, 69: func() Message { return new(Holding) },
-	70: func() Message { return new(SumRows) }, 71: func() Message { return new(RowSums) },
 	72: func() Message { return new(Holdings) }, 73: func() Message { return new(HoldingList) },
 	74: func() Message { return new(Reads) },
-	75: func() Message { return new(MoveReplicas) }, 76: func() Message { return new(ReplicasMoved) },
 	77: func() Message { return new(MemoryUse) },
-	78: func() Message { return new(RunTasks) }, 79: func() Message { return new(TaskResults) },
 	80: func() Message { return new(OpenPage) }, 81: func() Message { return new(LookPage) }, 82: func() Message { return new(PageLink) },
 	83: func() Message { return new(JobResult) },
 	84: func() Message { return new(CallRows) }, 85: func() Message { return new(CallResult) },
@@ -122,7 +119,7 @@ func limit(m Message) int {
 func strict(m Message) bool {
 	switch m.(type) {
 	case *Manifest, *Content, *Block, *Moments, *Decision, *CatchupReply, *Copy, *BackUp, *Restore, *Fetched, *Commit, *Join,
-		*SumRows, *CallRows, *MoveReplicas, *RunTasks, *Derive,
+		*CallRows, *Derive,
 		*Submit, *Stop, *Extend, *Resume, *Remove, *DrainWorker, *Pull, *ReadFile, *PutData, *DropData:
 		return true
 	}

@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"cmp"
 	"fmt"
 )
 
@@ -151,49 +150,6 @@ func (m *HoldRows) Subject() Subject { return addressed(Rows, m, m.To) }
 type Holding struct{ Ready bool }
 
 func (m *Holding) fields(c *codec) { c.flag("Ready", &m.Ready) }
-
-// SumRows asks another worker for shards' contributions to the log likelihood at some positions. It is idempotent.
-// Reply: RowSums. Only workers of earlier versions exchange it: see CallRows.
-type SumRows struct {
-	To        PartyID
-	Run       RunID
-	Manifest  Digest // of its bytes
-	Order     uint8  // 0: values; 1: gradients too; 2: Hessians too
-	Width     uint32 // dimension of a position
-	Positions []float64
-	Shards    []Span
-}
-
-func (m *SumRows) fields(c *codec) {
-	c.party("To", &m.To)
-	c.run("Run", &m.Run)
-	c.digest("Manifest", &m.Manifest)
-	c.choice("Order", &m.Order, 3)
-	c.u32("Width", &m.Width)
-	c.floats("Positions", &m.Positions, MaxMessage/8)
-	spans(c, &m.Shards)
-}
-
-func (m *SumRows) check() error {
-	return cmp.Or(checkWidth("Positions", m.Positions, m.Width), checkSpans(m.Shards))
-}
-
-// checkWidth returns an error unless numbers consists of whole rows of the given width.
-func checkWidth(field string, numbers []float64, width uint32) error {
-	if width == 0 || len(numbers)%int(width) != 0 {
-		return fmt.Errorf("field %s: %d numbers for rows of %d", field, len(numbers), width)
-	}
-	return nil
-}
-
-// Subject implements Sealed.
-func (m *SumRows) Subject() Subject { return addressed(Rows, m, m.To) }
-
-// RowSums holds each shard's contribution at each position, grouped by shard: the value, gradient and row-major
-// Hessian, up to the requested order.
-type RowSums struct{ Sums []float64 }
-
-func (m *RowSums) fields(c *codec) { c.floats("Sums", &m.Sums, MaxMessage/8) }
 
 // CallRows is a request of a call, in which another worker of the same version makes its part of a pass over a run's rows,
 // moves its replicas, or runs tasks of its lockstep warmup.

@@ -118,10 +118,6 @@ func sample(t Type) Message {
 		*m = Sharers{Command: m.Command, Run: m.Run, Held: m.Held, Of: m.Of, Rate: m.Rate}
 	case *SharerList:
 		m.Weights = nil
-	case *SumRows:
-		m.Width = 1
-	case *MoveReplicas:
-		m.Width = 1
 	case *Runs:
 		m.Details, m.People, m.Convergence, m.Stalls, m.Phases, m.Verdicts = false, false, false, false, false, false
 	case *RunList:
