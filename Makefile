@@ -287,15 +287,15 @@ evidence: ## the log evidence of tempering and smc against exact values, 20 seed
 samplers: ## a million draws at each reference parameter of each distribution, about 20 minutes
 	go run ./internal/dev/gotest -count=1 -v -timeout 2h -run 'TestSamplersOf|TestFunctionShapes' ./pkg/dist -every
 
-# The released commits, as in docs/internals/releases.md.
-RELEASE ?= 683cf81 e72e729 2abb160 6c5d99cf 589575e1 852b757d 242cea85
+# The last release, as in docs/internals/releases.md and feature.OldestRelease.
+RELEASE ?= 242cea85
 RELEASED = $(RELEASE:%=bin/releases/%/drey)
 
 bin/releases/%/drey:
 	rm -rf $(@D) && mkdir -p $(@D)/source && git archive $* | tar -x -C $(@D)/source
 	cd $(@D)/source && go build -o ../drey ./cmd/drey && cd .. && rm -rf source
 
-test-versions: $(RELEASED) ## every combination of client, coordinator and worker from this version and each released commit, or RELEASE
+test-versions: $(RELEASED) ## every combination of client, coordinator and worker from this version and the last release, or RELEASE
 	go run ./internal/dev/gotest -count=1 -v -timeout 1h -run '^TestVersions' ./integration/cluster $(RELEASED:%=-release $(CURDIR)/%)
 
 .PHONY: same-draws

@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,14 +25,11 @@ func init() {
 	})
 }
 
-// tooOld lists the releases that may refuse a default run of this version. The others must finish it.
-var tooOld = []string{"683cf81", "e72e729", "2abb160"}
-
-// forReleases runs a test for each release. It gets the commit, and the paths of the "old" drey and of this "new" one.
-func forReleases(t *testing.T, test func(t *testing.T, commit string, paths map[string]string)) {
+// forReleases runs a test for each release. It gets the paths of the "old" drey and of this "new" one.
+func forReleases(t *testing.T, test func(t *testing.T, paths map[string]string)) {
 	t.Helper()
 	if len(releases) == 0 {
-		t.Skip("skipped: make test-versions builds the earlier releases")
+		t.Skip("skipped: make test-versions builds the last release")
 	}
 	own, err := executable.Drey()
 	if err != nil {
@@ -41,7 +37,7 @@ func forReleases(t *testing.T, test func(t *testing.T, commit string, paths map[
 	}
 	for _, path := range releases {
 		commit := filepath.Base(filepath.Dir(path))
-		t.Run(commit, func(t *testing.T) { test(t, commit, map[string]string{"old": path, "new": own}) })
+		t.Run(commit, func(t *testing.T) { test(t, map[string]string{"old": path, "new": own}) })
 	}
 }
 
@@ -74,10 +70,9 @@ var versionRuns = map[string][]string{
 	},
 }
 
-// TestVersions submits runs with every mixture of client, coordinator and worker. Each finishes, or is refused at
-// submission with a message about versions.
+// TestVersions submits runs with every mixture of client, coordinator and worker. Each must finish.
 func TestVersions(t *testing.T) {
-	forReleases(t, func(t *testing.T, commit string, paths map[string]string) {
+	forReleases(t, func(t *testing.T, paths map[string]string) {
 		for _, c := range []struct {
 			coordinator, worker string
 			clients             []string
@@ -93,15 +88,8 @@ func TestVersions(t *testing.T) {
 				await(t, "the worker is listed", func() bool { return strings.Contains(u.must(t, "workers", "--json"), `"worker"`) })
 				for _, client := range c.clients {
 					for _, args := range versionRuns[client] {
-						switch refusal, err := u.finishes(t, paths[client], args); {
-						case err != nil:
+						if err := u.finishes(t, paths[client], args); err != nil {
 							t.Errorf("%s client, %s: %v", client, args, err)
-						case refusal == "":
-							t.Logf("%s client, %s: finished", client, args)
-						case slices.Contains(tooOld, commit):
-							t.Logf("%s client, %s: refused", client, args)
-						default:
-							t.Errorf("%s client, %s: %s", client, args, refusal)
 						}
 					}
 				}
@@ -110,13 +98,9 @@ func TestVersions(t *testing.T) {
 	})
 }
 
-// finishes submits a run with the drey at a path, follows it and summarises it. refusal is the message if the cluster
-// is too old for it.
-func (u user) finishes(t *testing.T, path, args string) (refusal string, err error) {
+// finishes submits a run with the drey at a path, follows it and summarises it.
+func (u user) finishes(t *testing.T, path, args string) error {
 	out, said, err := u.runs(t, path, strings.Fields("submit --seed 1 "+args)...)
-	if err != nil && strings.Contains(said, "is too old for this run") {
-		return said, nil
-	}
 	run := strings.TrimSpace(out)
 	for _, command := range [][]string{{"watch", run}, {"summary", run}, {"ls"}} {
 		if err == nil {
@@ -124,19 +108,15 @@ func (u user) finishes(t *testing.T, path, args string) (refusal string, err err
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("%w\n%s", err, said)
+		return fmt.Errorf("%w\n%s", err, said)
 	}
-	return "", nil
+	return nil
 }
 
 // TestVersionsMove checks that a run goes on when its coordinator moves it to a worker of the other version.
 func TestVersionsMove(t *testing.T) { forReleases(t, moveBetweenVersions) }
 
-func moveBetweenVersions(t *testing.T, commit string, paths map[string]string) {
-	if slices.Contains(tooOld, commit) {
-		t.Log("moves are tested from 6c5d99cf on")
-		return
-	}
+func moveBetweenVersions(t *testing.T, paths map[string]string) {
 	// Versions that sample with the same sources have one replay class, so a run needs no migration between them.
 	differ := sourceDigest(t, paths["old"]) != sourceDigest(t, paths["new"])
 	for from, to := range map[string]string{"new": "old", "old": "new"} {
@@ -174,7 +154,7 @@ func sourceDigest(t *testing.T, path string) string {
 // TestVersionsGroup upgrades three coordinators one at a time, and finishes a run with each mixture.
 func TestVersionsGroup(t *testing.T) { forReleases(t, upgradeGroup) }
 
-func upgradeGroup(t *testing.T, _ string, paths map[string]string) {
+func upgradeGroup(t *testing.T, paths map[string]string) {
 	g := newGroup(t)
 	g.older = map[string]string{"c0": paths["old"], "c1": paths["old"], "c2": paths["old"]}
 	for id := range g.older {
@@ -186,8 +166,8 @@ func upgradeGroup(t *testing.T, _ string, paths map[string]string) {
 		for _, p := range g.members {
 			p.says(t, "msg=ready")
 		}
-		if refusal, err := g.finishes(t, paths["old"], "eight-schools"); err != nil || refusal != "" {
-			t.Fatalf("%s: %v %s", mixture, err, refusal)
+		if err := g.finishes(t, paths["old"], "eight-schools"); err != nil {
+			t.Fatalf("%s: %v", mixture, err)
 		}
 	}
 	stop := func(id string) {

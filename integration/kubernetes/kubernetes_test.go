@@ -14,12 +14,12 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/version/build"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
-// before is a commit whose clusters are upgraded, and the version of its code generator.
-const before, beforeGenerator = "e72e729", "drey-wasm-4"
+// before is the release whose clusters are upgraded.
+const before = feature.OldestRelease
 
 // person is somebody at a computer, with a version of drey.
 type person struct {
@@ -129,7 +129,7 @@ func losingNodes(t *testing.T, m *machines, now person) {
 	run := sampling{5, 24, 1000}
 	id := run.begin(t, now, earlier)
 	m.upgrade(t, now)
-	run.check(t, now, earlier, id, !ok || wasm.Generator == beforeGenerator)
+	run.check(t, now, earlier, id, !ok) // two versions may give other draws
 
 	run = sampling{7, 200, 600}
 	id = run.begin(t, now, now)

@@ -22,9 +22,9 @@ type Register struct {
 	Width   uint32 // largest pack that it accepts, in chains; 0 means any
 
 	// Features is a comma-separated list of what it supports, such as "kernel nuts"; a slice would make Register
-	// incomparable. It is empty in earlier versions.
+	// incomparable.
 	Features string
-	// Node is the machine under a worker whose Host is a container. It is empty otherwise, and in earlier versions.
+	// Node is the machine under a worker whose Host is a container. It is empty otherwise.
 	Node string
 	// Devices identifies its GPUs or TPU chips, across restarts. It is empty if it has none, and in earlier versions.
 	Devices string
@@ -120,7 +120,7 @@ type LeaseReply struct {
 	// come from a different program.
 	Moved []RunID
 
-	Features []string // what the coordinator supports; sent with Grants, to workers that have announced theirs
+	Features []string // what the coordinator supports; sent with Grants
 }
 
 func (m *LeaseReply) fields(c *codec) {

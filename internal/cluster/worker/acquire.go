@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -109,6 +110,11 @@ func (w *worker) request(ctx context.Context, want uint32) (time.Duration, bool)
 	case err != nil:
 		w.cfg.Log.Warn("failed to acquire packs", "error", err)
 		return defaultPause, false
+	}
+	if err := feature.CheckFeatures("the coordinator", reply.Features); err != nil && len(reply.Grants) > 0 { // they come only with grants
+		w.refusal.Store(&err)
+		w.drain("failed: " + err.Error())
+		return maxPause, false
 	}
 	duration := time.Duration(reply.DurationMillis) * time.Millisecond
 	fresh := false

@@ -13,14 +13,12 @@ import (
 // coordinator's messages.
 type lease struct {
 	transport.LeaseRef
-	grant          *transport.Grant
-	ctx            context.Context // cancelled when the lease ends; its cause says why
-	end            context.CancelCauseFunc
-	onChange       func()   // wakes the acquire loop
-	backlog        *backlog // shared by the run's leases
-	adopt          bool     // the run has migrated from another replay class
-	compact        bool     // the coordinator's version reads compact checkpoints
-	avoidsTroubles bool     // the coordinator supports feature.Troubles
+	grant    *transport.Grant
+	ctx      context.Context // cancelled when the lease ends; its cause says why
+	end      context.CancelCauseFunc
+	onChange func()   // wakes the acquire loop
+	backlog  *backlog // shared by the run's leases
+	adopt    bool     // the run has migrated from another replay class
 
 	countsLostDevices bool // the coordinator supports feature.LostDevices
 

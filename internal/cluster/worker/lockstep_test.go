@@ -272,7 +272,7 @@ func TestLockstepSlow(t *testing.T) {
 		begin := time.Now()
 		for k := uint64(1); c.logged("warmup ended") == 0; k++ {
 			time.Sleep(time.Second)
-			s, err := transport.Ask[*transport.RunStatus](c.ctx, c.client, &transport.Status{Command: transport.Command{Party: "watcher", Incarnation: 1, Sequence: k}, Run: c.run, Phase: k%2 == 0})
+			s, err := transport.Ask[*transport.RunStatus](c.ctx, c.client, &transport.Status{Command: transport.Command{Party: "watcher", Incarnation: 1, Sequence: k}, Run: c.run, Phase: k%2 == 0, Verdict: k%2 == 0})
 			if err != nil || s.State == transport.Failed {
 				c.t.Fatal(s, err)
 			}
@@ -281,7 +281,7 @@ func TestLockstepSlow(t *testing.T) {
 			}
 			list, err := transport.Ask[*transport.RunList](c.ctx, c.client, &transport.Runs{
 				Command: transport.Command{Party: "lister", Incarnation: 1, Sequence: k},
-				Details: true, People: true, Convergence: true, Stalls: true, Phases: true,
+				Details: true, People: true, Convergence: true, Stalls: true, Phases: true, Verdicts: true,
 			})
 			if err != nil {
 				c.t.Fatal(err)

@@ -46,7 +46,7 @@ const (
 	memoryPoll      = 20 * time.Millisecond  // between attempts to get memory
 	reserveTimeout  = time.Second            // for packs that are ending to free theirs
 	claimPatience   = 5 * time.Second        // after this even small sessions give way to a claim
-	shortageBackoff = 500 * time.Millisecond // coordinators of earlier versions offer the same pack again at once
+	shortageBackoff = 500 * time.Millisecond // the coordinator offers the same pack again if no other worker can take it
 )
 
 // newcomerShare is the fraction of the limit that only a run's first pack may take. A long run with many packs thus leaves

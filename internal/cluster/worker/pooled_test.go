@@ -195,29 +195,17 @@ func TestCompactStates(t *testing.T) {
 	}
 }
 
-// TestCheckpointsOfOlderCoordinator checks that checkpoints are compact only under a coordinator that reads them. An older
-// one may move the run to a worker of its own version.
-func TestCheckpointsOfOlderCoordinator(t *testing.T) {
-	x := small(t)
-	for want, features := range map[uint32][]string{chain.CheckpointVersion: nil, chain.CompactVersion: feature.Own()} {
-		simulate(t, x, func(ctx context.Context, c *cluster) {
-			c.mu.Lock()
-			c.features = features
-			c.mu.Unlock()
-			life, end := context.WithCancel(ctx)
-			wait := c.worker(life, c.bus.Connect(), "w", nil)
-			c.finish(coordinator.Done)
-			end()
-			if err := wait(); err != nil {
-				t.Error(err)
-			}
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			for _, raw := range c.contents {
-				if m, err := transport.Decode(raw); err != nil || m.(*transport.Content).StateVersion != want {
-					t.Fatalf("with the features %q, a checkpoint is not of version %d: %v", features, want, err)
-				}
-			}
-		})
-	}
+// TestCoordinatorIsTooOld checks that a worker samples nothing for a coordinator before the last release, and says why.
+func TestCoordinatorIsTooOld(t *testing.T) {
+	simulate(t, small(t), func(ctx context.Context, c *cluster) {
+		c.mu.Lock()
+		c.features = []string{"checkpoint 4", "kernel nuts"}
+		c.mu.Unlock()
+		err := c.worker(ctx, c.bus.Connect(), "w", nil)()
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if want := feature.TooOld("the coordinator"); err == nil || err.Error() != want.Error() || len(c.contents) > 0 {
+			t.Errorf("%v after %d blocks, want %v", err, len(c.contents), want)
+		}
+	})
 }

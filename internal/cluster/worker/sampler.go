@@ -14,7 +14,7 @@ import (
 // sample samples a lease's blocks, starting where its grant says, until the lease ends.
 func (w *worker) sample(l *lease) error {
 	if t := w.recallTrouble(l.ctx, l.grant); t != nil {
-		return leaseCause(l, t)
+		return unfit{t, shortageBackoff}
 	}
 	r, err := w.runs.open(l.ctx, l.grant)
 	if err != nil {
@@ -52,7 +52,7 @@ func (w *worker) sampleRun(l *lease, r *run) error {
 		return err
 	}
 	defer func() { w.logError(l, p.close()) }()
-	p.selfContained, p.compact = w.cfg.Own, w.cfg.Own || writesCompact(l, r.manifest, end)
+	p.selfContained, p.compact = w.cfg.Own, w.cfg.Own || writesCompact(r.manifest, end)
 	if l.adopt {
 		if err := r.program.Adopt(p.chains); err != nil {
 			return err
@@ -83,14 +83,14 @@ func (w *worker) sampleRun(l *lease, r *run) error {
 	}
 }
 
-// writesCompact reports whether a lease's checkpoints are compact, which earlier versions can't read. A run may go to
-// workers of its coordinator's version, or of any class that it lists. A pack keeps the format of its first block, so
-// that a block that is recomputed has the same digest.
-func writesCompact(l *lease, m *transport.Manifest, end *transport.Content) bool {
+// writesCompact reports whether a lease's checkpoints are compact. A pack keeps the format of its first block, so that a
+// block that is recomputed has the same digest. For that reason, runs that list classes keep the format that the last
+// release gives them.
+func writesCompact(m *transport.Manifest, end *transport.Content) bool {
 	if end != nil {
 		return end.StateVersion == chain.CompactVersion
 	}
-	return l.compact && len(m.Classes) == 0
+	return len(m.Classes) == 0
 }
 
 // crossBarrier waits for the decision that a cursor needs, if any, and applies it to p unless p is nil.

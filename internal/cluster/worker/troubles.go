@@ -168,15 +168,6 @@ func (w *worker) reportTroubles(ctx context.Context, last *troubleReport) {
 	}
 }
 
-// leaseCause returns the error with which a lease ends after a trouble.
-func leaseCause(l *lease, t *trouble.Error) error {
-	backoff := maxPause // earlier coordinators would offer the same pack again at once
-	if l.avoidsTroubles {
-		backoff = shortageBackoff
-	}
-	return unfit{t, backoff}
-}
-
 // troubleOf returns the trouble that caused an error, or nil. A local run has none, since no other worker could take over.
 func (w *worker) troubleOf(err error) *trouble.Error {
 	switch t := trouble.Of(err); {
@@ -220,7 +211,7 @@ func (w *worker) handOver(ctx context.Context, r *run, g *transport.Grant, err e
 	w.runs.discard(r) // the next attempt checks the source, and waits for its peers, again
 	for _, l := range w.held() {
 		if l.Run == r.id {
-			w.endLease(l, leaseCause(l, t))
+			w.endLease(l, unfit{t, shortageBackoff})
 		}
 	}
 }

@@ -40,6 +40,8 @@ type worker struct {
 	stuck        atomic.Bool    // a call of the engine does not return
 	holds        sync.WaitGroup // counts the leases' goroutines
 
+	refusal atomic.Pointer[error] // of a coordinator that is too old
+
 	mu           sync.Mutex // guards the fields below
 	leases       []*lease
 	duration     time.Duration // the most recently granted lease TTL
@@ -73,7 +75,8 @@ func signal(c chan struct{}) {
 // five seconds and returns nil. It returns an error if it cannot start, because the configuration is invalid or the
 // coordinator rejects the worker. It waits for a coordinator that does not respond, for at most Config.Idle.
 //
-// If the engine loses its device, the worker drains itself and returns the engine.DeviceLostError.
+// If the engine loses its device, the worker drains itself and returns the engine.DeviceLostError. Likewise, it returns
+// feature.TooOld at the first grant from a coordinator that is too old.
 func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 	if err := cfg.Validate(); err != nil {
 		return err
@@ -117,6 +120,9 @@ func Run(ctx context.Context, t transport.Transport, cfg Config) error {
 		return ErrStuck
 	}
 	freeing := errors.Join(w.slots.clearIdle(), w.runs.end(), w.programs.close())
+	if refusal := w.refusal.Load(); refusal != nil {
+		return errors.Join(*refusal, freeing)
+	}
 	switch lost := w.loss.cause(); {
 	case lost == nil && !isDeviceLoss(freeing):
 		return freeing
@@ -235,8 +241,7 @@ func (w *worker) find(ref transport.LeaseRef) *lease {
 // startLease starts work on a new lease.
 func (w *worker) startLease(ctx context.Context, g *transport.Grant, asked time.Time, reply *transport.LeaseReply) {
 	l := newLease(ctx, g, asked, time.Duration(reply.DurationMillis)*time.Millisecond, func() { signal(w.signals.acquire) })
-	l.adopt, l.compact = slices.Contains(reply.Moved, g.Lease.Run), slices.Contains(reply.Features, feature.CompactCheckpoints)
-	l.avoidsTroubles = slices.Contains(reply.Features, feature.Troubles)
+	l.adopt = slices.Contains(reply.Moved, g.Lease.Run)
 	l.countsLostDevices = slices.Contains(reply.Features, feature.LostDevices)
 	w.refusesCosts.Store(!slices.Contains(reply.Features, feature.Costs))
 	w.mu.Lock()
@@ -289,7 +294,7 @@ func (w *worker) failureOf(l *lease, err error) error {
 		return err
 	}
 	if t := w.noteTrouble(l.ctx, l.grant, err); t != nil {
-		return leaseCause(l, t)
+		return unfit{t, shortageBackoff}
 	}
 	return err
 }

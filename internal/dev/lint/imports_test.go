@@ -80,7 +80,7 @@ var below = map[string][]string{
 
 	// Workers run a model's programs without the modelling language, the plan or the fits of maps.
 	"internal/cluster/worker":   {"internal/sampler/job", "internal/cluster/feature"},
-	"internal/cluster/feature":  {"pkg/store"},
+	"internal/cluster/feature":  {"pkg/store", "pkg/transport"},
 	"internal/sampler/job":      {"internal/sampler/chain"},
 	"internal/sampler/chain":    {"internal/sampler/lockstep", "internal/sampler/blackbox", "pkg/svi"},
 	"internal/sampler/blackbox": {"internal/rows"},

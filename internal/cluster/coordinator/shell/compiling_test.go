@@ -11,7 +11,7 @@ import (
 
 func (c *cluster) phaseOf(run transport.RunID) string {
 	c.t.Helper()
-	s, err := transport.Ask[*transport.RunStatus](c.t.Context(), c.client, &transport.Status{Command: c.next(), Run: run, Phase: true})
+	s, err := transport.Ask[*transport.RunStatus](c.t.Context(), c.client, &transport.Status{Command: c.next(), Run: run, Phase: true, Verdict: true})
 	if err != nil {
 		c.t.Fatal(err)
 	}

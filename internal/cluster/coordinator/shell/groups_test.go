@@ -25,7 +25,7 @@ func (c *cluster) wantDemand(want string) {
 func (c *cluster) listedNotice(run transport.RunID) string {
 	c.t.Helper()
 	list, err := transport.Ask[*transport.RunList](c.t.Context(), c.client, &transport.Runs{
-		Command: c.next(), Details: true, People: true, Convergence: true, Stalls: true,
+		Command: c.next(), Details: true, People: true, Convergence: true, Stalls: true, Phases: true, Verdicts: true,
 	})
 	if err != nil {
 		c.t.Fatal(err)
@@ -48,7 +48,7 @@ func TestRunWithoutAnEngine(t *testing.T) {
 			t.Errorf("it is %s: %q; listed with %q", s.State, s.Notice, c.listedNotice(run))
 		}
 		c.wantDemand("[{[wasm] 3 3}]")
-		about, err := transport.Ask[*transport.WorkerList](t.Context(), c.client, &transport.Workers{Command: c.next(), About: true, Classes: true})
+		about, err := transport.Ask[*transport.WorkerList](t.Context(), c.client, &transport.Workers{Command: c.next(), About: true, Classes: true, Notes: true})
 		if err != nil {
 			t.Fatal(err)
 		}

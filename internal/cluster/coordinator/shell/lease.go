@@ -2,6 +2,7 @@ package shell
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,6 +42,12 @@ type leaseService struct {
 
 // register registers a worker.
 func (d *leaseService) register(ctx context.Context, m *transport.Register) (transport.Message, error) {
+	features := strings.FieldsFunc(m.Features, func(c rune) bool { return c == ',' })
+	if err := feature.CheckFeatures(fmt.Sprintf("the worker %s on %s", m.Command.Party, m.Host), features); err != nil {
+		// One that had registered with an earlier leader only logs the refusal, and would ask again at once.
+		d.out.put(&transport.Drain{Worker: m.Command.Party, Reason: err.Error()})
+		return nil, err
+	}
 	out, err := d.proposer.propose(ctx, &coordinator.Register{
 		Worker: coordinator.WorkerID(m.Command.Party), Incarnation: m.Command.Incarnation, Class: m.Class, Width: m.Width,
 	})
@@ -58,7 +65,7 @@ func (d *leaseService) register(ctx context.Context, m *transport.Register) (tra
 		}
 		i.host, i.node, i.slots, i.registered = m.Host, m.Node, m.Slots, true
 		i.devices = m.Devices
-		i.announce(strings.FieldsFunc(m.Features, func(c rune) bool { return c == ',' }))
+		i.announce(features)
 	})
 	if out.Code == coordinator.OK {
 		d.out.event(transport.NoRun, "worker registered", "worker", string(m.Command.Party), "class", m.Class, "host", m.Host)
@@ -111,7 +118,7 @@ func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport
 			reply.Moved = append(reply.Moved, run)
 		}
 	}
-	if reply.DurationMillis = millis; len(reply.Grants) > 0 && len(info.features) > 0 { // earlier versions can't decode them
+	if reply.DurationMillis = millis; len(reply.Grants) > 0 {
 		reply.Features = feature.Own()
 	}
 	return reply, nil

@@ -41,6 +41,9 @@ func (r *leaderTerm) reply(ctx context.Context, q transport.Received) {
 		err = r.authorise(m)
 	}
 	if err == nil {
+		err = feature.CheckClient(m)
+	}
+	if err == nil {
 		err = r.catalog.refuseForJob(ctx, m)
 	}
 	var reply transport.Message

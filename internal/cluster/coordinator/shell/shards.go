@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
-	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -53,10 +52,8 @@ func (r *registry) sharers(m *transport.Sharers, isLeftOut func(coordinator.Work
 		r.overdue(m.Run, transport.PartyID(m.Overdue))
 	}
 	out := r.group(m, isLeftOut)
-	if slices.Contains(r.info(coordinator.WorkerID(m.Command.Party)).features, feature.Weights) { // others can't decode them
-		for _, w := range out.Workers {
-			out.Weights = append(out.Weights, r.info(coordinator.WorkerID(w.Worker)).weight())
-		}
+	for _, w := range out.Workers {
+		out.Weights = append(out.Weights, r.info(coordinator.WorkerID(w.Worker)).weight())
 	}
 	return out
 }

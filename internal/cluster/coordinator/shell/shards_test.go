@@ -2,10 +2,12 @@ package shell_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -18,7 +20,8 @@ func TestSharers(t *testing.T) {
 		defer c.stop()
 		synctest.Wait() // until the coordinator is serving
 		for name, class := range map[transport.PartyID]string{"w1": "a", "w2": "b", "w3": "a"} {
-			if _, err := ask[*transport.Done](c, &transport.Register{Command: transport.Command{Party: name, Incarnation: 1}, Class: class, Slots: 3}); err != nil {
+			register := &transport.Register{Command: transport.Command{Party: name, Incarnation: 1}, Class: class, Slots: 3, Features: strings.Join(feature.Own(), ",")}
+			if _, err := ask[*transport.Done](c, register); err != nil {
 				t.Fatal(err)
 			}
 		}

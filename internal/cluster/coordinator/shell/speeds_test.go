@@ -2,6 +2,7 @@ package shell_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,16 +11,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
-// TestWeights checks how weights follow the times that three workers report, and that earlier workers are sent none.
+// TestWeights checks how weights follow the times that three workers report.
 func TestWeights(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.start()
 		defer c.stop()
 		synctest.Wait() // until the coordinator is serving
-		names := []transport.PartyID{"a", "b", "old"}
-		for i, features := range []string{feature.Weights, feature.Weights, ""} {
-			register := &transport.Register{Command: transport.Command{Party: names[i], Incarnation: 1}, Class: "x", Slots: 1, Features: features}
+		names := []transport.PartyID{"a", "b", "c"}
+		features := strings.Join(feature.Own(), ",")
+		for _, name := range names {
+			register := &transport.Register{Command: transport.Command{Party: name, Incarnation: 1}, Class: "x", Slots: 1, Features: features}
 			if _, err := ask[*transport.Done](c, register); err != nil {
 				t.Fatal(err)
 			}
@@ -37,12 +39,10 @@ func TestWeights(t *testing.T) {
 						Command: transport.Command{Party: name, Incarnation: 1, Sequence: 1}, Run: "r", Held: weights[i], Of: 48,
 						Seconds: 2, Busy: count * times[i], Summed: uint32(1e4 * count * float64(weights[i])),
 					})
-					if err != nil || (name == "old") != (reply.Weights == nil) {
+					if err != nil {
 						t.Fatalf("%s got %+v, error %v", name, reply, err)
 					}
-					if name != "old" {
-						latest = reply.Weights
-					}
+					latest = reply.Weights
 				}
 				weights = latest
 			}

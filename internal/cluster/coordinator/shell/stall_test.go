@@ -2,6 +2,7 @@ package shell_test
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -18,7 +19,7 @@ import (
 func (c *cluster) stalledAs(run transport.RunID) (notice, cause string) {
 	c.t.Helper()
 	list, err := transport.Ask[*transport.RunList](c.t.Context(), c.client,
-		&transport.Runs{Command: c.next(), Details: true, People: true, Convergence: true, Stalls: true})
+		&transport.Runs{Command: c.next(), Details: true, People: true, Convergence: true, Stalls: true, Phases: true, Verdicts: true})
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -78,13 +79,14 @@ func TestUnsupportedWorker(t *testing.T) {
 		defer c.stop()
 		m := smallRun()
 		m.Kernel.Name = "lockstep"
-		c.work(shelltest.WorkerConfig{Name: "old", Class: "arithmetic v0"})
+		others := slices.DeleteFunc(slices.Clone(feature.Own()), func(f string) bool { return f == feature.Kernel("lockstep") })
+		c.work(shelltest.WorkerConfig{Name: "old", Class: "arithmetic v0", Features: others})
 		run := c.submit(m)
 		time.Sleep(3 * time.Second)
 		if s := c.status(run); s.State != transport.Waiting || !strings.Contains(s.Notice, "worker old (arithmetic v0) lacks kernel lockstep") {
 			t.Errorf("the run is %s: %s", s.State, s.Notice)
 		}
-		c.work(shelltest.WorkerConfig{Name: "new", Slots: 1, Features: feature.Own()})
+		c.work(shelltest.WorkerConfig{Name: "new", Slots: 1})
 		c.within(run, 1)
 		c.end()
 		c.start()

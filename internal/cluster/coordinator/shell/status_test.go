@@ -209,7 +209,7 @@ func TestFleet(t *testing.T) {
 		fleet("idle 2 false", "killed 2 false")
 		leave("leaver")
 		fleet("idle 2 false", "killed 2 false")
-		reply, err := ask[*transport.WorkerList](c, &transport.Workers{Command: c.next(), Ended: true})
+		reply, err := ask[*transport.WorkerList](c, &transport.Workers{Command: c.next(), Ended: true, Notes: true})
 		if err != nil || len(reply.Workers) != 3 || !reply.Workers[2].HasEnded() || reply.Workers[0].HasEnded() {
 			t.Errorf("with those that have ended: %+v, %v", reply, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -30,7 +31,7 @@ type WorkerConfig struct {
 	Slots       uint32
 	Packs       uint32        // maximum held, all sampled concurrently; 0 means Slots
 	Class       string        // defaults to "arithmetic"
-	Features    []string      // that it announces
+	Features    []string      // that it announces; defaults to feature.Own
 	Block       time.Duration // time per block
 	// More, if not nil, returns the extra time that the block at index takes.
 	More  func(index uint64) time.Duration
@@ -129,8 +130,12 @@ func (w *Worker) command() transport.Command {
 }
 
 func (w *Worker) register(ctx context.Context) bool {
+	features := w.cfg.Features
+	if features == nil {
+		features = feature.Own()
+	}
 	_, err := ask[*transport.Done](ctx, w.t, &transport.Register{
-		Command: w.command(), Class: w.cfg.Class, Engine: "arithmetic", Slots: w.cfg.Slots, Features: strings.Join(w.cfg.Features, ","),
+		Command: w.command(), Class: w.cfg.Class, Engine: "arithmetic", Slots: w.cfg.Slots, Features: strings.Join(features, ","),
 	})
 	if err != nil {
 		concurrent.Sleep(ctx, 200*time.Millisecond)
