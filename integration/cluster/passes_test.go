@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
@@ -58,8 +57,8 @@ func TestWorkerKilledInEveryJob(t *testing.T) {
 	s.check(t, u, submitted())
 	pulled := filepath.Join(t.TempDir(), "pulled")
 	u.must(t, "pull", submitted(), pulled)
-	if run, err := store.ReadRun(pulled); err != nil || !slices.Contains(feature.Needs("hmcecs", run), feature.DataFiles) {
-		t.Errorf("older workers could take the run; error %v", err)
+	if run, err := store.ReadRun(pulled); err != nil || run.Defaults["read_by_workers"] == "" {
+		t.Errorf("the workers were sent the rows; error %v", err)
 	}
 	const least = 6 // the survey, the decoding, the validation, the audit, the expansion and the run
 	if said := submit.out.String(); len(disturbed) < least || strings.Contains(said, "on this machine") {

@@ -292,15 +292,9 @@ func (c *Client) listWorkers(ctx context.Context, requests ...transport.Workers)
 	return reply, m, err
 }
 
-// About is Workers with the coordinator's version, whether it scales the workers, and their features if it knows of
-// such. current is false for a coordinator that is too old to say any of this, or to run the lockstep kernel.
-func (c *Client) About(ctx context.Context) (_ *transport.WorkerList, current bool, _ error) {
-	reply, asked, err := c.listWorkers(ctx,
-		transport.Workers{About: true, Classes: true, Notes: true},
-		transport.Workers{About: true, Classes: true},
-		transport.Workers{About: true},
-		transport.Workers{})
-	return reply, asked.About, err
+// About is Workers with the coordinator's version, whether it scales the workers, and their features.
+func (c *Client) About(ctx context.Context) (*transport.WorkerList, error) {
+	return ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), About: true, Classes: true, Notes: true}, replyTimeout)
 }
 
 // Holdings returns the rows that each worker holds for a run with shared passes.

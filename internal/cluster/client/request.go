@@ -30,7 +30,7 @@ func ForPlanner(p *task.Planner) (*Client, error) {
 // TakesRequests returns why the cluster can't carry out a request for the workers of an engine, or "" if it can. Workers
 // that are still to start are taken to have the coordinator's version.
 func (c *Client) TakesRequests(ctx context.Context, engine string) (unable string, err error) {
-	about, _, err := c.About(ctx)
+	about, err := c.About(ctx)
 	if err != nil {
 		return "", err
 	}

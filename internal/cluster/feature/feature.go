@@ -13,45 +13,16 @@ import (
 	"github.com/drey-sampler/drey/pkg/store"
 )
 
-// CompactCheckpoints is the ability to read checkpoints of version chain.CompactVersion.
-const CompactCheckpoints = "checkpoint 4"
-
-// TransportMaps is the ability to run a log density that also returns the log Jacobian of a transport map.
-const TransportMaps = "transport maps"
-
-// SplitHalving is the ability to halve the steps of the split kernel. Earlier versions ignore that setting.
-const SplitHalving = "step halving for split"
-
-// StepPrecision is the ability to move the chains of the split kernel in step, with forces in 32 bits if the run asks for them.
-const StepPrecision = "step precision"
-
-// ModeJumps is the ability to jump between the transport maps of several modes.
-const ModeJumps = "mode jumps"
-
-// JointConditionals is the ability to draw several sites at once from a program file's conditional. Earlier versions take
-// each site from another draw.
-const JointConditionals = "joint conditionals"
-
-// DataFiles is the ability to compute rows from the shards.Source of this version. Other workers are sent the rows.
-const DataFiles = "data files 2"
-
-// ReadByWorkers is a key of store.Run.Defaults in the runs that need DataFiles. A fit has no plan that could say so.
-const ReadByWorkers = "read_by_workers"
-
-// TypedFiles is the ability to read a shards.Source whose files are Typed. Earlier versions ignore that key, and would read
-// partition values by other rules.
-const TypedFiles = "typed data files"
-
-// DeclaredTypes is a key of store.Run.Defaults in the runs that need TypedFiles.
-const DeclaredTypes = "declared_types"
+// released lists what every supported peer can do, so that no run needs to ask for it. Peers of OldestRelease still look
+// for these names.
+var released = []string{
+	"checkpoint 4", "data files 2", "typed data files", "transport maps", "step halving for split", "step precision",
+	"joint conditionals", "exact rows", "weights", "troubles", sinceOldest,
+}
 
 // DeltaSchemas is the ability to take the columns of a shards.Source from the schemas in its list of files. It is also a key of
 // store.Run.Defaults in the runs that need it.
 const DeltaSchemas = "delta_schemas"
-
-// ExactRows is the ability to leave the rows that are evaluated exactly out of a subsample. The plan of a run with such
-// rows has a choice of this name.
-const ExactRows = "exact rows"
 
 // Costs is a coordinator's ability to record transport.Costs.
 const Costs = "costs"
@@ -85,7 +56,7 @@ func Statistic(name string) string { return "statistic " + name }
 func Own() []string { return own() }
 
 var own = sync.OnceValue(func() []string {
-	out := []string{CompactCheckpoints, DataFiles, TypedFiles, DeltaSchemas, TransportMaps, SplitHalving, StepPrecision, JointConditionals, ExactRows, Weights, Troubles, ModeJumps, LostDevices, Costs}
+	out := append(slices.Clone(released), DeltaSchemas, LostDevices, Costs)
 	for _, k := range settings.KernelTable() {
 		out = append(out, Kernel(k.Name))
 	}
@@ -99,31 +70,6 @@ var own = sync.OnceValue(func() []string {
 // version does not know, since it cannot tell how they are named.
 func Needs(kernel string, run *store.Run) []string {
 	out := []string{Kernel(kernel)}
-	if slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.TransportFile }) {
-		out = append(out, TransportMaps)
-	}
-	if settings.TraitsOf(kernel).FitsMap && run.Settings.HalveSteps == settings.Yes {
-		out = append(out, SplitHalving)
-	}
-	if run.Settings.StepPrecision != "" {
-		out = append(out, StepPrecision)
-	}
-	if len(run.SampledModes) > 0 {
-		out = append(out, ModeJumps)
-	}
-	isProgramFile := slices.ContainsFunc(run.Files, func(f store.Input) bool { return f.Name == store.ProgramFile })
-	if isProgramFile && len(run.Settings.Owned()) > 1 {
-		out = append(out, JointConditionals)
-	}
-	if run.Plan != nil && slices.ContainsFunc(run.Plan.Choices, func(c store.PlanChoice) bool { return c.Topic == ExactRows }) {
-		out = append(out, ExactRows)
-	}
-	if run.Defaults[ReadByWorkers] != "" {
-		out = append(out, DataFiles)
-	}
-	if run.Defaults[DeclaredTypes] != "" {
-		out = append(out, TypedFiles)
-	}
 	if run.Defaults[DeltaSchemas] != "" {
 		out = append(out, DeltaSchemas)
 	}
@@ -135,9 +81,7 @@ func Needs(kernel string, run *store.Run) []string {
 
 // Missing returns the needed features that are not among those given.
 func Missing(needs, has []string) []string {
-	return slices.DeleteFunc(slices.Clone(needs), func(f string) bool {
-		return slices.Contains(has, f) || implied(f, has)
-	})
+	return slices.DeleteFunc(slices.Clone(needs), func(f string) bool { return slices.Contains(has, f) })
 }
 
 // HasVersion reports whether a replay class is that of a version of drey.

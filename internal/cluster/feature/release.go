@@ -13,7 +13,7 @@ import (
 const OldestRelease = "242cea85"
 
 // sinceOldest is announced by OldestRelease, and by no release before it.
-const sinceOldest = ModeJumps
+const sinceOldest = "mode jumps"
 
 // TooOld returns the error that refuses a peer, such as "the worker w1", for being older than OldestRelease.
 func TooOld(peer string) error {

@@ -1,11 +1,5 @@
 package feature
 
-// Weights is the ability to exchange measurements and weights in transport.Sharers and transport.SharerList.
-const Weights = "weights"
-
-// Troubles is a coordinator's ability to keep a run away from the workers that have trouble with it.
-const Troubles = "troubles"
-
 // LostDevices is a coordinator's ability to count the devices that fail in a run, and to fail the run after the second.
 const LostDevices = "lost devices"
 

@@ -103,7 +103,7 @@ func (w *planWait) needs(ctx context.Context, status *transport.RunStatus, state
 	if w.polled.IsZero() { // the list is fresh
 		w.polled = now
 	} else if now.Sub(w.polled) >= workerPollInterval {
-		if about, _, err := w.conn.About(ctx); err == nil {
+		if about, err := w.conn.About(ctx); err == nil {
 			w.fleet.WorkerList, w.polled = about, now
 		}
 	}

@@ -35,7 +35,7 @@ func AwaitReview(ctx context.Context, conn *client.Client, run transport.RunID, 
 			return
 		}
 		polled = time.Now()
-		if about, _, err := conn.About(ctx); err == nil && !about.Autoscales && len(fleet{WorkerList: about}.live("")) == 0 {
+		if about, err := conn.About(ctx); err == nil && !about.Autoscales && len(fleet{WorkerList: about}.live("")) == 0 {
 			giveUp()
 		}
 	})

@@ -21,21 +21,7 @@ import (
 // fleet is what a cluster says about its workers.
 type fleet struct {
 	*transport.WorkerList
-	current bool   // as from client.About
-	own     string // this program's version
-}
-
-// features returns what the workers of a replay class support.
-func (f fleet) features(class string) []string {
-	switch i := slices.IndexFunc(f.Classes, func(c transport.ClassFeatures) bool { return c.Class == class }); {
-	case feature.HasVersion(class, f.own):
-		return feature.Own()
-	case i >= 0:
-		return f.Classes[i].Features
-	case f.current && feature.HasVersion(class, f.Version):
-		return append(feature.Assumed(class), feature.Lockstep()...)
-	}
-	return feature.Assumed(class)
+	own string // this program's version
 }
 
 // live returns the workers that may take a run with an engine, or with any if it is "".
@@ -58,15 +44,6 @@ func (f fleet) memory(engine string) int64 {
 	return cmp.Or(feature.LeastMemory(classFeatures(f.WorkerList, feature.MemoryClass), engine), freemem.Bytes())
 }
 
-// lacks reports whether a worker lacks a feature. Workers that are still to start are taken to have the coordinator's version.
-func (f fleet) lacks(name string) bool {
-	live := f.live("")
-	if len(live) == 0 {
-		return f.Version != f.own
-	}
-	return slices.ContainsFunc(live, func(w transport.WorkerSummary) bool { return !slices.Contains(f.features(w.Class), name) })
-}
-
 // otherVersion says which of the coordinator and the workers of an engine has another version than this program, or returns "".
 // Its plan might give other draws.
 func (f fleet) otherVersion(engine string) string {
@@ -81,19 +58,6 @@ func (f fleet) otherVersion(engine string) string {
 	return ""
 }
 
-// noLockstep returns why the cluster can't run the lockstep kernel on all of its workers, or "".
-func (f fleet) noLockstep() string {
-	if !f.current {
-		return "the cluster's coordinator has an older version of drey"
-	}
-	for _, w := range f.live("") {
-		if len(feature.Missing(feature.Lockstep(), f.features(w.Class))) > 0 {
-			return "the worker " + string(w.Worker) + " has an older version of drey"
-		}
-	}
-	return ""
-}
-
 // check refuses a job that the cluster's workers do not support.
 func (f fleet) check(j *job.Job, m *transport.Manifest) error {
 	about, err := store.ParseDescription(m.About)
@@ -103,20 +67,31 @@ func (f fleet) check(j *job.Job, m *transport.Manifest) error {
 	return f.supports(feature.Needs(string(j.Config.Kernel), &about), m.Engine)
 }
 
-// supports returns an error if a run would go to a worker that lacks a feature, or could go to no other. A coordinator
-// that reports features keeps runs away from such workers; an older one does not.
+// supports returns an error if a run could go only to workers that lack a feature. The coordinator keeps it away from those.
 func (f fleet) supports(needs []string, engine string) (err error) {
 	for _, w := range f.live(engine) {
-		missing := feature.Missing(needs, f.features(w.Class))
-		if len(f.Classes) > 0 && (len(missing) == 0 || f.Autoscales) {
+		has := classFeatures(f.WorkerList, w.Class)
+		isUnknown := has == nil // it has yet to register with a new leader
+		missing := feature.Missing(needs, has)
+		if isUnknown || len(missing) == 0 || f.Autoscales {
 			return nil
 		}
-		if len(missing) > 0 {
-			err = message.Errorf("the worker %s (%s) is too old for this run: it lacks %s. Upgrade the workers, or submit with their version of drey",
-				w.Worker, w.Class, phrase.List(missing))
-		}
+		err = message.Errorf("the worker %s (%s) is too old for this run: it lacks %s. Upgrade the workers, or submit with their version of drey",
+			w.Worker, w.Class, phrase.List(missing))
 	}
 	return err
+}
+
+// checkReleases refuses a cluster with a worker that is too old, which a coordinator of the last release admits.
+func (f fleet) checkReleases() error {
+	for _, w := range f.live("") {
+		if has := classFeatures(f.WorkerList, w.Class); has != nil {
+			if err := feature.CheckFeatures("the worker "+string(w.Worker), has); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // explainFailure adds to the error of a failed run that a worker has another version of drey, if one has. Features cover

@@ -52,10 +52,10 @@ type Fitter struct {
 // NewFitter returns a Fitter for a number of data sets. cfg is the result of local.Fitter.Config, except that its
 // Batch may be 0 to choose the width of packs. notice is called if the cluster has no workers.
 func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSets int, maxWait time.Duration, notice func(string)) (*Fitter, error) {
-	if err := conn.MayChange(); err != nil {
+	if err := conn.MaySubmit(ctx); err != nil {
 		return nil, err
 	}
-	about, current, err := conn.About(ctx)
+	about, err := conn.About(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,9 +66,9 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 	if err := conn.Ready(ctx); err != nil {
 		return nil, err
 	}
-	f := &Fitter{conn: conn, fleet: fleet{about, current, build.Drey()}, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
-	f.terms.MaxWait, f.terms.NoJumps = maxWait, f.fleet.noJumps()
-	if err := CheckMaxWait(f.terms, about); err != nil {
+	f := &Fitter{conn: conn, fleet: fleet{about, build.Drey()}, engine: cfg.Engine, width: cmp.Or(cfg.Batch, widePack), terms: prepared.DefaultClusterOptions()}
+	f.terms.MaxWait = maxWait
+	if err := cmp.Or(f.fleet.checkReleases(), CheckMaxWait(f.terms, about)); err != nil {
 		return nil, err
 	}
 	f.engine = cmp.Or(ChooseGroup(f.terms, cfg.Engine, about).Engine, cfg.Engine)

@@ -170,11 +170,11 @@ func (j *jobRunner) run(ctx context.Context, s task.Spec, result any) (err error
 func (j *jobRunner) workers(ctx context.Context) (live []transport.WorkerSummary, unable string) {
 	ctx, cancel := context.WithTimeout(ctx, jobPatience)
 	defer cancel()
-	about, current, err := j.conn.About(ctx)
+	about, err := j.conn.About(ctx)
 	switch {
 	case err != nil:
 		return nil, "the cluster does not answer"
-	case !current || about.Version != build.Drey():
+	case about.Version != build.Drey():
 		return nil, "the coordinator has another version of drey"
 	case j.conn.MayChange() != nil:
 		return nil, "the credentials are read-only"

@@ -145,15 +145,10 @@ func (p *placement) request(ctx context.Context) (_ *request.Request, unable str
 		if err := p.bind(ctx); err != nil {
 			return nil, "", err
 		}
-		isOlder := p.fleet.lacks(feature.TypedFiles) // such a worker refuses a request with a list of files or a spool
-		if !isOlder {
-			r.Data.Files = r.AddPart(p.Placed.Model.Origin().Text)
-		}
+		r.Data.Files = r.AddPart(p.Placed.Model.Origin().Text)
 		switch {
 		case p.Placed.Model.Rows == nil:
 			p.setColumns(r)
-		case p.Placed.Model.Rows.Spool != nil && isOlder:
-			return nil, "its version of drey can't take a streamed Arrow stream: upgrade the cluster, or leave the flag out", nil
 		case p.Placed.Model.Rows.Spool != nil && p.Attachment != (Attachment{}): // otherwise this machine plans, and saves a copy
 			err = r.SetStreamed(p.Placed.Model)
 		case !hasAddress:

@@ -182,7 +182,7 @@ func (p *planner) plan(ctx context.Context, r *request.Request) error {
 		return err
 	}
 	p.Config.Began = began
-	about, current, err := p.conn.About(ctx)
+	about, err := p.conn.About(ctx)
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (p *planner) plan(ctx context.Context, r *request.Request) error {
 		return err
 	}
 	p.Submission.verify = p.verify
-	_, _, err = p.carryOut(ctx, p.conn, fleet{about, current, build.Drey()}, p.jobs)
+	_, _, err = p.carryOut(ctx, p.conn, fleet{about, build.Drey()}, p.jobs)
 	return err
 }
 

@@ -7,12 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/execute/task"
-	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/run/request"
-	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -31,33 +27,6 @@ func (c *testCluster) plannedByOwner(r task.Request) transport.RunID {
 	must(0, err)
 	_, _, err = Submit(ctx, c.conn, Submission{Config: cfg, Model: prepared.Model{Model: m}, Terms: terms, request: id})
 	return must(id, err)
-}
-
-// TestRequestForOlderWorkers: they refuse unknown keys, so they get neither the list of files nor a spool.
-func TestRequestForOlderWorkers(t *testing.T) {
-	cfg := plan.DefaultConfig()
-	cfg.Seed = new(uint64(1))
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) { c.Sample("x", dist.Normal(0, 1)) }, nil)}
-	m.FileList.Text = []byte(`{"path": "/rows.csv"}`)
-	for version, isOlder := range map[string]bool{"v1": true, "v2": false} {
-		p := &placement{Order: Order{Config: cfg, Attachment: Attachment{Detach: true}}, Placed: &Placed{Model: m}}
-		p.Order.Model.Definition.Kind = source.Example
-		coordinators := transport.ClassFeatures{Class: feature.Coordinators, Features: []string{feature.Requests(request.Format)}}
-		p.fleet = fleet{&transport.WorkerList{Version: version, Classes: []transport.ClassFeatures{coordinators}}, true, "v2"}
-		r, unable, err := p.request(t.Context())
-		if err != nil || unable != "" {
-			t.Fatalf("%s: %s %v", version, unable, err)
-		}
-		if (r.Data.Files == "") != isOlder {
-			t.Errorf("%s gets the files %q", version, r.Data.Files)
-		}
-		if isOlder {
-			p.Placed.Model.Rows = &prepared.Rows{Spool: new(datafile.Spool)}
-			if _, unable, _ := p.request(t.Context()); unable == "" {
-				t.Errorf("%s gets a spool", version)
-			}
-		}
-	}
 }
 
 // TestReviewWithoutWorker: a download does not wait for a worker that is promised and never starts.

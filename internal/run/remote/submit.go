@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
-	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -46,24 +45,18 @@ func consult(ctx context.Context, conn *client.Client, cfg plan.Config, terms pr
 	if err := conn.MaySubmit(ctx); err != nil {
 		return fleet{}, terms, err
 	}
-	about, current, err := conn.About(ctx)
+	about, err := conn.About(ctx)
 	if err != nil {
 		return fleet{}, terms, err
 	}
-	workers := fleet{about, current, build.Drey()}
+	workers := fleet{about, build.Drey()}
+	if err := workers.checkReleases(); err != nil {
+		return fleet{}, terms, err
+	}
 	terms, err = suitCluster(terms, cfg, about)
-	terms.Autoscales, terms.NoLockstep = about.Autoscales, workers.noLockstep()
-	terms.NoSplitHalving = workers.lacks(feature.SplitHalving)
-	// An earlier coordinator refuses a manifest with a setting that it doesn't know.
-	terms.NoStepPrecision = workers.lacks(feature.StepPrecision) || workers.Version != workers.own
-	terms.NoJumps = workers.noJumps()
-	terms.NoDataFiles = workers.lacks(feature.DataFiles) || workers.lacks(feature.TypedFiles)
-	terms.By = Submitter()
+	terms.Autoscales, terms.By = about.Autoscales, Submitter()
 	return workers, terms, err
 }
-
-// noJumps reports whether the workers or the coordinator may not know jumps between modes.
-func (f fleet) noJumps() bool { return f.lacks(feature.ModeJumps) || f.Version != f.own }
 
 // planJobs returns the runner for the jobs of a plan. stage and notice may be nil.
 func planJobs(

@@ -61,51 +61,29 @@ func TestCPUWorkers(t *testing.T) {
 	}
 }
 
-func TestNoLockstep(t *testing.T) {
-	of := func(version string) transport.WorkerSummary {
-		return transport.WorkerSummary{Worker: "w", Class: "wasm 4 " + version}
-	}
-	gone := of("v1")
-	gone.SinceMillis = 60_000
-	for _, c := range []struct {
-		current bool
-		workers []transport.WorkerSummary
-		runs    bool
-	}{
-		{true, nil, true},
-		{true, []transport.WorkerSummary{of("v2"), of("v3"), gone}, true},
-		{true, []transport.WorkerSummary{of("v2"), of("v1")}, false},
-		{false, []transport.WorkerSummary{of("v3")}, false},
-	} {
-		if why := (fleet{&transport.WorkerList{Workers: c.workers, Version: "v2"}, c.current, "v3"}).noLockstep(); (why == "") != c.runs {
-			t.Errorf("%+v: %q", c, why)
-		}
-	}
-}
-
-// TestSupports checks that a run is refused by name if it would, or could only, go to a worker that is too old.
+// TestSupports checks that a run is refused by name if it could only go to a worker that is too old.
 func TestSupports(t *testing.T) {
-	old := transport.WorkerSummary{Worker: "old", Class: "wasm 4 (devel 36690d3897acdccb)"}
+	old := transport.WorkerSummary{Worker: "old", Class: "wasm 4 v2"}
 	later := transport.WorkerSummary{Worker: "later", Class: "wasm 4 v4"}
-	announced := []transport.ClassFeatures{{Class: later.Class, Features: feature.Own()}}
+	announced := []transport.ClassFeatures{{Class: old.Class, Features: []string{"kernel nuts"}}, {Class: later.Class, Features: feature.Own()}}
 	for _, c := range []struct {
 		list    transport.WorkerList
 		refused bool
 	}{
 		{transport.WorkerList{}, false},
-		{transport.WorkerList{Workers: []transport.WorkerSummary{old}}, true},
+		{transport.WorkerList{Workers: []transport.WorkerSummary{old}}, false}, // a new leader has yet to learn its features
 		{transport.WorkerList{Workers: []transport.WorkerSummary{old}, Classes: announced}, true},
 		{transport.WorkerList{Workers: []transport.WorkerSummary{old}, Classes: announced, Autoscales: true}, false},
 		{transport.WorkerList{Workers: []transport.WorkerSummary{old, later}, Classes: announced}, false},
-		{transport.WorkerList{Workers: []transport.WorkerSummary{old, later}}, true}, // its coordinator may pick either
 	} {
-		err := fleet{&c.list, true, "v3"}.supports([]string{"kernel nuts", "statistic halved_steps"}, "")
-		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "worker old ("+old.Class+") is too old for this run: it lacks statistic halved_steps") {
+		err := fleet{&c.list, "v3"}.supports([]string{"kernel nuts", feature.DeltaSchemas}, "")
+		if (err != nil) != c.refused || err != nil && !strings.Contains(err.Error(), "worker old ("+old.Class+") is too old for this run: it lacks delta_schemas") {
 			t.Errorf("%+v: %v", c.list, err)
 		}
 	}
-	if why := (fleet{&transport.WorkerList{Workers: []transport.WorkerSummary{later}, Classes: announced}, true, "v3"}).noLockstep(); why != "" {
-		t.Errorf("a worker of another version announces lockstep, but %s", why)
+	both := &transport.WorkerList{Workers: []transport.WorkerSummary{later, old}, Classes: announced}
+	if err, want := (fleet{both, "v3"}).checkReleases(), feature.TooOld("the worker old"); err == nil || err.Error() != want.Error() {
+		t.Errorf("%v, want %v", err, want)
 	}
 }
 

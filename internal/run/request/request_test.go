@@ -163,8 +163,6 @@ func TestNoFieldIsLost(t *testing.T) {
 		t.Errorf("got %+v, %v\nwant %+v", got.Run, err, run)
 	}
 	terms.Detached, terms.Folder = false, "" // of the submitter
-	terms.NoLockstep, terms.NoSplitHalving, terms.NoStepPrecision, terms.NoDataFiles = "", false, false, false
-	terms.NoJumps = false
 	if got := r.Terms(); !reflect.DeepEqual(got, terms) {
 		t.Errorf("got %+v\nwant %+v", got, terms)
 	}

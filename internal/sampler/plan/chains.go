@@ -29,12 +29,6 @@ type Cluster struct {
 	Devices bool // they are all GPUs or TPU cores
 	// NoLockstep is why it cannot run the lockstep kernel, as a clause; "" if it can.
 	NoLockstep string
-	// NoSplitHalving says that a worker is too old to halve the steps of the split kernel.
-	NoSplitHalving bool
-	// NoStepPrecision says that a worker or the coordinator may not know the setting StepPrecision.
-	NoStepPrecision bool
-	// NoJumps says that a worker may not know jumps between modes, or the coordinator not keep such a run from it.
-	NoJumps bool
 }
 
 // ChoosesChains reports whether the number of chains is left to the plan.

@@ -60,7 +60,7 @@ func TestAutoChains(t *testing.T) {
 		{"warmup", all(quick, cores(2), set("warmup", 1000)), "nuts, 4 × 4000, 400", "structure audit"},
 		{"warmup, map", all(slow, cores(32), set("save-warmup", true)), "split, 15 × 4000, 400", "structure audit map"},
 		{"list of starts", all(quick, cores(32), func(f *Facts, _ *Config) { f.Starts = 3 }), "nuts, 3 × 4000, 400", "structure audit"},
-		{"old cluster", all(slow, refused, cores(2), onCluster(Cluster{Slots: 128, NoLockstep: "it is old"})), "nuts, 8 × 4000, 400", "structure audit map"},
+		{"cluster with a deadline", all(slow, refused, cores(2), onCluster(Cluster{Slots: 128, NoLockstep: "it has a deadline"})), "nuts, 8 × 4000, 400", "structure audit map"},
 		{"given kernel", all(quick, cores(32), set("kernel", "chees")), "chees, 32 × 2000, 400", "structure audit"},
 	} {
 		truth, cfg := world(c.model)
@@ -93,9 +93,8 @@ func TestSplitHalvesStepsUnderMap(t *testing.T) {
 		model edit
 		want  string
 	}{
-		"map":         {slow, Yes},
-		"no map":      {all(slow, refused, set("kernel", "split")), No},
-		"old workers": {all(slow, onCluster(Cluster{Slots: 4, NoSplitHalving: true})), No},
+		"map":    {slow, Yes},
+		"no map": {all(slow, refused, set("kernel", "split")), No},
 	} {
 		truth, cfg := world(c.model)
 		if p, _, err := decide(cfg, truth); err != nil || p.Config.Kernel != "split" || p.Config.HalveSteps != c.want {
@@ -112,7 +111,7 @@ func TestLockstepRefusesSettings(t *testing.T) {
 		"--step-size":               set("step-size", 0.1),
 		"--adapt per-chain":         set("adapt", AdaptPerChain),
 		"--save-warmup":             set("save-warmup", true),
-		"it is old":                 onCluster(Cluster{NoLockstep: "it is old"}),
+		"it has a deadline":         onCluster(Cluster{NoLockstep: "it has a deadline"}),
 	} {
 		_, cfg := world(all(set("kernel", "lockstep"), e))
 		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), want) {

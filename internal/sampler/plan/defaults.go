@@ -127,9 +127,6 @@ var defaults = []struct {
 			why: "XLA evaluates every branch for every chain: halving made eight schools eight times as slow"},
 		{value: ifKernel(fitsMap, No), applies: func(p *Plan) bool { return !p.UsesMap },
 			when: "without a transport map", why: "no pilot has checked the tails, so only divergences would show a funnel"},
-		{value: ifKernel(fitsMap, No),
-			applies: func(p *Plan) bool { return p.Config.Cluster != nil && p.Config.Cluster.NoSplitHalving },
-			when:    "on older workers", why: "a worker has an older version of drey"},
 		{value: ifHas("halve-steps", Yes), why: "halving lets chains enter the neck of a funnel, and costs little elsewhere"},
 	}},
 	{"step-precision", []rule{

@@ -66,7 +66,6 @@ func (p *Plan) jumpsPossible() error {
 		unless(!f.OutOfCore && !f.Structure.Tall, "maps are fitted to a subsample of the rows, which is accurate in one mode only"),
 		unless(c.ShareRows != Yes, "the chains share their passes over the rows"),
 		unless(f.Dimension <= transportmap.MaxJoinedDimension, "the model has more than %d parameters", transportmap.MaxJoinedDimension),
-		unless(c.Cluster == nil || !c.Cluster.NoJumps, "the cluster has another version of drey"),
 	)
 }
 

@@ -25,7 +25,6 @@ func TestJumps(t *testing.T) {
 		"correlations":     {all(grouped, effects, correlated, good), "structure audit blocks modes", ""},
 		"bumps":            {all(grouped, effects, correlated, good, blockFit(MapFit{Steps: 2, StepSize: 0.8, InAllModes: true})), "structure audit blocks", "agreed across"},
 		"refused":          {all(grouped, joined(MapFit{Reason: errors.New("diverged")})), "structure audit modes map", "diverged"},
-		"old workers":      {all(quick, good, onCluster(Cluster{Slots: 4, NoJumps: true})), "structure audit placement", "another version"},
 		"own metric":       {all(grouped, good, set("kernel", "split"), set("metric", "dense")), "structure audit map", "a metric was given"},
 		"many parameters":  {all(parameters(6000, 3), rows(8000), good), "structure audit map", "more than 5000 parameters"},
 	} {

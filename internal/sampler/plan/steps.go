@@ -31,19 +31,14 @@ const (
 	minF32Steps = 2
 )
 
-// canMoveInStep reports whether whoever runs the chains knows the setting StepPrecision.
-func (p *Plan) canMoveInStep() bool {
-	return p.given.Cluster == nil || !p.given.Cluster.NoStepPrecision
-}
-
 // movesInStep reports whether the chains draw the length of their trajectories together. Only a map gives all the same step size.
-func (p *Plan) movesInStep() bool { return p.UsesMap && p.Form == SharedRows && p.canMoveInStep() }
+func (p *Plan) movesInStep() bool { return p.UsesMap && p.Form == SharedRows }
 
 // suitsLanes reports whether rows in memory would be summed sooner by passes whose lanes are chains in step.
 func (p *Plan) suitsLanes() bool {
 	f := &p.Facts
 	isTall := f.Rows >= max(manyRows, minRowsPerParameter*f.Dimension)
-	return isTall && !f.forXLA() && p.canMoveInStep() && !f.CustomGradient && !f.Loops.Adaptive
+	return isTall && !f.forXLA() && !f.CustomGradient && !f.Loops.Adaptive
 }
 
 // lanesPay reports whether that holds for the chains of this plan.
@@ -53,7 +48,7 @@ func (p *Plan) lanesPay() bool { return p.UsesMap && p.suitsLanes() }
 func (p *Plan) MayStepInF32() bool {
 	c, f := &p.given, &p.Facts
 	mayShare := c.ShareRows == Yes || (c.ShareRows == "" && (f.OutOfCore || p.sharingPays() || p.suitsLanes()))
-	return mayShare && f.F64 && c.StepPrecision == "" && p.canMoveInStep()
+	return mayShare && f.F64 && c.StepPrecision == ""
 }
 
 // f32Steps returns why leapfrog steps don't take their forces in 32 bits; nil if they do.

@@ -40,14 +40,11 @@ func (p *Plan) Drawback() string {
 	return fmt.Sprintf("The kernel %s does not suit this model: %v.", p.Config.Kernel, why)
 }
 
-// exactRowsTopic is also feature.ExactRows, which the workers of such a run need.
-const exactRowsTopic = "exact rows"
-
 // exactRowsChoices records the rows that a Taylor expansion leaves out, if there are any.
 func (p *Plan) exactRowsChoices() []store.PlanChoice {
 	n := p.expansion().ExactRows
 	if n == 0 {
 		return nil
 	}
-	return []store.PlanChoice{{Topic: exactRowsTopic, Value: strconv.Itoa(n), Reason: "the Taylor expansion fits them poorly"}}
+	return []store.PlanChoice{{Topic: "exact rows", Value: strconv.Itoa(n), Reason: "the Taylor expansion fits them poorly"}}
 }

@@ -62,12 +62,6 @@ type ClusterOptions struct {
 	Autoscales bool
 	// Detached says that the submitter does not wait for the run, and so not for workers to start either.
 	Detached bool
-	// NoLockstep is as in plan.Cluster.
-	NoLockstep string
-	// NoSplitHalving, NoStepPrecision and NoJumps are as in plan.Cluster.
-	NoSplitHalving, NoStepPrecision, NoJumps bool
-	// NoDataFiles says that some worker can't compute streamed rows from their files.
-	NoDataFiles bool
 	// Folder is as in job.Job.
 	Folder   string
 	By       string         // the submitter, for display
@@ -152,10 +146,8 @@ func OnCluster(c plan.Config, opts ClusterOptions) plan.Config {
 		lanes = lanes || opts.Lanes
 		c.Engine = engines.Wasm // the workers' engine may not exist on the submitting machine
 	}
-	c.Lanes, c.WorkersRead = c.Lanes || lanes, !opts.NoDataFiles
-	c.Cluster = &plan.Cluster{Slots: opts.Slots, Devices: opts.Devices > 0, NoLockstep: opts.NoLockstep, NoSplitHalving: opts.NoSplitHalving}
-	c.Cluster.NoStepPrecision = opts.NoStepPrecision
-	c.Cluster.NoJumps = opts.NoJumps
+	c.Lanes, c.WorkersRead = c.Lanes || lanes, true
+	c.Cluster = &plan.Cluster{Slots: opts.Slots, Devices: opts.Devices > 0}
 	if opts.Autoscales {
 		c.Cluster.Slots = 0
 	}
@@ -246,13 +238,13 @@ func (p *Sampler) submission(run store.Run, wanted string, c partition, opts Clu
 	}, nil
 }
 
-// readByWorkers is feature.ReadByWorkers, which keeps the run from workers that would misread its files.
-const readByWorkers = "read_by_workers"
+// Keys of store.Run.Defaults, by which a coordinator of the last release keeps a run from workers that would misread its files.
+const (
+	readByWorkers = "read_by_workers"
+	declaredTypes = "declared_types"
+)
 
-// declaredTypes is feature.DeclaredTypes, which does the same for versions that read partition values by other rules.
-const declaredTypes = "declared_types"
-
-// deltaSchemas is feature.DeltaSchemas, which does the same for versions that ignore a Delta table's schema.
+// deltaSchemas is feature.DeltaSchemas, which keeps a run from the versions that ignore a Delta table's schema.
 const deltaSchemas = "delta_schemas"
 
 // clusterReasons returns a copy of the reasons for a run's defaults, with those that differ on a cluster replaced.

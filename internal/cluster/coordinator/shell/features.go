@@ -26,47 +26,23 @@ func (i *workerInfo) announce(features []string) {
 	}
 }
 
-// features returns what a worker supports, and whether this coordinator has seen it register.
-func (r *registry) features(w *coordinator.WorkerState) (has []string, known bool) {
-	i := r.info(w.Worker)
-	switch {
-	case len(i.features) > 0:
-		has = i.features
-	case feature.HasVersion(w.Class, r.version):
-		has = feature.Own()
-	default:
-		has = feature.Assumed(w.Class)
-	}
-	return has, i.registered
-}
-
-// lacks returns the features that a run needs and a worker with the given ones does not have. A worker of the version
-// that submitted the run, or of one that has sampled it, has them all, even if it has announced nothing.
-func (r *registry) lacks(run coordinator.RunID, s *submission, class string, has []string) (missing []string) {
+// lacks returns the features that a run needs and a registered worker of a replay class does not have.
+func (i *workerInfo) lacks(s *submission, class string) []string {
 	if s.isPlanner() { // a request has a format, so any version that reads it will do
-		return feature.Missing([]string{feature.Requests(s.format)}, has)
+		return feature.Missing([]string{feature.Requests(s.format)}, i.features)
 	}
 	if s.isJob() && !feature.HasVersion(class, s.version) {
 		return []string{"the jobs of drey " + s.version}
 	}
-	if missing = feature.Missing(s.needs, has); len(missing) == 0 || feature.HasVersion(class, s.version) {
-		return nil
-	}
-	r.view(func(m *coordinator.Machine) {
-		state, _ := m.Run(run)
-		if p, _ := m.Progress(run); state.Class == class && p.Sampled > 0 {
-			missing = nil
-		}
-	})
-	return missing
+	return feature.Missing(s.needs, i.features)
 }
 
 // classFeatures returns the features of the replay classes of the listed workers.
 func (r *registry) classFeatures(workers []transport.WorkerSummary) (out []transport.ClassFeatures) {
 	for _, w := range workers {
-		has, known := r.features(&coordinator.WorkerState{Worker: coordinator.WorkerID(w.Worker), Class: w.Class})
-		if known && !slices.ContainsFunc(out, func(c transport.ClassFeatures) bool { return c.Class == w.Class }) {
-			out = append(out, transport.ClassFeatures{Class: w.Class, Features: has})
+		info := r.info(coordinator.WorkerID(w.Worker))
+		if info.registered && !slices.ContainsFunc(out, func(c transport.ClassFeatures) bool { return c.Class == w.Class }) {
+			out = append(out, transport.ClassFeatures{Class: w.Class, Features: info.features})
 		}
 	}
 	return out
@@ -79,9 +55,9 @@ func (d *leaseService) excludeUnsupported(ctx context.Context, worker coordinato
 	}
 	var w coordinator.WorkerState
 	d.proposer.View(func(m *coordinator.Machine) { w, _ = m.Worker(worker) })
-	has, _ := d.workers.features(&w)
+	info := d.workers.info(worker)
 	for run, claim := range claims {
-		if s, err := d.catalog.submission(ctx, transport.RunID(run)); err == nil && len(d.workers.lacks(run, s, w.Class, has)) > 0 {
+		if s, err := d.catalog.submission(ctx, transport.RunID(run)); err == nil && len(info.lacks(s, w.Class)) > 0 {
 			claim.Fit = coordinator.Unfit
 			claims[run] = claim
 		}
@@ -98,13 +74,13 @@ func (d *statusService) unsupported(ctx context.Context, run transport.RunID, wo
 		if !slices.Contains(suits, w.Worker) {
 			continue
 		}
-		has, known := d.workers.features(&w)
-		missing := d.workers.lacks(coordinator.RunID(run), s, w.Class, has)
-		if !known || len(missing) == 0 {
+		info := d.workers.info(w.Worker)
+		missing := info.lacks(s, w.Class)
+		if !info.registered || len(missing) == 0 {
 			return ""
 		}
 		text = fmt.Sprintf("no worker supports the run: %s (%s) lacks %s. Upgrade the workers to the version of drey that submitted it",
-			d.workers.info(w.Worker).describe(transport.PartyID(w.Worker)), w.Class, phrase.List(missing))
+			info.describe(transport.PartyID(w.Worker)), w.Class, phrase.List(missing))
 	}
 	return text
 }

@@ -13,8 +13,7 @@ import (
 // registry holds soft state that workers report about themselves. It is not replicated, and is lost when the
 // coordinator exits.
 type registry struct {
-	view    func(func(*coordinator.Machine))
-	version string // Config.Version
+	view func(func(*coordinator.Machine))
 
 	mu         sync.Mutex // guards the fields below
 	workers    map[transport.PartyID]*workerInfo
@@ -33,7 +32,7 @@ type workerInfo struct {
 	left     bool    // it has announced its exit
 
 	registered bool     // with this coordinator
-	features   []string // as it announced them then; empty for earlier versions
+	features   []string // as it announced them then
 
 	pressing []coordinator.RunID // the runs that it held at its last heartbeat, if it was then short of memory
 	lastSeen time.Time

@@ -123,7 +123,7 @@ func New(cfg Config) (*Shell, error) {
 	if cfg.Restricted == nil {
 		cfg.Restricted = func(transport.PartyID) bool { return false }
 	}
-	workers := &registry{view: cfg.Machine.View, version: cfg.Version, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
+	workers := &registry{view: cfg.Machine.View, workers: map[transport.PartyID]*workerInfo{}, rejections: map[transport.RunID]rejection{}}
 	s := &Shell{cfg: cfg, catalog: newCatalog(&cfg, backups), backups: backups, workers: workers}
 	s.groups = &workerGroups{scaled: cfg.Groups, workers: workers}
 	s.waits = &waitClocks{marks: map[coordinator.RunID]waitMark{}, reasons: map[coordinator.RunID]string{}}
