@@ -1,7 +1,7 @@
 package transport
 
 // BackUp asks another coordinator to copy an object from the bus to its disk. Reply: Done once it is durable there, or
-// an error of kind NotFound if the bus has no intact copy. Older versions cannot decode the request.
+// an error of kind NotFound if the bus has no intact copy.
 type BackUp struct {
 	To     PartyID
 	Bucket Bucket
@@ -18,7 +18,7 @@ func (m *BackUp) fields(c *codec) {
 func (m *BackUp) Subject() Subject { return addressed(Copies, m, m.To) }
 
 // Restore asks another coordinator to put its backup of an object on the bus. Reply: Done, or an error of kind NotFound
-// if it has no backup. Older versions cannot decode the request.
+// if it has no backup.
 type Restore struct {
 	To     PartyID
 	Bucket Bucket

@@ -96,12 +96,8 @@ func Batch(list []*Block) int {
 	return len(list)
 }
 
-// DecisionForm is the latest format of the leader's decisions, which older coordinators may be unable to read. Format 1
-// added coordinator.Assign.
-const DecisionForm = 1
-
-// Reads asks another coordinator whether it can read decisions up to a format. Reply: Done or an error; older versions
-// cannot decode the request.
+// Reads asks another coordinator whether it can read the leader's decisions up to a format. Format 1 added
+// coordinator.Assign, and format 2 requests. Reply: Done, or an error of kind Invalid.
 type Reads struct {
 	To   PartyID
 	Form uint32

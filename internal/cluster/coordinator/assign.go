@@ -67,9 +67,6 @@ func (r *run) isStraggler(p *pack, w WorkerID, now uint64) bool {
 	return p.leases[0].worker != w && r.spec.LateMillis > 0 && now-p.lastProgress >= uint64(r.spec.LateMillis)
 }
 
-// UsesAssign reports whether an Assign has ever been applied, which implies that every coordinator can decode it.
-func (m *Machine) UsesAssign() bool { return m.usesAssign }
-
 // Grants returns the leases held by the worker that sent x. If stale is true, the worker has not been seen for a long
 // time and the request must be proposed, or the worker will be forgotten.
 func (m *Machine) Grants(x *Acquire) (held []Grant, stale bool) {

@@ -17,7 +17,7 @@ type Machine struct {
 	now        uint64      // logical clock in ms, summed over all leaders
 	term       uint64      // term of the leader that drives the clock
 	total      uint64      // ms elapsed in that term
-	usesAssign bool        // an Assign has been applied
+	usesAssign bool        // an Assign has been applied. Only snapshots need it, for coordinators of release 242cea85
 }
 
 // Apply executes a command. It is deterministic: the same sequence of commands gives the same state and results.

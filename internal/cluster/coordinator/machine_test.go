@@ -182,13 +182,7 @@ func TestAcquireOnce(t *testing.T) {
 	s.want(&Acquire{"a", 1, 7, 1, 0}, "ok; a leases 0/1 second=false")
 	s.want(&Acquire{"a", 1, 7, 3, 0}, "ok")
 	s.want(&Acquire{"a", 1, 6, 3, 0}, "ok")
-	if _, idle := s.m.Idle(&Acquire{"a", 1, 8, 2, 0}); idle {
-		t.Error("there is no pack for a worker that has room for one")
-	}
 	s.want(&Acquire{"a", 1, 8, 2, 0}, "ok; a leases 1/1 second=false")
-	if grants, idle := s.m.Idle(&Acquire{"a", 1, 9, 2, 0}); !idle || len(grants) != 2 {
-		t.Errorf("a worker without room is given packs, or holds %v", grants)
-	}
 	s.want(&Acquire{"b", 1, 1, 1, 0}, "not found")
 }
 
@@ -203,9 +197,8 @@ func TestIdleWorker(t *testing.T) {
 	applied := 0
 	for second := range uint64(2 * 3600) {
 		s.ok(s.tick(1000))
-		x := &Acquire{"a", 1, second, 1, 0}
-		if _, idle := s.m.Idle(x); !idle {
-			s.ok(x)
+		if _, stale := s.m.Grants(&Acquire{"a", 1, second, 1, 0}); stale {
+			s.ok(&Assign{"a", 1, second, nil})
 			applied++
 		}
 	}

@@ -213,22 +213,6 @@ func (m *Machine) Standing(t Tenure) (Standing, bool) {
 	return s, true
 }
 
-// Idle reports whether x would grant no new lease, and if so returns the leases that the worker holds. Such a request
-// need not be proposed, which saves a log write. Idle still returns false occasionally, because only a logged request
-// keeps an idle worker from being forgotten.
-func (m *Machine) Idle(x *Acquire) ([]Grant, bool) {
-	w := m.findWorker(x.Worker)
-	if w == nil || x.Incarnation != w.incarnation || m.now-w.seen >= forgetMillis/2 {
-		return nil, false
-	}
-	if !w.drained && len(w.held) < int(min(x.Want, maxHeld)) {
-		if r, pack, ok := m.choose(w); ok && m.canTake(w, r, pack, x.Slots) {
-			return nil, false
-		}
-	}
-	return m.grants(w), true
-}
-
 // Leases returns the active leases on a pack.
 func (m *Machine) Leases(id RunID, pack uint32) []LeaseState {
 	_, p, _ := m.findPack(Tenure{Run: id, Pack: pack})

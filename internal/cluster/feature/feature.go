@@ -35,8 +35,8 @@ const Jobs = "jobs"
 // from them. Like Jobs, it is not among Own.
 func Requests(format int) string { return "requests " + strconv.Itoa(format) }
 
-// Coordinators stands for the replay class of the coordinators. The leader lists it with the features that all of them
-// have confirmed.
+// Coordinators stands for the replay class of the coordinators. The leader lists it with their features; one of
+// OldestRelease does so only once all of them have answered transport.Reads.
 const Coordinators = "coordinators"
 
 // RequestForm is the transport.Reads.Form that coordinators confirm if they can lead a cluster with requests.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
-	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -53,7 +52,7 @@ func (c *reservations) asked(worker coordinator.WorkerID, runs map[coordinator.R
 }
 
 // announce makes the workers ask for packs now instead of at their next interval, at most once per interval. It sends
-// a decision of version 0, which earlier versions ignore.
+// a decision of version 0, which no run has.
 func (d *leaseService) announce(run transport.RunID) {
 	now, last := time.Now().UnixNano(), d.announced.Load()
 	if now-last >= int64(d.workers.retry()) && d.announced.CompareAndSwap(last, now) {
@@ -140,31 +139,4 @@ func (c *reservations) unreserve(packs []coordinator.PackRef) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.pending = slices.DeleteFunc(slices.Clone(c.pending), func(p coordinator.PackRef) bool { return slices.Contains(packs, p) })
-}
-
-// negotiateVersion polls until every coordinator can decode Assign. Until then the state machine chooses packs itself,
-// as in earlier versions, because a replica that cannot decode a command must exit.
-func (d *leaseService) negotiateVersion(ctx context.Context) error {
-	for !d.useAssign.Load() {
-		if d.peersUpgraded(ctx) {
-			d.useAssign.Store(true)
-		} else if concurrent.Sleep(ctx, retryInterval) != nil {
-			break
-		}
-	}
-	return nil
-}
-
-// peersUpgraded reports whether all other coordinators confirm that they can decode the latest command format.
-func (d *leaseService) peersUpgraded(ctx context.Context) bool {
-	ctx, stop := context.WithTimeout(ctx, negotiateTimeout)
-	defer stop()
-	for _, id := range d.members.Members() {
-		if to := transport.PartyID(id); to != d.out.name {
-			if _, err := transport.Ask[*transport.Done](ctx, d.bus, &transport.Reads{To: to, Form: transport.DecisionForm}); err != nil {
-				return false
-			}
-		}
-	}
-	return true
 }

@@ -2,7 +2,6 @@ package shell
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -15,16 +14,9 @@ import (
 // Objects are replicated like blocks: a majority of the coordinators has one on disk before the ledger refers to it, so
 // it survives the loss of the bus together with any one disk. Their bytes always travel through the bus.
 
-const (
-	// peerTimeout is the time after which a request to another coordinator is considered lost. That coordinator goes on
-	// copying, so a retry succeeds even if the object takes longer.
-	peerTimeout = 5 * time.Second
-	// upgradeInterval is the time between requests to a coordinator that can't decode them, and logs a warning for each.
-	upgradeInterval = time.Minute
-)
-
-// errOlderPeer is the answer of a coordinator that predates these requests.
-var errOlderPeer = errors.New("the coordinator is of an earlier version")
+// peerTimeout is the time after which a request to another coordinator is considered lost. That coordinator goes on
+// copying, so a retry succeeds even if the object takes longer.
+const peerTimeout = 5 * time.Second
 
 // backupGroup is a coordinator's access to the backups of its whole group. It is safe for concurrent use.
 type backupGroup struct {
@@ -32,8 +24,6 @@ type backupGroup struct {
 	bus     transport.Transport
 	name    transport.PartyID
 	members func() []transport.PartyID // the voters; nil if there is nothing to replicate
-
-	older sync.Map // when each coordinator last failed to decode a request, by transport.PartyID
 
 	// A repeated request joins the one in progress, which may hold a gigabyte in memory.
 	copying, restoring singleflight.Group
@@ -92,8 +82,7 @@ func (g *backupGroup) replicate(ctx context.Context, x sizedObject) error {
 	return g.backUpOnPeers(ctx, x)
 }
 
-// backUpOnPeers has enough other coordinators back up an object to make a majority with this one. An earlier version
-// counts without a copy, which it takes within backupInterval: otherwise a rolling upgrade would stop the runs.
+// backUpOnPeers has enough other coordinators back up an object to make a majority with this one.
 func (g *backupGroup) backUpOnPeers(ctx context.Context, x sizedObject) error {
 	members := g.members()
 	needed := len(members)/2 + 1
@@ -103,8 +92,7 @@ func (g *backupGroup) backUpOnPeers(ctx context.Context, x sizedObject) error {
 	request := func(to transport.PartyID) transport.Sealed {
 		return &transport.BackUp{To: to, Bucket: x.bucket, Object: x.Object}
 	}
-	stored := func(err error) bool { return err == nil || errors.Is(err, errOlderPeer) }
-	failures, ok := g.askPeers(ctx, members, request, stored, needed)
+	failures, ok := g.askPeers(ctx, members, request, needed)
 	if ok {
 		return nil
 	}
@@ -125,7 +113,7 @@ func (g *backupGroup) restoreFromPeers(ctx context.Context, b transport.Bucket, 
 	request := func(to transport.PartyID) transport.Sealed {
 		return &transport.Restore{To: to, Bucket: b, Digest: name}
 	}
-	failures, ok := g.askPeers(ctx, members, request, func(err error) bool { return err == nil }, 1)
+	failures, ok := g.askPeers(ctx, members, request, 1)
 	if ok {
 		return nil
 	}
@@ -135,10 +123,10 @@ func (g *backupGroup) restoreFromPeers(ctx context.Context, b transport.Bucket, 
 	return transport.Errorf(transport.NotFound, "restore", "no other coordinator has a backup of object %s", name)
 }
 
-// askPeers sends a request to the other members at once, and returns true as soon as it has accepted the needed number of
-// answers. Otherwise it returns the answers that it has not accepted.
+// askPeers sends a request to the other members at once, and returns true as soon as the needed number of them
+// have succeeded. Otherwise it returns the failures.
 func (g *backupGroup) askPeers(
-	ctx context.Context, members []transport.PartyID, request func(transport.PartyID) transport.Sealed, accept func(error) bool, needed int,
+	ctx context.Context, members []transport.PartyID, request func(transport.PartyID) transport.Sealed, needed int,
 ) (failures []error, ok bool) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -149,30 +137,20 @@ func (g *backupGroup) askPeers(
 	for _, to := range members {
 		if to != g.name {
 			pending++
-			asking.Go(func() { answers <- g.ask(ctx, to, request(to)) })
+			asking.Go(func() {
+				_, err := transport.Ask[*transport.Done](ctx, g.bus, request(to))
+				answers <- err
+			})
 		}
 	}
 	for ; pending > 0 && needed > 0; pending-- {
-		if err := <-answers; accept(err) {
+		if err := <-answers; err == nil {
 			needed--
 		} else {
 			failures = append(failures, err)
 		}
 	}
 	return failures, needed == 0
-}
-
-// ask sends a request to a coordinator, unless it is known to be too old for it.
-func (g *backupGroup) ask(ctx context.Context, to transport.PartyID, request transport.Sealed) error {
-	if at, ok := g.older.Load(to); ok && time.Since(at.(time.Time)) < upgradeInterval {
-		return errOlderPeer
-	}
-	_, err := transport.Ask[*transport.Done](ctx, g.bus, request)
-	if transport.KindOf(err) == transport.Corrupt { // from its decoder: ServeBackup never answers so
-		g.older.Store(to, time.Now())
-		return errOlderPeer
-	}
-	return err
 }
 
 // restore puts this coordinator's backup of an object on the bus. An error has kind NotFound if there is none.

@@ -3,7 +3,6 @@ package shell
 import (
 	"context"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -22,15 +21,13 @@ const (
 	peerUp peerState = iota
 	peerDown
 	peerPaused
-	peerOlder
 )
 
 // backupTrio is three coordinators' backups on one bus. The first leads.
 type backupTrio struct {
-	t        *testing.T
-	shells   []*Shell
-	inputs   transport.Objects
-	requests atomic.Int32
+	t      *testing.T
+	shells []*Shell
+	inputs transport.Objects
 }
 
 func newBackupTrio(t *testing.T, second, third peerState) *backupTrio {
@@ -64,14 +61,10 @@ func (g *backupTrio) must(err error) {
 
 func (g *backupTrio) serve(ctx context.Context, sub transport.Subscription, s *Shell, state peerState) {
 	for q, err := sub.Next(ctx); err == nil; q, err = sub.Next(ctx) {
-		g.requests.Add(1)
 		if state == peerPaused {
 			continue
 		}
 		m, failure := transport.Open(q.Envelope())
-		if state == peerOlder {
-			_, failure = transport.Decode([]byte{0xD5, transport.Version, 0xFF, 0xFF, 0, 0, 0, 0}) // a type that it doesn't know
-		}
 		if failure == nil {
 			failure = s.ServeBackup(ctx, m)
 		}
@@ -112,7 +105,6 @@ func TestObjectsReachMajority(t *testing.T) {
 	}{
 		"one down":   {second: peerDown, third: peerUp, holders: "ac"},
 		"one paused": {second: peerUp, third: peerPaused, holders: "ab"},
-		"both older": {second: peerOlder, third: peerOlder, holders: "a"},
 		"both away":  {second: peerDown, third: peerPaused, holders: "a", fails: true, takes: peerTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -142,21 +134,6 @@ func TestReplicateAfterBusLoss(t *testing.T) {
 	})
 }
 
-// TestOlderPeerIsAskedRarely checks that an earlier version's log is not flooded, and that its upgrade is noticed.
-func TestOlderPeerIsAskedRarely(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := newBackupTrio(t, peerOlder, peerDown)
-		for range 10 {
-			_, err := g.shells[0].backups.objects(transport.Inputs).Put(t.Context(), programBytes)
-			g.must(err)
-			time.Sleep(upgradeInterval / 5)
-		}
-		if n := g.requests.Load(); n != 2 {
-			t.Errorf("%d requests in two intervals", n)
-		}
-	})
-}
-
 // TestUnreadableInputs checks when a run continues although a worker can't read its program. It must fail if waiting
 // can't help.
 func TestUnreadableInputs(t *testing.T) {
@@ -168,7 +145,6 @@ func TestUnreadableInputs(t *testing.T) {
 		"the leader has it":    {third: peerUp, holder: 0, continues: true},
 		"a follower has it":    {third: peerPaused, holder: 1, continues: true, onBus: true},
 		"one is down":          {third: peerDown, holder: -1, continues: true},
-		"one can't say":        {third: peerOlder, holder: -1, continues: true},
 		"nobody has it at all": {third: peerUp, holder: -1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -23,7 +23,7 @@ func (d *leaseService) fallsBack(m *transport.Release) bool {
 		return false
 	}
 	m.Reason = why
-	if !d.useAssign.Load() || d.version == "" { // nothing would keep the run from the worker, or migrate it
+	if d.version == "" { // nothing would migrate the run
 		return false
 	}
 	run, worker, class := m.Leases[0].Run, coordinator.WorkerID(m.Command.Party), ""

@@ -35,8 +35,6 @@ type leaseService struct {
 	backups    *backupGroup
 	unreadable *unreadable
 	reserved   reservations
-	members    Membership   // nil for a standalone coordinator
-	useAssign  atomic.Bool  // every coordinator can decode Assign
 	announced  atomic.Int64 // Unix time in ns of the last announcement of a run
 }
 
@@ -81,7 +79,7 @@ func (d *leaseService) lease(ctx context.Context, m *transport.Lease) (transport
 	if !info.registered {
 		return nil, transport.Errorf(transport.NotFound, "lease", "this coordinator does not know the features of worker %s: register first", worker)
 	}
-	grants, err := d.acquire(ctx, &coordinator.Acquire{Worker: worker, Incarnation: m.Command.Incarnation, Number: m.Command.Sequence, Want: m.Slots})
+	grants, err := d.assign(ctx, &coordinator.Acquire{Worker: worker, Incarnation: m.Command.Incarnation, Number: m.Command.Sequence, Want: m.Slots})
 	if err != nil {
 		return nil, err
 	}
@@ -156,23 +154,6 @@ const (
 	replyBytes = transport.MaxMessage - 64<<10
 	grantBytes = 1 << 10
 )
-
-// acquire returns all of a worker's leases, including new ones if packs are available.
-func (d *leaseService) acquire(ctx context.Context, cmd *coordinator.Acquire) (grants []coordinator.Grant, err error) {
-	if d.useAssign.Load() {
-		return d.assign(ctx, cmd)
-	}
-	idle := false
-	d.proposer.View(func(m *coordinator.Machine) { grants, idle = m.Idle(cmd) })
-	if idle {
-		return grants, nil
-	}
-	out, err := d.proposer.propose(ctx, cmd)
-	if err == nil {
-		err = resultError(out, transport.NoRun)
-	}
-	return out.Grants, err
-}
 
 // grant builds the message that a worker needs to start on a lease.
 func (d *leaseService) grant(ctx context.Context, g coordinator.Grant) (transport.Grant, error) {

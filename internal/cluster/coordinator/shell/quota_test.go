@@ -116,61 +116,6 @@ type members struct{}
 func (members) Members() []string                           { return []string{"coordinator", "other"} }
 func (members) Admit(context.Context, string, string) error { return nil }
 
-// TestOlderCoordinator checks that while another coordinator is older or unreachable, no command is proposed that it
-// could not decode. Runs continue, and share workers once it is upgraded. Later leaders know this without asking.
-func TestOlderCoordinator(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCluster(t)
-		c.members = members{}
-		c.start()
-		defer c.stop()
-		assigns := func() (yes bool) {
-			c.journal.View(func(m *coordinator.Machine) { yes = m.UsesAssign() })
-			return yes
-		}
-		c.work(shelltest.WorkerConfig{Packs: 64})
-		c.ended(c.submit(smallRun()))
-		if assigns() {
-			t.Error("a decision has the newer form, and one coordinator is away")
-		}
-		other := c.bus.Connect()
-		asked, err := other.Subscribe(t.Context(), transport.Filter{Channel: transport.Copies, Party: "other"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = other.Close() }()
-		answer := func(err error) {
-			t.Helper()
-			q, failed := asked.Next(t.Context())
-			if failed == nil {
-				failed = transport.Answer(t.Context(), q, &transport.Done{}, err)
-			}
-			if failed != nil {
-				t.Fatal(failed)
-			}
-		}
-		answer(transport.Errorf(transport.Corrupt, "open", "message 74 is unknown"))
-		c.ended(c.submit(smallRun()))
-		if assigns() {
-			t.Error("a decision has the newer form, and one coordinator can't read it")
-		}
-		answer(nil)
-		for i := 0; !assigns(); i++ {
-			if i == 100 {
-				t.Fatal("runs don't take turns, though all coordinators are of this version")
-			}
-			c.submit(smallRun())
-			time.Sleep(time.Second)
-		}
-		_ = asked.Close()
-		c.end()
-		c.start()
-		run := c.submit(smallRun())
-		c.ended(run)
-		c.check(run, smallRun(), 95)
-	})
-}
-
 // TestKeep checks that ended runs are deleted after the retention period, or twice that if never downloaded, and that
 // an active run is kept.
 func TestKeep(t *testing.T) {

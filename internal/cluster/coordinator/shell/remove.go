@@ -17,17 +17,16 @@ const removeTimeout = 3 * time.Second
 
 // storageService manages the objects of runs and data sets, and deletes them when they are no longer referenced.
 type storageService struct {
-	proposer      *proposer
-	catalog       *catalog
-	temp          *tempObjects
-	sink          *sink.Sink // owns the run directories
-	bus           transport.Transport
-	out           *outbox
-	sharedRows    func(context.Context, transport.Objects, *transport.Manifest) ([]string, error) // Config.SharedRows
-	retention     time.Duration                                                                   // Config.Keep
-	archived      func(transport.RunID) bool                                                      // Config.Archived
-	peersUpgraded func() bool                                                                     // whether every coordinator can decode the latest command format
-	restricted    func(transport.PartyID) bool                                                    // Config.Restricted
+	proposer   *proposer
+	catalog    *catalog
+	temp       *tempObjects
+	sink       *sink.Sink // owns the run directories
+	bus        transport.Transport
+	out        *outbox
+	sharedRows func(context.Context, transport.Objects, *transport.Manifest) ([]string, error) // Config.SharedRows
+	retention  time.Duration                                                                   // Config.Keep
+	archived   func(transport.RunID) bool                                                      // Config.Archived
+	restricted func(transport.PartyID) bool                                                    // Config.Restricted
 
 	gcLock sync.RWMutex // read-locked from checking that objects exist until a run or data set refers to them
 

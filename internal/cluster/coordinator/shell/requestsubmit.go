@@ -26,10 +26,7 @@ func (r *leaderTerm) submitLinked(ctx context.Context, s *submission) (transport
 		return nil, transport.Errorf(transport.Invalid, "submit", "this coordinator reads no request of format %d: upgrade it", s.link.Format)
 	case len(s.link.Key) > task.MaxKey:
 		return nil, transport.Errorf(transport.Invalid, "submit", "the key has %d bytes, at most %d", len(s.link.Key), task.MaxKey)
-	case !r.takesRequests(ctx):
-		return nil, transport.Errorf(transport.Invalid, "submit", "not all coordinators take requests: upgrade them, or start those that are down")
 	}
-	r.leases.useAssign.Store(true) // all of them decode Assign too, and only its scheduler knows planners
 	reply := &transport.Submitted{}
 	err := r.admit(ctx, s, func() error {
 		r.requests.changes.Lock()

@@ -14,9 +14,6 @@ const unfetchedFactor = 2
 
 // markFetched records that a client has downloaded all of a run.
 func (d *storageService) markFetched(ctx context.Context, run coordinator.RunID) {
-	if !d.peersUpgraded() {
-		return
-	}
 	var p coordinator.Progress
 	d.proposer.View(func(m *coordinator.Machine) { p, _ = m.Progress(run) })
 	if _, err := d.proposer.propose(ctx, &coordinator.Fetched{Run: run, Blocks: p.Blocks}); err != nil && ctx.Err() == nil {

@@ -167,10 +167,8 @@ func (r *leaderTerm) listWorkers(ctx context.Context, m *transport.Workers) *tra
 	}
 	if m.Classes {
 		list.Classes = r.workers.classFeatures(list.Workers)
-		if r.takesRequests(ctx) {
-			confirmed := []string{feature.Requests(task.RequestFormat), feature.MaxWait}
-			list.Classes = append(list.Classes, transport.ClassFeatures{Class: feature.Coordinators, Features: confirmed})
-		}
+		confirmed := []string{feature.Requests(task.RequestFormat), feature.MaxWait}
+		list.Classes = append(list.Classes, transport.ClassFeatures{Class: feature.Coordinators, Features: confirmed})
 		if memory := r.groups.memory(ctx, list.Workers); memory != nil {
 			list.Classes = append(list.Classes, transport.ClassFeatures{Class: feature.MemoryClass, Features: memory})
 		}

@@ -97,8 +97,6 @@ type Shell struct {
 	sequence   atomic.Uint64 // numbers the log records
 	leads      atomic.Bool
 
-	peersTakeRequests atomic.Bool
-
 	groups *workerGroups
 	waits  *waitClocks
 	stages lastStages
@@ -132,12 +130,11 @@ func New(cfg Config) (*Shell, error) {
 
 // Intervals and timeouts.
 const (
-	tickInterval     = 500 * time.Millisecond // a lease expires at most this late
-	publishInterval  = time.Second            // between status broadcasts
-	retryInterval    = 2 * time.Second        // between retries of pending decisions
-	maxBatchDelay    = 250 * time.Millisecond // between batched proposals
-	restartDelay     = time.Second            // before a failed component is restarted
-	negotiateTimeout = time.Second            // for peers to report the formats they can decode
+	tickInterval    = 500 * time.Millisecond // a lease expires at most this late
+	publishInterval = time.Second            // between status broadcasts
+	retryInterval   = 2 * time.Second        // between retries of pending decisions
+	maxBatchDelay   = 250 * time.Millisecond // between batched proposals
+	restartDelay    = time.Second            // before a failed component is restarted
 )
 
 // Concurrency and queue limits.
@@ -169,7 +166,6 @@ func (s *Shell) Follow(ctx context.Context, r Replica) error {
 		})
 	}
 	keeping.Go(func() { s.reconcileBackups(ctx) })
-	keeping.Go(func() { s.learnRequestSupport(ctx) })
 	keeping.Go(func() { s.cfg.Sink.CopyInputs(ctx, s) })
 	keeping.Go(func() { s.cfg.Sink.CheckAll(ctx, s) })
 	keeping.Go(func() { s.cfg.Sink.CompactAll(ctx, s) })
@@ -251,7 +247,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 		leases: &leaseService{
 			proposer: t, catalog: s.catalog, workers: s.workers, temp: passing, sink: keeps, bus: bus, out: out,
 			version: s.cfg.Version, faulty: s.cfg.Faulty, renewals: make(chan *renewal),
-			policy: people, placement: places, members: s.cfg.Membership, stalls: &s.stalls, backups: s.backups, unreadable: &s.unreadable,
+			policy: people, placement: places, stalls: &s.stalls, backups: s.backups, unreadable: &s.unreadable,
 		},
 		decider: &decisionService{
 			proposer: t, catalog: s.catalog, reports: reports, temp: passing, sink: keeps, outcome: outcome, out: out,
@@ -269,10 +265,7 @@ func (s *Shell) newTerm(number uint64) *leaderTerm {
 	r.leases.groups, r.status.groups, r.status.waits = s.groups, s.groups, s.waits
 	r.status.runs, r.status.stalls = s, &s.stalls
 	r.storage.archived = s.cfg.Archived
-	r.storage.retention, r.storage.peersUpgraded = s.cfg.Keep, r.leases.useAssign.Load
-	t.View(func(m *coordinator.Machine) {
-		r.leases.useAssign.Store(s.cfg.Membership == nil || m.UsesAssign() || len(requestIDs(m)) > 0)
-	})
+	r.storage.retention = s.cfg.Keep
 	return r
 }
 
@@ -301,7 +294,6 @@ func (s *Shell) Lead(ctx context.Context, term uint64) error {
 	begin(func(ctx context.Context) error { return r.serve(ctx, control) })
 	begin(r.tick)
 	begin(r.leases.batchRenewals)
-	begin(r.leases.negotiateVersion)
 	begin(r.out.send)
 	begin(r.status.publish)
 	begin(r.storage.collectGarbage)

@@ -247,7 +247,7 @@ func (p *placement) isOutpaced(run coordinator.RunID, worker coordinator.WorkerI
 // relieve takes a run's leases from a worker that reports its passes, if that is outpaced.
 func (d *leaseService) relieve(ctx context.Context, m *transport.Sharers) {
 	run, worker := coordinator.RunID(m.Run), coordinator.WorkerID(m.Command.Party)
-	if m.Of == 0 || !d.useAssign.Load() || !d.placement.isOutpaced(run, worker) {
+	if m.Of == 0 || !d.placement.isOutpaced(run, worker) {
 		return
 	}
 	var state coordinator.WorkerState
