@@ -3,8 +3,6 @@ package cli
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -69,9 +67,6 @@ func (c *clusterFlags) checkpoints(ctx context.Context, r *fitted.Run) (last sin
 	}
 	read := func(at runLocation) error {
 		text, err := os.ReadFile(filepath.Join(at.dir, sink.CheckpointsFile))
-		if errors.Is(err, fs.ErrNotExist) {
-			return errors.New("the coordinator has an older version of drey, which does not send checkpoints")
-		}
 		if err != nil {
 			return err
 		}

@@ -6,7 +6,6 @@ package store
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -25,8 +24,6 @@ type SnapshotOptions struct {
 	Only *Excerpt
 	// Draws, if not 0, limits the sampling draws per chain that count.
 	Draws uint64
-	// SortedBytes, if not 0, asks for exactly what Extract or Compact would write, in segments of that size.
-	SortedBytes int
 	// Amend, if not nil, changes the description in the snapshot.
 	Amend func(*Run)
 }
@@ -103,7 +100,7 @@ func openSnapshot(dir string, o SnapshotOptions) (_ *Snapshot, err error) {
 			return nil, err
 		}
 	} else {
-		c.run.Segments = s.addRewritten(c, cmp.Or(o.SortedBytes, rewrittenBytes))
+		c.run.Segments = s.addRewritten(c, rewrittenBytes)
 	}
 	if o.Amend != nil {
 		o.Amend(&c.run)
@@ -138,11 +135,10 @@ func openLimited(dir string, draws uint64) (*Reader, error) {
 
 // choose returns the compaction of what the snapshot must have, and whether the stored files serve in its place.
 func (o *SnapshotOptions) choose(r *Reader) (c *compaction, asStored bool, err error) {
-	sorted := o.SortedBytes > 0
 	switch e := o.Only; {
 	case e == nil:
 		c = r.compaction([]Phase{Warmup, Sampling})
-	case sorted || len(e.Sites) > 0 || len(e.Phases) == 0:
+	case len(e.Sites) > 0 || len(e.Phases) == 0:
 		c, err = r.extraction(*e)
 		return c, false, err
 	default:
@@ -152,7 +148,7 @@ func (o *SnapshotOptions) choose(r *Reader) (c *compaction, asStored bool, err e
 		}
 	}
 	n, err := segments(r.dir)
-	return c, !sorted && (len(n) <= manySegments || !Scattered(r.dir)), err
+	return c, len(n) <= manySegments || !Scattered(r.dir), err
 }
 
 // manySegments is the number of small segments above which a round trip for each costs more than merging them.

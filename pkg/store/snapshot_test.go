@@ -107,9 +107,6 @@ func TestSnapshot(t *testing.T) {
 			compare("with tables")
 		}
 	}
-	if sorted := snapshotCopy(t, b.Dir(), SnapshotOptions{SortedBytes: 700}); HasLedger(sorted) || digests(t, sorted) != plainDigests(t) {
-		t.Errorf("sorted, the snapshot has\n%s", digests(t, sorted))
-	}
 	if got := checkDraws(t, snapshotCopy(t, b.Dir(), SnapshotOptions{Draws: 5}))[Sampling]; got[0] != 5 || got[blockChains-1] != 5 {
 		t.Errorf("the chains have %v draws, want 5", got)
 	}
@@ -194,7 +191,8 @@ func TestRewritingFindsDamage(t *testing.T) {
 	if err := os.WriteFile(path, text, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := copySnapshot(t, mustSnapshot(t, b.Dir(), SnapshotOptions{SortedBytes: 700})); err == nil || !strings.Contains(err.Error(), path) {
+	rewritten := SnapshotOptions{Only: &Excerpt{Phases: []Phase{Warmup, Sampling}, Sites: []string{"mu"}}}
+	if _, err := copySnapshot(t, mustSnapshot(t, b.Dir(), rewritten)); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -52,7 +52,7 @@ type identified interface {
 // Type is the number of a message on the wire.
 type Type uint16
 
-// messageTypes maps each Type to its constructor. Numbers are never reused: the gaps from 70 on are retired.
+// messageTypes maps each Type to its constructor. Numbers are never reused: 59, 70, 71, 75, 76, 78 and 79 are retired.
 var messageTypes = map[Type]func() Message{
 	1: func() Message { return new(Done) }, 2: func() Message { return new(Failure) },
 	10: func() Message { return new(Register) }, 11: func() Message { return new(Lease) }, 12: func() Message { return new(LeaseReply) },
@@ -71,7 +71,6 @@ var messageTypes = map[Type]func() Message{
 	50: func() Message { return new(Status) }, 51: func() Message { return new(RunStatus) }, 52: func() Message { return new(Runs) },
 	53: func() Message { return new(RunList) }, 54: func() Message { return new(Workers) }, 55: func() Message { return new(WorkerList) },
 	56: func() Message { return new(Heartbeat) }, 57: func() Message { return new(Pull) }, 58: func() Message { return new(Pulled) },
-	59: func() Message { return new(Handed) },
 	60: func() Message { return new(LogRecord) },
 	61: func() Message { return new(PutData) }, 62: func() Message { return new(DropData) }, 63: func() Message { return new(GetData) },
 	64: func() Message { return new(DataSets) }, 65: func() Message { return new(DataSetList) },

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Preparing prefixes an Unavailable error while the files for a Pull are being uploaded; progress follows it. Repeating
-// the request with the same Command eventually returns the files.
+// Preparing prefixes an Unavailable error while a run's files are being made ready; progress may follow it. Repeating
+// the request with the same Command eventually returns them.
 const Preparing = "the run's files are being put together to be fetched"
 
 // Prepares reports whether err is a Preparing error, and returns its text from Preparing on.
@@ -19,12 +19,11 @@ func Prepares(err error) (text string, is bool) {
 	return Preparing + far, is
 }
 
-// Pull requests a run's directory up to the committed blocks. The files are put in Outcome for the requester to fetch.
-// Where the coordinator knows ReadFile, clients use Pull only for checkpoints. Reply: Pulled.
+// Pull requests a run's checkpoints, which are put in Outcome for the requester to fetch. Reply: Pulled.
 type Pull struct {
 	Command Command
 	Run     RunID
-	Only    *Excerpt // the subset wanted; nil for everything
+	Only    *Excerpt // with Checkpoints. Draws are downloaded by ReadFile
 }
 
 // Excerpt selects part of a run. If it names an unknown site or selects neither phase, the reply has no draws, but its
@@ -61,23 +60,7 @@ func (m *Pull) fields(c *codec) {
 // Subject implements Sealed.
 func (m *Pull) Subject() Subject { return control(m, m.Command.Party) }
 
-// Handed asks another coordinator for the files of a client's Pull, which it may have started uploading as leader.
-// Reply: Pulled, a Preparing error or NotFound.
-type Handed struct {
-	To      PartyID
-	Command Command // of the Pull
-}
-
-func (m *Handed) fields(c *codec) {
-	c.party("To", &m.To)
-	m.Command.visit(c)
-}
-
-// Subject implements Sealed.
-func (m *Handed) Subject() Subject { return addressed(Copies, m, m.To) }
-
-// Pulled replies to Pull and Handed. If the files are written in this order, the directory is recognised as a run only
-// once it is complete.
+// Pulled lists files for the requester to fetch.
 type Pulled struct {
 	Files []File // in Outcome
 }

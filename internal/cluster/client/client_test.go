@@ -55,9 +55,6 @@ func open(t *testing.T, signing *auth.SigningKey, late time.Duration, answer fun
 	return out, c
 }
 
-// errUnknownType is how earlier releases answer ReadFile. Package sink tests that request against a real coordinator.
-var errUnknownType = transport.Errorf(transport.Corrupt, "decode", "a message of unknown type 90")
-
 func (c *coordinator) serve(ctx context.Context, requests transport.Subscription) {
 	for {
 		r, err := requests.Next(ctx)
@@ -66,9 +63,6 @@ func (c *coordinator) serve(ctx context.Context, requests transport.Subscription
 		}
 		m, err := transport.Open(r.Envelope())
 		var reply transport.Message
-		if _, ok := m.(*transport.ReadFile); ok {
-			err = errUnknownType
-		}
 		if err == nil {
 			c.mu.Lock()
 			reply, err = c.answer(len(c.asked), m)
@@ -249,6 +243,9 @@ func TestLogs(t *testing.T) {
 	}
 }
 
+// checkpoints asks for files that come from the object store. Package sink tests other downloads against a real coordinator.
+var checkpoints = &transport.Excerpt{Checkpoints: true}
+
 // TestPull checks that files are written completely and only inside the directory, and that other paths from a
 // coordinator are rejected.
 func TestPull(t *testing.T) {
@@ -261,61 +258,24 @@ func TestPull(t *testing.T) {
 	}
 	files = []transport.File{put("data.arrow", "col"), put("data.arrow", "umns"), put("segment-000000.arrow", "draws"), put("run.json", "{}")}
 	dir := filepath.Join(t.TempDir(), "run")
-	must(t, c.Pull(soon(t), "r", nil, dir))
+	must(t, c.Pull(soon(t), "r", checkpoints, dir))
 	for name, want := range map[string]string{"data.arrow": "columns", "segment-000000.arrow": "draws", "run.json": "{}"} {
 		if text, err := os.ReadFile(filepath.Join(dir, name)); err != nil || string(text) != want {
 			t.Errorf("%s: %q, %v", name, text, err)
 		}
 	}
-	if err := c.Pull(soon(t), "r", nil, dir); err == nil || !strings.Contains(err.Error(), "not empty") {
+	if err := c.Pull(soon(t), "r", checkpoints, dir); err == nil || !strings.Contains(err.Error(), "not empty") {
 		t.Errorf("over another run: %v", err)
 	}
 	for _, name := range []string{"../run.json", "/run.json", "a/run.json", ""} {
 		files = []transport.File{put(name, "{}")}
-		if err := c.Pull(soon(t), "r", nil, filepath.Join(t.TempDir(), "run")); transport.KindOf(err) != transport.Refused || err == nil {
+		if err := c.Pull(soon(t), "r", checkpoints, filepath.Join(t.TempDir(), "run")); transport.KindOf(err) != transport.Refused || err == nil {
 			t.Errorf("a file named %q: %v", name, err)
 		}
 	}
 	files = []transport.File{put("run.json", "{}")}
 	files[0].Object.Size = 1
-	if err := c.Pull(soon(t), "r", nil, filepath.Join(t.TempDir(), "run")); transport.KindOf(err) != transport.Invalid || err == nil {
+	if err := c.Pull(soon(t), "r", checkpoints, filepath.Join(t.TempDir(), "run")); transport.KindOf(err) != transport.Invalid || err == nil {
 		t.Errorf("a file larger than it should be: %v", err)
-	}
-}
-
-// TestPullOfWhatHasGone checks that a file removed along with another run is requested again, a bounded number of
-// times.
-func TestPullOfWhatHasGone(t *testing.T) {
-	for back, wantError := range map[int]bool{2: false, 100: true} {
-		var objects transport.Objects
-		asked, text := 0, []byte("columns")
-		c, co := open(t, nil, 0, func(int, transport.Sealed) (transport.Message, error) {
-			if asked++; asked == back {
-				if _, err := objects.Put(t.Context(), text); err != nil {
-					return nil, err
-				}
-			}
-			return &transport.Pulled{Files: []transport.File{{Name: "data.arrow", Object: transport.Object{Digest: transport.DigestOf(text), Size: 7}}}}, nil
-		})
-		objects = co.transport.Objects(transport.Outcome)
-		if err := c.Pull(soon(t), "r", nil, filepath.Join(t.TempDir(), "run")); (err != nil) != wantError {
-			t.Errorf("back with request %d: %v", back, err)
-		}
-	}
-}
-
-// TestPullFromOlder checks that older coordinators, which cannot decode a partial request, are asked for the whole run.
-func TestPullFromOlder(t *testing.T) {
-	c, co := open(t, nil, 0, func(_ int, m transport.Sealed) (transport.Message, error) {
-		if m.(*transport.Pull).Only != nil {
-			return nil, transport.Errorf(transport.Corrupt, "decode", "Pull: 8 bytes after its end")
-		}
-		return &transport.Pulled{}, nil
-	})
-	must(t, c.Pull(soon(t), "r", &transport.Excerpt{Sampling: true}, filepath.Join(t.TempDir(), "run")))
-	co.mu.Lock()
-	defer co.mu.Unlock()
-	if len(co.asked) != 2 {
-		t.Errorf("it was asked %d times", len(co.asked))
 	}
 }

@@ -34,7 +34,7 @@ const stagingFolder = ".drey-fetch"
 // Wanted is the part of a run to download. Its zero value is all of it.
 type Wanted struct {
 	Only  *transport.Excerpt // if not nil, the download has at least the parts that it names
-	Draws int                // if not 0, the most sampling draws per chain; coordinators of earlier releases ignore it
+	Draws int                // if not 0, the most sampling draws per chain
 }
 
 // Pull downloads a run, up to its current ledger, into a directory for the user to keep. Its draws are verified, and are
@@ -46,7 +46,7 @@ func (c *Client) Pull(ctx context.Context, run transport.RunID, only *transport.
 }
 
 // Download is like Pull for a directory that only drey reads, and so leaves the files as the coordinator stores them. It
-// returns the sampling draws that every chain has, or 0 if the coordinator is of an earlier release.
+// returns the sampling draws that every chain has.
 func (c *Client) Download(ctx context.Context, run transport.RunID, w Wanted, dir string) (draws int, err error) {
 	return c.download(ctx, run, w, dir, false)
 }
@@ -56,15 +56,12 @@ func (c *Client) download(ctx context.Context, run transport.RunID, w Wanted, di
 		return 0, fmt.Errorf("%s is not empty: choose another directory", dir)
 	}
 	if w.Only != nil && w.Only.Checkpoints {
-		return 0, c.pullObjects(ctx, run, w.Only, dir, pullRetries)
+		return 0, c.pullCheckpoints(ctx, run, dir)
 	}
 	staging := filepath.Join(dir, stagingFolder)
 	defer func() { err = errors.Join(err, os.RemoveAll(staging)) }()
 	t := &transfer{c: c, dir: filepath.Join(staging, "stored"), have: map[string]store.ListedFile{}}
-	switch err := t.run(ctx, transport.ReadFile{Run: run, Only: w.Only, Draws: uint64(w.Draws)}); {
-	case errors.Is(err, errOlderCoordinator):
-		return 0, c.pullObjects(ctx, run, w.Only, dir, pullRetries)
-	case err != nil:
+	if err := t.run(ctx, transport.ReadFile{Run: run, Only: w.Only, Draws: uint64(w.Draws)}); err != nil {
 		return 0, err
 	}
 	t.finish(ctx)
@@ -120,22 +117,17 @@ type transfer struct {
 	progress Fetching
 }
 
-var errOlderCoordinator = errors.New("the coordinator does not know ReadFile")
-
 // run takes snapshots until it has all files of one.
 func (t *transfer) run(ctx context.Context, first transport.ReadFile) error {
 	for n := 1; ; n++ {
 		first.Command = t.c.command()
 		chunk, err := askLonger[*transport.Chunk](ctx, t.c, &first, preparingTimeout, maxPullTimeout)
-		if transport.KindOf(err) == transport.Corrupt {
-			return errOlderCoordinator
-		}
 		if err != nil {
 			return err
 		}
 		t.request = transport.ReadFile{Command: first.Command, Run: first.Run, Snapshot: chunk.Snapshot}
 		err = t.copySnapshot(ctx, chunk)
-		// Corrupt is also the answer of a new leader that is of an earlier release.
+		// The snapshot has gone, or a chunk was damaged on its way.
 		if kind := transport.KindOf(err); kind != transport.NotFound && kind != transport.Corrupt {
 			return err
 		}

@@ -1,7 +1,6 @@
 package client
 
-// This file downloads files from the object store: results of jobs, checkpoints, and the runs of earlier releases'
-// coordinators.
+// This file downloads files from the object store: results of jobs, and checkpoints.
 
 import (
 	"context"
@@ -17,8 +16,7 @@ import (
 )
 
 // Timeouts while a coordinator prepares a run's files for download. It reports progress every few seconds, so once it
-// has done so, silence means that it has died. Older coordinators stay silent until they finish and start over on every
-// retry, so each attempt gives them twice as long.
+// has done so, silence means that it has died. Any other request is given twice as long at each attempt.
 const (
 	preparingTimeout = 7 * time.Second
 	pullTimeout      = 15 * time.Second
@@ -37,47 +35,25 @@ func (c *Client) reportProgress(f Fetching) {
 	}
 }
 
-// pullRetries is how often a download restarts when a file has vanished, which happens if another run that shares it is
-// removed at that moment.
-const pullRetries = 3
-
-// pullObjects downloads a run by transport.Pull.
-func (c *Client) pullObjects(ctx context.Context, run transport.RunID, only *transport.Excerpt, dir string, again int) error {
-	files, err := askLonger[*transport.Pulled](ctx, c, &transport.Pull{Command: c.command(), Run: run, Only: only}, pullTimeout, maxPullTimeout)
-	if only != nil && err != nil && transport.KindOf(err) == transport.Corrupt { // older coordinators cannot decode the request
-		return c.pullObjects(ctx, run, nil, dir, again)
-	}
+// pullCheckpoints downloads a run's checkpoints by transport.Pull.
+func (c *Client) pullCheckpoints(ctx context.Context, run transport.RunID, dir string) error {
+	request := &transport.Pull{Command: c.command(), Run: run, Only: &transport.Excerpt{Checkpoints: true}}
+	reply, err := askLonger[*transport.Pulled](ctx, c, request, pullTimeout, maxPullTimeout)
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	far := Fetching{}
-	for _, f := range files.Files {
-		far.Of += f.Object.Size
-	}
-	told := transport.WithArrivals(ctx, func(bytes int) { c.reportProgress(Fetching{Come: min(far.Come+uint64(bytes), far.Of), Of: far.Of}) })
-	for _, part := range transport.Parts(files.Files) {
-		switch err := c.fetch(told, dir, part); {
-		case err == nil:
-		case again > 0 && transport.KindOf(err) == transport.NotFound:
-			return c.pullObjects(ctx, run, only, dir, again-1)
-		default:
-			return fmt.Errorf("%s: %w", part[0].Name, err)
-		}
-		for _, f := range part {
-			far.Come += f.Object.Size
+	for _, parts := range transport.Parts(reply.Files) {
+		if err := c.fetchFrom(ctx, transport.Outcome, dir, parts); err != nil {
+			return fmt.Errorf("%s: %w", parts[0].Name, err)
 		}
 	}
 	return nil
 }
 
-// fetch downloads one of a run's files atomically.
-func (c *Client) fetch(ctx context.Context, dir string, parts []transport.File) error {
-	return c.fetchFrom(ctx, transport.Outcome, dir, parts)
-}
-
+// fetchFrom downloads a file atomically.
 func (c *Client) fetchFrom(ctx context.Context, bucket transport.Bucket, dir string, parts []transport.File) error {
 	name := parts[0].Name
 	if err := checkName(name); err != nil {

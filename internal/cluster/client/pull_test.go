@@ -33,9 +33,7 @@ func (o *flakyObjects) Get(ctx context.Context, name transport.Digest, limit int
 	if time.Now().Before(o.until) {
 		return nil, transport.Errorf(transport.Unavailable, "get", "no server leads")
 	}
-	data, err := o.Objects.Get(ctx, name, limit)
-	transport.Arrived(ctx, len(data))
-	return data, err
+	return o.Objects.Get(ctx, name, limit)
 }
 
 // TestPullOutlastsCoordinator checks that a coordinator that dies while a run's files are assembled or downloaded
@@ -53,9 +51,6 @@ func TestPullOutlastsCoordinator(t *testing.T) {
 		file := transport.File{Name: "run.json", Object: transport.Object{Digest: text, Size: 2}}
 		asked := 0
 		go func() {
-			if r, err := requests.Next(t.Context()); err == nil {
-				_ = transport.Answer(t.Context(), r, nil, errUnknownType)
-			}
 			for ; ; asked++ {
 				r, err := requests.Next(t.Context())
 				switch {
@@ -77,13 +72,13 @@ func TestPullOutlastsCoordinator(t *testing.T) {
 		var told []client.Fetching
 		c.Fetching = func(f client.Fetching) { told = append(told, f) }
 		dir := t.TempDir()
-		must(t, c.Pull(t.Context(), "r", nil, dir))
+		must(t, c.Pull(t.Context(), "r", checkpoints, dir))
 		synctest.Wait() // until the leader has counted its last request
 		if took := time.Since(begun); took > 55*time.Second || asked != 9 {
 			t.Errorf("it took %v, and %d requests", took, asked)
 		}
 		prepared := client.Fetching{Prepared: transport.Preparing + ": 40 %"}
-		if want := []client.Fetching{prepared, prepared, prepared, prepared, {Come: 2, Of: 2}}; !slices.Equal(told, want) {
+		if want := []client.Fetching{prepared, prepared, prepared, prepared}; !slices.Equal(told, want) {
 			t.Errorf("told %+v, want %+v", told, want)
 		}
 		if data, err := os.ReadFile(filepath.Join(dir, "run.json")); err != nil || string(data) != "{}" {

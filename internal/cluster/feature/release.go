@@ -38,6 +38,8 @@ func CheckClient(request transport.Sealed) error {
 		isOld = m.Convergence && !m.Verdicts
 	case *transport.Status:
 		isOld = m.Phase && !m.Verdict && !m.Request
+	case *transport.Pull:
+		isOld = m.Only == nil || !m.Only.Checkpoints
 	}
 	if isOld {
 		return TooOld("this client")

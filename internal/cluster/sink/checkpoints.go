@@ -61,8 +61,8 @@ func stateOfPartialBlock(b store.Block) ([]byte, error) {
 	return transport.Encode(cut.Content)
 }
 
-// exportCheckpoints stores a run's CheckpointsFile as objects.
-func (s *Sink) exportCheckpoints(ctx context.Context, l View, run transport.RunID, objects transport.Objects) ([]transport.File, error) {
+// ExportCheckpoints stores a run's CheckpointsFile as objects, for transport.Pull.
+func (s *Sink) ExportCheckpoints(ctx context.Context, l View, run transport.RunID, objects transport.Objects) ([]transport.File, error) {
 	if err := s.catchUp(ctx, l, run); err != nil {
 		return nil, err
 	}

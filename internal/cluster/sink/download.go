@@ -23,6 +23,8 @@ import (
 const (
 	chunkBytes   = transport.MaxInline
 	maxDownloads = 16 // further clients wait
+	// After preparingTime, a client is told to ask again, so that it soon learns if this coordinator has died.
+	preparingTime = 3 * time.Second
 	// After downloadLull without a request, a download yields to another one or to compaction. That is longer than a
 	// client waits for a lost reply.
 	downloadLull = 30 * time.Second
@@ -31,6 +33,8 @@ const (
 
 // downloads are the open snapshots.
 type downloads struct {
+	life context.Context // ends when the sink is closed
+	end  context.CancelFunc
 	work sync.WaitGroup
 
 	mu   sync.Mutex // guards open, and the fields of its elements that say so
@@ -66,7 +70,10 @@ func (s *Sink) ReadFile(ctx context.Context, l View, m *transport.ReadFile) (rep
 		return nil, false, errPreparing
 	}
 	if d.err != nil {
-		s.downloads.remove(d) // a retry starts afresh
+		s.downloads.remove(d)                             // a retry starts afresh
+		if transport.KindOf(d.err) == transport.Corrupt { // a client of release 242cea85 would take that for an older coordinator
+			return nil, false, readError(d.err)
+		}
 		return nil, false, d.err
 	}
 	if m.Finished {
@@ -121,7 +128,7 @@ func (s *Sink) joinDownload(l View, m *transport.ReadFile) (*download, error) {
 	}
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // it never fails
-	life, end := context.WithCancel(s.exports.life)
+	life, end := context.WithCancel(x.life)
 	d := &download{
 		id: binary.LittleEndian.Uint64(id[:]) | 1, command: m.Command, run: m.Run, whole: m.Only == nil && m.Draws == 0,
 		end: end, ready: make(chan struct{}), reading: 1,
@@ -159,7 +166,7 @@ func (s *Sink) prepare(ctx context.Context, l View, m *transport.ReadFile, d *do
 
 // await reports whether the download is ready, or becomes so soon.
 func (d *download) await(ctx context.Context) bool {
-	timeout := time.NewTimer(exportPollTime)
+	timeout := time.NewTimer(preparingTime)
 	defer timeout.Stop()
 	select {
 	case <-d.ready:

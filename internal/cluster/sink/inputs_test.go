@@ -1,7 +1,6 @@
 package sink_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"io"
@@ -105,20 +104,9 @@ func TestInputs(t *testing.T) {
 		g.check("a", "b", "c")
 		g.has(g.path("b"), store.DataFile, store.InitFile)
 		g.has(g.path("c"), store.DataFile, store.InitFile)
-		objects := g.bus.Connect().Objects(transport.Outcome)
-		files, err := c.Export(t.Context(), g, &transport.Pull{Run: run}, objects)
-		if err != nil {
+		pulled, from := t.TempDir(), &downloading{trio: g, leader: c, view: g}
+		if err := from.client().Pull(t.Context(), run, nil, pulled); err != nil {
 			t.Fatal(err)
-		}
-		pulled := t.TempDir()
-		for _, parts := range transport.Parts(files) {
-			var text bytes.Buffer
-			if err := transport.GetFile(t.Context(), objects, parts, &text); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(filepath.Join(pulled, parts[0].Name), text.Bytes(), 0o600); err != nil {
-				t.Fatal(err)
-			}
 		}
 		g.has(pulled, store.DataFile, store.InitFile)
 		if r, err := store.ReadRun(pulled); err != nil || r.Cluster != string(run) {

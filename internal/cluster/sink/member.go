@@ -104,8 +104,6 @@ func (k *member) reply(ctx context.Context, q transport.Received, m transport.Se
 		reply, err = k.serveFetch(ctx, m)
 	case *transport.BackUp, *transport.Restore:
 		reply, err = &transport.Done{}, k.backups.ServeBackup(ctx, m)
-	case *transport.Handed:
-		reply, err = k.exportStatus(m)
 	case *transport.Reads:
 		if reply = (&transport.Done{}); m.Form > feature.RequestForm {
 			err = transport.Errorf(transport.Invalid, "reads", "this coordinator reads decisions up to form %d", feature.RequestForm)

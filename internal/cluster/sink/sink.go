@@ -99,7 +99,6 @@ type Sink struct {
 	cfg           Config
 	opening       chan struct{} // held while opening a directory, which may wait for another process to release it
 	copyingInputs chan struct{} // held while fetching input files
-	exports       exports
 	downloads     downloads
 	monitor       *monitor.Monitor
 	costs         pendingCosts
@@ -129,8 +128,7 @@ func New(cfg Config) (*Sink, error) {
 		warned: map[warning]time.Time{}, faulty: map[transport.RunID]error{},
 	}
 	s.monitor = monitor.New(monitor.Config{Path: cfg.Path, Draws: cfg.Draws, Local: cfg.Open != nil, Grouped: cfg.Group != nil, Log: cfg.Log})
-	s.exports.pulls = map[transport.Command]*export{}
-	s.exports.life, s.exports.end = context.WithCancel(context.Background())
+	s.downloads.life, s.downloads.end = context.WithCancel(context.Background())
 	return s, nil
 }
 
@@ -308,11 +306,10 @@ func (s *Sink) drop(run transport.RunID, d *directory) {
 	}
 }
 
-// Close closes all run directories and cancels exports and checks. Directories are reopened on demand, and other processes may
+// Close closes all run directories and cancels downloads and checks. Directories are reopened on demand, and other processes may
 // write to them in between.
 func (s *Sink) Close() error {
-	s.exports.end()
-	s.exports.work.Wait()
+	s.downloads.end()
 	s.downloads.work.Wait()
 	errs := []error{s.monitor.Close()}
 	s.mu.Lock()

@@ -36,7 +36,6 @@ type cluster struct {
 	wrap     func(shell.Machine) shell.Machine // wraps the state machine that the shell sees
 	verify   func(_, _, _ []byte) error        // of manifests
 	log      *lines
-	slow     time.Duration       // delay of each object that the coordinator puts
 	limits   *coordinator.Limits // nil: there are none
 	keep     time.Duration       // retention of ended runs; 0 means for ever
 	archived func(transport.RunID) bool
@@ -123,26 +122,6 @@ func (j *journal) View(f func(*coordinator.Machine)) {
 
 func (c *cluster) path(run transport.RunID) string { return filepath.Join(c.dir, string(run)) }
 
-// slowly is a transport that delays object uploads.
-type slowly struct {
-	*faulty.Transport
-	time time.Duration
-}
-
-type slowObjects struct {
-	transport.Objects
-	time time.Duration
-}
-
-func (s *slowly) Objects(b transport.Bucket) transport.Objects {
-	return &slowObjects{s.Transport.Objects(b), s.time}
-}
-
-func (o *slowObjects) Put(ctx context.Context, data []byte) (transport.Digest, error) {
-	time.Sleep(o.time)
-	return o.Objects.Put(ctx, data)
-}
-
 // start starts the coordinator from its disk. The returned function kills it, losing its in-memory state.
 func (c *cluster) start() {
 	c.t.Helper()
@@ -153,7 +132,7 @@ func (c *cluster) start() {
 		c.t.Fatal(err)
 	}
 	c.link = faulty.Wrap(c.bus.Connect(), c.faults())
-	cfg := shell.Config{Name: "coordinator", Version: c.version, Machine: j, Transport: &slowly{c.link, c.slow}, Sink: s, Decide: c.decider.Decide, Verify: c.verify, Log: log}
+	cfg := shell.Config{Name: "coordinator", Version: c.version, Machine: j, Transport: c.link, Sink: s, Decide: c.decider.Decide, Verify: c.verify, Log: log}
 	cfg.Keep, cfg.Archived = c.keep, c.archived
 	if cfg.Backups, err = backup.Open(filepath.Join(c.dir, "objects"), shelltest.Unsynced{}); err != nil {
 		c.t.Fatal(err)

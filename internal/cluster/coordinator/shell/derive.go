@@ -47,11 +47,6 @@ func (r *leaderTerm) derive(ctx context.Context, m *transport.Derive) (transport
 		if task.RunOf(x.Run) == id {
 			return r.jobResult(ctx, x.Run)
 		}
-	case *transport.Pull:
-		if x.Run == id {
-			x.Command.Party = m.Command.Party
-			return r.export(ctx, x)
-		}
 	case *transport.ReadFile:
 		if x.Run == id {
 			return r.readFor(ctx, m, x)

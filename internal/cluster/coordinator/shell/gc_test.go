@@ -42,14 +42,15 @@ func TestSweep(t *testing.T) {
 			c.journal.View(func(machine *coordinator.Machine) { reported = machine.Reports(coordinator.RunID(run))[0] != nil })
 		}
 		kill()
-		pulled, err := ask[*transport.Pulled](c, &transport.Pull{Command: c.next(), Run: run})
-		if err != nil || !has(transport.Outcome, pulled.Files[0].Object) {
+		text := []byte("checkpoints that a client has fetched")
+		fetched := transport.Object{Digest: transport.DigestOf(text), Size: uint64(len(text))}
+		if _, err := c.client.Objects(transport.Outcome).Put(t.Context(), text); err != nil {
 			t.Fatal(err)
 		}
 		c.end()
 		c.start()
 		time.Sleep(7 * time.Hour)
-		if has(transport.Outcome, pulled.Files[0].Object) {
+		if has(transport.Outcome, fetched) {
 			t.Error("the copies that a client fetched are there after seven hours")
 		}
 		if !has(transport.Inputs, left) {

@@ -119,20 +119,6 @@ func (members) Admit(context.Context, string, string) error { return nil }
 // TestKeep checks that ended runs are deleted after the retention period, or twice that if never downloaded, and that
 // an active run is kept.
 func TestKeep(t *testing.T) {
-	testKeep(t, func(c *cluster, m *transport.Pull) error {
-		_, err := ask[*transport.Pulled](c, m)
-		return err
-	})
-	testKeep(t, func(c *cluster, m *transport.Pull) error {
-		first, err := ask[*transport.Chunk](c, &transport.ReadFile{Command: m.Command, Run: m.Run, Only: m.Only})
-		if err == nil {
-			_, err = ask[*transport.Chunk](c, &transport.ReadFile{Command: m.Command, Run: m.Run, Snapshot: first.Snapshot, Finished: true})
-		}
-		return err
-	})
-}
-
-func testKeep(t *testing.T, download func(*cluster, *transport.Pull) error) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
 		c.keep = time.Hour
@@ -147,10 +133,14 @@ func testKeep(t *testing.T, download func(*cluster, *transport.Pull) error) {
 		kill()
 		byStranger := c.next() // which must not shorten the retention
 		byStranger.Party = "stranger"
-		for _, m := range []*transport.Pull{
+		for _, m := range []*transport.ReadFile{
 			{Command: c.next(), Run: fetched}, {Command: c.next(), Run: other, Only: &transport.Excerpt{Sampling: true}}, {Command: byStranger, Run: other},
 		} {
-			if err := download(c, m); err != nil {
+			first, err := ask[*transport.Chunk](c, m)
+			if err == nil {
+				_, err = ask[*transport.Chunk](c, &transport.ReadFile{Command: m.Command, Run: m.Run, Snapshot: first.Snapshot, Finished: true})
+			}
+			if err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -48,6 +48,7 @@ func TestOldWorkersAndClients(t *testing.T) {
 			&transport.Workers{Command: c.next(), Ended: true},
 			&transport.Runs{Command: c.next(), Details: true, People: true, Convergence: true, Stalls: true, Phases: true},
 			&transport.Status{Command: c.next(), Run: run, Phase: true},
+			&transport.Pull{Command: c.next(), Run: run},
 		} {
 			_, err := transport.Ask[transport.Message](t.Context(), c.client, m)
 			wantTooOld(t, "this client", err)

@@ -39,9 +39,6 @@ func TestRemovedRun(t *testing.T) {
 		c.work(shelltest.WorkerConfig{})
 		c.work(shelltest.WorkerConfig{})
 		c.ended(first)
-		if _, err := ask[*transport.Pulled](c, &transport.Pull{Command: c.next(), Run: first}); err != nil {
-			t.Fatal(err)
-		}
 		second := c.submit(other)
 		remove := func(run transport.RunID, force bool) error {
 			_, err := ask[*transport.Done](c, &transport.Remove{Command: c.next(), Run: run, Force: force})

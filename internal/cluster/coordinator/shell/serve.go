@@ -129,11 +129,7 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	case *transport.LookPage:
 		return r.dashboardLink(ctx, m.Command.Party, false)
 	case *transport.Pull:
-		reply, err := r.export(ctx, m)
-		if err == nil && m.Only == nil && r.MayChange(m.Command.Party, m.Run) == nil { // it shortens the run's retention
-			r.storage.markFetched(ctx, coordinator.RunID(m.Run))
-		}
-		return reply, err
+		return r.exportCheckpoints(ctx, m.Run)
 	case *transport.ReadFile:
 		reply, fetched, err := r.cfg.Sink.ReadFile(ctx, r, m)
 		if fetched && r.MayChange(m.Command.Party, m.Run) == nil {
@@ -144,10 +140,10 @@ func (r *leaderTerm) dispatch(ctx context.Context, m transport.Sealed) (transpor
 	return nil, transport.Errorf(transport.Invalid, "coordinator", "%s is not a coordinator request", transport.NameOf(m))
 }
 
-// export stores a run's files for download.
-func (r *leaderTerm) export(ctx context.Context, m *transport.Pull) (transport.Message, error) {
-	files, err := r.cfg.Sink.Export(ctx, r, m, r.cfg.Transport.Objects(transport.Outcome))
-	r.catalog.recordExport(m.Run, files)
+// exportCheckpoints answers transport.Pull.
+func (r *leaderTerm) exportCheckpoints(ctx context.Context, run transport.RunID) (transport.Message, error) {
+	files, err := r.cfg.Sink.ExportCheckpoints(ctx, r, run, r.cfg.Transport.Objects(transport.Outcome))
+	r.catalog.recordExport(run, files)
 	return &transport.Pulled{Files: files}, err
 }
 

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"math"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
@@ -342,25 +344,18 @@ func TestPull(t *testing.T) {
 		run := c.submit(m)
 		c.work(shelltest.WorkerConfig{})
 		c.ended(run)
+		conn, err := client.New(c.client, "client-12345678", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, only := range []*transport.Excerpt{nil, {Sampling: true, Stats: true}, {}} {
-			pulled, err := ask[*transport.Pulled](c, &transport.Pull{Command: c.next(), Run: run, Only: only})
-			if err != nil {
+			dir := t.TempDir()
+			if err := conn.Pull(t.Context(), run, only, dir); err != nil {
 				t.Fatal(err)
 			}
-			dir := t.TempDir()
-			for _, f := range pulled.Files {
-				data, err := c.client.Objects(transport.Outcome).Get(c.t.Context(), f.Object.Digest, int64(f.Object.Size))
-				if err != nil {
-					t.Fatal(err)
-				}
-				write(t, dir, f.Name, data)
-			}
-			if last := pulled.Files[len(pulled.Files)-1].Name; last != "run.json" {
-				t.Errorf("the last file is %s", last)
-			}
 			if only != nil && !only.Sampling {
-				if len(pulled.Files) != 1 {
-					t.Errorf("without draws there are %d files", len(pulled.Files))
+				if files, err := os.ReadDir(dir); err != nil || len(files) != 1 {
+					t.Errorf("without draws there are %d files: %v", len(files), err)
 				}
 			} else if got, want := digest(t, dir), digest(t, c.path(run)); got != want {
 				t.Errorf("the draws that were pulled have digest %s, want %s", got, want)
