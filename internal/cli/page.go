@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/provision"
 )
 
-// linkTimeout bounds the wait for a link, since coordinators of earlier versions never answer.
+// linkTimeout bounds the wait for a link.
 const linkTimeout = 15 * time.Second
 
 func (c *command) page() *cobra.Command {

@@ -52,8 +52,7 @@ func (c *command) workers() *cobra.Command {
 	return cmd
 }
 
-// holdings returns the shards of rows that workers hold for active runs, if some worker may be idle. Older coordinators
-// do not report them.
+// holdings returns the shards of rows that workers hold for active runs, if some worker may be idle.
 func holdings(ctx context.Context, conn *client.Client, workers []transport.WorkerSummary) (rows []transport.HeldRows) {
 	if !slices.ContainsFunc(workers, func(w transport.WorkerSummary) bool { return w.Packs == 0 }) {
 		return nil

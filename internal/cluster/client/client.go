@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
@@ -139,7 +140,7 @@ func askLonger[R transport.Message](ctx context.Context, c *Client, request tran
 		}
 		cancel()
 		if err == nil || transport.KindOf(err) != transport.Unavailable {
-			return reply, err
+			return reply, feature.CheckDecoded(err)
 		}
 		if errors.Is(err, natsclient.ErrRejected) {
 			return reply, errRevoked
@@ -175,17 +176,14 @@ func (c *Client) MayChange() error {
 	return nil
 }
 
-// MaySubmit returns the error with which the cluster would refuse any run of this client. It submits an empty manifest, which
-// coordinators of earlier versions reject as corrupt, but only after they have verified its signature.
+// MaySubmit returns the error with which the cluster would refuse any run of this client. It submits an empty manifest, of
+// which the coordinator verifies only the signature.
 func (c *Client) MaySubmit(ctx context.Context) error {
 	request := &transport.Submit{Command: c.command(), Manifest: transport.Payload{Digest: transport.DigestOf(nil)}}
 	if c.signing != nil {
 		request.Key, request.Signature = c.signing.Sign(nil)
 	}
 	_, err := ask[*transport.Done](ctx, c, request, replyTimeout)
-	if transport.KindOf(err) == transport.Corrupt {
-		return nil
-	}
 	return err
 }
 
@@ -239,57 +237,28 @@ func (c *Client) Runs(ctx context.Context) ([]transport.RunSummary, error) {
 	return reply.Runs, nil
 }
 
-// List returns all runs, oldest first, with as much detail as the coordinators' version supports. Older versions omit
-// Verdicts, Stalls, Convergence, People or Details.
+// List is Runs with all details.
 func (c *Client) List(ctx context.Context) (*transport.RunList, error) {
-	var reply *transport.RunList
-	var err error
-	for _, m := range []*transport.Runs{
-		{Details: true, People: true, Convergence: true, Stalls: true, Phases: true, Verdicts: true},
-		{Details: true, People: true, Convergence: true, Stalls: true, Phases: true},
-		{Details: true, People: true, Convergence: true, Stalls: true}, {Details: true, People: true, Convergence: true},
-		{Details: true, People: true}, {Details: true}, {},
-	} {
-		m.Command = c.command()
-		reply, err = ask[*transport.RunList](ctx, c, m, replyTimeout)
-		if err == nil || transport.KindOf(err) != transport.Corrupt { // older coordinators cannot decode the request
-			break
-		}
-	}
-	return reply, err
+	request := &transport.Runs{Command: c.command(), Details: true, People: true, Convergence: true, Stalls: true, Phases: true, Verdicts: true}
+	return ask[*transport.RunList](ctx, c, request, replyTimeout)
 }
 
 // Fleet is like Workers, but includes those that recently exited cleanly.
 func (c *Client) Fleet(ctx context.Context) ([]transport.WorkerSummary, error) {
-	reply, _, err := c.listWorkers(ctx,
-		transport.Workers{Ended: true, Notes: true, Nodes: true},
-		transport.Workers{Ended: true, Notes: true},
-		transport.Workers{Ended: true},
-		transport.Workers{})
-	if err != nil {
-		return nil, err
-	}
-	return reply.Workers, nil
+	return c.listWorkers(ctx, true)
 }
 
 // Workers returns all workers, sorted by name.
 func (c *Client) Workers(ctx context.Context) ([]transport.WorkerSummary, error) {
-	reply, _, err := c.listWorkers(ctx, transport.Workers{Notes: true, Nodes: true}, transport.Workers{Notes: true}, transport.Workers{})
+	return c.listWorkers(ctx, false)
+}
+
+func (c *Client) listWorkers(ctx context.Context, ended bool) ([]transport.WorkerSummary, error) {
+	reply, err := ask[*transport.WorkerList](ctx, c, &transport.Workers{Command: c.command(), Ended: ended, Notes: true, Nodes: true}, replyTimeout)
 	if err != nil {
 		return nil, err
 	}
 	return reply.Workers, nil
-}
-
-// listWorkers returns the reply to the first of some requests that the coordinator's version can decode, and that request.
-func (c *Client) listWorkers(ctx context.Context, requests ...transport.Workers) (reply *transport.WorkerList, m transport.Workers, err error) {
-	for _, m = range requests {
-		m.Command = c.command()
-		if reply, err = ask[*transport.WorkerList](ctx, c, &m, replyTimeout); transport.KindOf(err) != transport.Corrupt {
-			break
-		}
-	}
-	return reply, m, err
 }
 
 // About is Workers with the coordinator's version, whether it scales the workers, and their features.
@@ -321,18 +290,7 @@ func (c *Client) Page(ctx context.Context, change bool) (string, error) {
 
 // Status returns a run's status.
 func (c *Client) Status(ctx context.Context, run transport.RunID) (*transport.RunStatus, error) {
-	return c.askStatus(ctx, run, transport.Status{Phase: true, Verdict: true}, transport.Status{Phase: true}, transport.Status{})
-}
-
-// askStatus returns the reply to the first of some requests that the coordinator's version can decode.
-func (c *Client) askStatus(ctx context.Context, run transport.RunID, requests ...transport.Status) (reply *transport.RunStatus, err error) {
-	for _, m := range requests {
-		m.Command, m.Run = c.command(), run
-		if reply, err = ask[*transport.RunStatus](ctx, c, &m, replyTimeout); transport.KindOf(err) != transport.Corrupt {
-			break
-		}
-	}
-	return reply, err
+	return ask[*transport.RunStatus](ctx, c, &transport.Status{Command: c.command(), Run: run, Phase: true, Verdict: true}, replyTimeout)
 }
 
 // Stop ends a run immediately, keeping the draws that all chains have. With wait, it ends once every chain has caught

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )
@@ -277,5 +278,19 @@ func TestPull(t *testing.T) {
 	files[0].Object.Size = 1
 	if err := c.Pull(soon(t), "r", checkpoints, filepath.Join(t.TempDir(), "run")); transport.KindOf(err) != transport.Invalid || err == nil {
 		t.Errorf("a file larger than it should be: %v", err)
+	}
+}
+
+// TestCoordinatorIsTooOld checks that a request which the coordinator can't decode is sent once, and what the user is told.
+func TestCoordinatorIsTooOld(t *testing.T) {
+	c, co := open(t, nil, 0, func(int, transport.Sealed) (transport.Message, error) { return transport.Decode(nil) })
+	want := feature.TooOld("the coordinator").Error()
+	for _, err := range []error{c.MaySubmit(soon(t)), c.Pull(soon(t), "r", nil, t.TempDir())} {
+		if err == nil || err.Error() != want {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+	if n := len(co.requests()); n != 2 {
+		t.Errorf("%d requests, want 2", n)
 	}
 }

@@ -106,11 +106,8 @@ func (c *Client) Request(ctx context.Context, run transport.RunID) (*transport.R
 }
 
 func (c *Client) request(ctx context.Context, run transport.RunID, attached bool) (*transport.RunStatus, *task.State, error) {
-	status, err := c.askStatus(ctx, run,
-		transport.Status{Phase: true, Request: true, Attached: attached, Verdict: true},
-		transport.Status{Phase: true, Request: true, Attached: attached},
-		transport.Status{Phase: true},
-		transport.Status{})
+	m := &transport.Status{Command: c.command(), Run: run, Phase: true, Request: true, Attached: attached, Verdict: true}
+	status, err := ask[*transport.RunStatus](ctx, c, m, replyTimeout)
 	if err != nil || len(status.Request) == 0 {
 		return status, nil, err
 	}
@@ -226,7 +223,7 @@ func (c *Client) stayAttached(ctx context.Context, run transport.RunID) {
 		once, cancel := context.WithTimeout(ctx, pollInterval)
 		status, err := transport.Ask[*transport.RunStatus](once, c.transport, m)
 		cancel()
-		hasNoRequest := transport.KindOf(err) == transport.Corrupt || (err == nil && len(status.Request) == 0)
+		hasNoRequest := err == nil && len(status.Request) == 0
 		if hasNoRequest || concurrent.Sleep(ctx, task.AttachInterval) != nil {
 			return
 		}

@@ -4,6 +4,7 @@ package feature
 // age shows only in what it announces, asks for or fails to decode.
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -54,4 +55,12 @@ func CheckReads(peer string, answer error) error {
 		return TooOld(peer)
 	}
 	return nil
+}
+
+// CheckDecoded returns the error of a request that OldestRelease can decode. If the coordinator could not, it is too old.
+func CheckDecoded(answer error) error {
+	if e, ok := errors.AsType[*transport.Error](answer); ok && e.Kind == transport.Corrupt && e.Op == "decode" {
+		return TooOld("the coordinator")
+	}
+	return answer
 }

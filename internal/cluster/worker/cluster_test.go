@@ -29,8 +29,6 @@ type cluster struct {
 	logMu    *sync.Mutex
 	features []string // of the coordinator
 
-	predatesNodes bool // it cannot decode Register.Node
-
 	mu         sync.Mutex // guards the fields below
 	m          coordinator.Machine
 	contents   map[transport.Digest][]byte // durable ones, by the digest of their block
@@ -163,9 +161,6 @@ func (c *cluster) answer(ctx context.Context, t transport.Transport, r transport
 func (c *cluster) carryOut(ctx context.Context, t transport.Transport, m transport.Sealed) (transport.Message, error) {
 	switch m := m.(type) {
 	case *transport.Register:
-		if m.Node != "" && c.predatesNodes {
-			return nil, transport.Errorf(transport.Corrupt, "decode", "bytes are left over")
-		}
 		c.registered = m
 		id := coordinator.WorkerID(m.Command.Party)
 		res := c.apply(&coordinator.Register{Worker: id, Incarnation: m.Command.Incarnation, Class: m.Class})

@@ -166,9 +166,6 @@ func (s *sharing) poll(ctx context.Context) error {
 			m := s.report(leased, made-reported, time.Since(last), stalled)
 			reported, last = made, time.Now()
 			list, err := s.w.askSharers(ctx, m)
-			if kind := transport.KindOf(err); err != nil && (kind == transport.Corrupt || kind == transport.Refused) {
-				return err // the coordinator's version does not support sharing
-			}
 			if err == nil && leased {
 				s.slow = s.slow || took >= s.breakEven()
 				s.scheduleTrials(ctx, list)
@@ -217,21 +214,10 @@ func sleepAndMeasure(ctx context.Context, d time.Duration) (stalled time.Duratio
 	return stalled
 }
 
-// askSharers completes a request, and sends it without the fields that the coordinator may be unable to decode.
+// askSharers completes a request and sends it.
 func (w *worker) askSharers(ctx context.Context, m *transport.Sharers) (*transport.SharerList, error) {
 	m.Command = w.command()
-	if !w.getsWeights.Load() {
-		m.Seconds, m.Busy, m.Summed, m.Overdue = 0, 0, 0, ""
-	}
-	list, err := ask[*transport.SharerList](ctx, w, m)
-	switch {
-	case err == nil:
-		w.getsWeights.Store(len(list.Weights) > 0)
-	case transport.KindOf(err) == transport.Corrupt && (m.Seconds > 0 || m.Overdue != ""): // an earlier version leads now
-		w.getsWeights.Store(false)
-		return w.askSharers(ctx, m)
-	}
-	return list, err
+	return ask[*transport.SharerList](ctx, w, m)
 }
 
 // reportOverdue tells the coordinator if a peer was dropped for being too slow. A peer that hangs can't measure that itself.

@@ -111,7 +111,7 @@ func (s *sharing) candidates(list *transport.SharerList) (out []member) {
 	return out
 }
 
-// weightOf returns the weight of a listed worker. Earlier coordinators give none.
+// weightOf returns the weight of a listed worker.
 func weightOf(list *transport.SharerList, i int) int {
 	if len(list.Weights) == len(list.Workers) {
 		return int(list.Weights[i])

@@ -99,7 +99,7 @@ func (g *peerServer) run(ctx context.Context) error {
 			pause = minBackoff
 			err = errors.Join(g.consume(ctx, s), s.Close())
 		}
-		if transport.KindOf(err) == transport.Refused && err != nil { // the servers' version does not support sharing
+		if transport.KindOf(err) == transport.Refused && err != nil { // no retry would help
 			return nil
 		}
 		if ctx.Err() == nil && concurrent.Sleep(ctx, pause) != nil {

@@ -173,24 +173,20 @@ func TestHeartbeats(t *testing.T) {
 	})
 }
 
-// TestNode checks that a worker reports its node, and that a coordinator which cannot decode that still gets its features.
 func TestNode(t *testing.T) {
 	x := newSample(t, func(_ *jobOf, m *transport.Manifest) { m.Draws = 10 })
-	for _, want := range []string{"node-1", ""} {
-		simulate(t, x, func(ctx context.Context, c *cluster) {
-			c.predatesNodes = want == ""
-			life, end := context.WithCancel(ctx)
-			wait := c.worker(life, c.bus.Connect(), "w", func(cfg *worker.Config) { cfg.Node = "node-1" })
-			c.finish(coordinator.Done)
-			end()
-			if err := wait(); err != nil {
-				t.Error(err)
-			}
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			if m := c.registered; m.Node != want || m.Host != "here" || m.Features == "" {
-				t.Errorf("registered %+v, want the node %q", m, want)
-			}
-		})
-	}
+	simulate(t, x, func(ctx context.Context, c *cluster) {
+		life, end := context.WithCancel(ctx)
+		wait := c.worker(life, c.bus.Connect(), "w", func(cfg *worker.Config) { cfg.Node = "node-1" })
+		c.finish(coordinator.Done)
+		end()
+		if err := wait(); err != nil {
+			t.Error(err)
+		}
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		if m := c.registered; m.Node != "node-1" || m.Host != "here" {
+			t.Errorf("registered %+v", m)
+		}
+	})
 }

@@ -34,7 +34,6 @@ type worker struct {
 	troubles     troubles
 	loss         deviceLoss
 	refusesCosts atomic.Bool    // the last grant came from a coordinator without feature.Costs
-	getsWeights  atomic.Bool    // the coordinator has shown that it supports feature.Weights
 	signals      signals        // wakes the background loops
 	halted       atomic.Bool    // interrupts blocks in progress
 	stuck        atomic.Bool    // a call of the engine does not return
@@ -199,19 +198,11 @@ func (w *worker) register(ctx context.Context) error {
 			Width: uint32(w.cfg.Width), Features: strings.Join(features, ","), Node: w.cfg.Node, Devices: w.cfg.Devices,
 		}
 		done, err := ask[*transport.Done](ctx, w, m)
-		if transport.KindOf(err) == transport.Corrupt && m.Devices != "" { // older coordinators cannot decode the devices
+		if transport.KindOf(err) == transport.Corrupt && m.Devices != "" { // the devices came after the last release
 			m.Devices = ""
 			done, err = ask[*transport.Done](ctx, w, m)
 		}
-		if transport.KindOf(err) == transport.Corrupt && m.Node != "" { // nor the node
-			m.Node = ""
-			done, err = ask[*transport.Done](ctx, w, m)
-		}
-		if transport.KindOf(err) == transport.Corrupt { // nor still older ones the features
-			m.Features = ""
-			return ask[*transport.Done](ctx, w, m)
-		}
-		return done, err
+		return done, feature.CheckDecoded(err)
 	})
 	return err
 }
