@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/store"
 )
@@ -21,7 +22,7 @@ func recordEngine(run *store.Run, classes []string) {
 	if slices.ContainsFunc(classes[1:], func(class string) bool { return !strings.HasPrefix(class, engine+" ") }) {
 		engine = settings.Auto
 	}
-	if engine != run.Settings.Engine || strings.HasPrefix(engine, "xla") {
+	if engine != run.Settings.Engine || engines.Named(engine).Vectorises() {
 		run.Settings.Engine = engine
 		run.Versions.CodeGenerator = strings.Join(classes, "; ")
 	}

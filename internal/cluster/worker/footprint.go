@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -88,7 +88,7 @@ func (w *worker) checkGradient(r *run) error {
 // compileWithin compiles a run's program, unless that might itself exceed the limit: XLA's compiler evaluates constant
 // arrays. That of wasm does not, and yields the exact need.
 func (w *worker) compileWithin(r *run, g *transport.Grant) error {
-	if w.cfg.Engine.Name() != (wasm.Engine{}).Name() {
+	if !engines.Of(w.cfg.Engine).Host {
 		if err := w.checkGradient(r); err != nil {
 			return err
 		}

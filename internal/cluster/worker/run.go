@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
@@ -199,7 +200,7 @@ func (w *worker) compileSampler(r *run, cfg chain.Config, told string, wanted ch
 
 // notCompiled marks XLA's failure to compile a run that names no engine, which the coordinator then gives to wasm workers.
 func (w *worker) notCompiled(r *run, err error) error {
-	if r.manifest.Engine != "" || w.cfg.Own || !w.hasEngine("xla") {
+	if r.manifest.Engine != "" || w.cfg.Own || !engines.Of(w.cfg.Engine).CompilesSlowly {
 		return w.markDeviceMemory(err)
 	}
 	return fmt.Errorf("%s%s cannot compile the model: %w", transport.NotCompiled, w.cfg.Engine.Name(), err)

@@ -76,7 +76,7 @@ func NewFitter(ctx context.Context, conn *client.Client, cfg plan.Config, dataSe
 		f.slots += int(w.Slots)
 	}
 	cfg.Batch = max(1, cfg.Batch)
-	_, needsXLA := engines.XLAPlatform(f.engine)
+	needsXLA := engines.Named(f.engine).Vectorises()
 	if dataSets < f.slots || needsXLA || slices.ContainsFunc(workers, onXLA) { // on XLA a wider pack would change the draws
 		f.width = cfg.Batch
 	}

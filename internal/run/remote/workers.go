@@ -115,7 +115,7 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 
 // cpuWorkers returns the wasm workers, or else those of xla:cpu, provided that the remaining workers include some on XLA.
 func cpuWorkers(workers []transport.WorkerSummary) prepared.WorkerGroup {
-	for _, engine := range []string{engines.Wasm, "xla:cpu"} {
+	for _, engine := range []string{engines.Wasm, engines.XLACPU} {
 		group, othersOnXLA := prepared.WorkerGroup{Engine: engine}, false
 		for _, w := range workers {
 			if coordinator.HasEngine(w.Class, engine) {
@@ -131,8 +131,6 @@ func cpuWorkers(workers []transport.WorkerSummary) prepared.WorkerGroup {
 	return prepared.WorkerGroup{}
 }
 
-func onXLA(w transport.WorkerSummary) bool { return coordinator.HasEngine(w.Class, engines.XLA) }
+func onXLA(w transport.WorkerSummary) bool { return engines.Named(w.Class).Vectorises() }
 
-func onCPU(w transport.WorkerSummary) bool {
-	return !onXLA(w) || strings.HasPrefix(w.Class, "xla:cpu ")
-}
+func onCPU(w transport.WorkerSummary) bool { return !engines.Named(w.Class).Device }

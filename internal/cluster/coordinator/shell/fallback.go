@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -13,7 +14,7 @@ import (
 // (migrate.go). Each worker is asked for itself, since one may have more device memory than another of its class.
 
 // fallbackEngine runs every program, on any CPU.
-const fallbackEngine = "wasm"
+const fallbackEngine = engines.Wasm
 
 // fallsBack reports whether the failed packs of a Release can continue on another engine, and if so keeps their run away
 // from the worker. If they could but for the lack of such a worker, it adds that to the reason.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 
@@ -22,7 +23,7 @@ type workerGroups struct {
 }
 
 // cpuEngines are the engines of the default group, by preference.
-var cpuEngines = []string{fallbackEngine, "xla:cpu"}
+var cpuEngines = []string{fallbackEngine, engines.XLACPU}
 
 // list returns a group for each engine of the autoscaler or of a live worker, beginning with the default. It returns nil
 // without an autoscaler. It must not be called within View.
