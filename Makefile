@@ -92,7 +92,7 @@ test-short: ## the quick tests, for the edit-test loop
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./...
 
 test-portable: ## the short tests of the engine, the sampler, the front ends and the store, which need nothing of Linux
-	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./pkg/engine/wasm/... ./pkg/tensor/... ./pkg/kernels ./pkg/diag \
+	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./pkg/engine/wasm/... ./pkg/tensor/... ./internal/compiler/... ./pkg/kernels ./pkg/diag \
 		./pkg/store $(SAMPLER:%=%/...) ./internal/frontend/... ./internal/run/local
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes

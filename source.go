@@ -15,7 +15,7 @@ import (
 //go:embed *[^t].go *[^s]t.go *[^e]st.go
 //go:embed pkg/*[^t].go
 //go:embed pkg/*/*[^t].go pkg/*/*[^s]t.go pkg/*/*[^e]st.go pkg/*/*[^t]est.go
-//go:embed pkg/*/*/*[^t].go pkg/*/*/*[^s]t.go pkg/*/*/*[^e]st.go
+//go:embed pkg/*/*/*[^t].go pkg/*/*/*[^s]t.go
 //go:embed pkg/*/*/*/*[^t].go
 //go:embed pkg/*/*/*/*/*[^t].go pkg/*/*/*/*/*[^s]t.go pkg/*/*/*/*/*[^t]est.go
 //go:embed internal/*/*.s internal/*/*[^e]st.go internal/*/*[^s]t.go internal/*/*[^t].go

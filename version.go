@@ -14,10 +14,24 @@ import (
 //
 //	go test ./internal/dev/lint -run TestEmbedPatterns -update
 //
+//go:embed internal/compiler/algebra/*[^t].go
+//go:embed internal/compiler/cost/*[^e]st.go internal/compiler/cost/*[^t].go
+//go:embed internal/compiler/enumerate/*[^s]t.go internal/compiler/enumerate/*[^t].go
+//go:embed internal/compiler/expand/*[^s]t.go internal/compiler/expand/*[^t].go
+//go:embed internal/compiler/grad/*[^t].go
+//go:embed internal/compiler/loops/*[^s]t.go internal/compiler/loops/*[^t].go
+//go:embed internal/compiler/lower/*[^s]t.go internal/compiler/lower/*[^t].go
+//go:embed internal/compiler/markov/*[^e]st.go internal/compiler/markov/*[^t].go
 //go:embed internal/compiler/meter/*[^t].go
+//go:embed internal/compiler/mixed/*[^t].go
+//go:embed internal/compiler/reduce/*[^s]t.go internal/compiler/reduce/*[^t].go
+//go:embed internal/compiler/scattermax/*[^t].go
+//go:embed internal/compiler/simplify/*[^s]t.go internal/compiler/simplify/*[^t].go
 //go:embed internal/compiler/sliding/*[^t].go
 //go:embed internal/compiler/solver/*[^s]t.go internal/compiler/solver/*[^t].go
 //go:embed internal/compiler/subjects/*[^s]t.go internal/compiler/subjects/*[^t].go
+//go:embed internal/compiler/tile/*[^t].go
+//go:embed internal/compiler/vmap/*[^t].go
 //go:embed internal/compiler/workload/*[^t].go
 //go:embed internal/execute/compiled/*[^t].go
 //go:embed internal/execute/engines/*[^t].go

@@ -6,11 +6,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // work is what a gradient can't do without: operations on floating-point numbers, bytes of data, and the longest chain of operations that wait for

@@ -31,25 +31,11 @@ import (
 //go:embed scalar/*[^t].go
 //go:embed svi/*[^s]t.go svi/*[^t].go
 //go:embed tensor/*[^s]t.go tensor/*[^t].go
-//go:embed tensor/algebra/*[^t].go
-//go:embed tensor/cost/*[^e]st.go tensor/cost/*[^t].go
-//go:embed tensor/enumerate/*[^s]t.go tensor/enumerate/*[^t].go
 //go:embed tensor/eval/*[^s]t.go tensor/eval/*[^t].go
-//go:embed tensor/expand/*[^s]t.go tensor/expand/*[^t].go
-//go:embed tensor/grad/*[^t].go
-//go:embed tensor/internal/scattermax/*[^t].go
 //go:embed tensor/linalg/*[^t].go
-//go:embed tensor/loops/*[^s]t.go tensor/loops/*[^t].go
-//go:embed tensor/lower/*[^s]t.go tensor/lower/*[^t].go
-//go:embed tensor/markov/*[^e]st.go tensor/markov/*[^t].go
-//go:embed tensor/mixed/*[^t].go
-//go:embed tensor/reduce/*[^s]t.go tensor/reduce/*[^t].go
-//go:embed tensor/simplify/*[^s]t.go tensor/simplify/*[^t].go
 //go:embed tensor/solve/*[^s]t.go tensor/solve/*[^t].go
 //go:embed tensor/special/*[^t].go
 //go:embed tensor/stablehlo/*[^s]t.go tensor/stablehlo/*[^t].go
-//go:embed tensor/tile/*[^t].go
-//go:embed tensor/vmap/*[^t].go
 var sources embed.FS
 
 // Digest returns 16 hex digits that identify the sources in this folder on which programs depend.

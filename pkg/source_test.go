@@ -21,7 +21,7 @@ func TestSources(t *testing.T) {
 	if err != nil || n < 150 {
 		t.Errorf("%d sources, %v", n, err)
 	}
-	for _, name := range []string{"dist/beta.go", "dist/constraint.go", "model/bundle.go", "tensor/grad/grad.go"} {
+	for _, name := range []string{"dist/beta.go", "dist/constraint.go", "model/bundle.go", "tensor/eval/eval.go"} {
 		if _, err := sources.Open(name); err != nil {
 			t.Error(err)
 		}

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // datasets is an engine whose programs' data can be replaced: one compiled program serves all simulations.

@@ -5,10 +5,10 @@ import (
 	"math"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // program is a compiled program with a session.

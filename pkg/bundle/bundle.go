@@ -1,9 +1,9 @@
 package bundle
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/mixed"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/mixed"
 )
 
 // Bundle is a model compiled to tensor programs: the form in which it runs and is sent to other machines. In the

@@ -16,7 +16,7 @@ const (
 	F64 Precision = "f64" // the default
 	F32 Precision = "f32" // everything, including energies and accept decisions; for models without long sums
 	// Mixed computes per-row operations in f32, and sums over rows, positions, momenta, energies, accept decisions and
-	// the metric in f64. Package tensor/mixed defines the rule. A model with no axis longer than mixed.LongAxis
+	// the metric in f64. Package compiler/mixed defines the rule. A model with no axis longer than mixed.LongAxis
 	// computes as in F64.
 	Mixed Precision = "mixed"
 )

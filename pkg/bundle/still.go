@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // stillPrefix begins the names of the parameters that take what Still.Sums returns.

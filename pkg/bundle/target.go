@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // Target is the log density that a kernel samples.

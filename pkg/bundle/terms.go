@@ -3,9 +3,9 @@ package bundle
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Split splits a program like Bundle.LogDensity into two of the same form whose log densities sum to the original. own

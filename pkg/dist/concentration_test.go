@@ -4,9 +4,9 @@ import (
 	"math"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // narrow has log densities and their derivatives by the first parameter, from the textbook formulas in mpmath 1.3 with 60

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/markov"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/markov"
 )
 
 // HiddenMarkovDist is a hidden Markov model: each value of a series is drawn given a hidden state, which evolves

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // rowed is a family with parameters that have a row each, and an ordinary point.

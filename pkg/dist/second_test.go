@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // TestSecondDerivatives compares them with differences of the first, by all pairs of arguments: where two branches of a function meet, and to

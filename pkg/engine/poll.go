@@ -3,7 +3,7 @@ package engine
 import (
 	"time"
 
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 )
 
 // Poller is a Session whose Run can be interrupted.

@@ -6,12 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // laneParams are the inputs of Run, other than the chain, that differ between lanes.

@@ -3,10 +3,10 @@ package kernels
 import (
 	"math"
 
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // particleBatch is a batch of L SMC particles that move together in SIMD lanes. The particle axis comes last: positions

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 // dataCheck builds the program that checks observations against their supports. It covers only sites whose support

@@ -1,10 +1,10 @@
 package model
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 // Collapse marginalises latent sites analytically. They are not sampled, and the remaining model is often faster to

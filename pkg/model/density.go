@@ -1,8 +1,8 @@
 package model
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 // LogDensity returns the masked and scaled log density of a random site or factor, unsummed, with shape Batch. It

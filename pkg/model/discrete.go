@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
+	"github.com/drey-sampler/drey/internal/compiler/enumerate"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
-	"github.com/drey-sampler/drey/pkg/tensor/enumerate"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 

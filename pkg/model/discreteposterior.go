@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/enumerate"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/enumerate"
 )
 
 // told is the conditional posterior, given the training data, of the discrete sites that new rows share with the

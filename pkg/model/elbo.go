@@ -5,12 +5,12 @@ package model
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
+	"github.com/drey-sampler/drey/internal/compiler/enumerate"
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
-	"github.com/drey-sampler/drey/pkg/tensor/enumerate"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // estimator traces bundle.Guide.Bound. The ELBO is the expectation of a sum of terms: the log densities of the model's

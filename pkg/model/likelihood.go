@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 // LogLikelihood traces the program of Bundle.LogLikelihood. b is the model's bundle.

@@ -3,8 +3,8 @@ package model
 // This file detects whether a per-row latent variable affects other rows.
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // mixes reports whether an element of a per-row latent site affects other rows, as the increments of a random walk do.

@@ -3,10 +3,10 @@ package model
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
+	"github.com/drey-sampler/drey/internal/compiler/loops"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
-	"github.com/drey-sampler/drey/pkg/tensor/loops"
 )
 
 // Scan is a sequential loop in a model, as for time series. It calls step for t = 0, 1, …, steps-1 (i32[]; steps ≥ 1),

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"unicode"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 // Trace records one execution of a model: its sites in order of first appearance.

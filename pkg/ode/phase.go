@@ -3,9 +3,9 @@ package ode
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // This file defines what the adaptive loop needs of a method: a step, and its derivative.

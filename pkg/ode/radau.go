@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/compiler/solver"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // This file takes a step of the implicit Runge–Kutta method Radau IIA (Hairer & Wanner 1996, sections IV.5 and IV.8). With

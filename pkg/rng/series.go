@@ -1,8 +1,8 @@
 package rng
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 // Series is an indexed sequence of random 64-bit words, for kernels whose steps are cheaper than Philox: a word takes a

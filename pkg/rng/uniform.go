@@ -3,8 +3,8 @@ package rng
 import (
 	"math"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 // A uniform number is the centre of one of 2^52 (f64) or 2^23 (f32) equal intervals of (0, 1): (j + ½)/2^52 is a multiple

@@ -1,10 +1,10 @@
 package svi
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // DAIS is differentiable annealed importance sampling. It moves a draw from a Normal guide toward the posterior with

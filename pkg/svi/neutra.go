@@ -1,9 +1,9 @@
 package svi
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // Transports reports whether the guide is a smooth bijection of its noise.

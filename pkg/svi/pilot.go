@@ -1,9 +1,9 @@
 package svi
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // Pilot fits a Coupling flow the way warmup fits a metric. A pilot HMC chain moves in the flow's noise space, and at

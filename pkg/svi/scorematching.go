@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // scoreMatch fits the flow to the posterior's gradients at some positions, f[N, D] each, with columns in Order. Like

@@ -3,6 +3,7 @@ package tensor
 import (
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -53,11 +54,14 @@ func own(file string) bool {
 	return !nested || dir == "pkg" || dir == "internal" || dir == "cmd"
 }
 
-// callsModels reports whether a source file is in one of drey's internal packages. A model never calls these, so the
+// calledByModels are the folders of internal that the modelling language itself uses.
+var calledByModels = []string{"compiler/", "numeric/", "system/memo/"}
+
+// callsModels reports whether a source file is in one of drey's other internal packages. A model never calls these, so the
 // stack frames beyond one belong to whatever started drey, such as cobra.
 func callsModels(file string) bool {
 	name, ok := strings.CutPrefix(file, root+"internal/")
-	return ok && own(file) && !strings.HasPrefix(name, "memo/") && !strings.HasPrefix(name, "sampler/sparse/")
+	return ok && own(file) && !slices.ContainsFunc(calledByModels, func(folder string) bool { return strings.HasPrefix(name, folder) })
 }
 
 // CallerOutside returns the file and line of the innermost stack frame that is neither in drey's own packages nor in

@@ -5,13 +5,13 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // This file maximises the log density without Jacobians, leaving out some of its priors.

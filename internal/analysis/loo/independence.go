@@ -7,12 +7,12 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Prime numbers of rows, which no other axis is likely to have.

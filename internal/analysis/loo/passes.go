@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/compiler/cost"
+	"github.com/drey-sampler/drey/internal/compiler/tile"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -15,8 +17,6 @@ import (
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
-	"github.com/drey-sampler/drey/pkg/tensor/tile"
 )
 
 // PSIS needs all draws of an observation. To bound the memory, the observations are estimated in passes over the draws,

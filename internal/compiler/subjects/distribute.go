@@ -3,9 +3,9 @@ package subjects
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // This file splits a loop over subjects in two (loop distribution). The first has no carries, and computes all that depends

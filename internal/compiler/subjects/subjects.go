@@ -17,9 +17,9 @@
 package subjects
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Result is a program with divided subjects.

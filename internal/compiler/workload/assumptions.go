@@ -8,8 +8,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // Upper bounds on the time of one element on wasm, several times the measured values.
@@ -21,7 +21,7 @@ const (
 // Rough costs relative to an addition.
 const (
 	divisionCost       = 4
-	transcendentalCost = 20 // the terms of a polynomial of pkg/tensor/expand, and its range reduction
+	transcendentalCost = 20 // the terms of a polynomial of internal/compiler/expand, and its range reduction
 	latency            = 16 // elements that cost no more than one in a recurrence: 4 in a register, for 4 cycles
 )
 

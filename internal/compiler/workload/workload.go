@@ -3,8 +3,8 @@
 package workload
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // Assumptions are what an estimate needs beyond the program's text.
@@ -97,7 +97,7 @@ func (a *Assumptions) elements(n *tensor.Node) float64 {
 	return 0
 }
 
-// isTranscendental reports whether pkg/tensor/expand turns an operation into a polynomial, as it does exp, log and lgamma.
+// isTranscendental reports whether internal/compiler/expand turns an operation into a polynomial, as it does exp, log and lgamma.
 func isTranscendental(op tensor.Op) bool {
 	return (op >= tensor.OpExp && op <= tensor.OpSoftplus) || op == tensor.OpPow || op == tensor.OpAtan2 || op == tensor.OpLogAddExp
 }

@@ -22,9 +22,9 @@ var below = map[string][]string{
 	"pkg/scalar":  {},
 	"pkg/lanes":   {},
 	"pkg/tensor":  {"pkg/scalar", "pkg/lanes", "internal/system"},
-	"pkg/rng":     {"pkg/tensor"},
+	"pkg/rng":     {"internal/compiler"},
 	"pkg/ode":     {"pkg/tensor/solve"},
-	"pkg/dist":    {"pkg/tensor", "pkg/rng"},
+	"pkg/dist":    {"pkg/rng"},
 	"pkg/dataset": {"pkg/tensor/stablehlo", "internal/text"},
 	"pkg/bundle":  {"pkg/dist", "pkg/dataset"},
 	"pkg/model":   {"pkg/bundle"},
@@ -33,9 +33,9 @@ var below = map[string][]string{
 	"pkg/regress": {"pkg/model", "internal/numeric"},
 	"pkg/network": {"pkg/model"},
 	"pkg/kernels": {"pkg/bundle"},
-	"pkg/lbfgs":   {"pkg/tensor"},
+	"pkg/lbfgs":   {"internal/compiler"},
 	"pkg/svi":     {"pkg/kernels", "pkg/lbfgs"},
-	"pkg/adapt":   {"pkg/tensor", "pkg/diag", "internal/numeric"},
+	"pkg/adapt":   {"pkg/diag", "internal/numeric"},
 	"pkg/engine":  {"pkg/engine/wasm/internal/module", "pkg/tensor/stablehlo", "internal/system"},
 	"pkg/diag":    {"pkg/fields"},
 	"pkg/fields":  {},
@@ -43,6 +43,9 @@ var below = map[string][]string{
 	"pkg/store":   {"internal/system", "pkg/diag", "pkg/scalar", "internal/text", "internal/settings", "internal/format/arrow", "internal/format/parquet"},
 
 	"pkg/transport":        {"internal/system", "internal/settings", "pkg/fields", "pkg/scalar"},
+	"pkg/tensor/eval":      {"internal/compiler/expand"},
+	"pkg/tensor/special":   {"pkg/tensor/eval"},
+	"pkg/tensor/linalg":    {"internal/compiler/grad", "internal/compiler/vmap"},
 	"pkg/tensor/stablehlo": {"internal/compiler"},
 	"pkg/tensor/solve":     {"internal/compiler"},
 
@@ -57,7 +60,7 @@ var below = map[string][]string{
 	"internal/settings":     {},
 	"internal/system":       {},
 	"internal/version":      {"internal/version/build", "pkg/engine", "pkg/store"},
-	"internal/compiler":     {"pkg/tensor"},
+	"internal/compiler":     {"pkg/tensor/special", "pkg/tensor/linalg"},
 	"internal/numeric":      {"internal/system", "pkg/rng"},
 	"internal/format":       {"internal/format/datafile/spreadsheet", "internal/format/datafile/jsondata", "internal/format/datafile/statistical", "internal/format/datafile/columnar", "internal/format/datafile/verbatim", "pkg/store"},
 	"internal/frontend":     {"internal/format", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
@@ -92,6 +95,10 @@ var below = map[string][]string{
 	"internal/transportmap/multilevel": {"internal/transportmap"},
 
 	// These stand lower or higher than the rest of their folders.
+	"internal/compiler/expand":    {"pkg/tensor"},
+	"internal/compiler/grad":      {"pkg/tensor"},
+	"internal/compiler/cost":      {"pkg/tensor"},
+	"internal/compiler/vmap":      {"internal/compiler/cost"},
 	"internal/version/build":      {},
 	"internal/version/checksum":   {},
 	"internal/format/bound":       {"internal/text"},
@@ -170,13 +177,18 @@ var foreign = map[string][]string{
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
-var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/workload", "pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
+var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor",
+	"internal/compiler/algebra", "internal/compiler/cost", "internal/compiler/enumerate", "internal/compiler/expand", "internal/compiler/grad", "internal/compiler/loops",
+	"internal/compiler/lower", "internal/compiler/markov", "internal/compiler/mixed", "internal/compiler/reduce", "internal/compiler/scattermax",
+	"internal/compiler/simplify", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/tile",
+	"internal/compiler/vmap", "internal/compiler/workload",
+	"pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}
 
 // generators are commands within pure packages that write their source code.
-var generators = []string{"pkg/tensor/expand/internal/remez"}
+var generators = []string{"internal/compiler/expand/internal/remez"}
 
 // pkg is what the import tests need of a package.
 type pkg struct {
@@ -261,10 +273,10 @@ func TestTable(t *testing.T) {
 	}{
 		{"pkg/rng", "pkg/tensor", true},
 		{"pkg/tensor", "pkg/rng", false},
-		{"pkg/model", "pkg/tensor/grad", true},
+		{"pkg/model", "internal/compiler/grad", true},
 		{"pkg/kernels", "pkg/adapt", false},
 		{"pkg/adapt", "pkg/kernels", false},
-		{"pkg/engine/wasm", "pkg/tensor/simplify", true},
+		{"pkg/engine/wasm", "internal/compiler/simplify", true},
 		{"pkg/engine/wasm", "pkg/model", false},
 		{"pkg/kernels", "pkg/model", false}, // a model's programs will do
 		{"internal/cluster/worker", "pkg/model", false},

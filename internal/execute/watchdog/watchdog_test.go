@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // TestBusyMachine checks that a loop that gets a tenth of a CPU has ten times as long.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 const lookupRows = 300

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/loops"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/loops"
 )
 
 // This file traces the body of a loop once, as a scan like jax.lax.scan. Scans nest. Package loops then vectorizes

@@ -3,10 +3,10 @@ package stan
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/frontend/stan/values"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // This file runs while loops. One whose condition depends only on data becomes a scan, unless it is short. Otherwise it

@@ -5,9 +5,9 @@ package density
 import (
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // minPassRows is the number of rows from which a density has Rows. Below it, thousands of gradients take about a second. A

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/rows/coreset"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // InMemory returns the density of an unreduced f64 model m. reduced is m with its sufficient statistics, and run returns

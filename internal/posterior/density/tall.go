@@ -6,11 +6,11 @@ import (
 	"context"
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/coreset"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // Resource bounds on a coreset.

@@ -6,9 +6,9 @@ import (
 	"math/big"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Cut divides a log density at its effects: the last arrays that are affine in a site x, with coefficients

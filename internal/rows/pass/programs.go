@@ -5,10 +5,10 @@ package pass
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // Parameters of Program.Density.

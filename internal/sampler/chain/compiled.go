@@ -3,10 +3,10 @@ package chain
 import (
 	"runtime"
 
+	"github.com/drey-sampler/drey/internal/compiler/tile"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/tile"
 )
 
 // compileFunc compiles f, whose last parameters are p's data columns. If p runs its chains in batches, f is vectorized

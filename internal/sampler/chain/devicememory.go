@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/compiler/tile"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/tensor/tile"
 )
 
 // Packing says how much of a pack's work one call of its program holds in memory.

@@ -7,10 +7,10 @@ package chain
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Parameters of bundle.Surrogate.Whole, and of the program after a pass.

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/internal/compiler/meter"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Solver is the work of one kind of solver at one place, in one evaluation of the log density.

@@ -3,10 +3,10 @@ package prepared
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // dataCheck finds observations outside the support of their sites. It uses the direct evaluator and only the columns

@@ -3,7 +3,7 @@ package prepared
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 )
 
 // TestKernelError checks that the advice does not offer NUTS alone if the rows do not fit in memory.

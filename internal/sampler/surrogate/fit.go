@@ -4,12 +4,12 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/rows/rowprogram"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // fit finds the expansion of a cut's rows about the maximum that it reaches from an unconstrained position, or from the

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
 )
 
 // Of returns a model's bundle with the rows of its largest plate replaced by an expansion. table has the rows if they are

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/reduce"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // onDistinctRows returns a program like structure.Cut.Outer with its columns. It reads each distinct row once, if the run

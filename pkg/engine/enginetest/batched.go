@@ -5,16 +5,16 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // widths are numbers of lanes: one, a power of two, and some that fill no vector.
 var widths = []int{1, 3, 4, 7}
 
-// Batched compares programs that tensor/vmap has made, run on an engine, bit for bit (NaN made canonical) with what
+// Batched compares programs that compiler/vmap has made, run on an engine, bit for bit (NaN made canonical) with what
 // tensor/eval computes for one lane after the other: n programs of one instruction for every operation and 4·n random
 // programs, of which random parameters are batched.
 func Batched(t *testing.T, e engine.Engine, seed uint64, n int) {

@@ -6,13 +6,13 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/engine/native"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // shard is a sum over rows with every kind of term of a multilevel model, in the form that package reduce gives it.

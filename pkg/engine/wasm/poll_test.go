@@ -5,10 +5,10 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 type counting struct{ I, X tensor.Value }

@@ -14,9 +14,9 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 )
 
 // connection is a client of a plugin: one a plugin and process.

@@ -3,9 +3,9 @@ package xla
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // Lower returns the form of f that the engine of a platform (cpu, cuda or tpu) compiles. Every engine can run it, so

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 )
 
 // flagsVariable has options of XLA's compiler. A plugin reads them once.

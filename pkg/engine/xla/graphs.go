@@ -11,10 +11,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 )
 
 // deviceLoops lets XLA put loops into CUDA graphs (its command buffers), besides what it puts there by default. A loop

@@ -1,8 +1,8 @@
 package xla
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 // manyLogarithms is the array size from which a logarithm is worth the time to compile some forty instructions.

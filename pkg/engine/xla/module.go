@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"
 )
 

@@ -5,8 +5,8 @@ package xla
 import (
 	"math"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 )
 
 // Rows of lanes are written a row at a time along axes up to shortAxis where there are manyLanes of them, many lanes side by

@@ -3,9 +3,9 @@
 package xla
 
 import (
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // On a CPU a loop is one kernel, and so one function of LLVM, whose time to optimise grows faster than its length. A long

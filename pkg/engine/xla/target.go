@@ -9,9 +9,9 @@ import (
 	"regexp"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/engine/xla/internal/pjrt"
 	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 )
 
 // Target compiles for a GPU that need not be present. It shows whether a program compiles and what it would launch, but

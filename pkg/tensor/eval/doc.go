@@ -13,7 +13,7 @@
 //   - Min and max give NaN where an operand is NaN, and -0 is smaller than +0 in them; in comparisons, argmin, argmax and
 //     sorts the two zeros are equal, and sorts are stable.
 //   - Accumulations begin at +0 (products at 1) and run in the order that the instruction carries: lanes or index.
-//   - exp, log, lgamma and the other functions without a hardware instruction are the expansions of tensor/expand;
+//   - exp, log, lgamma and the other functions without a hardware instruction are the expansions of compiler/expand;
 //     Go's math package never computes them.
 //   - Operations never fail at run time. Indices clamp or are dropped, integer division by zero gives zero.
 package eval

@@ -3,8 +3,8 @@ package eval
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 // unaryFunc and binaryFunc compute one element from the bit patterns of its operands.

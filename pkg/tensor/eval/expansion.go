@@ -3,9 +3,9 @@ package eval
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/internal/system/memo"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 type expansionKey struct {
@@ -13,7 +13,7 @@ type expansionKey struct {
 	d  tensor.DType
 }
 
-// expansion returns the scalar program of an operation that tensor/expand defines. Making one takes longer than running
+// expansion returns the scalar program of an operation that compiler/expand defines. Making one takes longer than running
 // a small program, and every compilation folds the same few operations.
 var expansion = memo.Func(newScalarProgram)
 

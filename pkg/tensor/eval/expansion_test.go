@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 // TestExpansionsMatchTheirPrograms evaluates each expanded operation as one instruction, on more elements than a block,

@@ -3,8 +3,8 @@ package linalg
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // This file has the helpers for batches of matrices.

@@ -8,14 +8,14 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/engine/reference"
 	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 	"github.com/drey-sampler/drey/pkg/tensor/linalg"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
-	"github.com/drey-sampler/drey/pkg/tensor/vmap"
 )
 
 // weighted sums each matrix with unequal weights.

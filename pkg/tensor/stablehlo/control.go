@@ -5,8 +5,8 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/scattermax"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/internal/scattermax"
 )
 
 func (w *writer) control(n *tensor.Node) {

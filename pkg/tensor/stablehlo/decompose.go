@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/compiler/lower"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/lower"
 )
 
 // decompositions say in plain StableHLO operations what an operation of ours computes. They are traced on values like

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/grad"
 )
 
 // filterCase is a convolution along one axis. rows and inputs are those of one group.

@@ -6,8 +6,8 @@ package coordinates
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/loops"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/loops"
 )
 
 // steps returns the length of a cumulative sum or loop that could have innovations, and otherwise 0.

@@ -5,8 +5,8 @@ package coordinates
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 // recurrence is an instruction that computes states which have become coordinates.

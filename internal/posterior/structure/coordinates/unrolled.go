@@ -6,8 +6,8 @@ package coordinates
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/algebra"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/algebra"
 )
 
 func withoutReshapes(v tensor.Value) tensor.Value {

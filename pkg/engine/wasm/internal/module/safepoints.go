@@ -3,8 +3,8 @@ package module
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/cost"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/cost"
 )
 
 // A loop could keep a call from ever returning, and with it Go's garbage collector and every goroutine. So each

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // prepare brings f into the form the code generator takes. It simplifies before the expansions, on the program as it is

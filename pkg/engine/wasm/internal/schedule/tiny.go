@@ -3,9 +3,9 @@ package schedule
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
-	"github.com/drey-sampler/drey/pkg/tensor/expand"
 )
 
 // This file replaces tiny arrays by their elements (scalar replacement of aggregates) in loops that multiply tiny

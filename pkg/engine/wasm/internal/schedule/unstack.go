@@ -3,8 +3,8 @@ package schedule
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/pkg/tensor"
-	"github.com/drey-sampler/drey/pkg/tensor/simplify"
 )
 
 // A stack is an array [rows, k, lanes] of a few packed arrays, its layers: the logits of a categorical outcome, the terms of a
