@@ -49,7 +49,10 @@ import (
 //go:embed internal/frontend/stan/values/*[^t].go
 //go:embed internal/numeric/*.s internal/numeric/*[^t].go
 //go:embed internal/numeric/dense/*[^t].go
+//go:embed internal/numeric/lanes/*[^t].go
+//go:embed internal/numeric/lbfgs/*[^t].go
 //go:embed internal/numeric/normal/*[^t].go
+//go:embed internal/numeric/scalar/*[^t].go
 //go:embed internal/numeric/sparse/*[^s]t.go internal/numeric/sparse/*[^t].go
 //go:embed internal/numeric/vec/*[^t].go
 //go:embed internal/posterior/audit/*[^e]st.go internal/posterior/audit/*[^s]t.go internal/posterior/audit/*[^t].go

@@ -21,14 +21,11 @@ import (
 //go:embed gmrf/*[^e]st.go gmrf/*[^s]t.go gmrf/*[^t].go
 //go:embed gp/*[^s]t.go gp/*[^t].go
 //go:embed kernels/*[^s]t.go kernels/*[^t].go
-//go:embed lanes/*[^t].go
-//go:embed lbfgs/*[^t].go
 //go:embed model/*[^s]t.go model/*[^t].go
 //go:embed network/*[^t].go
 //go:embed ode/*[^t].go
 //go:embed regress/*[^t].go
 //go:embed rng/*[^t].go
-//go:embed scalar/*[^t].go
 //go:embed svi/*[^s]t.go svi/*[^t].go
 //go:embed tensor/*[^s]t.go tensor/*[^t].go
 //go:embed tensor/eval/*[^s]t.go tensor/eval/*[^t].go

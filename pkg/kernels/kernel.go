@@ -1,9 +1,9 @@
 package kernels
 
 import (
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/rng"
-	"github.com/drey-sampler/drey/pkg/scalar"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

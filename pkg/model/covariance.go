@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/system/memo"
 	"github.com/drey-sampler/drey/internal/text/delimited"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // Covariance is a known covariance matrix between named levels, such as a phylogenetic or a pedigree's relationship

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // Block holds draws of a pack: consecutive chains that advance together. It is identified by (Pack, Index). If several

@@ -7,7 +7,7 @@ import (
 	"math"
 	"sort"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // Element identifies a scalar element of a site by its flat row-major index.

@@ -10,7 +10,7 @@ import (
 	"sort"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // mapped is a memory-mapped segment, valid until release is called.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // Limits on the segments mapped at once. A long run has more than a process may map, and touched pages count towards

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // DType is the element type of a column, by the name that programs use.

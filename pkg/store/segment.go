@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // Phase of a draw. Its numbers are those of a segment's phase column.

@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // A segment stores checksums between its last message and its footer, where Arrow readers do not look. The layout is

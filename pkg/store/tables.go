@@ -4,7 +4,7 @@ import (
 	"container/list"
 	"errors"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/pkg/store/internal/table"
 )
 

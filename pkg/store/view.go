@@ -5,7 +5,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // view is a column's stored bytes; Bool elements are bits.

@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // DefaultBufferBytes is the default Options.BufferBytes. A segment this large takes far longer to sample than to sync.

@@ -3,10 +3,10 @@ package svi
 import (
 	"math"
 
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/rng"
-	"github.com/drey-sampler/drey/pkg/scalar"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -1,7 +1,7 @@
 package svi
 
 import (
-	"github.com/drey-sampler/drey/pkg/lbfgs"
+	"github.com/drey-sampler/drey/internal/numeric/lbfgs"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -1,8 +1,8 @@
 package svi
 
 import (
+	"github.com/drey-sampler/drey/internal/numeric/lbfgs"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/lbfgs"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

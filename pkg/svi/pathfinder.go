@@ -3,7 +3,7 @@ package svi
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/pkg/lbfgs"
+	"github.com/drey-sampler/drey/internal/numeric/lbfgs"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

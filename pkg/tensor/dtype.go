@@ -1,6 +1,6 @@
 package tensor
 
-import "github.com/drey-sampler/drey/pkg/scalar"
+import "github.com/drey-sampler/drey/internal/numeric/scalar"
 
 // DType is the element type of a Value.
 type DType = scalar.Type

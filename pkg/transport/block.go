@@ -6,7 +6,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 )
 
 // Bounds on blocks.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )

@@ -18,38 +18,38 @@ const everything = "*"
 // anything below them, and nothing else of ours, so dependencies point one way. A package without a row uses that of
 // its nearest parent folder; every folder must be covered by one.
 var below = map[string][]string{
-	"pkg":         {"internal/version/checksum"}, // digests of sources
-	"pkg/scalar":  {},
-	"pkg/lanes":   {},
-	"pkg/tensor":  {"pkg/scalar", "pkg/lanes", "internal/system"},
-	"pkg/rng":     {"internal/compiler"},
-	"pkg/ode":     {"pkg/tensor/solve"},
-	"pkg/dist":    {"pkg/rng"},
-	"pkg/dataset": {"pkg/tensor/stablehlo", "internal/text"},
-	"pkg/bundle":  {"pkg/dist", "pkg/dataset"},
-	"pkg/model":   {"pkg/bundle"},
-	"pkg/gp":      {"pkg/model"},
-	"pkg/gmrf":    {"pkg/model", "internal/numeric"},
-	"pkg/regress": {"pkg/model", "internal/numeric"},
-	"pkg/network": {"pkg/model"},
-	"pkg/kernels": {"pkg/bundle"},
-	"pkg/lbfgs":   {"internal/compiler"},
-	"pkg/svi":     {"pkg/kernels", "pkg/lbfgs"},
-	"pkg/adapt":   {"pkg/diag", "internal/numeric"},
-	"pkg/engine":  {"pkg/engine/wasm/internal/module", "pkg/tensor/stablehlo", "internal/system"},
-	"pkg/diag":    {"pkg/fields"},
-	"pkg/fields":  {},
-	"pkg/records": {"pkg/store"},
-	"pkg/store":   {"internal/system", "pkg/diag", "pkg/scalar", "internal/text", "internal/settings", "internal/format/arrow", "internal/format/parquet"},
+	"pkg":                     {"internal/version/checksum"}, // digests of sources
+	"internal/numeric/scalar": {},
+	"internal/numeric/lanes":  {},
+	"pkg/tensor":              {"internal/numeric/scalar", "internal/numeric/lanes", "internal/system"},
+	"pkg/rng":                 {"internal/compiler"},
+	"pkg/ode":                 {"pkg/tensor/solve"},
+	"pkg/dist":                {"pkg/rng"},
+	"pkg/dataset":             {"pkg/tensor/stablehlo", "internal/text"},
+	"pkg/bundle":              {"pkg/dist", "pkg/dataset"},
+	"pkg/model":               {"pkg/bundle"},
+	"pkg/gp":                  {"pkg/model"},
+	"pkg/gmrf":                {"pkg/model", "internal/numeric"},
+	"pkg/regress":             {"pkg/model", "internal/numeric"},
+	"pkg/network":             {"pkg/model"},
+	"pkg/kernels":             {"pkg/bundle"},
+	"internal/numeric/lbfgs":  {"internal/compiler"},
+	"pkg/svi":                 {"pkg/kernels", "internal/numeric/lbfgs"},
+	"pkg/adapt":               {"pkg/diag", "internal/numeric"},
+	"pkg/engine":              {"pkg/engine/wasm/internal/module", "pkg/tensor/stablehlo", "internal/system"},
+	"pkg/diag":                {"pkg/fields"},
+	"pkg/fields":              {},
+	"pkg/records":             {"pkg/store"},
+	"pkg/store":               {"internal/system", "pkg/diag", "internal/numeric/scalar", "internal/text", "internal/settings", "internal/format/arrow", "internal/format/parquet"},
 
-	"pkg/transport":        {"internal/system", "internal/settings", "pkg/fields", "pkg/scalar"},
+	"pkg/transport":        {"internal/system", "internal/settings", "pkg/fields", "internal/numeric/scalar"},
 	"pkg/tensor/eval":      {"internal/compiler/expand"},
 	"pkg/tensor/special":   {"pkg/tensor/eval"},
 	"pkg/tensor/linalg":    {"internal/compiler/grad", "internal/compiler/vmap"},
 	"pkg/tensor/stablehlo": {"internal/compiler"},
 	"pkg/tensor/solve":     {"internal/compiler"},
 
-	"pkg/engine/native":                 {"pkg/lanes"},
+	"pkg/engine/native":                 {"internal/numeric/lanes"},
 	"pkg/engine/wasm/internal/schedule": {"internal/compiler"},
 	"pkg/engine/wasm/internal/avx":      {"pkg/engine/wasm/internal/schedule", "pkg/engine/native"},
 	"pkg/engine/wasm/internal/cores":    {},
@@ -66,7 +66,7 @@ var below = map[string][]string{
 	"internal/frontend":     {"internal/format", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
 	"internal/execute":      {"internal/format", "pkg/engine", "pkg/transport"},
 	"internal/rows":         {"internal/execute", "internal/numeric", "pkg/bundle"},
-	"internal/posterior":    {"internal/rows", "internal/numeric/normal", "pkg/lbfgs"},
+	"internal/posterior":    {"internal/rows", "internal/numeric/normal", "internal/numeric/lbfgs"},
 	"internal/transportmap": {"internal/posterior", "pkg/kernels"},
 	"internal/sampler":      {"internal/sampler/job", "internal/transportmap/regression", "internal/transportmap/block", "internal/transportmap/multilevel", "internal/version", "pkg/model"},
 	"internal/verdict":      {"internal/posterior", "pkg/adapt", "pkg/diag", "pkg/svi"},
@@ -177,12 +177,12 @@ var foreign = map[string][]string{
 }
 
 // pure are the packages whose results depend on nothing but their arguments.
-var pure = []string{"pkg/scalar", "pkg/lanes", "pkg/tensor",
+var pure = []string{"internal/numeric/scalar", "internal/numeric/lanes", "pkg/tensor",
 	"internal/compiler/algebra", "internal/compiler/cost", "internal/compiler/enumerate", "internal/compiler/expand", "internal/compiler/grad", "internal/compiler/loops",
 	"internal/compiler/lower", "internal/compiler/markov", "internal/compiler/mixed", "internal/compiler/reduce", "internal/compiler/scattermax",
 	"internal/compiler/simplify", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/tile",
 	"internal/compiler/vmap", "internal/compiler/workload",
-	"pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "pkg/lbfgs", "pkg/svi", "pkg/diag"}
+	"pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "internal/numeric/lbfgs", "pkg/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}

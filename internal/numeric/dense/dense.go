@@ -6,8 +6,8 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // CholeskySolve solves L·Lᵀ·x = b.

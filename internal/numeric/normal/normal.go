@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // Normal is a multivariate normal distribution. Here and in the mode search, products are explicitly rounded before

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/dense"
-	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 )
 
 // RootOf returns the columns of L⁻ᵀ as vectors in all of θ, where L·Lᵀ is the precision of the free elements.

@@ -7,10 +7,10 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/numeric/lbfgs"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/lbfgs"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

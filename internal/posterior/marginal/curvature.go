@@ -8,8 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // Beyond a variance inflation factor of safeInflation, a Hessian is tested along that ridge. While it is wrong there by more

@@ -8,8 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // This file finds the mode of θ's marginal density by a damped Newton method. The joint mode would be useless: it has

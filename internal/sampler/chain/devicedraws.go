@@ -10,8 +10,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/scalar"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

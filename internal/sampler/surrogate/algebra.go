@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/sparse"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // maxEigenDim is the largest Hessian that every step of the search may diagonalise. Larger ones would take minutes.

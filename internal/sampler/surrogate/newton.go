@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/pass"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // optimizer maximises the likelihood of the rows by Newton's method.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/rows/pass"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // A subset of the rows gives a good estimate of the maximum and its curvature. That leaves few passes over all rows,

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/dense"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/transportmap"
-	"github.com/drey-sampler/drey/pkg/lanes"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

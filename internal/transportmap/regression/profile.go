@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
-	"github.com/drey-sampler/drey/pkg/lanes"
 )
 
 // This file fits the globalMap. It follows each wide element of θ far into both tails, integrates the later elements out

@@ -3,7 +3,7 @@ package native
 import (
 	"unsafe"
 
-	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 )
 
 // column is what the kernels of the adjoint know of a column of the factor. The block is what the result has right of the column, below its diagonal

@@ -4,7 +4,7 @@ import (
 	"math"
 	"unsafe"
 
-	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 )
 
 // panel is what the kernels of the factorisation know of four columns, the first of which, j, is a multiple of four.

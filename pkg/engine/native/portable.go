@@ -1,6 +1,6 @@
 package native
 
-import "github.com/drey-sampler/drey/pkg/lanes"
+import "github.com/drey-sampler/drey/internal/numeric/lanes"
 
 // cholesky is the definition of package lanes.
 func cholesky(l, a []float64, n int) {

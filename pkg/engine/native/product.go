@@ -1,6 +1,6 @@
 package native
 
-import "github.com/drey-sampler/drey/pkg/lanes"
+import "github.com/drey-sampler/drey/internal/numeric/lanes"
 
 // Matrix says where one lies in some memory: its first element, and how far it is from there to the next row and to the next column, in elements.
 type Matrix struct{ At, Down, Across int }

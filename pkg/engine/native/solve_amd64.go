@@ -3,7 +3,7 @@ package native
 import (
 	"unsafe"
 
-	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 )
 
 // unknowns is what the kernels of triangular systems know.

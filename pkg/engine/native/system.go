@@ -1,6 +1,6 @@
 package native
 
-import "github.com/drey-sampler/drey/pkg/lanes"
+import "github.com/drey-sampler/drey/internal/numeric/lanes"
 
 // System is A·X = B, where A is a Rows × Rows triangular matrix, and B and the solution Out have Columns columns. The
 // other triangle of A is not read. The elements of a row of Out are adjacent.

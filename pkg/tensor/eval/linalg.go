@@ -3,7 +3,7 @@ package eval
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/pkg/lanes"
+	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

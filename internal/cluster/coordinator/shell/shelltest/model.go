@@ -7,7 +7,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
-	"github.com/drey-sampler/drey/pkg/scalar"
+	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
