@@ -92,7 +92,7 @@ test-short: ## the quick tests, for the edit-test loop
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./...
 
 test-portable: ## the short tests of the engine, the sampler, the front ends and the store, which need nothing of Linux
-	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./pkg/engine/wasm/... ./pkg/tensor/... ./internal/compiler/... ./pkg/kernels ./pkg/diag \
+	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./internal/engine/wasm/... ./pkg/tensor/... ./internal/compiler/... ./pkg/kernels ./pkg/diag \
 		./pkg/store $(SAMPLER:%=%/...) ./internal/frontend/... ./internal/run/local
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
@@ -126,7 +126,7 @@ test-windows: ## formulas, Stan, resuming, Ctrl-C, the CmdStan directory and a c
 
 test-xla: ## install XLA's CPU plugin and run the XLA tests
 	bin/$(DREY) xla install cpu --yes
-	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./pkg/engine/xla/... ./pkg/tensor/linalg ./integration/xla
+	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) ./internal/engine/xla/... ./pkg/tensor/linalg ./integration/xla
 	DREY_REQUIRE=xla go run ./internal/dev/gotest $(TIMEOUT) -run XLA ./pkg/ode ./internal/run/local $(SAMPLER:%=%/...) ./internal/view/devicebench ./integration/cluster ./integration/kubernetes
 
 # One case of each kind that is quick to compile. CASES=. runs them all.
@@ -141,7 +141,7 @@ test-gpu-bench: build ## bench/gpu at tiny sizes on XLA's CPU plugin; needs NumP
 	$(GPU_BENCH) report
 
 test-cgo: ## the calls of XLA's plugin from programs that have C code; after make test-xla, with a C compiler
-	CGO_ENABLED=1 go run ./internal/dev/gotest ./pkg/engine/xla/internal/...
+	CGO_ENABLED=1 go run ./internal/dev/gotest ./internal/engine/xla/internal/...
 
 test-stablehlo: ## the StableHLO that drey writes, run by the JAX of PYTHON
 	go run ./internal/dev/gotest $(TIMEOUT) -run '^TestXLA$$' ./pkg/tensor/stablehlo
@@ -251,7 +251,7 @@ lint: ## gofmt, go vet, staticcheck, types on the other platforms, and fused ope
 
 cross: ## check that drey compiles for the other supported platforms, and has the same draws on arm64
 	for machine in linux/arm64 darwin/arm64 windows/amd64; do export GOOS=$${machine%/*} GOARCH=$${machine#*/}; \
-		go build -o /dev/null ./cmd/drey && go vet ./pkg/engine/xla/internal/pjrt || exit 1; done
+		go build -o /dev/null ./cmd/drey && go vet ./internal/engine/xla/internal/pjrt || exit 1; done
 	go run ./internal/dev/gotest $(TIMEOUT) ./integration/arm64 -cross
 
 generate: ## regenerate code

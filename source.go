@@ -17,17 +17,17 @@ import (
 //go:embed pkg/*/*[^t].go pkg/*/*[^s]t.go pkg/*/*[^e]st.go pkg/*/*[^t]est.go
 //go:embed pkg/*/*/*[^t].go pkg/*/*/*[^s]t.go
 //go:embed pkg/*/*/*/*[^t].go
-//go:embed pkg/*/*/*/*/*[^t].go pkg/*/*/*/*/*[^s]t.go pkg/*/*/*/*/*[^t]est.go
 //go:embed internal/*/*.s internal/*/*[^e]st.go internal/*/*[^s]t.go internal/*/*[^t].go
-//go:embed internal/*/*/*[^e]st.go internal/*/*/*[^s]t.go internal/*/*/*[^t].go internal/*/*/*[^t]est.go
+//go:embed internal/*/*/*.s internal/*/*/*[^e]st.go internal/*/*/*[^s]t.go internal/*/*/*[^t].go internal/*/*/*[^t]est.go
 //go:embed internal/*/*/*/*[^e]st.go internal/*/*/*/*[^s]t.go internal/*/*/*/*[^t].go internal/*/*/*/*[^t]est.go
+//go:embed internal/*/*/*/*/*.s internal/*/*/*/*/*[^s]t.go internal/*/*/*/*/*[^t].go internal/*/*/*/*/*[^t]est.go
 //go:embed deploy/manifests/*[^t].go
 //go:embed deploy/release/*[^t].go
 //go:embed cmd/drey/*[^t].go
 //go:embed examples/*/*[^t].go
 //go:embed bench/recipe/*[^t].go
 //go:embed docs/*[^t].go
-//go:embed pkg/diag/*.s pkg/engine/native/*.s pkg/engine/xla/internal/dl/*.s
+//go:embed pkg/diag/*.s
 //go:embed internal/cli/skeleton internal/dashboard/files internal/version/build/stamp.txt internal/provision/image/notices.txt
 //go:embed go.mod go.sum LICENSE deploy/manifests/*.yaml docs/workflow/diagnostics.md
 //go:embed examples/[^t]*/*.json examples/t[^e]*/*.json

@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/expand"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
-	"github.com/drey-sampler/drey/pkg/engine/native"
+	"github.com/drey-sampler/drey/internal/engine/native"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -23,7 +23,7 @@ func TestLibraries(t *testing.T) {
 		require.Skip(t, "qemu", "no glibc for arm64 (Debian's package libc6-arm64-cross has it)")
 	}
 	program := filepath.Join(t.TempDir(), "dl.test")
-	build := exec.Command("go", "test", "-c", "-o", program, "../../pkg/engine/xla/internal/dl")
+	build := exec.Command("go", "test", "-c", "-o", program, "../../internal/engine/xla/internal/dl")
 	build.Env = append(os.Environ(), "GOOS=linux", "GOARCH=arm64", "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("go test -c: %v\n%s", err, out)

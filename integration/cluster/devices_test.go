@@ -12,7 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla"
 )
 
 // deviceWorker starts a worker with some of the CPU plugin's virtual devices, and waits until it has registered.

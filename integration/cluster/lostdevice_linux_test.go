@@ -10,8 +10,8 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

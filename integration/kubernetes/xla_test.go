@@ -25,7 +25,7 @@ import (
 
 	"github.com/drey-sampler/drey/integration/internal/executable"
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 )
 
 // hasPlugin reports whether XLA's CPU plugin is installed as drey image wants it, which then fetches nothing.

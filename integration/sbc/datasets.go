@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -18,10 +18,10 @@ import (
 	stochasticvolatility "github.com/drey-sampler/drey/examples/stochastic-volatility"
 	"github.com/drey-sampler/drey/examples/var2"
 	"github.com/drey-sampler/drey/integration/internal/table"
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/pkg/dist"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

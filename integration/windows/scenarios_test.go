@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drey-sampler/drey/pkg/engine/native"
+	"github.com/drey-sampler/drey/internal/engine/native"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

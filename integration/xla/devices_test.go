@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/rows/pass/passtest"
@@ -19,8 +21,6 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

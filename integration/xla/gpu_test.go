@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
+	xlaengine "github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
 
 // gpus are the GPUs that programs are compiled for, by the names that the CUDA plugin has for them.

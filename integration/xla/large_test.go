@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
+	xlaengine "github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	xlaengine "github.com/drey-sampler/drey/pkg/engine/xla"
 )
 
 // python returns the output of PYTHON, run in the repository's root on the CPU. It skips the test without NumPyro.

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

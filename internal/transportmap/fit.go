@@ -3,8 +3,8 @@ package transportmap
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/transportmap/pilot"
-	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // MaxStarts bounds the distinct first states that a map holds for its chains.

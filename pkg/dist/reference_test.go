@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/compiler/grad"
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )

@@ -8,8 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/compiler/vmap"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

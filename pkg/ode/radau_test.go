@@ -9,10 +9,10 @@ import (
 	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/internal/compiler/vmap"
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
+	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
 	"github.com/drey-sampler/drey/pkg/ode"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -3,7 +3,7 @@
 //
 // A program is built by calling Trace with a Go function. The function receives parameters as Values and computes with
 // methods and functions of this package; each call records one instruction. Nothing is computed while tracing: an
-// engine (pkg/engine) compiles the Func, and package tensor/eval evaluates it directly.
+// engine (internal/engine) compiles the Func, and package tensor/eval evaluates it directly.
 //
 // Shapes and dtypes are static. Operands are of type any: a Value, a Go number or bool, or a (nested) slice of numbers.
 // Go numbers are weakly typed: they take the dtype of the other operand. Mixed operands are promoted as in NumPy, from

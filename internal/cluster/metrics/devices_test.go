@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/metrics"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // twoDevices is an engine that has used its second device.

@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/cluster/feature"
 	"github.com/drey-sampler/drey/internal/cluster/worker"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/sampler/job"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/transport"
 )

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/cluster/feature"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -3,7 +3,7 @@ package simplify
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

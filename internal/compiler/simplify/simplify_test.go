@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/compiler/expand"
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )

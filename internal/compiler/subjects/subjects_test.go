@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/compiler/vmap"
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )

@@ -21,7 +21,7 @@ var insideDigest = []string{
 // outsideDigest lists the packages, with their subpackages, that a run imports and the version's digest may omit.
 var outsideDigest = []string{
 	// An engine has its own version, such as wasm.Generator.
-	"pkg/engine",
+	"internal/engine",
 	// These read the data, of which a run records its own digests, or write text.
 	"internal/format", "internal/text", "internal/frontend/stan/convert", "internal/frontend/stan/pedantic",
 	// These schedule chains, and carry or store their draws.

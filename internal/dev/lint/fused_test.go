@@ -11,7 +11,7 @@ import (
 // mayFuse lists the packages, with their subpackages, that determine neither draws nor warnings.
 var mayFuse = []string{
 	// Tests and tools, and the examples, whose simulated data depend on math.Log anyway.
-	"bench", "deploy", "examples", "integration", "internal/dev/testmodels", "pkg/engine/enginetest",
+	"bench", "deploy", "examples", "integration", "internal/dev/testmodels", "internal/engine/enginetest",
 	// The geometry of plots.
 	"internal/view/canvas", "internal/view/modelgraph", "internal/view/plot",
 	// These only start servers or move bytes, and their dependencies take minutes to compile.
@@ -25,13 +25,13 @@ func TestNoFusedOperations(t *testing.T) {
 	if !*cross {
 		t.Skip("skipped: make lint runs it, since it compiles drey for arm64")
 	}
-	const planted = "/internal/dev/lint/testdata/fused"
+	const planted = "/internal/dev/lint/testdata/fused/planted"
 	var lines []string
 	for _, position := range fusedIn(t, "."+planted)[module+planted] {
 		lines = append(lines, strings.Split(position, ":")[1])
 	}
 	if want := []string{"4", "6", "8"}; !slices.Equal(lines, want) {
-		t.Fatalf("the compiler reports fused operations in lines %v of testdata/fused, want %v: adapt package arm64build to it", lines, want)
+		t.Fatalf("the compiler reports fused operations in lines %v of testdata/fused/planted, want %v: adapt package arm64build to it", lines, want)
 	}
 
 	files(t) // invalidates go test's cached result when the source changes

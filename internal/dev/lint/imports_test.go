@@ -36,7 +36,7 @@ var below = map[string][]string{
 	"internal/numeric/lbfgs":  {"internal/compiler"},
 	"pkg/svi":                 {"pkg/kernels", "internal/numeric/lbfgs"},
 	"pkg/adapt":               {"pkg/diag", "internal/numeric"},
-	"pkg/engine":              {"pkg/engine/wasm/internal/module", "pkg/tensor/stablehlo", "internal/system"},
+	"internal/engine":         {"internal/engine/wasm/internal/module", "pkg/tensor/stablehlo", "internal/system"},
 	"pkg/diag":                {"pkg/fields"},
 	"pkg/fields":              {},
 	"pkg/records":             {"pkg/store"},
@@ -49,22 +49,22 @@ var below = map[string][]string{
 	"pkg/tensor/stablehlo": {"internal/compiler"},
 	"pkg/tensor/solve":     {"internal/compiler"},
 
-	"pkg/engine/native":                 {"internal/numeric/lanes"},
-	"pkg/engine/wasm/internal/schedule": {"internal/compiler"},
-	"pkg/engine/wasm/internal/avx":      {"pkg/engine/wasm/internal/schedule", "pkg/engine/native"},
-	"pkg/engine/wasm/internal/cores":    {},
-	"pkg/engine/wasm/internal/module":   {"pkg/engine/wasm/internal/avx", "pkg/engine/wasm/internal/cores"},
+	"internal/engine/native":                 {"internal/numeric/lanes"},
+	"internal/engine/wasm/internal/schedule": {"internal/compiler"},
+	"internal/engine/wasm/internal/avx":      {"internal/engine/wasm/internal/schedule", "internal/engine/native"},
+	"internal/engine/wasm/internal/cores":    {},
+	"internal/engine/wasm/internal/module":   {"internal/engine/wasm/internal/avx", "internal/engine/wasm/internal/cores"},
 
 	// The folders of internal, from the bottom up, as in docs/design.md.
 	"internal/text":         {},
 	"internal/settings":     {},
 	"internal/system":       {},
-	"internal/version":      {"internal/version/build", "pkg/engine", "pkg/store"},
+	"internal/version":      {"internal/version/build", "internal/engine", "pkg/store"},
 	"internal/compiler":     {"pkg/tensor/special", "pkg/tensor/linalg"},
 	"internal/numeric":      {"internal/system", "pkg/rng"},
 	"internal/format":       {"internal/format/datafile/spreadsheet", "internal/format/datafile/jsondata", "internal/format/datafile/statistical", "internal/format/datafile/columnar", "internal/format/datafile/verbatim", "pkg/store"},
 	"internal/frontend":     {"internal/format", "internal/version/build", "pkg/gmrf", "pkg/gp", "pkg/ode", "pkg/regress"},
-	"internal/execute":      {"internal/format", "pkg/engine", "pkg/transport"},
+	"internal/execute":      {"internal/format", "internal/engine", "pkg/transport"},
 	"internal/rows":         {"internal/execute", "internal/numeric", "pkg/bundle"},
 	"internal/posterior":    {"internal/rows", "internal/numeric/normal", "internal/numeric/lbfgs"},
 	"internal/transportmap": {"internal/posterior", "pkg/kernels"},
@@ -143,9 +143,9 @@ var below = map[string][]string{
 var foreign = map[string][]string{
 	"pkg/diag":                             {"gonum.org/v1/gonum", "golang.org/x/sys"},
 	"internal/numeric":                     {"golang.org/x/sys"},
-	"pkg/engine/native":                    {"golang.org/x/sys"},
-	"pkg/engine/wasm":                      {"github.com/tetratelabs/wazero"},
-	"pkg/engine/xla":                       {"golang.org/x/sys"},
+	"internal/engine/native":               {"golang.org/x/sys"},
+	"internal/engine/wasm":                 {"github.com/tetratelabs/wazero"},
+	"internal/engine/xla":                  {"golang.org/x/sys"},
 	"pkg/network":                          {"github.com/gomlx/gomlx", "github.com/gomlx/compute"},
 	"examples/vae":                         {"github.com/gomlx/gomlx"},
 	"examples/prodlda":                     {"github.com/gomlx/gomlx"},
@@ -276,12 +276,12 @@ func TestTable(t *testing.T) {
 		{"pkg/model", "internal/compiler/grad", true},
 		{"pkg/kernels", "pkg/adapt", false},
 		{"pkg/adapt", "pkg/kernels", false},
-		{"pkg/engine/wasm", "internal/compiler/simplify", true},
-		{"pkg/engine/wasm", "pkg/model", false},
+		{"internal/engine/wasm", "internal/compiler/simplify", true},
+		{"internal/engine/wasm", "pkg/model", false},
 		{"pkg/kernels", "pkg/model", false}, // a model's programs will do
 		{"internal/cluster/worker", "pkg/model", false},
-		{"pkg/engine/wasm/internal/schedule", "pkg/engine/native", false},
-		{"pkg/engine/wasm/internal/avx", "pkg/engine/wasm", false},
+		{"internal/engine/wasm/internal/schedule", "internal/engine/native", false},
+		{"internal/engine/wasm/internal/avx", "internal/engine/wasm", false},
 		{"pkg/diag", "pkg/tensor", false},
 		{"pkg/store/parquetfile", "pkg/diag", true},
 		{"pkg/store", "pkg/tensor", false},
@@ -392,7 +392,7 @@ func TestKernelsMeetAdaptation(t *testing.T) {
 // TestHiddenRandomness checks that pkg/rng is the only source of random numbers.
 func TestHiddenRandomness(t *testing.T) {
 	for _, p := range packages(t) {
-		if withinAny(p.path, []string{"pkg/engine/enginetest", "internal/dev/testmodels", "integration", "bench"}) {
+		if withinAny(p.path, []string{"internal/engine/enginetest", "internal/dev/testmodels", "integration", "bench"}) {
 			continue
 		}
 		for _, i := range p.imports {

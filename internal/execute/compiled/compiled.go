@@ -9,8 +9,8 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/system/freemem"
 	"github.com/drey-sampler/drey/internal/text/phrase"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

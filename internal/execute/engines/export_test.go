@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // AddRow adds an engine to the table until the end of a test.

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/reference"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/reference"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
+	"github.com/drey-sampler/drey/internal/engine/xla"
 )
 
 // This file is the table of engines. Other code asks it for a trait, and never tests a name. It goes by name because a

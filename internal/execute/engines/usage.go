@@ -1,7 +1,7 @@
 package engines
 
 import (
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/store"
 )
 

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"runtime"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/compiler/cost"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

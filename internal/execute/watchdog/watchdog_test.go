@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/compiler/cost"
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // TestBusyMachine checks that a loop that gets a tenth of a CPU has ten times as long.

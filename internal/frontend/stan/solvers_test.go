@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

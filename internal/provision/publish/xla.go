@@ -14,8 +14,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/provision/image"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
 
 // pluginDir is the directory of an image that has XLA's plugin and its libraries.

@@ -8,9 +8,9 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 var held = flag.Int64("held", 0, "megabytes of shards that BenchmarkSums keeps in memory")

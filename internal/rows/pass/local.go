@@ -7,10 +7,10 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
-	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // Holder is a Pass that divides the shards of a table among this machine's cores, and among machines if it is a Team.

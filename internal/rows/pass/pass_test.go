@@ -6,12 +6,12 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/reference"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/reference"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -7,9 +7,9 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 // observed calls a function before each read.

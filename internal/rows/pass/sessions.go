@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // DeviceShare is the inverse of the fraction of each device's memory that shards may occupy. The rest is for the

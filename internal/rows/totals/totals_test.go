@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/rows/totals"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dist"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/regress"
 	"github.com/drey-sampler/drey/pkg/tensor"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // explainLostDevice adds the remedy to the error of a device that has failed in the run in dir, which is "" for a run in

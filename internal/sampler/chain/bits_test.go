@@ -8,12 +8,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/reference"
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/reference"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 // TestDrawsIndependentOfScheduling checks that a chain's draws, including warmup, do not depend on the ticks per call,

@@ -4,8 +4,8 @@ import (
 	"runtime"
 
 	"github.com/drey-sampler/drey/internal/compiler/tile"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

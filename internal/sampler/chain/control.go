@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // tickBudget adapts the number of ticks per call, up to most, so that a call takes about the time longest.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/compiler/tile"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // Packing says how much of a pack's work one call of its program holds in memory.

@@ -3,7 +3,7 @@ package chain
 import (
 	"encoding/binary"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

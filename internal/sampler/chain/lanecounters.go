@@ -5,7 +5,7 @@ import (
 	"errors"
 	"math"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/dist"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 

@@ -3,7 +3,7 @@ package chain
 import (
 	"errors"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 )
 
 // sessions are one thread's engine sessions, loaded with the data.

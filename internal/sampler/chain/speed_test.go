@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
 )
 
 // TestGradientSeconds checks that single chains and packs get a time on one or more threads, that a limit stops the

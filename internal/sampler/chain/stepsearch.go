@@ -3,7 +3,7 @@ package chain
 import (
 	"bytes"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

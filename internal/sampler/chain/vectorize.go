@@ -4,9 +4,9 @@ import (
 	"github.com/drey-sampler/drey/internal/compiler/markov"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/compiler/vmap"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/kernels"
 )
 

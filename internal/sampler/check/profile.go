@@ -10,10 +10,10 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/grad"
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )

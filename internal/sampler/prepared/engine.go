@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
 
 // ChooseEngine resolves engines.Auto. It tells Config.Notice what it has measured, why a GPU stays unused, and whether the

@@ -3,8 +3,8 @@ package prepared
 import (
 	"fmt"
 
-	"github.com/drey-sampler/drey/pkg/engine/xla"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
+	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 )
 
 // Constants of the cost model that chooses an engine.

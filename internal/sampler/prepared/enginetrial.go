@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // offerXLAPlan sets xlaPlan. A run whose engine is left to drey is planned for wasm, so that a plugin changes nothing unless

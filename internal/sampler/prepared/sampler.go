@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -25,7 +26,6 @@ import (
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/internal/transportmap/multilevel"
 	"github.com/drey-sampler/drey/pkg/bundle"
-	"github.com/drey-sampler/drey/pkg/engine"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
 )

@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/engine"
 )
 
 // Of returns a model's bundle with the rows of its largest plate replaced by an expansion. table has the rows if they are

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/engine"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"

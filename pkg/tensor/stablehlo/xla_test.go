@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/require"
-	"github.com/drey-sampler/drey/pkg/engine"
-	"github.com/drey-sampler/drey/pkg/engine/enginetest"
+	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/engine/enginetest"
 	"github.com/drey-sampler/drey/pkg/tensor"
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 	"github.com/drey-sampler/drey/pkg/tensor/stablehlo"

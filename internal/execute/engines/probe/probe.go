@@ -14,11 +14,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/engine/wasm"
+	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/system/pythonenv"
-	"github.com/drey-sampler/drey/pkg/engine/wasm"
-	"github.com/drey-sampler/drey/pkg/engine/xla"
-	"github.com/drey-sampler/drey/pkg/engine/xla/plugin"
 )
 
 // All returns a report for each engine.
