@@ -76,6 +76,7 @@ import (
 //go:embed internal/sampler/plan/*[^e]st.go internal/sampler/plan/*[^s]t.go internal/sampler/plan/*[^t].go
 //go:embed internal/sampler/prepared/*[^e]st.go internal/sampler/prepared/*[^s]t.go internal/sampler/prepared/*[^t].go internal/sampler/prepared/*[^t]est.go
 //go:embed internal/sampler/surrogate/*[^e]st.go internal/sampler/surrogate/*[^s]t.go internal/sampler/surrogate/*[^t].go
+//go:embed internal/sampler/svi/*[^s]t.go internal/sampler/svi/*[^t].go
 //go:embed internal/sampler/warmstart/*[^s]t.go
 //go:embed internal/settings/*[^s]t.go internal/settings/*[^t].go
 //go:embed internal/system/scratch/*[^t].go

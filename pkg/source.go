@@ -26,7 +26,6 @@ import (
 //go:embed ode/*[^t].go
 //go:embed regress/*[^t].go
 //go:embed rng/*[^t].go
-//go:embed svi/*[^s]t.go svi/*[^t].go
 //go:embed tensor/*[^s]t.go tensor/*[^t].go
 //go:embed tensor/eval/*[^s]t.go tensor/eval/*[^t].go
 //go:embed tensor/linalg/*[^t].go

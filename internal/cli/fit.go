@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 const fitCommand = "fit"

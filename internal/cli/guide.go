@@ -10,7 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/svi"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 )
 
 // guide returns the hidden command with which the Python package reads the parameters that a fit's draws don't repeat.

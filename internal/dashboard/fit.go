@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // Fit is the state of a variational fit. Unknown numbers are NaN.

@@ -34,7 +34,7 @@ var below = map[string][]string{
 	"pkg/network":             {"pkg/model"},
 	"pkg/kernels":             {"pkg/bundle"},
 	"internal/numeric/lbfgs":  {"internal/compiler"},
-	"pkg/svi":                 {"pkg/kernels", "internal/numeric/lbfgs"},
+	"internal/sampler/svi":    {"pkg/kernels", "internal/numeric/lbfgs"},
 	"pkg/adapt":               {"pkg/diag", "internal/numeric"},
 	"internal/engine":         {"internal/engine/wasm/internal/module", "pkg/tensor/stablehlo", "internal/system"},
 	"pkg/diag":                {"pkg/fields"},
@@ -69,7 +69,7 @@ var below = map[string][]string{
 	"internal/posterior":    {"internal/rows", "internal/numeric/normal", "internal/numeric/lbfgs"},
 	"internal/transportmap": {"internal/posterior", "pkg/kernels"},
 	"internal/sampler":      {"internal/sampler/job", "internal/transportmap/regression", "internal/transportmap/block", "internal/transportmap/multilevel", "internal/version", "pkg/model"},
-	"internal/verdict":      {"internal/posterior", "pkg/adapt", "pkg/diag", "pkg/svi"},
+	"internal/verdict":      {"internal/posterior", "pkg/adapt", "pkg/diag", "internal/sampler/svi"},
 	"internal/cluster":      {"internal/cluster/worker", "internal/verdict", "internal/version/build"},
 	"internal/analysis":     {"internal/sampler", "internal/verdict", "internal/frontend"},
 	"internal/provision":    {"internal/cluster", "internal/provision/image", "deploy/manifests"},
@@ -85,7 +85,7 @@ var below = map[string][]string{
 	"internal/cluster/worker":   {"internal/sampler/job", "internal/cluster/feature"},
 	"internal/cluster/feature":  {"pkg/store", "pkg/transport"},
 	"internal/sampler/job":      {"internal/sampler/chain"},
-	"internal/sampler/chain":    {"internal/sampler/lockstep", "internal/sampler/blackbox", "pkg/svi"},
+	"internal/sampler/chain":    {"internal/sampler/lockstep", "internal/sampler/blackbox", "internal/sampler/svi"},
 	"internal/sampler/blackbox": {"internal/rows"},
 	"internal/sampler/lockstep": {"internal/posterior", "pkg/kernels"},
 
@@ -182,7 +182,7 @@ var pure = []string{"internal/numeric/scalar", "internal/numeric/lanes", "pkg/te
 	"internal/compiler/lower", "internal/compiler/markov", "internal/compiler/mixed", "internal/compiler/reduce", "internal/compiler/scattermax",
 	"internal/compiler/simplify", "internal/compiler/sliding", "internal/compiler/solver", "internal/compiler/subjects", "internal/compiler/tile",
 	"internal/compiler/vmap", "internal/compiler/workload",
-	"pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "internal/numeric/lbfgs", "pkg/svi", "pkg/diag"}
+	"pkg/rng", "pkg/ode", "pkg/dist", "pkg/dataset", "pkg/bundle", "pkg/model", "pkg/gp", "pkg/network", "pkg/kernels", "pkg/adapt", "internal/numeric/lbfgs", "internal/sampler/svi", "pkg/diag"}
 
 // impure lists the standard library packages, with their subpackages, that pure packages must not import.
 var impure = []string{"net", "os", "time", "log/slog", "sync"}

@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // Form is how the chains evaluate the likelihood.

@@ -1,11 +1,11 @@
 package plan
 
 import (
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // This file derives from a configuration how its model is compiled, and where its chains start.

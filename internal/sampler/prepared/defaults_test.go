@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // TestDefaultTargetAccept checks each rule for the target acceptance rate, the reason that the run records, and that a

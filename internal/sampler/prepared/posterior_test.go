@@ -16,10 +16,10 @@ import (
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/svi"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 const (

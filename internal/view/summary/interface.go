@@ -8,9 +8,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/svi"
 )
 
 // An Interface is where the user will type what advice says.
