@@ -93,7 +93,7 @@ test-short: ## the quick tests, for the edit-test loop
 
 test-portable: ## the short tests of the engine, the sampler, the front ends and the store, which need nothing of Linux
 	DREY_SUITE=quick go run ./internal/dev/gotest $(TIMEOUT) -short ./internal/engine/wasm/... ./pkg/tensor/... ./internal/compiler/... ./pkg/kernels ./pkg/diag \
-		./pkg/store $(SAMPLER:%=%/...) ./internal/frontend/... ./internal/run/local
+		./internal/store $(SAMPLER:%=%/...) ./internal/frontend/... ./internal/run/local
 
 test-cmdstan: ## recompute the Stan reference values with the CmdStan in $CMDSTAN: about 35 minutes
 	go run ./internal/dev/gotest -timeout 2h -run AskCmdStan ./internal/frontend/stan -cmdstan "$${TMPDIR:-/tmp}/drey-cmdstan"

@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // LogLikelihood computes the pointwise log likelihood for each draw, and returns it as draws of the observed sites. For

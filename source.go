@@ -16,8 +16,7 @@ import (
 //go:embed pkg/*[^t].go
 //go:embed pkg/*/*[^t].go pkg/*/*[^s]t.go pkg/*/*[^e]st.go pkg/*/*[^t]est.go
 //go:embed pkg/*/*/*[^t].go pkg/*/*/*[^s]t.go
-//go:embed pkg/*/*/*/*[^t].go
-//go:embed internal/*/*.s internal/*/*[^e]st.go internal/*/*[^s]t.go internal/*/*[^t].go
+//go:embed internal/*/*.s internal/*/*[^e]st.go internal/*/*[^s]t.go internal/*/*[^t].go internal/*/*[^t]est.go
 //go:embed internal/*/*/*.s internal/*/*/*[^e]st.go internal/*/*/*[^s]t.go internal/*/*/*[^t].go internal/*/*/*[^t]est.go
 //go:embed internal/*/*/*/*[^e]st.go internal/*/*/*/*[^s]t.go internal/*/*/*/*[^t].go internal/*/*/*/*[^t]est.go
 //go:embed internal/*/*/*/*/*.s internal/*/*/*/*/*[^s]t.go internal/*/*/*/*/*[^t].go internal/*/*/*/*/*[^t]est.go

@@ -16,7 +16,7 @@ import (
 	"unicode"
 
 	"github.com/drey-sampler/drey/internal/dashboard"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

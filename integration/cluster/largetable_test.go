@@ -11,7 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testbucket"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestTableLargerThanWorkers: no flag says that the rows would crowd the worker, and the submitter has ample memory. They are

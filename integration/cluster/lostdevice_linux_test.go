@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 const stickyError = "CUDA_ERROR_ILLEGAL_ADDRESS"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 var sharedPass = regexp.MustCompile(`passes over the rows are shared.* run=(\S+) workers=(\d+)`)

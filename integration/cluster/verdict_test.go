@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestVerdictOfTempering: the cluster weighs the modes as a local run does, and a directory that lacks a check is not listed as

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestSecondsOfSummary checks that a run's first summary counts as a stage, and that later ones leave the timings alone.

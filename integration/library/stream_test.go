@@ -12,7 +12,7 @@ import (
 
 	"github.com/drey-sampler/drey"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestReportRepeatsStreaming fits a table with little memory and with much, by the command and by the library. The report's

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestGoOn: runs of an earlier version go on on one computer, from wherever they were. The draws that there were stay, predictive ones can be

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestOtherModel: a run of an earlier version does not go on where the model stores other sites, or the data are others; the error says what

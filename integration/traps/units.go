@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file has the route and the reported targets whose parameters lie far outside the range of Stan's starts, as those in

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/engine/native"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // scenarios return what must be the same on all systems: mostly a digest of the draws.

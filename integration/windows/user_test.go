@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // user runs commands in a directory of their own, whose name has a space and a letter outside ASCII.

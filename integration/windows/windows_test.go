@@ -61,7 +61,7 @@ func runScenarios(t *testing.T, executable string) map[string]string {
 // unitTests are those of code that differs on Windows, by package.
 var unitTests = map[string]string{
 	"internal/engine/native":  "TestCode",
-	"pkg/store":               "TestReplaceOpenFile",
+	"internal/store":          "TestReplaceOpenFile",
 	"internal/system/freemem": "TestReported",
 	"internal/text/screen":    "TestNoReader",
 }

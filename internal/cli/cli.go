@@ -23,13 +23,13 @@ import (
 	"github.com/drey-sampler/drey/internal/provision"
 	"github.com/drey-sampler/drey/internal/run/multinode"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/allocation"
 	"github.com/drey-sampler/drey/internal/system/heap"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Every program that samples links this package, including those that never call Main: the tools of a CmdStan folder,

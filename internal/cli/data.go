@@ -18,9 +18,9 @@ import (
 	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // ReadData reads a data file that a user's program names. See datafile.Read for the formats.

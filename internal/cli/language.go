@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Language is a modelling language other than Go, with one file per model.

@@ -17,9 +17,9 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 func addFolds(f *pflag.FlagSet, v *refit.Validation) {

@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/internal/view/progress"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -19,11 +19,11 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/view/progress"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // defaultProb is the probability of intervals, as in NumPyro's summary: 5 % to 95 %.

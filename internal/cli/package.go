@@ -20,9 +20,9 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // withPackages runs a command line, building a Go package first if the line names one or a run of one.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/evidence"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/report"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // document returns the command drey report.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/report"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // rerunCommand returns the command line that reproduces a run's draws. draws is the number that each chain has.

@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/archive"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/run/multinode"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -16,9 +16,9 @@ import (
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/run/multinode"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/desktop"
 	"github.com/drey-sampler/drey/internal/view/progress"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/natsclient"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 func TestTailWarningReachesClients(t *testing.T) {

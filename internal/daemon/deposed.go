@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // A coordinator that stalls may lose its directory to another. When it wakes, it must leave the runs alone, and end.

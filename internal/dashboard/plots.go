@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 	"github.com/drey-sampler/drey/internal/view/plot"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

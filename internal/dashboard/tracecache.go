@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // traceCache holds thinned draws of some chains of a run and reads only new draws, so a request is cheap however long

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/auth"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // HomeVariable overrides the directory that holds the clusters, which defaults to the user's state directory.

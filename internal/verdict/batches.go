@@ -4,7 +4,7 @@ import (
 	"context"
 	"runtime"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // A batch of elements takes heldPerElement bytes for each element of a draw, within these bounds. Every batch visits all

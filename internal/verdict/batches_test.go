@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // indexDraws has no values, but gives each element's index as its only draw.

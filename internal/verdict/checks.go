@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // AddChecks adds the findings that hold for v's draws.

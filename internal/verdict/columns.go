@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Column is an element of a site, or the indicator of one value of a discrete element.

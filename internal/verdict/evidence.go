@@ -7,9 +7,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Evidence is what the draws of a run show. A summary has it already, and Gather reads it from the draws.

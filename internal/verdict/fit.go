@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Fit holds the convergence and accuracy diagnostics of a variational fit. With several chains, each an independent

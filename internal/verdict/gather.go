@@ -6,8 +6,8 @@ import (
 	"context"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Elements gives access to the draws of a run's sites. The methods are those of store.Reader.

@@ -7,7 +7,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // DrawnModes returns the mode of each draw, by chain, or nil unless the chains jump.

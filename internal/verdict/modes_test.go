@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestMissedModes compares draws with a main mode at 0 and another at 4, both with an sd of 1.

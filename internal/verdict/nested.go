@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Nested R-hat is used when the chains are too short to be split in halves, but together have enough draws to tell 1.01

@@ -3,7 +3,7 @@ package verdict
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestStuckAmongManyChains has 128 chains at a log density of 0, except for the first few.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // State is the conclusion of a Verdict.

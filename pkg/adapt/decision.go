@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/drey-sampler/drey/internal/format/fields"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/pkg/fields"
 )
 
 // Decision ends a window of pooled warmup for all chains of a run. It is self-contained: a chain applies it without

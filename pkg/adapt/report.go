@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 )
 
 // Report is a chain's summary of a window of pooled warmup, sent at the barrier that ends the window.

@@ -3,7 +3,7 @@ package adapt
 import (
 	"errors"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 )
 
 // sharedBit is set in the version of reports and decisions that end with a kernel's shared values: a length u32, then

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 )
 
 // BlockMoments summarises a block of draws for a Stream: the mean and sum of squared deviations per chain and

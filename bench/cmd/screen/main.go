@@ -24,7 +24,7 @@ import (
 
 	_ "github.com/drey-sampler/drey" // for the digest of the build
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // variants are the flags of the runs of each posterior.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // A Drey returns the command that runs a build of drey with some arguments.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // A check returns an error unless the run that is stored in dir has some property.

@@ -3,7 +3,7 @@
 // those are the same in all commits.
 package fixedruns
 
-import "github.com/drey-sampler/drey/pkg/store"
+import "github.com/drey-sampler/drey/internal/store"
 
 // A Run is a model and a way to sample it.
 type Run struct {

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // A Result as text, CSV and JSON. Each format says how group-level effects were treated.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/hypothesis"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestKeptTablesOfFormat1: a stored sample of the format is read, and stays when another table is added.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/export"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/screen"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // The tables that were computed from a run are kept in its directory, so that its report can show them.

@@ -15,10 +15,10 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/internal/version"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // bridgeDraws is the approximate number of draws that a long run is thinned to.

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/xlsx"
-	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/store/parquetfile"
+	"github.com/drey-sampler/drey/internal/store"
+	"github.com/drey-sampler/drey/internal/store/parquetfile"
 )
 
 // The formats that have groups.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // WriteFile writes a file atomically, through a temporary file beside it. The path may be a URL in object storage.

@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arviz"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // rawLayout is the JSON that describes a file of WriteRawGroups.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // A column of the data as the x axis of a plot, or the time axis of a forecast.

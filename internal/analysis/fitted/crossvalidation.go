@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // LOO estimates the predictive accuracy for an observed site by PSIS-LOO and WAIC; "" means the only observed site.

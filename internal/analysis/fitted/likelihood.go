@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Likelihood returns the pointwise log likelihood of the run's model, from its stored program if it has one.

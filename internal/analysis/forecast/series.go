@@ -7,8 +7,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/gmrf"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // The time column of a table, and the series of panel data.

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/screen"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // maxLength limits an expression, in bytes, and with it the depth of the recursion.

@@ -11,11 +11,11 @@ import (
 	"unicode"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/memo"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/screen"
 	"github.com/drey-sampler/drey/internal/text/spelling"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // parser evaluates one expression. Operators have R's precedence. Its methods panic with a failure, which whole recovers.

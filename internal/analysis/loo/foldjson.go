@@ -3,8 +3,8 @@ package loo
 import (
 	"encoding/json"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // refitCounts is the JSON form of the counts in Refits.

@@ -3,8 +3,8 @@ package loo
 import (
 	"encoding/json"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // summary holds the totals over all observations, under ArviZ's names.

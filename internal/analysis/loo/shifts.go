@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/posterior/structure"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // threshold returns the shift from which a prior with the given number of elements conflicts with the data: a two-sided

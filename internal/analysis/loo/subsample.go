@@ -14,9 +14,9 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/rng"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // PSIS-LOO from a subsample of the rows, as loo_subsample in R. One pass evaluates all rows at the posterior mean, and

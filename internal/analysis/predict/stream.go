@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Prediction of a large table in blocks of rows. The draws of a block are summarised and dropped, so memory does not grow

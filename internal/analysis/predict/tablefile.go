@@ -14,7 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/arrow"
 	"github.com/drey-sampler/drey/internal/format/parquet"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Prediction tables as CSV or Parquet files.

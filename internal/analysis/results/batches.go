@@ -3,8 +3,8 @@ package results
 import (
 	"context"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // countElements returns the number of scalar elements of sites.

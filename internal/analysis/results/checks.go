@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/posterior/audit"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file has the table of the checks that examine the posterior beyond its draws. The JSON, the report and the

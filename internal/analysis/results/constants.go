@@ -3,7 +3,7 @@ package results
 import (
 	"math"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // markFixed marks structural constants: the diagonal of a correlation matrix, and the zeros and leading 1 of a

@@ -3,8 +3,8 @@ package results
 import (
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestStates checks that a discrete variable gets a row with the probability of each value, unless it has many values

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // divergenceStarts lists, by chain, the draws from which a divergent transition started. A divergence in a chain's

@@ -11,9 +11,9 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestDivergencesGather checks that the summary of a centred funnel locates the divergences in its neck and counts them

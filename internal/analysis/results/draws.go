@@ -3,7 +3,7 @@ package results
 import (
 	"context"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Draws are the draws of a run, on disk or in memory.

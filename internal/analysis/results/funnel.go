@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Funnel is a weakly identified centred site, in a run with unstable leapfrog steps. Such a site always forms a funnel

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Halving sums up the step halving of NUTS after warmup. Halving removes most divergences but not the bias that they

@@ -7,8 +7,8 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // MarshalJSON returns the object that --json prints; NaN and infinities are null. The names are ArviZ's; ebfmi and rhat are older ones.

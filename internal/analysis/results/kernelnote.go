@@ -5,7 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // kernelNote returns the phrase that a run's kernel adds to its summary; "" if there is none, or there are no draws.

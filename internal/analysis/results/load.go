@@ -3,7 +3,7 @@ package results
 import (
 	"errors"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Load reads a sampler's run directory into memory, after which the directory is no longer needed.

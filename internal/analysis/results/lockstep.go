@@ -2,8 +2,8 @@ package results
 
 import (
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Lockstep describes the warmup of a run whose chains warmed up in lockstep.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Memory holds a run's draws in memory. Each chain may have one writer at a time, and reading must wait until writing

@@ -3,7 +3,7 @@ package results
 import (
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // PriorCheck returns the result of the check for prior-data conflict, which says so where none was made. It is nil for

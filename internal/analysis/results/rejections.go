@@ -2,7 +2,7 @@ package results
 
 import (
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // rejectsTrajectories reports whether a run's kernel accepts or rejects each trajectory as a whole, so that its

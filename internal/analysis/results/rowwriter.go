@@ -2,7 +2,7 @@ package results
 
 import (
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // RowWriter writes batches of draws without statistics to a store.Writer, row by row. Each chain's batches must arrive

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/verdict"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // A screened summary ranks only those derived values on which its warnings, its verdict or its least ESS can depend. The

@@ -5,7 +5,7 @@ package results
 import (
 	"time"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // CountTime adds the time of the summary that ends a run to the timings that s shows. It leaves the description of the

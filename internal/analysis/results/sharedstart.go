@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // sharedStart says, as a clause, why the chains of an MCMC run did not find their mode independently, so that R-hat can't

@@ -3,8 +3,8 @@ package results
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // SolverCheck returns the result of the check of the solvers' tolerances, or nil if there is none for these draws.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Spike is a range of a parameter in which the transitions that only step halving kept from diverging start or end far

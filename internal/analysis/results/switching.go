@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Multimodal draws between whose modes the chains switch, but rarely. diag.Workspace.Modes finds only chains that never do.

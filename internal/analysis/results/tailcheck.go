@@ -1,6 +1,6 @@
 package results
 
-import "github.com/drey-sampler/drey/pkg/store"
+import "github.com/drey-sampler/drey/internal/store"
 
 // TailCheck returns the result of the check for mass beyond the draws, or nil if none was made for these draws.
 func (s *Summary) TailCheck() *store.TailCheck {

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Tempering holds the diagnostics of parallel tempering and SMC.

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Derived values often repeat each other bit for bit: the predictions for rows with equal predictors, counts that depend on

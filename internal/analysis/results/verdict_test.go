@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestGatheredVerdictIsTheSummarys compares the two sources of evidence on each kind of column and of finding.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/execute/task"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -18,7 +18,7 @@ var pure = []string{
 // TestPure checks that the state machine uses no clock, file, network, randomness or floating point, and no map, whose
 // iteration order is random.
 func TestPure(t *testing.T) {
-	allowed := []string{"crypto/sha256", "encoding/binary", "encoding/hex", "errors", "fmt", "slices", "strings", "github.com/drey-sampler/drey/pkg/fields"}
+	allowed := []string{"crypto/sha256", "encoding/binary", "encoding/hex", "errors", "fmt", "slices", "strings", "github.com/drey-sampler/drey/internal/format/fields"}
 	for _, name := range pure {
 		set := token.NewFileSet()
 		file, err := parser.ParseFile(set, name, nil, 0)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 )
 
 // SnapshotVersion is the snapshot format that Encode writes and the only one that Decode accepts.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 )
 
 // CommandVersion is the command format on disk and on the wire, stored in the first byte.

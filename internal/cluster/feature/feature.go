@@ -10,7 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // released lists what every supported peer can do, so that no run needs to ask for it. Peers of OldestRelease still look

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Checker computes and stores the final verdicts of run directories in the background, on one core. It takes the smallest

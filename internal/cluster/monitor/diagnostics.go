@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

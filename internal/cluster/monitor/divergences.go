@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

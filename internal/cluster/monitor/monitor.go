@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

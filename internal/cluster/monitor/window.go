@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // window is the first draws of some chains of a run that may be growing. It implements verdict.Draws.

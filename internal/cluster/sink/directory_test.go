@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/sink"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

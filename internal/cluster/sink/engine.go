@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // recordEngine sets the engine of a cluster run from its workers' replay classes, each of which begins with the name of

@@ -6,8 +6,8 @@ import (
 	"context"
 
 	"github.com/drey-sampler/drey/internal/cluster/monitor"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

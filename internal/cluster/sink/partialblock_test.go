@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
 	"github.com/drey-sampler/drey/internal/cluster/monitor"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/drey-sampler/drey/internal/cluster/pace"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

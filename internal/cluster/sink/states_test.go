@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -3,7 +3,7 @@ package sink
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

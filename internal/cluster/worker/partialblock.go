@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -25,7 +25,7 @@ var outsideDigest = []string{
 	// These read the data, of which a run records its own digests, or write text.
 	"internal/format", "internal/text", "internal/frontend/stan/convert", "internal/frontend/stan/pedantic",
 	// These schedule chains, and carry or store their draws.
-	"internal/cluster", "internal/system/desktop", "internal/system/dirlock", "pkg/fields", "pkg/store", "pkg/transport",
+	"internal/cluster", "internal/system/desktop", "internal/system/dirlock", "internal/format/fields", "internal/store", "pkg/transport",
 	// These read finished draws.
 	"internal/analysis", "internal/posterior/audit/tails",
 	// These compute no numbers of a run.

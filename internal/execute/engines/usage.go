@@ -2,7 +2,7 @@ package engines
 
 import (
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Usage returns an engine's counts, summed over its devices. They are zero unless it is an engine.Metered.

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 const runFile = "run.json"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // This file uploads checkpoints: snapshots of a directory that is being written. A snapshot is what a crash could have

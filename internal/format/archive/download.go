@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // downloadAttempts is how often a download starts before it gives up on a run that keeps changing.

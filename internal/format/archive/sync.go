@@ -12,8 +12,8 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file brings an archived run up to date with its workspace, by uploading the files that differ.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Upload copies the run in a directory to a URL. That may hold an unfinished upload or an earlier state of the same run,

@@ -11,7 +11,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Group is a group of ArviZ's schema: posterior, sample_stats, ….

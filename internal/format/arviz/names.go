@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Variables and dimensions share one namespace in netCDF and Zarr: a variable named like a dimension is mistaken for

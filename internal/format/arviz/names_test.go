@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestNames: no variable has the name of a dimension or of another variable, and coordinates go with their dimension.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/format/hdf5"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // types maps drey's dtypes to HDF5's. netCDF has no booleans: xarray restores them from bytes with a dtype attribute.

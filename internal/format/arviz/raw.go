@@ -4,7 +4,7 @@ import (
 	"bufio"
 	"io"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // GroupLayout says where WriteRaw put the variables of a group.

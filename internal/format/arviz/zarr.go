@@ -13,7 +13,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // WriteZarr writes a directory in Zarr format 2, which all library versions read. A chunk is a whole array or one chain

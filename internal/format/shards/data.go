@@ -2,8 +2,8 @@ package shards
 
 import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dataset"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // DataOf converts the columns of a file to a model's data. An unusable column becomes its error, which matters only if

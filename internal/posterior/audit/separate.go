@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/posterior/modemass"
 	"github.com/drey-sampler/drey/internal/posterior/partition"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // This file lists the modes between which chains can jump. Any that it leaves out, such as a plateau, stays in the record,

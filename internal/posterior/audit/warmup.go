@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric/vec"
 	"github.com/drey-sampler/drey/internal/posterior/modemass"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // This file adds the modes that a warmup has found to an audit that was repeated for them, after sampling.

@@ -4,7 +4,7 @@ package modemass
 
 import (
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Negligible is the log mass, relative to the heaviest mode's, below which a mode does not matter.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/sink"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // blockStore stores a run's blocks of draws, including unfinished ones. *store.BlockWriter implements it and documents

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // fenceOf returns the means to change other files of a run directory under its writer's lock.

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Fitter samples one model with many data sets, each on the calling thread, without a coordinator or files. Traced and

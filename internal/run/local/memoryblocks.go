@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // memoryBlocks keeps a run's blocks in memory. Each pack has a single lineage, because the coordinator does not outlive

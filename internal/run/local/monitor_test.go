@@ -3,7 +3,7 @@ package local
 import (
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestTimesUntilKilled checks that a killed run's times cover all its draws, not just those before the last recorded

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // storedPacking returns the run's packing, or the zero value if it has none.

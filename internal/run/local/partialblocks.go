@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/drey-sampler/drey/internal/cluster/worker"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

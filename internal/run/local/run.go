@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/sampler/check"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/version"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Result is the outcome of a run.

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestXLAPack compares 64 chains vectorised by XLA with the exact posterior, in one pack and in several including

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // A deposed leader may wake at any time, with its coordinator's files open and locked. Two leaders therefore never share

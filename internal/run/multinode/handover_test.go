@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestHandover: a coordinator's directory of format 1 passes through two leaders. The first wakes after the second has

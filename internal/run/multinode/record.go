@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Names in a job's folder that outlive a term.

@@ -19,8 +19,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/format/parquet"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/trouble"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // outage fails all requests for a time, from the one with a given number on.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/store"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 

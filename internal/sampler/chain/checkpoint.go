@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/format/fields"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/fields"
 )
 
 // CheckpointVersion is the format version that AppendState writes.

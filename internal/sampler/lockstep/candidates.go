@@ -6,8 +6,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/posterior/modemass"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file hands the modes that warmup has found to package audit, as candidates. They travel in the decision's Points,

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // undecided is the value of a choice that a dry run leaves open.

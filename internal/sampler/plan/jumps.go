@@ -3,9 +3,9 @@ package plan
 import (
 	"fmt"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file decides whether the chains jump between the transport maps of several modes. The alternative is a wrong answer

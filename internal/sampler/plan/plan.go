@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Plan says how a model is sampled.

@@ -1,6 +1,6 @@
 package plan
 
-import "github.com/drey-sampler/drey/pkg/store"
+import "github.com/drey-sampler/drey/internal/store"
 
 // HasSavedMap reports whether a new run was given the transport map of an earlier one. A fitted map has no source.
 func (c Config) HasSavedMap() bool { return !c.Stored && c.Map.Source != "" }

@@ -4,9 +4,9 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file says when a run's phases end: how long the warmup under a transport map is, how often a stop rule is checked,

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // A run suggests subsampling from suggestedRows rows, if it has suggestedRowsPerParameter for each parameter. The default

@@ -8,9 +8,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/transportmap"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file decides whether a run samples in the coordinates of a transport map.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/transportmap"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // usesAudit reports whether a measurement is one of them.

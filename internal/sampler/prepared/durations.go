@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile/column"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // DurationsFile is where a run keeps Model.DurationUnits. Its prefix lets coordinators of earlier releases store it.

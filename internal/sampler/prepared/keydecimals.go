@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // KeyDecimalsFile is where a run keeps Model.KeyDecimals. Its prefix lets coordinators of earlier releases store it.

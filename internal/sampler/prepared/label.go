@@ -3,8 +3,8 @@ package prepared
 import (
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // CoordinateLabel names an unconstrained coordinate by its element, or by its site if the two don't correspond. It

@@ -3,8 +3,8 @@ package prepared
 import (
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // unsummarisedNotes returns the model's notes, except those on dropped rows, empty cells and weights. A run records

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // timeStage adds the time until end is called to the stage that a measurement belongs to. Measurements

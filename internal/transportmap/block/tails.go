@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/transportmap/pilot"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file checks the tails of a block map's scales. Chains can't be trusted to find an error there: they would avoid it.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Markdown returns the results as a table to paste into a bug report, followed by their problems in full.

@@ -10,10 +10,10 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Posterior predictive checks: plots, and test statistics (Gelman et al. 2013, Bayesian Data Analysis, section 6.3).

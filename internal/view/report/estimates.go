@@ -11,11 +11,11 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/forecast"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/internal/view/summary"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // The tables and plots of the posterior.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestRerunBesideXLA has a run that was planned for a cluster with both kinds of workers.

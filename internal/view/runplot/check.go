@@ -11,9 +11,9 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/canvas"
 	"github.com/drey-sampler/drey/internal/view/plot"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Posterior and prior predictive checks: the observed data against replicated data sets.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // shortWarmup is the number of transitions that Stan's warmup takes for its first estimate of the metric: 75 + 25.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // Coding names the events of a run's binary outcomes and the reference levels of its factors, which decide the signs of its coefficients. It is "" for a run

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // This file tests the text of warnings that a sampler gives only with some seeds. integration/traps and the script

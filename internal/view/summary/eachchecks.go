@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // This file reports, for many data sets, the check for prior-data conflict and the coding of outcomes and factors.

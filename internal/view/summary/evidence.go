@@ -11,9 +11,9 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/verdict"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // logEvidence formats the log evidence. The error is no smaller than the last digit.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/xlsx"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/screen"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // FileFormats are the file extensions that WriteFile supports.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // This file reports the modes that the search before sampling found: see store.ModeSearch.

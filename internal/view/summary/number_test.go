@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestCells checks that a row shows the digits that its errors justify, at any scale and location, and never a negative

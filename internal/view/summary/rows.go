@@ -10,9 +10,9 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/svi"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/internal/text/spelling"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // column is a column of the table. Its name is the one in ArviZ and in the JSON.

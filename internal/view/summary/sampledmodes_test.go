@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestJumpsAreJudgedByMode has modes that no single parameter can count.

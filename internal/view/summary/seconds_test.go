@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 func TestTimeParts(t *testing.T) {

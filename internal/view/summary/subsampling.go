@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // Thresholds for the surrogate kernel. Below minAccepted, its one pass over the data per draw gains less than the ten

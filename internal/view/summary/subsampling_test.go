@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/settings"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestSubsampleRemedy checks that the advice never suggests a subsample as large as its plate.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // TestWarningsWithoutSeededRun triggers the warnings that no small seeded run gives, from constructed summaries.

@@ -13,9 +13,9 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/dirlock"
 	"github.com/drey-sampler/drey/internal/system/trouble"
-	"github.com/drey-sampler/drey/pkg/store"
 )
 
 // storage is a Store in a locked directory: bbolt, which can't be opened without flock, or a plainLog.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/backup"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
 	"github.com/drey-sampler/drey/internal/cluster/sink"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 	"github.com/drey-sampler/drey/pkg/transport/memory"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell/shelltest"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 )
 
 // TestUpgrade checks that a run stays on workers of its original version while there is one, then moves to workers of

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/cluster/coordinator/shell"
-	"github.com/drey-sampler/drey/pkg/store"
+	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
 

@@ -1,6 +1,6 @@
 package shelltest
 
-import "github.com/drey-sampler/drey/pkg/store"
+import "github.com/drey-sampler/drey/internal/store"
 
 // Unsynced is a file system that never syncs, for tests without power failures.
 type Unsynced struct{ store.OS }

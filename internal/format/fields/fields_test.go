@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/fields"
+	"github.com/drey-sampler/drey/internal/format/fields"
 )
 
 type value struct {

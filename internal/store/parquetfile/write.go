@@ -7,8 +7,8 @@ import (
 	"encoding/binary"
 	"io"
 
-	"github.com/drey-sampler/drey/pkg/store"
-	"github.com/drey-sampler/drey/pkg/store/internal/table"
+	"github.com/drey-sampler/drey/internal/store"
+	"github.com/drey-sampler/drey/internal/store/internal/table"
 )
 
 // groupRows is the size from which a row group is closed, Parquet's usual one. Row groups hold whole chains.

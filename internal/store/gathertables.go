@@ -8,7 +8,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store/internal/table"
+	"github.com/drey-sampler/drey/internal/store/internal/table"
 )
 
 // rowRun is a range of one chain's draws in a row group.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/drey-sampler/drey/pkg/store/internal/table"
+	"github.com/drey-sampler/drey/internal/store/internal/table"
 )
 
 // salvage opens a run directory with missing or damaged files, recovering all draws from its segments and tables alone.

@@ -17,7 +17,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/drey-sampler/drey/pkg/store/internal/table"
+	"github.com/drey-sampler/drey/internal/store/internal/table"
 )
 
 // drawSpan is a range of draws in every chain.

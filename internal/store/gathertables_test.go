@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/pkg/store/internal/table"
+	"github.com/drey-sampler/drey/internal/store/internal/table"
 )
 
 // gatherLong stores one block of two chains with all element types, longer than two tiles, and gathers it into row

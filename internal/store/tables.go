@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/numeric/scalar"
-	"github.com/drey-sampler/drey/pkg/store/internal/table"
+	"github.com/drey-sampler/drey/internal/store/internal/table"
 )
 
 // maxChunks is the size in bytes of a reader's column chunk cache: enough to follow one chain through all columns of
