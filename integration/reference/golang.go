@@ -19,7 +19,7 @@ const goIntroduction = `# Go API reference
 This page documents package drey, which samples a model and reads its draws. The packages in the table have a page each.
 [Models in Go](../models/go.md) is the guide to the language.
 
-These are all the packages that are meant for users. The others under pkg/, such as the kernels, the engines and the
+These are all the packages that are meant for users. The others under pkg/, such as the kernels and the
 cluster's messages, are drey's implementation, and may change in any release.
 
 | package | contents |
