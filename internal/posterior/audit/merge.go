@@ -169,7 +169,7 @@ func (s *search) matters(o *optimum) bool { return o.logMass > s.found[0].logMas
 // basin returns the known mode that g belongs to, or nil.
 func (s *search) basin(g *marginal.Normal) *optimum {
 	for _, o := range s.found {
-		if near(s.Problem, o.Mode, g) || (s.Diagonal && s.connected(o.Normal, g)) {
+		if (near(s.Problem, o.Mode, g) && !s.towersOver(o, g)) || (s.Diagonal && s.connected(o.Normal, g)) {
 			return o
 		}
 	}
@@ -177,6 +177,13 @@ func (s *search) basin(g *marginal.Normal) *optimum {
 		return s.found[0]
 	}
 	return nil
+}
+
+// towersOver reports whether g is far higher than a mode, and so in another, however near. The standard deviations of a broad
+// optimum, where only the prior acts, can span the narrow peaks of the likelihood. With local parameters it is false, since
+// the bound is too noisy.
+func (s *search) towersOver(o *optimum, g *marginal.Normal) bool {
+	return len(s.Z) == 0 && g != o.Normal && s.Bound(g) > o.height-modemass.Negligible
 }
 
 // mayHaveCollapsed reports whether o or g may be a false optimum of the mean-field bound, at which a group of effects has

@@ -161,12 +161,12 @@ func (s *search) staysNear() bool { return s.budget.StayNear || (s.passes != nil
 // quench climbs from the last state of a scout that had the local parameters of o. Unlike ascend, it measures no Hessian at an
 // optimum that is far below o: a curve has one at every bump of the noise.
 func (s *search) quench(o *optimum, theta []float64) *marginal.Mode {
-	if o.Within(theta, sameMode) {
+	guess := *o.Normal
+	guess.Theta = theta
+	if o.Within(theta, sameMode) && !s.towersOver(o, &guess) {
 		return &marginal.Mode{Normal: o.Normal}
 	}
 	if s.Diagonal {
-		guess := *o.Normal
-		guess.Theta = theta
 		return s.Search(&guess, s.isKnown)
 	}
 	ascent := s.NewAscent(o.Mode, -1, slack)

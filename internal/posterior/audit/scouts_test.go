@@ -41,6 +41,20 @@ func TestScoutsFindModesInOtherUnits(t *testing.T) {
 	}
 }
 
+// TestPeakWithinBroadMode has a peak that lies 1.6 standard deviations from the prior's mode, where the climbs end.
+func TestPeakWithinBroadMode(t *testing.T) {
+	run := testmodels.RunOf(func(c *model.Context) {
+		x := c.Sample("x", dist.Normal(550, 80))
+		c.Factor("line", x.Sub(677.0).Square().Div(-200.0).Exp().Mul(40.0))
+	})
+	for seed := range uint64(5) {
+		a := testmodels.Audit(t, testmodels.Target(run, testmodels.FirstGlobal(1, 0)), testmodels.AuditOptions(run, seed))
+		if _, m := a.Heaviest(); math.Abs(m.Theta[0]-677) > 1 {
+			t.Errorf("seed %d: the heaviest mode is at %v", seed, m.Theta)
+		}
+	}
+}
+
 // TestScoutsLeaveOutConcaveCoefficients has a budget that would allow two scouts with all parameters.
 func TestScoutsLeaveOutConcaveCoefficients(t *testing.T) {
 	const others = 100
