@@ -20,9 +20,9 @@ type scoutEnd struct {
 }
 
 // scout sends rounds of scouts until there have been enough, or they have taken a budget. Any sign of further modes calls for
-// more. It then scans the heaviest mode.
+// more, and a new mode with mass renews the budget, up to that of a stage. It then scans the heaviest mode.
 func (s *search) scout(enough, budget int) {
-	end := s.Count + budget
+	end, latest := s.Count+budget, s.Count+max(budget, s.budget.Stage)
 	elements := s.scoutedElements(s.found[0], vec.Indices(len(s.found[0].Theta)), budget)
 	for len(elements) > 0 && s.scouts < enough && s.Count < end && s.Err == nil {
 		known := s.heavy()
@@ -49,6 +49,7 @@ func (s *search) scout(enough, budget int) {
 		}
 		if !slices.Equal(known, s.heavy()) { // where there was one more, there may be others
 			enough = max(enough, 2*s.scouts)
+			end = min(s.Count+budget, latest)
 		}
 	}
 	s.scan()
