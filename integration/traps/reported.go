@@ -28,6 +28,7 @@ func reportedTargets() []target {
 		simulated("occupancy-plateau", occupancyPlateau),
 		simulated("three-clusters", threeClusters),
 		simulated("spectral-peak", spectralPeak),
+		spike("spike-at-the-centre", 2, 0.9, 0, 0.001),
 		simulated("rare-cell", rareCell(300_000, [2]float64{1, 1}, "interaction")),
 		simulated("rare-reference-cell", rareCell(40_000, [2]float64{0, 0}, "intercept")),
 	)

@@ -52,10 +52,10 @@ func (c *cell) saying(pattern string) (count int) {
 	return count
 }
 
-// TestQuickTraps is the quick part of make traps. Without the warning about necks both traps fail it.
+// TestQuickTraps is the quick part of make traps. Without the warnings about necks and peaks its traps fail it.
 func TestQuickTraps(t *testing.T) {
 	var out strings.Builder
-	pattern := "^(hidden-neck|normal-gamma|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
+	pattern := "^(hidden-neck|normal-gamma|spike-at-the-centre|eight_schools|centred-strong-data|normal-sample-6|exponential|gumbel)$"
 	if err := run(t.Context(), []string{"-models", pattern, "-seeds", "12"}, &out, io.Discard); err != nil {
 		t.Errorf("%v\n%s", err, &out)
 	}

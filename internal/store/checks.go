@@ -56,6 +56,8 @@ type TailCheck struct {
 	MissedMass Float `json:"missed_mass"`
 	// Parameter is the element or site in whose tails that mass lies; "" if it lies far out in several sites at once.
 	Parameter string `json:"parameter,omitempty"`
+	// Peak says that the mass lies in no tail, but in a narrow peak at the heaviest mode, which the draws surround.
+	Peak bool `json:"peak,omitempty"`
 	// Coarse says that the run's length allowed fewer directions than usual, or only a large mass to be found near the draws.
 	Coarse bool `json:"coarse,omitempty"`
 }

@@ -11,6 +11,8 @@ type ModeSearch struct {
 	Optima   int `json:"optima"`   // distinct ones that the searches ended in
 	// Incomplete says that new optima kept appearing, so that a heavier one may exist.
 	Incomplete bool `json:"incomplete"`
+	// Position is that of the heaviest mode, unconstrained, for TailCheck.Peak. It is nil in a large model.
+	Position []float64 `json:"position,omitempty"`
 	// Others are the modes besides the heaviest, by falling mass. Only the first few are recorded.
 	Others []OtherMode `json:"other_modes"`
 	// Coarse says that the budget allowed fewer starts or shorter profiles than usual.

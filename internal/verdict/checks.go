@@ -79,6 +79,9 @@ func TailFinding(run *store.Run, draws int) string {
 // MissedTail says how much mass a failed store.Run.TailCheck found and where, as a clause that can follow "about".
 func MissedTail(run *store.Run) string {
 	check := run.TailCheck
+	if check.Peak {
+		return fmt.Sprintf("%.0f %% of the posterior lies in a narrow peak at its mode, which has almost none of the draws", 100*float64(check.MissedMass))
+	}
 	where := "far out in several parameters at once"
 	if check.Parameter != "" {
 		where = "in the tails of " + check.Parameter

@@ -55,6 +55,9 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 	var unread error
 	n := d.Len(store.Sampling)
 	posterior := tails.Posterior{Draws: n * run.Settings.Chains, Strays: p.Config.Traits().Tempers()}
+	if run.ModeSearch != nil {
+		posterior.Mode = run.ModeSearch.Position
+	}
 	setLogDensity(ctx, &posterior, density)
 	posterior.Draw = func(i int) (x []float64) {
 		if unread == nil && ctx.Err() == nil {
@@ -77,7 +80,7 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 		err = reproducesLP(posterior, d)
 	}
 	expanded := p.Model.Rows != nil && p.Config.Traits().Likelihood != settings.FullLikelihood // see OpenLogDensity
-	check := &store.TailCheck{Draws: n, MissedMass: store.Float(found.Mass), Coarse: found.Coarse || expanded}
+	check := &store.TailCheck{Draws: n, MissedMass: store.Float(found.Mass), Peak: found.Peak, Coarse: found.Coarse || expanded}
 	switch {
 	case found.Mass == 0:
 	case found.Axis != tails.Several:

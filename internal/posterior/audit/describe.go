@@ -38,8 +38,11 @@ func (a *Audit) Record() (_ *store.ModeSearch, err error) {
 	if err := s.verdict(); err != nil {
 		out.NotMade = err.Error()
 	}
-	if len(s.found) == 0 || len(s.others()) == 0 {
+	if len(s.found) == 0 {
 		return out, nil
+	}
+	if out.Position, err = a.recordedPosition(); err != nil || len(s.others()) == 0 {
+		return out, err
 	}
 	v, err := a.openValues(a.options.Sites, a.target.Structure.Coordinates)
 	if err != nil {

@@ -1,6 +1,10 @@
 package audit
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/numeric"
+)
 
 // Positions returns the unconstrained centre of each mode that matters, the heaviest first.
 func (a *Audit) Positions() ([][]float64, error) {
@@ -15,4 +19,19 @@ func (a *Audit) Positions() ([][]float64, error) {
 		}
 	}
 	return a.target.toPositions(points)
+}
+
+// longestRecorded bounds the position in a run's record. A peak in only a few of many coordinates is too low for the check.
+const longestRecorded = 100
+
+// recordedPosition returns the unconstrained centre of the heaviest mode, or nil if it isn't stored.
+func (a *Audit) recordedPosition() ([]float64, error) {
+	if a.target.Run.Manifest.Dimension > longestRecorded {
+		return nil, nil
+	}
+	positions, err := a.Positions()
+	if len(positions) == 0 || slices.ContainsFunc(positions[0], numeric.NotFinite) {
+		return nil, err
+	}
+	return positions[0], err
 }

@@ -20,6 +20,9 @@ func tailWarning(s *results.Summary) string {
 	if traits.Tempering == settings.ParallelTempering {
 		do = s.Style.Sprintf("--reach %g and more --replicas", 10*set.Reach)
 	}
+	if s.TailCheck().Peak {
+		return fmt.Sprintf("About %s, so intervals are too wide; run again with %s.", verdict.MissedTail(s.Run), do)
+	}
 	why := "no chain went there"
 	if traits.Tempers() {
 		why = "the chains rarely went there"

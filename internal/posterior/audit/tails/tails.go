@@ -13,6 +13,8 @@
 //
 // Screening tries each line through a few draws, for as long as the budget lasts. Only the lines that it flags need the
 // range of all draws, and the median.
+//
+// The same is done inwards, for a narrow peak that the draws surround.
 package tails
 
 import (
@@ -57,6 +59,8 @@ type Posterior struct {
 	Draws      int                       // of all chains
 	Draw       func(i int) []float64
 	Sites      []Site // other coordinates keep the values that they have in the draws
+	// Mode is the position of the heaviest mode, or nil. Find then also looks for a narrow peak there.
+	Mode []float64
 	// Strays says that a few draws may reach a region without giving it its weight, as SMC particles do beyond their
 	// reference. Find then also looks beyond all but the outermost draws.
 	Strays bool
@@ -75,6 +79,7 @@ type Result struct {
 	Mass float64 // its share of the posterior; 0 if none was found
 	Site int     // the index of the site in whose tails it lies, or Several
 	Axis int     // likewise, the coordinate
+	Peak bool    // the mass lies in a narrow peak at the mode instead
 	// Coarse says that lines were left out, or that a small mass next to the draws would not have been reported.
 	Coarse bool
 }
@@ -98,6 +103,12 @@ func Find(p Posterior, budget int) (Result, error) {
 		return Result{}, err
 	}
 	found, err := s.confirm(s.screen(lines))
+	if err == nil && found.Mass == 0 {
+		var mass float64
+		if mass, err = s.peakMass(); mass > 0 {
+			found = Result{Mass: mass, Site: Several, Axis: Several, Peak: true}
+		}
+	}
 	found.Coarse = s.coarse
 	return found, err
 }

@@ -68,12 +68,7 @@ func TestFind(t *testing.T) {
 		want       Result
 	}{
 		{"normal", standard, gaussian, []int{1, 0, 2, 30}, Result{}},
-		{"Cauchy", func(x []float64) (sum float64) {
-			for _, v := range x {
-				sum -= math.Log1p(v * v)
-			}
-			return sum
-		}, func(r *rand.Rand) float64 { return r.NormFloat64() / r.NormFloat64() }, []int{1, 9}, Result{}},
+		{"Cauchy", cauchy, func(r *rand.Rand) float64 { return r.NormFloat64() / r.NormFloat64() }, []int{1, 9}, Result{}},
 		{"undefined outside", func(x []float64) float64 {
 			return 0 * math.Sqrt(1-max(x[0]*x[0], x[1]*x[1], x[2]*x[2], x[3]*x[3]))
 		}, func(r *rand.Rand) float64 { return 2*r.Float64() - 1 }, []int{4}, Result{}},
