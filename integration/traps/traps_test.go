@@ -213,3 +213,11 @@ func TestFewDraws(t *testing.T) {
 		t.Errorf("without halving: %+v", s.Halving)
 	}
 }
+
+// TestTailWhereVariancesTradePlaces: 0.3 % of a local level's posterior lies where its noise vanishes and its steps grow. A map that
+// doesn't follow that tail makes the chains either miss it or stick there.
+func TestTailWhereVariancesTradePlaces(t *testing.T) {
+	if got := measured(t, named(t, "local_level_unknown_scales"), routeNamed("default"), 109, 7).tally(); got.wrongSilent > 0 {
+		t.Errorf("%+v", got)
+	}
+}

@@ -48,7 +48,24 @@ func (s *search) followProfiles(o *optimum) {
 		for _, p := range profiles {
 			s.addPlateau(o, p)
 		}
+		o.Spans = spansOf(scales)
 	}
+}
+
+// spansOf returns marginal.Mode.Spans.
+func spansOf(profiles []profile) map[int]float64 {
+	spans := map[int]float64{}
+	for _, p := range profiles {
+		reach := 0.0
+		for _, at := range p.points {
+			if at.Value < -spanDrop {
+				break
+			}
+			reach = at.distance
+		}
+		spans[p.axis] += reach
+	}
+	return spans
 }
 
 // scaleProfiles returns the profiles on both sides of as many scales as the budget allows, and whether none is lacking.

@@ -161,3 +161,6 @@ const (
 	// slopeError, per standard deviation, is far above the rounding error of a slope, and far below that of a mode.
 	slopeError = 0.01
 )
+
+// spanDrop ends the range of a scale's profile: a normal log density falls by that much within four standard deviations.
+const spanDrop = 8

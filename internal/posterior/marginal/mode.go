@@ -45,6 +45,9 @@ type Mode struct {
 	Saddle     bool      // the curvature had to be made positive definite
 	Kinked     bool      // the mode lies on a kink, so θ has the mean and the covariance matrix of a variational approximation
 	Via        *Normal   // the optimum of the mean-field bound from which Search came here, or nil
+	// Spans has, for the scales among θ, the range over which the profile with all other parameters free has mass. It is
+	// nil unless the audit has made those profiles.
+	Spans map[int]float64
 	// Wide lists the elements of θ that need a path in package regression's map of θ, and Narrow the others.
 	Wide, Narrow []int
 	OneSided     []int // the wide coefficients that the data bound on one side only

@@ -159,11 +159,12 @@ func (c *fitter) fitMaps() (err error) {
 	return nil
 }
 
-// orderByRange puts the wide elements with the longest tails first, so that the others can follow them.
+// orderByRange puts the wide elements with the longest tails first, so that the others can follow them. The first
+// paths hold the other elements on a straight line, and so miss a tail in which one variance takes the place of another.
 func (c *fitter) orderByRange() {
 	span := map[int]float64{}
 	for k, axis := range c.mode.Wide {
-		span[axis] = c.global.along(k, lastKnot)[axis] - c.global.along(k, -lastKnot)[axis]
+		span[axis] = max(c.global.along(k, lastKnot)[axis]-c.global.along(k, -lastKnot)[axis], c.mode.Spans[axis])
 	}
 	slices.SortStableFunc(c.mode.Wide, func(a, b int) int { return cmp.Compare(span[b], span[a]) })
 }
