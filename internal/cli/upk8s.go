@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/deploy/manifests"
 	"github.com/drey-sampler/drey/internal/cluster/client"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/provision"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -85,8 +86,7 @@ func (c *command) upKubernetes() *cobra.Command {
 			if volumeMiB > 0 {
 				want.Volume = manifests.Quantity(volumeMiB)
 			}
-			platform := manifests.XLAPlatform(want.Engine)
-			if hasDevice := want.GPU || (platform != "" && platform != "cpu"); hasDevice && want.Workers == 0 {
+			if hasDevice := want.GPU || engines.Named(want.Engine).Device; hasDevice && want.Workers == 0 {
 				want.Workers = 1
 			}
 			return c.startKubernetes(cmd.Context(), name, where, want)

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/drey-sampler/drey/internal/execute/engines"
 )
 
 // gpuVariable lists the GPUs visible to a process. A worker uses them all.
@@ -29,7 +32,7 @@ const gpuMemory = 0.75
 // gpuShare returns the flags and environment that assign worker i of n its GPUs and, if it shares one, a fraction of
 // its memory.
 func gpuShare(engine string, i, n int, gpus []string) (flags, env []string) {
-	if engine != "xla" && engine != "xla:cuda" || len(gpus) == 0 || n == 1 {
+	if !slices.Contains(engines.Named(engine).Platforms, "cuda") || len(gpus) == 0 || n == 1 {
 		return nil, nil
 	}
 	mine := i % len(gpus)

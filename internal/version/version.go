@@ -5,7 +5,6 @@ import (
 	"runtime"
 
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/version/build"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -14,10 +13,7 @@ import (
 // Of returns the versions that can affect the bits of an engine's draws.
 func Of(eng engine.Engine) store.Versions {
 	v := store.Versions{Drey: build.Drey(), Go: runtime.Version(), CodeGenerator: eng.Name(), CanonicalText: tensor.TextVersion}
-	switch e := eng.(type) {
-	case wasm.Engine:
-		v.CodeGenerator = wasm.Generator
-	case interface{ Version() string }: // XLA
+	if e, ok := eng.(interface{ Version() string }); ok {
 		v.CodeGenerator = e.Version()
 	}
 	return v

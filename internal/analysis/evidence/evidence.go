@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -42,7 +43,7 @@ func Ensure(r *fitted.Run) {
 // replan rebuilds the plan of the run in dir, which was sampled from m, and returns its estimate.
 func replan(dir string, d results.Draws, m prepared.Model) (*store.Evidence, error) {
 	cfg := plan.ConfigOf(d.Run())
-	cfg.Engine, m.Notice = "wasm", nil
+	cfg.Engine, m.Notice = engines.Wasm, nil
 	if err := prepared.ReadDocuments(&cfg, dir, d.Run()); err != nil {
 		return nil, err
 	}

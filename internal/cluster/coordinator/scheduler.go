@@ -1,6 +1,10 @@
 package coordinator
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/drey-sampler/drey/internal/execute/engines"
+)
 
 // SchedulerInput is what the leader knows about workers and users beyond the replicated state.
 type SchedulerInput struct {
@@ -166,7 +170,7 @@ func (m *Machine) apportion(w *worker, c *contender, slots uint64, t *SchedulerI
 		room := slots / max(1, c.Cores)
 		c.waiting = c.waiting[:min(waiting, max(c.extra, room-min(room, held[w.id])))]
 	}
-	if HasEngine(w.class, accelerated) { // chains occupy device memory, so it takes one pack, if it has none of the run
+	if engines.Named(w.class).Vectorises() { // chains occupy device memory, so it takes one pack, if it has none of the run
 		if c.extra = 1; held[w.id] > 0 {
 			c.extra = 0
 		}
@@ -183,9 +187,6 @@ func (r *run) holdings() map[WorkerID]uint64 {
 	}
 	return out
 }
-
-// accelerated is the engine that runs chains on accelerators.
-const accelerated = "xla"
 
 // nextContender returns the run that gets a worker's next pack, or nil. spare is whether the worker has a free slot.
 func nextContender(runs []*contender, rations *quotaUsage, spare bool) (out *contender) {

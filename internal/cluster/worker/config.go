@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
@@ -157,10 +156,7 @@ const maxClass = 64
 // starts with the engine's name and ends with the version.
 func Class(e engine.Engine, version string) string {
 	generator := ""
-	switch x := e.(type) {
-	case wasm.Engine:
-		generator = wasm.Generator + " "
-	case interface{ Version() string }: // XLA
+	if x, ok := e.(interface{ Version() string }); ok {
 		generator = x.Version() + " "
 	}
 	class := e.Name() + " " + generator + version

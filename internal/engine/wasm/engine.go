@@ -41,6 +41,9 @@ var _ engine.Engine = Engine{}
 // Name returns "wasm".
 func (Engine) Name() string { return "wasm" }
 
+// Version returns Generator.
+func (Engine) Version() string { return Generator }
+
 // maxMemory is what wasm32 can address.
 const maxMemory = 1 << 32
 

@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/reference"
 	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/engine/xla"
+	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 )
 
 // This file is the table of engines. Other code asks it for a trait, and never tests a name. It goes by name because a
@@ -22,6 +23,8 @@ type Traits struct {
 	CPU bool
 	// Device says that it runs on a GPU or a TPU, which has its own memory and launches a kernel for each step of a loop.
 	Device bool
+	// Platforms are the kinds of hardware that it may run on with a plugin, as in plugin.Platforms.
+	Platforms []string
 	// Pack is 0 if each chain runs on its own thread. Otherwise a pack of chains is one vectorised program, which uses
 	// the whole machine or device, and Pack is the width beyond which a chain gets no faster.
 	Pack int
@@ -61,16 +64,18 @@ type row struct {
 	open   func(gpuMemory float64) (engine.Engine, error)
 }
 
-var xlaDevice = Traits{Device: true, Pack: DevicePack, CompilesSlowly: true}
-
 // table has the engines in the order in which the help lists them.
 var table = []row{
 	{Wasm, Traits{Host: true, CPU: true, VectorBytes: avx2Bytes}, always(Host())},
 	{Reference, Traits{CPU: true, Interprets: true}, always(reference.New())},
-	{XLA, Traits{Pack: DevicePack, CompilesSlowly: true}, openXLA("")}, // whose platform is not known before it is opened
-	{XLACPU, Traits{CPU: true, Pack: CPUPack, CompilesSlowly: true, Rematerialises: true}, openXLA("cpu")},
-	{xla.Prefix + "cuda", xlaDevice, openXLA("cuda")},
-	{xla.Prefix + "tpu", Traits{Device: true, Pack: DevicePack, CompilesSlowly: true, EmulatesF64: true}, openXLA("tpu")},
+	{XLA, Traits{Platforms: plugin.Platforms, Pack: DevicePack, CompilesSlowly: true}, openXLA("")}, // whose platform is not known before it is opened
+	{XLACPU, Traits{CPU: true, Platforms: []string{"cpu"}, Pack: CPUPack, CompilesSlowly: true, Rematerialises: true}, openXLA("cpu")},
+	{xla.Prefix + "cuda", xlaDevice("cuda"), openXLA("cuda")},
+	{xla.Prefix + "tpu", xlaDevice("tpu"), openXLA("tpu")},
+}
+
+func xlaDevice(platform string) Traits {
+	return Traits{Device: true, Platforms: []string{platform}, Pack: DevicePack, CompilesSlowly: true, EmulatesF64: platform == "tpu"}
 }
 
 func always(e engine.Engine) func(float64) (engine.Engine, error) {
@@ -89,6 +94,16 @@ func find(name string) (row, bool) {
 	return table[i], true
 }
 
+// ForCPUs returns the names of the engines that compile for a CPU, the preferred one first.
+func ForCPUs() (names []string) {
+	for _, r := range table {
+		if r.traits.CPU && !r.traits.Interprets {
+			names = append(names, r.name)
+		}
+	}
+	return names
+}
+
 // Host returns the engine for small programs, and for work whose bits must not depend on the machine.
 func Host() engine.Engine { return wasm.Engine{} }
 
@@ -99,8 +114,8 @@ func Of(e engine.Engine) Traits { return Named(e.Name()) }
 func Named(name string) Traits {
 	name, _, _ = strings.Cut(name, " ")
 	r, ok := find(name)
-	if !ok && strings.HasPrefix(name, xla.Prefix) { // the platform of a user's own plugin
-		return xlaDevice
+	if platform, isXLA := strings.CutPrefix(name, xla.Prefix); isXLA && !ok { // that of a user's own plugin
+		return xlaDevice(platform)
 	}
 	return r.traits
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/provision/kube"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -62,7 +63,7 @@ func (d *deployment) group() (g group, ok bool, err error) {
 	if notes[maxAnnotation] == "" || len(d.Spec.Template.Spec.Containers) == 0 {
 		return g, false, nil
 	}
-	g = group{name: d.Metadata.Name, engine: "wasm", idle: defaultIdle, replicas: d.Spec.Replicas, ready: d.Status.Ready}
+	g = group{name: d.Metadata.Name, engine: engines.Wasm, idle: defaultIdle, replicas: d.Spec.Replicas, ready: d.Status.Ready}
 	g.labels = d.Spec.Selector.Labels
 	if c := d.Status.Conditions.Get("ReplicaFailure"); c.Status == "True" { // as from a ResourceQuota or an admission policy
 		g.failure = kube.Quote(c.Reason + ": " + c.Message)
@@ -82,7 +83,7 @@ func (d *deployment) group() (g group, ok bool, err error) {
 		}
 	}
 	c := &d.Spec.Template.Spec.Containers[0]
-	if engine := flagValue(c.Args, "--engine"); engine != "" && engine != "auto" {
+	if engine := flagValue(c.Args, "--engine"); engine != "" && engine != engines.Auto {
 		g.engine = engine
 	}
 	g.slots = slotsOf(g.engine, c.Resources.Limits)
@@ -98,18 +99,17 @@ func (d *deployment) group() (g group, ok bool, err error) {
 	return g, err == nil, err
 }
 
-// slotsOf returns the slots that a worker with an engine has by default, given its container's limits: one for each CPU on
-// wasm, and one for each device on XLA. Kubernetes requires a limit for every device that a container requests.
+// slotsOf returns the slots that a worker with an engine has by default, given its container's limits: one for each CPU if a
+// chain has its own thread, and otherwise one for each device. Kubernetes requires a limit for every requested device.
 func slotsOf(engine string, limits map[string]string) int {
-	if engine == "wasm" {
+	traits := engines.Named(engine)
+	if traits.CPU && !traits.Vectorises() {
 		return cpus(limits["cpu"])
 	}
 	slots := 1
-	for platform, resource := range kube.DeviceResources {
-		if engine == "xla" || engine == "xla:"+platform {
-			devices, _ := strconv.Atoi(limits[resource])
-			slots = max(slots, devices)
-		}
+	for _, platform := range traits.Platforms {
+		devices, _ := strconv.Atoi(limits[kube.DeviceResources[platform]])
+		slots = max(slots, devices)
 	}
 	return slots
 }

@@ -115,7 +115,7 @@ func suitWorkers(terms prepared.ClusterOptions, cfg plan.Config, workers []trans
 
 // cpuWorkers returns the wasm workers, or else those of xla:cpu, provided that the remaining workers include some on XLA.
 func cpuWorkers(workers []transport.WorkerSummary) prepared.WorkerGroup {
-	for _, engine := range []string{engines.Wasm, engines.XLACPU} {
+	for _, engine := range engines.ForCPUs() {
 		group, othersOnXLA := prepared.WorkerGroup{Engine: engine}, false
 		for _, w := range workers {
 			if coordinator.HasEngine(w.Class, engine) {

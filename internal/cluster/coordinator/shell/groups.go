@@ -22,9 +22,6 @@ type workerGroups struct {
 	workers *registry
 }
 
-// cpuEngines are the engines of the default group, by preference.
-var cpuEngines = []string{fallbackEngine, engines.XLACPU}
-
 // list returns a group for each engine of the autoscaler or of a live worker, beginning with the default. It returns nil
 // without an autoscaler. It must not be called within View.
 func (g *workerGroups) list(ctx context.Context) []feature.Group {
@@ -44,7 +41,7 @@ func (g *workerGroups) list(ctx context.Context) []feature.Group {
 			groups = addSlots(groups, feature.Group{Engine: engine, Slots: int(w.Slots)})
 		}
 	}
-	rank := func(x feature.Group) uint { return uint(slices.Index(cpuEngines, x.Engine)) } // the others last
+	rank := func(x feature.Group) uint { return uint(slices.Index(engines.ForCPUs(), x.Engine)) } // the others last
 	slices.SortStableFunc(groups, func(a, b feature.Group) int { return cmp.Compare(rank(a), rank(b)) })
 	return groups
 }
