@@ -49,7 +49,7 @@ func BenchmarkStanStart(b *testing.B) {
 				must(err)
 				p, err := prepared.New(cfg, prepared.Model{Model: m})
 				must(err)
-				sampler, err := chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
+				sampler, err := chain.Compile(p.Engines.Main, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 				must(err)
 				must(sampler.Close())
 			}

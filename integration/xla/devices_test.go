@@ -130,7 +130,7 @@ func meteredPlan(t *testing.T, cfg plan.Config, rows int) (*prepared.Sampler, me
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p, metered{p.Engine.(engine.Accelerator), new(atomic.Int64)}
+	return p, metered{p.Engines.Main.(engine.Accelerator), new(atomic.Int64)}
 }
 
 // TestShardsStayOnDevices checks that a pass copies only the shards that the devices have no room for, and that its sums
@@ -187,7 +187,7 @@ func TestChainsAreABatch(t *testing.T) {
 		for i := range 6 {
 			positions = append(positions, []float64{0.1, 0.2, 0.3, float64(i) / 10})
 		}
-		if !passtest.Check(t, p.Engine, &pass.Program{Density: s.Sum, Columns: s.Columns, Often: pass.Gradient}, table, positions) {
+		if !passtest.Check(t, p.Engines.Main, &pass.Program{Density: s.Sum, Columns: s.Columns, Often: pass.Gradient}, table, positions) {
 			t.Errorf("devices %q: there is no force", devices)
 		}
 	}

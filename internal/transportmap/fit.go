@@ -55,7 +55,7 @@ type Options struct {
 	// Thorough lengthens a block map's pilot, where slow moves may lie beneath quick ones, as between several optima.
 	// A regression map then tests the tails of more elements.
 	Thorough bool
-	// Engine evaluates a block map. It is wasm, which the caller may have put under a watchdog; nil for plain wasm.
+	// Engine evaluates a block map. The caller may have put it under a watchdog; nil for the host's.
 	Engine engine.Engine
 	// Threads is the most that may evaluate it at once. No result depends on it.
 	Threads int

@@ -51,7 +51,7 @@ func replan(dir string, d results.Draws, m prepared.Model) (*store.Evidence, err
 	if err != nil {
 		return nil, err
 	}
-	if err := m.CheckAgainst(d.Run(), p.Bundle, version.Of(p.Engine)); err != nil {
+	if err := m.CheckAgainst(d.Run(), p.Bundle, version.Of(p.Engines.Main)); err != nil {
 		return nil, err
 	}
 	return Estimate(p, d), nil

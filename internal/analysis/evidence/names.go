@@ -55,7 +55,7 @@ func describeModes(p *prepared.Sampler, estimate bridge.Evidence) (out []store.M
 	if len(estimate.Modes) == 0 {
 		return nil, nil
 	}
-	constrain, err := compiled.NewEvaluator(p.Engine, p.Bundle.Constrain, p.Model.Columns...)
+	constrain, err := compiled.NewEvaluator(p.Engines.Main, p.Bundle.Constrain, p.Model.Columns...)
 	if err != nil {
 		return nil, err
 	}

@@ -139,7 +139,7 @@ func (r *Run) evaluable(ctx context.Context) (*prepared.Sampler, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p, m.CheckAgainst(r.Info, p.Bundle, version.Of(p.Engine))
+	return p, m.CheckAgainst(r.Info, p.Bundle, version.Of(p.Engines.Main))
 }
 
 // RecordChecks checks a run that was downloaded from a cluster, given the plan that it was submitted with. The directory

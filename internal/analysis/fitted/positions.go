@@ -7,5 +7,5 @@ import (
 
 // NewPositions compiles the unconstraining program of a plan, which must have one, for the draws d.
 func NewPositions(p *prepared.Sampler, d results.Draws) (*results.Positions, error) {
-	return results.OpenPositions(p.Engine, p.Bundle.Unconstrain, p.Model.Columns, d)
+	return results.OpenPositions(p.Engines.Main, p.Bundle.Unconstrain, p.Model.Columns, d)
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit/tails"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
@@ -46,7 +45,7 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 		return nil, err
 	}
 	defer func() { err = cmp.Or(density.Close(), err) }() // a failed evaluation explains any other error
-	positions, err := results.OpenPositions(engines.Host(), p.Bundle.Unconstrain, p.Model.Columns, d)
+	positions, err := results.OpenPositions(p.Engines.Host, p.Bundle.Unconstrain, p.Model.Columns, d)
 	if err != nil {
 		return nil, err
 	}

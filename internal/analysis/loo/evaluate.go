@@ -8,9 +8,11 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -22,6 +24,7 @@ const drawsPerTask = 64
 // evaluation computes the log densities of sites for the draws of a run.
 type evaluation struct {
 	source  *Source
+	engine  engine.Engine
 	latent  []results.Array
 	chains  int
 	draws   int // of each chain
@@ -53,6 +56,9 @@ func (s *Source) start(d results.Draws, f *tensor.Func, threads int) (*evaluatio
 		return nil, errNoDraws
 	}
 	var err error
+	if e.engine, err = engines.OpenFor(engines.LOO, plan.LocalEngine(d.Run())); err != nil {
+		return nil, err
+	}
 	if e.latent, err = s.latent(d); err != nil {
 		return nil, err
 	}
@@ -107,7 +113,7 @@ type thread struct {
 }
 
 func (e *evaluation) newThread() (*thread, error) {
-	program, err := e.source.evaluators.get(engines.Host(), e.density, e.source.digest)
+	program, err := e.source.evaluators.get(e.engine, e.density, e.source.digest)
 	if err != nil {
 		return nil, err
 	}

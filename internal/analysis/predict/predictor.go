@@ -111,7 +111,7 @@ type verified struct {
 // verify compiles m, and checks that it made d.
 func verify(d results.Draws, m prepared.Model, likely bool) (*verified, error) {
 	run := d.Run()
-	eng, err := engines.Open(plan.LocalEngine(run), 0)
+	eng, err := engines.OpenFor(engines.Predict, plan.LocalEngine(run))
 	if err != nil {
 		return nil, err
 	}
@@ -192,7 +192,7 @@ func newPrior(m prepared.Model, engineName string, chains, draws int, seed uint6
 	if chains < 1 || draws < 0 {
 		return nil, fmt.Errorf("%d chains of %d prior draws", chains, draws)
 	}
-	eng, err := engines.Open(engineName, 0)
+	eng, err := engines.OpenFor(engines.Predict, engineName)
 	if err != nil {
 		return nil, err
 	}

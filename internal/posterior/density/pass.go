@@ -3,10 +3,12 @@ package density
 // This file evaluates the density of tall data by passes over their shards.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -19,6 +21,7 @@ import (
 // allRows evaluates a density on all rows.
 type allRows struct {
 	ctx     context.Context
+	engine  engine.Engine
 	outside *bundle.Reduced // the model without its rows
 	table   shards.Table
 	threads int
@@ -104,7 +107,7 @@ func (p *allRows) open() (err error) {
 	if s.Sum, err = PromoteFunc(s.Sum, len(s.Shared)+len(s.Columns)); err != nil {
 		return err
 	}
-	p.rows, err = pass.NewPass(engines.Host(), s, r.Columns, p.table, p.threads)
+	p.rows, err = pass.NewPass(cmp.Or(p.engine, engines.Host()), s, r.Columns, p.table, p.threads)
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/coreset"
 	"github.com/drey-sampler/drey/internal/rows/pass"
@@ -27,6 +28,7 @@ const (
 // Options say how passes are made, and what for.
 type Options struct {
 	Context context.Context
+	Engine  engine.Engine // of the passes over all rows; nil for the host's
 	Threads int
 	ForMap  bool // a transport map may be fitted, which needs a more accurate coreset than a search
 	// ForExpansion says that an expansion starts from the mode. Its bits must not depend on whether the rows are streamed.
@@ -89,7 +91,7 @@ func OfTable(m *bundle.Reduced, c *reduce.Cut, table shards.Table, o Options) (*
 	if err != nil {
 		return nil, err
 	}
-	w.pass = &allRows{ctx: o.Context, outside: outside, table: table, threads: o.Threads}
+	w.pass = &allRows{ctx: o.Context, engine: o.Engine, outside: outside, table: table, threads: o.Threads}
 	if table == nil {
 		if table, err = tableOf(outside); err != nil {
 			return nil, err

@@ -98,7 +98,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (
 
 func compileLazily(p *prepared.Sampler) *lazyProgram {
 	return &lazyProgram{sync.OnceValues(func() (*chain.Program, error) {
-		return chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
+		return chain.Compile(p.Engines.Main, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 	}), p.Starts}
 }
 

@@ -23,7 +23,7 @@ func (r *session) migrate(ctx context.Context) error {
 	r.machine.View(func(m *coordinator.Machine) {
 		w, _ := m.Worker(workerName)
 		release = &coordinator.Release{Worker: workerName, Leases: w.Held}
-		move = m.MoveTo(coordinator.RunID(r.id), worker.Class(r.plan.Engine, build.Drey()), func(pack uint32) (least, most uint64) {
+		move = m.MoveTo(coordinator.RunID(r.id), worker.Class(r.plan.Engines.Main, build.Drey()), func(pack uint32) (least, most uint64) {
 			least, most, err := r.partialDraws(m, pack)
 			broken = errors.Join(broken, err)
 			return least, most

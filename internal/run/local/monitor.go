@@ -118,7 +118,7 @@ func (w *monitor) first(i int) int64 { return w.firsts[i].Load() }
 // record writes the timings and the use of devices so far into a run's description.
 func (w *monitor) record(run *store.Run) {
 	run.Seconds = w.seconds()
-	run.Device = w.used.Add(engines.Usage(w.plan.Engine))
+	run.Device = w.used.Add(engines.Usage(w.plan.Engines.Main))
 }
 
 // seconds returns the run's timings so far. The wall time of the chains is split between warmup and sampling in

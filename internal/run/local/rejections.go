@@ -126,7 +126,7 @@ func replay(ctx context.Context, p *prepared.Sampler, d results.Draws, blocks bl
 	if len(p.Config.Transport.Text)+len(p.Config.Map.Text) > 0 || p.Run.Manifest.Dimension != p.Bundle.Manifest.Dimension {
 		return nil, nil // the chains move in other coordinates than the model's
 	}
-	r, err := chain.NewReplayer(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain)
+	r, err := chain.NewReplayer(p.Engines.Main, p.Run.Bundle, p.Run.Columns, p.Chain)
 	if r == nil {
 		return nil, err
 	}

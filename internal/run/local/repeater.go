@@ -74,7 +74,7 @@ func (p *sharedPlan) programFor(seed uint64) (*chain.Program, error) {
 	if p.program == nil {
 		cfg := p.Chain
 		cfg.Seed = seed
-		return chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, cfg, p.Starts)
+		return chain.Compile(p.Engines.Main, p.Run.Bundle, p.Run.Columns, cfg, p.Starts)
 	}
 	shared, err := p.program()
 	if err != nil {

@@ -181,7 +181,7 @@ func Replan(dir string, run *store.Run, more ContinueOptions, m prepared.Model) 
 	if err != nil {
 		return nil, err
 	}
-	if err := m.CheckAgainst(run, p.Bundle, version.Of(p.Engine)); err != nil {
+	if err := m.CheckAgainst(run, p.Bundle, version.Of(p.Engines.Main)); err != nil {
 		return nil, &changedError{err}
 	}
 	return p, nil

@@ -246,11 +246,11 @@ func (r *session) begin(ctx context.Context, conn transport.Transport, run *stor
 			err = r.resume(ctx, conn, &state)
 		}
 	} else if err = r.submit(ctx, conn, run); err == nil && r.stored != nil && !r.stored.Fresh() { // its log was lost
-		err = commitStored(r.machine, r.stored, worker.Class(r.plan.Engine, build.Drey()))
+		err = commitStored(r.machine, r.stored, worker.Class(r.plan.Engines.Main, build.Drey()))
 		holdDraws(r.machine, r.stored)
 	}
 	if err == nil && (known || run.State != store.Running) {
-		makers, now := r.makers(), version.Of(r.plan.Engine)
+		makers, now := r.makers(), version.Of(r.plan.Engines.Main)
 		err = r.blocks.Update(func(run *store.Run) {
 			run.Settings.Draws, run.State, run.Error, run.StoppedAfter = r.plan.Config.Draws, store.Running, "", ""
 			if !version.SameBits(run.Versions, now) && (!known || r.needsDraws(&state)) {
@@ -408,7 +408,7 @@ func (r *session) worker() worker.Config {
 	state, _ := stateOf(r.machine)
 	return worker.Config{
 		Name: workerName, Version: build.Drey(), Slots: slots(p), Packs: min(packs, prepared.MaxPacks), Uncommitted: r.pending(&state.Spec),
-		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engine, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
+		Backlog: r.backlog(&state.Spec), Cuts: r.cuts, Engine: p.Engines.Main, Lanes: p.Chain.Batch > 0, Local: func(transport.Digest) *job.Job { return own }, Watcher: r.monitor,
 		Own: true, Stored: r.objects != nil && !r.hasLiveDiagnostics(), Notice: p.Config.Notice, Admit: r.admit,
 		Log:     slog.New(slog.DiscardHandler),
 		Packing: r.storedPacking(), Packed: r.recordPacking,

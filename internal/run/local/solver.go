@@ -29,7 +29,7 @@ func solverNote(p *prepared.Sampler, d results.Draws) (note string, err error) {
 	if len(points) == 0 || err != nil {
 		return "", err
 	}
-	ends, err := compiled.NewEvaluator(p.Engine, watch, p.Model.Columns...)
+	ends, err := compiled.NewEvaluator(p.Engines.Main, watch, p.Model.Columns...)
 	if err != nil {
 		return "", err
 	}

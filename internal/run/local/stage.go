@@ -56,7 +56,7 @@ func StageOf(tell func(text string, took time.Duration), text func() string) (en
 // compilingStage is Stage for the compilation of a run. XLA always takes seconds, so there it is reported at once.
 func compilingStage(p *prepared.Sampler) (end func()) {
 	tell, text := p.Config.Stage, compiling(p)
-	if tell == nil || !engines.Of(p.Engine).CompilesSlowly {
+	if tell == nil || !engines.Of(p.Engines.Main).CompilesSlowly {
 		return Stage(tell, text)
 	}
 	tell(text, 0)

@@ -134,7 +134,7 @@ func Model(ctx context.Context, m prepared.Model, c Config) (*Report, error) {
 	if err := compileAll(p); err != nil {
 		return nil, err
 	}
-	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engine, narrow: m.Precision() != model.F64}
+	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engines.Main, narrow: m.Precision() != model.F64}
 	err = k.compileDensity()
 	defer k.density.Close()
 	defer k.values.Close()
@@ -173,7 +173,7 @@ func (k *checker) run(seed uint64) (*Report, error) {
 
 // compileAll verifies that the engine can compile the sampler and the predictive program, and that each fits in memory.
 func compileAll(p *prepared.Sampler) error {
-	program, err := chain.Compile(p.Engine, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
+	program, err := chain.Compile(p.Engines.Main, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts[:1])
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func compileAll(p *prepared.Sampler) error {
 	if p.Bundle.Predictive == nil || err != nil {
 		return err
 	}
-	draw, err := compiled.NewEvaluator(p.Engine, p.Bundle.Predictive)
+	draw, err := compiled.NewEvaluator(p.Engines.Main, p.Bundle.Predictive)
 	if err != nil {
 		return fmt.Errorf("predictive draws can't be made: %w", err)
 	}

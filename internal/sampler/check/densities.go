@@ -68,8 +68,8 @@ func WriteDensities(ctx context.Context, w io.Writer, m prepared.Model, cfg plan
 	if err != nil {
 		return err
 	}
-	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engine}
-	if k.density, err = compiled.NewEvaluator(p.Engine, p.Run.LogDensity, p.Run.Columns...); err != nil {
+	k := &checker{ctx: ctx, plan: p, model: m, bundle: p.Bundle, engine: p.Engines.Main}
+	if k.density, err = compiled.NewEvaluator(p.Engines.Main, p.Run.LogDensity, p.Run.Columns...); err != nil {
 		return err
 	}
 	defer k.density.Close()

@@ -15,7 +15,7 @@ import (
 // Memory returns an error if one gradient of a plan needs more than the given bytes of free memory. It allocates none
 // of them. A plan for a GPU or TPU always passes, because its arrays are on the device.
 func Memory(p *prepared.Sampler, free int64) error {
-	if engines.Of(p.Engine).Device {
+	if engines.Of(p.Engines.Main).Device {
 		return nil
 	}
 	need, largest := compiled.PeakBytes(p.Run.Bundle.LogDensity.Body)
@@ -29,7 +29,7 @@ func Memory(p *prepared.Sampler, free int64) error {
 // SamplerBytes returns the memory that the default engine has planned for a compiled sampler on so many threads. It is
 // 0 for other engines.
 func SamplerBytes(p *prepared.Sampler, program *chain.Program, threads int) int64 {
-	if !engines.Of(p.Engine).Host {
+	if !engines.Of(p.Engines.Main).Host {
 		return 0
 	}
 	f, batch := program.Footprint(), max(1, p.Chain.Batch)

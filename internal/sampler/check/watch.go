@@ -34,7 +34,7 @@ func outputsAt(p *prepared.Sampler, positions [][]float64, generated bool) (out 
 	if f == nil || err != nil {
 		return nil, err
 	}
-	e, err := compiled.NewEvaluator(p.Engine, f)
+	e, err := compiled.NewEvaluator(p.Engines.Main, f)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func countRejections(all []output, points string) (lines []string) {
 // initialPoints passes the initial points that a chain tries to visit, in order, until it returns false. If all sites
 // are given, there is only one.
 func initialPoints(p *prepared.Sampler, start chain.Start, seed uint64, index int, visit func([]float64) bool) error {
-	e, err := compiled.NewEvaluator(p.Engine, start.Init, p.Model.Columns...)
+	e, err := compiled.NewEvaluator(p.Engines.Main, start.Init, p.Model.Columns...)
 	if err != nil {
 		return err
 	}

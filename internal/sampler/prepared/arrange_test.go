@@ -77,7 +77,7 @@ func TestArrangedRows(t *testing.T) {
 		for _, c := range p.Run.Columns {
 			in = append(in, c.Bytes)
 		}
-		out, err := compiled.Evaluate(p.Engine, p.Run.LogDensity, in)
+		out, err := compiled.Evaluate(p.Engines.Main, p.Run.LogDensity, in)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -99,7 +99,7 @@ func (b *builder) runAudit() error {
 		o.SubsampleBudget = b.AuditBudget(seconds)
 		o.SubsampleBudget.Total = total
 	}
-	if o.Engine, err = b.watched(d.Run); err != nil {
+	if o.Engine, err = b.watched(engines.Modes, d.Run); err != nil {
 		return err
 	}
 	if o.Starts, err = b.givenPositions(); err != nil {
@@ -208,12 +208,12 @@ func (b *builder) hostThreads() int {
 	return min(b.allThreads(), runtime.GOMAXPROCS(0))
 }
 
-// watched returns the engine for a model with loops of unknown length, and otherwise nil. An interrupt ends such a loop,
+// watched returns the engine of a stage, under a watchdog if the model has loops of unknown length. An interrupt ends such a loop,
 // and so does loopTimeout. NUTS then runs, and names the loop if it meets it too.
-func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
+func (b *builder) watched(stage engines.Stage, run *model.Reduced) (engine.Engine, error) {
 	timeout, err := b.loopTimeout()
 	if err != nil || !b.Bundle.LogDensity.Body.Contains(tensor.OpWhile) {
-		return nil, err
+		return b.Engines.For(stage), err
 	}
 	w := watchdog.New(watchdog.Config{
 		LogDensity: run.LogDensity,
@@ -223,7 +223,7 @@ func (b *builder) watched(run *model.Reduced) (engine.Engine, error) {
 		Halted:     func() bool { return b.given.Context.Err() != nil },
 	})
 	w.Hold()
-	return w.Engine(engines.Host()), nil
+	return w.Engine(b.Engines.For(stage)), nil
 }
 
 // givenPositions returns the initial positions that the user has asked for, if any.
@@ -244,7 +244,7 @@ func (b *builder) givenPositions() (positions [][]float64, err error) {
 		for _, k := range init.columns {
 			in = append(in, columns[k].Bytes)
 		}
-		out, err := compiled.Evaluate(engines.Host(), init.f, in)
+		out, err := compiled.Evaluate(b.Engines.Host, init.f, in)
 		if err != nil {
 			return nil, err
 		}

@@ -57,7 +57,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 		}
 	}
 	recorded := p.Config.Settings
-	recorded.Engine, recorded.Precision, recorded.Batch = p.Engine.Name(), string(p.Model.Precision()), p.Batch
+	recorded.Engine, recorded.Precision, recorded.Batch = p.Engines.Main.Name(), string(p.Model.Precision()), p.Batch
 	recorded.StreamRows = plan.No
 	reasons := map[string]string{}
 	maps.Copy(reasons, p.Reasons)
@@ -69,7 +69,7 @@ func (p *Sampler) Outline() (store.Run, error) {
 	}
 	return store.Run{
 		Language: string(p.Model.Language), Like: p.Config.Like,
-		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engine),
+		Format: store.FormatVersion, Model: p.Model.Name, Program: p.Model.Program, Seed: *p.Config.Seed, Versions: version.Of(p.Engines.Main),
 		Digest: p.Bundle.Digest, Settings: recorded,
 		Defaults: reasons, Schema: schema, State: store.Running, Created: p.Began.UTC().Format(time.RFC3339), SubsampleOf: p.subsampleOf(),
 		Events: p.Model.Events, ReferenceLevels: p.Model.References, Table: p.Model.Table,

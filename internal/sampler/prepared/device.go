@@ -17,7 +17,7 @@ const (
 
 // suitEngine calls suitDevice if the chains of a local run are on one.
 func (p *Sampler) suitEngine() error {
-	if !engines.OnDevice(p.Engine) {
+	if !engines.OnDevice(p.Engines.Main) {
 		return nil
 	}
 	return p.suitDevice()

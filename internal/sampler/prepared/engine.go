@@ -26,7 +26,7 @@ func (p *Sampler) ChooseEngine() error {
 		return err
 	}
 	p.adopt(v)
-	if slow := engines.Slow(p.Engine.Name()); slow != "" {
+	if slow := engines.Slow(p.Engines.Main.Name()); slow != "" {
 		p.notify(slow)
 	}
 	return nil
@@ -60,7 +60,7 @@ func (p *Sampler) adopt(v engineVerdict) {
 		reasons = append(slices.DeleteFunc(reasons, func(why string) bool { return why == p.UnusedGPU }), "the GPU is unused: "+p.UnusedGPU)
 	}
 	if len(reasons) > 0 {
-		p.notify(EngineLabel + p.Engine.Name() + ": " + strings.Join(reasons, "; "))
+		p.notify(EngineLabel + p.Engines.Main.Name() + ": " + strings.Join(reasons, "; "))
 	}
 	if after := p.Record(); after != nil && after.Summary != before.Summary {
 		p.notify(PlanLabel + after.Summary)
@@ -72,7 +72,7 @@ var hasGPU = func() bool { return plugin.Present("cuda") }
 
 // whyNoGPU returns plan.Plan.UnusedGPU, once the verdict has been applied.
 func (p *Sampler) whyNoGPU(v engineVerdict) string {
-	if engines.Of(p.Engine).Device || !hasGPU() {
+	if engines.Of(p.Engines.Main).Device || !hasGPU() {
 		return ""
 	}
 	if given := p.Config.Engine; given != engines.Auto && given != engines.XLA {
@@ -133,7 +133,7 @@ func (p *Sampler) choose() (engineVerdict, error) {
 		c.minRatio = max(c.minRatio, most.algebra/bound)
 	}
 	threads := min(q.Config.Threads(), q.Config.Chains)
-	seconds, err := chain.GradientSeconds(q.Engine, q.Run.Bundle, q.Run.Columns, max(1, q.Chain.Batch), threads, math.Inf(1))
+	seconds, err := chain.GradientSeconds(q.Engines.Main, q.Run.Bundle, q.Run.Columns, max(1, q.Chain.Batch), threads, math.Inf(1))
 	switch {
 	case err == nil:
 		c.wasm = seconds

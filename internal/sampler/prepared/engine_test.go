@@ -226,7 +226,7 @@ func TestAutoWithXLA(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s := run.Settings; s.Engine != xla.Prefix+"cpu" || s.Batch != 3 || p.Chain.Batch != 3 || run.Versions.CodeGenerator != version.Of(p.Engine).CodeGenerator {
+	if s := run.Settings; s.Engine != xla.Prefix+"cpu" || s.Batch != 3 || p.Chain.Batch != 3 || run.Versions.CodeGenerator != version.Of(p.Engines.Main).CodeGenerator {
 		t.Errorf("recorded: %+v", s)
 	}
 	if again := plan.ConfigOf(&run); again.Engine != xla.Prefix+"cpu" || again.Batch != 3 {

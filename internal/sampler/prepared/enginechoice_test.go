@@ -137,7 +137,7 @@ func TestSecondPlan(t *testing.T) {
 	choice := &engineChoice{platform: "cuda", leapfrogs: 1, waits: -1} // XLA wins, whatever the times
 	p.adopt(p.trySampler(movedTo(t, q, device{}), choice))
 	timed := choice.wasmStep > 0 && choice.step.seconds > 0 && !math.IsInf(choice.wasmStep, 0)
-	if !timed || !engines.Of(p.Engine).Vectorises() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
-		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engine.Name(), choice, said)
+	if !timed || !engines.Of(p.Engines.Main).Vectorises() || p.Form != plan.InChains || !strings.HasSuffix(said, PlanLabel+p.Record().Summary+"\n") {
+		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engines.Main.Name(), choice, said)
 	}
 }

@@ -56,7 +56,7 @@ func (p *Sampler) forXLA() (*Sampler, error) {
 func (p *Sampler) trySampler(trial *Sampler, c *engineChoice) engineVerdict {
 	step, err := trial.stepSeconds()
 	if err != nil {
-		return unusable(trial.Engine.Name(), err)
+		return unusable(trial.Engines.Main.Name(), err)
 	}
 	if c.wasmStep, err = p.stepSeconds(); err != nil {
 		return engineVerdict{onXLA: trial, why: err.Error()}
@@ -77,7 +77,7 @@ func unusable(name string, why error) engineVerdict {
 // on returns a copy of the sampler for an XLA engine.
 func (p *Sampler) on(eng engine.Engine) (*Sampler, error) {
 	q := *p
-	q.Engine, q.Plan = eng, p.OnXLA()
+	q.Engines.Main, q.Plan = eng, p.OnXLA()
 	q.Chain.HalveSteps = q.Config.HalveSteps
 	if err := q.suitEngine(); err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (p *Sampler) on(eng engine.Engine) (*Sampler, error) {
 // stepSeconds compiles the sampler as a worker would, and returns its time per chain and leapfrog step.
 func (p *Sampler) stepSeconds() (seconds float64, err error) {
 	err = chain.Guard(func() (err error) {
-		program, err := chain.CompileToFit(p.Engine, chain.Inputs{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Starts: p.Starts}, p.Chain, p.Slots())
+		program, err := chain.CompileToFit(p.Engines.Main, chain.Inputs{Bundle: p.Run.Bundle, Columns: p.Run.Columns, Starts: p.Starts}, p.Chain, p.Slots())
 		if err != nil {
 			return err
 		}
@@ -101,7 +101,7 @@ func (p *Sampler) stepSeconds() (seconds float64, err error) {
 
 // Slots returns how many packs a local run advances at once: one per device, or else one per thread.
 func (p *Sampler) Slots() int {
-	if n := engine.DevicesOf(p.Engine).Count; n > 0 {
+	if n := engine.DevicesOf(p.Engines.Main).Count; n > 0 {
 		return min(n, p.Packs())
 	}
 	return min(p.Config.Threads(), p.Packs())

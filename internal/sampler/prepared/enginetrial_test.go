@@ -52,8 +52,8 @@ func TestTrySampler(t *testing.T) {
 		if !strings.Contains(said, c.says) || c.refusal == nil && !(choice.wasmStep > 0 && choice.step.seconds > 0) {
 			t.Errorf("%q and %+v, want %q", said, choice, c.says)
 		}
-		if engines.Of(p.Engine).Vectorises() != c.wins || (p.Chain.HalveSteps == plan.No) != c.wins || (p.Batch == 2 && p.Slots() == 3) != c.wins {
-			t.Errorf("%s: %s in %d packs of %d, halving %s", said, p.Engine.Name(), p.Slots(), p.Batch, p.Chain.HalveSteps)
+		if engines.Of(p.Engines.Main).Vectorises() != c.wins || (p.Chain.HalveSteps == plan.No) != c.wins || (p.Batch == 2 && p.Slots() == 3) != c.wins {
+			t.Errorf("%s: %s in %d packs of %d, halving %s", said, p.Engines.Main.Name(), p.Slots(), p.Batch, p.Chain.HalveSteps)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (b *builder) deriveFacts() (err error) {
 	if b.base, err = b.target(); err != nil {
 		return err
 	}
-	b.wholeBatches = engines.Of(b.Engine).Vectorises() || c.Lanes
+	b.wholeBatches = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
 	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.Rows.prepare(m, *c) })
 	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
@@ -50,8 +50,8 @@ func (b *builder) deriveFacts() (err error) {
 	f.DataBytes, f.SufficientStatistics = int64(bytesOf(b.base.Read)), len(b.base.Sums) > 0
 	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
-	f.XLA = engines.Of(b.Engine).Vectorises() || c.Lanes
-	f.Device = engines.Of(b.Engine).Device
+	f.XLA = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
+	f.Device = engines.Of(b.Engines.Main).Device
 	f.Mixed = m.Precision() == model.Mixed
 	if c.AutoChains {
 		f.Starts = listedStarts(c.Init)

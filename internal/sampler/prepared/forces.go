@@ -52,7 +52,7 @@ func (b *builder) forceError(m *transportmap.Map) (_ float64, err error) {
 		return 0, err
 	}
 	starts := slices.Collect(slices.Chunk(columns[0].Array().Float64s(), columns[0].Shape[1]))
-	rows, err := pass.NewPass(engines.Host(), run.Surrogate, run.Columns, table, b.hostThreads())
+	rows, err := pass.NewPass(b.Engines.For(engines.AllRows), run.Surrogate, run.Columns, table, b.hostThreads())
 	if err != nil {
 		return 0, err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -81,7 +82,7 @@ func (b *builder) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
 // fitMode fits a map to a run that is restricted to one mode of p: a regression map, or else a block map.
 func (b *builder) fitMode(run *model.Reduced, p *marginal.Problem, mode audit.SeparateMode) (r *transportmap.Result, err error) {
 	o := transportmap.Options{TargetAccept: b.given.TargetAccept, Seed: *b.given.Seed, Chains: b.MapChains(), Threads: b.hostThreads(), Thorough: true}
-	if o.Engine, err = b.watched(run); err != nil {
+	if o.Engine, err = b.watched(engines.MapFit, run); err != nil {
 		return nil, err
 	}
 	err = errNoKindOfMap

@@ -10,7 +10,6 @@ import (
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
@@ -54,7 +53,7 @@ func (p *Sampler) loopSeconds() (float64, error) {
 		return 0, err
 	}
 	// The meter ends the loops. A time limit would make the plan, and so the draws, depend on the machine's speed.
-	e, err := compiled.NewEvaluator(watchdog.Untimed(engines.Host()), f, p.Model.Columns...)
+	e, err := compiled.NewEvaluator(watchdog.Untimed(p.Engines.Host), f, p.Model.Columns...)
 	if err != nil {
 		return 0, err
 	}

@@ -71,7 +71,7 @@ func (p *Sampler) Manifest(run *store.Run) (*transport.Manifest, error) {
 	if p.Chain.Batch > 0 {
 		rows, seconds = max(rows, min(packRows, maxPackBytes/row)), packSeconds
 	}
-	onDevice := engines.OnDevice(p.Engine)
+	onDevice := engines.OnDevice(p.Engines.Main)
 	if onDevice {
 		rows, seconds = max(rows, deviceBlockRows(row)), packSeconds
 	}

@@ -126,7 +126,7 @@ func (p *Sampler) OpenDensity() (*density.Optimiser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return density.OpenOptimiser(engines.Host(), run.Bundle, run.Columns, density.History)
+	return density.OpenOptimiser(p.Engines.For(engines.Modes), run.Bundle, run.Columns, density.History)
 }
 
 // normalisedRun returns the model's bundle with all normalising constants and in its own coordinates. That is usually

@@ -61,7 +61,7 @@ func (p *Sampler) batchOn(eng engine.Engine) (chains int, why string) {
 // setBatch sets the pack width once the engine is known, and records the reasons for both.
 func (p *Sampler) setBatch() {
 	var why string
-	if p.Batch, why = p.batchOn(p.Engine); why != "" && !p.Config.Stored {
+	if p.Batch, why = p.batchOn(p.Engines.Main); why != "" && !p.Config.Stored {
 		p.Reasons["batch"] = why
 	}
 	if p.Chain.Batch = 0; p.Batch > 1 {
@@ -69,7 +69,7 @@ func (p *Sampler) setBatch() {
 	}
 	switch {
 	case p.Config.Engine != engines.Auto:
-	case engines.Of(p.Engine).Vectorises():
+	case engines.Of(p.Engines.Main).Vectorises():
 		p.Reasons["engine"] = "XLA is installed, and measured faster than wasm or can run a model that wasm cannot"
 	default:
 		p.Reasons["engine"] = "wasm needs no installation and compiles quickly, and no XLA engine was measured to be faster"

@@ -124,7 +124,7 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 		facts:    x.Facts,
 		dominant: x.Dominant,
 	}
-	b.Engine = engines.Host()
+	b.Engines = engines.SetOf(engines.Host())
 	b.rows = func() (shards.Table, error) { return call.Rows, nil }
 	if b.base, err = b.withSufficientStatistics(b.Bundle); err != nil {
 		return nil, err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -107,6 +108,7 @@ func (p *Sampler) posteriorOptions() density.Options {
 	c := &p.given
 	return density.Options{
 		Context:      c.Context,
+		Engine:       p.Engines.For(engines.AllRows),
 		Threads:      cmp.Or(p.threads, c.Threads()),
 		ForMap:       c.Kernel == plan.KernelAuto || c.Traits().FitsMap,
 		ForExpansion: c.Traits().Likelihood != settings.FullLikelihood,

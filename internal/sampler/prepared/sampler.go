@@ -14,7 +14,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
@@ -33,14 +32,14 @@ import (
 // Sampler is a run before its chains exist: its plan, and the programs that execute it.
 type Sampler struct {
 	plan.Plan
-	Model  Model
-	Engine engine.Engine
-	Bundle *model.Bundle
-	Run    *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
-	Starts []chain.Start
-	Chain  chain.Config
-	Batch  int // chains per pack
-	Began  time.Time
+	Model   Model
+	Engines engines.Set
+	Bundle  *model.Bundle
+	Run     *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
+	Starts  []chain.Start
+	Chain   chain.Config
+	Batch   int // chains per pack
+	Began   time.Time
 	// Seconds are those of the stages before compilation.
 	Seconds store.Seconds
 
@@ -167,10 +166,11 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	}
 	cfg = cfg.Provisional()
 	p := &Sampler{Plan: plan.Plan{Config: cfg}, Model: m, given: cfg}
-	if p.Engine, err = engines.Open(cfg.Engine, cfg.GPUMemory); err != nil {
+	eng, err := engines.Open(cfg.Engine, cfg.GPUMemory)
+	if err != nil {
 		return nil, err
 	}
-	p.Engine = engines.WithThreads(p.Engine, cfg.Threads())
+	p.Engines = engines.SetOf(engines.WithThreads(eng, cfg.Threads()))
 	if cfg.AutoChains {
 		cfg.Chains = cmp.Or(listedStarts(cfg.Init), cfg.Chains)
 	}

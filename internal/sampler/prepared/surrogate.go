@@ -59,12 +59,12 @@ func (b *builder) expandRows() error {
 		if sub.Plate, sub.Size, err = b.subsample(); err != nil {
 			return &plan.InputError{Err: message.Errorf("--kernel %s: %w", c.Kernel, err)}
 		}
-		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, sub, warn)
+		b.expanded, x.Failure = surrogate.Subsampled(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.dominant, sub, warn)
 		x.Subsample, x.Blocks = fmt.Sprintf("%s=%d", sub.Plate, sub.Size), sub.Blocks
 	} else if rows != nil {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.base, rows, c.Threads(), known, b.dominant, warn)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.base, rows, c.Threads(), known, b.dominant, warn)
 	} else {
-		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engine, b.forShards(), nil, c.Threads(), known, b.dominant, warn)
+		b.expanded, x.Failure = surrogate.Of(c.Context, b.Engines.Main, b.forShards(), nil, c.Threads(), known, b.dominant, warn)
 	}
 	switch {
 	case x.Failure == nil:

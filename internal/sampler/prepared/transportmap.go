@@ -3,6 +3,7 @@ package prepared
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
@@ -84,7 +85,7 @@ func (b *builder) attemptMap(starts pilotStarts) (*attempt, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	if o.Engine, err = b.watched(run); err != nil {
+	if o.Engine, err = b.watched(engines.MapFit, run); err != nil {
 		return nil, err
 	}
 	fit.Reason = chain.Guard(func() (err error) {

@@ -86,7 +86,7 @@ func (p *Sampler) lastValues(positions [][]float64) (map[string][][]float64, err
 	if !slices.ContainsFunc(b.Manifest.Sites, isUnstored) {
 		return nil, nil
 	}
-	constrain, err := compiled.NewEvaluator(p.Engine, b.Constrain, p.Run.Columns...)
+	constrain, err := compiled.NewEvaluator(p.Engines.Main, b.Constrain, p.Run.Columns...)
 	if err != nil {
 		return nil, err
 	}

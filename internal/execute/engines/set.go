@@ -1,0 +1,44 @@
+package engines
+
+import "github.com/drey-sampler/drey/internal/engine"
+
+// Set holds the engines of a run.
+type Set struct {
+	Main engine.Engine // runs the chains, and their passes over the rows
+	Host engine.Engine // runs small programs
+}
+
+// SetOf returns the engines of a run whose chains are on main.
+func SetOf(main engine.Engine) Set { return Set{Main: main, Host: Host()} }
+
+// A Stage is heavy work before or after sampling.
+type Stage int
+
+// The stages.
+const (
+	Modes   Stage = iota // the searches for modes, and a regression map, which continues from the audit's sessions
+	MapFit               // the fit of another transport map, and its pilot chains
+	AllRows              // the exact passes over many rows, which Modes, MapFit and Checks share
+	Checks               // the log densities of the check of the tails
+	LOO                  // the pointwise log likelihood, also for the check of the priors
+	Predict              // predictive draws
+)
+
+// onMain has the stages that follow the chains to their engine. The others stay on the host.
+var onMain = map[Stage]bool{Predict: true}
+
+// For returns the engine of a stage.
+func (s Set) For(stage Stage) engine.Engine {
+	if onMain[stage] {
+		return s.Main
+	}
+	return s.Host
+}
+
+// OpenFor is For for a stored run, given the name of its main engine. It opens that only if the stage needs it.
+func OpenFor(stage Stage, main string) (engine.Engine, error) {
+	if onMain[stage] {
+		return Open(main, 0)
+	}
+	return Host(), nil
+}
