@@ -1,10 +1,12 @@
 package engines_test
 
 import (
+	"math"
 	"slices"
 	"sync/atomic"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
@@ -60,6 +62,20 @@ func TestTraitsByName(t *testing.T) {
 	for name, isDevice := range map[string]bool{"xla:cuda 0.11 H200": true, "xla:rocm": true, "xla:cpu 0.11": false, "xla": false, "auto": false} {
 		if engines.Named(name).Device != isDevice {
 			t.Errorf("%s has the traits %+v", name, engines.Named(name))
+		}
+	}
+}
+
+// TestCosts checks that the host's price is the bound itself, and that a device pays for the scarcer of memory and arithmetic.
+func TestCosts(t *testing.T) {
+	e := workload.Estimate{Seconds: 0.1, Kernels: 40, Bytes: 1e6, SharedBytes: 4e9}
+	if got := engines.Of(engines.Host()).Costs.Seconds(e, 1); got != e.Seconds {
+		t.Errorf("the host takes %v s, want %v", got, e.Seconds)
+	}
+	const launches = 40 * 50e-6 / 30
+	for chains, want := range map[int]float64{1: launches + 4.001e9/4e12, 100: launches + 100*0.1/1000} {
+		if got := engines.Named("xla:cuda").Costs.Seconds(e, chains); math.Abs(got/want-1) > 1e-12 {
+			t.Errorf("%d chains take %v s on a device, want %v", chains, got, want)
 		}
 	}
 }

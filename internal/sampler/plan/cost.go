@@ -4,6 +4,8 @@ import (
 	"math"
 
 	"github.com/drey-sampler/drey/internal/compiler/workload"
+	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // This file is the static cost model. Its times are upper bounds on wasm, several times the measured values
@@ -66,3 +68,12 @@ func (p *Plan) AffordsBlockMap(seconds, stiffness float64) error {
 	return unless(!p.auto() || blockGradients*seconds < gradients*p.Facts.GradientSeconds,
 		"its pilot would take more than a tenth of the time of NUTS")
 }
+
+// StepSeconds returns the time of a leapfrog step of a pack of chains on an engine.
+func StepSeconds(c engines.Costs, gradient workload.Estimate, chains int) float64 {
+	gradient.Kernels += stepKernels
+	return c.Seconds(gradient, chains)
+}
+
+// Estimate returns the work of one of the model's programs. They all share its loops, and so their count.
+func (l Loops) Estimate(f *tensor.Func) workload.Estimate { return workload.Of(f.Body, l.Iterations) }

@@ -117,14 +117,12 @@ const (
 	nutsPerStiffness = 8
 )
 
-// What a step costs on a GPU or TPU. Estimates that no device has confirmed, with no case on either side (ADR 0096).
+// The kernels that a GPU or TPU launches. Estimates, with no case on either side (ADR 0096).
 const (
-	// DeviceStepSeconds is a lower bound on a pack's leapfrog step: 25 kernels of 2 µs each.
-	DeviceStepSeconds = 50e-6
-	// An iteration of a sequential loop takes deviceLoopSeconds, or five kernels, however little it computes.
-	deviceLoopSeconds = 10e-6
-	// Arithmetic is deviceSpeedup times as fast as its bound on wasm: half a TFLOP/s.
-	deviceSpeedup = 1000
+	// A leapfrog step has stepKernels besides those of its gradient, which has fewestGradientKernels in a small model.
+	stepKernels, fewestGradientKernels = 25, 5
+	// An iteration of a map's sequential loop has loopKernels, however little it computes.
+	loopKernels = 6
 )
 
 // How chains run under a map.

@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/marginal"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
@@ -144,8 +146,8 @@ func (p *Plan) mapCost(fit *MapFit) float64 {
 
 // deviceLoopCost returns the time of a map's sequential loops on a GPU or TPU, in leapfrog steps without the map.
 func (p *Plan) deviceLoopCost(fit *MapFit) float64 {
-	arithmetic := float64(p.MapChains()) * p.stepSeconds(p.Facts.GradientSeconds) / deviceSpeedup
-	return deviceLoopSeconds * float64(fit.LoopSteps) / (DeviceStepSeconds + arithmetic)
+	gradient := workload.Estimate{Seconds: p.stepSeconds(p.Facts.GradientSeconds), Kernels: fewestGradientKernels}
+	return engines.DeviceCosts.Kernel * loopKernels * float64(fit.LoopSteps) / StepSeconds(engines.DeviceCosts, gradient, p.MapChains())
 }
 
 // HasSequentialMap reports whether a GPU or TPU would spend most of a step in the loops of a new run's transport map.

@@ -91,7 +91,7 @@ func (b *builder) runAudit() error {
 	}
 	o.Budget.Total = b.AuditTotal(d.TableRows, b.facts.GradientSeconds, 1)
 	if d.Subsample != nil {
-		seconds := gradientBound(d.Subsample, b.facts.Loops)
+		seconds := b.facts.Loops.Estimate(d.Subsample.LogDensity).Seconds
 		total := b.AuditTotal(d.TableRows, seconds, d.Weight)
 		if d.Tall != nil { // the rows that a map needs must not make the search coarser
 			seconds /= d.Tall.Surplus

@@ -4,6 +4,7 @@ package prepared
 
 import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 )
 
@@ -43,15 +44,22 @@ func (p *Sampler) suitDevice() error {
 // drawSeconds returns a rough upper bound on the time of a transition of a pack.
 func (p *Sampler) drawSeconds(width int, onDevice bool) float64 {
 	step := p.GradientSeconds() * float64(width)
-	if onDevice && !usesPasses(p.Config) { // the host drives a pass, shard by shard
-		step = plan.DeviceStepSeconds + step/blockSpeedup
+	costs := engines.DeviceCosts
+	switch {
+	case !onDevice:
+	case usesPasses(p.Config): // the host drives a pass, with a call for each shard
+		step += float64(costs.Call * float64(p.Facts.Rows/pass.ShardRows))
+	default:
+		costs.Byte *= slowCard
+		costs.Operation *= slowCard
+		step = plan.StepSeconds(costs, p.Facts.Loops.Estimate(p.Run.LogDensity), width)
 	}
 	return plan.TypicalSteps * step
 }
 
-// blockSpeedup is a lower bound on a device's speed, as a multiple of the bound on wasm. It is a tenth of the plan's
-// estimate, for cards with slow f64: a block that takes too long delays checkpoints, and one that is too short costs little.
-const blockSpeedup = 100
+// slowCard is how much slower the memory and the f64 arithmetic of a consumer's card may be. A block that takes too long delays
+// checkpoints, and one that is too short costs little.
+const slowCard = 10
 
 // deviceBlockRows returns the most draws of each chain in a device's block, given the bytes of a draw of all chains.
 func deviceBlockRows(rowBytes int) int {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
@@ -88,7 +89,7 @@ func (p *Sampler) whyNoGPU(v engineVerdict) string {
 	} else if err != nil {
 		return err.Error()
 	}
-	if best, _ := accelerator(); best == "cpu" {
+	if best, _ := accelerator(); engines.Named(xla.Prefix + best).CPU {
 		return plugin.Variable + " names a plugin for CPUs"
 	}
 	return v.why
@@ -99,38 +100,38 @@ func (p *Sampler) whyNoGPU(v engineVerdict) string {
 // memory goes to XLA. p itself stays as it is.
 func (p *Sampler) choose() (engineVerdict, error) {
 	platform, ok := accelerator()
+	onCPU := engines.Named(xla.Prefix + platform).CPU
 	switch {
 	case p.Config.Engine != engines.Auto || !ok:
 		return obviously("there is no choice"), nil
 	case p.HasSequentialMap():
 		return obviously("the transport map has sequential solves, which suit a CPU"), nil
-	case platform == "cpu" && p.UsesMap:
+	case onCPU && p.UsesMap:
 		return obviously("on a CPU, XLA compiles a map for longer than wasm samples with it"), nil
-	case platform == "cpu" && p.divided:
+	case onCPU && p.divided:
 		return obviously("wasm divides the subjects among the cores"), nil
 	}
 	if p.Form == plan.SharedRows && !p.Facts.OutOfCore { // XLA's plan would have the rows in the chains
-		if c := p.estimate(platform, p.Facts.GradientSeconds); c.hopeless() {
+		if c := p.estimate(platform, workload.Estimate{Seconds: p.Facts.GradientSeconds}); c.hopeless() {
 			return obviously(c.whyUntimed()), nil
 		}
-	} else if c := p.estimate(platform, workOf(p.Run.LogDensity.Body).seconds(p.Facts.Loops)); c.hopeless() {
+	} else if c := p.estimate(platform, p.Facts.Loops.Estimate(p.Run.LogDensity)); c.hopeless() {
 		return obviously(p.whyHopeless(c)), nil
 	}
 	q, err := p.forXLA()
 	if err != nil {
 		return unusable(xla.Prefix+platform, err), nil
 	}
-	if platform == "cpu" && q.arranged && q.Form == plan.InChains && q.Config.Chains <= fewChains {
+	if onCPU && q.arranged && q.Form == plan.InChains && q.Config.Chains <= fewChains {
 		return obviously("XLA needs many chains to fill a CPU's vectors"), nil
 	}
-	most := workOf(q.Run.LogDensity.Body)
-	bound := most.seconds(q.Facts.Loops)
-	c := q.estimate(platform, bound)
+	gradient := q.Facts.Loops.Estimate(q.Run.LogDensity)
+	c := q.estimate(platform, gradient)
 	if c.hopeless() {
 		return obviously(q.whyHopeless(c)), nil
 	}
-	if platform == "cpu" {
-		c.minRatio = max(c.minRatio, most.algebra/bound)
+	if onCPU {
+		c.minRatio = max(c.minRatio, gradient.Algebra/gradient.Seconds)
 	}
 	threads := min(q.Config.Threads(), q.Config.Chains)
 	seconds, err := chain.GradientSeconds(q.Engines.Main, q.Run.Bundle, q.Run.Columns, max(1, q.Chain.Batch), threads, math.Inf(1))
@@ -147,34 +148,36 @@ func (p *Sampler) choose() (engineVerdict, error) {
 		moved, failure := q.on(eng)
 		return engineVerdict{onXLA: moved, why: err.Error()}, failure
 	}
-	if platform == "cpu" && q.Config.Chains <= fewChains && isFineGrained(q.Run.LogDensity.Body) {
+	if onCPU && q.Config.Chains <= fewChains && workload.IsFineGrained(q.Run.LogDensity.Body) {
 		return obviously("XLA needs many chains to fill a CPU's vectors"), nil
 	}
-	if data := bytesOf(q.Run.Read); platform == "cpu" && data > trialBytes && !c.hopeless() {
+	if data := bytesOf(q.Run.Read); onCPU && data > trialBytes && !c.hopeless() {
 		why := fmt.Sprintf("with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data))
 		return engineVerdict{why: why}, nil
 	}
 	return p.compare(q, c), nil
 }
 
-// estimate returns the cost model of a run, given the time of a gradient on one core with wasm.
-func (p *Sampler) estimate(platform string, gradient float64) *engineChoice {
+// estimate returns the cost model of a run, given the work of a gradient.
+func (p *Sampler) estimate(platform string, gradient workload.Estimate) *engineChoice {
 	threads := float64(min(p.Config.Threads(), p.Config.Chains))
 	warmup, sampling := p.Config.ExpectedTransitions()
 	each := float64(p.Bundle.Manifest.Dimension) / threads
 	c := &engineChoice{
 		platform:     platform,
 		leapfrogs:    plan.TypicalSteps * float64(p.Config.Chains) * (warmup + sampling),
-		wasm:         gradient / threads,
+		wasm:         engines.Of(p.Engines.Host).Costs.Seconds(gradient, 1) / threads,
 		wasmOverhead: plan.OverheadSeconds * each,
 	}
 	if p.Config.Pooled() {
 		c.waits = (barrierSlowdown - 1) * plan.TypicalSteps * float64(p.Config.Chains) * warmup
 	}
-	if platform == "cpu" {
+	if c.traits().CPU {
 		c.xlaOverhead, c.minRatio = xlaOverheadSeconds*each, minTimeRatio
 	} else {
-		c.xlaOverhead = plan.DeviceStepSeconds / float64(p.Config.Chains)
+		fastest := c.traits().Costs
+		fastest.Operation = 0 // a product of matrices is far quicker than its count, and the trial will tell
+		c.xlaOverhead = plan.StepSeconds(fastest, gradient, p.Config.Chains) / float64(p.Config.Chains)
 	}
 	return c
 }
@@ -194,7 +197,7 @@ func (p *Sampler) compare(q *Sampler, c *engineChoice) engineVerdict {
 		return engineVerdict{why: c.whyWasm()}
 	}
 	eng, err := xla.Open(c.platform, engines.XLAConfig(p.Config.GPUMemory))
-	if err == nil && c.platform == "cpu" {
+	if err == nil && c.traits().CPU {
 		if err = q.measure(eng, c); err == nil && !c.xlaFaster(c.pack.seconds) {
 			return engineVerdict{why: c.whyWasm()}
 		}

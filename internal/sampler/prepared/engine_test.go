@@ -1,11 +1,9 @@
 package prepared
 
 import (
-	"math"
 	"strings"
 	"testing"
 
-	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/dev/require"
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
@@ -15,7 +13,6 @@ import (
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
-	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
 // TestWinner checks which runs get a trial of XLA's sampler, on realistic times of gradients.
@@ -51,81 +48,6 @@ func TestWinner(t *testing.T) {
 		}
 		if width != w.width || !strings.Contains(why, w.says) {
 			t.Errorf("%s: packs of %d, %q; want %d, %q", name, width, why, w.width, w.says)
-		}
-	}
-}
-
-// TestWork checks that the bound on a gradient counts the dominant costs, including scan iterations, and that loops of
-// unknown length have none. Only small matrices count as linear algebra.
-func TestWork(t *testing.T) {
-	matrix, vector := tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{200, 50}}, tensor.Param{Name: "b", DType: tensor.F64, Shape: []int{50}}
-	var algebra float64 // of the last bound
-	bound := func(f func(v []tensor.Value) tensor.Value) (float64, bool) {
-		g, err := tensor.Trace("f", tensor.F64, []tensor.Param{matrix, vector}, func(v []tensor.Value) []tensor.Value { return []tensor.Value{f(v)} })
-		if err != nil {
-			t.Fatal(err)
-		}
-		w := workOf(g.Body)
-		algebra = w.algebra
-		return w.fixed, w.iteration == 0
-	}
-	product, _ := bound(func(v []tensor.Value) tensor.Value {
-		return tensor.DotGeneral(v[0], v[1], nil, []int{1}, nil, []int{0})
-	})
-	if least := 200 * 50 * plan.PlainSeconds; product < least || product > 2*least {
-		t.Errorf("a product: %g s, want %g or a little more", product, least)
-	}
-	for _, n := range []int{smallMatrix, smallMatrix + 1} {
-		all, _ := bound(func(v []tensor.Value) tensor.Value {
-			return v[1].Sum().BroadcastTo(n, n).Cholesky().Sum()
-		})
-		want := 0.0
-		if n == smallMatrix {
-			want = plan.PlainSeconds * float64(n*n*n)
-		}
-		if algebra != want || all <= plan.PlainSeconds*float64(n*n*n) {
-			t.Errorf("a factor of %d rows: %g s, of it linear algebra %g, want %g", n, all, algebra, want)
-		}
-	}
-	if exp, _ := bound(func(v []tensor.Value) tensor.Value { return v[1].Exp() }); exp != 50*workload.TranscendentalSeconds {
-		t.Errorf("50 exponentials: %g s", exp)
-	}
-	turns := func(n int) float64 {
-		s, ok := bound(func(v []tensor.Value) tensor.Value {
-			c, _ := tensor.ScanN([]tensor.Value{v[1]}, nil, n, false, func(c, _ []tensor.Value) (carry, y []tensor.Value) {
-				return []tensor.Value{c[0].Exp()}, nil
-			})
-			return c[0]
-		})
-		if !ok {
-			t.Error("a scan has no bound")
-		}
-		return s
-	}
-	if s := turns(7) - turns(1); math.Abs(s-6*50*workload.TranscendentalSeconds) > 1e-12 {
-		t.Errorf("six turns more take %g s", s)
-	}
-	if _, ok := bound(func(v []tensor.Value) tensor.Value {
-		return tensor.WhileN([]tensor.Value{v[1]}, func(c []tensor.Value) tensor.Value { return c[0].Sum().Lt(1) }, func(c []tensor.Value) []tensor.Value {
-			return []tensor.Value{c[0].Exp()}
-		})[0]
-	}); ok {
-		t.Error("a loop of unknown length has a bound")
-	}
-}
-
-// TestIsFineGrained checks which loops rule out a trial of XLA on a CPU.
-func TestIsFineGrained(t *testing.T) {
-	for size, want := range map[[2]int]bool{{100, 3}: true, {2, 3}: false, {100, smallMatrix + 1}: false} {
-		steps, matrix := size[0], tensor.Param{Name: "x", DType: tensor.F64, Shape: []int{size[1], size[1]}}
-		f, err := tensor.Trace("f", tensor.F64, []tensor.Param{matrix}, func(v []tensor.Value) []tensor.Value {
-			last, _ := tensor.ScanN(v, nil, steps, false, func(c, _ []tensor.Value) (carry, y []tensor.Value) {
-				return []tensor.Value{c[0].Cholesky()}, nil
-			})
-			return last
-		})
-		if err != nil || isFineGrained(f.Body) != want {
-			t.Errorf("%d steps with matrices of order %d: want %v (%v)", steps, size[1], want, err)
 		}
 	}
 }

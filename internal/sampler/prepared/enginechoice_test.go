@@ -141,3 +141,27 @@ func TestSecondPlan(t *testing.T) {
 		t.Errorf("after the trial: %s on %s, %+v, %q", p.Form, p.Engines.Main.Name(), choice, said)
 	}
 }
+
+// TestSequentialModelGetsNoTrial has a long run of a recurrence, in which a device would launch a kernel for each time point.
+func TestSequentialModelGetsNoTrial(t *testing.T) {
+	withGPU(t, true)
+	m, err := model.New("series", tensor.F64, func(c *model.Context, _ struct{}) {
+		x := c.Sample("x", dist.Normal(0, 1))
+		last, _ := tensor.ScanN([]tensor.Value{x}, nil, 5000, false, func(carry, _ []tensor.Value) (next, y []tensor.Value) {
+			return []tensor.Value{carry[0].Tanh()}, nil
+		})
+		c.Factor("end", last[0])
+	}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cfg := plan.DefaultConfig()
+	cfg.Kernel, cfg.Chains, cfg.Workers, cfg.Draws, cfg.DryRun = "nuts", 4, 1, 100_000, true
+	p, err := New(cfg, Model{Model: m})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.ChooseEngine(); err != nil || !strings.Contains(p.UnusedGPU, "launching the kernels") {
+		t.Errorf("the reason is %q: %v", p.UnusedGPU, err)
+	}
+}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 )
 
 // Constants of the cost model that chooses an engine.
@@ -46,13 +47,16 @@ type packSpeed struct {
 	seconds float64
 }
 
+// traits returns those of XLA on the platform.
+func (c *engineChoice) traits() engines.Traits { return engines.Named(xla.Prefix + c.platform) }
+
 // onWasm returns the predicted run time on wasm, in seconds.
 func (c *engineChoice) onWasm() float64 { return c.leapfrogs * (c.wasm + c.wasmOverhead) }
 
 // xlaFaster reports whether XLA wins if its gradient takes the given seconds per chain.
 func (c *engineChoice) xlaFaster(gradient float64) bool {
 	compile := deviceCompileSeconds
-	if c.platform == "cpu" {
+	if c.traits().CPU {
 		compile = compileSeconds
 	}
 	return compile+float64((c.leapfrogs+c.waits)*(float64(gradient)+c.xlaOverhead)) < advantage*c.onWasm()

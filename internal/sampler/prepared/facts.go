@@ -33,7 +33,7 @@ func (b *builder) deriveFacts() (err error) {
 		}
 		b.inChains = func() (*model.Reduced, error) { return b.base, nil }
 	}
-	f.Dimension, f.GradientSeconds = b.Bundle.Manifest.Dimension, gradientBound(b.base, f.Loops)
+	f.Dimension, f.GradientSeconds = b.Bundle.Manifest.Dimension, f.Loops.Estimate(b.base.LogDensity).Seconds
 	for _, s := range b.Bundle.Manifest.Sites {
 		if s.IsLatent() && len(s.Shape) > 0 {
 			f.LongestAxis = max(f.LongestAxis, slices.Max(s.Shape))

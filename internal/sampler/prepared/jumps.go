@@ -74,7 +74,7 @@ func (b *builder) joinModes(fit *plan.MapFit) (*transportmap.Map, error) {
 	fit.Modes = len(parts)
 	fit.StepSize = parts[0].StepSize
 	fit.Steps += float64(len(parts) - 1)
-	fit.Seconds = workOf(joined.Pullback().Body).seconds(b.facts.Loops)
+	fit.Seconds = b.facts.Loops.Estimate(joined.Pullback()).Seconds
 	fit.LoopSteps = loopSteps(joined)
 	return joined, nil
 }

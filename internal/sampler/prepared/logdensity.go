@@ -33,7 +33,7 @@ func (p *Sampler) OpenLogDensity() (*LogDensity, error) {
 		}
 		return p.compileLogDensity(f, run.Columns)
 	}
-	return &LogDensity{Values: d.ByPasses(), Seconds: d.Weight * gradientBound(d.Model, p.Facts.Loops)}, nil
+	return &LogDensity{Values: d.ByPasses(), Seconds: d.Weight * p.Facts.Loops.Estimate(d.Model.LogDensity).Seconds}, nil
 }
 
 func (p *Sampler) compileLogDensity(f *tensor.Func, columns []dataset.Column) (*LogDensity, error) {
@@ -41,5 +41,5 @@ func (p *Sampler) compileLogDensity(f *tensor.Func, columns []dataset.Column) (*
 	if err != nil {
 		return nil, err
 	}
-	return &LogDensity{Values: values, Seconds: workOf(values.Program.Body).seconds(p.Facts.Loops)}, nil
+	return &LogDensity{Values: values, Seconds: p.Facts.Loops.Estimate(values.Program).Seconds}, nil
 }

@@ -36,7 +36,7 @@ func (p *Sampler) countLoops() plan.Loops {
 	if peak, _ := compiled.PeakBytes(body); p.Model.Rows != nil || peak > maxCountedBytes {
 		return loops
 	}
-	once := workOf(body).iteration
+	once := workload.Of(body, 1).Iteration
 	if seconds, err := p.loopSeconds(); err == nil && once > 0 {
 		loops.Iterations = seconds / once
 	}

@@ -49,7 +49,7 @@ func (p *Sampler) reopen() *builder {
 	if p.Facts.Dimension == 0 {
 		b.unplanned = true
 		b.Facts.Dimension = p.Bundle.Manifest.Dimension
-		b.Facts.GradientSeconds = gradientBound(p.Run, p.Facts.Loops)
+		b.Facts.GradientSeconds = p.Facts.Loops.Estimate(p.Run.LogDensity).Seconds
 		b.Run = nil // its starts take the model's own columns
 	}
 	b.facts = b.Facts

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/compiler/workload"
 	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
@@ -147,7 +148,7 @@ func TestPosterior(t *testing.T) {
 				for _, form := range []*model.Reduced{d.Run, d.Subsample} {
 					requireRelative(t, "Constrain", resultsAtProbe(form.Constrain, form.Columns), sites, roundingError)
 				}
-				if some, all := gradientBound(d.Subsample, plan.Loops{}), gradientBound(d.Run, plan.Loops{}); some > all/5 {
+				if some, all := workload.Of(d.Subsample.LogDensity.Body, 0).Seconds, workload.Of(d.Run.LogDensity.Body, 0).Seconds; some > all/5 {
 					t.Errorf("a tenth of the rows is bounded by %v s, and all by %v s", some, all)
 				}
 				requireLogDensity(t, p, want[0], tolerance)

@@ -35,7 +35,7 @@ func (b *builder) separateRows() error {
 		b.separated, err = b.base.Outside(cut, min(cut.Rows, pass.ShardRows))
 	}
 	if b.facts.Separation = (&plan.Separation{Obstacle: err}); err == nil {
-		b.facts.Separation = &plan.Separation{Rows: cut.Rows, Inputs: cut.Values.Out[0].Shape[0], RestSeconds: gradientBound(b.separated, b.facts.Loops)}
+		b.facts.Separation = &plan.Separation{Rows: cut.Rows, Inputs: cut.Values.Out[0].Shape[0], RestSeconds: b.facts.Loops.Estimate(b.separated.LogDensity).Seconds}
 	} else if b.facts.OutOfCore && !errors.As(err, new(*reduce.Obstacle)) {
 		return err // the rows could not be read, or are invalid
 	}

@@ -24,8 +24,8 @@ func (b *builder) mapSeconds(m *transportmap.Map) float64 {
 	if !b.Attempt.IsBlockMap() {
 		return plan.PlainSeconds * float64(m.Numbers())
 	}
-	w := workOf(m.Pullback().Body)
-	return w.seconds(b.facts.Loops) - w.algebra + w.algebra/algebraSpeed
+	w := b.facts.Loops.Estimate(m.Pullback())
+	return w.Seconds - w.Algebra + w.Algebra/algebraSpeed
 }
 
 // attempt is the result of an attempt.
