@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/remote"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/system/desktop"
@@ -34,7 +35,7 @@ func Cluster(address string) Option {
 		target := func() remote.Cluster { // later options may change it
 			return remote.Cluster{Address: address, Certs: s.certs, Notices: cmp.Or(s.progress, io.Discard)}
 		}
-		s.cluster = func(ctx context.Context, cfg plan.Config, m source.Model, in source.Request) (results.Draws, prepared.Model, error) {
+		s.cluster = func(ctx context.Context, cfg plan.Config, m source.Model, in source.Request) (results.Draws, modeldata.Model, error) {
 			return sampleOnCluster(ctx, target(), remote.Order{Name: m.Definition.Name, Model: m, Data: in, Config: cfg, Notice: s.notice})
 		}
 	}
@@ -46,10 +47,10 @@ func Certs(dir string) Option { return func(s *settings) { s.certs = dir } }
 
 // sampler binds a model and makes its run. The draws are nil if there are none, and may come with an error. Only [Cluster] refers to the
 // sampler for clusters, so the linker drops it from programs without that option.
-type sampler func(context.Context, plan.Config, source.Model, source.Request) (results.Draws, prepared.Model, error)
+type sampler func(context.Context, plan.Config, source.Model, source.Request) (results.Draws, modeldata.Model, error)
 
 // sampleOnCluster completes an order, and downloads its run into the directory of its configuration or, without one, into memory.
-func sampleOnCluster(ctx context.Context, target remote.Cluster, o remote.Order) (_ results.Draws, m prepared.Model, err error) {
+func sampleOnCluster(ctx context.Context, target remote.Cluster, o remote.Order) (_ results.Draws, m modeldata.Model, err error) {
 	cfg := &o.Config
 	if cfg.Overwrite {
 		return nil, m, errors.New("the option Overwrite does not apply to a cluster: its run is downloaded into a new or empty directory")

@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -75,7 +76,7 @@ func (s *settings) sampleEach(ctx context.Context, m source.Model, sets map[stri
 	}
 	fits, err := refit.Each(ctx, fitter, refit.DataSets{
 		Names: slices.Sorted(maps.Keys(sets)),
-		Bind:  func(name string) (prepared.Model, error) { return s.bind(m, sets[name]) },
+		Bind:  func(name string) (modeldata.Model, error) { return s.bind(m, sets[name]) },
 	}, defaultProb)
 	out := &Each{source: summary.Each{Interface: summary.GoLibrary, Model: s.name, Seed: *fitter.Config().Seed, Fits: fits, Took: time.Since(began)}}
 	for _, f := range fits {

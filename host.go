@@ -16,8 +16,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -45,22 +45,22 @@ func (p *Posterior) asRun() *fitted.Run {
 }
 
 // ownModel returns the model for one analysis, which may prepare streamed rows while another does.
-func (p *Posterior) ownModel() prepared.Model {
+func (p *Posterior) ownModel() modeldata.Model {
 	m := p.model
 	m.Rows = m.Rows.Clone()
 	return m
 }
 
 // derive returns draws that were made from p, with their role in it: see fitted.Run.Role.
-func (p *Posterior) derive(d results.Draws, m prepared.Model, role string) *Posterior {
+func (p *Posterior) derive(d results.Draws, m modeldata.Model, role string) *Posterior {
 	return &Posterior{draws: d, model: m, parent: p, role: role}
 }
 
 // loadModel rebuilds the model of a run that Open has opened, from the copies in its directory.
-func loadModel(in *fitted.Inputs) (prepared.Model, error) {
+func loadModel(in *fitted.Inputs) (modeldata.Model, error) {
 	m, err := storedModel(in)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	return source.Reopen(context.Background(), m, in.Info, in.Dir)
 }

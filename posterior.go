@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -22,7 +22,7 @@ import (
 // Posterior holds posterior or predictive draws. Its methods are safe for concurrent use.
 type Posterior struct {
 	draws results.Draws
-	model prepared.Model // its Model is nil if the draws were opened from a directory
+	model modeldata.Model // its Model is nil if the draws were opened from a directory
 
 	parent *Posterior // that the draws were derived from, or nil
 	role   string     // in parent, such as store.PosteriorPredictive
@@ -38,7 +38,7 @@ type Posterior struct {
 	err error
 }
 
-func newPosterior(d results.Draws, m prepared.Model) *Posterior {
+func newPosterior(d results.Draws, m modeldata.Model) *Posterior {
 	return &Posterior{draws: d, model: m}
 }
 
@@ -49,7 +49,7 @@ func Open(dir string) (*Posterior, error) {
 	if err != nil {
 		return nil, fmt.Errorf("drey: %w", err)
 	}
-	return newPosterior(d, prepared.Model{}), nil
+	return newPosterior(d, modeldata.Model{}), nil
 }
 
 // Close releases the draws, after which their Arrays must not be used. It is optional for draws in memory.

@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -108,7 +108,7 @@ type CalibratedParameter struct {
 func (p *Posterior) Calibrate(ctx context.Context, o CalibrateOptions) (*Calibration, error) {
 	options := calibrate.Options{Simulations: o.Simulations, Sites: o.Sites}
 	if o.Generator != nil {
-		options.Generator = new(prepared.Model)
+		options.Generator = new(modeldata.Model)
 		if err := o.Generator.analyse(func(r *fitted.Run) (err error) {
 			*options.Generator, err = r.Traceable()
 			return err

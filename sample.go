@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
@@ -77,10 +78,10 @@ func Transport(dir string) Option {
 }
 
 // sampleLocally is the sampler for this machine.
-func (s *settings) sampleLocally(ctx context.Context, cfg plan.Config, unbound source.Model, in source.Request) (results.Draws, prepared.Model, error) {
+func (s *settings) sampleLocally(ctx context.Context, cfg plan.Config, unbound source.Model, in source.Request) (results.Draws, modeldata.Model, error) {
 	m, err := source.Bind(unbound, in)
 	if err != nil {
-		return nil, prepared.Model{}, err
+		return nil, modeldata.Model{}, err
 	}
 	m.Notice = s.notice
 	r, err := local.Run(ctx, cfg, m, s.update())
@@ -135,10 +136,10 @@ func prepare[D any](fn func(*model.Context, D), options []Option) (*settings, so
 }
 
 // bind returns the model with its data in memory.
-func (s *settings) bind(m source.Model, given Data) (prepared.Model, error) {
+func (s *settings) bind(m source.Model, given Data) (modeldata.Model, error) {
 	in, err := s.data(given, nil)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	return source.Bind(m, in)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/bench"
 	"github.com/drey-sampler/drey/bench/recipe"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -49,7 +49,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 	var largest time.Duration
 	for b.Loop() {
 		largest = max(largest, heartbeat(func() {
-			r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
+			r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: m}, nil)
 			if err != nil {
 				b.Error(err)
 				return

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -47,7 +48,7 @@ func BenchmarkStanStart(b *testing.B) {
 				must(err)
 				m, err := program.Function().New(model.F64, "learning", data)
 				must(err)
-				p, err := prepared.New(cfg, prepared.Model{Model: m})
+				p, err := prepared.New(cfg, modeldata.Model{Model: m})
 				must(err)
 				sampler, err := chain.Compile(p.Engines.Main, p.Run.Bundle, p.Run.Columns, p.Chain, p.Starts)
 				must(err)

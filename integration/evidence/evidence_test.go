@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -45,7 +45,7 @@ func sample(t *testing.T, m *model.Model, kernel string, seed uint64, change ...
 	for _, f := range change {
 		f(&cfg)
 	}
-	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
+	r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func TestModeWithoutDraws(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer f.Close()
-		d, err := f.Fit(context.Background(), func() (prepared.Model, error) { return prepared.Model{Model: compile(t, program, nil)}, nil })
+		d, err := f.Fit(context.Background(), func() (modeldata.Model, error) { return modeldata.Model{Model: compile(t, program, nil)}, nil })
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -29,7 +30,7 @@ import (
 func drawsUnder(t *testing.T, cfg plan.Config, m *model.Model, draws int, quantities []sampling.Quantity) [][][]float64 {
 	t.Helper()
 	cfg.Seed, cfg.Engine = new(testseed.Shift(seed)), engines.Wasm
-	p, err := prepared.New(cfg, prepared.Model{Model: m, Notice: func(line string) { t.Log(line) }})
+	p, err := prepared.New(cfg, modeldata.Model{Model: m, Notice: func(line string) { t.Log(line) }})
 	if err != nil {
 		t.Fatal(err)
 	}

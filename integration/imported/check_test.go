@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 )
 
 // TestCheckOfSolvedGradients: gradients that odeint solves for with loose tolerances are no mistake of the model.
@@ -16,7 +16,7 @@ func TestCheckOfSolvedGradients(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := check.Model(context.Background(), prepared.Model{Model: f.Model}, check.Config{Seed: 1})
+	r, err := check.Model(context.Background(), modeldata.Model{Model: f.Model}, check.Config{Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

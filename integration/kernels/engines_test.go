@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -68,7 +68,7 @@ func TestEngine(t *testing.T) {
 	for _, kernel := range kernels {
 		t.Run(kernel, func(t *testing.T) {
 			const seed, draws = 40, 600
-			cfg, m := localtest.Config(testseed.Shift(seed)), prepared.Model{Model: localtest.Bind(t, known, nil)}
+			cfg, m := localtest.Config(testseed.Shift(seed)), modeldata.Model{Model: localtest.Bind(t, known, nil)}
 			cfg.Engine, cfg.Batch, cfg.Warmup, cfg.Population, cfg.TrajectoryLength, cfg.TrajectoryJitter = cmp.Or(*engine, "wasm"), cfg.Chains, 200, 200, 2, 0.5
 			means := knownMeans
 			if kernel == string(chain.Surrogate) || kernel == string(chain.HMCECS) {
@@ -94,7 +94,7 @@ func TestEngine(t *testing.T) {
 }
 
 // sampled returns the digest of a run that is extended by more draws, and what it makes of the means.
-func sampled(t *testing.T, cfg plan.Config, m prepared.Model, means []compare.Estimate, draws, more int) (digest string, estimates []compare.Estimate) {
+func sampled(t *testing.T, cfg plan.Config, m modeldata.Model, means []compare.Estimate, draws, more int) (digest string, estimates []compare.Estimate) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -22,7 +22,7 @@ func wide(t *testing.T, kernel string, sd float64) results.Draws {
 	cfg := localtest.Config(40)
 	cfg.Kernel, cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Metric, cfg.SaveWarmup = kernel, 64, 1000, 20, "unit", true
 	m := localtest.Bind(t, func(c *model.Context, _ struct{}) { c.Plate("i", 30).Sample("x", dist.Normal(3, sd)) }, nil)
-	r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+	r, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,18 +11,19 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-func compile(program string) prepared.Model {
-	return prepared.Model{Model: must(must(stan.Read(program, nil)).Function().New(model.F64, "target", nil))}
+func compile(program string) modeldata.Model {
+	return modeldata.Model{Model: must(must(stan.Read(program, nil)).Function().New(model.F64, "target", nil))}
 }
 
 // mixture returns a model in which a share of x comes from a component, a log density, and the rest is standard normal.
-func mixture(share float64, component string) prepared.Model {
+func mixture(share float64, component string) modeldata.Model {
 	return compile(fmt.Sprintf(`parameters { vector[2] x; }
 		model { target += log_mix(%g, %s, normal_lpdf(x | 0, 1)); }`, share, component))
 }
@@ -163,7 +164,7 @@ func TestJumpsKeepWhatAuditMerges(t *testing.T) {
 	corners := compile(`parameters { vector[4] x; }
 		model { for (i in 1:4) target += log_mix(0.3, normal_lpdf(x[i] | -3, 0.2), normal_lpdf(x[i] | 3, 0.2)); }`)
 	for name, c := range map[string]struct {
-		model prepared.Model
+		model modeldata.Model
 		want  int
 	}{
 		"combinations of elements": {corners, 16},

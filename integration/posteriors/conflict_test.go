@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // TestFewPriorDataConflicts: at most 5 % of these published models get a warning of prior-data conflict. It takes one
@@ -29,7 +29,7 @@ func TestFewPriorDataConflicts(t *testing.T) {
 		}
 		cfg, runSeed := plan.DefaultConfig(), testseed.Shift(seed)
 		cfg.Seed, cfg.Engine, cfg.Chains, cfg.Warmup, cfg.Draws = &runSeed, engines.Wasm, 2, 300, 400
-		r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
+		r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: m}, nil)
 		if err != nil {
 			t.Fatalf("%s: %v", p.Name, err)
 		}

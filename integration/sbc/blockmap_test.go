@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/transportmap"
@@ -93,7 +94,7 @@ func planWithBlockMap(m *model.Model) (*prepared.Sampler, error) {
 	if cfg.Map.Text, err = r.Map.Encode(); err != nil {
 		return nil, err
 	}
-	return prepared.New(cfg, prepared.Model{Model: m})
+	return prepared.New(cfg, modeldata.Model{Model: m})
 }
 
 func blockCases(t *testing.T) map[string]Case {

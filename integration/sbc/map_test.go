@@ -10,6 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -73,7 +74,7 @@ func planWithMap(m *model.Model) (*prepared.Sampler, error) { return planChains(
 func planChains(m *model.Model, chains int) (*prepared.Sampler, error) {
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Kernel, cfg.Engine, cfg.Chains = new(testseed.Shift(chainSeed)), string(chain.Split), engines.Wasm, chains
-	p, err := prepared.New(cfg, prepared.Model{Model: m})
+	p, err := prepared.New(cfg, modeldata.Model{Model: m})
 	if err != nil || len(p.Config.Map.Text) == 0 {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -101,7 +102,7 @@ func TestStepsInF32UnderMap(t *testing.T) {
 		cfg.Seed, cfg.Kernel, cfg.Engine, cfg.Chains = new(testseed.Shift(chainSeed)), string(chain.Split), engines.Wasm, 1
 		cfg.ShareRows, cfg.Reduce = plan.Yes, false
 		cfg.TargetAccept = 0.98 // so that a draw has several steps
-		p, err := prepared.New(cfg, prepared.Model{Model: m})
+		p, err := prepared.New(cfg, modeldata.Model{Model: m})
 		if err != nil || p.Chain.StepPrecision != settings.StepsF32 {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -50,7 +51,7 @@ func newRun(t *testing.T, parameters int) *run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepareRun(t, runConfig(), prepared.Model{Model: m})
+	return prepareRun(t, runConfig(), modeldata.Model{Model: m})
 }
 
 func runConfig() plan.Config {
@@ -61,7 +62,7 @@ func runConfig() plan.Config {
 }
 
 // prepareRun samples a model on this machine, and records its submission.
-func prepareRun(t *testing.T, cfg plan.Config, m prepared.Model) *run {
+func prepareRun(t *testing.T, cfg plan.Config, m modeldata.Model) *run {
 	t.Helper()
 	alone, err := local.Run(t.Context(), cfg, m, nil)
 	if err != nil {

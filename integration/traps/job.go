@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -28,7 +28,7 @@ type job struct {
 var errCannotRun = errors.New("can't be run")
 
 // prepare returns the run's model and settings.
-func (j job) prepare() (m prepared.Model, cfg plan.Config, err error) {
+func (j job) prepare() (m modeldata.Model, cfg plan.Config, err error) {
 	cfg = j.route.config()
 	cfg.Seed, cfg.Workers = &j.seed, 1
 	if cfg.Funnel, err = j.problem.isFunnel(); err != nil {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	_ "unsafe" // for go:linkname
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/regress"
@@ -42,8 +42,8 @@ type part struct {
 func partRandomness() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
 // withPart returns a function that binds a problem together with a part.
-func withPart(newPart func() part) func(problem) (prepared.Model, error) {
-	return func(p problem) (prepared.Model, error) {
+func withPart(newPart func() part) func(problem) (modeldata.Model, error) {
+	return func(p problem) (modeldata.Model, error) {
 		m, err := p.bind(model.F64)
 		if err != nil {
 			return m, err
@@ -52,7 +52,7 @@ func withPart(newPart func() part) func(problem) (prepared.Model, error) {
 		if err != nil {
 			return m, err
 		}
-		return prepared.Model{Model: joined(m.Model, other.Model)}, nil
+		return modeldata.Model{Model: joined(m.Model, other.Model)}, nil
 	}
 }
 
@@ -118,15 +118,15 @@ func rowsPart(rows int) part {
 // The plan treats streamed rows alike however few they are. These just exceed their coreset, which passes must then correct.
 const manyRows, streamedRows = 100_000, 2400
 
-func withManyRows(p problem) (prepared.Model, error) { return withRows(p, manyRows, part.inMemory) }
+func withManyRows(p problem) (modeldata.Model, error) { return withRows(p, manyRows, part.inMemory) }
 
-func withStreamedRows(p problem) (prepared.Model, error) {
+func withStreamedRows(p problem) (modeldata.Model, error) {
 	return withRows(p, streamedRows, part.streamed)
 }
 
 // withRows binds a problem together with a table, whose columns are then the model's only ones, as streaming requires.
 // A problem with a large table of its own needs no other.
-func withRows(p problem, rows int, bind func(part) (prepared.Model, error)) (prepared.Model, error) {
+func withRows(p problem, rows int, bind func(part) (modeldata.Model, error)) (modeldata.Model, error) {
 	if p.table != nil {
 		return bind(*p.table)
 	}
@@ -143,19 +143,19 @@ func withRows(p problem, rows int, bind func(part) (prepared.Model, error)) (pre
 	return m, nil
 }
 
-func (p part) inMemory() (prepared.Model, error) {
+func (p part) inMemory() (modeldata.Model, error) {
 	m, err := p.function.New(model.F64, "model", p.data)
-	return prepared.Model{Model: m}, err
+	return modeldata.Model{Model: m}, err
 }
 
 // streamed binds the part as drey run does if its data exceed --memory.
-func (p part) streamed() (prepared.Model, error) {
+func (p part) streamed() (modeldata.Model, error) {
 	m, err := p.function.NewOfParts(model.F64, "model", halves(p.data))
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	const memory = 1 << 20
-	return prepared.OutOfCore(m, halves(p.data), memory, plan.Document{Text: []byte("{}"), Source: "rows"})
+	return modeldata.OutOfCore(m, halves(p.data), memory, plan.Document{Text: []byte("{}"), Source: "rows"})
 }
 
 // halves is model.Parts for columns of numbers with an even length, one of which is y.

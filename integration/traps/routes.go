@@ -7,8 +7,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -16,9 +16,9 @@ import (
 // route is a way to sample a target that leaves its posterior alone.
 type route struct {
 	name      string
-	settings  func() plan.Config                    // nil means the defaults
-	precision model.Precision                       // "" means f64
-	bind      func(problem) (prepared.Model, error) // nil binds the problem as it is
+	settings  func() plan.Config                     // nil means the defaults
+	precision model.Precision                        // "" means f64
+	bind      func(problem) (modeldata.Model, error) // nil binds the problem as it is
 	sample    func(context.Context, *services, job) (verdict, error)
 	// taken reports whether a run's record shows that it took the route. It is nil if the route leaves no record.
 	taken func(*store.Run) bool

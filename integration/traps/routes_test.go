@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -51,7 +51,7 @@ func TestEveryCellBinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, x := range append(targets, naturalTargets()...) {
-		trace := func(m prepared.Model, err error) {
+		trace := func(m modeldata.Model, err error) {
 			if err == nil {
 				_, err = model.Compile(m.Model, model.Options{Chains: true})
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/integration/internal/sampling"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -56,7 +56,7 @@ func (t target) problem(seed uint64) problem {
 }
 
 // bind returns the model as drey run reads it, in f64 or mixed precision.
-func (p problem) bind(precision model.Precision) (m prepared.Model, err error) {
+func (p problem) bind(precision model.Precision) (m modeldata.Model, err error) {
 	switch {
 	case p.model != nil:
 		if m.Model, err = p.model(); err == nil && precision == model.Mixed {

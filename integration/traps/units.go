@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -21,9 +21,9 @@ const unitsLocation, unitsScale = 550, 30
 
 // inUnits binds a problem whose unconstrained parameters are all shifted and rescaled. The draws of the original
 // ones are stored too, so the truths still hold.
-func inUnits(p problem) (prepared.Model, error) {
+func inUnits(p problem) (modeldata.Model, error) {
 	if p.needsOrigin {
-		return prepared.Model{}, fmt.Errorf("%w: its density would be 0 at every start", errCannotRun)
+		return modeldata.Model{}, fmt.Errorf("%w: its density would be 0 at every start", errCannotRun)
 	}
 	m, err := p.bind(model.F64)
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -36,7 +37,7 @@ func fitting(f settings.Fit) plan.Config {
 
 func run(t *testing.T, cfg plan.Config, m *model.Model) *results.Summary {
 	t.Helper()
-	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
+	r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,7 +196,7 @@ func TestManyRows(t *testing.T) {
 		t.Errorf("%.5f ± %.5f, want %.5f ± %.5f", p.Mean, p.SD, sum/n, sd)
 	}
 	notes := ""
-	if _, err := prepared.New(fitting(settings.Fit{Steps: 200}), prepared.Model{Model: m, Notice: func(line string) { notes += line }}); err != nil || !strings.Contains(notes, "reads 4 % of the rows") {
+	if _, err := prepared.New(fitting(settings.Fit{Steps: 200}), modeldata.Model{Model: m, Notice: func(line string) { notes += line }}); err != nil || !strings.Contains(notes, "reads 4 % of the rows") {
 		t.Errorf("notices %q: %v", notes, err)
 	}
 }
@@ -296,7 +297,7 @@ func TestTransport(t *testing.T) {
 		if expect(t, s, 0, c.mean, c.sd); s.Parameters[0].ESSBulk < 1000 {
 			t.Errorf("%s: %.0f effective draws", guide, s.Parameters[0].ESSBulk)
 		}
-		r, err := local.Extend(context.Background(), cfg.Dir, 10, prepared.Model{Model: c.m}, nil)
+		r, err := local.Extend(context.Background(), cfg.Dir, 10, modeldata.Model{Model: c.m}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -339,7 +340,7 @@ func TestLatentRows(t *testing.T) {
 func TestNoFlow(t *testing.T) {
 	cfg, notes := localtest.Config(testseed.Shift(seed)), ""
 	cfg.Transport, _ = prepared.ReadTransport(plan.Learn)
-	cfg, err := local.LearnTransport(context.Background(), cfg, prepared.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
+	cfg, err := local.LearnTransport(context.Background(), cfg, modeldata.Model{Model: lineAround(3).model(t), Notice: func(line string) { notes += line }})
 	if err != nil || cfg.Transport.Text != nil || !strings.Contains(notes, "a mass matrix fits as well") {
 		t.Errorf("a transport of %d bytes after %q: %v", len(cfg.Transport.Text), notes, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -72,11 +73,11 @@ func TestWrongGuides(t *testing.T) {
 		"with the same support":       func(c *model.Context, _ struct{}) { c.Sample("x", dist.Bernoulli(0.5)) },
 		"belong in the model":         func(c *model.Context, _ struct{}) { c.Factor("f", 1.0) },
 	} {
-		if _, err := prepared.New(fitting(settings.Fit{Guide: "own"}), prepared.Model{Model: guided(t, gamma, guide)}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := prepared.New(fitting(settings.Fit{Guide: "own"}), modeldata.Model{Model: guided(t, gamma, guide)}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	if _, err := prepared.New(fitting(settings.Fit{Guide: "own"}), prepared.Model{Model: lineAround(0).model(t)}); err == nil || !strings.Contains(err.Error(), "drey.OwnGuide") {
+	if _, err := prepared.New(fitting(settings.Fit{Guide: "own"}), modeldata.Model{Model: lineAround(0).model(t)}); err == nil || !strings.Contains(err.Error(), "drey.OwnGuide") {
 		t.Errorf("without a guide: %v", err)
 	}
 }

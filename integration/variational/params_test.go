@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -88,7 +88,7 @@ func TestLaplaceGivenParams(t *testing.T) {
 	cfg := fitting(settings.Fit{Guide: "laplace", Params: "fixed"})
 	cfg.Dir = filepath.Join(t.TempDir(), "fit")
 	expect(t, run(t, cfg, m), 0, 1.5, math.Sqrt(0.5))
-	r, err := local.Extend(context.Background(), cfg.Dir, 10, prepared.Model{Model: m}, nil)
+	r, err := local.Extend(context.Background(), cfg.Dir, 10, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

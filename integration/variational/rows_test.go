@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -40,12 +40,12 @@ func TestRowsOnDisk(t *testing.T) {
 		row := c.Plate("row", d.X.Dim(0), model.Subsample(50))
 		row.Observe("obs", dist.Normal(a.Add(b.Mul(row.Rows(d.X))), c.Param("sd", 1, dist.Positive)), row.Rows(d.Y))
 	})
-	onDisk := func() prepared.Model {
+	onDisk := func() modeldata.Model {
 		outline, err := fn.NewOfParts(model.F64, "line", parts)
 		if err != nil {
 			t.Fatal(err)
 		}
-		m, err := prepared.OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")})
+		m, err := modeldata.OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -32,7 +33,7 @@ type groupedRows struct {
 }
 
 // groupedModel is a logistic regression with three intercepts. A row has 20 bytes at most.
-func groupedModel(t *testing.T, rows int) prepared.Model {
+func groupedModel(t *testing.T, rows int) modeldata.Model {
 	t.Helper()
 	random := rand.New(rand.NewPCG(5, 6))
 	x, g, y := make([]float64, rows), make([]int, rows), make([]int, rows)
@@ -49,7 +50,7 @@ func groupedModel(t *testing.T, rows int) prepared.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
 // onVirtual returns a configuration for virtual devices.

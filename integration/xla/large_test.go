@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
@@ -40,7 +41,7 @@ func python(t *testing.T, arguments ...string) []byte {
 }
 
 // largeModel returns a model of bench/gpu, with a fraction of its rows and levels.
-func largeModel(t *testing.T, name, size string) prepared.Model {
+func largeModel(t *testing.T, name, size string) modeldata.Model {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name+dreyfile.Extension)
 	python(t, "-m", "bench.gpu.models", name, path, "--size", size)
@@ -52,7 +53,7 @@ func largeModel(t *testing.T, name, size string) prepared.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: m, File: prepared.ProgramFile(text, name)}
+	return modeldata.Model{Model: m, File: modeldata.ProgramFile(text, name)}
 }
 
 // compiledStep describes a sampler's main program.

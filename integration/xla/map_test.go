@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -18,7 +19,7 @@ import (
 )
 
 // centredSchools has a funnel that NUTS can't enter without step halving.
-func centredSchools(t *testing.T) prepared.Model {
+func centredSchools(t *testing.T) modeldata.Model {
 	t.Helper()
 	m, err := model.New("schools", tensor.F64, func(c *model.Context, d struct{ Y tensor.Value }) {
 		mu, tau, school := c.Sample("mu", dist.Normal(0, 5)), c.Sample("tau", dist.HalfCauchy(5)), c.Plate("school", 8)
@@ -27,11 +28,11 @@ func centredSchools(t *testing.T) prepared.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
 // runMapped runs the default kernel, which must take a transport map and halve its steps.
-func runMapped(t *testing.T, cfg plan.Config, m prepared.Model) *local.Result {
+func runMapped(t *testing.T, cfg plan.Config, m modeldata.Model) *local.Result {
 	t.Helper()
 	cfg.Kernel, cfg.HalveSteps = plan.KernelAuto, ""
 	r, err := local.Run(t.Context(), cfg, m, nil)
@@ -59,7 +60,7 @@ func TestStepsInF32(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, m := onVirtual(t, ""), prepared.Model{Model: events}
+	cfg, m := onVirtual(t, ""), modeldata.Model{Model: events}
 	cfg.Chains, cfg.Draws, cfg.ShareRows, cfg.Reduce = 4, 5, plan.Yes, false
 	cfg.TargetAccept = 0.999 // so that a draw has several steps
 	onXLA := runMapped(t, cfg, m)
@@ -114,7 +115,7 @@ func TestMapInMixedPrecision(t *testing.T) {
 	cfg, m := onVirtual(t, ""), groupedModel(t, 5000)
 	cfg.Chains, cfg.Draws = 8, 200
 	slope := func(m *model.Model) diag.Summary {
-		draws := localtest.Elements(t, runMapped(t, cfg, prepared.Model{Model: m}).Draws, "b", 0)
+		draws := localtest.Elements(t, runMapped(t, cfg, modeldata.Model{Model: m}).Draws, "b", 0)
 		return diag.Summarise(slices.Collect(slices.Chunk(draws, cfg.Draws)), 0.9)
 	}
 	mixed, err := m.Mixed()
@@ -146,10 +147,10 @@ func TestSequentialMapGoesToCPUs(t *testing.T) {
 	cfg.Seed = new(uint64(1))
 	cluster := prepared.ClusterOptions{Lanes: true, Slots: 5, CPUWorkers: prepared.WorkerGroup{Engine: "wasm", Slots: 4}}
 	for _, c := range []struct {
-		model  prepared.Model
+		model  modeldata.Model
 		engine string
 		width  uint32
-	}{{prepared.Model{Model: series}, "wasm", 1}, {centredSchools(t), "", 4}} {
+	}{{modeldata.Model{Model: series}, "wasm", 1}, {centredSchools(t), "", 4}} {
 		j, m, err := prepared.Manifest(cfg, c.model, cluster)
 		if err != nil {
 			t.Fatal(err)

@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
@@ -66,7 +66,7 @@ func TestPosteriors(t *testing.T) {
 func sample(t *testing.T, s *subject, cfg plan.Config, seed uint64) results.Draws {
 	t.Helper()
 	cfg.Seed = &seed
-	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: s.Model}, nil)
+	r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: s.Model}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,6 +26,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/lockstep"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -105,7 +106,7 @@ func (r deviceRun) plan(t testing.TB, chains int) *prepared.Sampler {
 	if r.kernel == string(chain.NUTS) {
 		cfg.HalveSteps = settings.No
 	}
-	p, err := prepared.New(cfg, prepared.Model{Model: m})
+	p, err := prepared.New(cfg, modeldata.Model{Model: m})
 	if err != nil {
 		t.Fatal(err)
 	}

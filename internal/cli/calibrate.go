@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/calibrate"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/refit"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/runplot"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
@@ -29,7 +29,7 @@ func (c *command) calibrate() *cobra.Command {
 			o.Prob = flags.output.intervals
 			m, cfg, err := c.modelOrRun(cmd, append(args, c.Models[0].Name)[0], flags, own)
 			if c.formula = (formulaFlags{}); err == nil && generator != "" {
-				o.Generator = new(prepared.Model)
+				o.Generator = new(modeldata.Model)
 				*o.Generator, _, err = c.modelOrRun(cmd, generator, flags, cmd.Flags())
 			}
 			if err != nil {
@@ -68,14 +68,14 @@ func (c *command) calibrate() *cobra.Command {
 
 // modelOrRun returns a model with the settings of the flags, or the model and the settings of a run. With a run, flags
 // other than the allowed ones, --seed and a generator's --data are errors.
-func (c *command) modelOrRun(cmd *cobra.Command, word string, flags *runFlags, allowed *pflag.FlagSet) (m prepared.Model, cfg plan.Config, err error) {
+func (c *command) modelOrRun(cmd *cobra.Command, word string, flags *runFlags, allowed *pflag.FlagSet) (m modeldata.Model, cfg plan.Config, err error) {
 	if !takesRun(nil, word) {
 		found, err := c.find(word)
 		if err != nil {
 			return m, cfg, err
 		}
 		if m, err = c.bindModel(found, flags.inputs(), flags.output); err == nil {
-			cfg, err = c.eachConfig(cmd.Context(), found, flags, func() (prepared.Model, error) { return m, nil })
+			cfg, err = c.eachConfig(cmd.Context(), found, flags, func() (modeldata.Model, error) { return m, nil })
 		}
 		return m, cfg, err
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -86,16 +86,16 @@ type modelFlags struct {
 }
 
 // bindModel is bind with a progress message.
-func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (prepared.Model, error) {
+func (c *command) bindModel(m *Model, in modelFlags, o outputFlags) (modeldata.Model, error) {
 	unbound, err := m.source().unbound(in)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	return c.bindShown(m, unbound, m.dataRequest(in), o)
 }
 
 // bindShown is Model.bindTo with a progress message.
-func (c *command) bindShown(m *Model, unbound source.Model, r source.Request, o outputFlags) (prepared.Model, error) {
+func (c *command) bindShown(m *Model, unbound source.Model, r source.Request, o outputFlags) (modeldata.Model, error) {
 	var passes pass.Progress
 	r.Options.Context = c.reading
 	r.Passes.Context = passes.Attach(cmp.Or(r.Passes.Context, c.reading, context.Background()))
@@ -106,38 +106,38 @@ func (c *command) bindShown(m *Model, unbound source.Model, r source.Request, o 
 }
 
 // bind returns a model with the data of a file, or with its default data.
-func (p *Program) bind(m *Model, in modelFlags) (prepared.Model, error) {
+func (p *Program) bind(m *Model, in modelFlags) (modeldata.Model, error) {
 	out, err := m.bind(in)
 	out.Program = p.identity()
 	return out, err
 }
 
 // reopen returns the model of a run with the run's copy of the data, for resuming or predicting.
-func (c *command) reopen(command string, at runLocation) (prepared.Model, error) {
+func (c *command) reopen(command string, at runLocation) (modeldata.Model, error) {
 	run, err := store.ReadRun(at.dir)
 	if err != nil {
-		return prepared.Model{}, asUsage(err)
+		return modeldata.Model{}, asUsage(err)
 	}
 	if run.Program.BuiltIn != c.BuiltIn {
 		err := usage("%s is a run of %s, a model of %s: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 		if c.BuiltIn {
 			err = &otherProgram{err, run, at.dir}
 		}
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	if out, ok, err := c.reopenText(run, at.dir); ok || err != nil {
 		return out, err
 	}
 	m := c.modelNamed(run.Model)
 	if m == nil && c.BuiltIn {
-		return prepared.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: "+
+		return modeldata.Model{}, usage("%s has no copy of the program file that %s was run from, which %s needs: "+
 			"it comes from a cluster of an earlier version, or the copy was lost", at.run, run.Model, command)
 	}
 	if m == nil {
-		return prepared.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
+		return modeldata.Model{}, usage("%s is a run of %s, a model of %s, which this program does not have: %s", at.run, run.Model, owner(run), ownerAdvice(run, command, at.run))
 	}
 	if err := model.Precision(run.Settings.Precision).Validate(); err != nil {
-		return prepared.Model{}, fmt.Errorf("%s: %w", at.run, err)
+		return modeldata.Model{}, fmt.Errorf("%s: %w", at.run, err)
 	}
 	out, err := m.rebind(c.reading, run, at.dir)
 	out.Program = c.identity()
@@ -146,7 +146,7 @@ func (c *command) reopen(command string, at runLocation) (prepared.Model, error)
 
 // modelOf is reopen for tasks that need only compiled programs. For those the run's copy of the model file is enough,
 // whichever program made the run.
-func (c *command) modelOf(command string, at runLocation, run *store.Run) (prepared.Model, error) {
+func (c *command) modelOf(command string, at runLocation, run *store.Run) (modeldata.Model, error) {
 	if out, ok, err := c.reopenText(run, at.dir); ok || err != nil {
 		return out, err
 	}
@@ -154,7 +154,7 @@ func (c *command) modelOf(command string, at runLocation, run *store.Run) (prepa
 }
 
 // reopenText returns the model of a run that keeps a copy of its model file; ok is false for other runs.
-func (c *command) reopenText(run *store.Run, dir string) (out prepared.Model, ok bool, err error) {
+func (c *command) reopenText(run *store.Run, dir string) (out modeldata.Model, ok bool, err error) {
 	kind, kept, ok := c.storedFormat(run)
 	if !ok {
 		return out, false, nil
@@ -169,7 +169,7 @@ func (c *command) reopenText(run *store.Run, dir string) (out prepared.Model, ok
 }
 
 // outlineOf is reopen without the rows. It returns the zero Model if they are needed, or the run is another program's.
-func (p *Program) outlineOf(run *store.Run, dir string) (out prepared.Model, err error) {
+func (p *Program) outlineOf(run *store.Run, dir string) (out modeldata.Model, err error) {
 	if run.Program.BuiltIn != p.BuiltIn || !fitted.Keeps(run, store.SurveyFile) {
 		return out, nil
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
@@ -82,13 +83,13 @@ func (c *command) sampleEach(ctx context.Context, m *Model, flags *runFlags, clu
 	if err != nil {
 		return err
 	}
-	bind := func(file string) (prepared.Model, error) {
+	bind := func(file string) (modeldata.Model, error) {
 		in := flags.inputs()
 		in.data.path = file
 		in.data.how.Context = c.reading
 		return c.bind(m, in)
 	}
-	cfg, err := c.eachConfig(ctx, m, flags, func() (prepared.Model, error) { return bind(files[0]) })
+	cfg, err := c.eachConfig(ctx, m, flags, func() (modeldata.Model, error) { return bind(files[0]) })
 	if err != nil {
 		return err
 	}
@@ -140,7 +141,7 @@ func (c *command) withFitter(
 }
 
 // eachConfig returns the configuration that all fits share. first returns the model of the first file, for --like.
-func (c *command) eachConfig(ctx context.Context, m *Model, flags *runFlags, first func() (prepared.Model, error)) (cfg plan.Config, err error) {
+func (c *command) eachConfig(ctx context.Context, m *Model, flags *runFlags, first func() (modeldata.Model, error)) (cfg plan.Config, err error) {
 	cfg = flags.configFor(m)
 	if cfg.Seed == nil {
 		if cfg.Seed, err = prepared.DrawSeed(); err != nil {

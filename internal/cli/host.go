@@ -6,20 +6,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 )
 
 // host returns the command line as the host of analyses. name is the command that was called, for messages.
 func (c *command) host(name string) *fitted.Host {
 	return &fitted.Host{
 		Command: c.call(), Notes: c.notef, Progress: c.busyContext, Scratch: c.tempDirs.directory,
-		Load: func(in *fitted.Inputs) (prepared.Model, error) {
+		Load: func(in *fitted.Inputs) (modeldata.Model, error) {
 			return c.modelOf(name, runLocation{dir: in.Dir, run: in.Name}, in.Info)
 		},
-		LoadTraceable: func(in *fitted.Inputs) (prepared.Model, error) {
+		LoadTraceable: func(in *fitted.Inputs) (modeldata.Model, error) {
 			return c.reopen(name, runLocation{dir: in.Dir, run: in.Name})
 		},
-		LoadOutline: func(in *fitted.Inputs) (prepared.Model, error) { return c.outlineOf(in.Info, in.Dir) },
+		LoadOutline: func(in *fitted.Inputs) (modeldata.Model, error) { return c.outlineOf(in.Info, in.Dir) },
 		Delegates: func(err error) bool {
 			other := new(otherProgram)
 			if !errors.As(err, &other) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/run/multinode"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -30,7 +30,7 @@ type identity struct {
 	program string   // likewise
 
 	files *datafile.Fingerprint // of --data; nil if that names no files
-	bound *prepared.Model       // only for a user's Go model, or data from a pipe
+	bound *modeldata.Model      // only for a user's Go model, or data from a pipe
 }
 
 // identify resolves the flags, and returns the identity of the command.
@@ -135,7 +135,7 @@ func (c *command) identifyData(id *identity, m *Model, flags *runFlags) (digest 
 }
 
 // traceDigest returns the digests of a model's log density and of the program that computes its stored sites.
-func traceDigest(m prepared.Model, flags *runFlags) (string, error) {
+func traceDigest(m modeldata.Model, flags *runFlags) (string, error) {
 	options := flags.config.ModelOptions(nil)
 	options.Chains = true
 	b, err := model.Compile(m.Model, options)
@@ -174,7 +174,7 @@ func (c *command) drawsDigest(ctx context.Context, run string, o outputFlags) (_
 }
 
 // bindIdentified is bindModel for the data that id describes. id is nil outside a job.
-func (c *command) bindIdentified(id *identity, m *Model, flags *runFlags) (bound prepared.Model, err error) {
+func (c *command) bindIdentified(id *identity, m *Model, flags *runFlags) (bound modeldata.Model, err error) {
 	if id != nil && id.bound != nil {
 		bound = *id.bound
 	} else if bound, err = c.bindModel(m, flags.inputs(), flags.output); err != nil {

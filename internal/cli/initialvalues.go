@@ -8,8 +8,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -57,7 +57,7 @@ func (c *command) openLike(ctx context.Context, run string, o outputFlags) (resu
 }
 
 // warmStart applies --like to the configuration of a run of a model.
-func (c *command) warmStart(ctx context.Context, r *runFlags, cfg plan.Config, m prepared.Model) (_ plan.Config, err error) {
+func (c *command) warmStart(ctx context.Context, r *runFlags, cfg plan.Config, m modeldata.Model) (_ plan.Config, err error) {
 	if r.like == "" {
 		return cfg, nil
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -60,7 +60,7 @@ type Text struct {
 	// Uses reports whether the model may need a column of the data. If it is nil, all are read.
 	Uses func(column string) bool
 	// Debug is New for a language that has a debugger; otherwise nil.
-	Debug func(p model.Precision, name string, data model.Data) (*model.Model, prepared.Debugger, error)
+	Debug func(p model.Precision, name string, data model.Data) (*model.Model, modeldata.Debugger, error)
 	// NamesMissingData says that the errors of New ask for --data where it is needed, so other errors get no such hint.
 	NamesMissingData bool
 	// Pedantic returns warnings about likely mistakes in the text. It may be nil.
@@ -74,7 +74,7 @@ func (l Language) format() modelFormat {
 	kept := store.ModelText + strings.TrimPrefix(l.Extension, ".")
 	open := func(text *Text, source string) *Model {
 		m := &Model{Name: cmp.Or(text.Name, strings.TrimSuffix(source, filepath.Ext(source))), Funnel: text.Funnel, namesMissingData: text.NamesMissingData}
-		m.from = languageSource{m.Name, prepared.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
+		m.from = languageSource{m.Name, modeldata.File{Document: plan.Document{Text: []byte(text.Whole), Source: source}, Name: kept}, text}
 		return m
 	}
 	opener := func(read func(path string) (*Text, error)) func(path, source string) (*Model, error) {
@@ -147,7 +147,7 @@ func (f formulaFlags) appendTo(formula string) string {
 // languageSource is the source of a model in a Language.
 type languageSource struct {
 	name string
-	file prepared.File
+	file modeldata.File
 	text *Text
 }
 
@@ -163,9 +163,9 @@ func (w languageSource) unbound(in modelFlags) (source.Model, error) {
 	m.Definition = w.text.Definition
 	m.Definition.Name, m.Definition.Precision = w.name, in.precision
 	if w.text.Debug != nil {
-		m.New = func(data model.Data) (prepared.Model, error) {
+		m.New = func(data model.Data) (modeldata.Model, error) {
 			bound, debugger, err := w.text.Debug(in.precision, w.name, data)
-			return prepared.Model{Model: bound, Debugger: debugger}, err
+			return modeldata.Model{Model: bound, Debugger: debugger}, err
 		}
 	}
 	return m, nil

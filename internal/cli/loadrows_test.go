@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -25,7 +25,7 @@ import (
 func TestAnalysesLoadStreamedRows(t *testing.T) {
 	w := newWorkspace(t)
 	rare := 0
-	for sampled := prepared.RandomRows(largeRows, shards.Size); slices.Contains(sampled, rare); {
+	for sampled := modeldata.RandomRows(largeRows, shards.Size); slices.Contains(sampled, rare); {
 		rare++
 	}
 	random := rand.New(rand.NewPCG(1, 2))
@@ -66,7 +66,7 @@ func TestAnalysesLoadStreamedRows(t *testing.T) {
 	}
 }
 
-func loadStreamedFormula(in *fitted.Inputs) (m prepared.Model, err error) {
+func loadStreamedFormula(in *fitted.Inputs) (m modeldata.Model, err error) {
 	text, err := os.ReadFile(in.Dir + "/" + fitted.FormulaFile)
 	if err != nil {
 		return m, err

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -36,10 +36,10 @@ func (f goSource) unbound(in modelFlags) (source.Model, error) {
 }
 
 // bind returns the model with the data that a command names, or else with its default data.
-func (m *Model) bind(in modelFlags) (prepared.Model, error) {
+func (m *Model) bind(in modelFlags) (modeldata.Model, error) {
 	unbound, err := m.source().unbound(in)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	return m.bindTo(unbound, m.dataRequest(in))
 }
@@ -66,7 +66,7 @@ func (m *Model) dataRequest(in modelFlags) source.Request {
 }
 
 // bindTo is source.Bind with the errors of the command line.
-func (m *Model) bindTo(unbound source.Model, r source.Request) (prepared.Model, error) {
+func (m *Model) bindTo(unbound source.Model, r source.Request) (modeldata.Model, error) {
 	out, err := source.Bind(unbound, r)
 	hasNoData := r.Path == "" && r.Load == nil && r.StreamRows != settings.Yes
 	if err != nil && hasNoData && !m.namesMissingData && !errors.As(err, new(*model.SchemaError)) {
@@ -85,10 +85,10 @@ func (p *Program) example(name string, precision model.Precision) (source.Model,
 }
 
 // rebind returns the model of a run, with the data that the run's directory keeps.
-func (m *Model) rebind(ctx context.Context, run *store.Run, dir string) (prepared.Model, error) {
+func (m *Model) rebind(ctx context.Context, run *store.Run, dir string) (modeldata.Model, error) {
 	unbound, err := m.source().unbound(modelFlags{precision: model.Precision(run.Settings.Precision)})
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	out, err := source.Reopen(ctx, unbound, run, dir)
 	if unbound.File.Whole || errors.As(err, new(*source.DataError)) {

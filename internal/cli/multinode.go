@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/provision/config"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/multinode"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -86,8 +87,8 @@ func (c *command) openOut(ctx context.Context, flags *runFlags) (err error) {
 func (c *command) sampleAsLeader(ctx context.Context, l *multinode.Leader, r multinode.Run, o outputFlags) error {
 	show := c.display(o)
 	r.Config.Stage = show.stage
-	r.Reopen = func(dir string) (prepared.Model, error) { return c.reopen("run", localLocation(dir)) }
-	r.Alone = func(ctx context.Context, cfg plan.Config, model prepared.Model, resume bool) error {
+	r.Reopen = func(dir string) (modeldata.Model, error) { return c.reopen("run", localLocation(dir)) }
+	r.Alone = func(ctx context.Context, cfg plan.Config, model modeldata.Model, resume bool) error {
 		if resume {
 			more := local.ContinueOptions{MaxTime: cfg.MaxTime, Stage: show.stage, LiveDiagnostics: show.figures}
 			return c.continueModel(ctx, localLocation(cfg.Dir), "resume", model, o, more)

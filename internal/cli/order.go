@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/run/remote"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -108,7 +109,7 @@ func (c *command) place(ctx context.Context, conn *client.Client, m *Model, flag
 		Stored:       o.stored,
 		Notice:       o.notice,
 		Vocabulary:   c.vocabulary(),
-		Bind: func(unbound source.Model, r source.Request) (prepared.Model, error) {
+		Bind: func(unbound source.Model, r source.Request) (modeldata.Model, error) {
 			return c.bindShown(m, unbound, r, flags.output)
 		},
 	}
@@ -116,7 +117,7 @@ func (c *command) place(ctx context.Context, conn *client.Client, m *Model, flag
 	cfg := &order.Config
 	cfg.Seed, cfg.Began, cfg.Stage, cfg.OnPlan = &o.seed, c.began, o.stage, flags.output.onPlan()
 	if flags.like != "" {
-		order.Adjust = func(cfg plan.Config, model prepared.Model) (plan.Config, error) {
+		order.Adjust = func(cfg plan.Config, model modeldata.Model) (plan.Config, error) {
 			return c.warmStart(ctx, flags, cfg, model)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/text/screen"
@@ -156,7 +156,7 @@ func (c *command) report(d results.Draws, dir string, how summaryOptions) error 
 	defer concurrent.Stage("summary")()
 	began := time.Now()
 	end := c.busy(how.outputFlags, "summarising the draws")
-	run := c.host("summary").Wrap(d, prepared.Model{})
+	run := c.host("summary").Wrap(d, modeldata.Model{})
 	run.Dir = cmp.Or(run.Dir, dir)
 	c.fitView(&how)
 	summarise := run.Screen

@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/multinode"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -92,12 +92,12 @@ func (c *command) continueRun(ctx context.Context, name, verb string, o outputFl
 }
 
 // continueModel is continueRun once the model is open.
-func (c *command) continueModel(ctx context.Context, at runLocation, verb string, m prepared.Model, o outputFlags, more local.ContinueOptions) error {
+func (c *command) continueModel(ctx context.Context, at runLocation, verb string, m modeldata.Model, o outputFlags, more local.ContinueOptions) error {
 	show, dir := c.display(o), at.dir
 	more.Began = c.began
 	show.begin(fmt.Sprintf("%s: %s %s", m.Name, verb, at.run))
 	if stored, err := store.ReadRun(dir); err == nil {
-		if notice := prepared.VersionNotice(stored, verb == "extend"); notice != "" {
+		if notice := modeldata.VersionNotice(stored, verb == "extend"); notice != "" {
 			c.note(notice)
 		}
 	}

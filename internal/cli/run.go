@@ -15,6 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/multinode"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -151,7 +152,7 @@ func (o outputFlags) onPlan() func(*store.Plan) {
 }
 
 // sampleLocally runs a model on this machine.
-func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model prepared.Model, o outputFlags, page *dashboardFlag) (err error) {
+func (c *command) sampleLocally(ctx context.Context, cfg plan.Config, model modeldata.Model, o outputFlags, page *dashboardFlag) (err error) {
 	show := c.display(o)
 	show.begin(runTitle(model.Name, &cfg))
 	cfg.Notice, cfg.Stage, cfg.LiveDiagnostics = show.note, show.stage, show.figures

@@ -7,6 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/run/remote"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/progress"
@@ -18,7 +19,7 @@ const stopTimeout = 2 * time.Second
 // SampleOn samples a model on a cluster, given by URL or name, and moves the run into cfg.Dir. An empty certs selects
 // the default credentials. done receives the completed fraction. An interrupted run is stopped, since nobody would
 // download it.
-func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cfg plan.Config, m prepared.Model, done func(share float64)) error {
+func (p *Program) SampleOn(ctx context.Context, s Streams, url, certs string, cfg plan.Config, m modeldata.Model, done func(share float64)) error {
 	c := &command{Program: p, Streams: s.serialised()}
 	cluster := c.cluster()
 	cluster.url, cluster.certs, cluster.output.quiet = url, certs, true

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -73,7 +74,7 @@ func another(t *testing.T, d *settings.Definition) string {
 }
 
 // flagged returns the configuration that the flags produce, and a model in its precision.
-func flagged(t *testing.T, args ...string) (plan.Config, prepared.Model) {
+func flagged(t *testing.T, args ...string) (plan.Config, modeldata.Model) {
 	t.Helper()
 	r, f := &runFlags{command: "run"}, pflag.NewFlagSet("run", pflag.ContinueOnError)
 	r.addModel(f, &Program{Config: plan.DefaultConfig(), Precision: model.F64})
@@ -96,7 +97,7 @@ func flagged(t *testing.T, args ...string) (plan.Config, prepared.Model) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.config, prepared.Model{Model: m}
+	return r.config, modeldata.Model{Model: m}
 }
 
 // travelled holds a run's configuration at each destination of its settings.
@@ -109,7 +110,7 @@ type travelled struct {
 	manifest map[string]any // what the worker got, without About
 }
 
-func travel(t *testing.T, cfg plan.Config, m prepared.Model) travelled {
+func travel(t *testing.T, cfg plan.Config, m modeldata.Model) travelled {
 	t.Helper()
 	ctx := context.Background()
 	var out travelled

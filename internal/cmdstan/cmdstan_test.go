@@ -18,8 +18,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
 
@@ -418,7 +418,7 @@ func (f folder) onCluster(words string) string {
 	if model.Cluster = "one"; err != nil || model.write(f.path("remote"+exeSuffix())) != nil {
 		f.Fatal(err)
 	}
-	remote := func(ctx context.Context, _, _ string, cfg plan.Config, m prepared.Model, _ func(float64)) error {
+	remote := func(ctx context.Context, _, _ string, cfg plan.Config, m modeldata.Model, _ func(float64)) error {
 		tracing.Lock()
 		defer tracing.Unlock()
 		out, err := local.Run(ctx, cfg, m, nil)

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/frontend/stan/syntax"
 	"github.com/drey-sampler/drey/internal/run/local"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -50,7 +50,7 @@ func load(name, text, dataFile string, seed uint32) (*loadedModel, error) {
 			return nil, errors.New("the model has no parameters: the method sample draws its generated quantities")
 		}
 		m, debugger, err := p.New(model.F64, name, data)
-		l.repeater.Model = prepared.Model{Model: m, Debugger: debugger}
+		l.repeater.Model = modeldata.Model{Model: m, Debugger: debugger}
 		return m, err
 	})
 	return l, nil

@@ -12,8 +12,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -146,7 +146,7 @@ func (r *run) sampleChain(c chain) (err error) {
 	}
 	shown := r.newProgress(c, cfg.Warmup)
 	cfg.OnPlan = func(p *store.Plan) { r.printf("%splan: %s\n", shown.prefix, p.Summary) } // cmdstanr shows the lines before the last iteration
-	d, err := r.execute(cfg, prepared.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
+	d, err := r.execute(cfg, modeldata.Model{Model: m}, func(share float64) { shown.advance(min(share, 0.999)) })
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (r *run) warnOfSolvers(d results.Draws) {
 }
 
 // execute samples a run and returns its draws. If cfg has a directory, the run goes to the cluster.
-func (r *run) execute(cfg plan.Config, m prepared.Model, done func(share float64)) (results.Draws, error) {
+func (r *run) execute(cfg plan.Config, m modeldata.Model, done func(share float64)) (results.Draws, error) {
 	if cfg.Dir != "" {
 		if err := r.remote(r.ctx, r.Cluster, r.Certs, cfg, m, done); err != nil {
 			return nil, err

@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -48,7 +48,7 @@ type tool struct {
 }
 
 // Remote samples a model on a cluster and downloads the run into cfg.Dir. It reports the completed fraction to done.
-type Remote func(ctx context.Context, cluster, certs string, cfg plan.Config, m prepared.Model, done func(share float64)) error
+type Remote func(ctx context.Context, cluster, certs string, cfg plan.Config, m modeldata.Model, done func(share float64)) error
 
 // invocation is one execution of a tool or model.
 type invocation struct {

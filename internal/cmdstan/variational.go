@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 )
@@ -38,7 +38,7 @@ func (r *run) fit(c chain, draws int, choose func(*plan.Config)) (all []approxim
 	if err != nil {
 		return nil, nil, err
 	}
-	out, err := local.Run(r.ctx, cfg, prepared.Model{Model: m}, nil)
+	out, err := local.Run(r.ctx, cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -148,7 +149,7 @@ func Options(c chain.Config) model.Options { return model.Options{Drawn: c.Drawn
 // Refer gives a model's bundle the reference that a configuration asks for.
 func Refer(m *model.Model, b *model.Bundle, c chain.Config) (err error) {
 	if c.Reference == plan.FromPrior {
-		b.Manifest.Reference, err = prepared.ReferenceOf(m, b, c.Reach)
+		b.Manifest.Reference, err = initial.ReferenceOf(m, b, c.Reach)
 	}
 	return err
 }

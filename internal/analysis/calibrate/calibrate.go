@@ -16,8 +16,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/refit"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -38,16 +38,16 @@ const (
 
 // Options configure Run.
 type Options struct {
-	Simulations int             // 0 means DefaultSimulations
-	Sites       []string        // to rank; nil means all parameters
-	Prob        float64         // of the central intervals whose coverage is reported, in (0, 1)
-	Generator   *prepared.Model // simulates the parameters and the data; nil means the model itself
+	Simulations int              // 0 means DefaultSimulations
+	Sites       []string         // to rank; nil means all parameters
+	Prob        float64          // of the central intervals whose coverage is reported, in (0, 1)
+	Generator   *modeldata.Model // simulates the parameters and the data; nil means the model itself
 }
 
 // calibration is a calibration in progress.
 type calibration struct {
 	Options
-	model      prepared.Model // the variant that takes simulated observations
+	model      modeldata.Model // the variant that takes simulated observations
 	generator  *generator
 	observed   []string     // the generator's sites for the variant's, in order
 	sites      []store.Site // those that are ranked
@@ -70,7 +70,7 @@ type estimate struct {
 
 // Run calibrates a model with a configuration, which must have a seed. The model's data supply the predictors and the
 // sizes, and only the observed values are simulated.
-func Run(ctx context.Context, pool refit.Pool, cfg plan.Config, m prepared.Model, o Options) (_ *Result, err error) {
+func Run(ctx context.Context, pool refit.Pool, cfg plan.Config, m modeldata.Model, o Options) (_ *Result, err error) {
 	c := &calibration{Options: o, seed: *cfg.Seed}
 	c.Simulations = cmp.Or(o.Simulations, DefaultSimulations)
 	if c.Simulations < minSimulations || c.Simulations > maxSimulations {
@@ -105,7 +105,7 @@ func Run(ctx context.Context, pool refit.Pool, cfg plan.Config, m prepared.Model
 }
 
 // openGenerator checks the models, and starts the generator.
-func (c *calibration) openGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *model.Bundle) (err error) {
+func (c *calibration) openGenerator(ctx context.Context, pool refit.Pool, m modeldata.Model, b *model.Bundle) (err error) {
 	if err := checkGenerative(m, b); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (c *calibration) openGenerator(ctx context.Context, pool refit.Pool, m prep
 
 // matchObserved finds the generator's site for each observed site of the model, and makes the variant that takes them.
 // Sites are matched by name, unless both models have only one.
-func (c *calibration) matchObserved(m prepared.Model, b *model.Bundle) (err error) {
+func (c *calibration) matchObserved(m modeldata.Model, b *model.Bundle) (err error) {
 	var v model.Variant
 	own, theirs := observedSites(b), observedSites(c.generator.bundle)
 	for _, s := range own {
@@ -158,7 +158,7 @@ func (c *calibration) chooseSites(b *model.Bundle) error {
 		names = append(names, s.Name)
 		wanted := s.Kind == model.Latent || s.Kind == model.Deterministic && size <= maxDerived && s.Name != "log_lik"
 		if slices.Contains(c.Sites, s.Name) || len(c.Sites) == 0 && wanted {
-			c.sites, elements = append(c.sites, prepared.SiteOf(&b.Manifest, s, prepared.KindOf(s.Kind))), elements+size
+			c.sites, elements = append(c.sites, modeldata.SiteOf(&b.Manifest, s, modeldata.KindOf(s.Kind))), elements+size
 		}
 	}
 	for _, name := range c.Sites {

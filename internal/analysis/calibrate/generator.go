@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -27,7 +27,7 @@ import (
 // where that describes the model. A Stan program has none, and the program ignores factors, so the priors of such
 // models are sampled by MCMC with all observations held out, as by brms's sample_prior = "only".
 type generator struct {
-	model  prepared.Model
+	model  modeldata.Model
 	bundle *model.Bundle
 	seed   uint64
 	prior  [][][]float64 // from MCMC: [simulation][latent site][element]; otherwise nil
@@ -54,7 +54,7 @@ func returns(f *tensor.Func, site string) bool {
 }
 
 // checkGenerative returns an error unless a model's likelihood describes how its data come about.
-func checkGenerative(m prepared.Model, b *model.Bundle) error {
+func checkGenerative(m modeldata.Model, b *model.Bundle) error {
 	sites := observedSites(b)
 	if len(sites) == 0 {
 		return fitted.Invalidf("%s has no observed sites, so there are no data to simulate: state its likelihood with a built-in "+
@@ -82,7 +82,7 @@ func isDirect(b *model.Bundle) bool {
 }
 
 // newGenerator returns the generator of a model with its bundle, which the caller closes.
-func newGenerator(ctx context.Context, pool refit.Pool, m prepared.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
+func newGenerator(ctx context.Context, pool refit.Pool, m modeldata.Model, b *model.Bundle, seed uint64, n int) (g *generator, err error) {
 	g = &generator{model: m, bundle: b, seed: seed}
 	if isDirect(b) {
 		g.draw, err = compiled.NewEvaluator(engines.Host(), b.Prior, m.Columns...)

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -25,7 +25,7 @@ type likelihood struct {
 
 // newLikelihood returns the log likelihood of the variant m, whose model has the bundle b. It returns nil if the model
 // has none, or if the generator does not simulate all its latent sites.
-func newLikelihood(m prepared.Model, b *model.Bundle, g *generator) (*likelihood, error) {
+func newLikelihood(m modeldata.Model, b *model.Bundle, g *generator) (*likelihood, error) {
 	latent := latentSites(b)
 	if slices.ContainsFunc(latent, func(s model.SiteInfo) bool { return !g.has(s) }) {
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -81,7 +81,7 @@ const (
 
 // Average returns the expected outcomes of a formula's run after each change. The result for one change does not
 // depend on the values of the others.
-func Average(ctx context.Context, d results.Draws, m prepared.Model, changes []Change, how Method) (*Averages, error) {
+func Average(ctx context.Context, d results.Draws, m modeldata.Model, changes []Change, how Method) (*Averages, error) {
 	p, err := predict.Bind(d, m)
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -77,13 +77,13 @@ func (t table) model(test *testing.T, text string) *model.Model {
 // fit is a short run of a formula.
 type fit struct {
 	*testing.T
-	m     prepared.Model
+	m     modeldata.Model
 	draws results.Draws
 }
 
 func (t table) fit(test *testing.T, text string) fit {
 	test.Helper()
-	m, cfg := prepared.Model{Model: t.model(test, text)}, localtest.Config(testseed.Shift(1))
+	m, cfg := modeldata.Model{Model: t.model(test, text)}, localtest.Config(testseed.Shift(1))
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Dir = 1, 100, effectDraws, filepath.Join(test.TempDir(), "run")
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
@@ -215,7 +215,7 @@ func TestAveraged(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	drawn, err := predict.Posterior(context.Background(), f.draws, f.m, &predict.NewRows{Model: prepared.Model{Model: other.With(model.Averaged(2))}})
+	drawn, err := predict.Posterior(context.Background(), f.draws, f.m, &predict.NewRows{Model: modeldata.Model{Model: other.With(model.Averaged(2))}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/estimate"
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -65,18 +65,18 @@ func Compute(ctx context.Context, run *fitted.Run, o Options) (*Result, error) {
 }
 
 // formulaOf returns the model of a posterior sample, which must be a formula. command and remedy are for the error.
-func formulaOf(run *fitted.Run, command, remedy string) (prepared.Model, error) {
+func formulaOf(run *fitted.Run, command, remedy string) (modeldata.Model, error) {
 	if err := run.RequirePosterior(); err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	if !run.IsFormula() {
-		return prepared.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
+		return modeldata.Model{}, fitted.Invalidf("%s: %s was not fitted from a formula: "+remedy, command, run.Name)
 	}
 	return run.Model()
 }
 
 // samplingNote returns a note if sample has only some of the rows of m, and otherwise "".
-func samplingNote(m, sample prepared.Model) string {
+func samplingNote(m, sample modeldata.Model) string {
 	rows, all := sample.Columns[0].Shape[0], m.Columns[0].Shape[0]
 	if rows == all {
 		return ""

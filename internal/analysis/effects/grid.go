@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/text/spelling"
@@ -77,7 +77,7 @@ const (
 )
 
 // predictor finds a column among the formula's terms, ignoring case. flag is for the error.
-func predictor(m prepared.Model, flag, name string) (variable, error) {
+func predictor(m modeldata.Model, flag, name string) (variable, error) {
 	for _, c := range m.Columns {
 		if strings.EqualFold(c.Name, name) && slices.Contains(m.Terms, c.Name) {
 			return variable{Column: c}, nil
@@ -90,7 +90,7 @@ func predictor(m prepared.Model, flag, name string) (variable, error) {
 		flag, name, spelling.DidYouMean(name, m.Terms), phrase.Names(m.Terms))
 }
 
-func newGrid(m prepared.Model, o Options) (g grid, err error) {
+func newGrid(m modeldata.Model, o Options) (g grid, err error) {
 	if g.of, err = predictor(m, "of", o.Of); err != nil {
 		return g, err
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -58,7 +58,7 @@ func Predict(ctx context.Context, run *fitted.Run, o predict.Options, kind Predi
 }
 
 // variantOf returns the changes to a formula's model that give a kind of prediction.
-func variantOf(run *fitted.Run, m prepared.Model, kind Prediction) (*predict.Variant, error) {
+func variantOf(run *fitted.Run, m modeldata.Model, kind Prediction) (*predict.Variant, error) {
 	v := new(predict.Variant)
 	survivals, err := survivalsOf(m.Model, kind.Times, kind.Scale, false)
 	if err != nil {

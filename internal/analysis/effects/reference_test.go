@@ -19,7 +19,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -50,7 +50,7 @@ func number(text string) float64 { return must(strconv.ParseFloat(text, 64)) }
 // sample fits a formula to a file in testdata, with 4,000 draws.
 func sample(t *testing.T, name, text string) *fitted.Run {
 	data := must(source.ReadData("testdata/"+name+".csv", datafile.Options{}))
-	m, cfg := prepared.Model{Model: must(must(formula.Read(text)).New(model.F64, name, data))}, localtest.Config(testseed.Shift(1))
+	m, cfg := modeldata.Model{Model: must(must(formula.Read(text)).New(model.F64, name, data))}, localtest.Config(testseed.Shift(1))
 	cfg.Chains, cfg.Warmup, cfg.Draws = 2, 300, 2000
 	return fit{t, m, must(local.Run(t.Context(), cfg, m, nil)).Draws}.run()
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -34,7 +34,7 @@ func TestSurvfit(t *testing.T) {
 	if err := json.Unmarshal(must(os.ReadFile("testdata/survfit.json")), &want); err != nil {
 		t.Fatal(err)
 	}
-	m, cfg := prepared.Model{Model: want.Data.model(t, "Surv(start, time, died) ~ x + arm + strata(site)")}, localtest.Config(testseed.Shift(1))
+	m, cfg := modeldata.Model{Model: want.Data.model(t, "Surv(start, time, died) ~ x + arm + strata(site)")}, localtest.Config(testseed.Shift(1))
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Dir = 1, 300, 1000, filepath.Join(t.TempDir(), "run")
 	f := fit{t, m, must(local.Run(t.Context(), cfg, m, nil)).Draws}
 	t.Cleanup(func() { _ = f.draws.Close() })

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -41,10 +42,10 @@ func Ensure(r *fitted.Run) {
 }
 
 // replan rebuilds the plan of the run in dir, which was sampled from m, and returns its estimate.
-func replan(dir string, d results.Draws, m prepared.Model) (*store.Evidence, error) {
+func replan(dir string, d results.Draws, m modeldata.Model) (*store.Evidence, error) {
 	cfg := plan.ConfigOf(d.Run())
 	cfg.Engine, m.Notice = engines.Wasm, nil
-	if err := prepared.ReadDocuments(&cfg, dir, d.Run()); err != nil {
+	if err := modeldata.ReadDocuments(&cfg, dir, d.Run()); err != nil {
 		return nil, err
 	}
 	p, err := prepared.New(cfg, m)

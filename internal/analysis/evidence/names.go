@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/bridge"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 )
@@ -79,7 +80,7 @@ func elementsOf(p *prepared.Sampler, constrain *compiled.Evaluator, m bridge.Mod
 	manifest := &p.Bundle.Manifest
 	for _, site := range manifest.Kept() {
 		if site.IsLatent() {
-			for _, label := range store.Labels(prepared.SiteOf(manifest, site, store.Latent)) {
+			for _, label := range store.Labels(modeldata.SiteOf(manifest, site, store.Latent)) {
 				out = append(out, element{label: label})
 			}
 		}

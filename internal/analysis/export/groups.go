@@ -15,7 +15,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/arviz"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -271,7 +271,7 @@ func (e *collector) computeLikelihood(ctx context.Context, s *loo.Source) (*fitt
 	if err != nil {
 		return nil, err
 	}
-	return run.Adopt(d, prepared.Model{}, store.LogLikelihood), nil
+	return run.Adopt(d, modeldata.Model{}, store.LogLikelihood), nil
 }
 
 // data collects observed_data and constant_data, and the data of predictions for new rows, which may be nil.

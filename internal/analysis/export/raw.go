@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/arviz"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -123,7 +123,7 @@ func (e *collector) addTypedColumns(g *arviz.Group, t *fitted.Table) error {
 	byName := func(a, b datafile.Column) int { return strings.Compare(a.Name, b.Name) }
 	for _, col := range slices.SortedFunc(slices.Values(t.Columns), byName) {
 		dtype, ofProgram := program.DTypes[col.Name]
-		if !isConstant(&col, t, program) || ofProgram && prepared.Unnamed(col.Name) {
+		if !isConstant(&col, t, program) || ofProgram && modeldata.Unnamed(col.Name) {
 			continue
 		}
 		v, err := typedVariable(&col)

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/tolerance"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -131,7 +132,7 @@ func (r *Run) evaluable(ctx context.Context) (*prepared.Sampler, error) {
 	cfg.Context, cfg.Engine = ctx, engines.Wasm
 	m.Notice = nil
 	if r.Dir != "" {
-		if err := prepared.ReadDocuments(&cfg, r.Dir, r.Info); err != nil {
+		if err := modeldata.ReadDocuments(&cfg, r.Dir, r.Info); err != nil {
 			return nil, err
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -28,11 +28,11 @@ func (r *Run) Derived(role string) (*Run, error) {
 	if err != nil {
 		return nil, Invalid(err)
 	}
-	return r.Adopt(d, prepared.Model{}, role), nil
+	return r.Adopt(d, modeldata.Model{}, role), nil
 }
 
 // Adopt wraps draws that were derived from r, and closes them with it. See Wrap for m.
-func (r *Run) Adopt(d results.Draws, m prepared.Model, role string) *Run {
+func (r *Run) Adopt(d results.Draws, m modeldata.Model, role string) *Run {
 	child := r.Wrap(d, m)
 	child.SetParent(r.Inputs, role)
 	r.cleanup = append(r.cleanup, d.Close, child.Close)
@@ -41,7 +41,7 @@ func (r *Run) Adopt(d results.Draws, m prepared.Model, role string) *Run {
 
 // Attach makes derived draws from elsewhere available to Has and Derived, in preference to those in the run's
 // directory. Close leaves them open. See Wrap for m.
-func (r *Run) Attach(d results.Draws, m prepared.Model, role string) {
+func (r *Run) Attach(d results.Draws, m modeldata.Model, role string) {
 	child := r.Wrap(d, m)
 	child.SetParent(r.Inputs, role)
 	if r.attached == nil {

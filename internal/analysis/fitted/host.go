@@ -5,8 +5,8 @@ import (
 	"os"
 	"sync/atomic"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/message"
 )
 
@@ -14,13 +14,13 @@ import (
 type Host struct {
 	Command string // how messages say to call the program, such as "drey"
 	// Load rebuilds the model of a run from its directory.
-	Load func(*Inputs) (prepared.Model, error)
+	Load func(*Inputs) (modeldata.Model, error)
 	// LoadTraceable is Load for tasks that trace the model again, for which its compiled programs may not be enough.
 	// If it is nil, Load is used.
-	LoadTraceable func(*Inputs) (prepared.Model, error)
+	LoadTraceable func(*Inputs) (modeldata.Model, error)
 	// LoadOutline is LoadTraceable without reading the data: the model's columns have no elements. It returns the zero
 	// Model for a run that stores no survey of its data. It may be nil.
-	LoadOutline func(*Inputs) (prepared.Model, error)
+	LoadOutline func(*Inputs) (modeldata.Model, error)
 	// Delegates reports whether an error of Load means that the front end will hand the whole task to the program
 	// that has the model. Such an error is returned even by tasks that could do without the model.
 	Delegates func(error) bool

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/system/freemem"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -29,7 +29,7 @@ const (
 )
 
 // LoadRows returns m, the run's model, with all its rows in memory.
-func (in *Inputs) LoadRows(ctx context.Context, m prepared.Model) (prepared.Model, error) {
+func (in *Inputs) LoadRows(ctx context.Context, m modeldata.Model) (modeldata.Model, error) {
 	switch {
 	case m.Rows == nil:
 		return m, nil
@@ -61,7 +61,7 @@ func (in *Inputs) LoadRows(ctx context.Context, m prepared.Model) (prepared.Mode
 }
 
 // InMemory is Model with all rows in memory.
-func (in *Inputs) InMemory(ctx context.Context) (prepared.Model, error) {
+func (in *Inputs) InMemory(ctx context.Context) (modeldata.Model, error) {
 	m, err := in.Model()
 	if err != nil {
 		return m, err
@@ -71,7 +71,7 @@ func (in *Inputs) InMemory(ctx context.Context) (prepared.Model, error) {
 
 // Capacity returns how many rows of a streamed model an analysis can hold. Without gradients, it is allowed half the
 // memory per row of a run, so the rows of every run that could have been sampled in memory fit.
-func (h *Host) Capacity(m prepared.Model) int {
+func (h *Host) Capacity(m modeldata.Model) int {
 	values := int64(0)
 	for _, c := range m.Columns {
 		values += int64(tensor.NumElements(c.Shape))
@@ -85,7 +85,7 @@ func (h *Host) Capacity(m prepared.Model) int {
 
 // LoadSample is LoadRows, but returns a simple random sample of rows that exceed the memory. It adds one row for each
 // level of a factor or an indicator that the sample misses, because grids of levels are taken from the rows.
-func (in *Inputs) LoadSample(ctx context.Context, m prepared.Model) (prepared.Model, error) {
+func (in *Inputs) LoadSample(ctx context.Context, m modeldata.Model) (modeldata.Model, error) {
 	all, err := in.LoadRows(ctx, m)
 	if !errors.Is(err, ErrTooManyRows) {
 		return all, err
@@ -95,7 +95,7 @@ func (in *Inputs) LoadSample(ctx context.Context, m prepared.Model) (prepared.Mo
 	}
 	ctx, end := in.Busy(ctx, "sampling the rows of "+in.Name)
 	defer end()
-	rows := prepared.RandomRows(m.Rows.Len(), min(sampleRows, max(shards.Size, in.Capacity(m))))
+	rows := modeldata.RandomRows(m.Rows.Len(), min(sampleRows, max(shards.Size, in.Capacity(m))))
 	levels := newLevelRows(m)
 	sample, err := m.Gather(ctx, rows, func(x *shards.Shard) error {
 		levels.add(x)
@@ -121,7 +121,7 @@ type firstRows struct {
 	levels  int // a column with more values is no indicator
 }
 
-func newLevelRows(m prepared.Model) levelRows {
+func newLevelRows(m modeldata.Model) levelRows {
 	l := levelRows{}
 	for k, c := range m.Columns {
 		if len(c.Shape) == 1 && len(c.Groups) <= maxCoveredLevels {

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -21,9 +21,9 @@ type Inputs struct {
 	Dir  string // "" for draws in memory
 	Name string // what messages call the run; for a run of a cluster it differs from Dir, which is a temporary copy
 
-	model *prepared.Model // nil until it is needed
-	table *Table          // likewise
-	given bool            // model came from the caller rather than from Load
+	model *modeldata.Model // nil until it is needed
+	table *Table           // likewise
+	given bool             // model came from the caller rather than from Load
 
 	loaded []model.Column // the rows of a streamed run, once LoadRows has read them
 }
@@ -56,14 +56,14 @@ func (h *Host) Open(dir, name string) (*Run, error) {
 	if err != nil {
 		return nil, Invalid(err)
 	}
-	r := h.Wrap(d, prepared.Model{})
+	r := h.Wrap(d, modeldata.Model{})
 	r.Dir, r.Name, r.cleanup = dir, name, []func() error{d.Close}
 	return r, nil
 }
 
 // Wrap returns a Run for draws that are already open; Close leaves them open. m is the model that made them, or
 // the zero Model if it has to be loaded from their directory.
-func (h *Host) Wrap(d results.Draws, m prepared.Model) *Run {
+func (h *Host) Wrap(d results.Draws, m modeldata.Model) *Run {
 	in := &Inputs{Host: h, Info: d.Run(), Name: d.Run().Model}
 	if r := results.ReaderOf(d); r != nil {
 		in.Dir, in.Name = r.Dir(), r.Dir()
@@ -113,7 +113,7 @@ func (r *Run) Reader() (*store.Reader, error) {
 }
 
 // Model returns the run's model with its data.
-func (in *Inputs) Model() (prepared.Model, error) {
+func (in *Inputs) Model() (modeldata.Model, error) {
 	if in.model == nil {
 		m, err := in.Load(in)
 		if err != nil {
@@ -125,10 +125,10 @@ func (in *Inputs) Model() (prepared.Model, error) {
 }
 
 // SetModel sets the result of Model and Traceable.
-func (in *Inputs) SetModel(m prepared.Model) { in.model, in.given = &m, true }
+func (in *Inputs) SetModel(m modeldata.Model) { in.model, in.given = &m, true }
 
 // Traceable returns the run's model in a form that can be traced again: for new data, say, or for its graph.
-func (in *Inputs) Traceable() (prepared.Model, error) {
+func (in *Inputs) Traceable() (modeldata.Model, error) {
 	if in.given || in.LoadTraceable == nil {
 		return in.Model()
 	}

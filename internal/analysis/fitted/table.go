@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -55,7 +55,7 @@ func (in *Inputs) readTable() (t *Table, err error) {
 		return nil, t.Unknown
 	case OutOfCore(in.Info): // a program file has only example rows
 	case in.Dir == "" || Keeps(in.Info, store.ProgramFile):
-		var m prepared.Model
+		var m modeldata.Model
 		if m, err = in.Model(); err != nil {
 			return nil, err
 		}

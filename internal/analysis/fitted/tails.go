@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/posterior/audit/tails"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -83,7 +84,7 @@ func checkTails(ctx context.Context, p *prepared.Sampler, d results.Draws) (_ *s
 	switch {
 	case found.Mass == 0:
 	case found.Axis != tails.Several:
-		check.Parameter = prepared.CoordinateLabel(manifest, found.Axis)
+		check.Parameter = modeldata.CoordinateLabel(manifest, found.Axis)
 	case found.Site != tails.Several:
 		check.Parameter = names[found.Site]
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/hypothesis"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -48,7 +48,7 @@ func newRun(t *testing.T) *fitted.Run {
 	if err := draws.Append(&batch); err != nil {
 		t.Fatal(err)
 	}
-	return (&fitted.Host{Command: "drey"}).Wrap(draws, prepared.Model{})
+	return (&fitted.Host{Command: "drey"}).Wrap(draws, modeldata.Model{})
 }
 
 func evaluate(t *testing.T, expressions ...string) (*estimate.Table, error) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
@@ -55,7 +55,7 @@ func NotChecked(d results.Draws, reason string) *store.PriorCheck {
 
 // CheckPriors checks the draws of a run for prior-data conflict. m made them, and b is its bundle. Whatever prevents the
 // check is the record's Reason and no error: the run is worth having without it.
-func CheckPriors(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
+func CheckPriors(ctx context.Context, m modeldata.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
 	return checkPriors(ctx, &priorChecker{tracing: new(sync.Mutex), model: m, bundle: b, draws: d})
 }
 
@@ -68,7 +68,7 @@ type PriorChecks struct {
 }
 
 // Check is CheckPriors.
-func (c *PriorChecks) Check(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
+func (c *PriorChecks) Check(ctx context.Context, m modeldata.Model, b *model.Bundle, d results.Draws) *store.PriorCheck {
 	return checkPriors(ctx, &priorChecker{tracing: c.Tracing, evaluators: &c.evaluators, traced: &c.traced, model: m, bundle: b, draws: d})
 }
 
@@ -91,7 +91,7 @@ type priorChecker struct {
 	evaluators *evaluatorPool // may be nil
 	traced     *termsCache    // may be nil
 
-	model  prepared.Model
+	model  modeldata.Model
 	bundle *model.Bundle
 	draws  results.Draws
 	total  int // draws of all chains

@@ -14,8 +14,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -33,13 +33,13 @@ func normalScores(n int, mean, sd float64) []float64 {
 	return y
 }
 
-func modelOf(t *testing.T, fn func(*model.Context, outcomes), y []float64) prepared.Model {
+func modelOf(t *testing.T, fn func(*model.Context, outcomes), y []float64) modeldata.Model {
 	t.Helper()
 	m, err := model.New("m", tensor.F64, fn, model.Data{"y": y})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
 func checkConfig() plan.Config {
@@ -48,7 +48,7 @@ func checkConfig() plan.Config {
 	return cfg
 }
 
-func priorCheck(t *testing.T, cfg plan.Config, m prepared.Model) *store.PriorCheck {
+func priorCheck(t *testing.T, cfg plan.Config, m modeldata.Model) *store.PriorCheck {
 	t.Helper()
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
@@ -151,7 +151,7 @@ func TestUnmixedChainsAreNoConflict(t *testing.T) {
 
 // BenchmarkCheckPriors measures the overhead that every run pays, on eight schools.
 func BenchmarkCheckPriors(b *testing.B) {
-	m, cfg := prepared.Model{Model: readProgram(b, "../../../integration/imported/testdata/eight_schools.drey")}, checkConfig()
+	m, cfg := modeldata.Model{Model: readProgram(b, "../../../integration/imported/testdata/eight_schools.drey")}, checkConfig()
 	cfg.Dir = filepath.Join(b.TempDir(), "run")
 	r, err := local.Run(b.Context(), cfg, m, nil)
 	if err != nil {
@@ -172,7 +172,7 @@ func BenchmarkCheckPriors(b *testing.B) {
 // TestPriorsOfNumPyro checks that effects that LocScaleReparam has made non-centred have no top-level prior.
 func TestPriorsOfNumPyro(t *testing.T) {
 	m := readProgram(t, "../../../integration/imported/testdata/eight_schools.drey")
-	got := priorCheck(t, checkConfig(), prepared.Model{Model: m})
+	got := priorCheck(t, checkConfig(), modeldata.Model{Model: m})
 	if !got.Checked || !slices.Equal(got.Priors, []string{"mu", "tau"}) || len(got.Conflicts) > 0 {
 		t.Errorf("%+v", got)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -22,7 +22,7 @@ func TestExported(t *testing.T) {
 	}
 	cfg, seed := plan.DefaultConfig(), uint64(1)
 	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Warmup, cfg.Draws = &seed, engines.Wasm, 2, 100, 30
-	m := prepared.Model{Model: f.Model, File: prepared.ProgramFile(f.Content, "")}
+	m := modeldata.Model{Model: f.Model, File: modeldata.ProgramFile(f.Content, "")}
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -20,12 +20,12 @@ const probeRows, otherProbeRows = 10_007, 20_011
 
 // IndependentRows returns an error unless the likelihood of each row depends only on that row and on parameters that all
 // rows share. A subset of the rows can then be evaluated or predicted without the others. It reads no data.
-func IndependentRows(m prepared.Model, run *store.Run) error {
+func IndependentRows(m modeldata.Model, run *store.Run) error {
 	otherLength := func(c model.Column) bool { return len(c.Shape) == 0 || c.Shape[0] != m.Columns[0].Shape[0] }
 	if len(m.Columns) == 0 || slices.ContainsFunc(m.Columns, otherLength) {
 		return errors.New("the data are not one table")
 	}
-	s, err := ungrouped(m.Subset(prepared.Resized(m.Columns, probeRows)), run, false)
+	s, err := ungrouped(m.Subset(modeldata.Resized(m.Columns, probeRows)), run, false)
 	if err != nil || len(s.Sites()) == 0 {
 		return errors.New("the model has no pointwise log likelihood for another number of rows")
 	}
@@ -37,7 +37,7 @@ func IndependentRows(m prepared.Model, run *store.Run) error {
 			return fmt.Errorf("the rows of %s are correlated within %s", site.Name, site.Series)
 		}
 	}
-	other, err := ungrouped(m.Subset(prepared.Resized(m.Columns, otherProbeRows)), run, false)
+	other, err := ungrouped(m.Subset(modeldata.Resized(m.Columns, otherProbeRows)), run, false)
 	if err != nil || !slices.Equal(other.Sites(), s.Sites()) {
 		return errRowCount
 	}
@@ -53,12 +53,12 @@ func IndependentRows(m prepared.Model, run *store.Run) error {
 }
 
 // IndependentSites is the same check for the deterministic sites with a value per row. m must pass IndependentRows.
-func IndependentSites(m prepared.Model) error {
-	b, err := model.Compile(m.Over(prepared.Resized(m.Columns, probeRows)), model.Options{})
+func IndependentSites(m modeldata.Model) error {
+	b, err := model.Compile(m.Over(modeldata.Resized(m.Columns, probeRows)), model.Options{})
 	if err != nil {
 		return err
 	}
-	other, err := model.Compile(m.Over(prepared.Resized(m.Columns, otherProbeRows)), model.Options{})
+	other, err := model.Compile(m.Over(modeldata.Resized(m.Columns, otherProbeRows)), model.Options{})
 	if err != nil || len(other.Manifest.Kept()) != len(b.Manifest.Kept()) {
 		return errRowCount
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -31,7 +31,7 @@ func TestConflictInMeanFieldFit(t *testing.T) {
 		cfg := plan.DefaultConfig()
 		cfg.Settings = cfg.Fitting()
 		cfg.Seed, cfg.Engine = new(testseed.Shift(1)), engines.Wasm
-		check, got := priorCheck(t, cfg, prepared.Model{Model: m}), 0.0
+		check, got := priorCheck(t, cfg, modeldata.Model{Model: m}), 0.0
 		for _, c := range check.Conflicts {
 			if c.Site == "a" {
 				got = float64(c.Shift)

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -154,11 +154,11 @@ func sampled(t *testing.T, y []float64, site string) (*loo.Estimate, error) {
 	}
 	cfg, seed := plan.DefaultConfig(), uint64(1)
 	cfg.Seed, cfg.Engine, cfg.Chains, cfg.Warmup, cfg.Draws = &seed, engines.Wasm, 1, 100, 100
-	r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
+	r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := loo.FromModel(prepared.Model{Model: m}, r.Draws.Run())
+	s, err := loo.FromModel(modeldata.Model{Model: m}, r.Draws.Run())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,8 +4,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -30,14 +30,14 @@ func (s *Source) Observed() ([]Observation, error) {
 		}
 		info := *s.manifest.Site(s.Sites()[i])
 		info.Shape = s.program.Out[at].Shape // the full shape, even if the model subsamples
-		out = append(out, Observation{prepared.SiteOf(s.manifest, info, store.Deterministic), values[0].Float64s()})
+		out = append(out, Observation{modeldata.SiteOf(s.manifest, info, store.Deterministic), values[0].Float64s()})
 	}
 	return out, nil
 }
 
 // ObservedFromDataCheck returns the observed values that a program file's data check exposes. It serves models without
 // a pointwise log likelihood, such as those that marginalise a discrete site.
-func ObservedFromDataCheck(m prepared.Model) ([]Observation, error) {
+func ObservedFromDataCheck(m modeldata.Model) ([]Observation, error) {
 	b, err := model.Compile(m.Model, plan.Config{}.ModelOptions(nil))
 	if err != nil || b.DataCheck == nil || len(b.DataCheck.Out) == 0 {
 		return nil, err
@@ -49,7 +49,7 @@ func ObservedFromDataCheck(m prepared.Model) ([]Observation, error) {
 	var out []Observation
 	for i := 0; i < len(values); i += 2 { // results come in pairs: in the support, and the value
 		info := b.Manifest.Site(b.DataCheck.Out[i].Name)
-		out = append(out, Observation{prepared.SiteOf(&b.Manifest, *info, store.Deterministic), values[i+1].Float64s()})
+		out = append(out, Observation{modeldata.SiteOf(&b.Manifest, *info, store.Deterministic), values[i+1].Float64s()})
 	}
 	return out, nil
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/diag"
@@ -49,7 +49,7 @@ func (s Sensitivity) Diagnosis() string {
 }
 
 // Sensitivities returns those of all parameters of a run, which m made. priors are the sites whose priors are scaled; none: all latent ones.
-func Sensitivities(ctx context.Context, m prepared.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
+func Sensitivities(ctx context.Context, m modeldata.Model, d results.Draws, priors []string) ([]Sensitivity, error) {
 	if m.Model.BlackBox() != nil {
 		return nil, errors.New("a black-box function does not separate the prior from the likelihood: sample it again with another prior")
 	}

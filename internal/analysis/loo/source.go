@@ -16,8 +16,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/version"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -43,14 +43,14 @@ type Source struct {
 const resultsPerSite = 3
 
 // FromModel returns the log likelihood of a model. If run is not nil, it checks that the model made that run.
-func FromModel(m prepared.Model, run *store.Run) (*Source, error) {
+func FromModel(m modeldata.Model, run *store.Run) (*Source, error) {
 	return fromModel(m, run, run != nil)
 }
 
 // FromSampled is FromModel without the check, for the model that has just made run.
-func FromSampled(m prepared.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
+func FromSampled(m modeldata.Model, run *store.Run) (*Source, error) { return fromModel(m, run, false) }
 
-func fromModel(m prepared.Model, run *store.Run, check bool) (*Source, error) {
+func fromModel(m modeldata.Model, run *store.Run, check bool) (*Source, error) {
 	s, err := ungrouped(m, run, check)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func fromModel(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 }
 
 // ungrouped is fromModel without grouping the rows of series, which needs the elements of the columns.
-func ungrouped(m prepared.Model, run *store.Run, check bool) (*Source, error) {
+func ungrouped(m modeldata.Model, run *store.Run, check bool) (*Source, error) {
 	b, err := model.Compile(m.Model, plan.OptionsOf(run))
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func ungrouped(m prepared.Model, run *store.Run, check bool) (*Source, error) {
 
 // CheckModel is m.CheckAgainst, but skips the data of a model that was built from a survey and no longer streams. Either
 // it has no rows, or they were checked when they were loaded.
-func CheckModel(m prepared.Model, run *store.Run, b *model.Bundle, versions store.Versions) error {
+func CheckModel(m modeldata.Model, run *store.Run, b *model.Bundle, versions store.Versions) error {
 	if m.Partly() && m.Rows == nil {
 		run = new(*run)
 		run.Files = slices.DeleteFunc(slices.Clone(run.Files), func(f store.Input) bool { return f.Role == "data" })
@@ -112,7 +112,7 @@ func FromRun(dir string, run *store.Run) (*Source, error) {
 	if s.columns, err = readColumns(filepath.Join(dir, store.DataFile), s.manifest.Columns); err != nil {
 		return nil, err
 	}
-	m := prepared.Model{Model: &model.Model{Columns: s.columns, Statics: s.manifest.Statics}}
+	m := modeldata.Model{Model: &model.Model{Columns: s.columns, Statics: s.manifest.Statics}}
 	if err := m.SameData(run); err != nil {
 		return nil, damaged(dir, store.DataFile)
 	}

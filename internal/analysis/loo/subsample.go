@@ -13,7 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -40,7 +40,7 @@ type Subsample struct {
 }
 
 // Subsampled estimates PSIS-LOO and WAIC for an observed site from at most size rows. m is the model that made d.
-func Subsampled(ctx context.Context, m prepared.Model, d results.Draws, site string, size int) (*Estimate, error) {
+func Subsampled(ctx context.Context, m modeldata.Model, d results.Draws, site string, size int) (*Estimate, error) {
 	if err := IndependentRows(m, d.Run()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoSubsample, err)
 	}
@@ -87,7 +87,7 @@ type plugIn struct {
 	approximate *approximation
 }
 
-func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, size int) (*plugIn, error) {
+func newPlugIn(whole *Source, m modeldata.Model, d results.Draws, site string, size int) (*plugIn, error) {
 	at, err := whole.find(site)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, si
 	if err != nil {
 		return nil, err
 	}
-	shard, err := FromSampled(m.Subset(prepared.Resized(m.Columns, shards.Size)), d.Run())
+	shard, err := FromSampled(m.Subset(modeldata.Resized(m.Columns, shards.Size)), d.Run())
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func newPlugIn(whole *Source, m prepared.Model, d results.Draws, site string, si
 		return nil, errors.Join(err, program.Close())
 	}
 	return &plugIn{
-		program: program, rows: prepared.RandomRows(m.Columns[0].Shape[0], size),
+		program: program, rows: modeldata.RandomRows(m.Columns[0].Shape[0], size),
 		signs: rng.NewStream(0, 0, 0, rng.PurposePredictive, 0), approximate: newApproximation(),
 	}, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -37,7 +38,7 @@ type bundleKey struct {
 }
 
 // get returns the program of the sums of groups of results of b.SiteLogDensity.
-func (c *termsCache) get(m prepared.Model, b *model.Bundle, groups [][]string) (t tracedTerms, err error) {
+func (c *termsCache) get(m modeldata.Model, b *model.Bundle, groups [][]string) (t tracedTerms, err error) {
 	var key bundleKey
 	if c != nil {
 		key = bundleKey{weak.Make(b), fmt.Sprintf("%q", groups)}

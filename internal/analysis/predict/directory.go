@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -22,7 +22,7 @@ import (
 // Run makes a posterior or prior predictive draw for each draw of the run in dir. It stores them in the directory to,
 // or if that is "" in a subdirectory of dir, replacing earlier ones. The draws are reproducible, and those of an
 // extended run begin with those of the original.
-func Run(ctx context.Context, dir, to string, m prepared.Model, prior bool) (results.Draws, error) {
+func Run(ctx context.Context, dir, to string, m modeldata.Model, prior bool) (results.Draws, error) {
 	if prior {
 		return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PriorPredictive)), m, nil, fromPrior)
 	}
@@ -30,7 +30,7 @@ func Run(ctx context.Context, dir, to string, m prepared.Model, prior bool) (res
 }
 
 // MostLikely is Run, but marginalised discrete sites take their most probable values given each draw.
-func MostLikely(ctx context.Context, dir, to string, m prepared.Model) (results.Draws, error) {
+func MostLikely(ctx context.Context, dir, to string, m modeldata.Model) (results.Draws, error) {
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.PosteriorPredictive)), m, nil, mostLikely)
 }
 
@@ -44,20 +44,20 @@ const (
 )
 
 // Rows is Run for new rows of data. m is the run's model, and rows has the same model with the new data.
-func Rows(ctx context.Context, dir, to string, m prepared.Model, rows NewRows) (results.Draws, error) {
+func Rows(ctx context.Context, dir, to string, m modeldata.Model, rows NewRows) (results.Draws, error) {
 	return inDirectory(ctx, dir, cmp.Or(to, filepath.Join(dir, store.Predictions)), m, &rows, fromPosterior)
 }
 
 // NewRows is a run's model bound to new rows of data.
 type NewRows struct {
-	prepared.Model
+	modeldata.Model
 	Draw     bool     // draw the latent values of unseen rows and groups from the model
 	Complete Complete // which rows of the user's table these are
 
 	variant *Variant
 }
 
-func inDirectory(ctx context.Context, dir, to string, m prepared.Model, rows *NewRows, from source) (results.Draws, error) {
+func inDirectory(ctx context.Context, dir, to string, m modeldata.Model, rows *NewRows, from source) (results.Draws, error) {
 	posterior, err := results.Open(dir)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,7 @@ func inDirectory(ctx context.Context, dir, to string, m prepared.Model, rows *Ne
 }
 
 // PriorIn stores draws of all sites from a model's prior in the directory to. It needs no run.
-func PriorIn(ctx context.Context, to string, m prepared.Model, chains, draws int, seed uint64) (results.Draws, error) {
+func PriorIn(ctx context.Context, to string, m modeldata.Model, chains, draws int, seed uint64) (results.Draws, error) {
 	if m.Rows != nil {
 		return nil, fitted.Invalidf("--data has %w: draw from the prior for some of them", fitted.ErrTooManyRows)
 	}
@@ -119,7 +119,7 @@ type directory struct {
 }
 
 // keep adds copies of the data and of the log likelihood program, with which plots find predictors and responses.
-func (d *directory) keep(m prepared.Model, p *predictor) error {
+func (d *directory) keep(m modeldata.Model, p *predictor) error {
 	if len(m.DataColumns()) == 0 {
 		return nil
 	}
@@ -141,7 +141,7 @@ func (d *directory) keep(m prepared.Model, p *predictor) error {
 
 // keepSource adds a copy of the model's formula or Stan program, from which a predictive check learns the weights and
 // the censoring. A program file is not copied: it contains all the data again.
-func (d *directory) keepSource(m prepared.Model) {
+func (d *directory) keepSource(m modeldata.Model) {
 	if len(m.File.Text) == 0 || m.File.Whole {
 		return
 	}

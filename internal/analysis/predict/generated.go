@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/compiler/simplify"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
@@ -19,7 +19,7 @@ import (
 var ErrNoGenerated = errors.New("the model has no random generated quantities")
 
 // generated stores the generated quantities of the run in dir in the directory to. Their values are those of Run.
-func generated(ctx context.Context, dir, to string, m prepared.Model) (results.Draws, error) {
+func generated(ctx context.Context, dir, to string, m modeldata.Model) (results.Draws, error) {
 	posterior, err := results.Open(dir)
 	if err != nil {
 		return nil, err

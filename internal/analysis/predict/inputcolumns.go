@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/datafile/verbatim"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -233,7 +233,7 @@ func (c *Column) Digits() []string {
 // DataColumns returns the vectors of the data that have the given length, untransformed.
 func DataColumns(data datafile.Columns, rows int) (out []Column) {
 	for i := range data {
-		if c, ok := dataColumn(data[i].Known(), rows); ok && !prepared.Unnamed(c.Name) {
+		if c, ok := dataColumn(data[i].Known(), rows); ok && !modeldata.Unnamed(c.Name) {
 			out = append(out, c)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/text/spelling"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -51,7 +51,7 @@ func (t wholeTable) Rows() []int { return []int{t.rows} }
 func (t wholeTable) Part(int, []string) (datafile.Columns, error) { return t.Columns, nil }
 
 // openKeys returns the keys that the options ask for, or nil. m is the run's model.
-func openKeys(run *fitted.Run, m prepared.Model, o Options) (*keys, error) {
+func openKeys(run *fitted.Run, m modeldata.Model, o Options) (*keys, error) {
 	switch {
 	case o.Keep == nil && o.KeepFrom != nil:
 		return nil, fitted.Invalidf("--keep-from is the table for --keep: name its columns too")
@@ -110,7 +110,7 @@ func openFitted(given *NewData) (fittedTable, error) {
 }
 
 // match finds the model's columns in the table, and compares the number of rows.
-func (k *keys) match(run *fitted.Run, m prepared.Model) error {
+func (k *keys) match(run *fitted.Run, m modeldata.Model) error {
 	rows := 0
 	for _, n := range k.table.Rows() {
 		rows += n

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -40,7 +40,7 @@ func UseOutline(run *fitted.Run) {
 
 // ReplicateSample returns at least the given number of posterior predictive draws, if the run has as many, for a random
 // sample of one shard of its rows. The Table of the result has those rows. m is the run's model.
-func ReplicateSample(ctx context.Context, run *fitted.Run, m prepared.Model, draws int) (*fitted.Run, error) {
+func ReplicateSample(ctx context.Context, run *fitted.Run, m modeldata.Model, draws int) (*fitted.Run, error) {
 	if err := run.RequirePosterior(); err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func ReplicateSample(ctx context.Context, run *fitted.Run, m prepared.Model, dra
 		return nil, err
 	}
 	rows := m.Columns[0].Shape[0]
-	sample, err := m.Gather(ctx, prepared.RandomRows(rows, shards.Size), func(x *shards.Shard) error {
+	sample, err := m.Gather(ctx, modeldata.RandomRows(rows, shards.Size), func(x *shards.Shard) error {
 		chain.AddProgress(ctx, float64(x.Rows)/float64(rows))
 		return nil
 	})

@@ -7,19 +7,19 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // KeyFormats checks new rows against the number formats of a run's keys.
 type KeyFormats struct {
-	decimals map[string]int // as prepared.Model.KeyDecimals
+	decimals map[string]int // as modeldata.Model.KeyDecimals
 	notef    func(format string, args ...any)
 	noted    map[string]bool // by factor, since rows may come in blocks
 }
 
 // KeyFormatsOf returns the KeyFormats of a run whose model is m.
-func KeyFormatsOf(run *fitted.Run, m prepared.Model) (KeyFormats, error) {
+func KeyFormatsOf(run *fitted.Run, m modeldata.Model) (KeyFormats, error) {
 	decimals, err := run.KeyDecimals(m)
 	return KeyFormats{decimals: decimals, notef: run.Notef, noted: map[string]bool{}}, err
 }
@@ -27,13 +27,13 @@ func KeyFormatsOf(run *fitted.Run, m prepared.Model) (KeyFormats, error) {
 // Check returns an error if a key has a group's value, but more zeros than the fitted rows wrote. If the run doesn't know how
 // they were written, it gives a note instead. bound is the model with the new rows, whose groups include any new ones.
 func (k KeyFormats) Check(bound *model.Model, data model.Data) error {
-	factors, err := prepared.DecimalKeysOf(bound, data)
+	factors, err := modeldata.DecimalKeysOf(bound, data)
 	for _, f := range factors {
 		decimals, isRecorded := k.decimals[f.Factor]
 		for _, key := range f.Keys {
 			switch group := f.GroupByValue(key); {
 			case group == "":
-			case isRecorded && prepared.Decimals(key) > decimals:
+			case isRecorded && modeldata.Decimals(key) > decimals:
 				return fmt.Errorf("data %q: the key %s equals the group %s as a number, but the fitted rows don't write it that way: "+
 					"write %[3]s if you mean that group, and give a new group a name that differs as a number", f.Factor, key, group)
 			case !isRecorded && !k.noted[f.Factor]:

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -46,11 +46,11 @@ type NewData struct {
 
 // Predictions are predictive draws with the rows that they are for. The caller closes Draws.
 type Predictions struct {
-	Draws     results.Draws  // nil if WriteTable makes them in blocks
-	Role      string         // store.PosteriorPredictive, store.PriorPredictive or store.Predictions
-	Fitted    prepared.Model // the model with the run's data
-	Predicted prepared.Model // the model with the predicted rows
-	Given     model.Data     // those rows with all their columns, if they came from NewData.Data
+	Draws     results.Draws   // nil if WriteTable makes them in blocks
+	Role      string          // store.PosteriorPredictive, store.PriorPredictive or store.Predictions
+	Fitted    modeldata.Model // the model with the run's data
+	Predicted modeldata.Model // the model with the predicted rows
+	Given     model.Data      // those rows with all their columns, if they came from NewData.Data
 
 	columns  func() (datafile.Columns, error) // the rows as the user gave them
 	inputs   *inputs
@@ -168,7 +168,7 @@ func (p *Predictions) bind(o Options) (*NewRows, error) {
 		}
 	}
 	p.Role, p.columns = store.Predictions, func() (datafile.Columns, error) { return columns, nil }
-	p.Predicted = prepared.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
+	p.Predicted = modeldata.Model{Program: m.Program, DataSource: filepath.Base(o.Data.Name)}
 	if p.Predicted.Model, err = m.WithRows(InUnits(data, p.units), o.NewGroups); err != nil {
 		return nil, fitted.Invalid(err)
 	}

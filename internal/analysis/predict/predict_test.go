@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -80,7 +80,7 @@ func TestPriorPredictive(t *testing.T) {
 	ctx := context.Background()
 	data := localtest.SchoolsData()
 	delete(data, "y")
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d localtest.SchoolsColumns) {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d localtest.SchoolsColumns) {
 		mu := c.Sample("mu", dist.Normal(1, 5))
 		c.Plate("school", 8).Observe("obs", dist.Normal(mu, d.Sigma), d.Y)
 	}, data)}
@@ -128,7 +128,7 @@ func TestDrawsThatAreNone(t *testing.T) {
 		c.Observe("count", dist.Poisson(c.Sample("a", dist.Normal(0, 500)).Exp()), y)
 	}
 	var notices []string
-	m := prepared.Model{Notice: func(line string) { notices = append(notices, line) }}
+	m := modeldata.Model{Notice: func(line string) { notices = append(notices, line) }}
 	m.Model = localtest.Bind(t, func(c *model.Context, d struct {
 		Y tensor.Value `drey:"y,optional"`
 	}) {

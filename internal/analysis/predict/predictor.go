@@ -16,8 +16,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/version"
@@ -27,7 +27,7 @@ import (
 
 // Posterior returns, in memory, a predictive draw for each draw of d, which was sampled from m. They are for m's own
 // data, or for rows if that is not nil.
-func Posterior(ctx context.Context, d results.Draws, m prepared.Model, rows *NewRows) (results.Draws, error) {
+func Posterior(ctx context.Context, d results.Draws, m modeldata.Model, rows *NewRows) (results.Draws, error) {
 	p, err := newPosterior(d, m, rows, false)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func Posterior(ctx context.Context, d results.Draws, m prepared.Model, rows *New
 }
 
 // Prior returns draws of all sites of a model from its prior, in memory.
-func Prior(ctx context.Context, m prepared.Model, chains, draws int, seed uint64) (results.Draws, error) {
+func Prior(ctx context.Context, m modeldata.Model, chains, draws int, seed uint64) (results.Draws, error) {
 	p, err := newPrior(m, engines.Auto, chains, draws, seed)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ type Bound struct {
 }
 
 // Bind compiles a model, and checks that it is the one that made the draws.
-func Bind(d results.Draws, m prepared.Model) (*Bound, error) {
+func Bind(d results.Draws, m modeldata.Model) (*Bound, error) {
 	p, err := newPosterior(d, m, nil, false)
 	if err != nil {
 		return nil, err
@@ -65,7 +65,7 @@ func Bind(d results.Draws, m prepared.Model) (*Bound, error) {
 	return &Bound{p.engine, p.bundle, p.posterior, p.from.Chains, p.from.Draws, p.seed}, nil
 }
 
-func (p *predictor) inMemory(ctx context.Context, m prepared.Model) (results.Draws, error) {
+func (p *predictor) inMemory(ctx context.Context, m modeldata.Model) (results.Draws, error) {
 	mem := results.NewMemory(p.describe(m))
 	if err := p.run(ctx, func() chain.Sink { return mem }); err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ type predictor struct {
 	*validator
 }
 
-func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool) (*predictor, error) {
+func newPosterior(d results.Draws, m modeldata.Model, rows *NewRows, likely bool) (*predictor, error) {
 	v, err := verify(d, m, likely)
 	if err != nil {
 		return nil, err
@@ -103,13 +103,13 @@ func newPosterior(d results.Draws, m prepared.Model, rows *NewRows, likely bool)
 // verified is a posterior sample with the compiled model that made it.
 type verified struct {
 	draws  results.Draws
-	model  prepared.Model
+	model  modeldata.Model
 	engine engine.Engine
 	bundle *model.Bundle
 }
 
 // verify compiles m, and checks that it made d.
-func verify(d results.Draws, m prepared.Model, likely bool) (*verified, error) {
+func verify(d results.Draws, m modeldata.Model, likely bool) (*verified, error) {
 	run := d.Run()
 	eng, err := engines.OpenFor(engines.Predict, plan.LocalEngine(run))
 	if err != nil {
@@ -166,7 +166,7 @@ func (v *verified) predictor(rows *NewRows) (_ *predictor, err error) {
 }
 
 // reportNotes passes on the compiler's notes about the predictions.
-func reportNotes(m prepared.Model, b *model.Bundle) {
+func reportNotes(m modeldata.Model, b *model.Bundle) {
 	for _, note := range b.Notes {
 		if m.Notice != nil {
 			m.Notice(note)
@@ -188,7 +188,7 @@ func storedSites(run *store.Run, m *model.Manifest) map[string]model.SiteInfo {
 	return out
 }
 
-func newPrior(m prepared.Model, engineName string, chains, draws int, seed uint64) (*predictor, error) {
+func newPrior(m modeldata.Model, engineName string, chains, draws int, seed uint64) (*predictor, error) {
 	if chains < 1 || draws < 0 {
 		return nil, fmt.Errorf("%d chains of %d prior draws", chains, draws)
 	}
@@ -213,11 +213,11 @@ func (p *predictor) describeSites() error {
 		site := p.bundle.Manifest.Site(out.Name)
 		kind := store.Predictive
 		if site.Kind != model.Observed && !site.Generated {
-			kind = prepared.KindOf(site.Kind)
+			kind = modeldata.KindOf(site.Kind)
 		}
 		info := *site
 		info.Shape, info.DType = out.Shape, out.DType.String()
-		p.sites = append(p.sites, prepared.SiteOf(&p.bundle.Manifest, info, kind))
+		p.sites = append(p.sites, modeldata.SiteOf(&p.bundle.Manifest, info, kind))
 	}
 	if len(p.sites) == 0 {
 		return errors.New("the model observes nothing: there is nothing to predict")
@@ -239,7 +239,7 @@ func hasSite(sites []store.Site, name string) bool {
 }
 
 // describe returns the description of the predictive draws as a run.
-func (p *predictor) describe(m prepared.Model) store.Run {
+func (p *predictor) describe(m modeldata.Model) store.Run {
 	return store.Run{
 		Format: store.FormatVersion, Model: m.Name, Program: m.Program, Seed: p.seed, Versions: version.Of(p.engine), Digest: p.program.Digest(),
 		Settings: store.Settings{

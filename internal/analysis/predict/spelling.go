@@ -10,7 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -66,7 +66,7 @@ func (c *Column) restoreDigits(values []float64, spelled []string) {
 // marks, by their normalised names.
 type spelledFactors map[string]string
 
-func spelledFactorsOf(m prepared.Model) spelledFactors {
+func spelledFactorsOf(m modeldata.Model) spelledFactors {
 	isSpelled := func(level string) bool {
 		text, x := withDecimalPoint(level)
 		return math.Abs(x) < exactIntegers && text != strconv.FormatFloat(x, 'f', -1, 64)

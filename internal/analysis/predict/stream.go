@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -40,7 +40,7 @@ type stream struct {
 }
 
 // newStream returns nil if the rows are to be predicted at once: they are few, or depend on each other.
-func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err error) {
+func newStream(run *fitted.Run, m modeldata.Model, o Options) (s *stream, err error) {
 	if !o.MayStream {
 		return nil, nil
 	}
@@ -59,7 +59,7 @@ func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err err
 		return nil, fmt.Errorf("%s: %w", run.Name, err)
 	}
 	obstacle := loo.IndependentRows(m, run.Info)
-	if slices.ContainsFunc(s.bundle.Manifest.Sites, func(s model.SiteInfo) bool { return prepared.KindOf(s.Kind) == store.Discrete }) {
+	if slices.ContainsFunc(s.bundle.Manifest.Sites, func(s model.SiteInfo) bool { return modeldata.KindOf(s.Kind) == store.Discrete }) {
 		obstacle = errors.New("the model has a discrete latent variable")
 	} else if m.Language == model.Stan {
 		obstacle = errors.New("the transformed data and generated quantities of a Stan program may use all rows")
@@ -77,7 +77,7 @@ func newStream(run *fitted.Run, m prepared.Model, o Options) (s *stream, err err
 }
 
 // open counts the rows. There are none if the data are not a table; reading them whole then reports any error.
-func (s *stream) open(m prepared.Model) {
+func (s *stream) open(m modeldata.Model) {
 	if data := s.options.Data; data == nil {
 		if table, err := m.Shards(); err == nil {
 			s.rows = shards.Rows(table)
@@ -96,7 +96,7 @@ func (s *stream) open(m prepared.Model) {
 type block struct {
 	rows    int
 	columns datafile.Columns
-	own     prepared.Model // with these rows, unless they are new data
+	own     modeldata.Model // with these rows, unless they are new data
 }
 
 // eachBlock calls visit with the blocks in order.
@@ -125,7 +125,7 @@ func (s *stream) eachOwnBlock(ctx context.Context, size int, visit func(block) e
 	_, err := s.model.Gather(ctx, nil, func(x *shards.Shard) error {
 		for from := 0; from < x.Rows; from += size {
 			rows := min(size, x.Rows-from)
-			columns := prepared.Resized(x.Columns, rows)
+			columns := modeldata.Resized(x.Columns, rows)
 			for i, c := range x.Columns {
 				width := len(c.Bytes) / x.Rows
 				columns[i].Bytes = c.Bytes[from*width:][:rows*width]

@@ -8,7 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -24,7 +24,7 @@ type coding struct {
 
 // responseCoding finds the column of each observed site by its values. Placeholders stand in for rows that are not in
 // memory, and for absent outcomes.
-func responseCoding(m prepared.Model) (c coding, err error) {
+func responseCoding(m modeldata.Model) (c coding, err error) {
 	if m.Language == model.Stan && m.Partly() { // it has no transforms, and is specialised to its number of rows
 		return c, nil
 	}

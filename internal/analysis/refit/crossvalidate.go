@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/format/datafile"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -144,7 +144,7 @@ type crossValidation struct {
 	site     string
 	groups   *loo.Groups
 	config   plan.Config
-	model    prepared.Model
+	model    modeldata.Model
 	variant  model.Variant
 	source   *loo.Source
 	estimate *loo.Estimate

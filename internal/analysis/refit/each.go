@@ -9,7 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
@@ -17,7 +17,7 @@ import (
 type Fitter interface {
 	// Fit returns the draws of the model that bind returns, checked for prior-data conflict. Calls of bind do not
 	// overlap.
-	Fit(ctx context.Context, bind func() (prepared.Model, error)) (results.Draws, error)
+	Fit(ctx context.Context, bind func() (modeldata.Model, error)) (results.Draws, error)
 	// Concurrency returns how many calls of Fit should be under way at once.
 	Concurrency() int
 }
@@ -29,8 +29,8 @@ const ballast = 64 << 20
 // DataSets are the data sets to fit.
 type DataSets struct {
 	Names []string
-	Bind  func(name string) (prepared.Model, error) // returns the model with one data set
-	Done  func()                                    // if not nil, called after each fit, from several goroutines
+	Bind  func(name string) (modeldata.Model, error) // returns the model with one data set
+	Done  func()                                     // if not nil, called after each fit, from several goroutines
 }
 
 // Result is the outcome for one data set: a summary or an error. It has neither if the fit was interrupted or never
@@ -51,7 +51,7 @@ func Each(ctx context.Context, f Fitter, sets DataSets, prob float64) ([]Result,
 		if out[i].Name = name; ctx.Err() != nil {
 			return nil
 		}
-		s, err := summarise(ctx, f, func() (prepared.Model, error) { return sets.Bind(name) }, prob)
+		s, err := summarise(ctx, f, func() (modeldata.Model, error) { return sets.Bind(name) }, prob)
 		if err == nil || ctx.Err() == nil {
 			out[i].Summary, out[i].Err = s, err
 		}
@@ -62,7 +62,7 @@ func Each(ctx context.Context, f Fitter, sets DataSets, prob float64) ([]Result,
 	})
 }
 
-func summarise(ctx context.Context, f Fitter, bind func() (prepared.Model, error), prob float64) (s *results.Summary, err error) {
+func summarise(ctx context.Context, f Fitter, bind func() (modeldata.Model, error), prob float64) (s *results.Summary, err error) {
 	err = chain.Guard(func() error {
 		d, err := f.Fit(ctx, bind)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/dates"
 	"github.com/drey-sampler/drey/internal/text/spelling"
@@ -32,7 +32,7 @@ func (c *column) len() int { return len(c.numbers) + len(c.labels) }
 
 // findColumn returns the column By or Time from Data or File, or else from the model's data. It is remembered, so
 // that in a comparison only the first model has to read it.
-func (v *Validation) findColumn(m prepared.Model, rows int) (*column, error) {
+func (v *Validation) findColumn(m modeldata.Model, rows int) (*column, error) {
 	name := cmp.Or(v.By, v.Time)
 	if v.column != nil {
 		return v.column, nil
@@ -128,7 +128,7 @@ func (c *column) times(name string) ([]float64, error) {
 }
 
 // keys returns the group or the time of each observation. A row may have several observations.
-func (v *Validation) keys(m prepared.Model, dropped *store.DroppedRows, e *loo.Estimate) ([]float64, error) {
+func (v *Validation) keys(m modeldata.Model, dropped *store.DroppedRows, e *loo.Estimate) ([]float64, error) {
 	name, size, rows := cmp.Or(v.By, v.Time), tensor.NumElements(e.Rows()), 1
 	if len(e.Rows()) > 0 {
 		rows = e.Rows()[0]
@@ -179,7 +179,7 @@ func perGroup(values []float64, g *loo.Groups, name string) (out []float64, _ er
 }
 
 // assign returns the fold of each observation, and the number of folds.
-func (v *Validation) assign(m prepared.Model, dropped *store.DroppedRows, e *loo.Estimate) (fold []int, folds int, err error) {
+func (v *Validation) assign(m modeldata.Model, dropped *store.DroppedRows, e *loo.Estimate) (fold []int, folds int, err error) {
 	n := len(e.Elements)
 	if v.By == "" && v.Time == "" {
 		if folds = cmp.Or(v.Folds, min(defaultFolds, n)); folds > n {

@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
@@ -24,7 +24,7 @@ import (
 type Pool func(ctx context.Context, cfg plan.Config, fits int, use func(Fitter) error) error
 
 // Inputs returns the model of a posterior sample, and the configuration for its refits.
-func Inputs(r *fitted.Run) (m prepared.Model, cfg plan.Config, err error) {
+func Inputs(r *fitted.Run) (m modeldata.Model, cfg plan.Config, err error) {
 	if err := cmp.Or(r.Draws.Damage(), r.RequirePosterior()); err != nil {
 		return m, cfg, err
 	}
@@ -43,7 +43,7 @@ func Inputs(r *fitted.Run) (m prepared.Model, cfg plan.Config, err error) {
 func configOf(r *fitted.Run) (plan.Config, error) {
 	cfg, was := plan.ConfigOf(r.Info), r.Info.Settings
 	if r.Dir != "" {
-		if err := prepared.ReadDocuments(&cfg, r.Dir, r.Info); err != nil {
+		if err := modeldata.ReadDocuments(&cfg, r.Dir, r.Info); err != nil {
 			return cfg, err
 		}
 	}
@@ -67,7 +67,7 @@ func configOf(r *fitted.Run) (plan.Config, error) {
 }
 
 // Check returns an error if a model can't be refitted with a configuration.
-func Check(cfg plan.Config, m prepared.Model) error {
+func Check(cfg plan.Config, m modeldata.Model) error {
 	switch {
 	case m.Rows != nil:
 		return fitted.Invalidf("refits need all rows in memory, and these data are too large: use a sample of the rows")
@@ -81,8 +81,8 @@ func Check(cfg plan.Config, m prepared.Model) error {
 
 // Batch is a number of fits of variants of one model, each with a seed of its own.
 type Batch struct {
-	Config plan.Config    // must have a seed
-	Model  prepared.Model // a variant: see model.Model.Variant
+	Config plan.Config     // must have a seed
+	Model  modeldata.Model // a variant: see model.Model.Variant
 	Fits   int
 	// Each is called for 0 … Fits-1, from several goroutines. It calls fit with the values for model.Model.WithValues,
 	// and closes the draws.
@@ -106,7 +106,7 @@ func (b Batch) Run(ctx context.Context, pool Pool) error {
 				// With a common seed, all fits would have nearly the same Monte Carlo error.
 				m, seed := b.Model, Hash(*cfg.Seed, i)>>32
 				m.Model, m.Seed, m.Notice = m.WithValues(values...), &seed, nil
-				return f.Fit(ctx, func() (prepared.Model, error) { return m, nil })
+				return f.Fit(ctx, func() (modeldata.Model, error) { return m, nil })
 			}
 			if err := chain.Guard(func() error { return b.Each(i, fit) }); err != nil {
 				cancel(err)

@@ -2,14 +2,15 @@ package refit
 
 import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
 // WarmStart returns cfg with the initial values and the mass matrix of an earlier run of the model m.
-func WarmStart(cfg plan.Config, m prepared.Model, earlier results.Draws) (plan.Config, error) {
+func WarmStart(cfg plan.Config, m modeldata.Model, earlier results.Draws) (plan.Config, error) {
 	sites := map[string]results.Array{}
 	read := func(site string, chain, draw int, dst []float64) (err error) {
 		if sites[site] == nil {
@@ -19,5 +20,5 @@ func WarmStart(cfg plan.Config, m prepared.Model, earlier results.Draws) (plan.C
 		}
 		return sites[site].Draw(dst, chain, draw)
 	}
-	return prepared.WarmStart(cfg, m, warmstart.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
+	return initial.WarmStart(cfg, m, warmstart.PreviousRun{Run: earlier.Run(), Draws: earlier.Len(store.Sampling), Read: read})
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -36,7 +36,7 @@ func TestFixed(t *testing.T) {
 	}
 	cfg := localtest.Short(2)
 	cfg.Warmup, cfg.Draws = 200, 100
-	s := summaryOf(t, cfg, prepared.Model{Model: bound})
+	s := summaryOf(t, cfg, modeldata.Model{Model: bound})
 	fixed := map[string][]string{}
 	for i := range s.Parameters {
 		if p := &s.Parameters[i]; p.Fixed {

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -30,7 +30,7 @@ func TestOddSummary(t *testing.T) {
 	cfg := localtest.Short(4)
 	cfg.Warmup, cfg.Draws = 100, 100
 	cfg.Init = plan.Document{Text: []byte(`[{"x": 50}, {"x": -50}, {"x": -50}, {"x": -50}]`)}
-	s := summaryOf(t, cfg, prepared.Model{Model: bound})
+	s := summaryOf(t, cfg, modeldata.Model{Model: bound})
 	if n := s.Parameters[1].NaNs; n != 300 || s.Parameters[0].NaNs != 0 {
 		t.Errorf("%d of 400 roots are NaN, want 300", n)
 	}
@@ -42,16 +42,16 @@ func TestOddSummary(t *testing.T) {
 	}
 
 	cfg.Kernel, cfg.TrajectoryLength, cfg.Warmup, cfg.Draws, cfg.StepSize = string(chain.HMC), 1e9, 0, 2, 1
-	if _, err := local.Run(context.Background(), cfg, prepared.Model{Model: bound}, nil); err == nil {
+	if _, err := local.Run(context.Background(), cfg, modeldata.Model{Model: bound}, nil); err == nil {
 		t.Error("a trajectory of too many steps is cut in silence")
 	}
 	cfg.StepSize = 0
-	if s := summaryOf(t, cfg, prepared.Model{Model: bound}); s.Truncated == 0 { // those with a large step size diverge first
+	if s := summaryOf(t, cfg, modeldata.Model{Model: bound}); s.Truncated == 0 { // those with a large step size diverge first
 		t.Error("no trajectory was cut")
 	}
 }
 
-func summaryOf(t *testing.T, cfg plan.Config, m prepared.Model) *results.Summary {
+func summaryOf(t *testing.T, cfg plan.Config, m modeldata.Model) *results.Summary {
 	t.Helper()
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
@@ -84,7 +84,7 @@ func TestLostChains(t *testing.T) {
 		cfg := localtest.Short(4)
 		cfg.Warmup, cfg.Draws = 100, 100
 		cfg.Init = plan.Document{Text: []byte(`[{"x": -50}, {"x": -50}, {"x": 50}, {"x": -50}]`)}
-		s := summaryOf(t, cfg, prepared.Model{Model: bound})
+		s := summaryOf(t, cfg, modeldata.Model{Model: bound})
 		if lost := s.Stuck; (lost != nil) != c.lost || lost != nil && (!slices.Equal(lost.Chains, []int{2}) || lost.LogDensity > lost.BestLogDensity-450) {
 			t.Errorf("weight e^%v: lost chains %+v", c.weight, lost)
 		}

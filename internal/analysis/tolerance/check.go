@@ -17,7 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -29,7 +29,7 @@ const checkedDraws = 100
 
 // Check returns the result for the draws d of a model and its bundle, or nil if the log density calls no solver. A check
 // that could not be made has the reason.
-func Check(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Draws) *store.SolverCheck {
+func Check(ctx context.Context, m modeldata.Model, b *model.Bundle, d results.Draws) *store.SolverCheck {
 	if !solver.UsedIn(b.LogDensity.Body) {
 		return nil
 	}
@@ -45,7 +45,7 @@ func Check(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Dra
 		}
 		check.Checked = true
 		check.Shift = store.Float(shift)
-		check.Parameter = prepared.CoordinateLabel(&b.Manifest, axis)
+		check.Parameter = modeldata.CoordinateLabel(&b.Manifest, axis)
 		return nil
 	})
 	if err != nil {
@@ -55,7 +55,7 @@ func Check(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Dra
 }
 
 // evaluate returns the unconstrained positions of evenly spaced draws, and the change of the log density at each.
-func evaluate(ctx context.Context, m prepared.Model, b *model.Bundle, d results.Draws) (positions [][]float64, logWeights []float64, err error) {
+func evaluate(ctx context.Context, m modeldata.Model, b *model.Bundle, d results.Draws) (positions [][]float64, logWeights []float64, err error) {
 	switch {
 	case m.Rows != nil:
 		return nil, nil, errors.New("the data have more rows than fit in memory")

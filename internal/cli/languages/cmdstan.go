@@ -12,8 +12,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cli"
 	"github.com/drey-sampler/drey/internal/cmdstan"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
 
 // Main is cli.Main for the process's whole argument list, unless the process was invoked as a tool or model of a
@@ -26,7 +26,7 @@ func Main(p *cli.Program, args []string) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // the next signal has its usual effect
-	return cmdstan.Main(ctx, path, rest, os.Stdout, os.Stderr, func(ctx context.Context, cluster, certs string, cfg plan.Config, m prepared.Model, done func(float64)) error {
+	return cmdstan.Main(ctx, path, rest, os.Stdout, os.Stderr, func(ctx context.Context, cluster, certs string, cfg plan.Config, m modeldata.Model, done func(float64)) error {
 		return p.SampleOn(ctx, cli.Streams{Out: os.Stdout, Err: os.Stderr}, cluster, certs, cfg, m, done)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -108,7 +108,7 @@ func readStoredStan(path string) (*cli.Text, error) {
 }
 
 func stanText(p *stan.Program) *cli.Text {
-	debug := func(precision model.Precision, name string, data model.Data) (*model.Model, prepared.Debugger, error) {
+	debug := func(precision model.Precision, name string, data model.Data) (*model.Model, modeldata.Debugger, error) {
 		return p.New(precision, name, data)
 	}
 	return &cli.Text{

@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -46,7 +46,7 @@ func sharedRunOf(t *testing.T, draws int) lockstepRun {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: prepared.Model{Model: m}}, uint64(9)
+	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: modeldata.Model{Model: m}}, uint64(9)
 	x.cfg.Chains, x.cfg.Warmup, x.cfg.Draws, x.cfg.Seed, x.cfg.Engine = 1, 20, draws, &seed, engines.Wasm
 	x.cfg.Kernel, x.cfg.MaxTreeDepth, x.cfg.ShareRows = "nuts", 2, plan.Yes
 	alone, err := local.Run(t.Context(), x.cfg, x.model, nil)

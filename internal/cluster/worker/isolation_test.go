@@ -17,8 +17,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -81,14 +81,14 @@ func (l *live) failure(run transport.RunID) string {
 	return "it has not ended in a minute"
 }
 
-func shortRun(t *testing.T, fn func(*model.Context, schools)) (plan.Config, prepared.Model) {
+func shortRun(t *testing.T, fn func(*model.Context, schools)) (plan.Config, modeldata.Model) {
 	m, err := model.New("schools", tensor.F64, fn, data)
 	if err != nil {
 		t.Fatal(err)
 	}
 	seed, cfg := uint64(9), plan.DefaultConfig()
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Seed, cfg.Engine = 3, 40, 30, &seed, engines.Wasm
-	return cfg, prepared.Model{Model: m}
+	return cfg, modeldata.Model{Model: m}
 }
 
 // TestMemoryLimit checks that a run avoids a worker that is too small, runs with unchanged draws on one that has room

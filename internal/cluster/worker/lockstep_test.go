@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -110,7 +110,7 @@ func (c *crew) start(cfg worker.Config, names ...string) {
 // lockstepRun is a run, by default of eight schools, and the draws that it has without a cluster.
 type lockstepRun struct {
 	cfg   plan.Config
-	model prepared.Model
+	model modeldata.Model
 	want  map[string][][]float64
 }
 
@@ -123,7 +123,7 @@ func newLockstepRun(t *testing.T) lockstepRun {
 }
 
 func lockstepRunOf(t *testing.T, m *model.Model) lockstepRun {
-	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: prepared.Model{Model: m}}, uint64(9)
+	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: modeldata.Model{Model: m}}, uint64(9)
 	x.cfg.Chains, x.cfg.Draws, x.cfg.Batch, x.cfg.Seed, x.cfg.Engine = lockstepChains, 4, 1, &seed, engines.Wasm
 	if err := x.cfg.SetKernel("lockstep"); err != nil {
 		t.Fatal(err)

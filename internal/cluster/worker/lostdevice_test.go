@@ -17,8 +17,8 @@ import (
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -313,7 +313,7 @@ func nutsRun(t *testing.T) lockstepRun {
 	if err != nil {
 		t.Fatal(err)
 	}
-	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: prepared.Model{Model: m}}, uint64(9)
+	x, seed := lockstepRun{cfg: plan.DefaultConfig(), model: modeldata.Model{Model: m}}, uint64(9)
 	x.cfg.Chains, x.cfg.Warmup, x.cfg.Draws, x.cfg.Seed, x.cfg.Engine = nutsChains, 60, 60, &seed, engines.Wasm
 	x.cfg.Kernel, x.cfg.Batch = "nuts", 1
 	alone, err := local.Run(t.Context(), x.cfg, x.model, nil)

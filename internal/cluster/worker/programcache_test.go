@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/engine/reference"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -21,7 +22,7 @@ func TestAlike(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	j, manifest, err := prepared.Manifest(plan.DefaultConfig(), prepared.Model{Model: m}, prepared.DefaultClusterOptions())
+	j, manifest, err := prepared.Manifest(plan.DefaultConfig(), modeldata.Model{Model: m}, prepared.DefaultClusterOptions())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -62,7 +63,7 @@ func (r *real) coordinate(ctx context.Context) error {
 func (r *real) path(run transport.RunID) string { return filepath.Join(r.dir, string(run)) }
 
 // submit submits a run and returns its name.
-func (r *real) submit(cfg plan.Config, m prepared.Model) transport.RunID {
+func (r *real) submit(cfg plan.Config, m modeldata.Model) transport.RunID {
 	r.t.Helper()
 	ctx := r.t.Context()
 	j, manifest, err := prepared.Manifest(cfg, m, prepared.ClusterOptions{Lease: 2 * time.Second})
@@ -157,7 +158,7 @@ func TestCluster(t *testing.T) {
 	cfg := plan.DefaultConfig()
 	cfg.Kernel = "nuts"
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Batch, cfg.Seed, cfg.Thin, cfg.Engine = 5, 120, 70, 2, &seed, 2, engines.Wasm
-	alone, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+	alone, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +182,7 @@ func TestCluster(t *testing.T) {
 				done := make(chan error, 1)
 				go func() { done <- r.coordinate(ctx) }()
 				synctest.Wait()
-				run := r.submit(cfg, prepared.Model{Model: m})
+				run := r.submit(cfg, modeldata.Model{Model: m})
 				life, finish := context.WithCancel(ctx)
 				var waits []chan error
 				for i := range c.workers {

@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/worker"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -32,7 +32,7 @@ func TestLargeStates(t *testing.T) {
 	seed := uint64(4)
 	cfg := plan.DefaultConfig()
 	cfg.Chains, cfg.Warmup, cfg.Draws, cfg.Batch, cfg.Seed, cfg.Engine = 6, 30, 10, 1, &seed, engines.Wasm
-	alone, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+	alone, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestLargeStates(t *testing.T) {
 		done := make(chan error, 1)
 		go func() { done <- r.coordinate(ctx) }()
 		synctest.Wait()
-		run := r.submit(cfg, prepared.Model{Model: m})
+		run := r.submit(cfg, modeldata.Model{Model: m})
 		work := func(ctx context.Context, name transport.PartyID, over transport.Transport) <-chan error {
 			end := make(chan error, 1)
 			go func() {

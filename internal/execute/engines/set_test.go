@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -20,7 +21,7 @@ func TestStagesTakeTheirEnginesFromTheSet(t *testing.T) {
 	e := &counting{}
 	engines.AddRow(t, e, engines.Traits{CPU: true})
 	y := []float64{0.3, -1.2, 0.8, 2.1, -0.4, 1.5, 0.1, -0.7, 1.1, -1.9, 0.6, 0.2}
-	effects := prepared.Model{Model: testmodels.Must(model.New("effects", tensor.F64, func(c *model.Context, d struct{ Y tensor.Value }) {
+	effects := modeldata.Model{Model: testmodels.Must(model.New("effects", tensor.F64, func(c *model.Context, d struct{ Y tensor.Value }) {
 		scales := c.Plate("term", 3).Sample("scale", dist.HalfNormal(1))
 		factor := c.Sample("factor", dist.LKJCholesky(3, 2)) // so that the plan begins with a block map
 		means := testmodels.Standard(c, "z", 4, 3).MatMul(factor.Transpose(1, 0)).Mul(scales)
@@ -35,11 +36,11 @@ func TestStagesTakeTheirEnginesFromTheSet(t *testing.T) {
 	for i := range x {
 		x[i] = math.Sin(float64(i))
 	}
-	tall := prepared.Model{Model: testmodels.Must(model.New("tall", tensor.F64, func(c *model.Context, d struct{ X tensor.Value }) {
+	tall := modeldata.Model{Model: testmodels.Must(model.New("tall", tensor.F64, func(c *model.Context, d struct{ X tensor.Value }) {
 		c.Plate("row", len(x)).Observe("x", dist.Cauchy(c.Sample("mu", dist.Normal(0, 1)), 1), d.X)
 	}, model.Data{"x": x}))}
 
-	planned := func(kernel string, m prepared.Model) *prepared.Sampler {
+	planned := func(kernel string, m modeldata.Model) *prepared.Sampler {
 		cfg.Kernel = kernel
 		return testmodels.Must(prepared.New(cfg, m))
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -41,7 +41,7 @@ func TestNewEngineNeedsOneRow(t *testing.T) {
 			}
 			cfg := plan.DefaultConfig()
 			cfg.Seed, cfg.Engine, cfg.Kernel, cfg.Chains, cfg.Draws = new(uint64(1)), e.Name(), "nuts", 6, 20
-			r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+			r, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

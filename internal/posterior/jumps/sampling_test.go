@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
@@ -33,7 +33,7 @@ func TestShareOfDraws(t *testing.T) {
 			cfg.Engine = "wasm"
 			cfg.Kernel = kernel
 			cfg.Seed = new(testseed.Shift(uint64(1)))
-			r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m}, nil)
+			r, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m}, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

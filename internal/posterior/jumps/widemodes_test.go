@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/posterior/jumps"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -27,7 +28,7 @@ func TestWideComponents(t *testing.T) {
 			}
 			cfg := plan.DefaultConfig()
 			cfg.Engine, cfg.Kernel, cfg.Seed, cfg.Warmup, cfg.Reference = "wasm", "smc", new(testseed.Shift(seed)), 0, plan.FromWide
-			p, err := prepared.New(cfg, prepared.Model{Model: mixture})
+			p, err := prepared.New(cfg, modeldata.Model{Model: mixture})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -35,7 +35,7 @@ func TestSubsampleIsAllRows(t *testing.T) {
 		y[i] = float64(i%7) - 1
 		sum += y[i]
 	}
-	m := prepared.Model{Model: localtest.Bind(t, subsampled, model.Data{"y": y})}
+	m := modeldata.Model{Model: localtest.Bind(t, subsampled, model.Data{"y": y})}
 	const note = `plate "row": nuts uses all 100 elements, not a subsample of 10`
 	cfg, notices := localtest.Short(1), []string(nil)
 	m.Notice = func(line string) { notices = append(notices, line) }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -24,7 +24,7 @@ import (
 // TestDamagedRun flips a bit in a run's files many times, truncates each file by a byte, and removes each once. Whatever
 // is readable must be what was drawn, and resuming must end with an error or with all draws.
 func TestDamagedRun(t *testing.T) {
-	run := damaged{dir: filepath.Join(t.TempDir(), "run"), model: prepared.Model{Model: localtest.Bind(t, plain, nil)}, random: rand.New(rand.NewPCG(1, 2))}
+	run := damaged{dir: filepath.Join(t.TempDir(), "run"), model: modeldata.Model{Model: localtest.Bind(t, plain, nil)}, random: rand.New(rand.NewPCG(1, 2))}
 	cfg := localtest.Short(3)
 	cfg.Dir, cfg.Chains, cfg.Draws = run.dir, 3, 400
 	r, err := local.Run(context.Background(), cfg, run.model, nil)
@@ -70,7 +70,7 @@ func plain(c *model.Context, _ struct{}) { c.Plate("n", 2).Sample("x", dist.Norm
 // damaged is a run whose files are damaged, one at a time.
 type damaged struct {
 	dir    string
-	model  prepared.Model
+	model  modeldata.Model
 	random *rand.Rand
 	files  map[string][]byte
 	want   []string

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 )
 
 // QuickEvents makes events frequent enough for a short run to have many, and returns a function that undoes it.
@@ -32,7 +32,7 @@ var Keep = acceptFlow
 func (f *Fitter) Programs() int { return len(f.compiled) }
 
 // Reserve takes the memory of one fit of a model from the Fitter's budget.
-func (f *Fitter) Reserve(ctx context.Context, bind func() (prepared.Model, error)) (release func(), _ error) {
+func (f *Fitter) Reserve(ctx context.Context, bind func() (modeldata.Model, error)) (release func(), _ error) {
 	p, s, err := f.prepare(bind)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -79,7 +79,7 @@ func TestFullDisk(t *testing.T) {
 func TestNoStartEndsTheRun(t *testing.T) {
 	cfg := localtest.Short(1)
 	cfg.Dir = t.TempDir()
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		x := c.Sample("x", dist.Normal(0, 1))
 		c.Factor("wall", x.Square().Add(1.0).Neg().Log())
 	}, nil)}
@@ -109,7 +109,7 @@ type counts struct {
 // TestObservationsAreChecked checks that an observation outside its support is reported before anything is compiled or
 // written.
 func TestObservationsAreChecked(t *testing.T) {
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d counts) {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d counts) {
 		mu := c.Sample("mu", dist.Normal(0, 1))
 		c.Plate("row", 3).Observe("y", dist.BernoulliLogits(d.X.Mul(mu)), d.Y)
 	}, model.Data{"x": []float64{1, 2, 3}, "y": []float64{0, 1, 2}})}

@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -65,7 +66,7 @@ func (f *Fitter) Close() (err error) {
 }
 
 // Fit implements refit.Fitter.
-func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (_ results.Draws, err error) {
+func (f *Fitter) Fit(ctx context.Context, bind func() (modeldata.Model, error)) (_ results.Draws, err error) {
 	p, s, err := f.prepare(bind)
 	if err != nil {
 		return nil, err
@@ -103,7 +104,7 @@ func compileLazily(p *prepared.Sampler) *lazyProgram {
 }
 
 // prepare returns the plan of a model, and its cached program; nil if the cache is full, or no other plan can use it.
-func (f *Fitter) prepare(bind func() (prepared.Model, error)) (p prepared.Member, _ *lazyProgram, _ error) {
+func (f *Fitter) prepare(bind func() (modeldata.Model, error)) (p prepared.Member, _ *lazyProgram, _ error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()

@@ -10,8 +10,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -29,16 +29,16 @@ func shopSales(c *model.Context, d shopRows) {
 }
 
 // shopOf returns a function that binds a shop's data, whose first outcome has the given sign.
-func shopOf(shop uint64, rows int, sign float64) func() (prepared.Model, error) {
+func shopOf(shop uint64, rows int, sign float64) func() (modeldata.Model, error) {
 	r := rand.New(rand.NewPCG(shop, 0))
 	x, y := make([]float64, rows), make([]float64, rows)
 	for i := range x {
 		x[i], y[i] = r.NormFloat64(), r.ExpFloat64()
 	}
 	y[0] *= sign
-	return func() (prepared.Model, error) {
+	return func() (modeldata.Model, error) {
 		m, err := model.New("shop", tensor.F64, shopSales, model.Data{"x": x, "y": y})
-		return prepared.Model{Model: m}, err
+		return modeldata.Model{Model: m}, err
 	}
 }
 
@@ -99,12 +99,12 @@ func TestFitter(t *testing.T) {
 func TestFitterLengths(t *testing.T) {
 	f, _ := fitterOf(t, true)
 	for rows := 20; rows < 24; rows++ {
-		_, err := f.Fit(context.Background(), func() (prepared.Model, error) {
+		_, err := f.Fit(context.Background(), func() (modeldata.Model, error) {
 			m, err := model.New("shop", tensor.F64, func(c *model.Context, d shopRows) {
 				shopSales(c, d)
 				c.Factor("root", c.Sample("shift", dist.Normal(0, 1)).Square().Neg().Mul(d.X.Sum()).Sqrt().Neg())
 			}, model.Data{"x": slices.Repeat([]float64{float64(rows) - 22.5}, rows), "y": slices.Repeat([]float64{1, 2, 3}, rows)[:rows]})
-			return prepared.Model{Model: m}, err
+			return modeldata.Model{Model: m}, err
 		})
 		if (err != nil) != (rows == 23) || err != nil && !strings.Contains(err.Error(), "root = NaN") {
 			t.Errorf("%d rows: %v", rows, err)

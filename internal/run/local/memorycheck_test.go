@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -39,10 +39,10 @@ func TestRoom(t *testing.T) {
 
 // largeTemporaries returns a short run of a model with one parameter, whose gradient has arrays of 1 MB that only the
 // engine's memory plan shows.
-func largeTemporaries(t *testing.T) (plan.Config, prepared.Model) {
+func largeTemporaries(t *testing.T) (plan.Config, modeldata.Model) {
 	cfg := localtest.Config(1)
 	cfg.Chains, cfg.Workers, cfg.Warmup, cfg.Draws, cfg.MaxTreeDepth = 4, 4, 2, 2, 1
-	return cfg, prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
+	return cfg, modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		x := tensor.Iota(tensor.F64, 0, 125_000).Add(c.Sample("a", dist.Normal(0, 1))).Abs()
 		c.Factor("f", x.Div(x.Sum()).Mul(x.Reverse(0)).Sum().Mul(1e-6))
 	}, model.Data{})}
@@ -77,7 +77,7 @@ const roomForTwoThreads = 23e6
 // TestFitsShareMemory: a fit waits for memory that another holds, and is refused only if it does not fit alone.
 func TestFitsShareMemory(t *testing.T) {
 	cfg, m := largeTemporaries(t)
-	bind := func() (prepared.Model, error) { return m, nil }
+	bind := func() (modeldata.Model, error) { return m, nil }
 	f, err := local.NewFitter(cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -77,7 +78,7 @@ func writeVisits(t *testing.T, path string, last int64, groups ...int) {
 }
 
 // inParts returns a model of a file that is read one part at a time.
-func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) prepared.Model {
+func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) modeldata.Model {
 	t.Helper()
 	table, err := datafile.Options{}.Open(path)
 	if err != nil {
@@ -88,7 +89,7 @@ func inParts[D any](t *testing.T, fn func(*model.Context, D), path string) prepa
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := prepared.OutOfCore(m, parts, 1<<20, plan.Document{Text: []byte("{}"), Source: "visits"})
+	out, err := modeldata.OutOfCore(m, parts, 1<<20, plan.Document{Text: []byte("{}"), Source: "visits"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +132,7 @@ func TestRowsInParts(t *testing.T) {
 			cfg.ShareRows, cfg.Adapt = plan.Yes, plan.AdaptPooled
 		}
 		var drawn [2][2]string
-		for i, m := range []prepared.Model{{Model: whole}, inParts(t, buying, path)} {
+		for i, m := range []modeldata.Model{{Model: whole}, inParts(t, buying, path)} {
 			cfg.Dir = filepath.Join(t.TempDir(), "run")
 			r, err := local.Run(context.Background(), cfg, m, nil)
 			if err != nil {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -45,7 +45,7 @@ func (c *copying) Rename(from, to string) error {
 // TestPowerFailure checks that a run resumes to the same draws whatever a power failure in its first second leaves of
 // its files: empty, truncated or missing. Without a complete run.json the error says to start again.
 func TestPowerFailure(t *testing.T) {
-	m := prepared.Model{Model: localtest.Bind(t, plain, nil)}
+	m := modeldata.Model{Model: localtest.Bind(t, plain, nil)}
 	cfg := localtest.Short(3)
 	cfg.Dir, cfg.Chains, cfg.Draws, cfg.Adapt = filepath.Join(t.TempDir(), "run"), 3, 20, plan.AdaptPooled
 	left := &copying{name: "blocks-000002", files: map[string][]byte{}}

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -31,7 +31,7 @@ const someRows = 4000
 
 // locationModel returns a model with the given number of observations. Ignoring the prior, the posterior of mu is
 // normal about the data's mean, with standard deviation 1/√rows.
-func locationModel(t *testing.T, p model.Precision, rows int) (m prepared.Model, mean, sd float64) {
+func locationModel(t *testing.T, p model.Precision, rows int) (m modeldata.Model, mean, sd float64) {
 	t.Helper()
 	r := rand.New(rand.NewPCG(3, 0))
 	y := make([]float64, rows)
@@ -43,7 +43,7 @@ func locationModel(t *testing.T, p model.Precision, rows int) (m prepared.Model,
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: bound}, mean, 1 / math.Sqrt(float64(len(y)))
+	return modeldata.Model{Model: bound}, mean, 1 / math.Sqrt(float64(len(y)))
 }
 
 // TestMixedPrecision checks that a mixed-precision run finds the posterior, records its precision, extends to the bits

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -19,7 +19,7 @@ func TestReducedRunsGoOn(t *testing.T) {
 	for i := range y {
 		y[i] = float64(i*i%17) / 4
 	}
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d measured) {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d measured) {
 		c.Plate("row", d.Y.Dim(0)).Observe("obs", dist.Normal(c.Sample("mu", dist.Normal(0, 1)), c.Sample("sigma", dist.HalfNormal(1))), d.Y)
 	}, model.Data{"y": y})}
 	var seen [][2]string

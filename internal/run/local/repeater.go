@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -20,7 +21,7 @@ import (
 // Repeater makes single-chain runs of one model, in memory and on the calling thread. Runs that differ only in seed and
 // initial values share one plan and compiled program, unless the plan depends on those. It is safe for concurrent use.
 type Repeater struct {
-	Model   prepared.Model
+	Model   modeldata.Model
 	Tracing sync.Locker // held while a plan is made, until it begins to fit a transport map
 
 	made   map[string]*sharedPlan // by CacheKey; Tracing guards it

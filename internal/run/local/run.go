@@ -13,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/cluster/coordinator"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -28,7 +29,7 @@ type Result struct {
 // Run samples a model. events, which may be nil, receives the progress a few times a second and at the end, from one
 // goroutine at a time. When ctx is cancelled, chains stop within milliseconds, their draws are kept, and the error
 // wraps context.Cause(ctx). The Result is nil only if nothing was kept; otherwise the caller must close its Draws.
-func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Progress)) (*Result, error) {
+func Run(ctx context.Context, cfg plan.Config, m modeldata.Model, events func(Progress)) (*Result, error) {
 	if err := cfg.CheckTrajectory(); err != nil {
 		return nil, &plan.InputError{Err: err}
 	}
@@ -90,7 +91,7 @@ func Run(ctx context.Context, cfg plan.Config, m prepared.Model, events func(Pro
 }
 
 // trace returns the plan of a run, and reports the stage meanwhile.
-func trace(cfg plan.Config, m prepared.Model) (*prepared.Sampler, error) {
+func trace(cfg plan.Config, m modeldata.Model) (*prepared.Sampler, error) {
 	var passes pass.Progress
 	cfg.Context = passes.Attach(cmp.Or(cfg.Context, context.Background()))
 	begin := func(text string) (end func()) { return StageOf(cfg.Stage, func() string { return passes.Below(text) }) }
@@ -109,12 +110,12 @@ func trace(cfg plan.Config, m prepared.Model) (*prepared.Sampler, error) {
 
 // Resume continues the run in dir, which must have the same model, data and program. The draws are those of an
 // uninterrupted run. In other respects it is like Run.
-func Resume(ctx context.Context, dir string, m prepared.Model, events func(Progress)) (*Result, error) {
+func Resume(ctx context.Context, dir string, m modeldata.Model, events func(Progress)) (*Result, error) {
 	return Continue(ctx, dir, ContinueOptions{}, m, events)
 }
 
 // Extend is Resume with additional draws per chain. The draws are those of a single longer run.
-func Extend(ctx context.Context, dir string, draws int, m prepared.Model, events func(Progress)) (*Result, error) {
+func Extend(ctx context.Context, dir string, draws int, m modeldata.Model, events func(Progress)) (*Result, error) {
 	if draws < 1 {
 		return nil, fmt.Errorf("extend by %d draws: want at least 1", draws)
 	}
@@ -131,7 +132,7 @@ type ContinueOptions struct {
 }
 
 // Continue implements Resume and Extend.
-func Continue(ctx context.Context, dir string, more ContinueOptions, m prepared.Model, events func(Progress)) (*Result, error) {
+func Continue(ctx context.Context, dir string, more ContinueOptions, m modeldata.Model, events func(Progress)) (*Result, error) {
 	run, err := store.ReadRun(dir)
 	if err == nil {
 		err = run.Changed(dir)
@@ -170,11 +171,11 @@ type changedError struct{ error }
 func (e *changedError) Unwrap() error { return e.error }
 
 // Replan returns the plan of the run in dir, or an error if m is not its model with its data.
-func Replan(dir string, run *store.Run, more ContinueOptions, m prepared.Model) (*prepared.Sampler, error) {
+func Replan(dir string, run *store.Run, more ContinueOptions, m modeldata.Model) (*prepared.Sampler, error) {
 	cfg := plan.ConfigOf(run)
 	cfg.Dir, cfg.MaxTime, cfg.Stage, cfg.LiveDiagnostics = dir, more.MaxTime, more.Stage, more.LiveDiagnostics
 	cfg.Began = more.Began
-	if err := prepared.ReadDocuments(&cfg, dir, run); err != nil {
+	if err := modeldata.ReadDocuments(&cfg, dir, run); err != nil {
 		return nil, err
 	}
 	p, err := trace(cfg, m)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/results"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 )
@@ -13,7 +14,7 @@ import (
 // RunSeeds samples a model once for each seed, in memory and on one thread, and passes each run's draws to use. The
 // draws and checks are those of Run with the same seed, for kernels such as nuts whose program has all rows. The model is
 // traced and compiled once, unless the plan depends on the seed, as it does with a transport map.
-func RunSeeds(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []uint64, use func(results.Draws) error) (err error) {
+func RunSeeds(ctx context.Context, cfg plan.Config, m modeldata.Model, seeds []uint64, use func(results.Draws) error) (err error) {
 	p, err := prepared.New(cfg, m)
 	if err != nil {
 		return err
@@ -54,7 +55,7 @@ func RunSeeds(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []ui
 }
 
 // runEachSeed is RunSeeds with a plan for each seed.
-func runEachSeed(ctx context.Context, cfg plan.Config, m prepared.Model, seeds []uint64, use func(results.Draws) error) error {
+func runEachSeed(ctx context.Context, cfg plan.Config, m modeldata.Model, seeds []uint64, use func(results.Draws) error) error {
 	cfg.Dir, cfg.Workers = "", 1
 	for _, seed := range seeds {
 		cfg.Seed = &seed

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/ode"
@@ -18,7 +18,7 @@ import (
 // chains start below that.
 func TestSolverThatGivesUpOnTheWay(t *testing.T) {
 	for what, method := range map[string]ode.Method{"ode.DormandPrince gives up": ode.DormandPrince{MaxSteps: 60}, "": ode.Rosenbrock{}} {
-		m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{}) {
+		m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{}) {
 			k := c.Sample("k", dist.Normal(4, 1)).Exp()
 			y := ode.Solve(func(t, y tensor.Value) tensor.Value { return t.Cos().Sub(y).Mul(k) }, []float64{0}, 0, []float64{5}, method)
 			c.Factor("end", y.Sum().Mul(0.01))

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -42,7 +43,7 @@ func TestCompiling(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p := &prepared.Sampler{Model: prepared.Model{Model: &model.Model{}}, Run: &model.Reduced{Bundle: &model.Bundle{LogDensity: f}}}
+		p := &prepared.Sampler{Model: modeldata.Model{Model: &model.Model{}}, Run: &model.Reduced{Bundle: &model.Bundle{LogDensity: f}}}
 		if text := compiling(p); !strings.HasPrefix(text, "compiling ") || strings.Contains(text, "tensor.Scan") != (turns == longProgram) {
 			t.Errorf("%d turns: %s", turns, text)
 		}

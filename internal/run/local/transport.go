@@ -12,6 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/sampler/svi"
@@ -40,7 +41,7 @@ const (
 
 // LearnTransport implements --transport learn. It trains a normalising flow for NeuTra, and returns cfg with that flow,
 // or with none if a mass matrix does as well. Other configurations are returned unchanged.
-func LearnTransport(ctx context.Context, cfg plan.Config, m prepared.Model) (_ plan.Config, err error) {
+func LearnTransport(ctx context.Context, cfg plan.Config, m modeldata.Model) (_ plan.Config, err error) {
 	if !cfg.Learns() {
 		return cfg, nil
 	}
@@ -68,7 +69,7 @@ func LearnTransport(ctx context.Context, cfg plan.Config, m prepared.Model) (_ p
 
 // trainFlow returns a flow, or none, and the reason. It tries the coupling flow first, which stays accurate in the neck
 // of a funnel, and then the autoregressive one, which suits curved posteriors.
-func trainFlow(ctx context.Context, cfg plan.Config, m prepared.Model) (flow plan.Document, note string, err error) {
+func trainFlow(ctx context.Context, cfg plan.Config, m modeldata.Model) (flow plan.Document, note string, err error) {
 	if m.Rows != nil {
 		return flow, "", &plan.InputError{Err: errors.New("the rows don't fit in memory: leave it out")}
 	}
@@ -115,7 +116,7 @@ func trainFlow(ctx context.Context, cfg plan.Config, m prepared.Model) (flow pla
 
 // acceptFlow returns a trained flow whose ELBO exceeds the normal approximation's by gain, unless the flow is
 // inaccurate and a trial shows no speed-up.
-func acceptFlow(ctx context.Context, fit plan.Config, m prepared.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
+func acceptFlow(ctx context.Context, fit plan.Config, m modeldata.Model, f *results.Fit, gain float64) (flow plan.Document, note string, err error) {
 	if flow, err = prepared.ReadTransport(fit.Dir); err != nil {
 		return flow, "", err
 	}
@@ -141,7 +142,7 @@ func acceptFlow(ctx context.Context, fit plan.Config, m prepared.Model, f *resul
 }
 
 // runAndRead runs a configuration, and returns a function of its draws.
-func runAndRead[T any](ctx context.Context, cfg plan.Config, m prepared.Model, of func(results.Draws) (*T, error)) (*T, error) {
+func runAndRead[T any](ctx context.Context, cfg plan.Config, m modeldata.Model, of func(results.Draws) (*T, error)) (*T, error) {
 	r, err := Run(ctx, cfg, m, nil)
 	if r == nil {
 		return nil, err

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -23,7 +23,7 @@ const digestPrefix = "sha256:"
 func Digest(content []byte) string { return fmt.Sprintf("%s%x", digestPrefix, sha256.Sum256(content)) }
 
 // ValuesDigest returns the Digest of the data that a model holds in memory, with their factor levels and scaling.
-func ValuesDigest(m prepared.Model) string {
+func ValuesDigest(m modeldata.Model) string {
 	text := fmt.Appendln(nil, model.DataDigest(m.Columns), m.Statics)
 	for _, c := range m.Columns {
 		text = fmt.Appendf(text, "%q\n", c.Groups)
@@ -155,7 +155,7 @@ func (r *Run) storedText(dir string) []byte {
 }
 
 // relocateRows records the current path of streamed data in the run directory, for the commands that read them later.
-func (j *Job) relocateRows(m prepared.Model) error {
+func (j *Job) relocateRows(m modeldata.Model) error {
 	path := filepath.Join(j.Dir, store.DataFilesFile)
 	if m.Rows == nil || !exists(path) {
 		return nil

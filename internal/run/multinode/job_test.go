@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 )
 
@@ -140,8 +140,8 @@ func TestAbsentTasks(t *testing.T) {
 	}{{1, 0, ""}, {2, 1, ""}, {0, 1, ""}, {0, 0, "samples alone"}, {2, 0, "samples alone"}, {3, 1, "only 2 of 3"}} {
 		synctest.Test(t, func(t *testing.T) {
 			notes := make(chan string, 2)
-			r := &Run{Model: prepared.Model{Notice: func(line string) { notes <- line }}}
-			r.Alone = func(context.Context, plan.Config, prepared.Model, bool) error {
+			r := &Run{Model: modeldata.Model{Notice: func(line string) { notes <- line }}}
+			r.Alone = func(context.Context, plan.Config, modeldata.Model, bool) error {
 				time.Sleep(2 * assemblyTime)
 				return nil
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -137,15 +138,15 @@ func (l *Leader) startBeating(ctx context.Context, depose context.CancelCauseFun
 // Run is a run for a Leader to make, with the steps that its user sees.
 type Run struct {
 	Config plan.Config
-	Model  prepared.Model
+	Model  modeldata.Model
 
 	// WithoutPaths removes the paths of other files from a text of the model.
 	WithoutPaths func(text string) string
 	// Reopen returns the model of a stored run, with its copy of the data.
-	Reopen func(dir string) (prepared.Model, error)
+	Reopen func(dir string) (modeldata.Model, error)
 
 	// Alone makes the run on this machine and reports it. With resume it continues the one in the directory.
-	Alone func(ctx context.Context, cfg plan.Config, m prepared.Model, resume bool) error
+	Alone func(ctx context.Context, cfg plan.Config, m modeldata.Model, resume bool) error
 	// Follow shows a run of the tasks' cluster until it ends.
 	Follow func(context.Context, *client.Client, transport.RunID) error
 	// Report checks and reports a run of the cluster, which is then in the run directory.

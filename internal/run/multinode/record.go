@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 )
@@ -108,7 +109,7 @@ func (l *Leader) recordPlan(p *prepared.Sampler) error {
 	if err != nil {
 		return err
 	}
-	copies = slices.DeleteFunc(copies, func(c store.Copy) bool { return c.Name == store.DataFile || c.Name == prepared.SpoolFile })
+	copies = slices.DeleteFunc(copies, func(c store.Copy) bool { return c.Name == store.DataFile || c.Name == modeldata.SpoolFile })
 	own := filepath.Join(l.cluster, plannedDir)
 	w, err := store.CreateBlocks(own, run, copies, p.Packs(), false, store.Options{})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/results"
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -94,7 +95,7 @@ func (f *Fitter) Concurrency() int { return min(max(2*f.slots, minConcurrency), 
 func (f *Fitter) Close() error { return errors.Join(f.checks.Close(), os.RemoveAll(f.dir)) }
 
 // Fit implements refit.Fitter.
-func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (results.Draws, error) {
+func (f *Fitter) Fit(ctx context.Context, bind func() (modeldata.Model, error)) (results.Draws, error) {
 	p, dir, err := f.plan(bind)
 	if err != nil {
 		return nil, err
@@ -123,7 +124,7 @@ func (f *Fitter) Fit(ctx context.Context, bind func() (prepared.Model, error)) (
 }
 
 // plan returns the plan of a data set, and a directory to download its run into.
-func (f *Fitter) plan(bind func() (prepared.Model, error)) (prepared.Member, string, error) {
+func (f *Fitter) plan(bind func() (modeldata.Model, error)) (prepared.Member, string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	m, err := bind()

@@ -32,6 +32,7 @@ import (
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -143,7 +144,7 @@ func (c *testCluster) stored() (n int) {
 }
 
 // slowModel returns a Poisson regression with three correlated effects for each group, whose first map is a block map.
-func slowModel(t *testing.T) prepared.Model {
+func slowModel(t *testing.T) modeldata.Model {
 	const groups, rows = 12, 100
 	type columns struct {
 		X tensor.Value `drey:"x"`
@@ -159,7 +160,7 @@ func slowModel(t *testing.T) prepared.Model {
 		}
 		y[i] = max(0, math.Round(math.Exp(eta)+math.Exp(eta/2)*y[i]))
 	}
-	return prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d columns) {
+	return modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d columns) {
 		scales := c.Plate("term", 3).Sample("scale", dist.HalfNormal(1))
 		factor := c.Sample("factor", dist.LKJCholesky(3, 2))
 		slopes := testmodels.Standard(c, "z", groups, 3).MatMul(factor.Transpose(1, 0)).Mul(scales)

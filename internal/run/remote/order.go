@@ -20,6 +20,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/run/request"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
@@ -47,9 +48,9 @@ type Order struct {
 	Resume bool
 
 	// Bind is source.Bind, with the front end's progress and errors. It is called if this machine needs the model.
-	Bind func(source.Model, source.Request) (prepared.Model, error)
+	Bind func(source.Model, source.Request) (modeldata.Model, error)
 	// Adjust, unless it is nil, completes the configuration from the bound model, as a warm start does.
-	Adjust     func(plan.Config, prepared.Model) (plan.Config, error)
+	Adjust     func(plan.Config, modeldata.Model) (plan.Config, error)
 	KeepsModel bool              // the caller needs Placed.Model
 	Notice     func(line string) // may be nil
 	Vocabulary message.Vocabulary
@@ -70,7 +71,7 @@ type Placed struct {
 	Existed bool            // the key had a run already
 	Seed    uint64          // of that run, or else of the order
 
-	Model   prepared.Model    // zero unless this machine has bound it
+	Model   modeldata.Model   // zero unless this machine has bound it
 	Planned *prepared.Sampler // nil unless this machine has made the plan
 }
 
@@ -230,7 +231,7 @@ func (p *placement) bind(ctx context.Context) (err error) {
 	if p.Run == "" { // this machine chooses for the planner, and must hold the rows too; a stored request has chosen
 		in.ClusterMemory = min(in.ClusterMemory, freemem.Bytes())
 	}
-	m.New = func(data model.Data) (prepared.Model, error) {
+	m.New = func(data model.Data) (modeldata.Model, error) {
 		if data != nil {
 			p.upload = request.NewUpload(data)
 			data = p.upload.Data
@@ -322,7 +323,7 @@ func (p *placement) trace(ctx context.Context, r *request.Request) (unable strin
 }
 
 // rehearse makes the plan of a model as far as that needs no search and no fit, without a word to the user.
-func (p *placement) rehearse(ctx context.Context, m prepared.Model, jobs task.Runner) error {
+func (p *placement) rehearse(ctx context.Context, m modeldata.Model, jobs task.Runner) error {
 	cfg := prepared.OnCluster(plan.Config{Run: p.Config.Run, Funnel: p.Config.Funnel}, p.Terms)
 	cfg.Context, cfg.DryRun = ctx, true
 	m.Notice = nil

@@ -22,8 +22,8 @@ import (
 	"github.com/drey-sampler/drey/internal/run/request"
 	"github.com/drey-sampler/drey/internal/run/source"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/concurrent"
 	"github.com/drey-sampler/drey/internal/system/trouble"
@@ -223,7 +223,7 @@ func (p *planner) review(ctx context.Context, asked *request.Request) (_ *store.
 	}
 	if p.Config.Learns() {
 		stored := plan.ConfigOf(r.Info)
-		if err := prepared.ReadDocuments(&stored, dir, r.Info); err != nil {
+		if err := modeldata.ReadDocuments(&stored, dir, r.Info); err != nil {
 			return nil, err
 		}
 		p.Config.Transport = stored.Transport

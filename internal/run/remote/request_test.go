@@ -9,6 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -25,7 +26,7 @@ func (c *testCluster) plannedByOwner(r task.Request) transport.RunID {
 	r.Args, r.Lease = task.Encoded{Body: []byte("{}")}, terms.Lease
 	id, _, err := c.conn.SubmitRequest(ctx, r)
 	must(0, err)
-	_, _, err = Submit(ctx, c.conn, Submission{Config: cfg, Model: prepared.Model{Model: m}, Terms: terms, request: id})
+	_, _, err = Submit(ctx, c.conn, Submission{Config: cfg, Model: modeldata.Model{Model: m}, Terms: terms, request: id})
 	return must(id, err)
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/cluster/client"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/version/build"
@@ -23,7 +24,7 @@ import (
 type Submission struct {
 	Name   string // shown in lists
 	Config plan.Config
-	Model  prepared.Model
+	Model  modeldata.Model
 	Terms  prepared.ClusterOptions
 
 	request transport.RunID // that this machine's user has stored for the run; "" for none

@@ -12,7 +12,7 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dataset"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -20,12 +20,12 @@ import (
 
 // Streamed records that the submitter has surveyed the table and chosen to stream it.
 type Streamed struct {
-	Reason   string `json:"reason,omitempty"`   // as in prepared.Rows
+	Reason   string `json:"reason,omitempty"`   // as in modeldata.Rows
 	Findings Part   `json:"findings,omitempty"` // as a run's survey.json
 }
 
 // SetStreamed stores what the submitter has found by binding a model to streamed rows.
-func (r *Request) SetStreamed(m prepared.Model) error {
+func (r *Request) SetStreamed(m modeldata.Model) error {
 	r.Data.Streamed = &Streamed{Reason: m.Rows.Reason}
 	if r.Spool = m.Rows.Spool; r.Spool != nil {
 		r.Data.File = m.DataSource
@@ -39,18 +39,18 @@ func (r *Request) SetStreamed(m prepared.Model) error {
 }
 
 // Bind is source.Bind for the request's data. Of this machine's files it reads only those that the submitter has shared.
-func (r *Request) Bind(ctx context.Context, m Opened, passes source.Passes) (prepared.Model, error) {
+func (r *Request) Bind(ctx context.Context, m Opened, passes source.Passes) (modeldata.Model, error) {
 	in, err := r.locate(ctx, m.Load, passes)
 	if err == nil && r.Data.Streamed != nil {
 		in.StreamRows = settings.Yes
 		m.NewOfParts, err = r.recalling(m.NewOfParts)
 	}
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	bound, err := source.Bind(m.Model, in)
 	if err != nil {
-		return prepared.Model{}, source.AsInput(err)
+		return modeldata.Model{}, source.AsInput(err)
 	}
 	if r.Data.Streamed != nil {
 		bound.Rows.Reason = r.Data.Streamed.Reason

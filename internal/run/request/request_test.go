@@ -21,6 +21,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/golang/tracer"
 	"github.com/drey-sampler/drey/internal/run/source"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -69,12 +70,12 @@ func ofFormula(t *testing.T, text string) *Request {
 }
 
 // bind binds a request as a planner does.
-func bind(t *testing.T, r *Request) (prepared.Model, error) {
+func bind(t *testing.T, r *Request) (modeldata.Model, error) {
 	t.Helper()
 	r = sent(t, r)
 	m, err := r.OpenModel(nil)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	return r.Bind(t.Context(), m, source.Passes{})
 }
@@ -82,7 +83,7 @@ func bind(t *testing.T, r *Request) (prepared.Model, error) {
 const orders = "y,x,shop,note\n1,0.5,1.1,a\n0,,1.10,b\n2,1.5,1.10,c\n3,2.5,2,d\n1,1,1.1,e\n"
 
 // ofOrders returns a request with uploaded data, and the model that its submitter has bound.
-func ofOrders(t *testing.T, table string) (*Request, prepared.Model) {
+func ofOrders(t *testing.T, table string) (*Request, modeldata.Model) {
 	t.Helper()
 	r := ofFormula(t, "y ~ x + (1 | shop); family poisson")
 	m, err := r.OpenModel(nil)

@@ -15,7 +15,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/run/source"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/model"
 	bus "github.com/drey-sampler/drey/pkg/transport/memory"
@@ -62,13 +62,13 @@ func writeWaits(t *testing.T) string {
 }
 
 // checkSample checks that a stored request gives the data, and the unit, that its submitter had.
-func checkSample(t *testing.T, stored *Request, want prepared.Model) prepared.Model {
+func checkSample(t *testing.T, stored *Request, want modeldata.Model) modeldata.Model {
 	t.Helper()
 	m, err := stored.OpenModel(nil)
 	check(t, err)
 	got, err := stored.Bind(t.Context(), m, source.Passes{})
 	check(t, err)
-	digest := func(m prepared.Model) string {
+	digest := func(m modeldata.Model) string {
 		if m.Rows == nil {
 			return model.DataDigest(m.Columns)
 		}

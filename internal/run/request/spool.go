@@ -11,7 +11,7 @@ import (
 	"io"
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/system/scratch"
 	"github.com/drey-sampler/drey/pkg/transport"
 )
@@ -28,7 +28,7 @@ func (r *Request) PutSpool(ctx context.Context, objects transport.Objects) ([]tr
 	if r.Spool == nil {
 		return nil, nil
 	}
-	files, err := transport.PutFile(ctx, objects, prepared.SpoolFile, r.Spool.CopyTo)
+	files, err := transport.PutFile(ctx, objects, modeldata.SpoolFile, r.Spool.CopyTo)
 	r.Data.Spool = nil
 	for _, f := range files {
 		r.Data.Spool = append(r.Data.Spool, Piece{SHA256: hex.EncodeToString(f.Object.Digest[:]), Size: f.Object.Size})
@@ -48,7 +48,7 @@ func (r *Request) GetSpool(ctx context.Context, objects transport.Objects) error
 		if err != nil || len(digest) != len(transport.Digest{}) {
 			return fmt.Errorf("the request is damaged: its spool has the digest %.80q", piece.SHA256)
 		}
-		files = append(files, transport.File{Name: prepared.SpoolFile, Object: transport.Object{Digest: transport.Digest(digest), Size: piece.Size}})
+		files = append(files, transport.File{Name: modeldata.SpoolFile, Object: transport.Object{Digest: transport.Digest(digest), Size: piece.Size}})
 		size += int64(piece.Size)
 	}
 	dir, err := scratch.Dir()

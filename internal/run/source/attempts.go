@@ -10,8 +10,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -62,14 +62,14 @@ type binding struct {
 	// load reads all data, once: an attempt may need the model in memory to judge it.
 	load func() (loaded, error)
 	// stream surveys the table, once for all attempts.
-	stream func() (prepared.Model, error)
+	stream func() (modeldata.Model, error)
 	// outage is the first error that says nothing of the data or the model. It must not decide between attempts, since they
 	// give other draws.
 	outage error
 }
 
 type loaded struct {
-	prepared.Model
+	modeldata.Model
 	data model.Data
 }
 
@@ -77,7 +77,7 @@ func newBinding(m Model, r Request) *binding {
 	b := &binding{Request: r, model: m}
 	b.size = sync.OnceValues(func() (int64, error) { return b.Options.Size(b.Path) })
 	b.load = sync.OnceValues(b.read)
-	b.stream = sync.OnceValues(func() (prepared.Model, error) {
+	b.stream = sync.OnceValues(func() (modeldata.Model, error) {
 		cache := cmp.Or(b.Memory, min(b.ClusterMemory, clusterCache))
 		return bindOutOfCore(b.model.NewOfParts, b.Path, b.Options, cache, b.Passes)
 	})
@@ -96,9 +96,9 @@ func (b *binding) succeeds(err error) bool {
 }
 
 // choose returns the model of the first attempt that applies and succeeds.
-func (b *binding) choose() (prepared.Model, error) {
+func (b *binding) choose() (modeldata.Model, error) {
 	if err := b.check(); err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	for _, a := range attempts {
 		if b.outage != nil || !a.applies(b) {
@@ -120,7 +120,7 @@ func (b *binding) choose() (prepared.Model, error) {
 		return m, asDataError(err)
 	}
 	if b.outage != nil {
-		return prepared.Model{}, asDataError(b.outage)
+		return modeldata.Model{}, asDataError(b.outage)
 	}
 	return b.hold()
 }
@@ -220,7 +220,7 @@ func (b *binding) read() (l loaded, err error) {
 }
 
 // hold returns the model with all data in memory.
-func (b *binding) hold() (prepared.Model, error) {
+func (b *binding) hold() (modeldata.Model, error) {
 	l, err := b.load()
 	if err == nil && b.Survey && b.model.NewOfParts != nil && !b.model.File.Whole {
 		l.Survey = surveyOf(l.Model, l.data, b.model.NewOfParts)

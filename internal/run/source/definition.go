@@ -6,8 +6,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
 	"github.com/drey-sampler/drey/internal/frontend/stan"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -44,7 +44,7 @@ func OfGo(f model.Function, name string, precision model.Precision) Model {
 // OfFormula returns the Model of a formula, whose runs keep the given text.
 func OfFormula(f *formula.Formula, name string, precision model.Precision, text plan.Document) Model {
 	m := OfFunction(name, precision, f.New, f.NewOfParts)
-	m.File = prepared.File{Document: text, Name: fitted.FormulaFile}
+	m.File = modeldata.File{Document: text, Name: fitted.FormulaFile}
 	m.Uses = f.Uses
 	m.Definition = Definition{Kind: Formula, Name: name, Precision: precision, Text: f.SelfContained()}
 	return m
@@ -69,12 +69,12 @@ func ReadStan(text, dir string) (*stan.Program, Definition, error) {
 // OfStan returns the Model of a Stan program. file is the base name of its file.
 func OfStan(p *stan.Program, d Definition, file string) Model {
 	return Model{
-		New: func(data model.Data) (prepared.Model, error) {
+		New: func(data model.Data) (modeldata.Model, error) {
 			m, debugger, err := p.New(d.Precision, d.Name, data)
-			return prepared.Model{Model: m, Debugger: debugger}, err
+			return modeldata.Model{Model: m, Debugger: debugger}, err
 		},
 		NewOfParts:    func(parts model.Parts) (*model.Model, error) { return p.NewOfParts(d.Precision, d.Name, parts) },
-		File:          prepared.File{Document: plan.Document{Text: []byte(p.Stored()), Source: file}, Name: StanFile},
+		File:          modeldata.File{Document: plan.Document{Text: []byte(p.Stored()), Source: file}, Name: StanFile},
 		PrefersMemory: p.HasGeneratedQuantities(),
 		Definition:    d,
 	}

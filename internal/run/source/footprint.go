@@ -10,7 +10,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/system/freemem"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -24,7 +24,7 @@ func PlanBytes(size int64) int64 { return planCopies * min(size, math.MaxInt64/p
 
 // outgrows reports whether a model whose columns are in memory would exceed the given memory during its run, and has
 // independent rows that can be streamed instead. A memory of 0 means the free memory.
-func outgrows(m prepared.Model, memory int64) bool {
+func outgrows(m modeldata.Model, memory int64) bool {
 	table, err := m.Shards()
 	if err != nil || shards.Count(table) < 2 {
 		return false
@@ -38,7 +38,7 @@ func outgrows(m prepared.Model, memory int64) bool {
 }
 
 // streamsWithoutLoss reports whether a streamed model has independent rows, and would store no site with a value per row.
-func streamsWithoutLoss(m prepared.Model) bool {
+func streamsWithoutLoss(m modeldata.Model) bool {
 	if loo.IndependentRows(m, nil) != nil {
 		return false
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -20,7 +20,7 @@ var errNoParts = errors.New("its format cannot be read in parts: convert it to P
 
 // bindOutOfCore returns a model whose data do not fit in memory. memory limits the rows that are held, in bytes; 0 means
 // the free memory.
-func bindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64, passes Passes) (prepared.Model, error) {
+func bindOutOfCore(build PartsModel, path string, how datafile.Options, memory int64, passes Passes) (modeldata.Model, error) {
 	ref := referenceTo(path, how)
 	rules := ref.options(how.Context)
 	rules.Pinned, rules.Spool = how.Pinned, how.Spool
@@ -39,14 +39,14 @@ func bindOutOfCore(build PartsModel, path string, how datafile.Options, memory i
 }
 
 // reopenOutOfCore returns the model of the run in dir, with the files that the run recorded.
-func reopenOutOfCore(ctx context.Context, build PartsModel, dir string) (prepared.Model, error) {
+func reopenOutOfCore(ctx context.Context, build PartsModel, dir string) (modeldata.Model, error) {
 	ref, err := readReference(dir, store.DataFilesFile)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	files, err := ref.reopen(ctx, dir)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	m, err := ref.bind(files.Options, build, 0, Passes{})
 	switch {
@@ -62,7 +62,7 @@ func reopenOutOfCore(ctx context.Context, build PartsModel, dir string) (prepare
 }
 
 // bind opens the files, which how has pinned.
-func (ref dataReference) bind(how datafile.Options, build PartsModel, memory int64, passes Passes) (prepared.Model, error) {
+func (ref dataReference) bind(how datafile.Options, build PartsModel, memory int64, passes Passes) (modeldata.Model, error) {
 	if how.Spool != nil {
 		ref.Path = how.Spool.Name()
 	}
@@ -71,7 +71,7 @@ func (ref dataReference) bind(how datafile.Options, build PartsModel, memory int
 		err = fmt.Errorf("%s: does not fit in memory, and %w", ref.Path, errNoParts)
 	}
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	parts := shards.PartsOf(table)
 	switch ref.Order {
@@ -85,20 +85,20 @@ func (ref dataReference) bind(how datafile.Options, build PartsModel, memory int
 	}
 	origin, err := ref.document()
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	files, err := passes.source(table, ref.Path, how)
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	if files == nil && how.Spool == nil {
 		passes.noteUnshared(origin.Source)
 	}
 	m, err := build(passes.surveyor(parts, files))
 	if err != nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
-	out, err := prepared.OutOfCore(m, parts, datafile.Room(memory), origin)
+	out, err := modeldata.OutOfCore(m, parts, datafile.Room(memory), origin)
 	if err == nil {
 		out.Rows.Spool = how.Spool
 	}

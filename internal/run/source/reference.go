@@ -15,8 +15,8 @@ import (
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/format/lakehouse"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 )
 
@@ -66,7 +66,7 @@ func (ref dataReference) options(ctx context.Context) datafile.Options {
 func (ref dataReference) document() (_ plan.Document, err error) {
 	name := filepath.Base(ref.Path)
 	if ref.Spooled {
-		ref.Path = prepared.SpoolFile
+		ref.Path = modeldata.SpoolFile
 	} else if !objectstore.IsURL(ref.Path) {
 		if ref.Path, err = filepath.Abs(ref.Path); err != nil {
 			return plan.Document{}, err
@@ -99,7 +99,7 @@ func readReference(dir, name string) (ref dataReference, err error) {
 
 // referenceOf is readReference for a run of either kind. It is zero if the run has none.
 func referenceOf(run *store.Run, dir string) (dataReference, error) {
-	for _, name := range []string{store.DataFilesFile, prepared.FileListFile} {
+	for _, name := range []string{store.DataFilesFile, modeldata.FileListFile} {
 		if fitted.Keeps(run, name) {
 			return readReference(dir, name)
 		}
@@ -114,7 +114,7 @@ func ListedFiles(run *store.Run, dir string) (*datafile.Objects, error) {
 	return ref.listed(), err
 }
 
-// ParseListedFiles is ListedFiles for the text of prepared.Model.Origin.
+// ParseListedFiles is ListedFiles for the text of modeldata.Model.Origin.
 func ParseListedFiles(text []byte) (*datafile.Objects, error) {
 	var ref dataReference
 	err := json.Unmarshal(text, &ref)
@@ -148,7 +148,7 @@ func (ref dataReference) reopen(ctx context.Context, dir string) (f *Files, err 
 	f = &Files{Path: ref.Path, Options: ref.options(ctx)}
 	f.Options.AllowUnmarked = true // the fit has accepted these files, and the digest of its rows shows any loss
 	if ref.Spooled {
-		f.Path = filepath.Join(dir, prepared.SpoolFile)
+		f.Path = filepath.Join(dir, modeldata.SpoolFile)
 		if f.Options.Spool, err = datafile.OpenSpoolFile(f.Path); err != nil {
 			return nil, damagedSpool(err)
 		}

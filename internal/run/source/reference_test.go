@@ -10,7 +10,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/dev/testbucket"
 	"github.com/drey-sampler/drey/internal/format/objectstore"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/store"
 )
@@ -20,7 +20,7 @@ func TestRunsKeepTheirFiles(t *testing.T) {
 	t.Cleanup(func() { objectstore.Register(nil) })
 	for _, place := range []string{"", "s3://pinned/"} {
 		for _, path := range []string{"t", "t/day=*", "t/**/*.csv"} {
-			for stream, kept := range map[string]string{settings.Yes: store.DataFilesFile, settings.No: prepared.FileListFile} {
+			for stream, kept := range map[string]string{settings.Yes: store.DataFilesFile, settings.No: modeldata.FileListFile} {
 				t.Run(fmt.Sprint(place, path, " ", stream), func(t *testing.T) { testKeepsFiles(t, place+path, stream, kept) })
 			}
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/format/datafile"
 	"github.com/drey-sampler/drey/internal/frontend/dreyfile"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/dataset"
@@ -22,11 +22,11 @@ import (
 // Model is a model of any front end, without its data.
 type Model struct {
 	// New builds it on data in memory, which are nil if there are none.
-	New func(model.Data) (prepared.Model, error)
+	New func(model.Data) (modeldata.Model, error)
 	// NewOfParts builds it on a streamed table. It is nil if the model needs all rows at once.
 	NewOfParts PartsModel
 	// File is the text that a run keeps; zero for a Go function.
-	File prepared.File
+	File modeldata.File
 	// Uses reports whether the model may need a column of the data. If it is nil, all are read.
 	Uses func(column string) bool
 	// PrefersMemory says that streaming may lose results, so drey itself streams only rows that exceed the memory.
@@ -40,9 +40,9 @@ func OfFunction(
 	newOfData func(model.Precision, string, model.Data) (*model.Model, error),
 	newOfParts func(model.Precision, string, model.Parts) (*model.Model, error),
 ) Model {
-	m := Model{New: func(data model.Data) (prepared.Model, error) {
+	m := Model{New: func(data model.Data) (modeldata.Model, error) {
 		bound, err := newOfData(precision, name, data)
-		return prepared.Model{Model: bound}, err
+		return modeldata.Model{Model: bound}, err
 	}}
 	if newOfParts != nil {
 		m.NewOfParts = func(parts model.Parts) (*model.Model, error) { return newOfParts(precision, name, parts) }
@@ -52,14 +52,14 @@ func OfFunction(
 
 // OfProgramFile returns the Model of a program file with the given base name. Data replace the file's own.
 func OfProgramFile(f *dreyfile.File, name string) Model {
-	m := Model{File: prepared.ProgramFile(f.Content, name)}
+	m := Model{File: modeldata.ProgramFile(f.Content, name)}
 	m.Definition = Definition{Kind: ProgramFile, Name: f.Model.Name, Precision: f.Model.Precision()}
-	m.New = func(data model.Data) (prepared.Model, error) {
+	m.New = func(data model.Data) (modeldata.Model, error) {
 		if data == nil {
-			return prepared.Model{Model: f.Model}, nil
+			return modeldata.Model{Model: f.Model}, nil
 		}
 		replaced, err := f.Model.WithData(data)
-		return prepared.Model{Model: replaced, Replaced: true}, err
+		return modeldata.Model{Model: replaced, Replaced: true}, err
 	}
 	if f.Streams() {
 		m.NewOfParts = f.OfParts
@@ -90,7 +90,7 @@ type Request struct {
 	// WorkersRead says that a cluster's workers will sample, and can read the files themselves.
 	WorkersRead bool
 	Passes      Passes
-	// Survey asks for prepared.Model.Survey, which a run directory stores.
+	// Survey asks for modeldata.Model.Survey, which a run directory stores.
 	Survey bool
 }
 
@@ -122,7 +122,7 @@ func AsInput(err error) error {
 }
 
 // Bind returns a model with its data. The caller closes its Rows.
-func Bind(m Model, r Request) (prepared.Model, error) {
+func Bind(m Model, r Request) (modeldata.Model, error) {
 	if r.Path != "" && r.Options.Spool == nil {
 		r.Name = filepath.Base(r.Path)
 	}
@@ -139,7 +139,7 @@ func Bind(m Model, r Request) (prepared.Model, error) {
 			r.Options, err = r.Options.Pin(r.Path)
 		}
 		if err != nil {
-			return prepared.Model{}, asDataError(err)
+			return modeldata.Model{}, asDataError(err)
 		}
 	}
 	out, err := newBinding(m, r).choose()
@@ -147,14 +147,14 @@ func Bind(m Model, r Request) (prepared.Model, error) {
 }
 
 // complete adds the origin of a bound model and of its data.
-func (m Model) complete(out prepared.Model, dataName string) prepared.Model {
+func (m Model) complete(out modeldata.Model, dataName string) modeldata.Model {
 	out.File = m.File.For(out.Model)
 	out.DataSource = dataName
 	return out
 }
 
 // Reopen returns the model of the run in dir, with its data held as that run held them. ctx is as datafile.Options.Context.
-func Reopen(ctx context.Context, m Model, run *store.Run, dir string) (prepared.Model, error) {
+func Reopen(ctx context.Context, m Model, run *store.Run, dir string) (modeldata.Model, error) {
 	var data model.Data
 	name := ""
 	for _, kept := range run.Files {
@@ -165,7 +165,7 @@ func Reopen(ctx context.Context, m Model, run *store.Run, dir string) (prepared.
 		case kept.Name == store.DataFile:
 			var err error
 			if data, err = ReadData(filepath.Join(dir, kept.Name), datafile.Options{}); err != nil {
-				return prepared.Model{}, err
+				return modeldata.Model{}, err
 			}
 			name = kept.Source
 		}
@@ -176,11 +176,11 @@ func Reopen(ctx context.Context, m Model, run *store.Run, dir string) (prepared.
 
 // Outline is Reopen from the run's stored survey, without reading its rows. The columns have no elements. It returns the
 // zero Model if the run stores no survey.
-func Outline(m Model, run *store.Run, dir string) (prepared.Model, error) {
+func Outline(m Model, run *store.Run, dir string) (modeldata.Model, error) {
 	findings, err := fitted.ReadSurvey(run, dir)
 	if findings == nil || m.NewOfParts == nil {
-		return prepared.Model{}, err
+		return modeldata.Model{}, err
 	}
 	outline, err := m.NewOfParts(dataset.Recall(findings, nil))
-	return m.complete(prepared.Model{Model: outline}, ""), err
+	return m.complete(modeldata.Model{Model: outline}, ""), err
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -120,7 +121,7 @@ type Config struct {
 // Model does once what a default run and its predictive draws would do. It binds and checks the data, compiles the
 // programs, finds an initial point with a finite density and gradient, and compares that gradient with finite
 // differences. It returns an error only if the model cannot run; a gradient mismatch goes in the report.
-func Model(ctx context.Context, m prepared.Model, c Config) (*Report, error) {
+func Model(ctx context.Context, m modeldata.Model, c Config) (*Report, error) {
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Engine, cfg.Reduce, cfg.Predictions = &c.Seed, engines.Wasm, !c.AllRows, true
 	cfg.DryRun = true
@@ -192,7 +193,7 @@ func compileAll(p *prepared.Sampler) error {
 type checker struct {
 	ctx      context.Context
 	plan     *prepared.Sampler
-	model    prepared.Model
+	model    modeldata.Model
 	bundle   *model.Bundle
 	engine   engine.Engine
 	whole    boundFunc // the program of density

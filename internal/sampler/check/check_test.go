@@ -7,7 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/ode"
@@ -37,7 +37,7 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%s: %s, want %s", name, kinds[name], kind)
 		}
 	}
-	wrong := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
+	wrong := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		c.Sample("a", dist.Normal(0, 1))
 		b := c.Plate("p", 3).Sample("b", dist.Normal(0, 1))
 		c.Factor("f", tensor.CustomVJP("square", []tensor.Value{b},
@@ -57,7 +57,7 @@ func TestCheck(t *testing.T) {
 
 // TestCheckReportsMissingSamplers checks the note for distributions that predict cannot sample.
 func TestCheckReportsMissingSamplers(t *testing.T) {
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d struct {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d struct {
 		Y tensor.Value `drey:"y"`
 	}) {
 		c.Observe("obs", dist.Normal(c.Sample("mu", dist.ImproperUniform(dist.Real, nil, nil)), 1), d.Y)
@@ -78,7 +78,7 @@ func TestCheckODE(t *testing.T) {
 	for day := range 40 {
 		days, ill = append(days, float64(day+1)), append(ill, float64(200-(day-15)*(day-15)/4))
 	}
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{ Day, Ill tensor.Value }) {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{ Day, Ill tensor.Value }) {
 		catch, heal := c.Sample("catch", dist.LogNormal(-1, 1)), c.Sample("heal", dist.LogNormal(-2, 1))
 		people := ode.Solve(func(t, y tensor.Value) tensor.Value {
 			caught := catch.Mul(y.At(0)).Mul(y.At(1)).Div(1000)
@@ -105,7 +105,7 @@ func TestCheckOfAllRows(t *testing.T) {
 	for i := range y {
 		y[i] = float64(i % 7)
 	}
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{ Y tensor.Value }) {
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, d struct{ Y tensor.Value }) {
 		c.Observe("obs", dist.Normal(c.Sample("mu", dist.Normal(0, 1)), 1), d.Y)
 	}, model.Data{"y": y})}
 	for _, all := range []bool{false, true} {

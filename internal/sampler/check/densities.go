@@ -18,6 +18,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -62,7 +63,7 @@ type evaluation struct {
 // WriteDensities writes, as JSON, the log density and gradient that chains evaluate: at their initial points or at
 // given positions, and at four further points that reach half the range of these beyond them. All coordinates are exact
 // in f32, so that a library in single precision can evaluate the same points.
-func WriteDensities(ctx context.Context, w io.Writer, m prepared.Model, cfg plan.Config, r DensityRequest) error {
+func WriteDensities(ctx context.Context, w io.Writer, m modeldata.Model, cfg plan.Config, r DensityRequest) error {
 	cfg.Engine, cfg.Seed = engines.Wasm, cmp.Or(cfg.Seed, new(uint64))
 	p, err := prepared.Unplanned(cfg, m)
 	if err != nil {

@@ -13,15 +13,15 @@ import (
 
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
 // TestWriteDensities evaluates a standard normal at given positions, and beyond them.
 func TestWriteDensities(t *testing.T) {
-	m := prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) { c.Sample("a", dist.Normal(0, 1)) }, nil)}
+	m := modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) { c.Sample("a", dist.Normal(0, 1)) }, nil)}
 	request := check.DensityRequest{Positions: filepath.Join(t.TempDir(), "positions.json"), Sites: true}
 	var out bytes.Buffer
 	write := func(positions string) error {

@@ -10,13 +10,14 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-func stanModel(t *testing.T, text string) prepared.Model {
+func stanModel(t *testing.T, text string) modeldata.Model {
 	t.Helper()
 	p, err := stan.Read(text, nil)
 	if err != nil {
@@ -26,7 +27,7 @@ func stanModel(t *testing.T, text string) prepared.Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: m, Debugger: d}
+	return modeldata.Model{Model: m, Debugger: d}
 }
 
 // limited rejects x above a limit. Initial points are uniform on (-2, 2).

@@ -9,13 +9,14 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
 	"github.com/drey-sampler/drey/internal/sampler/check"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-func timingOf(t *testing.T, m prepared.Model) *check.Timing {
+func timingOf(t *testing.T, m modeldata.Model) *check.Timing {
 	t.Helper()
 	r, err := check.Model(t.Context(), m, check.Config{})
 	if err != nil {
@@ -45,7 +46,7 @@ func TestSlowLineComesFirst(t *testing.T) {
 
 func TestSlowSiteComesFirst(t *testing.T) {
 	check.CountInsteadOfTiming(t, nominalCost)
-	got := timingOf(t, prepared.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
+	got := timingOf(t, modeldata.Model{Model: localtest.Bind(t, func(c *model.Context, _ struct{}) {
 		z := c.Plate("p", 100).Sample("z", dist.Normal(0, 1))
 		c.Sample("slow", dist.Normal(z.Sin().Cos().Sum(), 1))
 		for i := range 5 {

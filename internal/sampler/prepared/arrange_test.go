@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/engine"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -41,7 +42,7 @@ func TestDeviceGetsWholeRows(t *testing.T) {
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel = "xla:cpu", "nuts"
 	opts := DefaultClusterOptions()
-	p, err := New(OnCluster(cfg, opts), Model{Model: m})
+	p, err := New(OnCluster(cfg, opts), modeldata.Model{Model: m})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +70,7 @@ func TestArrangedRows(t *testing.T) {
 	gradient := func(reduce bool, workers int) []float64 {
 		cfg := plan.DefaultConfig()
 		cfg.Engine, cfg.Reduce, cfg.Workers, cfg.Kernel = "wasm", reduce, workers, "nuts"
-		p, err := New(cfg, Model{Model: m})
+		p, err := New(cfg, modeldata.Model{Model: m})
 		if err != nil || p.arranged != reduce {
 			t.Fatalf("reduce %t: the rows are not arranged accordingly; error %v", reduce, err)
 		}
@@ -107,7 +108,7 @@ func TestDividedSubjects(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel = "wasm", "nuts"
-	p, err := compile(cfg, Model{Model: m})
+	p, err := compile(cfg, modeldata.Model{Model: m})
 	if err != nil {
 		t.Fatal(err)
 	}

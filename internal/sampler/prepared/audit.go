@@ -3,20 +3,20 @@ package prepared
 import (
 	"cmp"
 	"context"
-	"encoding/binary"
 	"errors"
 	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/drey-sampler/drey/internal/engine"
-	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/posterior/audit"
 	"github.com/drey-sampler/drey/internal/posterior/modemass"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -81,7 +81,7 @@ func (b *builder) runAudit() error {
 	if err != nil {
 		return err
 	}
-	schema, _ := schemaOf(b.given, &b.Bundle.Manifest) // Outline reports its error
+	schema, _ := modeldata.SchemaOf(b.given, &b.Bundle.Manifest) // Outline reports its error
 	o := audit.Options{
 		Seed:    *b.given.Seed,
 		Budget:  b.AuditBudget(b.facts.GradientSeconds),
@@ -218,7 +218,7 @@ func (b *builder) watched(stage engines.Stage, run *model.Reduced) (engine.Engin
 	w := watchdog.New(watchdog.Config{
 		LogDensity: run.LogDensity,
 		Constrain:  run.Constrain,
-		Files:      b.Model.sources(),
+		Files:      b.Model.Sources(),
 		Timeout:    timeout,
 		Halted:     func() bool { return b.given.Context.Err() != nil },
 	})
@@ -231,24 +231,12 @@ func (b *builder) givenPositions() (positions [][]float64, err error) {
 	if !b.given.HasStart() {
 		return nil, nil
 	}
-	if x := b.Model.restoredFrom; x != nil {
+	if x := b.restoredFrom; x != nil {
 		return x.Positions, nil
 	}
 	columns := b.Model.Columns
 	if b.Run != nil { // the starts of a finished sampler take its columns
 		columns = b.Run.Columns
 	}
-	for i, start := range b.Starts[:min(len(b.Starts), audit.MaxStarts)] {
-		key := [][]byte{binary.LittleEndian.AppendUint64(nil, *b.given.Seed), binary.LittleEndian.AppendUint32(nil, uint32(i)), make([]byte, 4)}
-		in, init := slices.Concat(key, start.Given), newHostProgram(start.Init, len(key)+len(start.Given))
-		for _, k := range init.columns {
-			in = append(in, columns[k].Bytes)
-		}
-		out, err := compiled.Evaluate(b.Engines.Host, init.f, in)
-		if err != nil {
-			return nil, err
-		}
-		positions = append(positions, out[0].Float64s())
-	}
-	return positions, nil
+	return initial.Positions(b.Starts[:min(len(b.Starts), audit.MaxStarts)], *b.given.Seed, columns)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -53,12 +54,12 @@ func TestNamedKernelKeepsItsStarts(t *testing.T) {
 		cfg := plan.DefaultConfig()
 		cfg.Kernel = kernel
 		cfg.Seed = new(testseed.Shift(1))
-		p := mustPlan(t, cfg, Model{Model: m})
+		p := mustPlan(t, cfg, modeldata.Model{Model: m})
 		if p.Config.Kernel != "nuts" || p.modeSearch == nil || p.modeSearch.Optima != 2 {
 			t.Fatalf("%s: %s runs after %+v", kernel, p.Config.Kernel, p.modeSearch)
 		}
 		if !placed {
-			dispersed := mustCompile(t, cfg, Model{Model: m}).Starts[0]
+			dispersed := mustCompile(t, cfg, modeldata.Model{Model: m}).Starts[0]
 			if p.Starts[0].Init.Digest() != dispersed.Init.Digest() || p.Config.Init.Text != nil || p.Chain.InverseMass != nil {
 				t.Errorf("%s starts at %s, with the metric %v", kernel, p.Config.Init.Text, p.Chain.InverseMass)
 			}

@@ -2,6 +2,7 @@ package prepared
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testmodels"
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/execute/task"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -37,11 +39,11 @@ func (l *loopback) Run(ctx context.Context, s task.Spec, result any) error {
 // outcome returns all that the measurements give to a run.
 func outcome(p *Sampler) string {
 	c := &p.Config
-	return string(testmodels.Must(json.Marshal([]any{c.Settings, p.modeSearch, digestOf(c.Map.Text), digestOf(c.Init.Text), p.Chain.InverseMass})))
+	return string(testmodels.Must(json.Marshal([]any{c.Settings, p.modeSearch, sha256.Sum256(c.Map.Text), sha256.Sum256(c.Init.Text), p.Chain.InverseMass})))
 }
 
-func modelOf(body func(*model.Context)) Model {
-	return Model{Model: testmodels.Must(model.New("test", tensor.F64, func(c *model.Context, _ struct{}) { body(c) }, nil))}
+func modelOf(body func(*model.Context)) modeldata.Model {
+	return modeldata.Model{Model: testmodels.Must(model.New("test", tensor.F64, func(c *model.Context, _ struct{}) { body(c) }, nil))}
 }
 
 // lightMode adds a parameter that has a second optimum of negligible mass.
@@ -50,7 +52,7 @@ func lightMode(c *model.Context) {
 }
 
 // wideModel has enough parameters to be slow.
-func wideModel() Model {
+func wideModel() modeldata.Model {
 	return modelOf(func(c *model.Context) {
 		lightMode(c)
 		testmodels.Standard(c, "z", 250)
@@ -59,7 +61,7 @@ func wideModel() Model {
 
 func TestJobsGiveTheSamePlan(t *testing.T) {
 	for name, test := range map[string]struct {
-		model  Model
+		model  modeldata.Model
 		change func(*plan.Config)
 		jobs   int
 		placed bool

@@ -14,6 +14,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/watchdog"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 )
@@ -151,7 +152,7 @@ func (p *Sampler) choose() (engineVerdict, error) {
 	if onCPU && q.Config.Chains <= fewChains && workload.IsFineGrained(q.Run.LogDensity.Body) {
 		return obviously("XLA needs many chains to fill a CPU's vectors"), nil
 	}
-	if data := bytesOf(q.Run.Read); onCPU && data > trialBytes && !c.hopeless() {
+	if data := modeldata.BytesOf(q.Run.Read); onCPU && data > trialBytes && !c.hopeless() {
 		why := fmt.Sprintf("with %s of data, benchmarking XLA would need many times that memory; --engine xla forces XLA", phrase.Bytes(data))
 		return engineVerdict{why: why}, nil
 	}

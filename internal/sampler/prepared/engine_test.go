@@ -8,6 +8,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/internal/version"
@@ -56,13 +57,13 @@ func pair(c *model.Context, _ struct{}) {
 	c.Plate("n", 2).Sample("x", dist.Normal(0, 1))
 }
 
-func pairModel(t *testing.T) Model {
+func pairModel(t *testing.T) modeldata.Model {
 	t.Helper()
 	m, err := model.New("pair", model.F64.Float(), pair, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
 // auto plans a run of a small model with engines.Auto and returns the notices.

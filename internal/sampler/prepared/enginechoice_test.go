@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/xla"
 	"github.com/drey-sampler/drey/internal/engine/xla/plugin"
 	"github.com/drey-sampler/drey/internal/execute/engines"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/system/pythonenv"
@@ -82,7 +83,7 @@ func TestUnusedGPU(t *testing.T) {
 }
 
 // logisticModel is a regression with an intercept and a slope.
-func logisticModel(t *testing.T, rows int) Model {
+func logisticModel(t *testing.T, rows int) modeldata.Model {
 	t.Helper()
 	x, y := make([]float64, rows), make([]float64, rows)
 	for i := range x {
@@ -95,7 +96,7 @@ func logisticModel(t *testing.T, rows int) Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
 // TestSlowGradientIsShared checks that a plugin does not keep wasm from sharing a slow gradient among its cores.
@@ -157,7 +158,7 @@ func TestSequentialModelGetsNoTrial(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Kernel, cfg.Chains, cfg.Workers, cfg.Draws, cfg.DryRun = "nuts", 4, 1, 100_000, true
-	p, err := New(cfg, Model{Model: m})
+	p, err := New(cfg, modeldata.Model{Model: m})
 	if err != nil {
 		t.Fatal(err)
 	}

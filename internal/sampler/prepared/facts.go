@@ -9,6 +9,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -25,7 +27,7 @@ func (b *builder) deriveFacts() (err error) {
 		return err
 	}
 	b.wholeBatches = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
-	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.Rows.prepare(m, *c) })
+	b.inChains, b.rows = sync.OnceValues(b.arrangeRows), sync.OnceValues(func() (shards.Table, error) { return m.PrepareRows(*c) })
 	b.offerPosterior()
 	if len(c.Transport.Text) > 0 { // the guide is part of the density that the chains see
 		if b.base, err = b.withFlow(); err != nil {
@@ -47,14 +49,14 @@ func (b *builder) deriveFacts() (err error) {
 	if f.OutOfCore = m.Rows != nil; f.OutOfCore {
 		f.Rows = m.Rows.Len()
 	}
-	f.DataBytes, f.SufficientStatistics = int64(bytesOf(b.base.Read)), len(b.base.Sums) > 0
+	f.DataBytes, f.SufficientStatistics = int64(modeldata.BytesOf(b.base.Read)), len(b.base.Sums) > 0
 	f.F64, f.Gibbs, f.BlackBox, f.Minibatches = m.Precision() == model.F64, b.usesGibbs(), m.BlackBox() != nil, b.subsamples()
 	f.CustomGradient, f.Unsearchable, f.Fit = b.Bundle.Density == nil, b.unsearchable(), b.Config.Fit
 	f.XLA = engines.Of(b.Engines.Main).Vectorises() || c.Lanes
 	f.Device = engines.Of(b.Engines.Main).Device
 	f.Mixed = m.Precision() == model.Mixed
 	if c.AutoChains {
-		f.Starts = listedStarts(c.Init)
+		f.Starts = initial.Listed(c.Init)
 	}
 	f.BlockSums, err = b.hasBlockSums()
 	return err
@@ -127,4 +129,18 @@ func (p *Sampler) checkKernel() error {
 // usesGibbs reports whether the run composes several kernels.
 func (p *Sampler) usesGibbs() bool {
 	return p.Config.Gibbs != "" || slices.ContainsFunc(p.Bundle.Manifest.Sites, func(s model.SiteInfo) bool { return s.Drawn })
+}
+
+// findReference sets the manifest's reference distribution for SMC to the prior, or returns why it can't.
+func (p *Sampler) findReference() (err error) {
+	switch c := &p.Config; {
+	case !c.Traits().Has("reference") || c.Reference == plan.FromWide:
+	case p.usesGibbs():
+		err = errors.New("the run is a Gibbs composition")
+	case len(c.Transport.Text) > 0:
+		err = message.New("chains move in the coordinates of --transport")
+	default:
+		p.Bundle.Manifest.Reference, err = initial.ReferenceOf(p.Model.Model, p.Bundle, c.Reach)
+	}
+	return err
 }

@@ -6,34 +6,17 @@ package prepared
 import (
 	"cmp"
 
-	"github.com/drey-sampler/drey/internal/format/shards"
-	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/system/trouble"
 )
 
 // unlessFailed makes a measurement, and fails if a read of the rows failed meanwhile, or if a fact stems from a trouble.
 func (b *builder) unlessFailed(measure func() error) error {
-	before := b.Model.Rows.lastFailure()
+	before := b.Model.Rows.LastFailure()
 	err := measure()
-	if last := b.Model.Rows.lastFailure(); err == nil && last != nil && last != before {
+	if last := b.Model.Rows.LastFailure(); err == nil && last != nil && last != before {
 		return *last
 	}
 	return cmp.Or(err, b.recordedTrouble())
-}
-
-// lastFailure is shards.Cached.LastFailure for the rows that passes read. r may be nil.
-func (r *Rows) lastFailure() *error {
-	if r == nil {
-		return nil
-	}
-	table := r.kept
-	if team, ok := table.(*pass.Team); ok { // the errors of its peers recur here
-		table = team.Table
-	}
-	if cache := shards.CacheOf(table); cache != nil {
-		return cache.LastFailure()
-	}
-	return nil
 }
 
 // recordedTrouble returns a trouble, such as a lack of memory, that a measurement has recorded as its result, or nil.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/format/shards"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -38,10 +39,9 @@ func TestFailedPassIsNoFinding(t *testing.T) {
 		plan.KernelAuto: {plan.ExpandRows},
 	} {
 		for _, step := range steps {
-			m := orPanic(OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")}))
-			origin := failingTable{m.Rows.table, make(chan error, 1)}
-			m.Rows.kept = orPanic(shards.Cache(origin, "")) // without a file, so that every read goes to the origin
-			m.Rows.passes = m.Rows.kept
+			m := orPanic(modeldata.OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")}))
+			origin := failingTable{orPanic(m.Shards()), make(chan error, 1)}
+			m.Rows = modeldata.RowsOf(orPanic(shards.Cache(origin, ""))) // without a file, so that every read goes to the origin
 			cfg := plan.DefaultConfig()
 			cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", kernel, new(uint64)
 			b := &builder{Sampler: orPanic(compile(cfg, m)), maps: map[plan.Attempt]*transportmap.Map{}}
@@ -72,7 +72,7 @@ func TestLackOfMemoryIsNoRefusal(t *testing.T) {
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "split", new(uint64)
 	m := orPanic(model.NewIn(model.F64, "m", crossedModel, crossedData(270_000, 3)))
-	b := &builder{Sampler: orPanic(compile(cfg, Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
+	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
 	if err := b.deriveFacts(); err != nil {
 		t.Fatal(err)
 	}

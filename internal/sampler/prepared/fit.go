@@ -57,7 +57,7 @@ func (p *Sampler) targetBundle() (*model.Bundle, error) {
 	if options.AllRows && !options.NoJacobians && !options.Guide && options.Modes == nil {
 		return p.Bundle, nil
 	}
-	other, err := p.Model.compile(p.Config, options)
+	other, err := p.Model.Compile(p.Config, options)
 	if err != nil {
 		return nil, err
 	}

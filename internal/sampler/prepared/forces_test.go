@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -27,7 +28,7 @@ func TestIllScaledRowsKeepTheirBits(t *testing.T) {
 		cfg := plan.DefaultConfig()
 		cfg.Engine, cfg.Kernel, cfg.ShareRows, cfg.Seed = "wasm", "split", plan.Yes, new(uint64)
 		cfg.TargetAccept = 0.999 // with few rows, so that a draw has several steps
-		p, err := New(cfg, Model{Model: orPanic(model.NewIn(model.F64, "m", line, model.Data{"x": x, "y": y}))})
+		p, err := New(cfg, modeldata.Model{Model: orPanic(model.NewIn(model.F64, "m", line, model.Data{"x": x, "y": y}))})
 		if err != nil {
 			t.Fatal(err)
 		}

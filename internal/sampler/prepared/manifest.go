@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/transport"
@@ -58,7 +59,7 @@ func (p *Sampler) Job() *job.Job {
 	if len(p.uniqueStarts()) == 1 && len(p.Starts[0].Given) == 0 {
 		j.Starts = p.Starts[:1]
 	}
-	j.Sources = p.Model.sources()
+	j.Sources = p.Model.Sources()
 	return j
 }
 
@@ -116,7 +117,7 @@ func (p *Sampler) ruleBlock(draws int) int {
 		return draws
 	}
 	if p.Config.ManyShortChains() {
-		schema, _ := schemaOf(p.Config, &p.Bundle.Manifest) // Outline reports the error
+		schema, _ := modeldata.SchemaOf(p.Config, &p.Bundle.Manifest) // Outline reports the error
 		draws = min(max(minHugeRows, maxRowBytes/max(1, schema.RowBytes())), maxBlock)
 	}
 	return max(min(draws, n), p.Config.Draws/maxRuleBlocks)

@@ -3,6 +3,7 @@ package prepared
 import (
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -70,7 +71,7 @@ func ofLevels(t *testing.T, cfg plan.Config, rows, levels int) *Sampler {
 		t.Fatal(err)
 	}
 	cfg.Engine = "wasm"
-	p, err := New(cfg, Model{Model: m})
+	p, err := New(cfg, modeldata.Model{Model: m})
 	if err != nil {
 		t.Fatalf("%s, %d rows, %d levels: %v", cfg.Kernel, rows, levels, err)
 	}

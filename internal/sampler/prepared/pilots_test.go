@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -21,7 +22,7 @@ func beforeBlockMap(t *testing.T, m *model.Model, seed uint64) *builder {
 	t.Helper()
 	cfg := plan.DefaultConfig()
 	cfg.Seed, cfg.Workers = new(testseed.Shift(seed)), 1
-	b := &builder{Sampler: mustCompile(t, cfg, Model{Model: m}), maps: map[plan.Attempt]*transportmap.Map{}}
+	b := &builder{Sampler: mustCompile(t, cfg, modeldata.Model{Model: m}), maps: map[plan.Attempt]*transportmap.Map{}}
 	t.Cleanup(func() { _ = b.close() })
 	if err := errors.Join(b.deriveFacts(), b.analyseStructure()); err != nil {
 		t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 )
@@ -84,9 +85,9 @@ func (b *builder) startAt(draws []map[string][]float64) (init plan.Document, sta
 		}
 	}
 	init.Text, _ = json.Marshal(values) // nil if a value is not finite
-	if parsed, err := parseStarts(init, len(values)); err == nil && parsed != nil {
-		if bundle, err := b.Model.compile(b.given, b.given.ModelOptions(parsed.given(0))); err == nil {
-			starts, _ = chainStarts(b.Model, bundle, cfg, parsed)
+	if parsed, err := initial.Parse(init, len(values)); err == nil && parsed != nil {
+		if bundle, err := b.Model.Compile(b.given, b.given.ModelOptions(parsed.Sites(0))); err == nil {
+			starts, _ = initial.Starts(b.Model, bundle, cfg, parsed)
 		}
 	}
 	return init, starts

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/task"
 	"github.com/drey-sampler/drey/internal/format/shards"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -75,7 +76,7 @@ func (b *builder) portable() *Portable {
 		Bundle:    b.Bundle,
 		Mixed:     b.Model.Precision() == model.Mixed,
 		Positions: positions,
-		Sources:   b.Model.sources(),
+		Sources:   b.Model.Sources(),
 	}
 	if b.Model.Rows != nil {
 		if b.Run != nil && (b.Form == plan.Taylor || b.Form == plan.Subsample) {
@@ -120,7 +121,7 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 	cfg := x.Config
 	cfg.Context = ctx
 	b := &builder{
-		Sampler:  &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg},
+		Sampler:  &Sampler{Plan: plan.Plan{Config: cfg, Facts: x.Facts}, Model: m, Bundle: x.Bundle, given: cfg, restoredFrom: x},
 		facts:    x.Facts,
 		dominant: x.Dominant,
 	}
@@ -130,7 +131,7 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 		return nil, err
 	}
 	peak, _ := compiled.PeakBytes(b.base.LogDensity.Body)
-	session := int64(min(peak, 1<<50)) + int64(bytesOf(b.base.Read))
+	session := int64(min(peak, 1<<50)) + int64(modeldata.BytesOf(b.base.Read))
 	if rows := m.Rows; rows != nil { // sessions have a shard or a subsample
 		session = int64(peak * min(1, shards.Size/float64(rows.Len())))
 	}
@@ -148,37 +149,27 @@ func (x *Portable) restore(ctx context.Context, call task.Call) (*builder, error
 }
 
 // model returns a model that has data, but no function to trace. rows is nil unless they are streamed.
-func (x *Portable) model(rows shards.Table) (_ Model, err error) {
+func (x *Portable) model(rows shards.Table) (_ modeldata.Model, err error) {
 	if x.Bundle == nil || x.Bundle.LogDensity == nil || x.Config.Seed == nil {
-		return Model{}, errors.New("the job has no log density or no seed")
+		return modeldata.Model{}, errors.New("the job has no log density or no seed")
 	}
 	for _, c := range x.Columns {
 		streamed := rows != nil && len(c.Bytes) == 0
 		isNegative := func(n int) bool { return n < 0 }
 		if slices.ContainsFunc(c.Shape, isNegative) || (!streamed && len(c.Bytes) != engine.SizeOf(c.Param())) {
-			return Model{}, fmt.Errorf("data %q: %d bytes for %s of shape %v", c.Name, len(c.Bytes), c.DType, c.Shape)
+			return modeldata.Model{}, fmt.Errorf("data %q: %d bytes for %s of shape %v", c.Name, len(c.Bytes), c.DType, c.Shape)
 		}
 	}
 	m := &model.Model{Name: x.Bundle.Manifest.Model, Float: tensor.ParseDType(x.Bundle.Manifest.Float)}
 	if x.Mixed {
 		if m, err = m.Mixed(); err != nil {
-			return Model{}, err
+			return modeldata.Model{}, err
 		}
 	}
 	m.Columns = x.Columns
-	out := Model{Model: m, restoredFrom: x}
+	out := modeldata.Model{Model: m, Restored: &modeldata.Restored{Sources: x.Sources, WithoutJacobians: x.WithoutJacobians}}
 	if rows != nil {
-		out.Rows = &Rows{table: rows, kept: rows, passes: rows}
+		out.Rows = modeldata.RowsOf(rows)
 	}
 	return out, nil
-}
-
-// WithoutJacobians returns the model's bundle without the Jacobians of its constraints.
-func (m Model) WithoutJacobians(options model.Options) (*model.Bundle, error) {
-	if x := m.restoredFrom; x != nil {
-		return new(*x.WithoutJacobians), nil
-	}
-	options.NoJacobians = true
-	options.Chains = true
-	return model.Compile(m.Model, options)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/drey-sampler/drey/internal/frontend/stan"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/rows/pass"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/svi"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -59,7 +60,7 @@ func countData(n int, seed uint64) model.Data {
 	return model.Data{"x": x, "y": y, "g": g, "N": n}
 }
 
-func plannedWith(m Model, change func(*plan.Config)) *Sampler {
+func plannedWith(m modeldata.Model, change func(*plan.Config)) *Sampler {
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "nuts", new(uint64)
 	if change != nil {
@@ -132,7 +133,7 @@ func TestPosterior(t *testing.T) {
 		want, sites := plainResults(in(model.F64))
 		for _, precision := range []model.Precision{model.F64, model.Mixed, model.F32} {
 			t.Run(name+"/"+string(precision), func(t *testing.T) {
-				p := plannedWith(Model{Model: in(precision)}, nil)
+				p := plannedWith(modeldata.Model{Model: in(precision)}, nil)
 				d := orPanic(p.Posterior())
 				// The subsample has a tenth of the rows, and influential ones add at most an eighth to that.
 				if d.Subsample == nil || d.Weight > 10 || d.Weight < 10/1.125 || (d.Run == p.Run) != (precision == model.F64) {
@@ -161,7 +162,7 @@ func TestPosterior(t *testing.T) {
 
 // TestPosteriorRoutes checks that the way of sampling does not change the density.
 func TestPosteriorRoutes(t *testing.T) {
-	m := Model{Model: orPanic(model.NewIn(model.F64, "m", countModel, countData(300, 1)))}
+	m := modeldata.Model{Model: orPanic(model.NewIn(model.F64, "m", countModel, countData(300, 1)))}
 	want, _ := plainResults(m.Model)
 	manifest := &plannedWith(m, nil).Bundle.Manifest
 	guide := orPanic(svi.Config{Guide: svi.GuideNormal}.Complete(manifest, false))
@@ -190,7 +191,7 @@ func TestPosteriorOfSeries(t *testing.T) {
 	for seed := range uint64(3) {
 		m := orPanic(model.NewIn(model.F64, "m", countModel, countData(40, seed)))
 		want, _ := plainResults(m)
-		requireLogDensity(t, orPanic(series.Plan(Model{Model: m})).Sampler, want[0], roundingError)
+		requireLogDensity(t, orPanic(series.Plan(modeldata.Model{Model: m})).Sampler, want[0], roundingError)
 	}
 }
 
@@ -203,7 +204,7 @@ func TestNoSubsample(t *testing.T) {
 		m := orPanic(model.NewIn(model.F64, "m", func(c *model.Context, d outcomes) {
 			c.Plate("row", d.Y.Dim(0)).Observe("y", likelihood(c.Sample("b", dist.Normal(0, 1)).Mul(d.X)), d.Y)
 		}, countData(20_000, 1)))
-		if orPanic(plannedWith(Model{Model: m}, nil).Posterior()).Subsample != nil {
+		if orPanic(plannedWith(modeldata.Model{Model: m}, nil).Posterior()).Subsample != nil {
 			t.Errorf("%s rows have a subsample", name)
 		}
 	}
@@ -213,7 +214,7 @@ func TestNoPosterior(t *testing.T) {
 	m := orPanic(model.NewIn(model.F64, "m", func(c *model.Context, _ struct{}) {
 		c.Sample("x", dist.Normal(c.Sample("k", dist.Poisson(3)).Float(), 1))
 	}, nil))
-	if _, err := plannedWith(Model{Model: m}, nil).Posterior(); err == nil || !strings.Contains(err.Error(), "discrete") {
+	if _, err := plannedWith(modeldata.Model{Model: m}, nil).Posterior(); err == nil || !strings.Contains(err.Error(), "discrete") {
 		t.Errorf("with a sampled discrete site: %v", err)
 	}
 }
@@ -249,7 +250,7 @@ func TestStreamedPosterior(t *testing.T) {
 			want, sites := plainResults(orPanic(model.NewIn(model.F64, "m", countModel, countData(c.rows, 1))))
 			parts := &countParts{rows: c.rows}
 			outline := orPanic(model.FunctionOf(countModel).NewOfParts(c.precision, "m", parts))
-			m := orPanic(OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")}))
+			m := orPanic(modeldata.OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")}))
 			defer m.Rows.Close()
 			p := plannedWith(m, func(cfg *plan.Config) { cfg.Kernel = c.kernel })
 			reads := parts.reads.Load()

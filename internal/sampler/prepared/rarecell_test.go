@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -30,7 +31,7 @@ func auditRareCell(t *testing.T, gap float64) *builder {
 	m := orPanic(f.New(model.F64, "m", model.Data{"u": u, "v": v, "y": y, "shop": shop, "product": product}))
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Seed = "wasm", new(uint64)
-	b := &builder{Sampler: orPanic(compile(cfg, Model{Model: m}))}
+	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m}))}
 	t.Cleanup(func() { _ = b.close() })
 	if err := b.deriveFacts(); err != nil {
 		t.Fatal(err)

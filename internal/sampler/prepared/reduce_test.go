@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -54,7 +55,7 @@ func TestReductions(t *testing.T) {
 		for _, reduce := range []bool{true, false} {
 			cfg := plan.DefaultConfig()
 			cfg.Reduce = reduce
-			p, err := New(cfg, Model{Model: m})
+			p, err := New(cfg, modeldata.Model{Model: m})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -87,7 +88,7 @@ func TestManyKinds(t *testing.T) {
 		}
 		cfg := plan.DefaultConfig()
 		cfg.Engine, cfg.Kernel = "wasm", "surrogate"
-		p, err := New(cfg, Model{Model: m})
+		p, err := New(cfg, modeldata.Model{Model: m})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/settings"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -21,7 +22,7 @@ func underSMC(t *testing.T, fn func(*model.Context, struct{}), change func(*plan
 	cfg := plan.DefaultConfig()
 	cfg.Engine, cfg.Kernel = "wasm", "smc"
 	change(&cfg)
-	return New(cfg, Model{Model: m})
+	return New(cfg, modeldata.Model{Model: m})
 }
 
 // TestReference checks that the reference follows narrow priors, covers a minor mode, and falls back to the wide one

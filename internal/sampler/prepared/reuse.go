@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 )
@@ -11,12 +12,12 @@ import (
 // CacheKey returns a cache key for single-chain configurations. Two have the same key if they differ only in the seed
 // and the initial values, and can then share a plan unless it DependsOnSeed.
 func CacheKey(c plan.Config) (string, error) {
-	values, err := parseStarts(c.Init, 1)
+	values, err := initial.Parse(c.Init, 1)
 	if err != nil {
 		return "", &plan.InputError{Err: err}
 	}
 	c.Seed, c.Init, c.InverseMassMatrix.Source = nil, plan.Document{}, ""
-	return fmt.Sprintf("%#v %q", c.Run, values.given(0)), nil
+	return fmt.Sprintf("%#v %q", c.Run, values.Sites(0)), nil
 }
 
 // DependsOnSeed reports whether another seed or other initial values need another sampler, because a measurement used them.
@@ -35,11 +36,11 @@ func (p *Sampler) ChangesPlan(search *store.ModeSearch) bool {
 func (p *Sampler) StartOf(init plan.Document) (chain.Start, error) {
 	cfg := p.Config
 	cfg.Init = init
-	values, err := parseStarts(init, 1)
+	values, err := initial.Parse(init, 1)
 	if err != nil {
 		return chain.Start{}, &plan.InputError{Err: err}
 	}
-	starts, err := chainStarts(p.Model, p.Bundle, cfg, values)
+	starts, err := initial.Starts(p.Model, p.Bundle, cfg, values)
 	if err != nil {
 		return chain.Start{}, &plan.InputError{Err: err}
 	}

@@ -21,6 +21,8 @@ import (
 	"github.com/drey-sampler/drey/internal/posterior/density"
 	"github.com/drey-sampler/drey/internal/posterior/structure"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/transportmap"
@@ -32,7 +34,7 @@ import (
 // Sampler is a run before its chains exist: its plan, and the programs that execute it.
 type Sampler struct {
 	plan.Plan
-	Model   Model
+	Model   modeldata.Model
 	Engines engines.Set
 	Bundle  *model.Bundle
 	Run     *model.Reduced // what the chains run: Bundle, or a form that reads fewer rows
@@ -57,6 +59,7 @@ type Sampler struct {
 	jumpStarts   [][]float64         // see store.Run.JumpStarts
 	modeSearch   *store.ModeSearch   // what the audit found
 	sampledModes []store.SampledMode // between which the chains jump
+	restoredFrom *Portable           // nil unless the sampler is on a worker
 	threads      int                 // that a worker has given to a job; otherwise 0
 }
 
@@ -90,13 +93,13 @@ type builder struct {
 }
 
 // New traces the model, checks data and configuration against it, and executes its plan.
-func New(cfg plan.Config, m Model) (*Sampler, error) { return NewWith(nil, cfg, m) }
+func New(cfg plan.Config, m modeldata.Model) (*Sampler, error) { return NewWith(nil, cfg, m) }
 
 // NewWith is New with the same result, but leaves a slow audit and fit to a cluster's workers, unless jobs is nil.
-func NewWith(jobs task.Runner, cfg plan.Config, m Model) (_ *Sampler, err error) {
+func NewWith(jobs task.Runner, cfg plan.Config, m modeldata.Model) (_ *Sampler, err error) {
 	traced := time.Now()
 	if m.Rows != nil {
-		m.Rows.jobs = jobs
+		m.Rows.Jobs = jobs
 	}
 	p, err := compile(cfg, m)
 	if err != nil {
@@ -107,7 +110,7 @@ func NewWith(jobs task.Runner, cfg plan.Config, m Model) (_ *Sampler, err error)
 	if err := b.execute(); err != nil {
 		return nil, err
 	}
-	m.releaseGarbage()
+	m.ReleaseGarbage()
 	b.finishSeconds(traced)
 	p.announce()
 	return p, nil
@@ -140,7 +143,7 @@ const PlanLabel = "plan: "
 func (p *Sampler) announce() {
 	m, c := p.Model, &p.Config
 	if m.Notice != nil {
-		for _, line := range slices.Concat(m.unsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows(), p.kernelAdvice()) {
+		for _, line := range slices.Concat(m.UnsummarisedNotes(), m.Unnamed(&p.Bundle.Manifest), p.Bundle.Notes, p.subsampleNotes(), p.fixedParams(), p.unreadRows(), p.kernelAdvice()) {
 			m.Notice(line)
 		}
 	}
@@ -152,7 +155,7 @@ func (p *Sampler) announce() {
 }
 
 // compile returns a sampler with its engine, seed, bundle and starts.
-func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
+func compile(cfg plan.Config, m modeldata.Model) (_ *Sampler, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -172,27 +175,27 @@ func compile(cfg plan.Config, m Model) (_ *Sampler, err error) {
 	}
 	p.Engines = engines.SetOf(engines.WithThreads(eng, cfg.Threads()))
 	if cfg.AutoChains {
-		cfg.Chains = cmp.Or(listedStarts(cfg.Init), cfg.Chains)
+		cfg.Chains = cmp.Or(initial.Listed(cfg.Init), cfg.Chains)
 	}
-	values, err := parseStarts(cfg.Init, cfg.Chains)
+	values, err := initial.Parse(cfg.Init, cfg.Chains)
 	if err != nil {
 		return nil, &plan.InputError{Err: err}
 	}
-	if p.Bundle, err = compileWith(m.Model, cfg, values.given(0)); err != nil {
+	if p.Bundle, err = compileWith(m.Model, cfg, values.Sites(0)); err != nil {
 		return nil, err
 	}
 	reading := time.Now()
-	if p.Bundle, err = m.specialise(cfg, p.Bundle); err != nil {
+	if p.Bundle, err = m.Specialise(cfg, p.Bundle); err != nil {
 		return nil, err
 	}
 	if m.Rows != nil {
 		p.Seconds.ReadRows = store.Float(time.Since(reading).Seconds())
 	}
-	if err := checkData(p.Bundle, m); err != nil {
+	if err := m.CheckSupports(p.Bundle); err != nil {
 		return nil, err
 	}
-	m.releaseGarbage()
-	if p.Starts, err = chainStarts(m, p.Bundle, cfg, values); err != nil {
+	m.ReleaseGarbage()
+	if p.Starts, err = initial.Starts(m, p.Bundle, cfg, values); err != nil {
 		return nil, &plan.InputError{Err: err}
 	}
 	return p, p.checkKernel()
@@ -248,12 +251,12 @@ func (b *builder) auditChoosesSampler() bool {
 // configureChains sets Chain and Batch.
 func (p *Sampler) configureChains() (err error) {
 	p.Chain = p.Config.Chain(*p.Config.Seed)
-	if r := p.Model.Rows; r != nil && r.kept != nil {
-		p.Chain.Rows = r.kept
+	if rows := p.Model.Rows.Kept(); rows != nil {
+		p.Chain.Rows = rows
 	}
 	p.setBatch()
-	if p.Chain.InverseMass, err = parseInverseMass(p.Config.InverseMassMatrix, &p.Bundle.Manifest, p.Chain.Metric); err == nil {
-		err = checkSites(p.Config, p.Bundle.Manifest.Kept())
+	if p.Chain.InverseMass, err = initial.ParseInverseMass(p.Config.InverseMassMatrix, &p.Bundle.Manifest, p.Chain.Metric); err == nil {
+		err = modeldata.CheckSites(p.Config, p.Bundle.Manifest.Kept())
 	}
 	if p.sampledModes != nil { // the maps are the metric
 		p.Chain.InverseMass = nil

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -14,7 +15,7 @@ func TestSecondsOfStreamedPlan(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	parts := &countParts{rows: 1000}
 	outline := orPanic(model.FunctionOf(countModel).NewOfParts(model.F64, "m", parts))
-	m := orPanic(OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")}))
+	m := orPanic(modeldata.OutOfCore(outline, parts, 1<<10, plan.Document{Text: []byte("{}")}))
 	defer m.Rows.Close()
 	cfg := plan.DefaultConfig()
 	cfg.Engine = "wasm"

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -30,7 +31,7 @@ type Member struct {
 // traced is a plan that serves all data sets with one signature.
 type traced struct {
 	Member
-	check   *dataCheck
+	check   *modeldata.DataCheck
 	general *general
 }
 
@@ -61,7 +62,7 @@ func NewSeries(cfg plan.Config) *Series {
 // Plan checks a model's data and returns their plan. It gives the same draws as New, with three exceptions: rounding
 // differs if the data are small and Reduce is set, and without plan.Config.OwnModes there are no mode jumps and no
 // transport maps.
-func (s *Series) Plan(m Model) (Member, error) {
+func (s *Series) Plan(m modeldata.Model) (Member, error) {
 	t, err := s.trace(m)
 	if err != nil {
 		return Member{}, err
@@ -90,7 +91,7 @@ func (s *Series) Plan(m Model) (Member, error) {
 }
 
 // trace returns the plan of an earlier model that differs only in its column values, or else a new plan.
-func (s *Series) trace(m Model) (*traced, error) {
+func (s *Series) trace(m modeldata.Model) (*traced, error) {
 	if s.cfg.OwnModes {
 		p, err := New(s.cfg, m)
 		if err != nil {
@@ -99,11 +100,11 @@ func (s *Series) trace(m Model) (*traced, error) {
 		outlined, err := p.Outline()
 		return &traced{Member: Member{Sampler: p, Outlined: outlined}}, err
 	}
-	cfg, small := s.cfg, bytesOf(m.Columns) <= smallData
+	cfg, small := s.cfg, modeldata.BytesOf(m.Columns) <= smallData
 	cfg.Reduce = cfg.Reduce && !small
 	signature, alike := m.Signature()
 	if t := s.traced[signature]; alike && !cfg.Reduce && t != nil {
-		return t, t.check.run(m.Model)
+		return t, t.check.Run(m.Model)
 	}
 	p, err := New(cfg, m)
 	if err != nil {
@@ -120,7 +121,7 @@ func (s *Series) trace(m Model) (*traced, error) {
 		}
 	}
 	if alike && !cfg.Reduce && len(s.traced) < MaxCached {
-		if t.check, err = newDataCheck(p.Bundle); err != nil {
+		if t.check, err = modeldata.NewDataCheck(p.Bundle); err != nil {
 			return nil, err
 		}
 		s.traced[signature] = t

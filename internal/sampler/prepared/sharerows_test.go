@@ -3,6 +3,7 @@ package prepared
 import (
 	"testing"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -55,7 +56,7 @@ func TestShareRows(t *testing.T) {
 		cfg := plan.DefaultConfig()
 		cfg.Engine, cfg.ShareRows, cfg.Reduce, cfg.Kernel = "wasm", c.say, false, "nuts"
 		cfg.DryRun = true // the audit of so many rows takes seconds, and has no say in this
-		p, err := New(cfg, Model{Model: m})
+		p, err := New(cfg, modeldata.Model{Model: m})
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}

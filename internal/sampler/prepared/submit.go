@@ -7,6 +7,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/message"
@@ -79,7 +80,7 @@ func DefaultClusterOptions() ClusterOptions {
 
 // Manifest returns a run's job and manifest for a cluster. The manifest lacks only the fields that Job.Put sets.
 // Workers with this drey version and engine produce the same draws as a local run of the configuration.
-func Manifest(cfg plan.Config, m Model, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
+func Manifest(cfg plan.Config, m modeldata.Model, opts ClusterOptions) (*job.Job, *transport.Manifest, error) {
 	p, err := New(OnCluster(cfg, opts), m)
 	if err != nil {
 		return nil, nil, err

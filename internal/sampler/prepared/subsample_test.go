@@ -7,6 +7,7 @@ import (
 	"github.com/drey-sampler/drey/internal/engine/wasm"
 	"github.com/drey-sampler/drey/internal/execute/compiled"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -56,7 +57,7 @@ func TestSubsampleHasRareCell(t *testing.T) {
 		for i := range c.tables {
 			direction := [][]float64{{300, -300, -300, 300, 0}, {0, 0, 0, 300, 0}}[i%2]
 			m := orPanic(model.NewIn(model.F64, "m", interaction, rareCell(c.rows, float64(i%2), uint64(i))))
-			d := orPanic(plannedWith(Model{Model: m}, func(cfg *plan.Config) { cfg.Kernel = c.kernel }).Posterior())
+			d := orPanic(plannedWith(modeldata.Model{Model: m}, func(cfg *plan.Config) { cfg.Kernel = c.kernel }).Posterior())
 			change := func(f *tensor.Func, columns []model.Column) []float64 {
 				e := orPanic(compiled.NewEvaluator(wasm.Engine{}, f, columns...))
 				defer e.Close()
@@ -80,7 +81,7 @@ func TestUnmeasuredLevelsMakeSearchCoarse(t *testing.T) {
 		g[i], x[i], y[i] = r.IntN(levels), r.NormFloat64(), float64(r.IntN(2))
 	}
 	f := orPanic(formula.Read("y ~ x + (1 | g); family bernoulli"))
-	p := plannedWith(Model{Model: orPanic(f.New(model.F64, "m", model.Data{"g": g, "x": x, "y": y}))}, nil)
+	p := plannedWith(modeldata.Model{Model: orPanic(f.New(model.F64, "m", model.Data{"g": g, "x": x, "y": y}))}, nil)
 	if d := orPanic(p.Posterior()); d.Subsample == nil || !d.MayLackRows || !p.modeSearch.Coarse {
 		t.Errorf("the density is %+v, and the search %+v", d, p.modeSearch)
 	}

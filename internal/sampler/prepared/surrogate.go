@@ -11,6 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
 	"github.com/drey-sampler/drey/internal/rows/pass"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/surrogate"
 	"github.com/drey-sampler/drey/internal/settings"
@@ -190,6 +191,6 @@ func (p *Sampler) keepExpansion(inputs []store.Input, copies []store.Copy) ([]st
 	if err != nil {
 		return nil, nil, fmt.Errorf("the expansion of the rows: %w", err)
 	}
-	return append(inputs, store.Input{Role: "expansion", Name: store.ExpansionFile, SHA256: digestOf(text)}),
-		append(copies, store.Copy{Name: store.ExpansionFile, Write: plan.Document{Text: text}.Write}), nil
+	inputs, copies = modeldata.Keep(inputs, copies, "expansion", store.ExpansionFile, plan.Document{Text: text})
+	return inputs, copies, nil
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/compiler/reduce"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 )
 
 // TestKernelError checks that the advice does not offer NUTS alone if the rows do not fit in memory.
@@ -14,7 +15,7 @@ func TestKernelError(t *testing.T) {
 	if got, want := p.kernelError(obstacle).Error(), "--kernel surrogate: rows depend on each other: use nuts"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	p.Model.Rows = &Rows{}
+	p.Model.Rows = &modeldata.Rows{}
 	if got, want := p.kernelError(obstacle).Error(), "--kernel surrogate: rows depend on each other: use nuts, which needs all rows in memory: use fewer rows, or a larger --memory"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

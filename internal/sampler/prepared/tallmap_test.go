@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/posterior/density"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/transportmap"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -50,7 +51,7 @@ func crossedData(rows, levels int) model.Data {
 // planTall plans a run of tall data, whose passes the test may change first.
 func planTall(t *testing.T, cfg plan.Config, m *model.Model, change func(*density.Density)) *builder {
 	cfg.Engine, cfg.Kernel, cfg.Seed = "wasm", "split", new(uint64)
-	b := &builder{Sampler: orPanic(compile(cfg, Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
+	b := &builder{Sampler: orPanic(compile(cfg, modeldata.Model{Model: m})), maps: map[plan.Attempt]*transportmap.Map{}}
 	if err := b.deriveFacts(); err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/drey-sampler/drey/internal/dev/testseed"
+	"github.com/drey-sampler/drey/internal/sampler/initial"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/dist"
@@ -16,7 +18,7 @@ import (
 )
 
 // localLevel returns a random walk observed with noise.
-func localLevel(t *testing.T, length int) Model {
+func localLevel(t *testing.T, length int) modeldata.Model {
 	t.Helper()
 	type series struct {
 		Y tensor.Value `drey:"y"`
@@ -32,10 +34,10 @@ func localLevel(t *testing.T, length int) Model {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
-func mustPlan(t *testing.T, cfg plan.Config, m Model) *Sampler {
+func mustPlan(t *testing.T, cfg plan.Config, m modeldata.Model) *Sampler {
 	t.Helper()
 	p, err := New(cfg, m)
 	if err != nil {
@@ -61,7 +63,7 @@ func TestInitialValuesStartTheSearch(t *testing.T) {
 	}
 }
 
-func mustCompile(t *testing.T, cfg plan.Config, m Model) *Sampler {
+func mustCompile(t *testing.T, cfg plan.Config, m modeldata.Model) *Sampler {
 	t.Helper()
 	p, err := compile(cfg, m)
 	if err != nil {
@@ -86,7 +88,7 @@ func TestSmallMultilevelGetsMap(t *testing.T) {
 		}
 		cfg := plan.DefaultConfig()
 		cfg.Seed = new(testseed.Shift(1))
-		if p := mustPlan(t, cfg, Model{Model: m}); !p.UsesMap || p.Facts.Structure.Scales != 1 {
+		if p := mustPlan(t, cfg, modeldata.Model{Model: m}); !p.UsesMap || p.Facts.Structure.Scales != 1 {
 			t.Errorf("centred %v: %+v: %s", centred, p.Facts.Structure, p.Record().Summary)
 		}
 	}
@@ -117,7 +119,7 @@ func TestAfterRunWithMap(t *testing.T) {
 	for kernel, nuts := range map[string]bool{plan.KernelAuto: false, "nuts": true} {
 		cfg := plan.DefaultConfig()
 		cfg.Kernel = kernel
-		if cfg, err = WarmStart(cfg, m, earlier); err != nil || (len(cfg.Init.Text) > 0) != nuts {
+		if cfg, err = initial.WarmStart(cfg, m, earlier); err != nil || (len(cfg.Init.Text) > 0) != nuts {
 			t.Errorf("with NUTS %v, the warm start has %d bytes of initial values: %v", nuts, len(cfg.Init.Text), err)
 		}
 	}
@@ -147,7 +149,7 @@ func TestRefusedMapStartsInHeaviestMode(t *testing.T) {
 	}
 	cfg := plan.DefaultConfig()
 	cfg.Seed = new(testseed.Shift(1))
-	p := mustPlan(t, cfg, Model{Model: m})
+	p := mustPlan(t, cfg, modeldata.Model{Model: m})
 	var starts []struct{ Scale float64 }
 	if err := json.Unmarshal(p.Config.Init.Text, &starts); err != nil || p.UsesMap || len(starts) != cfg.Chains || p.modeSearch == nil {
 		t.Fatalf("%d starts (%v): %s; %+v", len(starts), err, p.Reasons["kernel"], p.modeSearch)

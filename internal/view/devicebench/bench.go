@@ -13,8 +13,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/execute/engines/probe"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/diag"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -111,7 +111,7 @@ func targetsOf(reports []probe.Report) []target {
 }
 
 // sample runs a model, records its speed and returns a summary of each element of its sites.
-func (r *Result) sample(ctx context.Context, m prepared.Model, t target) (summaries []diag.Summary, err error) {
+func (r *Result) sample(ctx context.Context, m modeldata.Model, t target) (summaries []diag.Summary, err error) {
 	cfg, seed := plan.DefaultConfig(), uint64(1)
 	if t.engine != engines.Wasm {
 		seed++ // the same seed would give nearly the same first draws, and hide their Monte Carlo error

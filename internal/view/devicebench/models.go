@@ -4,7 +4,7 @@ import (
 	"errors"
 	"math"
 
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/rng"
@@ -15,12 +15,12 @@ import (
 const rows, columns = 5000, 10
 
 // models returns one model whose steps are nearly all bookkeeping, and one whose steps are nearly all gradient.
-func models() ([]prepared.Model, error) {
+func models() ([]modeldata.Model, error) {
 	small, err := model.New("eight schools", tensor.F64, eightSchools, model.Data{ // Rubin (1981)
 		"y": []float64{28, 8, -3, 7, -1, 1, 18, 12}, "sigma": []float64{15, 10, 16, 11, 9, 11, 10, 18},
 	})
 	large, other := model.New("logistic regression", tensor.F64, logisticRegression, simulated())
-	return []prepared.Model{{Model: small}, {Model: large}}, errors.Join(err, other)
+	return []modeldata.Model{{Model: small}, {Model: large}}, errors.Join(err, other)
 }
 
 type schools struct {

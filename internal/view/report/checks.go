@@ -9,7 +9,7 @@ import (
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/predict"
 	"github.com/drey-sampler/drey/internal/numeric"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/view/plot"
 	"github.com/drey-sampler/drey/internal/view/runplot"
@@ -31,7 +31,7 @@ func (b *builder) observations() (n int) {
 
 // readData sets the data of the report, and replicates a sample of the rows if they are many. For a streamed run that
 // sample is all the data that the report has.
-func (b *builder) readData(ctx context.Context, m prepared.Model) (err error) {
+func (b *builder) readData(ctx context.Context, m modeldata.Model) (err error) {
 	streamed := fitted.OutOfCore(b.run.Info)
 	if streamed && !b.run.Has(store.PosteriorPredictive) {
 		b.data = &fitted.Table{Info: b.run.Info}

@@ -11,8 +11,8 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/frontend/formula"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/internal/text/phrase"
 	"github.com/drey-sampler/drey/internal/view/modelgraph"
@@ -23,7 +23,7 @@ import (
 // The first section: what a reader needs to interpret the estimates.
 
 // sourceOf returns the formula or Stan program of a run, whose model m may be zero. Other runs keep no source: "".
-func sourceOf(run *fitted.Run, m prepared.Model) (string, error) {
+func sourceOf(run *fitted.Run, m modeldata.Model) (string, error) {
 	file := m.File
 	i := slices.IndexFunc(run.Info.Files, func(f store.Input) bool {
 		return strings.HasPrefix(f.Name, store.ModelText) && f.Role == "program"

@@ -11,7 +11,7 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -37,7 +37,7 @@ func TestRejectedTail(t *testing.T) {
 	sample := func(m *model.Model, seed uint64) (v results.Parameter, advice string) {
 		cfg := localtest.Config(seed)
 		cfg.Kernel, cfg.Chains, cfg.Draws = "mams", 1000, 10
-		r, err := local.Run(context.Background(), cfg, prepared.Model{Model: m}, nil)
+		r, err := local.Run(context.Background(), cfg, modeldata.Model{Model: m}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

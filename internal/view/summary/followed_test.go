@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -161,7 +161,7 @@ func advised(t *testing.T, metric string, chains int, fn func(*model.Context, vi
 // explained samples a model, and returns its summary with the cause of any problem.
 func explained(t *testing.T, cfg plan.Config, bound *model.Model) *results.Summary {
 	t.Helper()
-	m := prepared.Model{Model: bound}
+	m := modeldata.Model{Model: bound}
 	r, err := local.Run(context.Background(), cfg, m, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -8,8 +8,8 @@ import (
 	"github.com/drey-sampler/drey/internal/dev/testseed"
 	"github.com/drey-sampler/drey/internal/run/local"
 	"github.com/drey-sampler/drey/internal/run/local/localtest"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/view/summary"
 )
 
@@ -19,7 +19,7 @@ func TestAdviceWithMap(t *testing.T) {
 	cfg := localtest.Config(testseed.Shift(1))
 	cfg.Kernel = "split"
 	m := localtest.Bind(t, localtest.EightSchools, localtest.SchoolsData())
-	r, err := local.Run(t.Context(), cfg, prepared.Model{Model: m, Notice: func(line string) { t.Log(line) }}, nil)
+	r, err := local.Run(t.Context(), cfg, modeldata.Model{Model: m, Notice: func(line string) { t.Log(line) }}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/drey-sampler/drey/internal/analysis/fitted"
 	"github.com/drey-sampler/drey/internal/analysis/loo"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 )
@@ -49,7 +49,7 @@ func surveyedData(run *fitted.Inputs) (_ Data, isComplete bool) {
 		return Data{}, false
 	}
 	outcome, columns := findings.Outcome()
-	d := Data{Columns: prepared.Model{Model: &model.Model{Columns: columns}}.DataColumns()}
+	d := Data{Columns: modeldata.Model{Model: &model.Model{Columns: columns}}.DataColumns()}
 	for _, c := range columns {
 		if c.Name == outcome {
 			d.Observed = []loo.Observation{{Site: store.Site{Name: outcome, Shape: c.Shape}, Values: c.Array().Float64s()}}

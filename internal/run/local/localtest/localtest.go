@@ -11,8 +11,8 @@ import (
 	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric"
 	"github.com/drey-sampler/drey/internal/run/local"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/sampler/prepared"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/dist"
 	"github.com/drey-sampler/drey/pkg/model"
@@ -45,13 +45,13 @@ func SchoolsData() model.Data {
 }
 
 // Schools is NonCentred with its data.
-func Schools(t testing.TB) prepared.Model {
+func Schools(t testing.TB) modeldata.Model {
 	t.Helper()
 	m, err := model.New("eight-schools", tensor.F64, NonCentred(), SchoolsData())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return prepared.Model{Model: m}
+	return modeldata.Model{Model: m}
 }
 
 // Config is the default one on wasm: engines.Auto measures before each run, and may choose by what else the machine does.

@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 import (
 	"errors"
@@ -46,7 +46,7 @@ func (m Model) CheckAgainst(r *store.Run, b *model.Bundle, versions store.Versio
 
 // sameSites returns an error unless a model stores the same sites as a run.
 func sameSites(r *store.Run, m *model.Manifest) error {
-	now, err := schemaOf(plan.ConfigOf(r), m)
+	now, err := SchemaOf(plan.ConfigOf(r), m)
 	if err != nil {
 		return err
 	}

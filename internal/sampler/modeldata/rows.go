@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 import (
 	"cmp"
@@ -29,6 +29,8 @@ type Rows struct {
 	Reason string // why drey chose to stream them; "" if the user or a stored run did
 	// Spool has the rows if they came as an Arrow stream, and is otherwise nil. A run keeps a copy.
 	Spool *datafile.Spool
+	// Jobs is the cluster whose workers may read the rows; nil if there is none.
+	Jobs task.Runner
 
 	table  shards.Table  // with the model's columns
 	room   int64         // memory budget in bytes
@@ -38,7 +40,6 @@ type Rows struct {
 	totals totals.Known
 
 	source *shards.Source // nil unless a cluster's workers can read the files
-	jobs   task.Runner    // of that cluster; nil if there is none
 	passes shards.Table   // kept, or the table that leaves passes to those workers
 }
 
@@ -52,15 +53,23 @@ func OutOfCore(m *model.Model, parts model.Parts, room int64, files plan.Documen
 	return Model{Model: m, Rows: &Rows{table: table, room: room, files: files, totals: totals.Known{}}}, nil
 }
 
+// RowsOf returns the rows of a table that passes can already read.
+func RowsOf(t shards.Table) *Rows { return &Rows{table: t, kept: t, passes: t, totals: totals.Known{}} }
+
+// Kept returns the prepared rows that passes read, or nil. r may be nil.
+func (r *Rows) Kept() shards.Table {
+	if r == nil {
+		return nil
+	}
+	return r.kept
+}
+
 // SetSource records how a cluster's workers can compute the rows from their files.
 func (r *Rows) SetSource(s *shards.Source) { r.source = s }
 
 // Source returns the source of rows that a cluster's workers read, and otherwise nil. r may be nil.
 func (r *Rows) Source() *shards.Source {
-	if r == nil {
-		return nil
-	}
-	if t, ok := r.kept.(*shards.Sourced); ok {
+	if t, ok := r.Kept().(*shards.Sourced); ok {
 		return t.Source
 	}
 	return nil
@@ -114,9 +123,10 @@ func (r *Rows) Close() error {
 	return nil
 }
 
-// prepare stores the rows where passes can read them, unless it has done so. It returns nil for a model whose rows are in
+// PrepareRows stores the rows where passes can read them, unless it has done so. It returns nil for a model whose rows are in
 // memory.
-func (r *Rows) prepare(m Model, cfg plan.Config) (_ shards.Table, err error) {
+func (m Model) PrepareRows(cfg plan.Config) (shards.Table, error) {
+	r := m.Rows
 	if r == nil {
 		return nil, nil
 	}
@@ -159,8 +169,8 @@ func (r *Rows) open(ctx context.Context, workersRead bool) error {
 	shards.CacheOf(t).Hold(r.room / 2)
 	r.kept = t
 	r.passes = t
-	if workersRead && r.jobs != nil {
-		r.passes = &pass.Remote{Table: t, Source: r.Source(), Jobs: r.jobs}
+	if workersRead && r.Jobs != nil {
+		r.passes = &pass.Remote{Table: t, Source: r.Source(), Jobs: r.Jobs}
 	}
 	return nil
 }
@@ -202,4 +212,16 @@ func digestOfShards(digests []shards.Digest) string {
 		h.Write(d[:])
 	}
 	return hex.EncodeToString(h.Sum(nil))
+}
+
+// LastFailure is shards.Cached.LastFailure for the rows that passes read. r may be nil.
+func (r *Rows) LastFailure() *error {
+	table := r.Kept()
+	if team, ok := table.(*pass.Team); ok { // the errors of its peers recur here
+		table = team.Table
+	}
+	if cache := shards.CacheOf(table); cache != nil {
+		return cache.LastFailure()
+	}
+	return nil
 }

@@ -1,4 +1,6 @@
-package prepared
+// Package modeldata holds a model with its data, in memory or streamed. It checks the data against the model, says which
+// files and sites a run stores of both, and tells whether a stored run was made from them.
+package modeldata
 
 import (
 	"cmp"
@@ -44,7 +46,14 @@ type Model struct {
 	// and unavailable predictive draws.
 	Notice func(line string)
 
-	restoredFrom *Portable // on a worker, where the model can't be traced; otherwise nil
+	// Restored is nil, except on a worker, where the model can't be traced.
+	Restored *Restored
+}
+
+// Restored is what a worker is sent instead of tracing the model.
+type Restored struct {
+	Sources          []string
+	WithoutJacobians *model.Bundle // nil unless the job needs it
 }
 
 // FileListFile is where a run keeps Model.FileList. Its prefix lets coordinators of earlier releases store it.
@@ -81,15 +90,15 @@ func ProgramFile(text []byte, source string) File {
 // largeData is the data size, in bytes, above which parsing or planning leaves enough garbage to justify a collection.
 const largeData = 16 << 20
 
-// releaseGarbage returns temporary copies of large data to the operating system. Go would otherwise keep them for minutes.
-func (m Model) releaseGarbage() {
-	if bytesOf(m.Columns) >= largeData {
+// ReleaseGarbage returns temporary copies of large data to the operating system. Go would otherwise keep them for minutes.
+func (m Model) ReleaseGarbage() {
+	if BytesOf(m.Columns) >= largeData {
 		debug.FreeOSMemory()
 	}
 }
 
-// bytesOf returns the size of columns.
-func bytesOf(columns []model.Column) int {
+// BytesOf returns the size of columns.
+func BytesOf(columns []model.Column) int {
 	size := 0
 	for _, c := range columns {
 		size += len(c.Bytes)
@@ -161,8 +170,8 @@ func (m Model) digest() string {
 	return model.DataDigest(columns)
 }
 
-// copies returns the inputs that a run's directory keeps, and their writers.
-func (m Model) copies(cfg plan.Config) ([]store.Input, []store.Copy, error) {
+// Copies returns the inputs that a run's directory keeps, and their writers.
+func (m Model) Copies(cfg plan.Config) ([]store.Input, []store.Copy, error) {
 	var inputs []store.Input
 	var copies []store.Copy
 	switch {
@@ -211,13 +220,17 @@ func (m Model) copies(cfg plan.Config) ([]store.Input, []store.Copy, error) {
 		{"init", store.InitFile, cfg.Init}, {"inverse_mass_matrix", store.InverseMassMatrixFile, cfg.InverseMassMatrix},
 		{"transport", store.TransportFile, cfg.Transport}, {plan.MapRole, store.TransportFile, cfg.Map},
 	} {
-		if len(d.doc.Text) == 0 {
-			continue
+		if len(d.doc.Text) > 0 {
+			inputs, copies = Keep(inputs, copies, d.role, d.name, d.doc)
 		}
-		inputs = append(inputs, store.Input{Role: d.role, Name: d.name, Source: d.doc.Source, SHA256: digestOf(d.doc.Text)})
-		copies = append(copies, store.Copy{Name: d.name, Write: d.doc.Write})
 	}
 	return inputs, copies, nil
+}
+
+// Keep adds a document to the inputs that a run's directory keeps, and to their writers.
+func Keep(inputs []store.Input, copies []store.Copy, role, name string, doc plan.Document) ([]store.Input, []store.Copy) {
+	input := store.Input{Role: role, Name: name, Source: doc.Source, SHA256: digestOf(doc.Text)}
+	return append(inputs, input), append(copies, store.Copy{Name: name, Write: doc.Write})
 }
 
 // DataCopy returns the model's data as an input of a run, and the writer of its copy.
@@ -229,4 +242,13 @@ func (m Model) DataCopy() (store.Input, store.Copy, error) {
 func digestOf(b []byte) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:])
+}
+
+// UnsummarisedNotes returns the model's notes, except those on dropped rows, empty cells and weights. A run records
+// these, and its summary reports them.
+func (m Model) UnsummarisedNotes() []string {
+	return slices.DeleteFunc(slices.Clone(m.Notes), func(note string) bool {
+		return m.Dropped != nil && note == m.Dropped.Note() || slices.Contains(m.EmptyCells, note) ||
+			slices.ContainsFunc(m.Weights, func(w model.Weights) bool { return slices.Contains(w.Notes(), note) })
+	})
 }

@@ -1,4 +1,4 @@
-package prepared
+package initial
 
 import (
 	"errors"
@@ -6,10 +6,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/drey-sampler/drey/internal/execute/compiled"
-	"github.com/drey-sampler/drey/internal/execute/engines"
-	"github.com/drey-sampler/drey/internal/sampler/plan"
-	"github.com/drey-sampler/drey/internal/text/message"
 	"github.com/drey-sampler/drey/pkg/bundle"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -23,20 +19,6 @@ const (
 	normalReach, farthestDraw = 4, 3
 )
 
-// findReference sets the manifest's reference distribution for SMC to the prior, or returns why it can't.
-func (p *Sampler) findReference() (err error) {
-	switch c := &p.Config; {
-	case !c.Traits().Has("reference") || c.Reference == plan.FromWide:
-	case p.usesGibbs():
-		err = errors.New("the run is a Gibbs composition")
-	case len(c.Transport.Text) > 0:
-		err = message.New("chains move in the coordinates of --transport")
-	default:
-		p.Bundle.Manifest.Reference, err = ReferenceOf(p.Model.Model, p.Bundle, c.Reach)
-	}
-	return err
-}
-
 // ReferenceOf returns a diagonal normal distribution that covers a model's prior on unconstrained space. An element
 // whose prior is wider than reach gets Normal(0, reach). It returns an error if the prior cannot be sampled. b is the
 // model's bundle.
@@ -49,11 +31,7 @@ func ReferenceOf(m *model.Model, b *model.Bundle, reach float64) (*bundle.Refere
 	if err != nil {
 		return nil, err
 	}
-	used, in := newHostProgram(f, 1), [][]byte{make([]byte, tensor.U64.Size())} // every run uses seed 0
-	for _, i := range used.columns {
-		in = append(in, m.Columns[i].Bytes)
-	}
-	out, err := compiled.Evaluate(engines.Host(), used.f, in)
+	out, err := evaluate(f, [][]byte{make([]byte, tensor.U64.Size())}, m.Columns) // every run uses seed 0
 	if err != nil {
 		return nil, err
 	}

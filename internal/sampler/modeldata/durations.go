@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 // This file records the units of a model's durations, to which new rows are converted.
 

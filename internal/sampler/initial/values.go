@@ -1,7 +1,10 @@
-package prepared
+// Package initial says where chains begin: at the user's values and mass matrix, at those of an earlier run, or for SMC in a
+// distribution that covers the prior.
+package initial
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,25 +12,29 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drey-sampler/drey/internal/compiler/simplify"
 	"github.com/drey-sampler/drey/internal/engine"
+	"github.com/drey-sampler/drey/internal/execute/compiled"
+	"github.com/drey-sampler/drey/internal/execute/engines"
 	"github.com/drey-sampler/drey/internal/numeric/lanes"
 	"github.com/drey-sampler/drey/internal/sampler/chain"
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/pkg/adapt"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
 )
 
-// starts holds initial values by site, as JSON: one map for all chains, or one per chain.
-type starts []map[string]json.RawMessage
+// Values holds initial values by site, as JSON: one map for all chains, or one per chain.
+type Values []map[string]json.RawMessage
 
-// parseStarts reads Config.Init.
-func parseStarts(doc plan.Document, chains int) (starts, error) {
+// Parse reads Config.Init.
+func Parse(doc plan.Document, chains int) (Values, error) {
 	if len(doc.Text) == 0 {
 		return nil, nil
 	}
 	text := bytes.TrimSpace(doc.Text)
-	var out starts
+	var out Values
 	if len(text) > 0 && text[0] == '[' {
 		if err := json.Unmarshal(text, &out); err != nil {
 			return nil, fmt.Errorf("init%s: %w", from(doc), err)
@@ -41,11 +48,11 @@ func parseStarts(doc plan.Document, chains int) (starts, error) {
 	if err := json.Unmarshal(text, &one); err != nil {
 		return nil, fmt.Errorf("init%s: %w (want an object of site names and values, or a list of these)", from(doc), err)
 	}
-	return starts{one}, nil
+	return Values{one}, nil
 }
 
-// listedStarts returns the length of Config.Init if it is a list, and otherwise 0.
-func listedStarts(doc plan.Document) int {
+// Listed returns the length of Config.Init if it is a list, and otherwise 0.
+func Listed(doc plan.Document) int {
 	var list []json.RawMessage
 	if json.Unmarshal(doc.Text, &list) != nil {
 		return 0
@@ -61,17 +68,17 @@ func from(d plan.Document) string {
 	return " " + d.Source
 }
 
-// given returns the sorted names of the sites that start i sets; nil if there are no starts.
-func (s starts) given(i int) []string {
+// Sites returns the sorted names of the sites that start i sets; nil if there are no starts.
+func (s Values) Sites(i int) []string {
 	if len(s) == 0 {
 		return nil
 	}
 	return slices.Sorted(maps.Keys(s[i]))
 }
 
-// chainStarts returns each chain's start. b is the bundle whose Init takes the sites of the first start; the model is
+// Starts returns each chain's start. b is the bundle whose Init takes the sites of the first start; the model is
 // compiled again for each other set of sites. An error names the invalid start.
-func chainStarts(m Model, b *model.Bundle, cfg plan.Config, s starts) ([]chain.Start, error) {
+func Starts(m modeldata.Model, b *model.Bundle, cfg plan.Config, s Values) ([]chain.Start, error) {
 	out := make([]chain.Start, cfg.Chains)
 	if len(s) == 0 {
 		for i := range out {
@@ -79,17 +86,17 @@ func chainStarts(m Model, b *model.Bundle, cfg plan.Config, s starts) ([]chain.S
 		}
 		return out, nil
 	}
-	bundles := map[string]*model.Bundle{strings.Join(s.given(0), "\x00"): b}
+	bundles := map[string]*model.Bundle{strings.Join(s.Sites(0), "\x00"): b}
 	for i := range out {
 		k := min(i, len(s)-1)
 		if k < i {
 			out[i] = out[k]
 			continue
 		}
-		names := s.given(k)
+		names := s.Sites(k)
 		key := strings.Join(names, "\x00")
 		if bundles[key] == nil {
-			other, err := m.compile(cfg, cfg.ModelOptions(names))
+			other, err := m.Compile(cfg, cfg.ModelOptions(names))
 			if err != nil {
 				return nil, err
 			}
@@ -103,7 +110,7 @@ func chainStarts(m Model, b *model.Bundle, cfg plan.Config, s starts) ([]chain.S
 		if err != nil {
 			return nil, err
 		}
-		if err := checkStart(bundles[key], m, values); err != nil {
+		if err := m.CheckStart(bundles[key], values); err != nil {
 			return nil, fmt.Errorf("%s: %w", where, err)
 		}
 		out[i].Init = bundles[key].Init
@@ -112,6 +119,29 @@ func chainStarts(m Model, b *model.Bundle, cfg plan.Config, s starts) ([]chain.S
 		}
 	}
 	return out, nil
+}
+
+// Positions returns the first attempt of each start on unconstrained space.
+func Positions(starts []chain.Start, seed uint64, columns []model.Column) (positions [][]float64, _ error) {
+	for i, start := range starts {
+		key := [][]byte{binary.LittleEndian.AppendUint64(nil, seed), binary.LittleEndian.AppendUint32(nil, uint32(i)), make([]byte, 4)}
+		out, err := evaluate(start.Init, slices.Concat(key, start.Given), columns)
+		if err != nil {
+			return nil, err
+		}
+		positions = append(positions, out[0].Float64s())
+	}
+	return positions, nil
+}
+
+// evaluate runs a program on the host, given its leading arguments. It copies only the columns that the program reads.
+func evaluate(f *tensor.Func, lead [][]byte, columns []model.Column) ([]*tensor.Array, error) {
+	f, used := simplify.Used(f, len(lead))
+	in := slices.Clone(lead)
+	for _, i := range used {
+		in = append(in, columns[i-len(lead)].Bytes)
+	}
+	return compiled.Evaluate(engines.Host(), f, in)
 }
 
 // encodeStart returns the values of the given sites. where describes their source in messages.
@@ -169,8 +199,8 @@ func shorten(text []byte) string {
 	return string(text)
 }
 
-// parseInverseMass parses Config.InverseMassMatrix into D variances or, if the metric allows it, D² elements.
-func parseInverseMass(doc plan.Document, m *model.Manifest, metric adapt.MetricKind) ([]float64, error) {
+// ParseInverseMass parses Config.InverseMassMatrix into D variances or, if the metric allows it, D² elements.
+func ParseInverseMass(doc plan.Document, m *model.Manifest, metric adapt.MetricKind) ([]float64, error) {
 	if len(doc.Text) == 0 {
 		return nil, nil
 	}

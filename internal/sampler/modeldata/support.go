@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 import (
 	"slices"
@@ -9,16 +9,17 @@ import (
 	"github.com/drey-sampler/drey/pkg/tensor/eval"
 )
 
-// dataCheck finds observations outside the support of their sites. It uses the direct evaluator and only the columns
+// DataCheck finds observations outside the support of their sites. It uses the direct evaluator and only the columns
 // that it needs: supports rarely depend on covariates, which can be most of the data.
-type dataCheck struct {
+type DataCheck struct {
 	bundle *model.Bundle
 	all    *hostProgram // nil if nothing needs checking
 }
 
-func newDataCheck(b *model.Bundle) (*dataCheck, error) {
+// NewDataCheck returns the check of a bundle's observations.
+func NewDataCheck(b *model.Bundle) (*DataCheck, error) {
 	if len(b.DataCheck.Out) == 0 {
-		return &dataCheck{bundle: b}, nil
+		return &DataCheck{bundle: b}, nil
 	}
 	f, err := allInside(b.DataCheck)
 	if err != nil {
@@ -28,10 +29,10 @@ func newDataCheck(b *model.Bundle) (*dataCheck, error) {
 	if len(all.columns) == 0 { // the result does not depend on the data
 		out, err := all.run([]*tensor.Array{anyPosition(b)}, nil)
 		if err != nil || out[0].Bits[0] != 0 {
-			return &dataCheck{bundle: b}, err
+			return &DataCheck{bundle: b}, err
 		}
 	}
-	return &dataCheck{b, all}, nil
+	return &DataCheck{b, all}, nil
 }
 
 // anyPosition returns an arbitrary position. Supports that depend only on data are the same at every position.
@@ -39,8 +40,8 @@ func anyPosition(b *model.Bundle) *tensor.Array {
 	return tensor.NewArray(b.DataCheck.In[0].DType, b.DataCheck.In[0].Shape)
 }
 
-// run returns an error for the model's first observation outside its support.
-func (c *dataCheck) run(m *model.Model) error {
+// Run returns an error for the model's first observation outside its support.
+func (c *DataCheck) Run(m *model.Model) error {
 	if c.all == nil {
 		return nil
 	}
@@ -55,16 +56,16 @@ func (c *dataCheck) run(m *model.Model) error {
 	return c.bundle.CheckData(out)
 }
 
-// checkData returns an error for an observation outside the support of its site.
-func checkData(b *model.Bundle, m Model) error {
+// CheckSupports returns an error for an observation outside the support of its site.
+func (m Model) CheckSupports(b *model.Bundle) error {
 	if m.Rows != nil {
 		return nil // out-of-core rows are checked as they are read
 	}
-	c, err := newDataCheck(b)
+	c, err := NewDataCheck(b)
 	if err != nil {
 		return err
 	}
-	return c.run(m.Model)
+	return c.Run(m.Model)
 }
 
 // allInside reduces a bundle's DataCheck to a single flag: whether all observations are in their supports. Most
@@ -88,9 +89,9 @@ func allInside(f *tensor.Func) (*tensor.Func, error) {
 	})
 }
 
-// checkStart returns an error if a given initial value is outside the support of its site. given has one array per site
+// CheckStart returns an error if a given initial value is outside the support of its site. given has one array per site
 // that b was compiled with.
-func checkStart(b *model.Bundle, m Model, given []*tensor.Array) error {
+func (m Model) CheckStart(b *model.Bundle, given []*tensor.Array) error {
 	if len(b.StartCheck.Out) == 0 {
 		return nil
 	}

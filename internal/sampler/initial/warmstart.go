@@ -1,8 +1,9 @@
-package prepared
+package initial
 
 import (
 	"errors"
 
+	"github.com/drey-sampler/drey/internal/sampler/modeldata"
 	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/sampler/warmstart"
 	"github.com/drey-sampler/drey/pkg/adapt"
@@ -16,8 +17,8 @@ const warmStartWarmup = 60
 // WarmStart returns the configuration for a warm start. The chains start at draws of an earlier run of the model, and use
 // the covariance of its draws as the metric. Unless the user chose a metric, this one stays fixed. Warmup then only
 // adapts the step size, and is short unless its length was given.
-func WarmStart(c plan.Config, m Model, e warmstart.PreviousRun) (plan.Config, error) {
-	b, err := m.compile(c, c.ModelOptions(nil))
+func WarmStart(c plan.Config, m modeldata.Model, e warmstart.PreviousRun) (plan.Config, error) {
+	b, err := m.Compile(c, c.ModelOptions(nil))
 	if err != nil {
 		return c, err
 	}

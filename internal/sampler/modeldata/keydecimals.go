@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 // A factor whose keys have one number format, such as 0.50 and 0.75, names its groups by their values. The names then can't tell
 // whether the key 1.10 of a new row is the group 1.1 or another plot. This file records the format, which can.

@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 // This file compiles a model whose rows may be streamed.
 
@@ -12,19 +12,19 @@ import (
 	"github.com/drey-sampler/drey/pkg/model"
 )
 
-// compile is model.Compile followed by specialise.
-func (m Model) compile(cfg plan.Config, options model.Options) (*model.Bundle, error) {
+// Compile is model.Compile followed by Specialise.
+func (m Model) Compile(cfg plan.Config, options model.Options) (*model.Bundle, error) {
 	b, err := model.Compile(m.Model, options)
 	if err != nil {
 		return nil, err
 	}
-	return m.specialise(cfg, b)
+	return m.Specialise(cfg, b)
 }
 
-// specialise validates streamed rows, and replaces the totals over them by constants. Only the first bundle of a model
+// Specialise validates streamed rows, and replaces the totals over them by constants. Only the first bundle of a model
 // usually needs a pass. If the rows are in memory, it returns b.
-func (m Model) specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, error) {
-	rows, err := m.Rows.prepare(m, cfg)
+func (m Model) Specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, error) {
+	rows, err := m.PrepareRows(cfg)
 	if rows == nil || err != nil {
 		return b, err
 	}
@@ -39,4 +39,14 @@ func (m Model) specialise(cfg plan.Config, b *model.Bundle) (*model.Bundle, erro
 		b.Places = m.Places
 	}
 	return data.Specialise(cmp.Or(cfg.Context, context.Background()), b)
+}
+
+// WithoutJacobians returns the model's bundle without the Jacobians of its constraints.
+func (m Model) WithoutJacobians(options model.Options) (*model.Bundle, error) {
+	if x := m.Restored; x != nil {
+		return new(*x.WithoutJacobians), nil
+	}
+	options.NoJacobians = true
+	options.Chains = true
+	return model.Compile(m.Model, options)
 }

@@ -1,10 +1,10 @@
-package prepared
+package modeldata
 
 import (
 	"errors"
-	"io"
 
 	"github.com/drey-sampler/drey/internal/sampler/job"
+	"github.com/drey-sampler/drey/internal/sampler/plan"
 	"github.com/drey-sampler/drey/internal/store"
 	"github.com/drey-sampler/drey/pkg/model"
 	"github.com/drey-sampler/drey/pkg/tensor"
@@ -25,12 +25,7 @@ func (m Model) KeepLikelihood(b *model.Bundle, inputs []store.Input, copies []st
 	if err != nil {
 		return inputs, copies
 	}
-	write := func(w io.Writer) error {
-		_, err := w.Write(text)
-		return err
-	}
-	return append(inputs, store.Input{Role: "log_likelihood", Name: store.LikelihoodFile, SHA256: digestOf(text)}),
-		append(copies, store.Copy{Name: store.LikelihoodFile, Write: write})
+	return Keep(inputs, copies, "log_likelihood", store.LikelihoodFile, plan.Document{Text: text})
 }
 
 // ScoreDesign returns the program of model.Model.Design, which tells comparisons what the log likelihood measures. It

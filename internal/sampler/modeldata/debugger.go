@@ -1,4 +1,4 @@
-package prepared
+package modeldata
 
 import (
 	"slices"
@@ -27,11 +27,11 @@ type Debugger interface {
 		f *tensor.Func, read func([]*tensor.Array) (printed []string, place, text string), err error)
 }
 
-// sources returns the names of the model's source files, as in job.Job.
-func (m Model) sources() []string {
+// Sources returns the names of the model's source files, as in job.Job.
+func (m Model) Sources() []string {
 	switch {
-	case m.restoredFrom != nil:
-		return m.restoredFrom.Sources
+	case m.Restored != nil:
+		return m.Restored.Sources
 	case m.Debugger == nil:
 		return nil
 	}
